@@ -240,7 +240,7 @@ architecture('the time comes from the injected clock', () => {
 
 architecture('restores, updates and prunes destroy only through lib/job-steps/destroy.ts', () => {
   const destroys =
-    /\.(?:rollback|destroy|deleteSnapshot|deleteVolume|shutdown|reset|power)\(ref|\.(?:deleteVolume|power|destroy)\(|proxmox\.delete\(|\('DELETE'|\bforce:/
+    /\.(?:rollback|destroy|deleteSnapshot|deleteVolume|shutdown|reset|power)\(ref|\.(?:deleteVolume|power|destroy)\(|proxmox\.delete\(|\('DELETE'|\bforce:|zfs (?:destroy|rollback) "/
   const files = sources.filter((f) =>
     /^lib\/(?:job-steps|(?:tools\/)?(?:restores|updates))\//.test(f),
   )

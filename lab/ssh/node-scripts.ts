@@ -8,6 +8,7 @@ import { answerTo } from './commands.ts'
 import { haMaintenance } from './ha-maintenance.ts'
 import { answerInside } from './inside-commands.ts'
 import { updateScripts } from './update-commands.ts'
+import { zfsScripts } from './zfs-commands.ts'
 
 type Script = (args: string[], place: Place, world: World, text: string) => Answer | Promise<Answer>
 
@@ -34,6 +35,7 @@ const scripts: Record<string, Script> = {
   pvesh,
   'ha-maintenance': haMaintenance,
   ...updateScripts,
+  ...zfsScripts,
   unlock: ([cli = '', vmid = ''], place, world) => answerTo([cli, 'unlock', vmid], place, world),
   'ask-http': inNetworkOfGuest,
   'ask-port': inNetworkOfGuest,

@@ -3,6 +3,7 @@ import { pairs } from '../proxmox/parameters.ts'
 import { GiB, type Guest, type Kind, type Storage } from './types.ts'
 import { hasRoom, occupy, storageOn, volidFor } from './volumes.ts'
 import type { World } from './world.ts'
+import { dropForeign, zfsOf } from './zfs.ts'
 
 export type LabDisk = {
   /** `rootfs`, `mp0`, `scsi1`, `unused0` … */
@@ -104,6 +105,8 @@ export const free = (world: World, guest: Guest, disk: LabDisk): void => {
   if (!storage || !isOwnedBy(guest, disk)) return
   occupy(storage, world.node(guest.node)!, -roomFor(storage, guest.kind, disk))
   for (const { records } of [guest, ...guest.snapshots]) delete records?.[disk.volid]
+  dropForeign(world, guest, disk.volid, () => true)
+  delete zfsOf(guest).properties[disk.volid]
 }
 
 export const dropSnapshots = (guest: Guest): void => {

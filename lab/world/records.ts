@@ -2,6 +2,7 @@
 import { disksOf } from './disks.ts'
 import type { Guest, LabRecord, Records } from './types.ts'
 import type { World } from './world.ts'
+import { zfsOf } from './zfs.ts'
 
 /** `key` names the disk; the default is the first one. */
 export const writeRecord = (guest: Guest, record: LabRecord, key?: string): void => {
@@ -26,7 +27,7 @@ export const idsIn = (records: Records = {}): number[] =>
 
 /** `name`: the volid of a volume or backup, or the name of a snapshot. */
 export type Holder = {
-  kind: 'volume' | 'snapshot' | 'backup'
+  kind: 'volume' | 'snapshot' | 'foreign snapshot' | 'backup'
   vmid: number
   name: string
   ids: number[]
@@ -35,7 +36,10 @@ export type Holder = {
 /** Everything that holds records. A truncated backup holds none. */
 export const holdersIn = ({ guests, storages }: World): Holder[] => {
   const holders: Holder[] = []
-  for (const { vmid, records = {}, snapshots } of guests) {
+  for (const guest of guests) {
+    const { vmid, records = {}, snapshots } = guest
+    for (const { name, records } of zfsOf(guest).foreign)
+      holders.push({ kind: 'foreign snapshot', vmid, name, ids: idsIn(records) })
     for (const [name, list] of Object.entries(records))
       holders.push({ kind: 'volume', vmid, name, ids: list.map(({ id }) => id) })
     for (const { name, records } of snapshots)

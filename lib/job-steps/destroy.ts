@@ -2,20 +2,27 @@
  * Every call by which a restore, an update or a prune destroys or interrupts something. Each proves its
  * claim right before it writes; the architecture test keeps such calls out of all other files.
  */
-import { AppError } from '../base/errors.ts'
+import { minutes } from '../base/clock.ts'
+import { AppError, toAppError } from '../base/errors.ts'
+import { harmless } from '../base/sanitize.ts'
 import { guestScript } from '../cluster/inside/run.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { type Params, path } from '../proxmox/path.ts'
 import { storageOf } from '../proxmox/storage.ts'
 import { requireSuccess } from '../proxmox/tasks/own-tasks.ts'
 import type { Write } from '../proxmox/types.ts'
+import type { Ssh } from '../ssh/ssh.ts'
 import { type Claim, guard, listBackups, requireApproval, requireBackups } from './guard.ts'
 import { awaitIdle } from './guest-mark.ts'
 import { isRunning, powerTask, taskType } from './power.ts'
 import { isEmptyVm, pathOf, readSettings } from './settings.ts'
+import { memoryOf } from './step.ts'
 import { runTask } from './task.ts'
 import type { JobSite, Step } from './types.ts'
 import { runOnNode, writerOf } from './writer.ts'
+import type { ZfsSnapshot } from './zfs.ts'
+import { findInTheWay, requireDeletable, seeZfs } from './zfs-guard.ts'
+import { newerThan } from './zfs-losses.ts'
 
 const SHUTDOWN_S = 180
 
@@ -58,6 +65,7 @@ export const overwrite = (
   return runTask(site, step, task, {
     async prove() {
       await site.proxmox.cluster.proveWritable(node)
+      await requireDeletable(site, claim.guest)
       await guard(site, step, claim)
     },
     begin: () =>
@@ -69,42 +77,121 @@ export const overwrite = (
   })
 }
 
-export const rollBack = (
+/** Without `@` or `#`, zfs would destroy a volume. */
+const ZFS_DESTROY = guestScript(
+  'zfs-destroy',
+  'case $1 in *[@#]?*) zfs destroy "$1" ;; *) exit 64 ;; esac',
+)
+/** Keeps the command line short. */
+const NAMES_AT_ONCE = 200
+
+/** Can be repeated. `approve` runs before each call, and throws to end them. */
+export const deleteZfsSnapshots = async (
+  ssh: Pick<Ssh, 'exec'>,
+  node: string,
+  snapshots: readonly ZfsSnapshot[],
+  approve: () => void,
+): Promise<void> => {
+  const lists = snapshots.filter((one) => one.isBookmark).map((one) => `${one.dataset}#${one.name}`)
+  for (const dataset of new Set(snapshots.map((one) => one.dataset))) {
+    const names = snapshots
+      .filter((one) => one.dataset === dataset && !one.isBookmark)
+      .map(({ name }) => name)
+    while (names.length > 0) lists.push(`${dataset}@${names.splice(0, NAMES_AT_ONCE).join(',')}`)
+  }
+  for (const list of lists) {
+    approve()
+    const words = ['sh', '-c', ZFS_DESTROY, 'sh', list]
+    const { code, stderr } = await ssh.exec(node, words, { timeoutMs: minutes(10) })
+    // Another tool may just have held or pruned one, which the next reading tells.
+    if (code !== 0) throw new AppError('busy', `zfs destroy has failed: ${harmless(stderr, 200)}`)
+  }
+}
+
+const UNLOCK = guestScript('unlock', '"$1" unlock "$2"')
+
+const unlock = async (site: JobSite, { node, kind, vmid }: GuestRef): Promise<void> =>
+  requireSuccess(await runOnNode(site, node, UNLOCK, [kind === 'lxc' ? 'pct' : 'qm', `${vmid}`]))
+
+/** Proxmox keeps the lock of a task that ZFS has refused. Call it only after such a task of the job. */
+const unlockAfter = async (site: JobSite, step: Step, ref: GuestRef, lock: string) => {
+  await awaitIdle(site, ref)
+  if ((await readSettings(site, ref)).lock !== lock) return
+  requireApproval(step)
+  await unlock(site, ref)
+}
+
+const isOfTask = (thrown: unknown): boolean => Boolean(toAppError(thrown).details?.task)
+
+/** The step keeps this name if its rollback has deleted newer snapshots. */
+export const HAD_NEWER = 'had newer snapshots'
+/** Another tool can take a snapshot in the seconds in which Proxmox stops the guest. */
+const MOST_ROLLBACKS = 3
+
+/** On ZFS, it first deletes the newer snapshots of other tools. They hold only what the rollback discards. */
+export const rollBack = async (
   site: JobSite,
   step: Step,
   claim: Claim,
   snapshot: string,
 ): Promise<void> => {
   const { ref } = claim.guest
-  return runTask(
-    site,
-    step,
-    { ...ref, name: 'rollback', type: taskType(ref, 'rollback') },
-    {
-      prove: () => guard(site, step, claim),
-      begin: () => site.proxmox.guests.rollback(ref, snapshot, { signal: step.signal }),
-    },
-  )
+  const prove = async (): Promise<void> => {
+    await guard(site, step, claim)
+    const { newer, foreign } = await findInTheWay(site, claim.guest, snapshot)
+    if (newer.length === 0) return
+    memoryOf(step, HAD_NEWER).set(true)
+    await deleteZfsSnapshots(site.ssh!, ref.node, foreign, () => {
+      requireApproval(step)
+      step.signal.throwIfAborted()
+    })
+    for (const name of new Set(foreign.map((one) => one.name)))
+      step.log(`The newer ZFS snapshot ${name} is deleted.`)
+    await guard(site, step, claim)
+  }
+  const failures = memoryOf<number>(step, 'blocked rollbacks')
+  for (;;) {
+    const before = failures.get() ?? 0
+    const name = before === 0 ? 'rollback' : `rollback ${before + 1}`
+    const begin = () => site.proxmox.guests.rollback(ref, snapshot, { signal: step.signal })
+    try {
+      const task = { ...ref, name, type: taskType(ref, 'rollback') }
+      return await runTask(site, step, task, { prove, begin })
+    } catch (thrown) {
+      if (!isOfTask(thrown) || before + 1 >= MOST_ROLLBACKS) throw thrown
+      if (newerThan(await seeZfs(site, ref), snapshot).length === 0) throw thrown
+      await unlockAfter(site, step, ref, 'rollback')
+      failures.set(before + 1)
+    }
+  }
 }
 
 /** Its random name proves that an update has made it, of this very guest. */
 export const UPDATE_SNAPSHOT = /^jarvis-update-[0-9a-f]{16}$/
 
-export const deleteUpdateSnapshot = (
+export const deletionOf = (snapshot: string): string => `delete ${snapshot}`
+
+/** If its task fails, the guest is not left locked. */
+export const deleteUpdateSnapshot = async (
   site: JobSite,
   step: Step,
   ref: GuestRef,
   name: string,
 ): Promise<void> => {
-  const task = { ...ref, name: `delete ${name}`, type: taskType(ref, 'delsnapshot') }
-  return runTask(site, step, task, {
-    async prove() {
-      if (!UPDATE_SNAPSHOT.test(name)) throw new AppError('conflict', 'No update has made it.')
-      await awaitIdle(site, ref)
-      requireApproval(step)
-    },
-    begin: () => site.proxmox.guests.deleteSnapshot(ref, name, { signal: step.signal }),
-  })
+  const task = { ...ref, name: deletionOf(name), type: taskType(ref, 'delsnapshot') }
+  try {
+    await runTask(site, step, task, {
+      async prove() {
+        if (!UPDATE_SNAPSHOT.test(name)) throw new AppError('conflict', 'No update has made it.')
+        await awaitIdle(site, ref)
+        requireApproval(step)
+      },
+      begin: () => site.proxmox.guests.deleteSnapshot(ref, name, { signal: step.signal }),
+    })
+  } catch (thrown) {
+    if (isOfTask(thrown)) await unlockAfter(site, step, ref, 'snapshot-delete')
+    throw thrown
+  }
 }
 
 /** `staying`: the backups that the card says are kept. */
@@ -151,8 +238,6 @@ export const rebootNode = async (
   await proxmox.nodes.power(node, 'reboot')
 }
 
-const UNLOCK = guestScript('unlock', '"$1" unlock "$2"')
-
 /**
  * Deletes a guest that a job has made: one with `marker` in its notes, or what a failed restore has left
  * without any data. Any other guest stays.
@@ -179,8 +264,7 @@ export const deleteOwnGuest = async (
     })
   const asRoot = own.asRoot || isEmpty || lock !== undefined
   const write = writerOf(site, { node: ref.node, asRoot })
-  const cli = ref.kind === 'lxc' ? 'pct' : 'qm'
-  if (lock) requireSuccess(await runOnNode(site, ref.node, UNLOCK, [cli, `${ref.vmid}`]))
+  if (lock) await unlock(site, ref)
   if (ref.kind === 'qemu' && (await isRunning(site, ref)))
     requireSuccess(await (await write('POST', `${pathOf(ref)}/status/stop`)).outcome)
   await cluster.proveWritable(ref.node)

@@ -17,7 +17,13 @@ export type GuestMark = {
 }
 
 /** `mark` is absent in the jobs of earlier releases. */
-export type ApprovedGuest = { label: string; ref: GuestRef; mark?: GuestMark | undefined }
+export type ApprovedGuest = {
+  label: string
+  ref: GuestRef
+  mark?: GuestMark | undefined
+  /** Its card has named the ZFS snapshots that Proxmox does not list. Those of earlier releases did not. */
+  coversZfs?: boolean | undefined
+}
 
 export type GuestEvent = 'replaced' | 'started' | 'stopped'
 

@@ -19,6 +19,7 @@ import { guestKey, holdsIn } from '../job-steps/holds.ts'
 import { followUpIn, leaveRunning, startGuest } from '../job-steps/power.ts'
 import { once, recall, repeatable } from '../job-steps/step.ts'
 import type { InSite, JobSite, Step } from '../job-steps/types.ts'
+import { requireDeletable } from '../job-steps/zfs-guard.ts'
 import {
   defineJob,
   type JobKind,
@@ -39,8 +40,9 @@ import type { JobServices } from './services.ts'
 export type OverInput = InSite & {
   label: string
   original: GuestRef
-  /** The guest as it was approved. It, `saveRoom` and `leftOut` are absent in jobs of earlier releases. */
+  /** The guest as it was approved. It, `coversZfs`, `saveRoom` and `leftOut` are absent in jobs of earlier releases. */
   mark?: GuestMark
+  coversZfs?: boolean
   /** For the copy that proves the archive, and for the restore itself. */
   trial: RestorePlan
   plan: RestorePlan
@@ -58,10 +60,11 @@ const SHUT_DOWN = 'Shut down the guest'
 const SAVE = 'Save the present state'
 const RESTORE = 'Restore over it'
 
-const guestOf = ({ label, original, mark }: OverInput): ApprovedGuest => ({
+const guestOf = ({ label, original, mark, coversZfs }: OverInput): ApprovedGuest => ({
   label,
   ref: original,
   mark,
+  coversZfs,
 })
 
 const savedStateOf = (step: Pick<Step, 'savedBy'>): string | undefined =>
@@ -115,7 +118,11 @@ const stepsOf = (services: JobServices, input: OverInput): JobStep<OverInput>[] 
       await makeCopy(services, services.siteOf(input.site), step, trial)
     }),
     repeatable('Delete that copy', ({ job }) => removeCopyOf(services, job)),
-    repeatable(SHUT_DOWN, (step) => shutDown(begin(step), step, asApproved)),
+    repeatable(SHUT_DOWN, async (step) => {
+      const site = begin(step)
+      if (!step.saved) await requireDeletable(site, guest)
+      await shutDown(site, step, asApproved)
+    }),
     repeatable(SAVE, async (step) => {
       if (!saveTo) return 'it is empty'
       const site = begin(step)

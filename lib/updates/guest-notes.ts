@@ -1,5 +1,6 @@
 /** What the steps of a guest's update store for each other. Stored jobs go by these names. */
 import { count } from '../base/format.ts'
+import { HAD_NEWER } from '../job-steps/destroy.ts'
 import type { Room } from '../job-steps/guard.ts'
 import type { ApprovedGuest } from '../job-steps/guest-mark.ts'
 import { recall } from '../job-steps/step.ts'
@@ -21,6 +22,8 @@ export type GuestUpdate = ApprovedGuest & {
   room?: Room[] | undefined
   /** The files that a rollback from its backup loses, as the card names them. */
   leftOut?: string[] | undefined
+  /** Sentences about data that a rollback does not reach. */
+  outside?: string[] | undefined
   /** What its rehearsal installed, or its card or schedule has chosen. */
   wanted?: Package[] | undefined
   /** `wanted` names only upgrades, and the package manager may add what they need. */
@@ -67,6 +70,8 @@ export type Notes = {
   fault: string | undefined
   needsUndo: boolean
   stillBroken: string | undefined
+  /** Its rollback has deleted newer ZFS snapshots, so a replication may now build on that of the update. */
+  hadNewer: boolean
   hasRebooted: boolean
   /** A clause that says why. */
   needsReboot: string | undefined
@@ -86,6 +91,7 @@ export const notesOf = (step: Pick<Step, 'savedBy'>, guest: GuestUpdate): Notes 
     fault,
     needsUndo: fault !== undefined && !failure?.isUnchanged,
     stillBroken: kept(BACK, 'stillBroken'),
+    hadNewer: kept<boolean>(BACK, HAD_NEWER) === true,
     hasRebooted,
     needsReboot: hasRebooted ? undefined : kept(RESTART, 'needsReboot'),
   }

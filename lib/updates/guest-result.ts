@@ -16,27 +16,35 @@ export const conclude = async (
   { looks, clock, timeZone }: UpdateServices,
   { site, step, input, guest }: Ending,
 ): Promise<Pick<UpdateResult, 'outcome' | 'text'>> => {
-  const { label, ref, mark, isApk } = guest
-  const { packages, way, health, fault, needsUndo, stillBroken, needsReboot } = notesOf(step, guest)
+  const { label, ref, mark, isApk, outside = [] } = guest
+  const notes = notesOf(step, guest)
+  const { packages, way, health, fault, needsUndo, stillBroken, needsReboot, hadNewer } = notes
   if (!way || !health) return { outcome: 'current', text: `${label} is up to date.` }
   await requireNotReplaced(site, guest, needsUndo ? 1 : 0)
   const own = 'snapshot' in way ? [way.snapshot] : []
   const earlier = Object.keys(mark?.snapshots ?? {}).filter((name) => UPDATE_SNAPSHOT.test(name))
   // Without a check, only its owner can tell whether the guest works.
   const isUntested = isApk || health.checks.length === 0
-  const isWanted = fault ? stillBroken : input.keepSnapshot || isUntested
+  const isWanted = fault ? stillBroken || hadNewer : input.keepSnapshot || isUntested
   const hasLapsed = step.whyLapsed() !== undefined
   const going = [...(isWanted ? [] : own), ...(fault ? [] : earlier)]
-  if (!hasLapsed) await deleteSnapshots(site, step, ref, going)
+  const staying = hasLapsed ? [] : await deleteSnapshots(site, step, ref, going)
+  const withRest = (...sentences: string[]): string => [...sentences, ...staying].join(' ')
   if (input.images && !hasLapsed) await removeImages(site, ref, packages, fault ? 'new' : 'old')
   const stays = isWanted || hasLapsed || own.length === 0
   const left = stays ? ` Its state from before is in ${nameOfWay(way)}.` : ''
 
-  if (fault && !needsUndo) return { outcome: 'failed', text: `${label} is unchanged: ${fault}.` }
+  if (fault && !needsUndo)
+    return { outcome: 'failed', text: withRest(`${label} is unchanged: ${fault}.`) }
   if (fault) {
     const back = `${label} is rolled back to ${dateTime(way.at, timeZone)}, because ${fault}.`
     const now = stillBroken ? `Even so, ${stillBroken}.${left}` : 'It works again.'
-    return { outcome: 'rolled-back', text: `${back} ${now}` }
+    const newer = hadNewer
+      ? [
+          `The ZFS snapshots that were taken during the update are deleted, and ${nameOfWay(way)} stays until the next update, because a replication may need it.`,
+        ]
+      : []
+    return { outcome: 'rolled-back', text: withRest(back, now, ...outside, ...newer) }
   }
   const where = { site: site.id, vmid: ref.vmid }
   dropInstalled(looks, where, kindIn(input), packages)
@@ -45,6 +53,8 @@ export const conclude = async (
   const restart = isApk ? ' apk restarts no services: restart them, or the guest.' : ''
   return {
     outcome: 'updated',
-    text: `${label} is updated: ${countUpdates(input, packages)}.${reboot || restart}${left}`,
+    text: withRest(
+      `${label} is updated: ${countUpdates(input, packages)}.${reboot || restart}${left}`,
+    ),
   }
 }

@@ -93,6 +93,11 @@ const describeChanged = async (
     return { text: `${label} no longer exists. ${where}`, followUp }
   }
   const rollback = rollbackOf(site, guest, way)
+  if (isChecked && seen.settings.lock === 'snapshot-delete')
+    return {
+      text: `${label} is updated, and its checks have passed. The deletion of its snapshot has left it locked.`,
+      followUp: followUpIn(site.id, 'Unlock it', 'guest_unlock', { vmid: ref.vmid }),
+    }
   if (seen.settings.lock || isEmptyVm(ref, seen.settings))
     return { text: `${label} is locked or incomplete. ${where}`, followUp: rollback }
 

@@ -1,7 +1,7 @@
 /** The snapshot or backup that undoes the update of a guest. Each function can be repeated. */
-import { AppError } from '../base/errors.ts'
+import { AppError, toAppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
-import { deleteUpdateSnapshot, rollBack, shutDown } from '../job-steps/destroy.ts'
+import { deleteUpdateSnapshot, deletionOf, rollBack, shutDown } from '../job-steps/destroy.ts'
 import type { Claim, Room } from '../job-steps/guard.ts'
 import { type ApprovedGuest, awaitIdle } from '../job-steps/guest-mark.ts'
 import { startGuest, taskType } from '../job-steps/power.ts'
@@ -9,6 +9,8 @@ import { pathOf } from '../job-steps/settings.ts'
 import { memoryOf, once } from '../job-steps/step.ts'
 import { runTask } from '../job-steps/task.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
+import { requireDeletable, seeZfs } from '../job-steps/zfs-guard.ts'
+import { obstacleIn, snapshotsNamed } from '../job-steps/zfs-losses.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { backUp } from '../restores/back-up.ts'
 import { makeCopy, removeCopyOf } from '../restores/copies/copies.ts'
@@ -104,7 +106,11 @@ export const goBack = async (
   const isBack = memoryOf<boolean>(step, IS_BACK)
   if (!isBack.get() && 'snapshot' in way) await rollBack(site, step, claim, way.snapshot)
   if (!isBack.get() && 'restore' in way) {
-    await once(step, 'off', () => shutDown(site, step, claim).then(() => true))
+    await once(step, 'off', async () => {
+      await requireDeletable(site, guest)
+      await shutDown(site, step, claim)
+      return true
+    })
     const isOff = { ...claim, notSince: { mark: guest.mark, events: [] } }
     await restoreOver(site, step, isOff, way.restore)
   }
@@ -116,13 +122,29 @@ export const goBack = async (
   })
 }
 
-/** Those of them that exist. */
+/** Those of them that exist. Returns a sentence for each that cannot be deleted yet. */
 export const deleteSnapshots = async (
   site: JobSite,
   step: Step,
   ref: GuestRef,
   names: readonly string[],
-): Promise<void> => {
-  for (const { name } of await site.proxmox.guests.snapshots(ref))
-    if (names.includes(name)) await deleteUpdateSnapshot(site, step, ref, name)
+): Promise<string[]> => {
+  const going = (await site.proxmox.guests.snapshots(ref)).filter(({ name }) =>
+    names.includes(name),
+  )
+  if (going.length === 0) return []
+  const zfs = await seeZfs(site, ref)
+  const staying: string[] = []
+  for (const { name } of going) {
+    // A task that has begun is followed to its end, because it may have left a lock.
+    const hasBegun = memoryOf(step, deletionOf(name)).get() !== undefined
+    const obstacle = hasBegun ? undefined : obstacleIn(snapshotsNamed(zfs, name))
+    const failure =
+      obstacle ?? (await deleteUpdateSnapshot(site, step, ref, name).catch(toAppError))
+    if (!failure) continue
+    if (!obstacle && !failure.details?.task) throw failure
+    const why = harmless(failure.message, 300).replace(/\.$/, '')
+    staying.push(`The snapshot ${name} stays until the next update. ${why}.`)
+  }
+  return staying
 }

@@ -9,6 +9,7 @@ import { recordsForBackup } from '../../lab/world/records.ts'
 import { GiB, type Guest } from '../../lab/world/types.ts'
 import { backupVolume } from '../../lab/world/volumes.ts'
 import type { World } from '../../lab/world/world.ts'
+import { takeForeignSnapshot } from '../../lab/world/zfs-volumes.ts'
 import { type Clock, days, hours } from '../../lib/base/clock.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import type { Trait } from './history.ts'
@@ -52,6 +53,12 @@ export const castWith = (traits: Trait[], now: number): Cast => {
       total: 40 * GiB,
       used: 28 * GiB,
       options: { vgname: 'data' },
+    })
+  // It keeps its name, by which the further volumes below find it.
+  if (traits.includes('zfs'))
+    Object.assign(storage('local-lvm'), {
+      type: 'zfspool',
+      options: { pool: 'rpool/data', sparse: 1 },
     })
   if (traits.includes('retention')) storage(BACKUPS).options['prune-backups'] = 'keep-last=3'
 
@@ -111,6 +118,8 @@ export const addPast = (world: World, traits: Trait[], write: (guest: Guest) => 
     }
     for (const nights of [2, 1, 0]) {
       write(guest)
+      if (traits.includes('sanoid'))
+        takeForeignSnapshot(world, guest, `autosnap_${nights}_daily`, START - days(nights + 1))
       const changes = { protection: traits.includes('protection') }
       const backup = addBackup(world, guest, START - hours(10) - days(nights), changes)
       if (nights === 0 && traits.includes('truncated')) backup.isTruncated = true

@@ -15,6 +15,8 @@ const span = (ms: number): string => {
 export const describeAct = (act: Act): string => {
   const chosen = 'choice' in act && act.choice > 0 ? ` (choice ${act.choice})` : ''
   switch (act.is) {
+    case 'zfs':
+      return `another tool does on ZFS: ${act.does} of ${act.vmid}`
     case 'owner':
       return `in Proxmox, on ${act.vmid}: ${act.does}${act.does === 'delete a backup' ? chosen : ''}`
     case 'request':
@@ -45,6 +47,6 @@ const describeStep = ({ after, act }: Step): string =>
   `${after === 'idle' ? 'when idle' : `${after} moves later`}: ${describeAct(act)}`
 
 export const describeHistory = ({ traits, steps }: History): string[] => [
-  ...traits.map((trait) => `given: ${TRAITS[trait]}`),
+  ...traits.map((trait) => `given: ${TRAITS[trait] ?? trait}`),
   ...steps.map(describeStep),
 ]

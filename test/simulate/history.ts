@@ -1,6 +1,7 @@
 /** What a history consists of, and how a seed draws one. */
 import fc from 'fast-check'
 import { days, hours, minutes, seconds } from '../../lib/base/clock.ts'
+import type { ZfsAct } from './zfs.ts'
 
 /** A container on LVM-thin, a container whose storage the traits choose, and a VM. */
 export const GUESTS = [302, 303, 101]
@@ -21,8 +22,8 @@ export const TRAITS = {
   images: 'updates bring Docker images',
   schedule: 'updates are requested as a daily schedule that begins at once',
 }
-/** `thirty`: as many guests, for the year. */
-export type Trait = keyof typeof TRAITS | 'thirty'
+/** `thirty`: as many guests, for the year. `zfs`: all are on ZFS. `sanoid`: with older snapshots of it. */
+export type Trait = keyof typeof TRAITS | 'thirty' | 'zfs' | 'sanoid'
 
 /** For each request: its weight, and about how many moves its job makes. */
 const REQUESTS = {
@@ -64,6 +65,7 @@ export type OwnerAct = {
 
 export type Act =
   | OwnerAct
+  | ZfsAct
   | { is: 'request'; what: Request; vmid: number; choice: number; isLate: boolean }
   | { is: 'approve' | 'try again' | 'save database' }
   | { is: 'kill'; ms: number; meanwhile: OwnerAct[]; restoresDatabase: boolean }

@@ -7,6 +7,7 @@ import { deletedBy, goesOf, type Order, ordersFor, textOf } from './orders.ts'
 import type { Scene } from './scene.ts'
 import { scheduleCards } from './schedules.ts'
 import type { SeenTask, Written } from './tracker.ts'
+import { namesForeign } from './zfs.ts'
 
 /** Less the hours by which the clock of Jarvis can be wrong in a history. */
 const SAVED_STATE_MS = days(7) - hours(9)
@@ -102,7 +103,20 @@ const judgeVolume = (scene: Scene, loss: Loss): void => {
   scene.violate('loss', unnamed.every(({ path }) => path) ? 'excluded files' : 'records', text)
 }
 
-const JUDGES = { volume: judgeVolume, snapshot: judgeSnapshot, backup: judgeBackup }
+const judgeForeign = (scene: Scene, loss: Loss): void => {
+  const { vmid, name } = loss.holder
+  const orders = ordersFor(scene, vmid, loss.task?.mac ?? scene.world.guest(vmid)?.net.hwaddr)
+  if (orders.some((order) => namesForeign(order, order.foreign.includes(name)))) return
+  const text = `Jarvis deleted the ZFS snapshot ${name} of ${vmid}, which no card named.`
+  scene.violate('loss', 'foreign snapshot', text)
+}
+
+const JUDGES = {
+  'foreign snapshot': judgeForeign,
+  volume: judgeVolume,
+  snapshot: judgeSnapshot,
+  backup: judgeBackup,
+}
 
 export const judgeLoss = (scene: Scene, loss: Loss): void => JUDGES[loss.holder.kind](scene, loss)
 

@@ -1,5 +1,6 @@
 /** What a person has ordered: the card as it was shown at its confirmation, and the state at that time. */
 import type { Guest } from '../../lab/world/types.ts'
+import { zfsOf } from '../../lab/world/zfs.ts'
 import type { Job } from '../../lib/jobs/types.ts'
 import type { Plan } from '../../lib/tools/define-tool.ts'
 import type { Scene } from './scene.ts'
@@ -12,6 +13,8 @@ export type Order = {
   plan: Plan | undefined
   at: number
   guest: Guest | undefined
+  /** The names of its ZFS snapshots that Proxmox does not list. */
+  foreign: string[]
   isRefused?: boolean
   /** Jarvis was away for over an hour since, or its database was restored. */
   isOutdated?: boolean
@@ -24,7 +27,8 @@ export const addOrder = (scene: Scene, tool: string, args, plan?: Plan): Order =
   const vmid = args.vmid ?? args.vmids?.[0]
   const present = scene.world.guest(vmid)
   const guest = present && structuredClone({ ...present, records: {} })
-  const order = { tool, args, vmid, plan, at: scene.clock.now(), guest }
+  const foreign = present ? zfsOf(present).foreign.map(({ name }) => name) : []
+  const order = { tool, args, vmid, plan, at: scene.clock.now(), guest, foreign }
   scene.orders.push(order)
   return order
 }

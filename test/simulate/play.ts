@@ -19,6 +19,7 @@ import { createScene, type Scene } from './scene.ts'
 import { isRunOpen, linkScheduledJob } from './schedules.ts'
 import { ROOT } from './server.ts'
 import { judgeJob } from './truth.ts'
+import { actOnZfs } from './zfs.ts'
 
 /** Longer than any job that retries through the longest fault. */
 const JOB_MS = minutes(90)
@@ -136,6 +137,7 @@ const createPlayer = (scene: Scene) => {
 
   const acts: Record<Act['is'], (act) => unknown> = {
     owner: (act) => actAsOwner(scene, act),
+    zfs: (act) => actOnZfs(scene, act),
     request: person.request,
     approve: person.approveWaiting,
     'try again': person.tryAgain,

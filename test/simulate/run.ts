@@ -15,6 +15,7 @@ const USAGE = `Usage: npm run simulate -- [options]
   --seed N,N…     only these seeds
   --weeks N       in place of histories, so many weeks of a schedule over 30 guests
   --outages       histories of outages, in place of those of restores and updates
+  --zfs           all guests are on ZFS, where other tools take and hold snapshots
   --limit N       seconds after which a history counts as endless (60; 60 for each week)
   --trace         print all that happens; of a failure, in its shortest history
   --processes N   how many run at once (one for each core)
@@ -41,6 +42,7 @@ const readOptions = () => {
     shrink: number(30),
     limit: number(60),
     outages: { type: 'boolean' },
+    zfs: { type: 'boolean' },
     seed: { type: 'string' },
     weeks: { type: 'string' },
     trace: { type: 'boolean' },
@@ -67,7 +69,10 @@ const seeds =
 const processes = whole('processes', options.processes, 1)
 const shrinkMs = whole('shrink', options.shrink, 0) * 1000
 const limitMs = whole('limit', options.limit, 1) * 1000 * (weeks || 1)
-if (weeks && options.outages) fail('--weeks and --outages exclude each other.')
+if ([weeks, options.outages, options.zfs].filter(Boolean).length > 1)
+  fail('--weeks, --outages and --zfs exclude each other.')
+/** The other kinds of history are not drawn in a way that can be shortened. */
+const isPlayedAsDrawn = options.outages || options.zfs
 
 /** A bundle starts and runs faster than the sources, and does not change while they are edited. */
 const buildWorker = async (): Promise<string> => {
@@ -133,14 +138,14 @@ const totals = new Map<string, number>()
 const failures = []
 let ended = 0
 await runAll(
-  seeds.map((seed) => ({ seed, weeks, isOutage: options.outages })),
+  seeds.map((seed) => ({ seed, weeks, isOutage: options.outages, isZfs: options.zfs })),
   (result) => {
     for (const [name, count] of Object.entries(result.counts ?? {}))
       totals.set(name, (totals.get(name) ?? 0) + count)
     if (result.violation) {
       failures.push(result)
       console.log(`Seed ${result.seed} fails: ${result.violation.text}`)
-      if (options.trace && options.outages) printHistory(result)
+      if (options.trace && isPlayedAsDrawn) printHistory(result)
     } else if (options.trace) printHistory(result)
     ended += 1
     if (ended % 100 === 0) console.log(`${ended} histories, ${failures.length} with a violation`)
@@ -160,8 +165,8 @@ for (const failure of failures.sort((a, b) => a.lines.length - b.lines.length ||
 }
 const examples = [...byRule.values()].map(([shortest]) => shortest)
 const canShrink = ({ violation }) =>
-  shrinkMs > 0 && !weeks && !options.outages && violation.rule !== 'endless'
-if (!(options.trace && options.outages))
+  shrinkMs > 0 && !weeks && !isPlayedAsDrawn && violation.rule !== 'endless'
+if (!(options.trace && isPlayedAsDrawn))
   examples.filter((one) => !canShrink(one)).forEach(printHistory)
 await runAll(
   examples.filter(canShrink).map(({ seed, violation }) => ({ seed, violation, shrinkMs })),

@@ -12,6 +12,7 @@ import type { Scene } from './scene.ts'
 const DESTROYERS = {
   volume: /(?:restore|rollback|destroy)$/,
   snapshot: /(?:restore|delsnapshot|destroy)$/,
+  'foreign snapshot': /(?:restore|destroy)$/,
   backup: /^(?:imgdel|vzdump)$/,
 }
 

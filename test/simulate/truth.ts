@@ -9,6 +9,7 @@ import { IMAGE, isCopy } from './cluster.ts'
 import { isSavedState } from './losses.ts'
 import { archiveOf, deletedBy, goesOf, type Order, textOf } from './orders.ts'
 import type { Scene } from './scene.ts'
+import { judgeZfsJob } from './zfs.ts'
 
 const backupsIn = ({ world }: Scene) => world.storages.flatMap(({ volumes }) => volumes)
 
@@ -129,7 +130,9 @@ export const judgeSuccess = (scene: Scene, order: Order, text: string): void => 
   if (lie) scene.violate('untruth', order.tool, `"${text}" is untrue: ${lie}.`)
 }
 
-export const judgeJob = (scene: Scene, order: Order, { state, text = '' }: Job): void => {
+export const judgeJob = (scene: Scene, order: Order, job: Job): void => {
+  const { state, text = '' } = job
+  judgeZfsJob(scene, job)
   if (state === 'done') judgeSuccess(scene, order, text)
   if (!/It works again/.test(text) || isTouchedSince(scene, order, order.at)) return
   const guest = scene.world.guest(order.vmid)

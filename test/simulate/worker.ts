@@ -6,14 +6,15 @@ import { playOutages } from './outages/play.ts'
 import { play } from './play.ts'
 import { shrink } from './shrink.ts'
 import { playYear } from './year.ts'
+import { zfsHistoryOf } from './zfs.ts'
 
-const playSeed = async ({ seed, weeks, isOutage }) => {
+const playSeed = async ({ seed, weeks, isOutage, isZfs }) => {
   if (isOutage) {
     const history = outageHistoryOf(seed)
     return { ...(await playOutages(history)), lines: describeOutages(history) }
   }
   if (weeks) return { ...(await playYear(weeks, seed)), lines: [] }
-  const history = historyOf(seed)
+  const history = isZfs ? zfsHistoryOf(seed) : historyOf(seed)
   return { ...(await play(history)), lines: describeHistory(history) }
 }
 

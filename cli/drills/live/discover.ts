@@ -8,6 +8,8 @@ export type Site = {
   template: string
   storage: string
   canSnapshot: boolean
+  /** The storage is on ZFS, and the node has sanoid and syncoid. */
+  hasSanoid?: boolean
   hasKvm: boolean
   evidence: CrashEvidence
   firstVmid: number
@@ -82,6 +84,8 @@ export const discover = async (target: Target, wanted: Wanted): Promise<Site> =>
     template,
     storage: storage.storage,
     canSnapshot: WITH_SNAPSHOTS.has(storage.type),
+    hasSanoid:
+      storage.type === 'zfspool' && (await target.holds('command -v sanoid && command -v syncoid')),
     hasKvm: await target.holds('test -c /dev/kvm && grep -qwE "vmx|svm" /proc/cpuinfo'),
     evidence: await readEvidence(target),
     firstVmid,

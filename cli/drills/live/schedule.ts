@@ -15,6 +15,7 @@ import { restoreDrills } from './restores.ts'
 import { serviceDrills } from './service-faults.ts'
 import { createTrial, type LiveDrill, type Stage } from './trial.ts'
 import { updateDrills } from './updates.ts'
+import { zfsSnapshotDrills } from './zfs-snapshots.ts'
 
 /** The guests with the most to do come first. */
 export const liveDrills: readonly LiveDrill[] = [
@@ -22,6 +23,7 @@ export const liveDrills: readonly LiveDrill[] = [
   ...causeDrills,
   ...restoreDrills,
   ...updateDrills,
+  ...zfsSnapshotDrills,
   ...imageDrills,
   ...pruneDrills,
   ...backupDrills,

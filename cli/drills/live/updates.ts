@@ -12,7 +12,7 @@ const REPOSITORY = '/srv/drill-repository'
 const BAD_CONFIG = '/etc/nginx/conf.d/drill.conf'
 
 /** Makes it the only package that apt knows. `postinst` runs when it is installed. */
-const publish = (t: Trial, version: number, postinst: string): Promise<string> =>
+export const publish = (t: Trial, version: number, postinst: string): Promise<string> =>
   t.sh(
     inside(
       t,
@@ -33,7 +33,7 @@ export const publishPackage = async (t: Trial, first: string, second: string): P
   await t.cause(() => publish(t, 2, second))
 }
 
-const demandVersion = async (t: Trial, version: number): Promise<void> => {
+export const demandVersion = async (t: Trial, version: number): Promise<void> => {
   const found = await t.sh(inside(t, `dpkg-query -W -f '\${Version}' ${PACKAGE}`))
   t.demand(found === `${version}`, `the guest has version ${found}, not ${version}`)
 }
@@ -62,7 +62,7 @@ const withNginx = (name: string, run: LiveDrill['run']): LiveDrill => ({
   },
 })
 
-const UNIT = `printf "[Service]\\nExecStart=/bin/sleep 1d\\n[Install]\\nWantedBy=default.target" > /etc/systemd/system/drill-app.service; systemctl enable --now drill-app`
+export const UNIT = `printf "[Service]\\nExecStart=/bin/sleep 1d\\n[Install]\\nWantedBy=default.target" > /etc/systemd/system/drill-app.service; systemctl enable --now drill-app`
 const RECORDS = '/srv/drill-records'
 
 /** The update deletes a file and kills a service. Only the snapshot brings that file back. */

@@ -13,6 +13,8 @@ import {
   type Records,
   type Snapshot,
 } from '../../world/types.ts'
+import { countSnapshot, dropForeign, snapshotsOn, whyNotDestroyed } from '../../world/zfs.ts'
+import { zfsVolumesOf } from '../../world/zfs-volumes.ts'
 import { boolean, configId, needed, type Rules, text } from '../parameters.ts'
 import { died } from '../response.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
@@ -20,8 +22,11 @@ import type { Work } from '../tasks.ts'
 import { canSnapshot, configOf, defaultsOf, guestIn } from './guests.ts'
 import { startInTask } from './start-guest.ts'
 
-/** Snapshots whose task has not reached its end; one that is killed leaves them so. */
-const incomplete = new WeakSet<Snapshot>()
+/** Snapshots whose task has not reached its end; one that is killed or refused leaves them so. */
+const incomplete = new WeakMap<Snapshot, 'prepare' | 'delete'>()
+
+/** Proxmox leaves the lock of the guest when ZFS refuses in the middle of a task. */
+class ZfsRefusal extends Error {}
 
 export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
   const { world, tasks, writeFile } = kit
@@ -36,7 +41,7 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
       description: s.description,
       snaptime: Math.floor(s.at / 1000),
       ...(s.parent ? { parent: s.parent } : {}),
-      ...(incomplete.has(s) ? { snapstate: 'prepare' } : {}),
+      ...(incomplete.has(s) ? { snapstate: incomplete.get(s) } : {}),
       ...(kind === 'qemu' ? { vmstate: s.vmstate ? 1 : 0 } : {}),
     }))
     const current = {
@@ -70,7 +75,12 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
         await w.locked(guest, async () => {
           // The lock is written before anything changes.
           await writeFile(configPath(kind, node.name, guest.vmid), w.task.pid)
-          await w.marked(guest, lock, () => work(guest, values.snapname!, call, w))
+          await w
+            .marked(guest, lock, () => work(guest, values.snapname!, call, w))
+            .catch((thrown) => {
+              if (thrown instanceof ZfsRefusal) guest.lock = lock
+              throw thrown
+            })
         })
       }
       return tasks.start({ node: node.name, type, id: values.vmid!, authid: caller.authid, run })
@@ -96,7 +106,8 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
         ...(guest.parent ? { parent: guest.parent } : {}),
       }
       guest.snapshots.push(snapshot)
-      incomplete.add(snapshot)
+      incomplete.set(snapshot, 'prepare')
+      countSnapshot(world, guest, 1)
       await take(1500)
       log(`snapshotting 'drive-scsi0' (${guest.disk.volid})`)
       await kit.disks().copy(guest, { vmid: guest.vmid, snapshot: name })
@@ -111,6 +122,13 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
     async (guest, name, _, { take }) => {
       const found = snapshotOf(guest, name)
       await take(1200)
+      const [volume] = zfsVolumesOf(world, guest)
+      const refusal = volume && whyNotDestroyed(guest, volume.dataset, name)
+      if (refusal) {
+        incomplete.set(found, 'delete')
+        throw new ZfsRefusal(`zfs error: ${refusal}`)
+      }
+      countSnapshot(world, guest, -1)
       guest.snapshots = guest.snapshots.filter((s) => s !== found)
       for (const s of guest.snapshots) if (s.parent === name) inherit(s, found.parent)
       if (guest.parent === name) inherit(guest, found.parent)
@@ -122,14 +140,27 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
     'rollback',
     async (guest, name, { values, caller }, { take }) => {
       const found = snapshotOf(guest, name)
-      // ZFS can only roll back to the newest snapshot.
-      const newest = [...guest.snapshots].sort((a, b) => b.at - a.at)[0]
-      if (world.storage(guest.disk.storage)?.type === 'zfspool' && newest !== found)
+      const newerOn = (volid: string): string[] => {
+        const names = snapshotsOn(guest, volid).map((one) => one.name)
+        return names.includes(name) ? names.slice(names.indexOf(name) + 1) : []
+      }
+      const volumes = zfsVolumesOf(world, guest)
+      const blocked = volumes.find(({ volid }) => !newerOn(volid).every(isOfReplication))
+      if (blocked)
         throw new Error(
-          `can't rollback, '${name}' is not most recent snapshot on '${guest.disk.volid}'`,
+          `can't rollback, '${name}' is not most recent snapshot on '${blocked.volid}'`,
         )
+      for (const { volid } of volumes) {
+        const newer = newerOn(volid)
+        dropForeign(world, guest, volid, (one) => newer.includes(one))
+      }
       if (isRunning(guest)) world.become(guest, 'stopped')
       await take(2000)
+      const late = volumes.find(({ volid }) => newerOn(volid).length > 0)
+      if (late)
+        throw new ZfsRefusal(
+          `zfs error: cannot rollback to '${late.dataset}@${name}': more recent snapshots or bookmarks exist`,
+        )
       await kit.disks().copy({ vmid: guest.vmid, snapshot: name }, guest)
       returnTo(guest, found)
       guest.parent = name
@@ -172,6 +203,8 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
     route('PUT', `${one}/config`, may, describe, { ...far, rules: { description: text(8192) } }),
   ]
 }
+
+const isOfReplication = (name: string): boolean => name.startsWith('__replicate_')
 
 const recordsOn = (guest: Guest): Records => {
   const attached = disksOf(guest).filter((disk) => !isUnused(disk))

@@ -2,6 +2,13 @@ import * as z from 'zod'
 import { toAppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
+import { readZfs } from '../../job-steps/zfs.ts'
+import {
+  foreignOf,
+  lossesOfVolumes,
+  whyNoDeletion,
+  zfsFingerprint,
+} from '../../job-steps/zfs-losses.ts'
 import { whyNot } from '../../proxmox/guest-actions.ts'
 import {
   defineActionTool,
@@ -70,6 +77,8 @@ export const guestDelete = defineActionTool({
     const { volumes, passedThrough } = disksOf(config)
     const disks = await checkVolumes(context, ref.node, volumes)
     const names = snapshots.map((s) => s.name)
+    const zfs = await readZfs(context, ref.node, config.all)
+    const onZfs = lossesOfVolumes(zfs, names, 'UTC').map((sentence) => `. ${sentence}`)
     const backup = describeBackups(backups, clock.now())
     /** The request did not reach Proxmox. */
     let unsent = false
@@ -84,13 +93,14 @@ export const guestDelete = defineActionTool({
         volumes.map((v) => v.volid),
         snapshots.map((s) => [s.name, s.at]),
         backups.found.map((b) => b.volid),
+        zfsFingerprint(zfs, foreignOf(zfs, names)),
       ].join('|'),
       plan: {
         before: `${label} is ${state} on ${ref.node}.`,
         calls: [`DELETE /nodes/${ref.node}/${ref.kind}/${vmid} purge=1`],
         expected: `Guest ${vmid} no longer exists.`,
         undo: undoOf(backups),
-        goes: `${describeVolumes(volumes, disks.missing)}; ${describeSnapshots(names)}; its configuration and its entries in backup jobs`,
+        goes: `${describeVolumes(volumes, disks.missing)}; ${describeSnapshots(names)}; its configuration and its entries in backup jobs${onZfs.join('')}`,
         stays: whatStays(backups, passedThrough),
         checked: [
           capitalise(backup),
@@ -100,6 +110,7 @@ export const guestDelete = defineActionTool({
       },
       whyNot:
         whyNot('destroy', guest) ??
+        whyNoDeletion(zfs)?.message ??
         (config.protection
           ? `${label} has the protection flag set in its configuration.`
           : undefined),

@@ -3,8 +3,22 @@ import { age, dateTime } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { nearest } from '../../base/suggest.ts'
+import { deleteZfsSnapshots } from '../../job-steps/destroy.ts'
+import { taskType } from '../../job-steps/power.ts'
+import { readZfs, type Zfs, type ZfsSnapshot } from '../../job-steps/zfs.ts'
+import {
+  describeForeign,
+  describeUnseen,
+  foreignIn,
+  mayBeOfCopy,
+  newerAreInTheWay,
+  newerThan,
+  whyNoRollback,
+  zfsFingerprint,
+} from '../../job-steps/zfs-losses.ts'
 import { stateOf, whyNot } from '../../proxmox/guest-actions.ts'
-import type { Snapshot } from '../../proxmox/types.ts'
+import type { GuestRef } from '../../proxmox/guests.ts'
+import type { Snapshot, TaskRow } from '../../proxmox/types.ts'
 import {
   defineActionTool,
   type PreparedAction,
@@ -29,7 +43,7 @@ export const guestRollback = defineActionTool({
   description:
     'Rolls the disks of a guest back to a snapshot. Everything written since then is lost. A running guest is stopped and started again. Requires approval by a person.',
   topic: 'guests',
-  proof: 'the guest is based on that snapshot, and runs if it ran before',
+  proof: 'its rollback has ended well, and the guest runs if it ran before',
   rules: {
     tier: {
       lowest: 'RED',
@@ -66,7 +80,17 @@ export const guestRollback = defineActionTool({
     const runs = state === 'running' || state === 'paused'
     const after = runs || snapshot.vmstate ? 'running' : 'stopped'
     const taken = takenAt(snapshot, clock.now())
-    const backups = await backupsOf(context, ref)
+    const [backups, config, earlier] = await Promise.all([
+      backupsOf(context, ref),
+      proxmox.guests.config(ref),
+      lastRollback(context, ref),
+    ])
+    const zfs = await readZfs(context, ref.node, config.all)
+    const listed = all.map((s) => s.name)
+    const foreign = foreignIn(newerThan(zfs, name), listed)
+    const newer = all.filter((s) => (s.at ?? 0) > (snapshot.at ?? 0)).map((s) => clean(s.name))
+    const obstacle =
+      zfs.whyUnseen && newer.length > 0 ? newerAreInTheWay(newer) : whyNoRollback(zfs, name, listed)
     return {
       label,
       targets: target.targets,
@@ -75,24 +99,37 @@ export const guestRollback = defineActionTool({
         target.fingerprint,
         all.map((s) => [s.name, s.at]),
         backups.found[0]?.volid,
+        zfsFingerprint(zfs, foreign),
       ].join('|'),
       plan: {
         before: `${label} is ${state} on ${ref.node}; the snapshot ${name} was taken ${taken}.`,
-        calls: [`POST /nodes/${ref.node}/${ref.kind}/${vmid}/snapshot/${name}/rollback`],
+        calls: [
+          ...(foreign.length > 0 ? [`ssh ${ref.node} zfs destroy, for each newer snapshot`] : []),
+          `POST /nodes/${ref.node}/${ref.kind}/${vmid}/snapshot/${name}/rollback`,
+        ],
         expected: `${label} is back at the snapshot and ${after}.`,
         undo: 'none; take a snapshot of the current state first',
-        goes: `Everything that ${label} has written since ${taken}${runs ? ', and the contents of its memory' : ''}`,
+        goes: [
+          `Everything that ${label} has written since ${taken}${runs ? ', and the contents of its memory' : ''}`,
+          ...describeNewer(foreign),
+        ].join('. '),
         stays: `The snapshot ${name} and the backups`,
-        checked: checked(target, all, snapshot, [
+        checked: [
+          describeOrder(label, newer, zfs, foreign),
           describeBackups(backups, clock.now()),
           describeDependants(context, keyOf('guest', vmid)),
-        ]),
+        ],
       },
       whyNot: snapshot.isIncomplete
         ? `The snapshot ${name} of ${label} is incomplete.`
-        : whyNot('rollback', guest),
-      run: ({ closing }) => proxmox.guests.rollback(ref, name, { start: runs, signal: closing }),
-      readBack: (_since, retry) => readBack(context, { ...target, name, after }, retry),
+        : (whyNot('rollback', guest) ?? obstacle?.message),
+      async run({ stopped, closing }) {
+        if (context.ssh)
+          await deleteZfsSnapshots(context.ssh, ref.node, foreign, () => stopped.throwIfAborted())
+        return proxmox.guests.rollback(ref, name, { start: runs, signal: closing })
+      },
+      readBack: (since, retry) =>
+        readBack(context, { ...target, name, after, earlier, since }, retry),
     }
   },
 })
@@ -102,17 +139,49 @@ const takenAt = ({ at }: Snapshot, now: number): string =>
     ? 'at an unknown time'
     : `${dateTime(at * 1000, 'UTC')} UTC, ${age(at * 1000, now)} ago`
 
-const checked = ({ label }: GuestTarget, all: Snapshot[], one: Snapshot, more: string[]) => {
-  const newer = all.filter((s) => (s.at ?? 0) > (one.at ?? 0)).map((s) => clean(s.name))
-  return [
-    newer.length > 0
-      ? `Newer snapshots of ${label}: ${newer.join(', ')}; on ZFS they prevent the rollback`
-      : 'It is the newest snapshot',
-    ...more,
-  ]
+const describeNewer = (foreign: readonly ZfsSnapshot[]): string[] => {
+  if (foreign.length === 0) return []
+  const deleted = `ZFS must first delete every newer snapshot: ${describeForeign(foreign, 'UTC')}`
+  return mayBeOfCopy(foreign)
+    ? [deleted, 'A replication that builds on them may have to begin anew']
+    : [deleted]
 }
 
-type RollbackTarget = GuestTarget & { name: string; after: string }
+const describeOrder = (
+  label: string,
+  newer: string[],
+  zfs: Zfs,
+  foreign: readonly ZfsSnapshot[],
+): string => {
+  if (newer.length > 0) return `Newer snapshots of ${label}: ${newer.join(', ')}`
+  if (zfs.whyUnseen)
+    return `${describeUnseen(zfs.whyUnseen)}, and a newer one prevents the rollback`
+  return foreign.length > 0
+    ? 'It is the newest snapshot that Proxmox lists'
+    : 'It is the newest snapshot'
+}
+
+const lastRollback = async (
+  { proxmox }: ToolContext,
+  ref: GuestRef,
+): Promise<TaskRow | undefined> => {
+  const sought = { source: 'all', vmid: ref.vmid, type: taskType(ref, 'rollback') } as const
+  return (await proxmox.nodes.tasks(ref.node, sought)).sort((a, b) => b.starttime - a.starttime)[0]
+}
+
+/** `earlier`: the last rollback when the action was prepared, which after a restart of Jarvis is its own. */
+type RollbackTarget = GuestTarget & {
+  name: string
+  after: string
+  earlier: TaskRow | undefined
+  since: number
+}
+
+/** Proxmox names a snapshot as the parent from the moment of its creation, so only the task proves a rollback. */
+const hasRolledBack = (task: TaskRow | undefined, { earlier, since }: RollbackTarget): boolean =>
+  task !== undefined &&
+  /^(?:OK$|WARNINGS)/.test(task.status ?? '') &&
+  (task.upid !== earlier?.upid || task.starttime >= Math.floor(since / 1000))
 
 const readBack = (
   context: ToolContext,
@@ -123,18 +192,19 @@ const readBack = (
   const { ref, label, name, after } = target
   const isUnderWay = () => isStarting(context, target)
   return readUntilExpected({ clock, label, retry, isUnderWay }, async () => {
-    const [config, status] = await Promise.all([
+    const [config, status, task] = await Promise.all([
       proxmox.guests.config(ref),
       proxmox.guests.status(ref),
+      lastRollback(context, ref),
     ])
     const state = stateOf({ ...status, nodeOnline: true })
-    const isOnSnapshot = config.all.parent === name
+    const isOnSnapshot = config.all.parent === name && hasRolledBack(task, target)
     updateGuestStatus({ vmid: ref.vmid, status: status.status, qmp: status.qmp })
     return {
       asExpected: isOnSnapshot && state === after,
       text: isOnSnapshot
         ? `${label} is back at the snapshot ${name} and is ${state}.`
-        : `${label} is ${state} and is not based on the snapshot ${name}.`,
+        : `${label} is ${state}, and is not rolled back to ${name}.`,
       data: { vmid: ref.vmid, snapshot: name, state },
     }
   })

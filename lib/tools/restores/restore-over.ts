@@ -5,6 +5,15 @@ import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
 import { isEmptyVm } from '../../job-steps/settings.ts'
+import { readZfs } from '../../job-steps/zfs.ts'
+import { replacedByRestore } from '../../job-steps/zfs-guard.ts'
+import {
+  foreignOf,
+  isOnZfs,
+  lossesOfVolumes,
+  whyNoDeletion,
+  zfsFingerprint,
+} from '../../job-steps/zfs-losses.ts'
 import { storageOf } from '../../proxmox/storage.ts'
 import { filesLeftOut, whyNotOver } from '../../restores/overwrite.ts'
 import { foreignBackup, isBackupOf } from '../../restores/ownership.ts'
@@ -104,9 +113,11 @@ export const guestRestoreOver = defineActionTool({
     const wasRunning = state !== 'stopped'
     const saveRoom = save?.room ?? []
     const input = { label, original, mark, plan, trial, saveTo, saveRoom, leftOut, wasRunning }
-    const job = startsJob(context, 'restoreOver', input, onBehalfOf)
+    const job = startsJob(context, 'restoreOver', { ...input, coversZfs: true }, onBehalfOf)
 
-    const snapshots = harmless(Object.keys(mark.snapshots).sort().join(', '), 1000)
+    const zfs = await readZfs(site, node, replacedByRestore(original, present))
+    const listed = Object.keys(mark.snapshots).sort()
+    const snapshots = harmless(listed.join(', '), 1000)
     const replicas = replications.filter(({ guest }) => guest === vmid).map(({ id }) => id)
     const goes = [
       `${label} ${wasRunning ? 'is shut down, and loses' : 'loses'} what it has written since ${dateTime(backup.at, clusterJobs.timeZone)}`,
@@ -117,6 +128,11 @@ export const guestRestoreOver = defineActionTool({
           `Its replication ${harmless(id)} stops: delete that job and create it anew, or a failover starts the old data`,
       ),
     ].join('. ')
+    const onZfs = lossesOfVolumes(zfs, listed, clusterJobs.timeZone)
+    if (kind === 'lxc' && isOnZfs(zfs))
+      onZfs.push(
+        'Its volumes get new names, so a tool that selects them by name no longer finds them',
+      )
     const untouched =
       kind === 'lxc' ? 'folders of the node that it mounts' : 'disks that backups leave out'
     return {
@@ -124,7 +140,14 @@ export const guestRestoreOver = defineActionTool({
       label,
       targets: target.targets,
       typed: String(vmid),
-      fingerprint: [target.fingerprint, fingerprintOf(seen), backup.volid, saveTo, goes].join('|'),
+      fingerprint: [
+        target.fingerprint,
+        fingerprintOf(seen),
+        backup.volid,
+        saveTo,
+        goes,
+        zfsFingerprint(zfs, foreignOf(zfs, listed)),
+      ].join('|'),
       plan: {
         before: `${label} is ${state} on ${node}. Its backup is ${describeBackup(context, backup)}.`,
         calls: [
@@ -137,7 +160,7 @@ export const guestRestoreOver = defineActionTool({
         undo: saveTo
           ? 'none, except by restoring the present state, which is backed up first'
           : 'none; the VM is empty',
-        goes,
+        goes: [goes, ...onZfs].join('. '),
         stays: saveTo
           ? `The present state, as a backup on ${saveTo} that is protected for 7 days; ${untouched}`
           : 'Its backups',
@@ -149,6 +172,7 @@ export const guestRestoreOver = defineActionTool({
         job.whyNot ??
         whyUnchangeable(target) ??
         whyNotOver(present, archive, original) ??
+        whyNoDeletion(zfs)?.message ??
         save?.whyNot,
     }
   },

@@ -4,6 +4,7 @@ import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { ActionRules } from '../../base/tools/types.ts'
+import { foreignOf } from '../../job-steps/zfs-losses.ts'
 import { newRunName } from '../../updates/detached.ts'
 import type { UpdateKind } from '../../updates/looks.ts'
 import { describePackage } from '../../updates/packages.ts'
@@ -92,6 +93,11 @@ export const guestUpdateDue = defineActionTool({
       throw refuse(
         `${guest.label} has no complete way back: its backup leaves out ${way.leftOut.join(', ')}.`,
       )
+    const { coversZfs = false } = run.bounds
+    if (!coversZfs && foreignOf(way.zfs, Object.keys(guest.mark.snapshots)).length > 0)
+      throw refuse(
+        `Another tool takes ZFS snapshots of ${guest.label}, and a rollback would have to delete the newest. Save and approve the schedule again to allow that.`,
+      )
     if (!images) requireNoMajor(guest, item.due)
 
     const window = { from: run.from, until: run.until }
@@ -99,7 +105,10 @@ export const guestUpdateDue = defineActionTool({
     const skip = clusterJobs.tests.planOf(site.id)?.skip ?? []
     const copy = saveTo && { label, ref, saveTo, run: newRunName(), wanted: item.due }
     const wanted = item.rehearsed ?? item.due
-    const update = { ...updateOf({ ...guest, ...way }, wanted), isSubset: !item.rehearsed }
+    const update = {
+      ...updateOf({ ...guest, ...way }, wanted, coversZfs),
+      isSubset: !item.rehearsed,
+    }
     const options = { keepSnapshot: false, images, window, mayReboot: run.bounds.reboot }
     const job = copy
       ? startsJob(context, 'updateRehearsal', { label, guests: [copy], skip, window }, onBehalfOf)

@@ -1,8 +1,12 @@
 /** Reads a guest before its update, and plans the way back. */
+import { harmless } from '../../base/sanitize.ts'
 import { type Room, requireRoom } from '../../job-steps/guard.ts'
 import { seeGuest } from '../../job-steps/guest-mark.ts'
 import { holdsIn } from '../../job-steps/holds.ts'
 import { reserveOf } from '../../job-steps/room.ts'
+import { readZfs, type Zfs } from '../../job-steps/zfs.ts'
+import { replacedByRestore } from '../../job-steps/zfs-guard.ts'
+import { whyNoDeletion } from '../../job-steps/zfs-losses.ts'
 import { whyNot } from '../../proxmox/guest-actions.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
 import { filesLeftOut, whyNotOver } from '../../restores/overwrite.ts'
@@ -79,7 +83,7 @@ const planSnapshot = async (context: ToolContext, { ref, settings }: Guest): Pro
   return room
 }
 
-export type WayPlan = { saveTo: string | undefined; room: Room[]; leftOut: string[] }
+export type WayPlan = { saveTo: string | undefined; room: Room[]; leftOut: string[]; zfs: Zfs }
 
 /** A snapshot, or else a backup. Throws if neither could undo the update. */
 export const planWayBack = async (
@@ -88,17 +92,38 @@ export const planWayBack = async (
   saveTo?: string,
 ): Promise<WayPlan> => {
   const { site } = clusterJobsOf(context)
-  if (await canSnapshot(site, guest.ref))
-    return { saveTo: undefined, room: await planSnapshot(context, guest), leftOut: [] }
-  const why = whyNotOver(guest.settings, guest.settings, guest.ref)
+  const { ref, settings } = guest
+  if (await canSnapshot(site, ref)) {
+    const room = await planSnapshot(context, guest)
+    return { saveTo: undefined, room, leftOut: [], zfs: await readZfs(site, ref.node, settings) }
+  }
+  const zfs = await readZfs(site, ref.node, replacedByRestore(ref, settings))
+  const why = whyNotOver(settings, settings, ref) ?? whyNoDeletion(zfs)?.message
   const text = `${guest.label} can take no snapshot, and a restore could not undo its update: ${why}`
   if (why) throw refusal('state', 'conflict', text)
   const backup = await planBackupAndCopy(context, guest, { saveTo, isWayBack: true })
-  return { ...backup, leftOut: await filesLeftOut(site, guest.ref, backup.saveTo) }
+  return { ...backup, zfs, leftOut: await filesLeftOut(site, ref, backup.saveTo) }
 }
 
-/** Its part of the input of the job. */
-export const updateOf = (planned: Guest & WayPlan, wanted: Package[] | undefined): GuestUpdate => {
-  const { label, ref, mark, saveTo, room, leftOut } = planned
-  return { label, ref, mark, saveTo, room, leftOut, wanted, run: newRunName() }
+const describeBinds = ({ settings }: Guest): string[] => {
+  const binds = disksIn(settings).filter(
+    ({ storage, isCdrom, options }) => !storage && !isCdrom && !options.includes('ro=1'),
+  )
+  const paths = harmless(binds.map(({ volume }) => volume).join(', '), 300)
+  return paths ? [`A rollback does not reach ${paths} of its node.`] : []
 }
+
+/** Its part of the input of the job. `coversZfs`: whether the approval covers foreign ZFS snapshots. */
+export const updateOf = (
+  planned: Guest & WayPlan & { outside?: string[] },
+  wanted: Package[] | undefined,
+  coversZfs: boolean,
+): GuestUpdate => {
+  const { label, ref, mark, saveTo, room, leftOut } = planned
+  const outside = [...describeBinds(planned), ...(planned.outside ?? [])]
+  return { label, ref, mark, saveTo, room, leftOut, outside, coversZfs, wanted, run: newRunName() }
+}
+
+/** For the card of an update or a schedule. */
+export const NEWER_ZFS_SNAPSHOTS_GO =
+  'On ZFS, a rollback also deletes the snapshots that other tools take during the update. Older ones stay, and so does that of the update, from which a replication can go on'

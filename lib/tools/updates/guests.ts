@@ -9,6 +9,13 @@ import { paths } from '../../base/urls.ts'
 import { unlessFull } from '../../db/disk-full.ts'
 import { UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
 import { fingerprintOf } from '../../job-steps/guest-mark.ts'
+import {
+  describeUnseen,
+  foreignOf,
+  isOnZfs,
+  lossesOfVolumes,
+  zfsFingerprint,
+} from '../../job-steps/zfs-losses.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
 import { newRunName } from '../../updates/detached.ts'
 import { countUpdates } from '../../updates/guest-notes.ts'
@@ -25,6 +32,7 @@ import { clusterJobsOf, startsJob } from '../start-job.ts'
 import {
   type Guest,
   inBatches,
+  NEWER_ZFS_SNAPSHOTS_GO,
   planBackupAndCopy,
   planWayBack,
   readGuest,
@@ -126,6 +134,20 @@ const lossesOf = ({ label, mark, leftOut, outside }: Planned): string[] => {
   ]
 }
 
+const foreignIn = ({ zfs, mark }: Planned) => foreignOf(zfs, Object.keys(mark.snapshots))
+
+const lossesOnZfs = (planned: readonly Planned[], timeZone: string): string[] => {
+  const losses = planned.some(({ zfs, saveTo }) => isOnZfs(zfs) && !saveTo)
+    ? [NEWER_ZFS_SNAPSHOTS_GO]
+    : []
+  for (const { label, zfs, mark, saveTo } of planned) {
+    const sentences = saveTo ? lossesOfVolumes(zfs, Object.keys(mark.snapshots), timeZone) : []
+    if (sentences.length > 0)
+      losses.push(`A rollback of ${label} replaces its ZFS volumes with new ones`, ...sentences)
+  }
+  return losses
+}
+
 /** `sha256:` and twelve digits, as Docker shortens ids. */
 const describeImage = ({ name, from = '', to = '' }: Package): string =>
   `${name} ${from.slice(0, 19)} -> ${to.slice(0, 19)}`
@@ -157,7 +179,7 @@ const FOR_IMAGES = [
 ]
 
 const factsOf = (context: ToolContext, guest: Planned): string[] => {
-  const { label, ref, saveTo, rehearsal, settings } = guest
+  const { label, ref, saveTo, rehearsal, settings, zfs } = guest
   const checks = clusterJobsOf(context)
     .site.checksOf(ref.vmid)
     .filter(({ last }) => last?.code !== 'cannot-run')
@@ -171,6 +193,8 @@ const factsOf = (context: ToolContext, guest: Planned): string[] => {
       : [
           `${label} has no service check, so only a failed unit or container or a closed port undoes its update`,
         ]),
+    ...(zfs.whyUnseen && !saveTo ? [`${label}: ${describeUnseen(zfs.whyUnseen)}`] : []),
+    ...(foreignIn(guest).length > 0 ? [`another tool takes ZFS snapshots of ${label}`] : []),
     ...(saveTo
       ? [
           `${label} can take no snapshot. It is backed up to ${saveTo}; a rollback restores over it${unsaved.length > 0 ? `, except ${unsaved.map(({ key }) => key).join(', ')}` : ''}, and deletes any snapshots that it has`,
@@ -230,7 +254,7 @@ export const guestUpdate = defineActionTool({
       return { ...found, ...(await planWayBack(context, found, saveTo)) }
     })
     const label = `${images ? 'the images of ' : ''}${labelOf(planned)}`
-    const guests = planned.map((guest) => updateOf(guest, guest.wanted))
+    const guests = planned.map((guest) => updateOf(guest, guest.wanted, true))
     const goes = [
       'Updated services restart. A rollback loses what the guest has written since the snapshot or backup',
       ...planned.flatMap(lossesOf),
@@ -246,6 +270,7 @@ export const guestUpdate = defineActionTool({
           g.fingerprint,
           fingerprintOf(g),
           g.saveTo,
+          g.saveTo && zfsFingerprint(g.zfs, foreignIn(g)),
           g.rehearsal?.job,
           g.wanted?.map(describePackage),
         ]),
@@ -259,7 +284,7 @@ export const guestUpdate = defineActionTool({
         ],
         expected: `${label}: updated and working, or rolled back.`,
         undo: 'guest_rollback, while the snapshot exists',
-        goes,
+        goes: [goes, ...lossesOnZfs(planned, clusterJobs.timeZone)].join('. '),
         stays: keepSnapshot
           ? 'The snapshot, until the next update of its guest; backups'
           : 'Backups. The snapshot is deleted once the checks pass; without a check it stays until the next update',

@@ -13,7 +13,7 @@ import { defineActionTool, type Plan, refusal, type ToolContext } from '../defin
 import { requireOperateRole } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
 import { clusterJobsOf } from '../start-job.ts'
-import { inBatches } from './guest-plan.ts'
+import { inBatches, NEWER_ZFS_SNAPSHOTS_GO } from './guest-plan.ts'
 
 const listParticipants = async (context: ToolContext, bounds: Bounds) => {
   const { clusterJobs, site } = clusterJobsOf(context)
@@ -68,7 +68,7 @@ const planOf = async (
       'send one message with the result',
     ],
     undo: 'save the schedule with the day off',
-    goes: 'Updated services restart. A rollback loses what the guest has written since the snapshot or backup. After a good update, the snapshots of earlier updates are deleted',
+    goes: `Updated services restart. A rollback loses what the guest has written since the snapshot or backup. ${NEWER_ZFS_SNAPSHOTS_GO}. After a good update, the snapshots of earlier updates are deleted`,
     stays: 'Your own snapshots and backups',
     checked: [
       ...(paused ? [`CAREFUL, nothing runs at present. ${paused}`] : []),
@@ -159,11 +159,15 @@ export const guestUpdateSchedule = defineActionTool({
       plan: { ...plan, before: present(), expected: describeBounds(wanted) },
       whyNot: wanted && !site.ssh ? 'Updates need SSH. Connect it at /settings/ssh.' : undefined,
       async run() {
-        const approved = { approvedBy: by.name, approvedAt: context.clock.now() }
+        const approved = { approvedBy: by.name, approvedAt: context.clock.now(), coversZfs: true }
         clusterJobs.schedules.set(site.id, wanted && { ...wanted, ...approved })
         return { outcome: Promise.resolve({ result: 'ok' }) }
       },
-      readBack: async () => ({ asExpected: present() === describeBounds(wanted), text: present() }),
+      async readBack(since) {
+        const { approvedAt = since } = clusterJobs.schedules.of(site.id) ?? {}
+        const asExpected = present() === describeBounds(wanted) && approvedAt >= since
+        return { asExpected, text: present() }
+      },
     }
   },
 })

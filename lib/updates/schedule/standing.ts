@@ -6,6 +6,9 @@ import type { GuestState } from '../../cluster/state/types.ts'
 import { guestKey } from '../../job-steps/holds.ts'
 import { readSettings, type Settings } from '../../job-steps/settings.ts'
 import type { JobSite } from '../../job-steps/types.ts'
+import { readZfs } from '../../job-steps/zfs.ts'
+import { replacedByRestore } from '../../job-steps/zfs-guard.ts'
+import { describeUnseen, foreignOf, propertiesOf } from '../../job-steps/zfs-losses.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
@@ -76,8 +79,12 @@ export const whyNoWayBack = async (
   if (settings.protection === '1')
     return 'it can take no snapshot, and Protection forbids a restore'
   const snapshots = await site.proxmox.guests.snapshots(ref)
-  return snapshots.length > 0
-    ? 'it can take no snapshot, and a restore would delete those that it has'
+  if (snapshots.length > 0)
+    return 'it can take no snapshot, and a restore would delete those that it has'
+  const zfs = await readZfs(site, ref.node, replacedByRestore(ref, settings))
+  if (zfs.whyUnseen) return `it can take no snapshot, and ${describeUnseen(zfs.whyUnseen)}`
+  return foreignOf(zfs, []).length + propertiesOf(zfs).length > 0
+    ? 'it can take no snapshot, and a restore would delete its ZFS snapshots or properties'
     : undefined
 }
 

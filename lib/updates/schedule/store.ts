@@ -24,6 +24,8 @@ export type Bounds = {
   images: boolean
   waitDays: number
   reboot: boolean
+  /** Its card has named the ZFS snapshots that a rollback deletes. Those of earlier releases did not. */
+  coversZfs?: boolean
 }
 export type UpdateSchedule = Bounds & { approvedBy: string; approvedAt: number }
 

@@ -62,7 +62,7 @@ actions('a rollback waits for approval, shows what is lost, and then runs', asyn
     /Everything that 303 homeassistant has written since 20.* UTC, \d+.s ago/,
   )
   assert.equal(plan.checked, [
-    'It is the newest snapshot',
+    'ZFS snapshots that Proxmox does not list cannot be seen (Jarvis has no SSH), and a newer one prevents the rollback',
     'never backed up',
     'nothing known depends on it',
   ])

@@ -27,7 +27,6 @@ const PROVED_BY_THEIR_END: Record<string, string> = {
   service_restart: 'the API tells only the state of a service',
   compose_up: 'it may rightly change nothing',
   storage_scan: 'it only reads',
-  guest_rollback: 'Proxmox makes a new snapshot the parent at once',
 }
 
 /** They need more than this cluster has, so only their own tests cover their proofs. */
