@@ -5,7 +5,7 @@
 import type { Clock } from '../base/clock.ts'
 import { type Reason, reasonIn } from '../base/failure-reasons.ts'
 import { createBackupProgress, type RunningBackup } from './backup-progress.ts'
-import { type CephHealth, cephHealthReader } from './ceph-health.ts'
+import { type CephReading, cephHealthReader } from './ceph-health.ts'
 import { filled, flag, number, present, row, text } from './decode.ts'
 import { listOf, needed, objectOf, unlessMissing } from './decode-strictly.ts'
 import { type BridgePorts, bridgePorts } from './network/bridge-ports.ts'
@@ -84,8 +84,7 @@ export type NodeHealth = {
 export type ClusterHealth = {
   /** Nodes that HA has put into maintenance. */
   maintenance: ClusterCall<string[]>
-  /** Undefined: Ceph is not set up. */
-  ceph: ClusterCall<CephHealth | undefined>
+  ceph: ClusterCall<CephReading>
   storageConfigs: ClusterCall<StorageConfig[]>
   hasFirewall: ClusterCall<boolean>
 }
