@@ -4,6 +4,7 @@ import { callAsRoot } from '../proxmox/as-root.ts'
 import type { Verb } from '../proxmox/routing.ts'
 import { type Answer, failure, inGuest, type Place } from '../world/place.ts'
 import type { World } from '../world/world.ts'
+import { cephCommand } from './ceph.ts'
 import { answerTo } from './commands.ts'
 import { haMaintenance } from './ha-maintenance.ts'
 import { answerInside } from './inside-commands.ts'
@@ -34,6 +35,7 @@ const inNetworkOfGuest: Script = (args, _, world, text) => {
 const scripts: Record<string, Script> = {
   pvesh,
   'ha-maintenance': haMaintenance,
+  ceph: cephCommand,
   ...updateScripts,
   ...zfsScripts,
   unlock: ([cli = '', vmid = ''], place, world) => answerTo([cli, 'unlock', vmid], place, world),

@@ -1,25 +1,39 @@
 /** Whether Ceph can do without a node. */
 import { count } from '../base/format.ts'
-import { NO_CEPH } from './ceph-health.ts'
+import { harmless } from '../base/sanitize.ts'
+import { ceph, NO_CEPH } from './ceph-health.ts'
 import type { Proxmox } from './client.ts'
 import { flag, number, type Row, row, rows, text } from './decode.ts'
 import { unlessMissing } from './decode-strictly.ts'
 import { path } from './path.ts'
 
-type Daemon = { service: 'osd' | 'mon'; id: string }
+const SERVICES = ['osd', 'mon', 'mds'] as const
+export type CephService = (typeof SERVICES)[number]
 
-/** `/cluster/ceph/metadata` has a list of OSDs, and the monitors by `name@node`. */
-const daemonsIn = ({ osd, mon }: Row, node: string): Daemon[] => {
+/** The ids of the daemons of a node. */
+export type CephDaemons = Record<CephService, string[]>
+
+type Api = Pick<Proxmox, 'get'>
+
+/** `/cluster/ceph/metadata` has a list of OSDs, and the other daemons by `name@node`. */
+export const cephDaemonsOn = async ({ get }: Api, node: string): Promise<CephDaemons> => {
+  // A node without Ceph answers with an error, also if other nodes have it.
+  const { osd, mon, mds } = row(
+    await unlessMissing(NO_CEPH, {}, () => get('/cluster/ceph/metadata', {}, { node })),
+  )
   const isHere = (host: unknown) => text(host)?.split('.')[0]?.toLowerCase() === node.toLowerCase()
-  const osds = rows(osd).filter(({ hostname }) => isHere(hostname))
-  const monitors = Object.keys(row(mon)).map((key) => key.split('@'))
-  return [
-    ...osds.map(({ id }): Daemon => ({ service: 'osd', id: String(id) })),
-    ...monitors
+  const named = (daemons: unknown): string[] =>
+    Object.keys(row(daemons))
+      .map((key) => key.split('@'))
       .filter(([, host]) => isHere(host))
-      .map(([id = '']): Daemon => ({ service: 'mon', id })),
-  ]
+      .map(([id = '']) => id)
+  const osds = rows(osd).filter(({ hostname }) => isHere(hostname))
+  return { osd: osds.map(({ id }) => String(id)), mon: named(mon), mds: named(mds) }
 }
+
+/** `osd.0, osd.1` */
+export const nameDaemons = (service: CephService, ids: readonly string[]): string =>
+  ids.map((id) => `${service}.${harmless(id, 64)}`).join(', ')
 
 /** `active+clean+scrubbing` is clean too. The states lag behind an OSD that has just gone down. */
 const whyUnclean = ({ pgmap, osdmap }: Row): string | undefined => {
@@ -33,23 +47,30 @@ const whyUnclean = ({ pgmap, osdmap }: Row): string | undefined => {
   return clean < total ? `only ${clean} of ${total} placement groups of Ceph are clean` : undefined
 }
 
-/** Continues a sentence. Undefined if the node has no part in Ceph, or may go down. */
+/**
+ * Continues a sentence. Undefined if the node has no part in Ceph, or may go down. Ceph answers for the
+ * set that it is given, and the API passes only one id, so `canStopTogether` asks about several.
+ */
 export const whyCephNeeds = async (
-  { get }: Pick<Proxmox, 'get'>,
+  api: Api,
   node: string,
+  canStopTogether: (service: CephService, ids: string[]) => Promise<boolean>,
 ): Promise<string | undefined> => {
-  // A node without Ceph answers with an error, also if other nodes have it.
-  const metadata = await unlessMissing(NO_CEPH, {}, () =>
-    get('/cluster/ceph/metadata', {}, { node }),
-  )
-  const daemons = daemonsIn(row(metadata), node)
-  if (daemons.some(({ service }) => service === 'osd')) {
-    const why = whyUnclean(row(await get('/cluster/ceph/status', {}, { node })))
-    if (why) return why
+  const daemons = await cephDaemonsOn(api, node)
+  const services = SERVICES.filter((service) => daemons[service].length > 0)
+  if (services.length === 0) return undefined
+  const status = row(await api.get('/cluster/ceph/status', {}, { node }))
+  if (ceph(status).state === 'error') return 'Ceph reports HEALTH_ERR'
+  const unclean = daemons.osd.length > 0 ? whyUnclean(status) : undefined
+  if (unclean) return unclean
+
+  const canStop = async (service: CephService, ids: string[]): Promise<boolean> => {
+    if (ids.length > 1) return canStopTogether(service, ids)
+    const question = { service, id: ids[0], action: 'stop' }
+    return flag(row(await api.get(path`/nodes/${node}/ceph/cmd-safety`, question)).safe)
   }
-  for (const { service, id } of daemons) {
-    const answer = await get(path`/nodes/${node}/ceph/cmd-safety`, { service, id, action: 'stop' })
-    if (!flag(row(answer).safe)) return `Ceph cannot do without ${service}.${id}`
-  }
+  for (const service of services)
+    if (!(await canStop(service, daemons[service])))
+      return `Ceph cannot do without ${nameDaemons(service, daemons[service])}`
   return undefined
 }

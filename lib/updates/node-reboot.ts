@@ -21,6 +21,7 @@ import {
 } from './node-guests.ts'
 import { awaitHa, haGuests, setMaintenance, whyHaIsBusy } from './node-ha.ts'
 import { requireShutdown, whyHaStays } from './node-moves.ts'
+import { beginNoout, endNoout } from './node-noout.ts'
 import { awaitNode, whyBusy, whyNeeded, whyUnwell } from './node-safety.ts'
 
 export type NodeReboot = {
@@ -112,6 +113,7 @@ export const reboot = async (site: JobSite, step: Step, { node }: NodeReboot, si
   const memory = memoryOf<Asked>(step, 'asked')
   if (!memory.get()) {
     await awaitSafe(site, step, node)
+    await beginNoout(site, step, node)
     const guests = (await guestsOn(site, node)).filter((g) => g.isRunning).map(({ ref }) => ref)
     const startall = (await lastStartall(site, node))?.starttime ?? 0
     const { uptime } = await proxmox.nodes.status(node)
@@ -129,7 +131,9 @@ export const reboot = async (site: JobSite, step: Step, { node }: NodeReboot, si
     site.cluster.expectDown(node, 'reboot')
     return `${node} has not rebooted.`
   })
+  memoryOf<boolean>(step, 'is back').set(true)
   site.cluster.probeAgain(node, 'kernel')
+  await endNoout(site, step, node)
   return 'it is back'
 }
 

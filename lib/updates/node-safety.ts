@@ -3,7 +3,7 @@ import { seconds, sleep } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { countVotes } from '../cluster/state/votes.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
-import { whyCephNeeds } from '../proxmox/ceph.ts'
+import { whyCephObjects } from './node-ceph.ts'
 
 const SERVICES = ['pve-cluster', 'pvedaemon', 'pveproxy', 'pvestatd']
 const BUSY = /^(?:vzdump|(?:qm|vz)(?:restore|clone)|qmmove|move_volume|startall)$/
@@ -59,11 +59,8 @@ export const whyBusy = async ({ proxmox }: JobSite, node: string): Promise<strin
 }
 
 /** Why the cluster cannot do without the node now. */
-export const whyNeeded = async (
-  { proxmox }: JobSite,
-  node: string,
-): Promise<string | undefined> => {
-  const { cluster } = proxmox
+export const whyNeeded = async (site: JobSite, node: string): Promise<string | undefined> => {
+  const { cluster } = site.proxmox
   const [status, votes, device] = await Promise.all([
     cluster.status(),
     cluster.votes().catch(() => undefined),
@@ -72,6 +69,6 @@ export const whyNeeded = async (
   const sum = countVotes(status, { votes, device })
   if (sum && sum.online - (votes?.get(node) ?? 1) < sum.needed)
     return `${node} is not rebooted: the cluster would lose quorum.`
-  const why = status.nodes.length > 1 ? await whyCephNeeds(proxmox, node) : undefined
+  const why = status.nodes.length > 1 ? await whyCephObjects(site, node) : undefined
   return why && `${node} is not rebooted: ${why}.`
 }

@@ -5,8 +5,10 @@ import { followUpIn, leaveRunning } from '../job-steps/power.ts'
 import { recall } from '../job-steps/step.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import type { FollowUp, Left, WindUpContext } from '../jobs/types.ts'
+import { clearNoout, describeNoout } from './node-ceph.ts'
 import { setMaintenance } from './node-ha.ts'
 import type { NodesInput, NodeUpdate } from './node-job.ts'
+import { ownNoout } from './node-noout.ts'
 import { type Asked, beganMaintenance, findAbsent, STEPS } from './node-reboot.ts'
 
 type Context = WindUpContext<NodesInput>
@@ -33,6 +35,17 @@ const endMaintenance = async (site: JobSite, context: Context, node: string): Pr
   return setMaintenance(site, node, 'disable').then(
     () => [],
     (thrown) => [stays, errorText(toAppError(thrown))],
+  )
+}
+
+/** Returns what is left to say. */
+const windUpNoout = async (site: JobSite, context: Context, node: string): Promise<string[]> => {
+  const ids = ownNoout(context, `${STEPS.reboot} ${node}`)
+  if (ids.length === 0) return []
+  if (!context.mayAct()) return [describeNoout(ids)]
+  return clearNoout(site, node, ids).then(
+    () => [],
+    (thrown) => [describeNoout(ids), errorText(toAppError(thrown))],
   )
 }
 
@@ -104,18 +117,27 @@ export const windUpNodes = async (site: JobSite, context: Context): Promise<Left
     return { key, text: [...sentences, ...guests.sentences].join(' '), followUp }
   }
 
-  const asked = recall<Asked>(context, `${STEPS.reboot} ${node}`, 'asked')
+  const rebooting = `${STEPS.reboot} ${node}`
+  const asked = recall<Asked>(context, rebooting, 'asked')
   const isPending = reboots && !asked
-  const sentences = await endMaintenance(site, context, node)
+  const sentences = await windUpNoout(site, context, node)
+  sentences.push(...(await endMaintenance(site, context, node)))
   if (installs)
     sentences.push(`${node} is updated${isPending ? ', and still needs its reboot' : ''}.`)
   else if (isPending) sentences.push(`${node} has not been rebooted.`)
-  const isAway = asked !== undefined && !isDone(`${STEPS.reboot} ${node}`)
+  const isBack = isDone(rebooting) || recall<boolean>(context, rebooting, 'is back')
+  const isAway = asked !== undefined && !isBack
   if (isAway && asked.guests.length > 0) {
     const vmids = asked.guests.map(({ vmid }) => vmid).join(', ')
     sentences.push(`Its reboot was requested, so these guests may be down: ${vmids}.`)
   }
-  const guests = await windUpGuests(site, context, update, isAway ? undefined : asked)
+  // A cluster that cannot be read must not hide what is known, such as a flag that is still set.
+  const guests = await windUpGuests(site, context, update, isAway ? undefined : asked).catch(
+    (thrown) => {
+      if (ownNoout(context, rebooting).length === 0) throw thrown
+      return { sentences: ['The state of its guests is unknown.'], followUp: undefined }
+    },
+  )
   const text = [...sentences, ...guests.sentences].join(' ')
   if (isAway) return { key, text, followUp: followUpIn(site.id, 'Wake it', 'wake_node', { node }) }
   const waiting = installs ? [update] : open

@@ -50,6 +50,8 @@ const beyond = [
   'GET /nodes/{node}/disks/zfs',
   'GET /cluster/ceph/status',
   'GET /cluster/ceph/metadata',
+  // In neither; from pve-manager, PVE/API2/Ceph.pm.
+  'GET /nodes/{node}/ceph/cmd-safety',
   // In neither; from pve-storage, PVE/API2/Disks/ZFS.pm.
   'GET /nodes/{node}/disks/zfs/{name}',
   // In neither; from pve-network, PVE/API2/Network/SDN/Zones.pm and Vnets.pm.

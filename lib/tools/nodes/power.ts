@@ -6,6 +6,7 @@ import { toAppError } from '../../base/errors.ts'
 import { duration } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import type { Outcome } from '../../proxmox/types.ts'
+import { whyCephObjects } from '../../updates/node-ceph.ts'
 import { whyShutdownHangs } from '../../updates/node-moves.ts'
 import {
   type ActionTool,
@@ -56,7 +57,7 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
       requireQuorumWithout(votes, node, byHand)
       const [ofCluster, ofNode, guests] = await Promise.all([
         findHazards(context, votes),
-        votes.isOnline ? findObjections(context, node) : [],
+        votes.isOnline && !votes.standalone ? findObjections(context, node) : [],
         describeRunningGuests(context, node),
       ])
       const hazards = [...ofCluster, ...ofNode]
@@ -102,17 +103,18 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
     },
   })
 
-/** What HA has against it. A node that cannot be read must remain rebootable by a person. */
+/** What HA and Ceph have against it. A person can take a node down although they cannot be asked. */
 const findObjections = async (
   { clusterJobs, site }: ToolContext,
   node: string,
 ): Promise<string[]> => {
   const jobSite = clusterJobs?.siteOf(site)
   if (!jobSite) return []
-  const ofHa = await whyShutdownHangs(jobSite, node).catch(
-    () => `whether HA lets ${node} shut down is not known`,
-  )
-  return ofHa ? [ofHa] : []
+  const objections = await Promise.all([
+    whyShutdownHangs(jobSite, node).catch(() => `whether HA lets ${node} shut down is not known`),
+    whyCephObjects(jobSite, node).catch(() => `whether Ceph needs ${node} is not known`),
+  ])
+  return objections.filter((why) => why !== undefined)
 }
 
 /** A warning if Jarvis runs on the node. */

@@ -6,8 +6,9 @@ import { runOnNode } from '../../cluster/probes/command.ts'
 import { type Kernel, kernel } from '../../cluster/probes/commands/kernel.ts'
 import { readSettings } from '../../job-steps/settings.ts'
 import type { JobSite } from '../../job-steps/types.ts'
-import { whyCephNeeds } from '../../proxmox/ceph.ts'
+import { cephDaemonsOn, nameDaemons } from '../../proxmox/ceph.ts'
 import type { GuestResource } from '../../proxmox/types.ts'
+import { whyCephObjects } from '../../updates/node-ceph.ts'
 import { whyDisarmed } from '../../updates/node-ha.ts'
 import type { NodeUpdate } from '../../updates/node-job.ts'
 import { planMoves, requireShutdown } from '../../updates/node-moves.ts'
@@ -62,6 +63,14 @@ const requireReturn = async (site: JobSite, own: GuestResource): Promise<void> =
   )
 }
 
+const describeOsds = async ({ proxmox, ssh }: JobSite, node: string): Promise<string[]> => {
+  const { osd } = await cephDaemonsOn(proxmox, node)
+  if (osd.length === 0) return []
+  return ssh
+    ? [`Jarvis sets noout on ${nameDaemons('osd', osd)} until ${node} is back`]
+    : [`without SSH, Jarvis cannot set noout, so Ceph rebalances if ${node} is away for 10 minutes`]
+}
+
 /** Adds the reboot to the plan of a node. */
 export const withReboot = async (
   context: ToolContext,
@@ -96,7 +105,7 @@ export const withReboot = async (
   const leaving = [...moves, ...movedByHa]
   const down = running.filter(({ vmid }) => !leaving.some((ref) => ref.vmid === vmid))
   const restarted = leaving.filter(({ kind }) => kind === 'lxc').map(({ vmid }) => vmid)
-  const ceph = votes.standalone ? undefined : await whyCephNeeds(site.proxmox, node)
+  const ceph = votes.standalone ? undefined : await whyCephObjects(site, node)
   return {
     // Without SSH, the shutdown policy of HA starts the maintenance mode.
     update: { ...update, reboots: true, moves, movedByHa: site.ssh ? movedByHa : [] },
@@ -112,6 +121,7 @@ export const withReboot = async (
       ...facts,
       `${node}: ${describeMargin(votes)}`,
       ...describeUnpinnedCards(context, node),
+      ...(votes.standalone ? [] : await describeOsds(site, node)),
       ...moves.map(({ vmid, to }) => `${vmid} migrates to ${to} and back`),
       ...movedByHa.map(({ vmid }) => `HA moves ${vmid} while ${node} is in maintenance mode`),
       ...staying.map(({ vmid, why }) => `${vmid} goes down with ${node}: ${why}`),

@@ -179,7 +179,7 @@ const askOn = async <T>(
   }
 }
 
-asking('a node without ZFS has no pools, a cluster without Ceph no health', async () => {
+asking('a node without ZFS has no pools, and one without Ceph does not speak for others', async () => {
   const refused = (message: string) =>
     say(500, message, JSON.stringify({ data: null, message: `${message}\n` }))
   const answers = {
@@ -190,7 +190,7 @@ asking('a node without ZFS has no pools, a cluster without Ceph no health', asyn
     await health.node.zfsPools('pve1'),
     await health.cluster.ceph(),
   ])
-  assert.equal(found, [[], undefined])
+  assert.equal(found, [[], { state: 'unknown' }])
 })
 
 asking('only a certificate of its own is asked for ACME', async () => {
