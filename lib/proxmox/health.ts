@@ -5,7 +5,7 @@
 import type { Clock } from '../base/clock.ts'
 import { type Reason, reasonIn } from '../base/failure-reasons.ts'
 import { createBackupProgress, type RunningBackup } from './backup-progress.ts'
-import { type CephReading, cephHealthReader } from './ceph-health.ts'
+import { type CephReading, cephHealthReader } from './ceph/health.ts'
 import { filled, flag, number, present, row, text } from './decode.ts'
 import { listOf, needed, objectOf, unlessMissing } from './decode-strictly.ts'
 import { type BridgePorts, bridgePorts } from './network/bridge-ports.ts'

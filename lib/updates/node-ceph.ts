@@ -4,7 +4,7 @@ import { AppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
 import { guestScript } from '../cluster/inside/run.ts'
 import type { JobSite } from '../job-steps/types.ts'
-import { nameDaemons, whyCephNeeds } from '../proxmox/ceph.ts'
+import { nameDaemons, whyCephNeeds } from '../proxmox/ceph/daemons.ts'
 import { flag, text } from '../proxmox/decode.ts'
 import { listOf, needed } from '../proxmox/decode-strictly.ts'
 

@@ -7,7 +7,7 @@ import { minutes, seconds, sleep } from '../base/clock.ts'
 import { requireApproval } from '../job-steps/guard.ts'
 import { memoryOf, once, recall } from '../job-steps/step.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
-import { cephDaemonsOn, nameDaemons } from '../proxmox/ceph.ts'
+import { cephDaemonsOn, nameDaemons } from '../proxmox/ceph/daemons.ts'
 import { clearNoout, readOsds, setNoout } from './node-ceph.ts'
 import { awaitNode } from './node-safety.ts'
 

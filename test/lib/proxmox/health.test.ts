@@ -5,7 +5,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { UNKNOWN_REASON } from '../../../lib/base/failure-reasons.ts'
-import { ceph } from '../../../lib/proxmox/ceph-health.ts'
+import { ceph } from '../../../lib/proxmox/ceph/health.ts'
 import {
   backupRuns,
   certificates,
@@ -179,19 +179,22 @@ const askOn = async <T>(
   }
 }
 
-asking('a node without ZFS has no pools, and one without Ceph does not speak for others', async () => {
-  const refused = (message: string) =>
-    say(500, message, JSON.stringify({ data: null, message: `${message}\n` }))
-  const answers = {
-    '/nodes/pve1/disks/zfs': refused('zfsutils-linux not installed'),
-    '/cluster/ceph/status': refused('binary not installed: /usr/bin/ceph-mon'),
-  }
-  const { found } = await askOn(answers, async ({ health }) => [
-    await health.node.zfsPools('pve1'),
-    await health.cluster.ceph(),
-  ])
-  assert.equal(found, [[], { state: 'unknown' }])
-})
+asking(
+  'a node without ZFS has no pools, and one without Ceph does not speak for others',
+  async () => {
+    const refused = (message: string) =>
+      say(500, message, JSON.stringify({ data: null, message: `${message}\n` }))
+    const answers = {
+      '/nodes/pve1/disks/zfs': refused('zfsutils-linux not installed'),
+      '/cluster/ceph/status': refused('binary not installed: /usr/bin/ceph-mon'),
+    }
+    const { found } = await askOn(answers, async ({ health }) => [
+      await health.node.zfsPools('pve1'),
+      await health.cluster.ceph(),
+    ])
+    assert.equal(found, [[], { state: 'unknown' }])
+  },
+)
 
 asking('only a certificate of its own is asked for ACME', async () => {
   const list = (file: string) => data([{ filename: file, notafter: 1860505858 }])

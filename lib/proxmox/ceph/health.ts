@@ -1,8 +1,8 @@
 /** The health of Ceph. Only a node that has Ceph can tell it. */
-import { toAppError } from '../base/errors.ts'
-import { number, row, text } from './decode.ts'
-import { listOf, needed } from './decode-strictly.ts'
-import type { CallOptions, Calls } from './request.ts'
+import { toAppError } from '../../base/errors.ts'
+import { number, row, text } from '../decode.ts'
+import { listOf, needed } from '../decode-strictly.ts'
+import type { CallOptions, Calls } from '../request.ts'
 
 export type CephHealth = { state: 'ok' | 'warning' | 'error'; osds: number }
 

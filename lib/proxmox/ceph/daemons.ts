@@ -1,11 +1,11 @@
 /** Whether Ceph can do without a node. */
-import { count } from '../base/format.ts'
-import { harmless } from '../base/sanitize.ts'
-import { ceph, NO_CEPH } from './ceph-health.ts'
-import type { Proxmox } from './client.ts'
-import { flag, number, type Row, row, rows, text } from './decode.ts'
-import { unlessMissing } from './decode-strictly.ts'
-import { path } from './path.ts'
+import { count } from '../../base/format.ts'
+import { harmless } from '../../base/sanitize.ts'
+import type { Proxmox } from '../client.ts'
+import { flag, number, type Row, row, rows, text } from '../decode.ts'
+import { unlessMissing } from '../decode-strictly.ts'
+import { path } from '../path.ts'
+import { ceph, NO_CEPH } from './health.ts'
 
 const SERVICES = ['osd', 'mon', 'mds'] as const
 export type CephService = (typeof SERVICES)[number]
