@@ -44,7 +44,7 @@ export type Hardware = {
  * On ZFS, the file system of a container is as large as what it uses plus what the pool has free, up to
  * the `size` in its configuration. Only ask this for ZFS: ext4 keeps a share for itself.
  */
-export const isCutShortByPool = (total: number, size: number): boolean => total < size * 0.9
+export const isCutShortByPool = (total: number, size: number): boolean => total < size * 0.95
 
 /** `askedAt`: when the request was sent (ms). */
 export type ConfigReading = { vmid: Vmid; config: GuestConfig; askedAt: number }
