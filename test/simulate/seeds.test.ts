@@ -3,6 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { historyOf } from './history.ts'
 import { play } from './play.ts'
+import { zfsHistoryOf } from './zfs.ts'
 
 const SEEDS = [
   122, 1003, 1004, 1006, 1009, 1016, 1020, 1031, 1033, 1037, 1046, 1048, 1051, 1054, 1055, 1061,
@@ -36,6 +37,14 @@ for (const seed of SEEDS)
     const { violation, counts } = await play(historyOf(seed))
     for (const name of Object.keys(counts)) covered.add(name)
     assert.not.ok(violation, `${violation?.text} See: npm run simulate -- --seed ${seed} --trace`)
+  })
+
+/** On 169498de, these end with a blocked rollback, a lost foreign snapshot and a locked guest. */
+for (const seed of [2, 7, 10])
+  seeds(`seed ${seed} on ZFS violates no property`, async () => {
+    const { violation } = await play(zfsHistoryOf(seed))
+    const command = `npm run simulate -- --zfs --seed ${seed} --trace`
+    assert.not.ok(violation, `${violation?.text} See: ${command}`)
   })
 
 seeds('the seeds still reach every kind of job and disturbance', () => {
