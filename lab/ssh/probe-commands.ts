@@ -2,7 +2,7 @@
  * Output of the scripts with which Jarvis looks at the health of a node. They need more of a shell than the
  * simulated one has, so each is recognised by a part of it.
  */
-import { type Ailment, hasAilment } from '../world/ailments.ts'
+import { type Ailment, hasAilment, marksOf } from '../world/ailments.ts'
 import { kernelOf } from '../world/kernels.ts'
 import { hasFailedMount, SHARE } from '../world/node-devices.ts'
 import type { Place } from '../world/place.ts'
@@ -115,12 +115,12 @@ const smart: Answer = (node) => `disk nvme0n1 0
 Serial Number:                      S5LAB${node.nodeid}
 SMART overall-health self-assessment test result: ${hasAilment(node, 'disk-failing') ? 'FAILED!' : 'PASSED'}
 Media and Data Integrity Errors:    0
-${hasAilment(node, 'sectors-pending') ? pendingSectors : ''}`
+${marksOf(node).has('hard disk') ? hardDisk(node) : ''}`
 
-const pendingSectors = `disk sda 0
+const hardDisk = (node: Node): string => `disk sda 0
 Serial Number:    LAB-HDD-1
 SMART overall-health self-assessment test result: PASSED
-197 Current_Pending_Sector  0x0012   100   100   000    Old_age   Always       -       8
+197 Current_Pending_Sector  0x0012   100   100   000    Old_age   Always       -       ${hasAilment(node, 'sectors-pending') ? 8 : 0}
 `
 
 const largeFolders =

@@ -58,6 +58,8 @@ export const setAilment = (node: Node, ailment: Ailment, isOn: boolean): void =>
   else all.delete(ailment)
   ailing.set(node, all)
   if (ailment === 'root-full' && isOn) marksOf(node).add('package cache')
+  // The disk stays when its fault ends, because one that vanishes has not recovered.
+  if (ailment === 'sectors-pending' && isOn) marksOf(node).add('hard disk')
   if (ailment !== 'clock-wrong') return
   if (isOn) node.clockOff = CLOCK_AHEAD_MS
   else delete node.clockOff

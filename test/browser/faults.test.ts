@@ -60,6 +60,7 @@ const OTHERS: Fault[] = [
   ['card-renamed', 'pve', 'outside'],
   ['storage-full', 'usb-storage', 'outside'],
   ['storage-unplugged', 'usb-storage', 'outside'],
+  ['pool-ails', 'agent1/suspended', 'outside'],
   ['token-revoked', 'all', 'outside'],
   ['backup-truncated', '302', 'no fault'],
   ['update-breaks', '303', 'no fault'],

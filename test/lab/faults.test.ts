@@ -143,6 +143,7 @@ scenarios('the remote control works for scripts, not for browsers', async ({ lab
     'slow-node',
     'api-flaps',
     'node-ails',
+    'pool-ails',
     'backup-hangs',
   ])
   const post = (name: string, body: unknown, headers = {}) =>

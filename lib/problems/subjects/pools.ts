@@ -162,6 +162,7 @@ const errors = poolRule(
 
 const full = poolRule(
   (pool, node, scene) => {
+    const configs = scene.probes.cluster('storageConfigs')
     const space = spaceOf(node.name, pool, scene)
     const share = shareOf(space) ?? 0
     // The owner may have set other thresholds for its storages.
@@ -176,6 +177,8 @@ const full = poolRule(
         severity: limits.some(({ storageCrit }) => share >= storageCrit) ? 'crit' : 'warn',
         evidence: [{ label: 'Free', value: `${bytes(freeOf(space))} of ${bytes(space.total)}` }],
         nextStep: MAKE_ROOM,
+        // After a start of Jarvis, it may not be known yet which storages are on it.
+        isWaiting: !configs.isKnown && !configs.failure,
         detail: poolName(pool.name),
       },
     ]

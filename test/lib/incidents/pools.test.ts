@@ -4,7 +4,7 @@ import { poolFaultsOf } from '../../../lab/world/pool-faults.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import { kindInfo } from '../../../lib/problems/registry.ts'
 import { listenForAlerts } from '../../support/alerts-on-stage.ts'
-import { stageSuite } from '../../support/stage.ts'
+import { incidentOf, stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('pools in the simulated cluster')
 
@@ -39,11 +39,16 @@ const openWithPool = async () => {
 }
 
 test('each worse state is an alert of its own', async () => {
-  const { after } = await openWithPool()
+  const { stage, after } = await openWithPool()
   assert.equal(await after('on', 'degraded'), [
     'agent1 has a degraded disk pool (nvme1): ata-LAB_DISK_2-part1 is not online',
   ])
-  assert.equal(await after('on', 'damaged'), ['agent1 has damaged data in ZFS pool nvme1'])
+  const { id, object, name, says } = incidentOf(stage, 'pool.degraded')
+  stage.bus.emit('incident.changed', { incident: id, target: object, text: '', faults: ['other'] })
+  assert.equal(await after('on', 'damaged'), [
+    `${name} ${says}`,
+    'agent1 has damaged data in ZFS pool nvme1',
+  ])
   assert.equal(await after('on', 'suspended'), ['agent1 has a suspended ZFS pool (nvme1)'])
   const news = await after('on', 'missing')
   assert.ok(news.length > 0)

@@ -158,7 +158,7 @@ real('each recorded state has its words', async () => {
     'degraded-with-data-errors': [degraded('vault', 'H'), 'has damaged data in ZFS pool vault'],
   })) {
     const node = await watchNode()
-    node.read({ zfsPools: [recorded(file).pool] })
+    node.read({ zfsPools: [recorded(file).pool], storageConfigs: [] })
     const found = node.incidents
       .active()
       .filter(({ kind, severity }) => POOLS.test(kind) && severity === 'crit')

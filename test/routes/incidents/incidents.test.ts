@@ -3,7 +3,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { alarmMessage } from '../../../lib/alerts/incident-messages.ts'
-import { days } from '../../../lib/base/clock.ts'
+import { days, minutes } from '../../../lib/base/clock.ts'
 import { createIncidentStore } from '../../../lib/incidents/store.ts'
 import type { Problem } from '../../../lib/problems/problems.ts'
 import { createMailHtml } from '../../../routes/alerts/mail.ts'
@@ -213,6 +213,28 @@ pages('a guest that stopped by itself can be meant to be off', async ({ jarvis }
   assert.is((await off()).status, 303)
   assert.is(found(), undefined)
   jarvis.lab.scenarios.off('guest-crashed')
+})
+
+pages('a pool that is missing can have been removed on purpose', async ({ jarvis, id }) => {
+  const end = (incident: number) =>
+    jarvis.post(`/incidents/${incident}/removed`, { as: 'alice', form: {} })
+  assert.is((await end(id)).status, 409)
+  jarvis.lab.scenarios.on('pool-ails', 'pve/degraded')
+  const shows = (kind: string) => jarvis.incidents.problems().find((p) => p.kind === kind)
+  await jarvis.cluster.readNow('zfsPools')
+  await until(() => shows('pool.degraded') !== undefined)
+  jarvis.lab.scenarios.on('pool-ails', 'pve/missing')
+  await jarvis.cluster.readNow('zfsPools')
+  await scenario.pass(minutes(1))
+  const { incident } = shows('pool.missing')!
+  assert.match(
+    await textOf(jarvis.get(`/incidents/${incident}`, 'alice', 'text/html')),
+    `action="/incidents/${incident}/removed"`,
+  )
+  assert.is((await end(incident)).status, 303)
+  await scenario.pass(minutes(1))
+  assert.is(shows('pool.missing') ?? shows('pool.degraded'), undefined)
+  jarvis.lab.scenarios.off('pool-ails')
 })
 
 pages('machines read incidents by the tool', async ({ jarvis }) => {
