@@ -24,8 +24,6 @@ export type Hardware = {
   addresses: string[]
   /** Storages of the disks, without CD images and bind mounts. */
   storages: string[]
-  /** The root disk of a container. `size`: in bytes; 0 if it has no limit. */
-  root?: { storage: string | undefined; size: number }
   /** The bridges that its cards are plugged into. */
   bridges?: string[]
   /** The folders of its node that a container mounts. */
@@ -192,9 +190,7 @@ export const hardwareOf = (kind: GuestKind, all: Record<string, string>): Hardwa
   const values = (name: RegExp) =>
     Object.entries(all).flatMap(([k, v]) => (name.test(k) ? [v] : []))
   const networkCards = values(NETWORK_CARD)
-  const root = disksIn(all).find(({ key }) => key === 'rootfs')
   return {
-    ...(root && { root: { storage: root.storage, size: root.gib * 1024 ** 3 } }),
     macs: unique(networkCards.map((card) => MAC.exec(card)?.[0]?.toLowerCase())),
     addresses: unique([...networkCards, ...values(CLOUD_INIT)].flatMap(addressesIn)),
     storages: unique(

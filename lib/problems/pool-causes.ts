@@ -40,13 +40,14 @@ const groupsOf = (node: NodeState, pool: string, problems: Problem[], scene: Sce
   const ofGuest = (guest: GuestState): Problem[] => {
     const limit = storageLimiting(guest, scene)
     const disk = limit && poolBelow(limit, scene) === pool ? on(guestKey(guest), 'guest.disk') : []
-    const { storages = [], bindMounts = [] } = scene.hardwareOf?.(guest.vmid) ?? {}
-    const usesPool =
-      own.some(({ storage }) => storages.includes(storage)) ||
-      bindMounts.some((path) => `${path}/`.startsWith(`/${pool}/`))
-    // The file systems of a VM have sizes of their own.
-    const hasNoRoom = isFull && usesPool && guest.kind === 'lxc'
-    return hasNoRoom ? [...disk, ...on(guestKey(guest), 'guest.filesystem')] : disk
+    const { disks = [], bindMounts = [] } = scene.hardwareOf?.(guest.vmid) ?? {}
+    const isOnPool = ({ cause, detail }: Problem): boolean => {
+      const volume = disks.find(({ mount }) => mount === detail)
+      if (volume)
+        return cause === 'pool-full' && own.some(({ storage }) => storage === volume.storage)
+      return isFull && bindMounts.some((path) => `${path}/`.startsWith(`/${pool}/`))
+    }
+    return [...disk, ...on(guestKey(guest), 'guest.filesystem').filter(isOnPool)]
   }
   const effectsOfFull = (): Problem[] => [
     ...ofStorages(folders, 'storage.full'),

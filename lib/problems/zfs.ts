@@ -1,4 +1,5 @@
 /** How storages and guests depend on ZFS pools. Sizes in bytes. Pure. */
+import { isCutShortByPool } from '../cluster/guest-inventory.ts'
 import type { GuestState, StorageState, Use } from '../cluster/state/types.ts'
 import type { ZfsPool } from '../proxmox/zfs/pools.ts'
 import { type Manual, sh } from './manual.ts'
@@ -25,14 +26,10 @@ export const spaceOf = (node: string, { name, space }: ZfsPool, scene: Scene): U
   return { used: Math.max(0, space.total - Math.max(freeOf(space), ...rooms)), total: space.total }
 }
 
-/** Below this share of its configured size, a disk is limited by its pool. */
-const WHOLE = 0.95
-
 /** On ZFS, the size of a container is what it uses plus what its pool has free, up to its quota. */
 export const storageLimiting = (guest: GuestState, scene: Scene): StorageState | undefined => {
-  const root = scene.hardwareOf?.(guest.vmid)?.root
-  if (!root || !guest.disk || (root.size > 0 && guest.disk.total >= root.size * WHOLE))
-    return undefined
+  const root = scene.hardwareOf?.(guest.vmid)?.disks?.find(({ disk }) => disk === 'rootfs')
+  if (!root || !guest.disk || !isCutShortByPool(guest.disk.total, root.size)) return undefined
   return scene.snapshot.storages.find(
     ({ storage, nodes, plugin }) =>
       plugin === 'zfspool' && storage === root.storage && nodes.includes(guest.node),
