@@ -1,4 +1,5 @@
 /** Rolling updates and reboots over the simulated cluster: 302 and the VM 101 run on pve. */
+import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { owner } from '../../../cli/drills/owner.ts'
 import { setAilment } from '../../../lab/world/ailments.ts'
@@ -6,6 +7,7 @@ import { addToHa } from '../../../lab/world/ha.ts'
 import { kernelOf } from '../../../lab/world/kernels.ts'
 import { GiB } from '../../../lab/world/types.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
+import { openDb } from '../../../lib/db/db.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 
 const { test, open } = jobSuite('rolling updates')
@@ -63,6 +65,20 @@ test('a job that ends between the migrations and the installation names the gues
     [job.needsAttention, job.left.followUp.text, s.world.node('pve').isInMaintenance],
     [true, 'Migrate 302 back', false],
   )
+})
+
+test('a job of a release that installed before it migrated goes on in that order', async () => {
+  const s = await withKernel()
+  const id = await s.killAt('Download', 'node_update', MIGRATING)
+  await s.away(0, async () => {
+    const db = await openDb(join(s.scene.machine.data, 'jarvis.db'))
+    const names = ['Download', 'Install', 'Verify', 'Migrate its guests', 'Reboot', 'Bring']
+    for (const [i, name] of names.entries())
+      db.run('update job_steps set position = ? where name like ?', [10 + i, `${name}%`])
+    db.close()
+  })
+  const { state, steps } = await s.ended(id)
+  assert.equal([state, steps[3].text, places(s)], ['done', '2 guests have left.', AT_HOME])
 })
 
 test('no guest returns to a node whose installation has not ended', async () => {
