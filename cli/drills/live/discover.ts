@@ -8,6 +8,7 @@ export type Site = {
   template: string
   storage: string
   canSnapshot: boolean
+  isOnZfs?: boolean
   /** The storage is on ZFS, and the node has sanoid and syncoid. */
   hasSanoid?: boolean
   hasKvm: boolean
@@ -84,6 +85,7 @@ export const discover = async (target: Target, wanted: Wanted): Promise<Site> =>
     template,
     storage: storage.storage,
     canSnapshot: WITH_SNAPSHOTS.has(storage.type),
+    isOnZfs: storage.type === 'zfspool',
     hasSanoid:
       storage.type === 'zfspool' && (await target.holds('command -v sanoid && command -v syncoid')),
     hasKvm: await target.holds('test -c /dev/kvm && grep -qwE "vmx|svm" /proc/cpuinfo'),

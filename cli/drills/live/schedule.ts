@@ -15,6 +15,7 @@ import { restoreDrills } from './restores.ts'
 import { serviceDrills } from './service-faults.ts'
 import { createTrial, type LiveDrill, type Stage } from './trial.ts'
 import { updateDrills } from './updates.ts'
+import { zfsPoolDrills } from './zfs-pools.ts'
 import { zfsSnapshotDrills } from './zfs-snapshots.ts'
 
 /** The guests with the most to do come first. */
@@ -24,6 +25,7 @@ export const liveDrills: readonly LiveDrill[] = [
   ...restoreDrills,
   ...updateDrills,
   ...zfsSnapshotDrills,
+  ...zfsPoolDrills,
   ...imageDrills,
   ...pruneDrills,
   ...backupDrills,

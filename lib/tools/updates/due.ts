@@ -171,7 +171,6 @@ export const guestUpdateLists = defineActionTool({
         const done = refreshLists(clusterJobs, site, due, AbortSignal.any([stopped, closing]))
         return { outcome: done.then(() => ({ result: 'ok' })) }
       },
-      resume: async () => ({ result: 'ok' }),
       readBack: async () => ({ asExpected: true, text: 'The page Updates shows what waits.' }),
     }
   },
