@@ -2,6 +2,9 @@
 
 import type { Kind } from '../../world/types.ts'
 import type { Kit, Route } from '../routing.ts'
+import { groupRoutes } from './access/groups.ts'
+import { userTokenRoutes } from './access/user-tokens.ts'
+import { userRoutes } from './access/users.ts'
 import { agentRoutes } from './agent.ts'
 import { backupJobRoutes } from './backups/backup-jobs.ts'
 import { fileRestoreRoutes } from './backups/file-restore.ts'
@@ -13,7 +16,6 @@ import { clusterRoutes } from './cluster.ts'
 import { contentRoutes } from './content.ts'
 import { createRoutes } from './create.ts'
 import { destroyRoutes } from './destroy.ts'
-import { groupRoutes } from './groups.ts'
 import { guestRoutes } from './guests.ts'
 import { haRoutes } from './ha.ts'
 import { nodeDiskRoutes } from './hardware.ts'
@@ -34,8 +36,6 @@ import { serviceRoutes } from './services.ts'
 import { snapshotRoutes } from './snapshots.ts'
 import { storageRoutes } from './storage.ts'
 import { taskRoutes } from './tasks.ts'
-import { userTokenRoutes } from './user-tokens.ts'
-import { userRoutes } from './users.ts'
 
 const kinds: Kind[] = ['lxc', 'qemu']
 

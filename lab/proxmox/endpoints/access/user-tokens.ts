@@ -1,9 +1,9 @@
 /** `/access/users/{userid}/token`. The secret is returned only when the token is created. */
-import type { User } from '../access.ts'
-import { boolean, integer, text } from '../parameters.ts'
-import { died, wrongParameters } from '../response.ts'
-import { type Call, type Kit, type Route, route } from '../routing.ts'
-import { accessHelpers } from './types.ts'
+import type { User } from '../../access.ts'
+import { boolean, integer, text } from '../../parameters.ts'
+import { died, wrongParameters } from '../../response.ts'
+import { type Call, type Kit, type Route, route } from '../../routing.ts'
+import { accessHelpers } from '../types.ts'
 
 export const tokenRows = (user: User) =>
   [...user.tokens].map(([tokenid, t]) => ({

@@ -1,9 +1,9 @@
 /** `/access/users`. */
-import type { User } from '../access.ts'
-import { boolean, integer, items, needed, text, userId } from '../parameters.ts'
-import { died } from '../response.ts'
-import { type Call, type Kit, type Route, route } from '../routing.ts'
-import { accessHelpers } from './types.ts'
+import type { User } from '../../access.ts'
+import { boolean, integer, items, needed, text, userId } from '../../parameters.ts'
+import { died } from '../../response.ts'
+import { type Call, type Kit, type Route, route } from '../../routing.ts'
+import { accessHelpers } from '../types.ts'
 import { tokenRows } from './user-tokens.ts'
 
 const userRow = (user: User, full: boolean) => ({

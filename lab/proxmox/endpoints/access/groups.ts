@@ -1,9 +1,9 @@
 /** `/access/groups`. */
 
-import { needed, text } from '../parameters.ts'
-import { died } from '../response.ts'
-import { type Kit, type Route, route } from '../routing.ts'
-import { accessHelpers } from './types.ts'
+import { needed, text } from '../../parameters.ts'
+import { died } from '../../response.ts'
+import { type Kit, type Route, route } from '../../routing.ts'
+import { accessHelpers } from '../types.ts'
 
 export const groupRoutes = (kit: Kit): Route[] => {
   const { users, groups } = kit.access
