@@ -43,14 +43,17 @@ export const cephHealthReader = (read: Calls['read']) => {
     const first = await ask({ ...options, node: lastNode })
     if (isCephHealth(first)) return first
     const failures = [first?.state]
-    const nodes = listOf(await read('/nodes', {}, options))
+    const nodes = listOf(await read('/nodes', {}, options)).map(({ node, status }) => ({
+      node: needed(text(node), 'node'),
+      status,
+    }))
     for (const { node, status } of nodes.length > 1 ? nodes : []) {
       if (failures.filter((state) => state === 'silent').length >= MOST_SILENT) break
       if (status === 'offline') {
         failures.push('unknown')
         continue
       }
-      const reading = await ask({ ...options, node: text(node) })
+      const reading = await ask({ ...options, node })
       if (isCephHealth(reading)) return reading
       failures.push(reading?.state)
     }
