@@ -47,8 +47,11 @@ const addMirror = async (t: Trial) => {
 
 const worsens = async (t: Trial): Promise<void> => {
   const { each, fail, mend, data } = await addMirror(t)
-  const overwrite = each('dd if=/dev/urandom of=/dev/mapper/$disk bs=1M seek=20 count=1 conv=fsync')
+  const overwrite = each(
+    'for mib in $(seq 6 3 120); do dd if=/dev/urandom of=/dev/mapper/$disk bs=4k seek=$((mib * 256 + 100)) count=1 conv=fsync; done',
+  )
   await t.cause(`${overwrite}; zpool scrub -w ${NAME}`)
+  await t.sh(`zpool status ${NAME} | grep -E '^errors: [0-9]+ data errors'`)
   const ids = [await expect(t, 'pool.errors', /damaged data/)]
 
   await t.cause(`zpool offline ${NAME} ${DISKS[1]}`)
@@ -66,6 +69,8 @@ const worsens = async (t: Trial): Promise<void> => {
   t.demand(!recovery, `false alert: ${recovery?.subject}`)
 }
 
+const FULL = /^(?:guest\.disk|guest\.filesystem|storage\.full|pool\.space)$/
+
 /** A reservation takes the room at once, and does not show in `zpool list`. */
 const fills = async (t: Trial): Promise<void> => {
   await t.up()
@@ -76,12 +81,12 @@ const fills = async (t: Trial): Promise<void> => {
   t.undo.push(() => t.sh(`zfs destroy ${filler}`))
   const free = `$(zfs get -Hp -o value available ${pool})`
   await t.cause(`zfs create -o mountpoint=none -o reservation=$((${free} - 8000000)) ${filler}`)
-  await expect(t, 'pool.space', /full/)
+  const on = [`node/${t.target.node}`, `storage/${t.target.node}/${t.site.storage}`]
+  await t.noticed(['storage.full', 'pool.space'], { on, withinMs: minutes(6) })
+  await t.alerted()
   await t.pause(minutes(2.5))
-  const others = t.seen.open.filter(({ kind }) =>
-    /^(?:guest\.disk|guest\.filesystem|storage\.full)$/.test(kind),
-  )
-  t.demand(others.length === 0, `also open: ${others.map(({ says }) => says).join('; ')}`)
+  const open = t.seen.open.filter(({ kind }) => FULL.test(kind))
+  t.demand(open.length === 1, `open: ${open.map(({ says }) => says).join('; ')}`)
   const refusal = await request(t, 'guest_disk_grow', { vmid: t.vmid }).catch(String)
   t.demand(/pool/.test(`${refusal}`), `a larger disk is not refused: ${refusal}`)
 }
