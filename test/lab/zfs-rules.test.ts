@@ -16,7 +16,6 @@ import { newerThan } from '../../lib/job-steps/zfs-losses.ts'
 import { storageConfigs } from '../../lib/proxmox/storage.ts'
 import { quote } from '../../lib/ssh/command.ts'
 import { jobSuite } from '../support/job-scene.ts'
-import { suiteNeeding } from '../support/requirements.ts'
 
 const refusalOf = (work) =>
   work.then(
@@ -133,9 +132,7 @@ test('they hold', async () => {
 test.run()
 
 const { ZFS_NODE, ZFS_STORAGE = 'local-zfs' } = process.env
-const real = ZFS_NODE
-  ? suite('rules of ZFS storage on a real node')
-  : suiteNeeding('a real ZFS node', 'ZFS_NODE is not set')
+const real = suite('rules of ZFS storage on a real node')
 const VMID = 990_900
 const VERBS = { GET: 'get', POST: 'create', DELETE: 'delete' }
 
@@ -189,4 +186,5 @@ real('they hold', async () => {
   }
 })
 
-real.run()
+// It takes minutes and needs a node, so it is no part of an ordinary run.
+if (ZFS_NODE) real.run()
