@@ -86,7 +86,8 @@ export const guestRollback = defineActionTool({
       lastRollback(context, ref),
     ])
     const zfs = await readZfs(context, ref.node, config.all)
-    const listed = all.map((s) => s.name)
+    // Read after ZFS, so that a snapshot which the owner has just taken in Proxmox does not pass for a foreign one.
+    const listed = (await proxmox.guests.snapshots(ref)).map((s) => s.name)
     const foreign = foreignIn(newerThan(zfs, name), listed)
     const newer = all.filter((s) => (s.at ?? 0) > (snapshot.at ?? 0)).map((s) => clean(s.name))
     const obstacle =

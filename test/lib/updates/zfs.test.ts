@@ -117,6 +117,24 @@ test('the card of a rollback names the newer foreign snapshots, which then go', 
   assert.equal(foreign(s), DAILY)
 })
 
+test('a snapshot that the owner takes in Proxmox while the card is made is not taken for a foreign one', async () => {
+  const s = await open('zfs')
+  await snapshot(s, 'before')
+  const { snapshots } = s.world.guest(302)
+  const state = zfs(s)
+  const { held } = state
+  // The script of the reading asks for the holds, so this is the moment in which it runs.
+  Object.defineProperty(state, 'held', {
+    get() {
+      if (snapshots.length === 1)
+        snapshots.push({ ...snapshots[0], name: 'late', at: s.world.now() })
+      return held
+    },
+  })
+  const { whyNot } = await s.plan('guest_rollback', { vmid: 302, snapshot: 'before' })
+  assert.match(whyNot, 'in Proxmox: late.')
+})
+
 test('what ZFS would refuse gets no approval', async () => {
   const s = await open('zfs', 'sanoid', 'token')
   for (const name of ['first', 'second']) await snapshot(s, name)
