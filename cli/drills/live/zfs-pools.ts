@@ -42,11 +42,11 @@ const addMirror = async (t: Trial) => {
     dmsetup create $disk --table "0 ${DISK_SECTORS} ${linear}"`)}; dmsetup mknodes
     zpool create -o cachefile=none -m ${folder}/data ${NAME} mirror ${DISKS.map((disk) => `/dev/mapper/${disk}`).join(' ')}
     head -c 30M /dev/urandom > ${folder}/data/file; zpool sync ${NAME}`)
-  return { each, fail: setDisks('error'), mend: setDisks(linear), data: `${folder}/data` }
+  return { each, fail: setDisks('error'), reconnect: setDisks(linear), data: `${folder}/data` }
 }
 
 const worsens = async (t: Trial): Promise<void> => {
-  const { each, fail, mend, data } = await addMirror(t)
+  const { each, fail, reconnect, data } = await addMirror(t)
   const overwrite = each(
     'for mib in $(seq 6 3 120); do dd if=/dev/urandom of=/dev/mapper/$disk bs=4k seek=$((mib * 256 + 100)) count=1 conv=fsync; done',
   )
@@ -63,7 +63,7 @@ const worsens = async (t: Trial): Promise<void> => {
   await t.untilNode('the pool is suspended', `grep -q SUSPENDED /proc/spl/kstat/zfs/${NAME}/state`)
   ids.push(await expect(t, 'pool.suspended', /suspended/))
 
-  await t.cause(`${mend}; zpool clear ${NAME}; zpool sync ${NAME}; zpool export ${NAME}`)
+  await t.cause(`${reconnect}; zpool clear ${NAME}; zpool sync ${NAME}; zpool export ${NAME}`)
   await expect(t, 'pool.missing', /is missing/)
   const recovery = t.seen.alerts.find((a) => a.topic === 'over' && ids.includes(a.incident ?? 0))
   t.demand(!recovery, `false alert: ${recovery?.subject}`)

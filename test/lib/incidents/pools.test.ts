@@ -27,6 +27,7 @@ const openWithPool = async () => {
     if (fault === 'damaged' || fault === 'suspended')
       poolFaultsOf(stage.world.node('agent1')).add(fault)
     else stage.scenarios[turn]('pool-ails', `agent1/${fault}`)
+    // Moves the clock to the next reading of the pools.
     await stage.skip(minutes(5))
     await stage.pass(minutes(3))
     const news = alerts().filter(({ id }) => !heard.has(id))

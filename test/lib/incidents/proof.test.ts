@@ -12,8 +12,15 @@ import { calmEvening } from '../../support/snapshots.ts'
 import { watchNode } from '../../support/watched-node.ts'
 
 const problemOf = (kind, more = {}) => ({
-  ...{ id: `${kind} node/Home x`, kind, object: 'node/Home', detail: 'x', name: 'Home' },
-  ...{ says: 'fails', severity: 'crit', evidence: [], ...more },
+  id: `${kind} node/Home x`,
+  kind,
+  object: 'node/Home',
+  detail: 'x',
+  name: 'Home',
+  says: 'fails',
+  severity: 'crit',
+  evidence: [],
+  ...more,
 })
 
 test('no kind is over while its rule fails, cannot see, or misses its part', () => {
