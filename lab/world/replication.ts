@@ -26,7 +26,8 @@ export const replicationOn = (node: Node, world: World) => {
   }
 }
 
-type Job = { target: string; hasSynced: boolean }
+/** `lacksSnapshot`: a rollback has deleted the one of its last run. */
+type Job = { target: string; hasSynced: boolean; lacksSnapshot?: boolean }
 
 const added = new WeakMap<Guest, Job[]>()
 

@@ -1,21 +1,17 @@
 /**
- * The same rules of ZFS storage on the simulated cluster and on a real node. ZFS_NODE is a command that
- * runs its argument on that node as root, and ZFS_STORAGE its storage. The container 990900 is made there.
+ * The same rules of storage on the simulated cluster and on a real node with ZFS. ZFS_NODE is a command that
+ * runs its argument on that node as root, and ZFS_STORAGE its storage. One rule fills that pool for a minute.
  */
-import { spawnSync } from 'node:child_process'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { answerOnNode } from '../../lab/ssh/node-scripts.ts'
-import { onNode } from '../../lab/world/place.ts'
-import { zfsOf } from '../../lab/world/zfs.ts'
-import { takeForeignSnapshot } from '../../lab/world/zfs-volumes.ts'
-import { seconds } from '../../lib/base/clock.ts'
 import { deleteZfsSnapshots } from '../../lib/job-steps/destroy.ts'
 import { readZfs } from '../../lib/job-steps/zfs.ts'
 import { newerThan } from '../../lib/job-steps/zfs-losses.ts'
 import { storageConfigs } from '../../lib/proxmox/storage.ts'
-import { quote } from '../../lib/ssh/command.ts'
 import { jobSuite } from '../support/job-scene.ts'
+import { realSide, simulatedSide } from './zfs-sides.ts'
+
+const MiB = 2 ** 20
 
 const refusalOf = (work) =>
   work.then(
@@ -23,19 +19,43 @@ const refusalOf = (work) =>
     ({ message }) => message,
   )
 
-/** `on`: a stopped container with two volumes, and the means to act on it. */
-const checkRules = async (on) => {
-  const { node, path, call, ssh } = on
+const stepsOn = ({ node, vmid, storage, folder, call, ssh }) => {
+  const path = `/nodes/${node}/lxc/${vmid}`
   const config = () => call('GET', `${path}/config`)
-  const access = {
-    ssh,
-    proxmox: { storages: async () => storageConfigs(await call('GET', '/storage')) },
+  const storages = async () => storageConfigs(await call('GET', '/storage'))
+  const read = async () => readZfs({ ssh, proxmox: { storages } }, node, await config())
+  const content = `/nodes/${node}/storage/${folder}/content`
+  const backups = async () =>
+    (await call('GET', content, { content: 'backup', vmid: `${vmid}` })).sort(
+      (a, b) => a.ctime - b.ctime,
+    )
+  return {
+    path,
+    content,
+    config,
+    read,
+    backups,
+    names: async () => (await read()).volumes.map((one) => one.snapshots.map(({ name }) => name)),
+    snapshot: (snapname) => call('POST', `${path}/snapshot`, { snapname }),
+    rollBack: (name) => call('POST', `${path}/snapshot/${name}/rollback`),
+    configure: (values) => call('PUT', `${path}/config`, values),
+    backUp: (values = {}) =>
+      call('POST', `/nodes/${node}/vzdump`, { vmid: `${vmid}`, storage: folder, ...values }),
+    async restore() {
+      const ostemplate = (await backups()).at(-1).volid
+      const over = { vmid: `${vmid}`, ostemplate, storage, restore: '1', force: '1' }
+      await call('POST', `/nodes/${node}/lxc`, over)
+    },
+    free: async (name = storage) =>
+      (await call('GET', `/nodes/${node}/storage/${name}/status`)).avail,
   }
-  const read = async () => readZfs(access, node, await config())
-  const names = async () =>
-    (await read()).volumes.map((one) => one.snapshots.map(({ name }) => name))
-  const rollBack = (name) => call('POST', `${path}/snapshot/${name}/rollback`)
+}
 
+const rules = new Map()
+
+rules.set('newer and held snapshots are in the way, whoever has taken them', async (on, steps) => {
+  const { node, call, ssh } = on
+  const { path, config, read, names, rollBack } = steps
   await on.take('older one')
   await call('POST', `${path}/snapshot`, { snapname: 'first' })
   assert.is((await config()).parent, 'first', 'the parent is set without a rollback')
@@ -73,118 +93,131 @@ const checkRules = async (on) => {
   await on.hold('second', false)
   await on.unlock()
   await call('DELETE', `${path}/snapshot/second`)
+})
 
-  const before = (await read()).volumes.map(({ dataset }) => dataset)
+rules.set(
+  'only a job makes Proxmox delete and guard the snapshots of a replication',
+  async (on, steps) => {
+    await steps.snapshot('first')
+    await on.take(`__replicate_${on.vmid}-0_1700000000__`)
+    assert.match(await refusalOf(steps.rollBack('first')), 'is not most recent snapshot')
+    await on.replicate()
+    await steps.rollBack('first')
+    assert.equal(await steps.names(), Array(2).fill(['first']))
+    const deletion = on.call('DELETE', `${steps.path}/snapshot/first`)
+    assert.match(await refusalOf(deletion), `needed by replication job '${on.vmid}-0'`)
+    assert.is((await steps.config()).lock, undefined)
+  },
+)
+
+rules.set('a rollback returns all volumes, and a clone copies them', async (on, steps) => {
+  await on.write(1)
+  await on.write(2, 'mp0')
+  await steps.snapshot('before')
+  await steps.configure({ mp1: `${on.storage}:1,mp=/new`, memory: '96' })
+  await on.write(3)
+  await on.write(4, 'mp0')
+  await on.write(5, 'mp1')
+  await steps.rollBack('before')
+  assert.equal(await on.ids(), [1, 2, 5])
+  const { unused0, mp1, memory } = await steps.config()
+  assert.equal([Boolean(unused0), mp1, Number(memory) === 96], [true, undefined, false])
+
+  await on.call('POST', `${steps.path}/clone`, { newid: `${on.spare}`, full: '1' })
+  assert.equal(await on.ids(on.spare), [1, 2])
+  assert.is((await on.call('GET', `/nodes/${on.node}/lxc/${on.spare}/snapshot`)).length, 1)
+
+  await steps.configure({ mp2: '/srv,mp=/srv' })
+  assert.match(await refusalOf(steps.snapshot('bound')), 'snapshot feature is not available')
+})
+
+rules.set('a restore leaves new volumes with what its archive holds', async (on, steps) => {
+  await steps.configure({ mp1: `${on.storage}:1,mp=/media` })
+  await on.write(1)
+  await on.write(2, 'mp0')
+  await on.write(3, 'mp1')
+  await steps.configure({ protection: '1' })
+  await steps.backUp()
+  await steps.configure({ protection: '0' })
+  await on.write(4)
+  await steps.snapshot('later')
+  await on.take('foreign')
   await on.setProperty('recordsize')
-  assert.ok((await read()).volumes.some(({ properties }) => properties.includes('recordsize')))
-  await on.restore()
-  const after = (await read()).volumes
+  const before = (await steps.read()).volumes
+  assert.ok(before.some(({ properties }) => properties.includes('recordsize')))
+
+  await steps.restore()
+  assert.equal(await on.ids(), [1, 2])
   assert.equal(
-    after.map(({ dataset, snapshots, properties }) => [
-      before.includes(dataset),
+    (await steps.read()).volumes.map(({ dataset, snapshots, properties }) => [
+      before.some((old) => old.dataset === dataset),
       snapshots,
       properties,
     ]),
-    Array(2).fill([false, [], []]),
+    Array(3).fill([false, [], []]),
   )
-}
+  assert.match(await refusalOf(steps.configure({ mp2: '/srv,mp=/srv' })), 'protection mode enabled')
+})
+
+rules.set('retention counts and deletes no protected backup', async (on, steps) => {
+  await on.keepLast(1)
+  await steps.backUp()
+  assert.match(await refusalOf(steps.backUp({ remove: '0' })), 'job errors')
+  await steps.backUp({ remove: '0', protected: '1' })
+  const [first, kept] = await steps.backups()
+  await steps.backUp()
+  const left = (await steps.backups()).map(({ volid }) => volid)
+  assert.equal([left.length, left[0], left.includes(first.volid)], [2, kept.volid, false])
+  assert.match(
+    await refusalOf(on.call('DELETE', `${steps.content}/${encodeURIComponent(kept.volid)}`)),
+    'protected',
+  )
+})
+
+rules.set('snapshots take space, and all on a pool share its room', async (on, steps) => {
+  await on.rewrite()
+  await steps.snapshot('old')
+  await on.rewrite()
+  await on.settle()
+  const [before, beside] = [await steps.free(), await steps.free(on.folder)]
+  assert.ok(Math.abs(before - beside) < 4 * MiB, `${before} and ${beside} are free`)
+  await on.call('DELETE', `${steps.path}/snapshot/old`)
+  await on.settle()
+  assert.ok((await steps.free()) > before + 4 * MiB, 'the snapshot took no space')
+
+  await on.call('POST', `${steps.path}/status/start`)
+  const size = async () => (await on.call('GET', `${steps.path}/status/current`)).maxdisk
+  const whole = await size()
+  await on.fill()
+  await on.settle()
+  assert.ok((await steps.free(on.folder)) < whole / 2, 'the folder has kept its room')
+  assert.ok((await size()) < whole / 2, 'the container has kept its size')
+  assert.match(await refusalOf(steps.snapshot('full')), 'out of space')
+})
 
 const { test, open } = jobSuite('rules of ZFS storage in the simulated cluster')
 
-test('they hold', async () => {
-  const s = await open('zfs', 'mount')
-  const { world, scene } = s
-  const guest = world.guest(302)
-  const call = async (verb, path, values) => {
-    const answer = await s.asRoot(verb, path, values)
-    await scene.pass(seconds(1))
-    return answer
-  }
-  const exec = async (_, words) => {
-    const {
-      out = '',
-      err = '',
-      code = 0,
-    } = await answerOnNode(words, onNode(world.node('pve')), world)
-    return { stdout: out, stderr: err, code }
-  }
-  await call('POST', '/nodes/pve/lxc/302/status/stop')
-  await checkRules({
-    node: 'pve',
-    path: '/nodes/pve/lxc/302',
-    call,
-    ssh: { exec },
-    take: (name) => takeForeignSnapshot(world, guest, name, world.now() - 1),
-    hold: (name, isOn) => zfsOf(guest).held[isOn ? 'add' : 'delete'](name),
-    unlock: () => delete guest.lock,
-    setProperty: (name) => Object.assign(zfsOf(guest).properties, { [guest.disk.volid]: [name] }),
-    restore: () =>
-      call('POST', '/nodes/pve/lxc', {
-        vmid: '302',
-        ostemplate: s.backups()[0].volid,
-        storage: 'local-lvm',
-        restore: '1',
-        force: '1',
-      }),
+for (const [name, rule] of rules)
+  test(name, async () => {
+    const on = await simulatedSide(await open('zfs', 'mount'))
+    await rule(on, stepsOn(on))
   })
-})
 
 test.run()
 
 const { ZFS_NODE, ZFS_STORAGE = 'local-zfs' } = process.env
 const real = suite('rules of ZFS storage on a real node')
-const VMID = 990_900
-const VERBS = { GET: 'get', POST: 'create', DELETE: 'delete' }
 
-const run = (script) => {
-  const { stdout, stderr, status } = spawnSync('sh', ['-c', `${ZFS_NODE} "$1"`, 'sh', script], {
-    encoding: 'utf8',
+for (const [name, rule] of rules)
+  real(name, async () => {
+    const on = realSide(ZFS_NODE, ZFS_STORAGE)
+    try {
+      on.open()
+      await rule(on, stepsOn(on))
+    } finally {
+      on.close()
+    }
   })
-  return { stdout, stderr, code: status }
-}
-const sh = (script) => {
-  const { stdout, stderr, code } = run(`set -e\n${script}`)
-  if (code !== 0) throw new Error(`${stdout}${stderr}`)
-  return stdout.trim()
-}
 
-real('they hold', async () => {
-  const node = sh('hostname')
-  const folder = sh('mktemp -d')
-  sh(`cd ${folder}; chmod 755 .; mkdir -p root/etc root/bin root/sbin; tar -C root -czf empty.tar.gz .
-    pct create ${VMID} ${folder}/empty.tar.gz --ostype unmanaged --arch amd64 --rootfs ${ZFS_STORAGE}:1 --mp0 ${ZFS_STORAGE}:1,mp=/data,backup=1`)
-  const forEach = (command) =>
-    sh(`for set in $(zfs list -H -o name | grep /subvol-${VMID}-); do ${command}; done`)
-  try {
-    await checkRules({
-      node,
-      path: `/nodes/${node}/lxc/${VMID}`,
-      async call(verb, path, values = {}) {
-        const options = Object.entries(values).map(([key, value]) => `--${key} ${value}`)
-        const said = sh(
-          `pvesh ${VERBS[verb]} ${path} ${options.join(' ')} --output-format json 2>&1`,
-        )
-        if (verb === 'GET') return JSON.parse(said)
-        // pvesh ends well also if its task has failed.
-        const upid = /UPID:[^"\s]+/.exec(said)[0]
-        const { exitstatus } = JSON.parse(
-          sh(`pvesh get /nodes/${node}/tasks/${upid}/status --output-format json`),
-        )
-        if (exitstatus !== 'OK') throw new Error(exitstatus)
-      },
-      ssh: { exec: async (_, words) => run(words.map(quote).join(' ')) },
-      take: (name) => forEach(`zfs snapshot "$set@${name}"`),
-      hold: (name, isOn) => forEach(`zfs ${isOn ? 'hold' : 'release'} test "$set@${name}"`),
-      unlock: () => sh(`pct unlock ${VMID}`),
-      setProperty: (name) => forEach(`zfs set ${name}=16K $set`),
-      restore: () =>
-        sh(`vzdump ${VMID} --dumpdir ${folder} --mode stop
-          pct restore ${VMID} ${folder}/vzdump-*.tar --force --storage ${ZFS_STORAGE}`),
-    })
-  } finally {
-    run(`pct unlock ${VMID}; pct destroy ${VMID}; rm -r ${folder}`)
-  }
-})
-
-// It takes minutes and needs a node, so it is no part of an ordinary run.
+// It takes minutes and needs a node in a cluster, so it is no part of an ordinary run.
 if (ZFS_NODE) real.run()

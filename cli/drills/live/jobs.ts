@@ -74,17 +74,19 @@ export const killOften = async (
 }
 
 /** `begun`: a condition for the node. */
-export type NewTasks = { begun: string; demandOne(): Promise<void> }
+export type NewTasks = { begun: string; count(): Promise<number>; demandOne(): Promise<void> }
 
 /** The tasks of this type that the guest gets from now on. */
 export const watchTasks = async (t: Trial, type: string): Promise<NewTasks> => {
   // A task that has ended is in both files for a while.
   const count = `grep -shoE '^UPID:[^ ]*:${type}:${t.vmid}:' /var/log/pve/tasks/active /var/log/pve/tasks/index* | sort -u | wc -l`
   const before = Number(await t.sh(count))
+  const countNew = async (): Promise<number> => Number(await t.sh(count)) - before
   return {
     begun: `test $(${count}) -gt ${before}`,
+    count: countNew,
     async demandOne() {
-      const tasks = Number(await t.sh(count)) - before
+      const tasks = await countNew()
       t.demand(tasks === 1, `${type} ran ${tasks} times`)
     },
   }

@@ -43,7 +43,7 @@ const tasksOf = ({ target }: Trial, filter: Record<string, string | number>): Pr
  * Updates the node. The guest of the drill must migrate, `others` must be back too, and nothing may
  * raise an alarm. `meanwhile` gets the id of the boot before the update.
  */
-const updateNode = async (
+export const updateNode = async (
   t: Trial,
   others: readonly Guest[],
   leaving: string,
@@ -60,6 +60,8 @@ const updateNode = async (
   t.result.why = `took ${Math.round((t.clock.now() - since) / 1000)} s`
   const moved = steps.find(({ name }) => name.startsWith('Migrate'))?.text
   t.demand(moved === `${leaving} left.`, `before the reboot: ${moved}`)
+  const order = steps.map(({ name }) => name).join(', ')
+  t.demand(/Migrate.*Install/.test(order), `the guests did not leave first: ${order}`)
   await migrations.demandOne()
   const boots = await tasksOf(t, { typefilter: 'startall', since: Math.floor(since / 1000) })
   t.demand(boots.length === 1, `the node booted ${boots.length} times`)

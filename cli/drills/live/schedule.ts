@@ -15,8 +15,10 @@ import { restoreDrills } from './restores.ts'
 import { serviceDrills } from './service-faults.ts'
 import { createTrial, type LiveDrill, type Stage } from './trial.ts'
 import { updateDrills } from './updates.ts'
-import { zfsPoolDrills } from './zfs-pools.ts'
-import { zfsSnapshotDrills } from './zfs-snapshots.ts'
+import { zfsPoolDrills } from './zfs/pools.ts'
+import { replicationDrills } from './zfs/replication.ts'
+import { zfsRollbackDrills } from './zfs/rollbacks.ts'
+import { zfsUpdateDrills } from './zfs/updates.ts'
 
 /** The guests with the most to do come first. */
 export const liveDrills: readonly LiveDrill[] = [
@@ -24,7 +26,8 @@ export const liveDrills: readonly LiveDrill[] = [
   ...causeDrills,
   ...restoreDrills,
   ...updateDrills,
-  ...zfsSnapshotDrills,
+  ...zfsUpdateDrills,
+  ...zfsRollbackDrills,
   ...zfsPoolDrills,
   ...imageDrills,
   ...pruneDrills,
@@ -33,6 +36,7 @@ export const liveDrills: readonly LiveDrill[] = [
   ...guestFaults,
   ...nodeDrills,
   ...clusterDrills,
+  ...replicationDrills,
 ]
 
 /** Without names: all that are allowed. Throws `not-found` or `invalid`. */

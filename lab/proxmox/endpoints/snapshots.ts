@@ -4,6 +4,8 @@
  */
 
 import { disksOf, furtherDisks, isUnused, keepAsUnused } from '../../world/disks.ts'
+import { poolFaultsOf } from '../../world/pool-faults.ts'
+import { replicationsOf } from '../../world/replication.ts'
 import {
   configPath,
   type Guest,
@@ -93,7 +95,10 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
       if (!canSnapshot(kit, guest)) throw new Error('snapshot feature is not available')
       if (guest.snapshots.some((s) => s.name === name))
         throw new Error(`snapshot name '${name}' already used`)
-      if (world.storage(guest.disk.storage)?.full)
+      const storage = world.storage(guest.disk.storage)
+      const isPoolFull =
+        storage?.type === 'zfspool' && poolFaultsOf(world.node(guest.node)!).has('full')
+      if (storage?.full || isPoolFull)
         throw new Error(`cannot create snapshot of '${guest.disk.volid}': out of space`)
       const snapshot = {
         name,
@@ -121,6 +126,11 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
     'snapshot-delete',
     async (guest, name, _, { take }) => {
       const found = snapshotOf(guest, name)
+      const needing = replicationsOf(guest).findIndex((job) => job.lacksSnapshot)
+      if (needing >= 0)
+        throw new Error(
+          `snapshot '${name}' needed by replication job '${guest.vmid}-${needing}' - run replication first`,
+        )
       await take(1200)
       const [volume] = zfsVolumesOf(world, guest)
       const refusal = volume && whyNotDestroyed(guest, volume.dataset, name)
@@ -145,13 +155,16 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
         return names.includes(name) ? names.slice(names.indexOf(name) + 1) : []
       }
       const volumes = zfsVolumesOf(world, guest)
-      const blocked = volumes.find(({ volid }) => !newerOn(volid).every(isOfReplication))
+      const jobs = replicationsOf(guest)
+      const mayGo = (one: string): boolean => jobs.length > 0 && one.startsWith('__replicate_')
+      const blocked = volumes.find(({ volid }) => !newerOn(volid).every(mayGo))
       if (blocked)
         throw new Error(
           `can't rollback, '${name}' is not most recent snapshot on '${blocked.volid}'`,
         )
       for (const { volid } of volumes) {
         const newer = newerOn(volid)
+        if (newer.length > 0) for (const job of jobs) job.lacksSnapshot = true
         dropForeign(world, guest, volid, (one) => newer.includes(one))
       }
       if (isRunning(guest)) world.become(guest, 'stopped')
@@ -203,8 +216,6 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
     route('PUT', `${one}/config`, may, describe, { ...far, rules: { description: text(8192) } }),
   ]
 }
-
-const isOfReplication = (name: string): boolean => name.startsWith('__replicate_')
 
 const recordsOn = (guest: Guest): Records => {
   const attached = disksOf(guest).filter((disk) => !isUnused(disk))

@@ -1,0 +1,165 @@
+/** ZFS pools that get worse, vanish or fill up. */
+import { minutes } from '../../../../lib/base/clock.ts'
+import { container } from '../guest-faults.ts'
+import { request } from '../jobs.ts'
+import { NAME } from '../ownership.ts'
+import { inside } from '../service-guest.ts'
+import type { LiveDrill, Trial } from '../trial.ts'
+import { demandRefusal } from './volume.ts'
+
+const drill = (name: string, run: LiveDrill['run']): LiveDrill => ({
+  name,
+  is: 'fault',
+  guest: container('zfs'),
+  runs: 'alone',
+  touchesNode: true,
+  whyNot: ({ isOnZfs }) => !isOnZfs && 'needs a ZFS storage',
+  run,
+})
+
+/** Pools are read every five minutes, and at each start. So each state is also judged after a restart. */
+const restart = async (t: Trial): Promise<void> => {
+  await t.child.kill()
+  await t.child.start()
+}
+
+const expect = async (t: Trial, kind: string, says: RegExp): Promise<number> => {
+  await restart(t)
+  const { id } = await t.noticed(kind, { says, on: [`node/${t.target.node}`] })
+  await t.alerted()
+  return id
+}
+
+const DISKS = ['a', 'b', 'c', 'd'].map((letter) => `${NAME}-${letter}`)
+const pathOf = (disk: string | undefined): string => `/dev/mapper/${disk}`
+const DISK_SECTORS = 262_144
+
+/** Its disks are files behind device-mapper, which can make them fail. Returns the script that sets that. */
+const addPool = async (t: Trial, layout: 'mirror' | 'raidz') => {
+  const pool = `${NAME}-${layout}`
+  const members = DISKS.slice(0, layout === 'mirror' ? 2 : 3).map(pathOf)
+  const folder = await t.sh('mktemp -d')
+  const each = (script: string): string => `for disk in ${DISKS.join(' ')}; do ${script}; done`
+  const linear = `linear $(cat ${folder}/$disk.loop) 0`
+  const setDisks = (target: string): string =>
+    each(`dmsetup load $disk --table "0 ${DISK_SECTORS} ${target}"; dmsetup resume $disk`)
+  t.undo.push(() =>
+    t.sh(`${setDisks(linear)}; zpool clear ${pool} || true; zpool destroy ${pool} || true
+      ${each(`dmsetup remove --retry $disk; losetup -d $(cat ${folder}/$disk.loop)`)}; rm -r ${folder}`),
+  )
+  await t.sh(`${each(`truncate -s 128M ${folder}/$disk; losetup -f --show ${folder}/$disk > ${folder}/$disk.loop
+    dmsetup create $disk --table "0 ${DISK_SECTORS} ${linear}"`)}; dmsetup mknodes
+    zpool create -o cachefile=none -m ${folder}/data ${pool} ${layout} ${members.join(' ')}
+    head -c 30M /dev/urandom > ${folder}/data/file; zpool sync ${pool}`)
+  return {
+    pool,
+    each,
+    fail: setDisks('error'),
+    reconnect: setDisks(linear),
+    data: `${folder}/data`,
+  }
+}
+
+const worsens = async (t: Trial): Promise<void> => {
+  const { pool, each, fail, reconnect, data } = await addPool(t, 'mirror')
+  const overwrite = each(
+    'for mib in $(seq 6 3 120); do dd if=/dev/urandom of=/dev/mapper/$disk bs=4k seek=$((mib * 256 + 100)) count=1 conv=fsync; done',
+  )
+  await t.cause(`${overwrite}; zpool scrub -w ${pool}`)
+  await t.sh(`zpool status ${pool} | grep -E '^errors: [0-9]+ data errors'`)
+  const ids = [await expect(t, 'pool.errors', /damaged data/)]
+
+  await t.cause(`zpool offline ${pool} ${DISKS[1]}`)
+  ids.push(await expect(t, 'pool.degraded', new RegExp(`${DISKS[1]} is not online`)))
+
+  await t.cause(
+    `${fail}; setsid -f sh -c 'date > ${data}/late; zpool sync ${pool}' >/dev/null 2>&1`,
+  )
+  await t.untilNode('the pool is suspended', `grep -q SUSPENDED /proc/spl/kstat/zfs/${pool}/state`)
+  ids.push(await expect(t, 'pool.suspended', /suspended/))
+
+  await t.cause(`${reconnect}; zpool clear ${pool}; zpool sync ${pool}; zpool export ${pool}`)
+  await expect(t, 'pool.missing', /is missing/)
+  const recovery = t.seen.alerts.find((a) => a.topic === 'over' && ids.includes(a.incident ?? 0))
+  t.demand(!recovery, `false alert: ${recovery?.subject}`)
+}
+
+const HOLDS_RESILVER = '/sys/module/zfs/parameters/zfs_scan_suspend_progress'
+
+/** A raidz that is no storage loses a disk, gets a new one, and then fills up. */
+const resilvers = async (t: Trial): Promise<void> => {
+  const { pool, data } = await addPool(t, 'raidz')
+  const [, lost, , spare] = DISKS
+  await t.cause(`zpool offline -f ${pool} ${lost}`)
+  const id = await expect(t, 'pool.degraded', new RegExp(`${lost} is not online`))
+
+  t.undo.push(() => t.sh(`echo 0 > ${HOLDS_RESILVER}`))
+  await t.sh(`echo 1 > ${HOLDS_RESILVER}; zpool replace ${pool} ${lost} ${pathOf(spare)}`)
+  await restart(t)
+  const isResilvering = () =>
+    t.seen.open.find((i) => i.id === id && /resilvering.*done/.test(i.says))
+  const { nextStep } = await t.until('the incident shows the resilver', isResilvering)
+  t.demand(!/replace/i.test(nextStep), `during the resilver it says: ${nextStep}`)
+  await t.sh(`echo 0 > ${HOLDS_RESILVER}; zpool wait -t resilver,replace ${pool}`)
+  await restart(t)
+  await t.resolved()
+
+  await t.cause(`dd if=/dev/urandom of=${data}/filler bs=1M || zpool sync ${pool}`)
+  await expect(t, 'pool.space', /full/)
+}
+
+const FULL = /^(?:guest\.disk|guest\.filesystem|storage\.full|pool\.space)$/
+
+/** A reservation takes the room at once, and does not show in `zpool list`. */
+const fills = async (t: Trial): Promise<void> => {
+  await t.up()
+  const pool = await t.sh(
+    `pvesh get /storage/${t.site.storage} --output-format yaml | sed -n 's,^pool: \\([^/]*\\).*,\\1,p'`,
+  )
+  const filler = `${pool}/${NAME}-filler`
+  t.undo.push(() => t.sh(`zfs destroy ${filler}`))
+  const free = `$(zfs get -Hp -o value available ${pool})`
+  await t.cause(`zfs create -o mountpoint=none -o reservation=$((${free} - 8000000)) ${filler}`)
+  const on = [`node/${t.target.node}`, `storage/${t.target.node}/${t.site.storage}`]
+  await t.noticed(['storage.full', 'pool.space'], { on, withinMs: minutes(6) })
+  await t.alerted()
+  await t.pause(minutes(2.5))
+  const open = t.seen.open.filter(({ kind }) => FULL.test(kind))
+  t.demand(open.length === 1, `open: ${open.map(({ says }) => says).join('; ')}`)
+  await demandRefusal(t, 'guest_disk_grow', { vmid: t.vmid }, /pool/)
+}
+
+/** First the owner makes room by hand, after an action that has nothing to do with it. Then Jarvis does. */
+const secondVolumeFills = async (t: Trial): Promise<void> => {
+  await t.down()
+  await t.sh(`pct set ${t.vmid} --mp0 ${t.site.storage}:0.03125,mp=/data`)
+  await t.up()
+  const fill = async (): Promise<number> => {
+    await t.cause(inside(t, 'dd if=/dev/urandom of=/data/filler bs=1M || sync'), 'end')
+    await restart(t)
+    const { id } = await t.noticed('guest.filesystem', { says: /\/data/, withinMs: minutes(7) })
+    await t.alerted()
+    return id
+  }
+  const id = await fill()
+  await request(t, 'guest_snapshot', { vmid: t.vmid, name: 'unrelated' })
+  await t.untilNode('the snapshot', `pct listsnapshot ${t.vmid} | grep -q unrelated`)
+  await t.sh(inside(t, 'rm /data/filler; sync'))
+  await restart(t)
+  await t.resolved(minutes(7))
+  const recovery = t.seen.alerts.find((a) => a.topic === 'over' && a.incident === id)
+  t.demand(
+    !/snapshot/.test(JSON.stringify(recovery)),
+    `the recovery says: ${JSON.stringify(recovery)}`,
+  )
+
+  await fill()
+  await t.repaired(inside(t, 'head -c 20M /dev/urandom > /data/more; sync'), { mayAsk: true })
+}
+
+export const zfsPoolDrills: LiveDrill[] = [
+  drill('zfs-pool-full', fills),
+  drill('zfs-pool-worsens', worsens),
+  drill('zfs-pool-resilvers', resilvers),
+  drill('zfs-volume-full', secondVolumeFills),
+]
