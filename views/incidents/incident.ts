@@ -55,9 +55,9 @@ export type IncidentPage = {
   manual?: ManualFix | undefined
   /** Its repair ends with a reboot of the node. */
   isTemporary?: boolean | undefined
-  /** A language model can look for the reason. */
   /** A person can end it by saying that its object was removed on purpose. */
   mayBeRemoved?: boolean
+  /** A language model can look for the reason. */
   canAsk: boolean
   investigation?: Investigation | undefined
   /** The newest job that worked on it. */

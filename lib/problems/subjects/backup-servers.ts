@@ -48,10 +48,10 @@ type Around = { scene: Scene; object: string; server: string; reading: Reading }
 
 const isAvailable = ({ condition }: Datastore): boolean => condition === 'available'
 
-/** Judges only what the last poll has read. A datastore that the token no longer sees is not gone. */
+/** Judges only what the last poll has read. A datastore that is not listed has not recovered. */
 const storeRule = (
   judge: (store: Datastore, around: Around) => Judged[],
-  sees: (store: Datastore, reading: Reading) => boolean = isAvailable,
+  sees: (store: Datastore) => boolean = isAvailable,
 ): Rule => ({
   reads: 'backupServers',
   find: (scene) =>
@@ -66,10 +66,8 @@ const storeRule = (
     ),
   sees(scene, object) {
     const server = serverOf(scene, object)
-    if (server?.condition !== 'online') return !server
-    const reading = server.reading!
-    const store = reading.datastores.find(({ name }) => name === partsOf(object).store)
-    return store ? sees(store, reading) : reading.missing.length === 0
+    const stores = server?.condition === 'online' ? server.reading!.datastores : []
+    return stores.some((store) => store.name === partsOf(object).store && sees(store))
   },
 })
 
@@ -120,19 +118,17 @@ const refused = serverRule(
   ({ condition }) => condition === 'online',
 )
 
-const unreadable = storeRule(
-  ({ condition, why = '' }) =>
-    condition === 'failing'
-      ? [
-          {
-            says: 'cannot be read',
-            severity: 'crit',
-            evidence: [{ label: 'Reason', value: why }],
-            nextStep: 'Check whether its disk or its share is there.',
-          },
-        ]
-      : [],
-  ({ condition }) => condition !== 'no-rights',
+const unreadable = storeRule(({ condition, why = '' }) =>
+  condition === 'failing'
+    ? [
+        {
+          says: 'cannot be read',
+          severity: 'crit',
+          evidence: [{ label: 'Reason', value: why }],
+          nextStep: 'Check whether its disk or its share is there.',
+        },
+      ]
+    : [],
 )
 
 /** Proxmox reports the use of a storage more often than the backup server is polled. */
@@ -197,10 +193,11 @@ const jobRule = (judge: (job: Job, around: Around) => Assessment | undefined): R
     ...onStore,
     sees(scene, object) {
       const { server, job } = partsOf(object)
-      const { jobs = [], missing = [] } = serverOf(scene, object)?.reading ?? {}
-      const known = jobs.find(({ kind, id }) => kind === job.kind && id === job.id)
-      if (!known && missing.length > 0) return false
-      const store = known?.store ?? (job.kind === 'gc' ? job.id : '')
+      const { condition = 'online', reading } = serverOf(scene, object) ?? {}
+      const known = reading?.jobs.find(({ kind, id }) => kind === job.kind && id === job.id)
+      const store = job.kind === 'gc' ? job.id : known?.store
+      // Deleting a job ends its incident, unless the job is only hidden from the token.
+      if (store === undefined) return condition === 'online' && !reading?.missing.length
       return onStore.sees(scene, keyOf('backup-server', server, store))
     },
   }

@@ -4,17 +4,10 @@ import { minutes } from '../../base/clock.ts'
 import { percent } from '../../base/format.ts'
 import { isKeyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import {
-  defineProbe,
-  matches,
-  type OwnProbe,
-  plainName,
-  probeCommand,
-  unreadable,
-} from '../../cluster/probes/command.ts'
+import { defineProbe, matches, plainName, unreadable } from '../../cluster/probes/command.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
 import { advice, FACT, failure, subject, twice } from '../define.ts'
-import { nodeFactRule, partRule } from '../fact-rules.ts'
+import { partRule } from '../fact-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { onNode, type Repair } from '../repair.ts'
 import { nodeKey, storageKey } from '../scene.ts'
@@ -56,7 +49,10 @@ const CONTAINER = /super external:(?:imsm|ddf)\b/
  * The USB disks that are plugged in: interfaces of class 08 (mass storage). A hidden one has no block
  * device below it. Those that are passed through to a guest belong to the driver usbfs.
  */
-export const usbDisks = probeCommand<{ port: string; isHidden: boolean }[]>({
+export const usbDisks = defineProbe<{ port: string; isHidden: boolean }[]>({
+  name: 'usbDisks',
+  every: minutes(15),
+  readsLog: false,
   program: '/sys/bus/usb',
   lines: /^(?:devices|drivers\/usbfs)\/\S+$/,
   script: `cd /sys/bus/usb || exit 0
@@ -74,16 +70,6 @@ exit 0`,
     }))
   },
 })
-
-/** The ports of USB disks that have no device. */
-export const hiddenUsbDisks: OwnProbe<string[]> = {
-  name: 'hiddenUsbDisks',
-  every: minutes(15),
-  readsLog: false,
-  script: usbDisks.script,
-  parse: (output) =>
-    usbDisks.parse(output).flatMap(({ port, isHidden }) => (isHidden ? [port] : [])),
-}
 
 const COPY_AND_REPLACE = 'Check that its data is backed up, then replace the disk.'
 
@@ -143,13 +129,19 @@ const broken = partRule(
   (_, device, node, scene) => isStillThere(device, node, scene),
 )
 
-const hiddenUsb = nodeFactRule(hiddenUsbDisks, (ports) =>
-  ports.map((port) => ({
-    says: `does not recognise a USB disk (port ${port})`,
-    evidence: [{ label: 'Plugged in at', value: port }],
-    nextStep: 'Plug it into another port, best with its own power supply.',
-    detail: port,
-  })),
+const hiddenUsb = partRule(
+  usbDisks,
+  (disks) =>
+    disks
+      .filter(({ isHidden }) => isHidden)
+      .map(({ port }) => ({
+        says: `does not recognise a USB disk (port ${port})`,
+        evidence: [{ label: 'Plugged in at', value: port }],
+        nextStep:
+          'Plug it into another port, best with its own power supply. If it works there, choose "Removed on purpose".',
+        detail: port,
+      })),
+  (disks, detail) => disks.some(({ port }) => port === detail),
 )
 
 const assessArray = ({ name, missing, isDown }: RaidArray): Assessment => {

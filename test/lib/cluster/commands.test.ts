@@ -9,7 +9,7 @@ import { END } from '../../../lib/cluster/probes/command.ts'
 import { failedUnits } from '../../../lib/cluster/probes/commands/failed-units.ts'
 import { journal } from '../../../lib/cluster/probes/commands/journal.ts'
 import { samba } from '../../../lib/cluster/probes/commands/samba.ts'
-import { degradedArrays, hiddenUsbDisks, isDegraded } from '../../../lib/problems/subjects/disks.ts'
+import { degradedArrays, isDegraded, usbDisks } from '../../../lib/problems/subjects/disks.ts'
 import { strayMachines } from '../../../lib/problems/subjects/guests.ts'
 import { networkMounts } from '../../../lib/problems/subjects/network.ts'
 import { acceptsPasswords } from '../../../lib/problems/subjects/security.ts'
@@ -129,9 +129,13 @@ scripts('a USB disk without a device is found; one passed through to a guest is 
   for (const name of ['2-1:1.0', '2-2:1.0', '2-3:1.0']) disk(name)
   touch(`${usb}/devices/2-1:1.0/host6/target6:0:0/6:0:0:0/block/sdb/size`)
   touch(`${usb}/drivers/usbfs/2-3:1.0/x`)
-  const script = hiddenUsbDisks.script.replace('/sys/bus/usb', usb)
-  assert.equal(hiddenUsbDisks.parse(runHere(t.folder, script)), ['2-2'])
-  assert.equal(hiddenUsbDisks.parse(runHere(t.folder, script.replace(usb, '/nowhere'))), [])
+  const script = usbDisks.script.replace('/sys/bus/usb', usb)
+  assert.equal(usbDisks.parse(runHere(t.folder, script)), [
+    { port: '2-1', isHidden: false },
+    { port: '2-2', isHidden: true },
+    { port: '2-3', isHidden: false },
+  ])
+  assert.equal(usbDisks.parse(runHere(t.folder, script.replace(usb, '/nowhere'))), [])
 })
 
 scripts('what could not be read ends with an error, so that it is not taken for health', (t) => {

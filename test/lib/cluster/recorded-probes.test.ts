@@ -53,7 +53,10 @@ const cases: Record<keyof typeof commands, Record<string, unknown>> = {
   },
   dockerBlocksGuests: { 'iptables/docker-blocks': true, 'iptables/bridge-allowed': false },
   strayMachines: { 'ps/known-machine': [], 'ps/stray-machine': [201] },
-  hiddenUsbDisks: { 'usb/disk': [], 'usb/hidden-disk': ['2-1'] },
+  usbDisks: {
+    'usb/disk': [{ port: '2-1', isHidden: false }],
+    'usb/hidden-disk': [{ port: '2-1', isHidden: true }],
+  },
   samba: {
     'samba/default': { openShares: [], errors: 0 },
     'samba/open-share': { openShares: ['media_files'], errors: 2 },

@@ -12,7 +12,7 @@ import { samba } from '../../../lib/cluster/probes/commands/samba.ts'
 import type { ClusterSnapshot } from '../../../lib/cluster/state/types.ts'
 import { sentenceOf } from '../../../lib/problems/problems.ts'
 import type { ProblemKind } from '../../../lib/problems/registry.ts'
-import { hiddenUsbDisks } from '../../../lib/problems/subjects/disks.ts'
+import { usbDisks } from '../../../lib/problems/subjects/disks.ts'
 import { strayMachines } from '../../../lib/problems/subjects/guests.ts'
 import { networkMounts } from '../../../lib/problems/subjects/network.ts'
 import { acceptsPasswords } from '../../../lib/problems/subjects/security.ts'
@@ -168,10 +168,10 @@ const issues: Issue[] = [
   {
     issue: 'USB disks are invisible',
     kind: 'disk.hidden',
-    sick: { hiddenUsbDisks: read(hiddenUsbDisks, 'devices/2-1:1.0/bInterfaceClass\n') },
+    sick: { usbDisks: read(usbDisks, 'devices/2-1:1.0/bInterfaceClass\n') },
     well: {
-      hiddenUsbDisks: read(
-        hiddenUsbDisks,
+      usbDisks: read(
+        usbDisks,
         'devices/2-1:1.0/bInterfaceClass\ndevices/2-1:1.0/host6/target6:0:0/6:0:0:0/block/sdb\n',
       ),
     },

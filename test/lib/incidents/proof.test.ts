@@ -52,11 +52,10 @@ test('no kind that a probe finds is over without its reading', () => {
 })
 
 test('every kind about a disk, pool or array asks for its part', () => {
-  // The first one expires. A USB disk that is not recognised is to be moved to another port.
   const without = kinds.filter(
     (kind) => /^(?:disk|pool|raid)\./.test(kind) && !kindInfo(kind).rule.seesPart,
   )
-  assert.equal(without.sort(), ['disk.counters-grew', 'disk.hidden'])
+  assert.equal(without, ['disk.counters-grew'], 'it expires')
 })
 
 test('no kind is over while a worse one has taken its place', () => {
@@ -104,6 +103,7 @@ const thinPool = { name: 'pve/data', data: 0.1, metadata: 0.1 }
 for (const [topic, sound, fault] of [
   ['disks', disk, { state: 'failing' }],
   ['disks', disk, { lifeLeft: 0.01 }],
+  ['usbDisks', { port: '2-1', isHidden: false }, { isHidden: true }],
   ['degradedArrays', array, { missing: [2] }],
   ['thinPools', thinPool, { metadata: 0.99 }],
 ])
@@ -150,6 +150,21 @@ test('a full storage that is removed stays open until its owner says so', async 
   assert.ok(node.incidents.acceptRemoval(id, 'alice'))
   assert.is(node.incidents.find(id).endedBy, 'alice said that it was removed on purpose')
   assert.equal(node.read({}), [])
+})
+
+test('one answer ends all incidents of a storage that was removed', async () => {
+  const node = await watchNode()
+  const [storage] = node.cluster.storages
+  const open = () => node.incidents.active().filter(({ kind }) => kind.startsWith('storage.'))
+  for (const change of [{ use: { used: 99, total: 100 } }, { condition: 'inactive' }]) {
+    node.cluster.storages = [{ ...storage, ...change }]
+    node.read({})
+  }
+  node.cluster.storages = []
+  node.read({})
+  assert.is(open().length, 2)
+  node.incidents.acceptRemoval(open()[0].id, 'alice')
+  assert.equal(open(), [])
 })
 
 test.run()

@@ -116,6 +116,23 @@ check('empty lists without rights are a problem, and end no other', async (t) =>
   assert.not.ok(t.look().isOver({ kind: 'pbs.datastore-full', object: 'backup-server/pbs/main' }))
 })
 
+check('a datastore that is unplugged or removed ends no incident', async (t) => {
+  const isOver = () =>
+    [
+      t.look().isOver({ kind: 'pbs.datastore-failing', object: 'backup-server/pbs/main' }),
+      t.look().isOver({ kind: 'pbs.datastore-full', object: 'backup-server/pbs/main' }),
+      t.look().isOver({ kind: 'pbs.job-failed', object: 'backup-server/pbs/gc/main' }),
+    ].filter(Boolean).length
+  await t.poll()
+  assert.is(isOver(), 3)
+  t.main.isUnplugged = true
+  await t.poll()
+  assert.is(isOver(), 0)
+  t.world.stores.shift()
+  await t.poll()
+  assert.is(isOver(), 0)
+})
+
 check(
   'a server that sleeps is no problem, keeps its last state, and has its disks left alone',
   async (t) => {
