@@ -192,6 +192,8 @@ export const createCluster = (options: ClusterOptions): Cluster => {
         : []),
       ...factProbes({
         health: background.health,
+        clock,
+        uptimeOf: (node) => current.nodes.find((n) => n.name === node && !n.isSilent)?.uptime,
         ssh: options.ssh,
         ownProbes: options.ownProbes,
         store,

@@ -1,5 +1,5 @@
 /** Makes a probe of every topic. */
-import { minutes, seconds } from '../../base/clock.ts'
+import { type Clock, minutes, seconds } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import type { DiskHealth, Health } from '../../proxmox/health.ts'
 import { type OwnProbe, runOnNode, type SshAccess } from './command.ts'
@@ -7,10 +7,11 @@ import { smart } from './commands/smart.ts'
 import type { createProbeResults, ProbeResults } from './results.ts'
 import type { Probe } from './scheduler.ts'
 import { clusterTopics, nodeTopics, sharedCommands, type Timing } from './topics.ts'
-import { createPoolReader, isSuspended } from './zfs-pools.ts'
+import { createPoolReader } from './zfs-pools.ts'
 
 export type FactProbesOptions = {
   health: Health
+  clock: Pick<Clock, 'now'>
   /** Without it, nothing is read by commands. */
   ssh?: SshAccess | undefined
   /** Commands beside the shared ones. */
@@ -23,6 +24,8 @@ export type FactProbesOptions = {
   isBackingUp?(node: string): boolean
   /** Whether an LVM storage is enabled on the node. Default: yes. */
   hasLvmStorage?(node: string): boolean
+  /** In seconds; undefined without a current reading. */
+  uptimeOf?(node: string): number | undefined
 }
 
 /** The services that the API lists (pve-manager, PVE/API2/Services.pm). */
@@ -30,7 +33,7 @@ const OF_PROXMOX =
   /^((?:pve|proxmox-)[\w-]+|chrony|corosync|cron|ksmtuned|lxcfs|postfix|qmeventd|spiceproxy|sshd?|systemd-(?:journald|timesyncd))(?:\.service)?$/
 
 export const factProbes = (options: FactProbesOptions): Probe[] => {
-  const { health, ssh, ownProbes = [], store, results, online } = options
+  const { health, ssh, clock, ownProbes = [], store, results, online, uptimeOf } = options
   const commands = [...sharedCommands, ...ownProbes].sort((a, b) => a.every - b.every)
   const probe = (
     [name, { every }]: [string, Timing],
@@ -68,19 +71,12 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
         if (state !== 'unknown') all.set(name, { ...all.get(name), name, state })
       return [...all.values()]
     })
-  /** The nodes on which another list of pools may hang. */
-  const withHangingZfs = new Set<string>()
-  const zfsPools = (timing: Timing): Probe => {
-    const readPools = createPoolReader({ health, ssh, limit: timing.limit })
-    return probe(['zfsPools', timing], { ...byApi, nodes: online }, async (node) => {
-      const pools = await readPools(node).catch((error: unknown) => {
-        if (toAppError(error).kind === 'timeout') withHangingZfs.add(node)
-        throw error
-      })
-      withHangingZfs[pools.some(isSuspended) ? 'add' : 'delete'](node)
-      return pools
-    })
-  }
+  const zfsPools = (timing: Timing): Probe =>
+    probe(
+      ['zfsPools', timing],
+      { ...byApi, nodes: online },
+      createPoolReader({ health, ssh, clock, uptimeOf, limit: timing.limit }),
+    )
   /**
    * `lvs` reads the label of every disk, which pvestatd does only for an LVM storage. A node without
    * storage and pool gets another call to pvedaemon, because this probe also tells whether that runs.
@@ -92,8 +88,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
     return probe(['thinPools', timing], { ...byApi, nodes: online, sooner }, async (node) => {
       const patience = { timeout: timing.limit }
       if (withoutPool.has(node) && options.hasLvmStorage?.(node) === false) {
-        const call = withHangingZfs.has(node) ? health.node.replication : health.node.zfsPools
-        await call(node, patience).catch((error: unknown) => {
+        await health.node.replication(node, patience).catch((error: unknown) => {
           if (toAppError(error).kind !== 'failed') throw error
         })
         return []

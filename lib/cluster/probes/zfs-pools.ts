@@ -1,16 +1,32 @@
 /** Reads the ZFS pools of a node. What cannot be read of one pool is unknown, and hides no other. */
+import { type Clock, days, isWithin, minutes } from '../../base/clock.ts'
+import { AppError, toAppError } from '../../base/errors.ts'
 import type { Health } from '../../proxmox/health.ts'
 import { hasStatusInApi, type ZfsPool, type ZfsStatus } from '../../proxmox/zfs/pools.ts'
 import { type ProbeCommand, runOnNode, type SshAccess } from './command.ts'
 import { poolSpace, poolStates, poolStatus } from './commands/zfs.ts'
 
-/** `limit`: for each call, in ms. */
-type Options = { health: Health; ssh: SshAccess | undefined; limit: number }
+type Options = {
+  health: Health
+  ssh: SshAccess | undefined
+  clock: Pick<Clock, 'now'>
+  /** In seconds. */
+  uptimeOf?: ((node: string) => number | undefined) | undefined
+  /** For each call, in ms. */
+  limit: number
+}
+
+/**
+ * A call that hangs takes one of the three workers of pvedaemon for good. The first time-out may only
+ * be a busy node; after the second in a row, one worker is left.
+ */
+const FIRST_PAUSE_MS = minutes(30)
+const LATER_PAUSE_MS = days(1)
 
 /** The status of a sound pool is renewed with every third reading. */
 const STATUS_EVERY = 3
 
-export const isSuspended = ({ health }: ZfsPool): boolean => health === 'SUSPENDED'
+const isSuspended = ({ health }: ZfsPool): boolean => health === 'SUSPENDED'
 
 const isSound = ({ health, status }: ZfsPool): boolean =>
   health === 'ONLINE' &&
@@ -35,8 +51,35 @@ const withFullNames = (listed: ZfsPool[], states: ZfsPool[]): ZfsPool[] => {
 }
 
 export const createPoolReader = (options: Options): ((node: string) => Promise<ZfsPool[]>) => {
-  const { health, ssh, limit } = options
+  const { health, ssh, clock, uptimeOf, limit } = options
   const earlier = new Map<string, { pools: ZfsPool[]; count: number }>()
+  /** By node: its last time-out, until a whole reading through the API succeeds. */
+  const pauses = new Map<string, { since: number; ms: number }>()
+
+  const isPaused = (node: string): boolean => {
+    const pause = pauses.get(node)
+    if (!pause || !isWithin(pause.since, pause.ms, clock.now())) return false
+    const hasRebooted = (uptimeOf?.(node) ?? Infinity) * 1000 < clock.now() - pause.since
+    return !hasRebooted
+  }
+  const ask = async <T>(node: string, call: () => Promise<T>): Promise<T> => {
+    if (isPaused(node))
+      throw new AppError(
+        'failed',
+        `ZFS on ${node} did not answer, so Jarvis waits before it asks again.`,
+        {
+          next: 'Run zpool status there. Jarvis asks again at once after a reboot of the node.',
+        },
+      )
+    return call().catch((error: unknown) => {
+      if (toAppError(error).kind === 'timeout')
+        pauses.set(node, {
+          since: clock.now(),
+          ms: pauses.has(node) ? LATER_PAUSE_MS : FIRST_PAUSE_MS,
+        })
+      throw error
+    })
+  }
 
   const run = async <T>(node: string, command: () => ProbeCommand<T>): Promise<T | undefined> => {
     try {
@@ -66,16 +109,15 @@ export const createPoolReader = (options: Options): ((node: string) => Promise<Z
     mayHang: boolean,
   ): Promise<ZfsStatus | undefined> =>
     hasStatusInApi(pool) && !mayHang
-      ? health.zfsStatus(node, pool, { timeout: limit }).catch(() => undefined)
+      ? ask(node, () => health.zfsStatus(node, pool, { timeout: limit })).catch(() => undefined)
       : run(node, () => poolStatus(pool))
 
   return async (node) => {
     const states = (await run(node, () => poolStates)) ?? []
-    // A call that hangs would take one of the three workers of pvedaemon for good.
-    const mayHang = states.some(isSuspended)
+    const mayHang = states.some((pool) => isSuspended(pool) || isPaused(node))
     const listed = mayHang
       ? states
-      : withFullNames(await health.node.zfsPools(node, { timeout: limit }), states)
+      : withFullNames(await ask(node, () => health.node.zfsPools(node, { timeout: limit })), states)
     const { pools: before = [], count = 0 } = earlier.get(node) ?? {}
     const pools: ZfsPool[] = []
     for (const pool of listed) {
@@ -88,6 +130,7 @@ export const createPoolReader = (options: Options): ((node: string) => Promise<Z
       const status = isCalm ? last.status : await statusOf(node, pool.name, mayHang)
       pools.push({ ...pool, status, space: await spaceOf(node, pool, last) })
     }
+    if (!mayHang && !isPaused(node)) pauses.delete(node)
     earlier.set(node, { pools, count: count + 1 })
     return pools
   }

@@ -301,7 +301,7 @@ poll('lvs, which reads every disk, is repeated only on a node with LVM', async (
   await s.clock.advance(11 * 60_000)
   const count = (call: string) => w.calls.filter((c) => c === call).length
   assert.equal([count('thinPools Home'), count('thinPools pve')], [3, 1])
-  w.faults['zfsPools pve'] = appError('unreachable')
+  w.faults['replication pve'] = appError('unreachable')
   await s.clock.advance(5 * 60_000)
   assert.is(s.cluster.probes.node('thinPools', 'pve').failure?.kind, 'unreachable', 'pvedaemon')
   await s.end()
@@ -314,15 +314,15 @@ poll('an API that fails again right after its repair is noticed as quickly', asy
   await s.clock.advance(60_000)
   w.faults['storages Home'] = appError('unreachable')
   for (const time of ['first', 'second']) {
-    w.faults['zfsPools Home'] = appError('unreachable')
+    w.faults['replication Home'] = appError('unreachable')
     await s.clock.advance(70_000)
     assert.ok(isDown(), time)
-    w.faults['zfsPools Home'] = undefined
+    w.faults['replication Home'] = undefined
     while (isDown()) await s.clock.advance(1000)
   }
   w.calls.length = 0
   await s.clock.advance(4 * 60_000)
-  const reads = w.calls.filter((call) => call === 'zfsPools Home').length
+  const reads = w.calls.filter((call) => call === 'replication Home').length
   assert.ok(reads <= 2, `a storage that keeps failing does not repeat the probe: ${reads} reads`)
   await s.end()
 })

@@ -170,6 +170,7 @@ probing('four nodes cost few requests and commands a minute beside the poll', as
     },
   }
   const probes = factProbes({
+    clock,
     ownProbes,
     health: { node: count, cluster: count } as Health,
     ssh,
@@ -203,7 +204,7 @@ probing('an API that answers again is noticed within a minute', async () => {
     return []
   }
   const health = { node: { thinPools } } as Health
-  const probes = factProbes({ health, store, results, online: () => ['Home', 'pve'] })
+  const probes = factProbes({ health, clock, store, results, online: () => ['Home', 'pve'] })
   const scheduler = createScheduler({
     probes: probes.filter(({ name }) => name === 'thinPools'),
     clock,

@@ -158,7 +158,7 @@ test('the API, which wakes disks, is not asked while one sleeps', async () => {
   const health = createHealth({ read: async (path) => asked.push(path) && [], clock })
   let stdout = recorded('smartctl/three-disks')
   const ssh = { exec: async () => ({ stdout, code: 0, lost: false, timedOut: false }) }
-  const probes = factProbes({ health, ssh, store, results, online: () => ['pve'] })
+  const probes = factProbes({ health, clock, ssh, store, results, online: () => ['pve'] })
   const disks = probes.find(({ name }) => name === 'disks')!
   await disks.read('pve')
   assert.equal(asked, [])
