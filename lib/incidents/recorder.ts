@@ -218,7 +218,12 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
 }
 
 const newFaults = ({ evidence }: Incident, { problem }: Tracked): string[] =>
-  problem.faults?.filter((name) => !evidence.some(({ label }) => label === name)) ?? []
+  problem.faults?.filter((name) => {
+    const [stored, now] = [evidence, problem.evidence].map(
+      (lines) => lines.find(({ label }) => label === name)?.value,
+    )
+    return stored === undefined || Number.parseFloat(now ?? '') >= 2 * Number.parseFloat(stored)
+  }) ?? []
 
 const hasChanged = (
   { name, says, severity, phase }: Incident,

@@ -66,8 +66,9 @@ export type Finding = {
   /** The services that are down, by name. Each new one is worth a message. */
   victims?: readonly string[] | undefined
   /**
-   * The parts that have failed, such as the disks of a pool. A new one makes the problem worse. Each must
-   * be a label of `evidence`, which is how the incident remembers it.
+   * The parts that have failed, such as the disks of a pool. Each must be a label of `evidence`, which is
+   * how the incident remembers it. A new one makes the problem worse, and so does one whose value is a
+   * count that has doubled.
    */
   faults?: readonly string[] | undefined
   /** The last start of its guest failed, and its reason still holds. */

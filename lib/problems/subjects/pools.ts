@@ -29,7 +29,7 @@ const poolRule = (
   )
 
 const openAbout = (kind: string, detail: string, node: NodeState, { openOn }: Scene) =>
-  openOn?.(kind, nodeKey(node)).find(({ id }) => id.endsWith(` ${detail}`))
+  openOn?.(kind, nodeKey(node)).find(({ id }) => id.split(' ').slice(2).join(' ') === detail)
 
 const diskName = ({ name }: ZfsDisk): string => nameOf(name, 128)
 
@@ -142,6 +142,7 @@ const errors = poolRule(
       says: `has damaged data in ZFS pool ${pool}`,
       severity: 'crit',
       evidence: counted({ 'Data errors': status.dataErrors }),
+      faults: ['Data errors'],
       nextStep:
         'Restore the files that zpool status -v names from a backup, and then scrub the pool.',
       detail: pool,

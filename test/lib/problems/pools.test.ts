@@ -5,9 +5,14 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { hours, minutes } from '../../../lib/base/clock.ts'
+import { AppError } from '../../../lib/base/errors.ts'
 import { poolSpace, poolStates, poolStatus } from '../../../lib/cluster/probes/commands/zfs.ts'
+import { factProbes } from '../../../lib/cluster/probes/fact-probes.ts'
+import { createProbeResults } from '../../../lib/cluster/probes/results.ts'
 import { createPoolReader } from '../../../lib/cluster/probes/zfs-pools.ts'
 import { zfsPools, zfsStatus } from '../../../lib/proxmox/zfs/pools.ts'
+import { fakeClock } from '../../support/clock.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
 import { newFolder } from '../../support/start-jarvis.ts'
 import { watchNode } from '../../support/watched-node.ts'
@@ -67,6 +72,22 @@ test('only a clean scrub ends damaged data, and only the end of a resilver a deg
   assert.equal(read(pool('ONLINE')), ['ended: Home has damaged data in ZFS pool my data.'])
 })
 
+test('damage is reported again each time that it has doubled', async () => {
+  const node = await watchNode()
+  const alertsAt = (dataErrors: number) => {
+    node.restart()
+    return node.read(pool('ONLINE', { dataErrors }), POOLS).length
+  }
+  assert.equal([1, 1, 2, 3, 4, 50, 60, 99, 10, 100].map(alertsAt), [1, 0, 1, 0, 1, 1, 0, 0, 0, 1])
+})
+
+test('a pool is not taken for one whose name ends with its own', async () => {
+  const node = await watchNode()
+  const [other] = pool('ONLINE', { resilvered: 0.5 }, 'data').zfsPools
+  const { zfsPools } = pool('DEGRADED', lacking('a'))
+  assert.is(node.read({ zfsPools: [...zfsPools, other] }, POOLS).length, 1)
+})
+
 /** A node with a sound pool, one whose name has a space, and the calls that it gets. */
 const playNode = () => {
   const node = { calls: [], state: 'ONLINE', alloc: 5 }
@@ -89,7 +110,9 @@ const playNode = () => {
       stdout: `${answers[program] ?? `${node.state} tank\nONLINE my data\n`}== end\n`,
     }
   }
-  return Object.assign(node, { read: createPoolReader({ health, ssh: { exec }, limit: 1 }) })
+  return Object.assign(node, {
+    read: createPoolReader({ health, ssh: { exec }, clock: fakeClock(), limit: 1 }),
+  })
 }
 
 test('datasets are listed only after a write, and nothing touches a suspended pool', async () => {
@@ -110,6 +133,45 @@ test('datasets are listed only after a write, and nothing touches a suspended po
   node.state = 'SUSPENDED'
   assert.equal(await next(), ['zpool my data', 'zfs my data'])
 })
+
+for (const hanging of ['list', 'status'])
+  test(`without SSH, a ${hanging} that hangs takes two workers in a day, and a reboot ends the wait`, async () => {
+    const clock = fakeClock()
+    const node = { hangs: true, taken: 0, bootedAt: clock.now() - hours(1) }
+    const answer = (call: string, value: unknown) => async () => {
+      if (call !== hanging || !node.hangs) return value
+      node.taken += 1
+      throw new AppError('timeout', 'No answer.')
+    }
+    const listed = ['one', 'two', 'three'].map((name) => ({ name, health: 'ONLINE' }))
+    const none = async () => []
+    const health = {
+      node: { zfsPools: answer('list', listed), thinPools: none, replication: none },
+      zfsStatus: answer('status', sound),
+    }
+    const { store, results } = createProbeResults(clock)
+    const probes = factProbes({
+      health,
+      clock,
+      store,
+      online: () => ['pve'],
+      hasLvmStorage: () => false,
+      uptimeOf: () => (clock.now() - node.bootedAt) / 1000,
+    }).filter(({ name }) => name.endsWith('Pools'))
+    const readFor = async (ms: number) => {
+      for (let passed = 0; passed < ms; passed += minutes(5)) {
+        clock.jump(minutes(5))
+        await Promise.allSettled(probes.map((probe) => probe.read('pve')))
+      }
+      return [node.taken, results.node('zfsPools', 'pve').isKnown]
+    }
+    assert.equal(await readFor(minutes(25)), [1, false])
+    assert.equal(await readFor(hours(23)), [2, false])
+    Object.assign(node, { hangs: false, bootedAt: clock.now() })
+    assert.equal(await readFor(minutes(5)), [2, true])
+    node.hangs = true
+    assert.equal(await readFor(hours(1)), [4, false])
+  })
 
 test('a shell reads names with spaces, and starts no second zfs beside one that hangs', async () => {
   const folder = newFolder()
