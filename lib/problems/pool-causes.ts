@@ -10,6 +10,8 @@ import { freeOf, poolBelow, poolName, storageLimiting, storagesOnPool } from './
 type Group = { causes: Problem[]; effects: Problem[] }
 
 const MiB = 1024 ** 2
+/** With this much room, `guest_resume` accepts a frozen VM, which then needs its own incident and runbook. */
+const ROOM_TO_RESUME = 256 * MiB
 
 /** Proxmox does not tell on which pool a directory is, but all datasets of one have the same free room. */
 const sharesRoom = (use: Use | undefined, others: readonly (Use | undefined)[]): boolean =>
@@ -40,14 +42,26 @@ const groupsOf = (node: NodeState, pool: string, problems: Problem[], scene: Sce
   const ofGuest = (guest: GuestState): Problem[] => {
     const limit = storageLimiting(guest, scene)
     const disk = limit && poolBelow(limit, scene) === pool ? on(guestKey(guest), 'guest.disk') : []
-    const { disks = [], bindMounts = [] } = scene.hardwareOf?.(guest.vmid) ?? {}
+    const { disks = [], bindMounts = [], storages = [] } = scene.hardwareOf?.(guest.vmid) ?? {}
     const isOnPool = ({ cause, detail }: Problem): boolean => {
       const volume = disks.find(({ mount }) => mount === detail)
       if (volume)
         return cause === 'pool-full' && own.some(({ storage }) => storage === volume.storage)
-      return isFull && bindMounts.some((path) => `${path}/`.startsWith(`/${pool}/`))
+      if (!isFull || bindMounts.length === 0 || cause === 'inodes') return false
+      const seen = scene.inside?.(guest.vmid)?.fileSystems?.find(({ mount }) => mount === detail)
+      return (
+        sharesRoom(seen?.bytes, rooms) ||
+        bindMounts.every((path) => `${path}/`.startsWith(`/${pool}/`))
+      )
     }
-    return [...disk, ...on(guestKey(guest), 'guest.filesystem').filter(isOnPool)]
+    const cannotWrite = [...own, ...folders].some(
+      ({ storage, use }) => storages.includes(storage) && use && freeOf(use) < ROOM_TO_RESUME,
+    )
+    return [
+      ...disk,
+      ...on(guestKey(guest), 'guest.filesystem').filter(isOnPool),
+      ...(cannotWrite ? on(guestKey(guest), 'guest.io-error') : []),
+    ]
   }
   const effectsOfFull = (): Problem[] => [
     ...ofStorages(folders, 'storage.full'),
@@ -62,29 +76,38 @@ const groupsOf = (node: NodeState, pool: string, problems: Problem[], scene: Sce
   ]
 }
 
-const linesOf = ({ name, says, evidence }: Problem): Evidence[] => [
-  { label: 'Same cause', value: `${name} ${says}.` },
-  ...evidence.filter(({ label }) => label === 'Affected services'),
+const isFrozen = ({ kind }: Problem): boolean => kind === 'guest.io-error'
+
+const linesOf = (part: Problem): Evidence[] => [
+  // After a restart, only its label tells that a victim is no news.
+  isFrozen(part)
+    ? { label: part.name, value: 'frozen until its pool has room' }
+    : { label: 'Same cause', value: `${part.name} ${part.says}.` },
+  ...part.evidence.filter(({ label }) => label === 'Affected services'),
 ]
 
 const listing = (leader: Problem, parts: readonly Problem[]): Problem => ({
   ...leader,
   severity: parts.some(({ severity }) => severity === 'crit') ? 'crit' : leader.severity,
   evidence: [...leader.evidence, ...parts.flatMap(linesOf)],
+  victims: parts.filter(isFrozen).map(({ name }) => name),
   services: parts.reduce((sum, { services = 0 }) => sum + services, leader.services ?? 0),
 })
 
 export const withPoolCauses = (problems: Problem[], scene: Scene): Problem[] => {
   if (!problems.some(({ kind }) => /^(?:pool\.(?:space|missing)|storage\.full)$/.test(kind)))
     return problems
+  const isHeard = (one: Problem): boolean => !scene.isMuted?.(one)
   const replaced = new Map<Problem, Problem[]>()
   for (const node of onlineNodes(scene))
     for (const pool of scene.poolsOf?.(node.name) ?? [])
       for (const { causes, effects } of groupsOf(node, pool, problems, scene)) {
-        const heard = causes.filter((one) => !scene.isMuted?.(one))
+        const heard = causes.filter(isHeard)
         const leader = heard.find(({ id }) => scene.sinceOf?.(id) !== undefined) ?? heard[0]
-        const parts = [...heard, ...effects].filter((one) => one !== leader && !replaced.has(one))
-        if (!leader || parts.length === 0) continue
+        const parts = [...heard, ...effects.filter(isHeard)].filter(
+          (one) => one !== leader && !replaced.has(one) && !scene.hasOwnRunbook?.(one),
+        )
+        if (!leader) continue
         replaced.set(leader, [listing(leader, parts)])
         for (const part of parts) replaced.set(part, asPartOf(part, leader, scene))
       }

@@ -8,11 +8,14 @@ import { incidentOf, stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('pools in the simulated cluster')
 
+const VM = 103
+
 const openWithPool = async () => {
   const stage = await open({
     isDemo: true,
     pollsRarely: true,
     prepare(world) {
+      world.guest(VM).node = 'agent1'
       for (const guest of world.guestsOn('agent1')) guest.disk.storage = 'nvme1'
       for (const guest of world.guestsOn('agent1'))
         guest.disk.volid = `nvme1:subvol-${guest.vmid}-disk-0`
@@ -36,7 +39,7 @@ const openWithPool = async () => {
       .map(({ subject }) => subject)
       .filter((subject) => /nvme1|disk/.test(subject) && !subject.startsWith('Ongoing'))
   }
-  return { stage, after }
+  return { stage, after, alerts }
 }
 
 test('each worse state is an alert of its own', async () => {
@@ -69,6 +72,19 @@ test('a full pool is one incident that lists its guests, and enlarges none', asy
   assert.not.ok(kindInfo(kind).repair?.tools.includes('guest_disk_grow'))
   assert.equal(stage.safety.approvals.waiting(), [])
   assert.match((await after('off', 'full')).join('\n'), /^Resolved: [^\n]*$/)
+})
+
+test('a VM that freezes on a full pool is told there, and is resumed once there is room', async () => {
+  const { stage, after, alerts } = await openWithPool()
+  await after('on', 'full')
+  const told = alerts().length
+  stage.scenarios.on('guest-halted', `${VM}/io-error`)
+  await stage.pass(minutes(1))
+  assert.not.ok(stage.incidents.active().some(({ kind }) => kind === 'guest.io-error'))
+  const news = alerts().slice(told)
+  assert.is(news.filter(({ subject }) => /^103 .* is down too/.test(subject)).length, 1)
+  await after('off', 'full')
+  assert.not.ok(stage.world.guest(VM).states.at(-1).halt)
 })
 
 test.run()
