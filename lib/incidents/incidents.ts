@@ -3,35 +3,38 @@
  * it. Everything that says what is wrong reads from here.
  */
 
-import { actionName } from '../base/action-names.ts'
-import { type Clock, days, seconds } from '../base/clock.ts'
+import { type Clock, days } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
-import { repeatsCommand } from '../base/hidden-commands.ts'
-import { MERGED_INTO, type Progress } from '../base/incident-ends.ts'
-import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
+import { MERGED_INTO } from '../base/incident-ends.ts'
+import { isKeyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
 import { keyIn, type SiteId, splitKey } from '../base/sites.ts'
-import type { ProbeResults } from '../cluster/probes/results.ts'
-import { findGuest } from '../cluster/state/find-guest.ts'
-import { createKnownPools, type KnownPools } from '../cluster/state/known-pools.ts'
-import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
-import { detailOf, lookForProblems, type NextStep, type Problem } from '../problems/problems.ts'
-import { kindInfo } from '../problems/registry.ts'
-import type { DiagnosisReaders, FailedJob, OwnFailure, Scene } from '../problems/types.ts'
+import { lookForProblems, type NextStep, type Problem } from '../problems/problems.ts'
+import type { FailedJob, OwnFailure, Scene } from '../problems/types.ts'
 import { isOutageInMaintenance } from './check-maintenance.ts'
-import type { GuestEnds } from './guest-ends.ts'
+import { followActions } from './follow-actions.ts'
 import { createHolds, type Holds } from './holds.ts'
 import { asItsSiteSees, problemIn } from './in-site.ts'
 import { createKeptNotes, type KeptNotes } from './kept-notes.ts'
 import { type StepSource, withNextStep } from './next-step.ts'
-import type { NodeBoots } from './node-boots.ts'
 import { createRecorder } from './recorder.ts'
-import { isRelated } from './related-actions.ts'
 import { goesWith, mayBeRemoved } from './removal.ts'
 import { createRestartPolicies, type RestartPolicies } from './restart-policies.ts'
+import {
+  createWatch,
+  identityOf,
+  idIn,
+  nodeOf,
+  openIn,
+  readingsOf,
+  recheck,
+  trackedOf,
+  type Watch,
+  type WatchedSite,
+} from './site-watch.ts'
 import { createIncidentStore, type Incident, type IncidentStore } from './store.ts'
 import { createThresholds, type ThresholdSettings } from './thresholds.ts'
 import { presentProblems, type Tracked, track } from './track.ts'
@@ -99,27 +102,6 @@ export type PresentProblem = Problem & {
   state?: Incident['state'] | undefined
 }
 
-/** What the rules read about one site. */
-export type WatchedSite = {
-  id?: SiteId
-  snapshot(): ClusterSnapshot
-  probes: ProbeResults
-  ends: Pick<GuestEnds, 'all' | 'crashes' | 'accept'>
-  boots?: Pick<NodeBoots, 'all'>
-  reportOf?: Scene['reportOf']
-  inside?: Scene['inside']
-  diagnosis?: DiagnosisReaders
-  storagesOf?: Scene['storagesOf']
-  hardwareOf?: Scene['hardwareOf']
-  hasNesting?: Scene['hasNesting']
-  checks?(): Scene['checks']
-  restoreTests?(): Scene['restoreTests']
-  isWorkedOn?: Scene['isWorkedOn']
-  isCopy?: Scene['isCopy']
-  /** Reads the quick probes of a node again with the next poll. */
-  probeAgain?(node: string): void
-}
-
 export type IncidentsOptions = {
   db: Db
   clock: Pick<Clock, 'now' | 'monotonic'>
@@ -135,11 +117,7 @@ export type IncidentsOptions = {
 }
 
 const OF_NO_SITE = ['jarvis', 'check', 'backup-server', 'job']
-/** How lib/tools/start-job.ts ends the result of an action. */
-const JOB_GOES_ON = / is running\. See \/jobs\/\d+\.$/
 const KEEP_MS = days(365)
-/** Long enough for a service that restarts; the new reading still arrives before the problem counts. */
-const RECHECK_MS = seconds(10)
 
 export const createIncidents = (options: IncidentsOptions): Incidents => {
   const { db, clock, log, bus, sites } = options
@@ -158,15 +136,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     OF_NO_SITE.includes(parseKey(object).kind)
       ? watches[0]
       : watches.find(({ id }) => id === splitKey(object).site)
-  const watches = sites.map(
-    (site): Watch => ({
-      ...site,
-      pools: createKnownPools(db, site.id),
-      tracked: new Map(),
-      broken: '',
-      rechecked: new Set(),
-    }),
-  )
+  const watches = sites.map((site) => createWatch(db, site))
   for (const [id, incident] of active())
     watchOf(incident.object)?.tracked.set(id, trackedOf(incident, clock.monotonic()))
   recorder.endAll(({ object }) => !watchOf(object), 'its site was removed')
@@ -184,37 +154,11 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   }
 
   const sceneOf = (watch: Watch): Scene => ({
-    snapshot: watch.snapshot(),
     now: clock.now(),
     thresholds: (object) => thresholds.of(keyIn(watch.id, object)),
-    probes: watch.probes,
-    ends: watch.ends.all(),
-    crashes: watch.ends.crashes(),
-    boots: watch.boots?.all(),
     restartPolicy: (vmid) => restartPolicies.of(vmid, watch.id),
-    reportOf: watch.reportOf,
-    inside: watch.inside,
-    ...watch.diagnosis,
-    storagesOf: watch.storagesOf,
-    hardwareOf: watch.hardwareOf,
-    hasNesting: watch.hasNesting,
-    poolsOf: watch.pools.on,
-    checks: watch.checks?.(),
     backupServers: watch === watches[0] ? options.backupServers?.() : undefined,
     failedJobs: watch === watches[0] ? failedJobs() : undefined,
-    restoreTests: watch.restoreTests?.(),
-    isWorkedOn: watch.isWorkedOn,
-    isCopy: watch.isCopy,
-    sinceOf(id) {
-      const entry = openIn(watch, id)
-      return entry?.problem.since ?? entry?.since
-    },
-    severityOf: (id) => openIn(watch, id)?.problem.severity,
-    openOn: (kind, object) =>
-      [...watch.tracked.values()]
-        .filter(({ phase, problem }) => phase !== 'pending' && problem.kind === kind)
-        .map(({ problem }) => problem)
-        .filter((problem) => problem.object === keyIn(watch.id, object)),
     hadIncident: (kind, object, endedSince) =>
       openIn(watch, `${kind} ${object}`) !== undefined ||
       store.ended({ object: keyIn(watch.id, object), endedSince }).some((one) => one.kind === kind),
@@ -222,6 +166,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     hasOwnRunbook: (problem: Problem) => hasOwnRunbook(problemIn(watch.id, problem, false)),
     timeZone: options.timeZone,
     own: watch === watches[0] ? ownFailures() : [],
+    ...readingsOf(watch),
   })
 
   const ownFailures = (): OwnFailure[] => {
@@ -267,7 +212,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
           id: asItsSiteSees(problem).id,
           partOf: look.successorOf(identityOf(problem)),
         })
-    recheck(watch)
+    recheck(watch, clock.monotonic())
   }
 
   /** An action that is under way keeps its incident until it has ended. */
@@ -310,19 +255,6 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   }
   const check = (): void => watches.forEach(checkSite)
 
-  const recheck = (watch: Watch): void => {
-    const due = [...watch.tracked.values()].filter(
-      ({ problem, phase, phaseSince }) =>
-        phase === 'pending' &&
-        kindInfo(problem.kind).isRechecked &&
-        clock.monotonic() - phaseSince >= RECHECK_MS,
-    )
-    for (const { problem } of due)
-      if (!watch.rechecked.has(problem.id))
-        watch.probeAgain?.(parseKey(splitKey(problem.object).key).ref)
-    watch.rechecked = new Set(due.map(({ problem }) => problem.id))
-  }
-
   const isOnHold: Incidents['isOnHold'] = (problem) => {
     if (holds.list().length === 0) return false
     const watch = watchOf(problem.object)
@@ -347,33 +279,12 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
         since: problem.since ?? since,
       }))
 
-  const follow = (action: Events['action.started'], state: Progress): void => {
-    const { id, tool, target, label, by } = action
-    const { site, key } = splitKey(target)
-    recorder.follow({ id, tool, target, name: publicName(tool, label), by, state }, (incident) => {
-      const watch = watchOf(incident.object)
-      // A backup server serves all sites.
-      if (!watch || (watch.id !== site && !isKeyOf('backup-server', target))) return false
-      const { key: object } = splitKey(incident.object)
-      const problem = incident.problem.replace(incident.object, object)
-      const scene = {
-        ...watch,
-        snapshot: watch.snapshot(),
-        backupServers: options.backupServers?.(),
-      }
-      return isRelated({ tool, target: key }, { problem, kind: incident.kind, object }, scene)
-    })
-  }
-
   const stopListening = [
     bus.on('cluster.polled', ({ site }) =>
       watches.filter(({ id }) => id === site).forEach(checkSite),
     ),
     bus.on('guest.vanished', ({ site, vmid }) => restartPolicies.forget(vmid, site)),
-    bus.on('action.started', (action) => follow(action, 'running')),
-    bus.on('action.finished', (action) =>
-      follow(action, JOB_GOES_ON.test(action.text) ? 'begun' : action.state),
-    ),
+    ...followActions({ bus, recorder, watchOf, backupServers: options.backupServers }),
   ]
 
   return {
@@ -472,33 +383,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   }
 }
 
-type Watch = WatchedSite & {
-  pools: KnownPools
-  /** By the ids of its problems, which have refs. */
-  tracked: Map<string, Tracked>
-  /** Why rules have thrown. */
-  broken: string
-  rechecked: Set<string>
-}
 type Index = ReturnType<typeof indexOf>
-
-/** `id`: as the site itself names the problem. */
-const idIn = (watch: Watch, id: string): string =>
-  id.replace(/ (\S+)/, (_, key) => ` ${keyIn(watch.id, key)}`)
-
-/** In the names of its site. */
-const identityOf = (
-  problem: Pick<Problem, 'id' | 'kind' | 'object'>,
-): Pick<Problem, 'kind' | 'object' | 'detail'> => ({
-  kind: problem.kind,
-  object: splitKey(problem.object).key,
-  detail: detailOf(problem),
-})
-
-const openIn = (watch: Watch, id: string): Tracked | undefined => {
-  const entry = watch.tracked.get(idIn(watch, id))
-  return entry?.phase === 'pending' ? undefined : entry
-}
 
 const indexOf = (
   tracked: ReadonlyMap<string, Tracked>,
@@ -512,29 +397,3 @@ const indexOf = (
   }
   return { all, byObject }
 }
-
-const trackedOf = (incident: Incident, phaseSince: number): Tracked => {
-  const { kind, object, name, says, severity, evidence, nextStep, phase, seenSince } = incident
-  return {
-    problem: { id: incident.problem, kind, object, name, says, severity, evidence, nextStep },
-    phase,
-    since: seenSince,
-    phaseSince,
-  }
-}
-
-/** The key of the node that an object is on, so that a hold of the node covers it. */
-const nodeOf = ({ guests, storages }: ClusterSnapshot, object: string): string | undefined => {
-  const { kind, ref } = parseKey(object)
-  const node =
-    kind === 'guest'
-      ? findGuest({ guests }, Number(ref))?.node
-      : kind === 'storage'
-        ? storages.find((s) => s.id === ref && !s.shared)?.nodes[0]
-        : undefined
-  return node === undefined ? undefined : keyOf('node', node)
-}
-
-/** Every role reads incidents, and the label of a command is its line, which may hold a secret. */
-const publicName = (tool: string, label: string): string =>
-  repeatsCommand(tool) ? 'Run a command' : actionName({ tool, label })

@@ -1,0 +1,59 @@
+/** Adds the start and the end of each action to the incidents that it works on. */
+import { actionName } from '../base/action-names.ts'
+import type { Bus } from '../base/event-bus.ts'
+import { repeatsCommand } from '../base/hidden-commands.ts'
+import type { Progress } from '../base/incident-ends.ts'
+import { isKeyOf } from '../base/keys.ts'
+import { splitKey } from '../base/sites.ts'
+import type { Events } from '../events/types.ts'
+import type { Scene } from '../problems/types.ts'
+import type { Recorder } from './recorder.ts'
+import { isRelated } from './related-actions.ts'
+import type { WatchedSite } from './site-watch.ts'
+
+type Options = {
+  bus: Pick<Bus<Events>, 'on'>
+  recorder: Pick<Recorder, 'follow'>
+  watchOf(object: string): WatchedSite | undefined
+  backupServers: (() => Scene['backupServers']) | undefined
+}
+
+/** How lib/tools/start-job.ts ends the result of an action. */
+const JOB_GOES_ON = / is running\. See \/jobs\/\d+\.$/
+
+/** Returns the functions that stop listening. */
+export const followActions = ({
+  bus,
+  recorder,
+  watchOf,
+  backupServers,
+}: Options): (() => void)[] => {
+  const follow = (action: Events['action.started'], state: Progress): void => {
+    const { id, tool, target, label, by } = action
+    const { site, key } = splitKey(target)
+    recorder.follow({ id, tool, target, name: publicName(tool, label), by, state }, (incident) => {
+      const watch = watchOf(incident.object)
+      // A backup server serves all sites.
+      if (!watch || (watch.id !== site && !isKeyOf('backup-server', target))) return false
+      const { key: object } = splitKey(incident.object)
+      const problem = incident.problem.replace(incident.object, object)
+      const scene = {
+        ...watch,
+        snapshot: watch.snapshot(),
+        backupServers: backupServers?.(),
+      }
+      return isRelated({ tool, target: key }, { problem, kind: incident.kind, object }, scene)
+    })
+  }
+
+  return [
+    bus.on('action.started', (action) => follow(action, 'running')),
+    bus.on('action.finished', (action) =>
+      follow(action, JOB_GOES_ON.test(action.text) ? 'begun' : action.state),
+    ),
+  ]
+}
+
+/** Every role reads incidents, and the label of a command is its line, which may hold a secret. */
+const publicName = (tool: string, label: string): string =>
+  repeatsCommand(tool) ? 'Run a command' : actionName({ tool, label })

@@ -1,0 +1,144 @@
+/** One site as incidents watch it: what its rules read, and the problems that they have found. */
+import { seconds } from '../base/clock.ts'
+import { keyOf, parseKey } from '../base/keys.ts'
+import { keyIn, type SiteId, splitKey } from '../base/sites.ts'
+import type { ProbeResults } from '../cluster/probes/results.ts'
+import { findGuest } from '../cluster/state/find-guest.ts'
+import { createKnownPools, type KnownPools } from '../cluster/state/known-pools.ts'
+import type { ClusterSnapshot } from '../cluster/state/types.ts'
+import type { Db } from '../db/db.ts'
+import { detailOf, type Problem } from '../problems/problems.ts'
+import { kindInfo } from '../problems/registry.ts'
+import type { DiagnosisReaders, Scene } from '../problems/types.ts'
+import type { GuestEnds } from './guest-ends.ts'
+import type { NodeBoots } from './node-boots.ts'
+import type { Incident } from './store.ts'
+import type { Tracked } from './track.ts'
+
+/** What the rules read about one site. */
+export type WatchedSite = {
+  id?: SiteId
+  snapshot(): ClusterSnapshot
+  probes: ProbeResults
+  ends: Pick<GuestEnds, 'all' | 'crashes' | 'accept'>
+  boots?: Pick<NodeBoots, 'all'>
+  reportOf?: Scene['reportOf']
+  inside?: Scene['inside']
+  diagnosis?: DiagnosisReaders
+  storagesOf?: Scene['storagesOf']
+  hardwareOf?: Scene['hardwareOf']
+  hasNesting?: Scene['hasNesting']
+  checks?(): Scene['checks']
+  restoreTests?(): Scene['restoreTests']
+  isWorkedOn?: Scene['isWorkedOn']
+  isCopy?: Scene['isCopy']
+  /** Reads the quick probes of a node again with the next poll. */
+  probeAgain?(node: string): void
+}
+
+export type Watch = WatchedSite & {
+  pools: KnownPools
+  /** By the ids of its problems, which have refs. */
+  tracked: Map<string, Tracked>
+  /** Why rules have thrown. */
+  broken: string
+  rechecked: Set<string>
+}
+
+export const createWatch = (db: Db, site: WatchedSite): Watch => ({
+  ...site,
+  pools: createKnownPools(db, site.id),
+  tracked: new Map(),
+  broken: '',
+  rechecked: new Set(),
+})
+
+/** The part of a scene that needs nothing but its site. */
+export const readingsOf = (watch: Watch): Omit<Scene, 'now' | 'thresholds' | 'own'> => ({
+  snapshot: watch.snapshot(),
+  probes: watch.probes,
+  ends: watch.ends.all(),
+  crashes: watch.ends.crashes(),
+  boots: watch.boots?.all(),
+  reportOf: watch.reportOf,
+  inside: watch.inside,
+  ...watch.diagnosis,
+  storagesOf: watch.storagesOf,
+  hardwareOf: watch.hardwareOf,
+  hasNesting: watch.hasNesting,
+  poolsOf: watch.pools.on,
+  checks: watch.checks?.(),
+  restoreTests: watch.restoreTests?.(),
+  isWorkedOn: watch.isWorkedOn,
+  isCopy: watch.isCopy,
+  sinceOf(id) {
+    const entry = openIn(watch, id)
+    return entry?.problem.since ?? entry?.since
+  },
+  severityOf: (id) => openIn(watch, id)?.problem.severity,
+  openOn: (kind, object) =>
+    [...watch.tracked.values()]
+      .filter(({ phase, problem }) => phase !== 'pending' && problem.kind === kind)
+      .map(({ problem }) => problem)
+      .filter((problem) => problem.object === keyIn(watch.id, object)),
+})
+
+/** Long enough for a service that restarts; the new reading still arrives before the problem counts. */
+const RECHECK_MS = seconds(10)
+
+/** Has nodes probed again, once for each problem that is about to count. `monotonic`: the time in ms. */
+export const recheck = (watch: Watch, monotonic: number): void => {
+  const due = [...watch.tracked.values()].filter(
+    ({ problem, phase, phaseSince }) =>
+      phase === 'pending' &&
+      kindInfo(problem.kind).isRechecked &&
+      monotonic - phaseSince >= RECHECK_MS,
+  )
+  for (const { problem } of due)
+    if (!watch.rechecked.has(problem.id))
+      watch.probeAgain?.(parseKey(splitKey(problem.object).key).ref)
+  watch.rechecked = new Set(due.map(({ problem }) => problem.id))
+}
+
+/** `id`: as the site itself names the problem. */
+export const idIn = (watch: Watch, id: string): string =>
+  id.replace(/ (\S+)/, (_, key) => ` ${keyIn(watch.id, key)}`)
+
+/** In the names of its site. */
+export const identityOf = (
+  problem: Pick<Problem, 'id' | 'kind' | 'object'>,
+): Pick<Problem, 'kind' | 'object' | 'detail'> => ({
+  kind: problem.kind,
+  object: splitKey(problem.object).key,
+  detail: detailOf(problem),
+})
+
+export const openIn = (watch: Watch, id: string): Tracked | undefined => {
+  const entry = watch.tracked.get(idIn(watch, id))
+  return entry?.phase === 'pending' ? undefined : entry
+}
+
+export const trackedOf = (incident: Incident, phaseSince: number): Tracked => {
+  const { kind, object, name, says, severity, evidence, nextStep, phase, seenSince } = incident
+  return {
+    problem: { id: incident.problem, kind, object, name, says, severity, evidence, nextStep },
+    phase,
+    since: seenSince,
+    phaseSince,
+  }
+}
+
+/** The key of the node that an object is on, so that a hold of the node covers it. */
+export const nodeOf = (
+  { guests, storages }: ClusterSnapshot,
+  object: string,
+): string | undefined => {
+  const { kind, ref } = parseKey(object)
+  const node =
+    kind === 'guest'
+      ? findGuest({ guests }, Number(ref))?.node
+      : kind === 'storage'
+        ? storages.find((s) => s.id === ref && !s.shared)?.nodes[0]
+        : undefined
+  return node === undefined ? undefined : keyOf('node', node)
+}
