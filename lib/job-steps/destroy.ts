@@ -6,6 +6,7 @@ import { minutes } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
 import { guestScript } from '../cluster/inside/run.ts'
+import { disksIn } from '../proxmox/guest-disks.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { type Params, path } from '../proxmox/path.ts'
 import { storageOf } from '../proxmox/storage.ts'
@@ -15,7 +16,7 @@ import type { Ssh } from '../ssh/ssh.ts'
 import { type Claim, guard, listBackups, requireApproval, requireBackups } from './guard.ts'
 import { awaitIdle } from './guest-mark.ts'
 import { isRunning, powerTask, taskType } from './power.ts'
-import { isEmptyVm, pathOf, readSettings } from './settings.ts'
+import { isEmptyVm, pathOf, readSettings, type Settings } from './settings.ts'
 import { memoryOf } from './step.ts'
 import { runTask } from './task.ts'
 import type { JobSite, Step } from './types.ts'
@@ -113,11 +114,11 @@ const UNLOCK = guestScript('unlock', '"$1" unlock "$2"')
 const unlock = async (site: JobSite, { node, kind, vmid }: GuestRef): Promise<void> =>
   requireSuccess(await runOnNode(site, node, UNLOCK, [kind === 'lxc' ? 'pct' : 'qm', `${vmid}`]))
 
-/** Proxmox keeps the lock of a task that ZFS has refused. Call it only after such a task of the job. */
-const unlockAfter = async (site: JobSite, step: Step, ref: GuestRef, lock: string) => {
+/** Proxmox keeps the lock of a task that ZFS has refused. Call it only after such a task of Jarvis. */
+const unlockAfter = async (site: JobSite, ref: GuestRef, lock: string, approve: () => void) => {
   await awaitIdle(site, ref)
   if ((await readSettings(site, ref)).lock !== lock) return
-  requireApproval(step)
+  approve()
   await unlock(site, ref)
 }
 
@@ -127,6 +128,43 @@ const isOfTask = (thrown: unknown): boolean => Boolean(toAppError(thrown).detail
 export const HAD_NEWER = 'had newer snapshots'
 /** Another tool can take a snapshot in the seconds in which Proxmox stops the guest. */
 const MOST_ROLLBACKS = 3
+/** The step keeps under this name how many of its rollbacks ZFS has refused. */
+export const REFUSALS = 'blocked rollbacks'
+
+export type RollbackAttempts = {
+  /** Deletes what is in the way and runs one task. Throws with `details.task` if that fails. */
+  attempt(refusals: number): Promise<void>
+  /** Throws if nothing more may be changed. */
+  approve(): void
+  refusals: { get(): number | undefined; set(count: number): void }
+}
+
+/** Repeats a rollback that a newer ZFS snapshot has prevented, and removes the lock that each one leaves. */
+export const repeatRollback = async (
+  site: JobSite,
+  ref: GuestRef,
+  snapshot: string,
+  { attempt, approve, refusals }: RollbackAttempts,
+): Promise<void> => {
+  for (;;) {
+    const before = refusals.get() ?? 0
+    try {
+      return await attempt(before)
+    } catch (thrown) {
+      if (!isOfTask(thrown)) throw thrown
+      if (newerThan(await seeZfs(site, ref), snapshot).length === 0) throw thrown
+      await unlockAfter(site, ref, 'rollback', approve)
+      refusals.set(before + 1)
+      if (before + 1 >= MOST_ROLLBACKS) throw thrown
+    }
+  }
+}
+
+/** Proxmox rolls back one disk after the other, so ZFS may have refused only a later one. */
+export const whyNotStarted = (settings: Settings): string | undefined =>
+  disksIn(settings).filter(({ storage, isCdrom }) => storage && !isCdrom).length > 1
+    ? 'Some of its disks may be rolled back, so roll it back again before you start it.'
+    : undefined
 
 /** On ZFS, it first deletes the newer snapshots of other tools. They hold only what the rollback discards. */
 export const rollBack = async (
@@ -136,34 +174,30 @@ export const rollBack = async (
   snapshot: string,
 ): Promise<void> => {
   const { ref } = claim.guest
+  const approve = (): void => {
+    requireApproval(step)
+    step.signal.throwIfAborted()
+  }
   const prove = async (): Promise<void> => {
     await guard(site, step, claim)
     const { newer, foreign } = await findInTheWay(site, claim.guest, snapshot)
     if (newer.length === 0) return
     memoryOf(step, HAD_NEWER).set(true)
-    await deleteZfsSnapshots(site.ssh!, ref.node, foreign, () => {
-      requireApproval(step)
-      step.signal.throwIfAborted()
-    })
+    await deleteZfsSnapshots(site.ssh!, ref.node, foreign, approve)
     for (const name of new Set(foreign.map((one) => one.name)))
       step.log(`The newer ZFS snapshot ${name} is deleted.`)
     await guard(site, step, claim)
   }
-  const failures = memoryOf<number>(step, 'blocked rollbacks')
-  for (;;) {
-    const before = failures.get() ?? 0
-    const name = before === 0 ? 'rollback' : `rollback ${before + 1}`
-    const begin = () => site.proxmox.guests.rollback(ref, snapshot, { signal: step.signal })
-    try {
-      const task = { ...ref, name, type: taskType(ref, 'rollback') }
-      return await runTask(site, step, task, { prove, begin })
-    } catch (thrown) {
-      if (!isOfTask(thrown) || before + 1 >= MOST_ROLLBACKS) throw thrown
-      if (newerThan(await seeZfs(site, ref), snapshot).length === 0) throw thrown
-      await unlockAfter(site, step, ref, 'rollback')
-      failures.set(before + 1)
-    }
+  const begin = () => site.proxmox.guests.rollback(ref, snapshot, { signal: step.signal })
+  const attempt = (refusals: number): Promise<void> => {
+    const name = refusals === 0 ? 'rollback' : `rollback ${refusals + 1}`
+    return runTask(site, step, { ...ref, name, type: taskType(ref, 'rollback') }, { prove, begin })
   }
+  await repeatRollback(site, ref, snapshot, {
+    attempt,
+    approve,
+    refusals: memoryOf(step, REFUSALS),
+  })
 }
 
 /** Its random name proves that an update has made it, of this very guest. */
@@ -189,7 +223,8 @@ export const deleteUpdateSnapshot = async (
       begin: () => site.proxmox.guests.deleteSnapshot(ref, name, { signal: step.signal }),
     })
   } catch (thrown) {
-    if (isOfTask(thrown)) await unlockAfter(site, step, ref, 'snapshot-delete')
+    if (isOfTask(thrown))
+      await unlockAfter(site, ref, 'snapshot-delete', () => requireApproval(step))
     throw thrown
   }
 }

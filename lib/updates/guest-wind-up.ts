@@ -1,12 +1,16 @@
 /** Says in what state an update that ended badly has left its guest, and starts one that it shut down. */
 import { toAppError } from '../base/errors.ts'
+import { REFUSALS, whyNotStarted } from '../job-steps/destroy.ts'
 import { awaitIdle, eventsSince, seeGuest } from '../job-steps/guest-mark.ts'
 import { guestKey } from '../job-steps/holds.ts'
-import { followUpIn, leaveRunning } from '../job-steps/power.ts'
+import { followUpIn, isRunning, leaveRunning } from '../job-steps/power.ts'
 import { isEmptyVm } from '../job-steps/settings.ts'
 import { recall } from '../job-steps/step.ts'
 import type { JobSite } from '../job-steps/types.ts'
+import { seeZfs } from '../job-steps/zfs-guard.ts'
+import { isOnZfs, newerAreInTheWay } from '../job-steps/zfs-losses.ts'
 import type { FollowUp, Left, WindUpContext } from '../jobs/types.ts'
+import type { GuestRef } from '../proxmox/guests.ts'
 import {
   AFTER,
   BACK,
@@ -72,6 +76,17 @@ const rollbackOf = ({ id }: JobSite, { ref: { vmid } }: GuestUpdate, way: WayBac
         backup: way.restore.backup.volid,
       })
 
+/** On ZFS, a snapshot that the owner has taken in Proxmox since keeps "Roll it back" from working. */
+const describeNewer = async (site: JobSite, ref: GuestRef, way: WayBack): Promise<string[]> => {
+  if (!('snapshot' in way)) return []
+  const newer = (await site.proxmox.guests.snapshots(ref))
+    .filter(({ name, at = 0 }) => name !== way.snapshot && at * 1000 >= way.at)
+    .map(({ name }) => name)
+  if (newer.length === 0) return []
+  const isZfs = await seeZfs(site, ref).then(isOnZfs, () => true)
+  return isZfs ? [newerAreInTheWay(newer).message] : []
+}
+
 type Progress = { way: WayBack; fault: string | undefined; isChecked: boolean }
 
 const describeChanged = async (
@@ -105,6 +120,13 @@ const describeChanged = async (
   const isBack = recall(context, back, IS_BACK) === true
   const events = mark ? eventsSince(mark, seen.tasks) : []
   const replacements = events.filter((event) => event === 'replaced').length
+  const wasRefused = !isBack && replacements === 0 && recall(context, back, REFUSALS) !== undefined
+  const mixed = wasRefused && !(await isRunning(site, ref)) && whyNotStarted(seen.settings)
+  if (mixed)
+    return {
+      text: `${label} is not rolled back, and is shut down. ${mixed} ${where}`,
+      followUp: rollback,
+    }
   // Only the rollback shuts a guest down, and the owner may have done so after it.
   const isOffByJob = context.savedBy(back) !== undefined && !recall(context, back, 'is started')
   const isSafe = mark !== undefined && isOffByJob && replacements === Number(isBack)
@@ -123,5 +145,11 @@ const describeChanged = async (
   const state = fault
     ? `is not rolled back, although ${fault}`
     : 'may be updated, but its services are not checked'
-  return { text: `${label} ${state}. ${power.text} ${where}`, followUp: power.followUp ?? rollback }
+  const text = [
+    `${label} ${state}.`,
+    power.text,
+    where,
+    ...(await describeNewer(site, ref, way)),
+  ].join(' ')
+  return { text, followUp: power.followUp ?? rollback }
 }

@@ -1,11 +1,17 @@
 import * as z from 'zod'
+import { minutes } from '../../base/clock.ts'
+import { errorText, toAppError } from '../../base/errors.ts'
 import { age, dateTime } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { nearest } from '../../base/suggest.ts'
-import { deleteZfsSnapshots } from '../../job-steps/destroy.ts'
-import { taskType } from '../../job-steps/power.ts'
+import { deleteZfsSnapshots, repeatRollback, whyNotStarted } from '../../job-steps/destroy.ts'
+import type { ApprovedGuest } from '../../job-steps/guest-mark.ts'
+import { leaveRunning, taskType } from '../../job-steps/power.ts'
+import type { Settings } from '../../job-steps/settings.ts'
+import type { JobSite } from '../../job-steps/types.ts'
 import { readZfs, type Zfs, type ZfsSnapshot } from '../../job-steps/zfs.ts'
+import { findInTheWay } from '../../job-steps/zfs-guard.ts'
 import {
   describeForeign,
   describeUnseen,
@@ -16,16 +22,20 @@ import {
   whyNoRollback,
   zfsFingerprint,
 } from '../../job-steps/zfs-losses.ts'
+import { mayPass, patiently } from '../../jobs/patience.ts'
 import { stateOf, whyNot } from '../../proxmox/guest-actions.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
-import type { Snapshot, TaskRow } from '../../proxmox/types.ts'
+import { finishOrCancel, requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
+import type { Outcome, Snapshot, TaskRow, Write } from '../../proxmox/types.ts'
 import {
   defineActionTool,
   type PreparedAction,
   type ReadBack,
   refusal,
+  type Signals,
   type ToolContext,
 } from '../define-tool.ts'
+import { clusterJobsOf } from '../start-job.ts'
 import { readUntilExpected } from '../verify.ts'
 import { backupsOf, describeBackups, describeDependants } from './impact.ts'
 import { snapshotName } from './snapshot.ts'
@@ -112,7 +122,7 @@ export const guestRollback = defineActionTool({
         undo: 'none; take a snapshot of the current state first',
         goes: [
           `Everything that ${label} has written since ${taken}${runs ? ', and the contents of its memory' : ''}`,
-          ...describeNewer(foreign),
+          ...describeNewer(zfs, foreign),
         ].join('. '),
         stays: `The snapshot ${name} and the backups`,
         checked: [
@@ -124,10 +134,15 @@ export const guestRollback = defineActionTool({
       whyNot: snapshot.isIncomplete
         ? `The snapshot ${name} of ${label} is incomplete.`
         : (whyNot('rollback', guest) ?? obstacle?.message),
-      async run({ stopped, closing }) {
+      async run(signals) {
+        const { stopped, closing } = signals
         if (context.ssh)
           await deleteZfsSnapshots(context.ssh, ref.node, foreign, () => stopped.throwIfAborted())
-        return proxmox.guests.rollback(ref, name, { start: runs, signal: closing })
+        const first = await proxmox.guests.rollback(ref, name, { start: runs, signal: closing })
+        if (zfs.volumes.length === 0) return first
+        const guest = { label, ref, coversZfs: true }
+        const rollback = { guest, name, runs, settings: config.all, first }
+        return { ...first, outcome: finishOnZfs(clusterJobsOf(context).site, rollback, signals) }
       },
       readBack: (since, retry) =>
         readBack(context, { ...target, name, after, earlier, since }, retry),
@@ -135,14 +150,66 @@ export const guestRollback = defineActionTool({
   },
 })
 
+/** As long as a job waits for the hold of a running `zfs send`. */
+const HOLD_MS = minutes(10)
+
+/** `runs`: the guest ran before. `first`: the task that has been started. */
+type Begun = { guest: ApprovedGuest; name: string; runs: boolean; settings: Settings; first: Write }
+
+/** Tries again as the rollback of an update does. If ZFS refuses to the end, the guest is started again. */
+const finishOnZfs = async (
+  site: JobSite,
+  { guest, name, runs, settings, first }: Begun,
+  { stopped, closing }: Signals,
+): Promise<Outcome> => {
+  const { proxmox, clock } = site
+  const { ref } = guest
+  const signal = AbortSignal.any([stopped, closing])
+  const approve = (): void => signal.throwIfAborted()
+  let outcome = await first.outcome
+  let [tasks, refusals] = [1, 0]
+  const attempt = async (): Promise<void> => {
+    if (refusals > 0) {
+      await patiently({ clock, signal, limitMs: HOLD_MS }, async () => {
+        const { foreign } = await findInTheWay(site, guest, name)
+        await deleteZfsSnapshots(site.ssh!, ref.node, foreign, approve)
+      })
+      approve()
+      tasks++
+      const write = await proxmox.guests.rollback(ref, name, { start: runs, signal: closing })
+      outcome = await finishOrCancel(proxmox.tasks, write, stopped, 'operate')
+    }
+    requireSuccess(outcome)
+  }
+  try {
+    const counter = { get: () => refusals, set: (count: number) => (refusals = count) }
+    await repeatRollback(site, ref, name, { attempt, approve, refusals: counter })
+    return outcome
+  } catch (thrown) {
+    if (refusals === 0) return outcome
+    const error = toAppError(thrown)
+    // A task that has failed for another reason may have left the disks in any state.
+    if (refusals < tasks) return { result: 'failed', text: error.message, unknown: mayPass(error) }
+    const left = whyNotStarted(settings) ?? (runs ? await startAgain(site, ref, signal) : '')
+    return { result: 'failed', text: `${error.message.replace(/\.?$/, '.')} ${left}`.trim() }
+  }
+}
+
+const startAgain = (site: JobSite, ref: GuestRef, signal: AbortSignal): Promise<string> =>
+  leaveRunning(site, { mayAct: () => !signal.aborted }, ref, true).then(
+    ({ text }) => text,
+    (thrown) => errorText(toAppError(thrown)),
+  )
+
 const takenAt = ({ at }: Snapshot, now: number): string =>
   at === undefined
     ? 'at an unknown time'
     : `${dateTime(at * 1000, 'UTC')} UTC, ${age(at * 1000, now)} ago`
 
-const describeNewer = (foreign: readonly ZfsSnapshot[]): string[] => {
-  if (foreign.length === 0) return []
-  const deleted = `ZFS must first delete every newer snapshot: ${describeForeign(foreign, 'UTC')}`
+const describeNewer = ({ volumes }: Zfs, foreign: readonly ZfsSnapshot[]): string[] => {
+  if (volumes.length === 0) return []
+  if (foreign.length === 0) return ['ZFS snapshots that other tools take until then are deleted']
+  const deleted = `ZFS must first delete every newer snapshot: ${describeForeign(foreign, 'UTC')}, and any that are taken until then`
   return mayBeOfCopy(foreign)
     ? [deleted, 'A replication that builds on them may have to begin anew']
     : [deleted]
@@ -205,7 +272,7 @@ const readBack = (
       asExpected: isOnSnapshot && state === after,
       text: isOnSnapshot
         ? `${label} is back at the snapshot ${name} and is ${state}.`
-        : `${label} is ${state}, and is not rolled back to ${name}.`,
+        : `${label} is ${state}${status.lock ? ' and locked' : ''}, and is not rolled back to ${name}.`,
       data: { vmid: ref.vmid, snapshot: name, state },
     }
   })

@@ -5,6 +5,7 @@ import { zfsOf } from '../../../lab/world/zfs.ts'
 import { takeForeignSnapshot } from '../../../lab/world/zfs-volumes.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { jobSuite } from '../../support/job-scene.ts'
+import { actionRow } from '../../support/test-jarvis.ts'
 
 const { test, open } = jobSuite('jobs on ZFS')
 const UPDATE = { vmids: [302] }
@@ -158,6 +159,83 @@ test('a rollback that fails does not say that the guest is back', async () => {
   assert.is(state, 'failed')
   assert.match(text, 'not most recent snapshot')
   assert.not.match(text, 'is back at')
+})
+
+const ROLLBACK = ['guest_rollback', { vmid: 302, snapshot: 'before' }]
+const stateOf = (s) => [s.statusOf(), s.world.guest(302).lock]
+/** Another tool takes a snapshot while Proxmox stops the guest, for so many rollbacks. */
+const interfere = (s, times, then = () => {}) => {
+  const { tasks } = s.scene.cluster
+  const { start } = tasks
+  let left = times
+  tasks.start = (request) => {
+    if (request.type === 'vzrollback' && left-- > 0)
+      s.scene.clock.after(seconds(1), () => {
+        take(s, 'autosnap_late')
+        then()
+      })
+    return start(request)
+  }
+}
+/** The action may outlast its request. */
+const rollBack = async (s) => {
+  const { id } = await s.call(...ROLLBACK)
+  const row = () => actionRow(s.scene.jarvis.db, id)
+  assert.ok(await s.scene.pass(minutes(15), () => row().state !== 'running'))
+  return row()
+}
+
+test('guest_rollback tries again after a late snapshot, and waits while that is being sent', async () => {
+  const s = await open('zfs')
+  await snapshot(s, 'before')
+  assert.match((await s.plan(...ROLLBACK)).plan.goes, 'that other tools take until then')
+  interfere(s, 1, () => {
+    zfs(s).held.add('autosnap_late')
+    s.scene.clock.after(minutes(1), () => zfs(s).held.clear())
+  })
+  assert.match((await rollBack(s)).text, 'is back at the snapshot before and is running')
+  assert.equal([stateOf(s), foreign(s)], [['running', undefined], []])
+})
+
+test('if ZFS keeps refusing guest_rollback, the guest runs again and is not rolled back', async () => {
+  for (const isCloned of [false, true]) {
+    const s = await open('zfs')
+    await snapshot(s, 'before')
+    interfere(s, 9, () => isCloned && zfs(s).cloned.add('autosnap_late'))
+    const { state, text } = await rollBack(s)
+    assert.match(text, isCloned ? 'it has a clone' : 'more recent snapshots')
+    assert.match(text, 'is running, and is not rolled back to before')
+    assert.equal([state, stateOf(s)], ['failed', ['running', undefined]])
+  }
+})
+
+test('a guest of which only some disks may be rolled back is unlocked, but not started', async () => {
+  const update = async (s) => {
+    s.breakUpdate()
+    const job = await s.ended((await s.call('guest_update', UPDATE)).data.job)
+    assert.is(job.left.followUp.tool, 'guest_rollback')
+    return job
+  }
+  for (const act of [rollBack, update]) {
+    const s = await open('zfs')
+    const { volid } = s.world.guest(302).disk
+    s.world.guest(302).own.mp0 = `${volid.replace(/\d+$/, '7')},mp=/data,backup=1,size=1G`
+    await snapshot(s, 'before')
+    interfere(s, 9)
+    assert.match((await act(s)).text, 'Some of its disks may be rolled back')
+    assert.equal(stateOf(s), ['stopped', undefined])
+  }
+})
+
+test('the incident says that a snapshot of the owner is in the way of the rollback', async () => {
+  const s = await open('zfs')
+  s.breakUpdate()
+  const id = await s.runUntil('Install', 'guest_update', UPDATE)
+  await snapshot(s, 'mine')
+  assert.match(
+    (await s.ended(id)).text,
+    /is not rolled back.*delete the newer ones in Proxmox: mine/,
+  )
 })
 
 test('the card of a restore names the snapshots and properties that go with the volumes', async () => {
