@@ -74,7 +74,7 @@ const conditionsOfContainer = async (
   for (const [key, volid] of Object.entries(settings))
     if (/^unused\d+$/.test(key))
       volumes.push({ volid, size: 0, isCdrom: false, hasSnapshots: false })
-  return { volumes, devices: [], barred: [] }
+  return { volumes, devices: [], barred: [], barredByHa: [] }
 }
 
 export const readMover = async (proxmox: Api, ref: GuestRef, from: Place): Promise<Mover> => {
@@ -83,7 +83,15 @@ export const readMover = async (proxmox: Api, ref: GuestRef, from: Place): Promi
   const seen = { ref, from, status, settings, hasRawLines: rawHash !== undefined }
   // Proxmox tells nothing about a VM that is locked.
   if (status.lock)
-    return { ...seen, volumes: [], targets: [], replicas: [], devices: [], barred: [] }
+    return {
+      ...seen,
+      volumes: [],
+      targets: [],
+      replicas: [],
+      devices: [],
+      barred: [],
+      barredByHa: [],
+    }
   const conditions = await (ref.kind === 'qemu'
     ? proxmox.guests.migrationConditions(ref)
     : conditionsOfContainer(proxmox, ref, settings))

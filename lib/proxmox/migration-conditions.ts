@@ -11,6 +11,8 @@ export type MigrationConditions = {
   devices: string[]
   /** The nodes that a rule of HA or a missing device mapping keeps it from. */
   barred: string[]
+  /** Those of them that HA knows of, and does not choose. */
+  barredByHa: string[]
 }
 
 const isBarred = (why: unknown): boolean =>
@@ -31,6 +33,9 @@ export const migrationConditions = (data: unknown): MigrationConditions => {
     devices: Array.isArray(local_resources) ? local_resources.map(String) : [],
     barred: Object.entries(row(not_allowed_nodes))
       .filter(([, why]) => isBarred(why))
+      .map(([node]) => node),
+    barredByHa: Object.entries(row(not_allowed_nodes))
+      .filter(([, why]) => 'blocking-ha-resources' in row(why))
       .map(([node]) => node),
   }
 }

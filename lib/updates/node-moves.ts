@@ -42,11 +42,8 @@ const isHa = ({ status }: Mover): boolean => status.ha?.managed === true
 const OWN = 'Jarvis runs in it'
 const ALONE = 'no other node is online'
 
-/** A rule of HA often keeps a replicated guest on the targets of its replication. */
 const choicesOfHa = (mover: Mover, targets: readonly Target[]): Target[] =>
-  targets.filter(
-    ({ place: { node } }) => !(isOffTarget(mover, node) && mover.barred.includes(node)),
-  )
+  targets.filter(({ place }) => !mover.barredByHa.includes(place.node))
 
 /** HA moves all of its guests, chooses their nodes itself, and repeats a failed migration without end. */
 const placeForHa = ({ movers, targets }: Survey, own?: Vmid): string | undefined => {

@@ -7,6 +7,7 @@ import { duration } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import type { Outcome } from '../../proxmox/types.ts'
 import { whyCephObjects } from '../../updates/node-ceph.ts'
+import { whyDisarmed } from '../../updates/node-ha.ts'
 import { whyShutdownHangs } from '../../updates/node-moves.ts'
 import {
   type ActionTool,
@@ -112,6 +113,10 @@ const findObjections = async (
   if (!jobSite) return []
   const objections = await Promise.all([
     whyShutdownHangs(jobSite, node).catch(() => `whether HA lets ${node} shut down is not known`),
+    whyDisarmed(jobSite).then(
+      (why) => why?.replace(/\.$/, ''),
+      () => undefined,
+    ),
     whyCephObjects(jobSite, node).catch(() => `whether Ceph needs ${node} is not known`),
   ])
   return objections.filter((why) => why !== undefined)

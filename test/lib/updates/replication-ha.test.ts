@@ -5,6 +5,7 @@ import { addToHa, haSettingsOf } from '../../../lab/world/ha.ts'
 import { replicate } from '../../../lab/world/replication.ts'
 import { GiB } from '../../../lab/world/types.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { migrationConditions } from '../../../lib/proxmox/migration-conditions.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 
 const { test, open } = jobSuite('reboots with replication and HA')
@@ -81,6 +82,23 @@ test('with the shutdown policy migrate, a guest of HA that cannot move prevents 
   assert.match(await card(s, 'node_reboot', { node: 'pve' }), hangs)
 })
 
+test('HA needs no room on a node that its rules exclude, but it knows nothing of mapped devices', async () => {
+  const s = await withStorage('lvmthin')
+  haSettingsOf(s.world).shutdownPolicy = 'migrate'
+  addToHa(s.world.guest(101))
+  const { guests } = s.scene.jarvis.clusterJobs.siteOf(undefined).proxmox
+  const answer = (closed) => {
+    guests.migrationConditions = async () => migrationConditions({ not_allowed_nodes: closed })
+  }
+  const apart = { 'blocking-ha-resources': [{ sid: 'vm:103', cause: 'resource-affinity' }] }
+  answer({ agent1: apart })
+  assert.match(await card(s, 'node_rolling_reboot', PVE), 'HA moves 101')
+  answer({ agent1: { 'unavailable-resources': ['usb0'] } })
+  assert.match(await refusalOf(s, 'node_rolling_reboot', PVE), 'does not allow it on agent1')
+  answer(Object.fromEntries(s.world.nodes.map(({ name }) => [name, apart])))
+  assert.match(await refusalOf(s, 'node_rolling_reboot', PVE), 'no other node can take it')
+})
+
 test('with that policy, the guests of HA leave before the installation, also without migrate', async () => {
   const s = await withStorage('lvmthin')
   haSettingsOf(s.world).shutdownPolicy = 'migrate'
@@ -113,6 +131,7 @@ test('while HA is disarmed, no reboot is planned, and none of its packages is in
     settings.disarmed = mode
     assert.match(await refusalOf(s, 'node_update', PVE), /HA is disarmed/)
   }
+  assert.match(await card(s, 'node_reboot', { node: 'pve' }), 'CAREFUL: HA is disarmed')
   assert.ok(await s.plan('node_update', { ...PVE, reboot: false }))
 
   settings.disarmed = undefined
