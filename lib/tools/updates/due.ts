@@ -169,9 +169,16 @@ export const guestUpdateLists = defineActionTool({
       whyNot: due.length === 0 ? 'No package lists are due.' : undefined,
       async run({ stopped, closing }) {
         const done = refreshLists(clusterJobs, site, due, AbortSignal.any([stopped, closing]))
-        return { outcome: done.then(() => ({ result: 'ok' })) }
+        const cutShort = { result: 'failed', text: 'STOP was pressed' } as const
+        return { outcome: done.then(() => (stopped.aborted ? cutShort : { result: 'ok' })) }
       },
-      readBack: async () => ({ asExpected: true, text: 'The page Updates shows what waits.' }),
+      async readBack(since) {
+        const lookOf = (vmid: number) => clusterJobs.looks.of({ site: site.id, vmid }, 'packages')
+        const left = due.filter(({ vmid }) => (lookOf(vmid)?.at ?? 0) < since).length
+        return left > 0
+          ? { asExpected: false, text: `Jarvis has not asked ${count(left, 'guest')}.` }
+          : { asExpected: true, text: 'The page Updates shows what waits.' }
+      },
     }
   },
 })

@@ -1,6 +1,7 @@
 /** No action tool proves its success by something that was true before it ran. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { type LabPbs, startPbs } from '../../../lab/pbs/server.ts'
 import { type Ailment, ailments, setAilment } from '../../../lab/world/ailments.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
@@ -14,8 +15,18 @@ import { actionRow, openTestJarvis, type TestJarvis } from '../../support/test-j
 import { until } from '../../support/until.ts'
 
 const proofs = suite<{ jarvis: TestJarvis }>('proofs of actions')
+let pbs: LabPbs
+proofs.before(async () => {
+  pbs = await startPbs({ clock: scenario.clock, taskMs: 0 })
+})
+proofs.after(() => pbs.stop())
 proofs.before.each(async (t) => {
-  t.jarvis = await openTestJarvis({ ssh: true, destroy: true, operate: (lab) => lab.tokens.root })
+  t.jarvis = await openTestJarvis({
+    ssh: true,
+    backupServers: [pbs.config],
+    destroy: true,
+    operate: (lab) => lab.tokens.root,
+  })
 })
 proofs.after.each(({ jarvis }) => jarvis.close())
 
@@ -32,7 +43,6 @@ const PROVED_BY_THEIR_END: Record<string, string> = {
 /** They need more than this cluster has, so only their own tests cover their proofs. */
 const NOT_PREPARED = {
   'a schedule that is due': ['guest_update_due', 'guest_update_lists', 'backup_test_due'],
-  'a backup server': ['backup_server_run', 'backup_server_verify'],
   'a coding agent': [
     'claude_dispatch',
     'claude_answer',
@@ -40,13 +50,7 @@ const NOT_PREPARED = {
     'claude_commit',
     'claude_discard',
   ],
-  'a mail server': ['send_mail'],
   'context files': ['publish_context'],
-  'a container in the pool of environments': ['environment_adopt'],
-  'a recorded change': ['guest_revert_change'],
-  'a node that is off': ['wake_node'],
-  'a second way to the node': ['link_reset'],
-  'a failed mount': ['mount_start'],
 }
 
 /** Gives the tools something to do, and returns their calls. */
@@ -79,7 +83,45 @@ const setScene = async (jarvis: TestJarvis): Promise<Record<string, Args>> => {
     environment_file_delete: { name: 'small' },
     remember: { text: 'The switch is in the attic.', kind: 'preference' },
     forget: { id: 1 },
+    link_reset: { node: 'agent1', card: 'eno2' },
   }
+}
+
+/** These come last and in this order, because what they need would be in the way of other tools. */
+const LATE: Record<string, (jarvis: TestJarvis) => Promise<Args>> = {
+  async send_mail({ alerts }) {
+    const settings = {
+      server: 'mail.invalid:25',
+      from: 'jarvis@example.org',
+      to: 'anna@example.org',
+    }
+    alerts.add({ kind: 'mail', name: 'mail', settings, topics: [] }, 'alice')
+    return { subject: 'Done', text: 'All is well.' }
+  },
+  async guest_revert_change(jarvis) {
+    const recorded = () => jarvis.services.sites.home.changes.of('guest/302')
+    await callAllowed(jarvis, 'guest_configure', { vmid: 302, cores: 3 })
+    await until(() => recorded().length > 0)
+    return { vmid: 302, change: recorded()[0]!.id }
+  },
+  async environment_adopt({ lab }) {
+    lab.world.guest(302)!.pool = 'environments'
+    return { vmid: 302, name: 'dns' }
+  },
+  async mount_start({ lab }) {
+    lab.scenarios.on('mount-failed', '303')
+    return { node: 'agent1', path: '/mnt/nas' }
+  },
+  backup_server_run: async () => ({ server: 'pbs', kind: 'gc', id: pbs.world.stores[0]!.name }),
+  async backup_server_verify() {
+    pbs.scenarios.on('pbs-verify-fails')
+    return { server: 'pbs', datastore: pbs.world.stores[0]!.name }
+  },
+  async wake_node({ lab, cluster }) {
+    lab.scenarios.on('node-down', 'agent1', { settled: true })
+    await cluster.refresh()
+    return { node: 'agent1' }
+  },
 }
 
 /** Runs `work` while `change` sees, and may alter, each action that the tool prepares. */
@@ -133,7 +175,9 @@ proofs(
     const unprepared: string[] = []
     const provedEarly: string[] = []
     const successes: string[] = []
-    for (const { name } of tools.filter(({ kind }) => kind === 'action')) {
+    const early = tools.filter(({ kind, name }) => kind === 'action' && !LATE[name])
+    for (const name of [...early.map((tool) => tool.name), ...Object.keys(LATE)]) {
+      if (LATE[name]) calls[name] = await LATE[name](jarvis)
       // Not earlier, because the tools for Docker need this machine.
       if (name === 'guest_resume') jarvis.lab.scenarios.on('guest-halted', '103/io-error')
       const prepared = await prepare(jarvis, name, calls[name])

@@ -385,6 +385,22 @@ test('a run whose start lies in the future asks no guest', async () => {
   assert.equal(listsDue(clusterJobs, site), [])
 })
 
+test('a refresh of the lists that STOP has cut short is no success', async () => {
+  const t = await open()
+  await t.addCheck(101)
+  const { bus, stop } = t.scene.jarvis
+  let state: string | undefined
+  bus.on('action.started', ({ tool }) => {
+    if (tool === 'guest_update_lists') stop.press({ by: owner.name, from: owner.from })
+  })
+  bus.on('action.finished', (action) => {
+    if (action.tool === 'guest_update_lists') state = action.state
+  })
+  await t.call('guest_update_schedule', NOW)
+  assert.ok(await t.scene.pass(minutes(10), () => state !== undefined))
+  assert.is(state, 'stopped')
+})
+
 test('nobody else gets an update through the tools of the schedule', async () => {
   const t = await open()
   await t.schedule({ hour: 13 })
