@@ -1,17 +1,11 @@
 import * as z from 'zod'
-import { minutes } from '../../base/clock.ts'
-import { errorText, toAppError } from '../../base/errors.ts'
 import { age, dateTime } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { nearest } from '../../base/suggest.ts'
-import { deleteZfsSnapshots, repeatRollback, whyNotStarted } from '../../job-steps/destroy.ts'
-import type { ApprovedGuest } from '../../job-steps/guest-mark.ts'
-import { leaveRunning, taskType } from '../../job-steps/power.ts'
-import type { Settings } from '../../job-steps/settings.ts'
-import type { JobSite } from '../../job-steps/types.ts'
+import { deleteZfsSnapshots } from '../../job-steps/destroy.ts'
+import { taskType } from '../../job-steps/power.ts'
 import { readZfs, type Zfs, type ZfsSnapshot } from '../../job-steps/zfs.ts'
-import { findInTheWay } from '../../job-steps/zfs-guard.ts'
 import {
   describeForeign,
   describeUnseen,
@@ -22,17 +16,15 @@ import {
   whyNoRollback,
   zfsFingerprint,
 } from '../../job-steps/zfs-losses.ts'
-import { mayPass, patiently } from '../../jobs/patience.ts'
+import { finishOnZfs } from '../../job-steps/zfs-rollback.ts'
 import { stateOf, whyNot } from '../../proxmox/guest-actions.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
-import { finishOrCancel, requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
-import type { Outcome, Snapshot, TaskRow, Write } from '../../proxmox/types.ts'
+import type { Snapshot, TaskRow } from '../../proxmox/types.ts'
 import {
   defineActionTool,
   type PreparedAction,
   type ReadBack,
   refusal,
-  type Signals,
   type ToolContext,
 } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
@@ -138,10 +130,11 @@ export const guestRollback = defineActionTool({
         const { stopped, closing } = signals
         if (context.ssh)
           await deleteZfsSnapshots(context.ssh, ref.node, foreign, () => stopped.throwIfAborted())
-        const first = await proxmox.guests.rollback(ref, name, { start: runs, signal: closing })
+        const begin = () => proxmox.guests.rollback(ref, name, { start: runs, signal: closing })
+        const first = await begin()
         if (zfs.volumes.length === 0) return first
         const guest = { label, ref, coversZfs: true }
-        const rollback = { guest, name, runs, settings: config.all, first }
+        const rollback = { guest, name, runs, settings: config.all, first, begin }
         return { ...first, outcome: finishOnZfs(clusterJobsOf(context).site, rollback, signals) }
       },
       readBack: (since, retry) =>
@@ -149,57 +142,6 @@ export const guestRollback = defineActionTool({
     }
   },
 })
-
-/** As long as a job waits for the hold of a running `zfs send`. */
-const HOLD_MS = minutes(10)
-
-/** `runs`: the guest ran before. `first`: the task that has been started. */
-type Begun = { guest: ApprovedGuest; name: string; runs: boolean; settings: Settings; first: Write }
-
-/** Tries again as the rollback of an update does. If ZFS refuses to the end, the guest is started again. */
-const finishOnZfs = async (
-  site: JobSite,
-  { guest, name, runs, settings, first }: Begun,
-  { stopped, closing }: Signals,
-): Promise<Outcome> => {
-  const { proxmox, clock } = site
-  const { ref } = guest
-  const signal = AbortSignal.any([stopped, closing])
-  const approve = (): void => signal.throwIfAborted()
-  let outcome = await first.outcome
-  let [tasks, refusals] = [1, 0]
-  const attempt = async (): Promise<void> => {
-    if (refusals > 0) {
-      await patiently({ clock, signal, limitMs: HOLD_MS }, async () => {
-        const { foreign } = await findInTheWay(site, guest, name)
-        await deleteZfsSnapshots(site.ssh!, ref.node, foreign, approve)
-      })
-      approve()
-      tasks++
-      const write = await proxmox.guests.rollback(ref, name, { start: runs, signal: closing })
-      outcome = await finishOrCancel(proxmox.tasks, write, stopped, 'operate')
-    }
-    requireSuccess(outcome)
-  }
-  try {
-    const counter = { get: () => refusals, set: (count: number) => (refusals = count) }
-    await repeatRollback(site, ref, name, { attempt, approve, refusals: counter })
-    return outcome
-  } catch (thrown) {
-    if (refusals === 0) return outcome
-    const error = toAppError(thrown)
-    // A task that has failed for another reason may have left the disks in any state.
-    if (refusals < tasks) return { result: 'failed', text: error.message, unknown: mayPass(error) }
-    const left = whyNotStarted(settings) ?? (runs ? await startAgain(site, ref, signal) : '')
-    return { result: 'failed', text: `${error.message.replace(/\.?$/, '.')} ${left}`.trim() }
-  }
-}
-
-const startAgain = (site: JobSite, ref: GuestRef, signal: AbortSignal): Promise<string> =>
-  leaveRunning(site, { mayAct: () => !signal.aborted }, ref, true).then(
-    ({ text }) => text,
-    (thrown) => errorText(toAppError(thrown)),
-  )
 
 const takenAt = ({ at }: Snapshot, now: number): string =>
   at === undefined
