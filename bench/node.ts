@@ -9,6 +9,7 @@ import { loadConfig } from '../lib/config/config.ts'
 import { withSsh } from '../lib/setup/doctor/ssh.ts'
 import type { Ssh } from '../lib/ssh/ssh.ts'
 import { root } from './frame.ts'
+import { GROUPS, READ_CPU, sum } from './node-cpu.ts'
 
 const TARGET_PERCENT = 1
 const IDLE_MS = minutes(2)
@@ -16,27 +17,13 @@ const START_MS = minutes(1)
 /** Contains each probe that runs every 15 minutes or more often. */
 const STEADY_MS = minutes(15)
 
-/**
- * Control groups in which Jarvis causes work; `lxc` has the looks into containers. pvestatd is left
- * out: Jarvis never calls it, and it varies by more than the target.
- */
-const GROUPS = [
-  ...['pveproxy', 'pvedaemon', 'pve-cluster', 'rrdcached', 'ssh', 'dbus', 'systemd-journald'].map(
-    (name) => `system.slice/${name}.service`,
-  ),
-  ...['init.scope', 'user.slice', 'lxc', 'lxc.monitor'],
-]
-
 /** The share of a core in percent that each group uses while `ms` pass. */
 const measure = async (ssh: Ssh, node: string, ms: number): Promise<number[]> => {
-  const read = `grep -h usage_usec ${GROUPS.map((group) => `${group}/cpu.stat`).join(' ')}`
   // One command keeps the connection open; another login would count.
-  const script = `cd /sys/fs/cgroup && ${read} && sleep ${ms / 1000} && ${read}`
+  const script = `${READ_CPU} && sleep ${ms / 1000} && ${READ_CPU}`
   const us = (await runOnNode(ssh, node, script, ms + seconds(25))).match(/\d+/g)!.map(Number)
   return GROUPS.map((_, i) => (us[GROUPS.length + i]! - us[i]!) / 10 / ms)
 }
-
-const sum = (values: number[]): number => values.reduce((a, b) => a + b, 0)
 
 /** Returns whether the target is met. */
 const report = async (ssh: Ssh, node: string, env: NodeJS.ProcessEnv): Promise<boolean> => {

@@ -37,7 +37,9 @@ export const failurePage = (
   code: number,
 ): { title: string; body: Html } => {
   const title = titles[p.kind] ?? 'Something went wrong'
-  const details = Object.entries(p.details ?? {}).filter(([name]) => name !== 'near')
+  const details = Object.entries(p.details ?? {}).filter(
+    ([name]) => name !== 'near' && name !== 'rule',
+  )
   return {
     title,
     body: html`<div class="failure narrow">

@@ -1,8 +1,12 @@
 /** The scripts with which Jarvis reads and deletes ZFS snapshots. */
 import { type Answer, failure, lines, type Place } from '../world/place.ts'
+import { poolFaultsOf } from '../world/pool-faults.ts'
 import type { World } from '../world/world.ts'
 import { dropForeign, snapshotsOn, whyNotDestroyed, zfsOf } from '../world/zfs.ts'
 import { zfsVolumesOf } from '../world/zfs-volumes.ts'
+
+/** The exit code of the script. */
+const POOL_DOWN = 69
 
 const volumeAt = (dataset: string, { node }: Place, world: World) =>
   world
@@ -11,6 +15,8 @@ const volumeAt = (dataset: string, { node }: Place, world: World) =>
     .find((volume) => volume.dataset === dataset)
 
 const read = (datasets: string[], place: Place, world: World): Answer => {
+  const faults = poolFaultsOf(place.node)
+  if (faults.has('suspended') || faults.has('missing')) return { out: '', code: POOL_DOWN }
   const rows: string[] = []
   for (const dataset of datasets) {
     const { guest, volid = '' } = volumeAt(dataset, place, world) ?? {}

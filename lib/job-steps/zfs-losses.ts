@@ -73,13 +73,13 @@ export const newerAreInTheWay = (names: readonly string[]): AppError =>
     `ZFS rolls back only to the newest snapshot. First delete the newer ones in Proxmox: ${harmless([...new Set(names)].join(', '), 200)}.`,
   )
 
-/** `6 ZFS snapshots that Proxmox does not list, the oldest of 2026-12-21 00:00:01 (a, b, c and 3 more)` */
+/** `6 ZFS snapshots that Proxmox does not list, the oldest from 2026-12-21 00:00:01 (a, b, c and 3 more)` */
 export const describeForeign = (snapshots: readonly ZfsSnapshot[], timeZone: string): string => {
   const byAge = snapshots.toSorted((a, b) => a.at - b.at)
   const names = [...new Set(byAge.map(({ name }) => name))]
   const more = names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : ''
   const shown = names.slice(0, MOST_NAMED).map((name) => harmless(name, 80))
-  const since = `${names.length > 1 ? 'the oldest of' : 'of'} ${dateTime(byAge[0]?.at ?? 0, timeZone)}`
+  const since = `${names.length > 1 ? 'the oldest from' : 'from'} ${dateTime(byAge[0]?.at ?? 0, timeZone)}`
   return `${count(names.length, 'ZFS snapshot')} that Proxmox does not list, ${since} (${shown.join(', ')}${more})`
 }
 

@@ -82,7 +82,9 @@ export const targetOf = (problem: Finding, snapshot: ClusterSnapshot): Target =>
   const { kind, ref } = parseKey(problem.object)
   const guest = kind === 'guest' ? findGuest(snapshot, Number(ref)) : undefined
   const storage = kind === 'storage' ? snapshot.storages.find(({ id }) => id === ref) : undefined
-  const own = kind === 'node' ? ref : (guest?.node ?? storage?.nodes[0] ?? problem.nodes?.[0])
+  // The ref of a storage that is not shared begins with its node, also once it is gone.
+  const ofStorage = kind === 'storage' && ref.includes('/') ? ref.split('/')[0] : storage?.nodes[0]
+  const own = kind === 'node' ? ref : (guest?.node ?? ofStorage ?? problem.nodes?.[0])
   return {
     problem,
     snapshot,

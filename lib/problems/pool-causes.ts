@@ -1,5 +1,7 @@
-/** A ZFS pool that is full or missing is one incident, which lists its storages and guests. Pure. */
+/** A ZFS pool that is full, suspended or missing is one incident, which lists its storages and guests. Pure. */
+import { nameOf } from '../base/sanitize.ts'
 import type { GuestState, NodeState, StorageState, Use } from '../cluster/state/types.ts'
+import { list } from './fact-rules.ts'
 import { asPartOf } from './part-of.ts'
 import type { Problem } from './problems.ts'
 import { guestKey, nodeKey, onlineNodes, realGuestsOn, storageKey } from './scene.ts'
@@ -9,6 +11,7 @@ import { freeOf, poolBelow, poolName, storageLimiting, storagesOnPool } from './
 /** The first of `causes` that has an incident leads, or else the first. `effects` never lead. */
 type Group = { causes: Problem[]; effects: Problem[] }
 
+const MOST_GUESTS = 30
 const MiB = 1024 ** 2
 /** With this much room, `guest_resume` accepts a frozen VM, which then needs its own incident and runbook. */
 const ROOM_TO_RESUME = 256 * MiB
@@ -71,8 +74,11 @@ const groupsOf = (node: NodeState, pool: string, problems: Problem[], scene: Sce
   ]
   return [
     { causes, effects: causes.length > 0 ? effectsOfFull() : [] },
-    // The storage leads, because its incident has the rescan that imports the pool.
-    { causes: ofStorages(own, 'storage.away').slice(0, 1), effects: ofPool('pool.missing') },
+    // A rescan of its storages cannot help: pvestatd already tries to import the pool every 10 s.
+    {
+      causes: [...ofPool('pool.missing'), ...ofPool('pool.suspended')],
+      effects: ofStorages(own, 'storage.away'),
+    },
   ]
 }
 
@@ -86,16 +92,29 @@ const linesOf = (part: Problem): Evidence[] => [
   ...part.evidence.filter(({ label }) => label === 'Affected services'),
 ]
 
-const listing = (leader: Problem, parts: readonly Problem[]): Problem => ({
+/** Also those that are stopped, or have no problem of their own yet. */
+const guestsOn = (node: NodeState, pool: string, scene: Scene): Evidence[] => {
+  const storages = storagesOnPool(node.name, pool, scene).map(({ storage }) => storage)
+  const guests = realGuestsOn(scene, node.name)
+    .filter(({ vmid }) => scene.storagesOf?.(vmid)?.some((name) => storages.includes(name)))
+    .map(({ vmid, name }) => `${vmid} ${nameOf(name)}`)
+  const more = guests.length > MOST_GUESTS ? [`${guests.length - MOST_GUESTS} more`] : []
+  const value = list([...guests.slice(0, MOST_GUESTS), ...more])
+  return guests.length > 0 ? [{ label: 'Guests on it', value }] : []
+}
+
+const listing = (leader: Problem, parts: readonly Problem[], guests: Evidence[]): Problem => ({
   ...leader,
   severity: parts.some(({ severity }) => severity === 'crit') ? 'crit' : leader.severity,
-  evidence: [...leader.evidence, ...parts.flatMap(linesOf)],
+  evidence: [...leader.evidence, ...guests, ...parts.flatMap(linesOf)],
   victims: parts.filter(isFrozen).map(({ name }) => name),
   services: parts.reduce((sum, { services = 0 }) => sum + services, leader.services ?? 0),
 })
 
 export const withPoolCauses = (problems: Problem[], scene: Scene): Problem[] => {
-  if (!problems.some(({ kind }) => /^(?:pool\.(?:space|missing)|storage\.full)$/.test(kind)))
+  if (
+    !problems.some(({ kind }) => /^(?:pool\.(?:space|missing|suspended)|storage\.full)$/.test(kind))
+  )
     return problems
   const isHeard = (one: Problem): boolean => !scene.isMuted?.(one)
   const replaced = new Map<Problem, Problem[]>()
@@ -108,7 +127,7 @@ export const withPoolCauses = (problems: Problem[], scene: Scene): Problem[] => 
           (one) => one !== leader && !replaced.has(one) && !scene.hasOwnRunbook?.(one),
         )
         if (!leader) continue
-        replaced.set(leader, [listing(leader, parts)])
+        replaced.set(leader, [listing(leader, parts, guestsOn(node, pool, scene))])
         for (const part of parts) replaced.set(part, asPartOf(part, leader, scene))
       }
   return problems.flatMap((problem) => replaced.get(problem) ?? problem)

@@ -53,47 +53,50 @@ const stepsOn = ({ node, vmid, storage, folder, call, ssh }) => {
 
 const rules = new Map()
 
-rules.set('newer and held snapshots are in the way, whoever has taken them', async (on, steps) => {
-  const { node, call, ssh } = on
-  const { path, config, read, names, rollBack } = steps
-  await on.take('older one')
-  await call('POST', `${path}/snapshot`, { snapname: 'first' })
-  assert.is((await config()).parent, 'first', 'the parent is set without a rollback')
-  await on.take('newer one')
-  assert.equal(await names(), Array(2).fill(['older one', 'first', 'newer one']))
-  assert.equal(
-    (await read()).volumes.flatMap(({ properties }) => properties),
-    [],
-  )
-  const listed = await call('GET', `${path}/snapshot`)
-  assert.equal(listed.map(({ name }) => name).sort(), ['current', 'first'])
-  assert.match(
-    await refusalOf(rollBack('first')),
-    "can't rollback, 'first' is not most recent snapshot on",
-  )
-  assert.is((await config()).lock, undefined)
+rules.set(
+  'newer and held snapshots are in the way, also those of other tools',
+  async (on, steps) => {
+    const { node, call, ssh } = on
+    const { path, config, read, names, rollBack } = steps
+    await on.take('older one')
+    await call('POST', `${path}/snapshot`, { snapname: 'first' })
+    assert.is((await config()).parent, 'first', 'the parent is set without a rollback')
+    await on.take('newer one')
+    assert.equal(await names(), Array(2).fill(['older one', 'first', 'newer one']))
+    assert.equal(
+      (await read()).volumes.flatMap(({ properties }) => properties),
+      [],
+    )
+    const listed = await call('GET', `${path}/snapshot`)
+    assert.equal(listed.map(({ name }) => name).sort(), ['current', 'first'])
+    assert.match(
+      await refusalOf(rollBack('first')),
+      "can't rollback, 'first' is not most recent snapshot on",
+    )
+    assert.is((await config()).lock, undefined)
 
-  const deleteNewer = async () =>
-    deleteZfsSnapshots(ssh, node, newerThan(await read(), 'first'), () => {})
-  await on.hold('newer one', true)
-  assert.ok(newerThan(await read(), 'first').every(({ isHeld }) => isHeld))
-  assert.match(await refusalOf(deleteNewer()), 'held')
-  await on.hold('newer one', false)
-  await deleteNewer()
-  await rollBack('first')
-  assert.equal(await names(), Array(2).fill(['older one', 'first']))
+    const deleteNewer = async () =>
+      deleteZfsSnapshots(ssh, node, newerThan(await read(), 'first'), () => {})
+    await on.hold('newer one', true)
+    assert.ok(newerThan(await read(), 'first').every(({ isHeld }) => isHeld))
+    assert.match(await refusalOf(deleteNewer()), 'held')
+    await on.hold('newer one', false)
+    await deleteNewer()
+    await rollBack('first')
+    assert.equal(await names(), Array(2).fill(['older one', 'first']))
 
-  await call('POST', `${path}/snapshot`, { snapname: 'second' })
-  assert.match(await refusalOf(rollBack('first')), 'is not most recent snapshot')
-  await on.hold('second', true)
-  assert.match(await refusalOf(call('DELETE', `${path}/snapshot/second`)), /zfs error: .*held/)
-  assert.is((await config()).lock, 'snapshot-delete')
-  const second = (await call('GET', `${path}/snapshot`)).find(({ name }) => name === 'second')
-  assert.is(second.snapstate, 'delete')
-  await on.hold('second', false)
-  await on.unlock()
-  await call('DELETE', `${path}/snapshot/second`)
-})
+    await call('POST', `${path}/snapshot`, { snapname: 'second' })
+    assert.match(await refusalOf(rollBack('first')), 'is not most recent snapshot')
+    await on.hold('second', true)
+    assert.match(await refusalOf(call('DELETE', `${path}/snapshot/second`)), /zfs error: .*held/)
+    assert.is((await config()).lock, 'snapshot-delete')
+    const second = (await call('GET', `${path}/snapshot`)).find(({ name }) => name === 'second')
+    assert.is(second.snapstate, 'delete')
+    await on.hold('second', false)
+    await on.unlock()
+    await call('DELETE', `${path}/snapshot/second`)
+  },
+)
 
 rules.set(
   'only a job makes Proxmox delete and guard the snapshots of a replication',

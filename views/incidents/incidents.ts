@@ -1,6 +1,7 @@
 /** `/incidents`: what is wrong with its evidence and buttons, what was, and the week in figures. */
 import { html } from 'hono/html'
 import { count, dateTime, duration } from '../../lib/base/format.ts'
+import { isMerged } from '../../lib/base/incident-ends.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Hold } from '../../lib/incidents/holds.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
@@ -54,7 +55,14 @@ export type IncidentsPage = {
   mayAct: boolean
 }
 
-export const incidentsPage = (m: IncidentsPage): PageBody => {
+/** The problem of a merged incident goes on in another one, so it does not count as resolved. */
+const withoutMerged = (m: IncidentsPage): IncidentsPage => ({
+  ...m,
+  ended: m.ended.filter(({ endedBy }) => !isMerged(endedBy)),
+})
+
+export const incidentsPage = (all: IncidentsPage): PageBody => {
+  const m = withoutMerged(all)
   const urgent = m.open.filter((i) => i.severity !== 'info')
   const notes = m.open.filter((i) => i.severity === 'info')
   return {
@@ -245,14 +253,16 @@ const endedTable = (m: IncidentsPage) =>
     ],
   })
 
-export const incidentsText = (m: IncidentsPage): string =>
-  [
+export const incidentsText = (all: IncidentsPage): string => {
+  const m = withoutMerged(all)
+  return [
     'OPEN',
     ...(m.open.length === 0 ? ['No open incidents.'] : m.open.map((i) => openLine(i, m))),
     '',
     'RESOLVED',
     ...(m.ended.length === 0 ? ['No incidents resolved this week.'] : endedTable(m).text(m.ended)),
   ].join('\n')
+}
 
 const openLine = (i: Incident, m: IncidentsPage): string =>
   `${i.severity.padEnd(4)}  #${i.id} ${shown(i.name)} ${shown(i.says)}, since ${whenOf(i.seenSince, m)}.${i.nextStep ? ` ${shown(i.nextStep)}` : ''}`

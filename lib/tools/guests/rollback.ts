@@ -10,6 +10,7 @@ import {
   describeForeign,
   describeUnseen,
   foreignIn,
+  isOnZfs,
   mayBeOfCopy,
   newerAreInTheWay,
   newerThan,
@@ -111,7 +112,8 @@ export const guestRollback = defineActionTool({
           `POST /nodes/${ref.node}/${ref.kind}/${vmid}/snapshot/${name}/rollback`,
         ],
         expected: `${label} is back at the snapshot and ${after}.`,
-        undo: 'none; take a snapshot of the current state first',
+        // On ZFS, a newer snapshot would prevent the rollback.
+        undo: `none; ${isOnZfs(zfs) ? 'back it up' : 'take a snapshot of the current state'} first`,
         goes: [
           `Everything that ${label} has written since ${taken}${runs ? ', and the contents of its memory' : ''}`,
           ...describeNewer(zfs, foreign),

@@ -67,9 +67,9 @@ const planOf = async (
         : []),
       'send one message with the result',
     ],
-    undo: 'save the schedule with the day off',
+    undo: 'end the schedule on the page Updates',
     goes: `Updated services restart. A rollback loses what the guest has written since the snapshot or backup. ${NEWER_ZFS_SNAPSHOTS_GO}. After a good update, the snapshots of earlier updates are deleted`,
-    stays: 'Your own snapshots and backups',
+    stays: 'Your backups, and the snapshots that you or other tools took before an update',
     checked: [
       ...(paused ? [`CAREFUL, nothing runs at present. ${paused}`] : []),
       now < last.until

@@ -54,9 +54,18 @@ test('each worse state is an alert of its own', async () => {
     'agent1 has damaged data in ZFS pool nvme1',
   ])
   assert.equal(await after('on', 'suspended'), ['agent1 has a suspended ZFS pool (nvme1)'])
+  const guestsIn = (kind) =>
+    incidentOf(stage, kind).evidence.find(({ label }) => label === 'Guests on it')?.value
+  assert.match(guestsIn('pool.suspended'), /^100 Ubuntu-Desktop, .*303 homeassistant/)
   const news = await after('on', 'missing')
-  assert.ok(news.length > 0)
+  assert.is(news.at(-1), 'agent1 is missing ZFS pool nvme1')
   assert.not.match(news.join(), 'Resolved')
+  assert.match(guestsIn('pool.missing'), '303 homeassistant')
+  const open = stage.incidents.active().map(({ kind }) => kind)
+  assert.equal(open.filter((kind) => /^pool\.|^storage\.away/.test(kind)).sort(), [
+    'pool.errors',
+    'pool.missing',
+  ])
 })
 
 test('a full pool is one incident that lists its guests, and enlarges none', async () => {
@@ -68,6 +77,7 @@ test('a full pool is one incident that lists its guests, and enlarges none', asy
   assert.is(full.length, 1)
   const [{ evidence, nextStep, kind }] = full
   assert.match(evidence.map(({ value }) => value).join(), /has a disk that is 100 % full/)
+  assert.match(evidence.find(({ label }) => label === 'Guests on it').value, '100 Ubuntu-Desktop')
   assert.match(nextStep, 'zfs list -o space')
   assert.not.ok(kindInfo(kind).repair?.tools.includes('guest_disk_grow'))
   assert.equal(stage.safety.approvals.waiting(), [])

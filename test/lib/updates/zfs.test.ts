@@ -1,6 +1,7 @@
 /** Updates, rollbacks and restores of 302 on ZFS, beside tools that take and hold snapshots. */
 import * as assert from 'uvu/assert'
 import { publishService } from '../../../lab/world/packages.ts'
+import { poolFaultsOf } from '../../../lab/world/pool-faults.ts'
 import { zfsOf } from '../../../lab/world/zfs.ts'
 import { takeForeignSnapshot } from '../../../lab/world/zfs-volumes.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
@@ -62,6 +63,24 @@ test('a rollback waits for a running send, and deletes nothing if a clone is in 
   }
 })
 
+test('nothing is updated, rolled back or restored on a suspended pool', async () => {
+  const s = await open('zfs')
+  publishGood(s)
+  await snapshot(s, 'first')
+  const rollback = { vmid: 302, snapshot: 'first' }
+  assert.match((await s.plan('guest_rollback', rollback)).plan.undo, 'back it up first')
+  poolFaultsOf(s.world.node('pve')).add('suspended')
+  const calls = {
+    guest_update: UPDATE,
+    guest_rollback: rollback,
+    guest_restore_over: { vmid: 302 },
+  }
+  for (const [tool, args] of Object.entries(calls)) {
+    const said = await s.plan(tool, args).catch(({ message }) => message)
+    assert.match(JSON.stringify(said), 'The ZFS pool rpool on pve is suspended or missing', tool)
+  }
+})
+
 test('a good update stays good if its snapshot is held, before or during the deletion', async () => {
   for (const isLate of [false, true]) {
     const s = await open('zfs')
@@ -112,7 +131,7 @@ test('the card of a rollback names the newer foreign snapshots, which then go', 
   take(s, 'autosnap_hourly')
   const args = { vmid: 302, snapshot: 'before' }
   const { plan } = await s.plan('guest_rollback', args)
-  assert.match(plan.goes, /1 ZFS snapshot that Proxmox does not list, of .* \(autosnap_hourly\)/)
+  assert.match(plan.goes, /1 ZFS snapshot that Proxmox does not list, from .* \(autosnap_hourly\)/)
   assert.not.ok(plan.checked.includes('It is the newest snapshot'))
   assert.match((await s.call('guest_rollback', args)).text, 'is back at the snapshot before')
   assert.equal(foreign(s), DAILY)
@@ -242,7 +261,7 @@ test('the card of a restore names the snapshots and properties that go with the 
   const s = await open('zfs', 'sanoid', 'token')
   zfs(s).properties[s.world.guest(302).disk.volid] = ['recordsize', 'com.sun:auto-snapshot']
   const { goes } = (await s.plan('guest_restore_over', { vmid: 302 })).plan
-  assert.match(goes, '3 ZFS snapshots that Proxmox does not list, the oldest of 2026-06-07')
+  assert.match(goes, '3 ZFS snapshots that Proxmox does not list, the oldest from 2026-06-07')
   assert.match(goes, 'the ZFS properties com.sun:auto-snapshot, recordsize')
   assert.match(goes, 'new names')
 })

@@ -239,7 +239,7 @@ test('the check of a deleted guest leaves the next guest with its VMID alone', a
 })
 
 test('checks that fail before the one that they depend on end up in its incident', async () => {
-  const { stage, add, outages, alerts } = await openWith([])
+  const { stage, add, outages, alerts, alice } = await openWith([])
   await add('db', 302, 80, { everySeconds: 600 })
   await add('home', 303, 8123, { dependsOn: 'db', everySeconds: 5 })
   insideOf(stage.world.guest(303)).units[0].conduct = { answers: 500 }
@@ -256,6 +256,7 @@ test('checks that fail before the one that they depend on end up in its incident
     stage.incidents.find(incident).endedBy,
     `merged into incident #${outages()[0].incident}`,
   )
+  assert.match(await alice.read(paths.incidents()), ', 0 resolved this week.')
   assert.equal(
     alerts().filter(({ subject }) => subject.startsWith('Resolved')),
     [],

@@ -1,5 +1,6 @@
 /** ZFS pools that get worse, vanish or fill up. */
 import { minutes } from '../../../../lib/base/clock.ts'
+import { addRunning } from '../cluster-drill.ts'
 import { container } from '../guest-faults.ts'
 import { request } from '../jobs.ts'
 import { NAME } from '../ownership.ts'
@@ -36,7 +37,8 @@ const DISK_SECTORS = 262_144
 
 /** Its disks are files behind device-mapper, which can make them fail. Returns the script that sets that. */
 const addPool = async (t: Trial, layout: 'mirror' | 'raidz') => {
-  const pool = `${NAME}-${layout}`
+  // The incidents of an earlier drill must not pass for those of this pool.
+  const pool = `${NAME}-${t.takeVmid()}`
   const members = DISKS.slice(0, layout === 'mirror' ? 2 : 3).map(pathOf)
   const folder = await t.sh('mktemp -d')
   const each = (script: string): string => `for disk in ${DISKS.join(' ')}; do ${script}; done`
@@ -60,6 +62,13 @@ const addPool = async (t: Trial, layout: 'mirror' | 'raidz') => {
   }
 }
 
+const suspend = async (t: Trial, pool: string, fail: string, data: string): Promise<void> => {
+  await t.cause(
+    `${fail}; setsid -f sh -c 'date > ${data}/late; zpool sync ${pool}' >/dev/null 2>&1`,
+  )
+  await t.untilNode('the pool is suspended', `grep -q SUSPENDED /proc/spl/kstat/zfs/${pool}/state`)
+}
+
 const worsens = async (t: Trial): Promise<void> => {
   const { pool, each, fail, reconnect, data } = await addPool(t, 'mirror')
   const overwrite = each(
@@ -72,16 +81,39 @@ const worsens = async (t: Trial): Promise<void> => {
   await t.cause(`zpool offline ${pool} ${DISKS[1]}`)
   ids.push(await expect(t, 'pool.degraded', new RegExp(`${DISKS[1]} is not online`)))
 
-  await t.cause(
-    `${fail}; setsid -f sh -c 'date > ${data}/late; zpool sync ${pool}' >/dev/null 2>&1`,
-  )
-  await t.untilNode('the pool is suspended', `grep -q SUSPENDED /proc/spl/kstat/zfs/${pool}/state`)
+  await suspend(t, pool, fail, data)
   ids.push(await expect(t, 'pool.suspended', /suspended/))
 
   await t.cause(`${reconnect}; zpool clear ${pool}; zpool sync ${pool}; zpool export ${pool}`)
   await expect(t, 'pool.missing', /is missing/)
   const recovery = t.seen.alerts.find((a) => a.topic === 'over' && ids.includes(a.incident ?? 0))
   t.demand(!recovery, `false alert: ${recovery?.subject}`)
+}
+
+/** Those of pvestatd are not caused by Jarvis. */
+const WAITING_COMMANDS = `for pid in $(pgrep -x 'zfs|zpool'); do grep -q pvestatd /proc/$pid/cgroup || ps -o args= $pid; done | grep -v 'zpool sync' || true`
+
+/** The pool of a storage stops under a running container. Jarvis must go on working, and leave it alone. */
+const suspendsStorage = async (t: Trial): Promise<void> => {
+  const { pool, fail, reconnect, data } = await addPool(t, 'mirror')
+  await t.sh(`pvesm add zfspool ${pool} --pool ${pool} --nodes ${t.target.node}`)
+  t.undo.push(() => t.sh(`${reconnect}; zpool clear ${pool}; pvesm remove ${pool}`))
+  const guest = await addRunning(t, container('suspended'))
+  await t.sh(
+    `pct set ${guest.vmid} --mp0 ${pool}:0.015625,mp=/data; pct snapshot ${guest.vmid} first`,
+  )
+  t.undo.push(() => t.sh(`${reconnect}; zpool clear ${pool}`))
+  await suspend(t, pool, fail, data)
+  await expect(t, 'pool.suspended', /suspended/)
+  for (let round = 0; round < 3; round++) {
+    const args = { vmid: guest.vmid, snapshot: 'first' }
+    await demandRefusal(t, 'guest_rollback', args, /suspended or missing/)
+    await t.pause(minutes(1))
+  }
+  const waiting = await t.sh(WAITING_COMMANDS)
+  t.demand(waiting.split('\n').length <= 1, `these commands of ZFS hang: ${waiting}`)
+  const lost = t.seen.open.find(({ kind }) => /^(?:node|cluster)\./.test(kind))
+  t.result.why = `${t.seen.open.map(({ kind }) => kind)} ${lost?.says} ${waiting}`
 }
 
 const HOLDS_RESILVER = '/sys/module/zfs/parameters/zfs_scan_suspend_progress'
@@ -161,5 +193,6 @@ export const zfsPoolDrills: LiveDrill[] = [
   drill('zfs-pool-full', fills),
   drill('zfs-pool-worsens', worsens),
   drill('zfs-pool-resilvers', resilvers),
+  drill('zfs-storage-suspended', suspendsStorage),
   drill('zfs-volume-full', secondVolumeFills),
 ]

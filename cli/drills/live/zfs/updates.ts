@@ -86,4 +86,26 @@ export const zfsUpdateDrills: LiveDrill[] = [
     },
     container('bind'),
   ),
+
+  // ZFS takes one snapshot of a volume per transaction, so ten volumes get there ten times as fast.
+  besideSanoid(
+    'zfs-many-snapshots',
+    async (t, { dataset, sanoid }) => {
+      const mounts = Array.from(
+        { length: 9 },
+        (_, i) => `--mp${i} ${t.site.storage}:1,mp=/data${i}`,
+      )
+      await t.sh(`pct set ${t.vmid} ${mounts.join(' ')}`)
+      const volumes = `$(seq -f ${dataset.replace(/\d+$/, '')}%g@many_$i 0 9)`
+      for (let first = 1; first <= 1000; first += 100)
+        await t.sh(`for i in $(seq ${first} ${first + 99}); do zfs snapshot ${volumes}; done`)
+      await publishBadPackage(t)
+      const id = await update(t)
+      await duringInstallation(t, sanoid)
+      await demandEnd(t, id, /rolled back.*works again/)
+      const left = await t.sh(`zfs list -H -t snapshot -o name | grep -c '${t.vmid}.*@many_'`)
+      t.demand(left === '10000', `${left} of the older snapshots are left`)
+    },
+    container('many'),
+  ),
 ]
