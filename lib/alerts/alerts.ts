@@ -177,7 +177,8 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     const { delay = 0, to = wanting(message.topic), isUrgent, ...about } = more
     const isSentAtNight = isUrgent || message.topic === 'critical' || message.topic === 'approval'
     const dueAt = afterQuietHours(
-      clock.now() + delay,
+      // The column takes no fractions, which the monotonic clock has.
+      clock.now() + Math.ceil(delay),
       isSentAtNight ? undefined : quietHours(),
       timeZone,
     )

@@ -23,6 +23,8 @@ export type Child = {
   password: string
   /** Settings that are left out stay as they were. The first start creates an account. */
   start(settings?: Partial<ChildSettings>): Promise<void>
+  /** The errors that it has logged, each once. */
+  errors: Set<string>
   /** As `kill -9`. */
   kill(): Promise<void>
   /** GET, or POST with a body. Throws unless it succeeds. */
@@ -74,6 +76,7 @@ export const createChild = (config: RealConfig, folder: string, io: Io): Child =
   let running: ChildProcess | undefined
   let url = 'http://127.0.0.1:0'
   let cookie = ''
+  const errors = new Set<string>()
 
   const send = (path: string, accept: string, body?: object): Promise<Response> =>
     fetch(new URL(path, url), {
@@ -101,6 +104,7 @@ export const createChild = (config: RealConfig, folder: string, io: Io): Child =
 
   return {
     password,
+    errors,
     async start(changes) {
       settings = { ...settings, ...changes }
       writeFileSync(file, JSON.stringify(childConfig(config, settings), null, 2), { mode: 0o600 })
@@ -120,6 +124,7 @@ export const createChild = (config: RealConfig, folder: string, io: Io): Child =
       let last = ''
       child.stderr.on('data', (chunk: Buffer) => {
         last = String(chunk)
+        for (const [, error] of last.matchAll(/^\S+Z error (.*)/gm)) errors.add(error!)
         appendFileSync(join(folder, 'jarvis.log'), chunk)
       })
       for await (const line of createInterface({ input: child.stdout })) {

@@ -10,6 +10,7 @@ const FOR_GUESTS = [
   'unlock-guest',
   'raise-memory',
   'grow-disk',
+  'grow-volume',
   'retry-backup',
   'restart-checked-service',
   'restart-guest-unit',

@@ -115,6 +115,7 @@ const withJarvis = async (options: RunOptions, outcome: Outcome): Promise<void> 
 
     for (const title of findTrespasses(seen.jobs.values(), own))
       outcome.problems.push(`A repair outside the drill: ${title}`)
+    for (const error of child.errors) outcome.problems.push(`Jarvis has logged an error: ${error}`)
     const { breaker } = await child.json<{ breaker: { reason: string } | null }>(paths.machines())
     if (breaker) outcome.problems.push(`The circuit breaker opened: ${breaker.reason}`)
   } finally {

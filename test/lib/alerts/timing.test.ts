@@ -76,6 +76,7 @@ const openWorld = async () => {
 
   return {
     ...{ db, bus, got, statuses },
+    clock,
     alerts: () => alerts,
     choose: (topics: Topic[]) => alerts.update(hook.id, { topics }),
     open(problem: Problem, status?: RepairStatus): number {
@@ -143,6 +144,15 @@ timing('without a repair, alarm and recovery leave at once and name their incide
     assert.equal([incident, kind, object, source], [id, 'guest.crashed', 'guest/303', 'jarvis'])
   }
   assert.is.not(t.got[0]!.id, t.got[1]!.id)
+})
+
+timing('an alarm that waits for a repair survives a change of its incident', async (t) => {
+  const id = t.open(crash(), REPAIRING)
+  // The monotonic clock of a real machine counts fractions of a millisecond.
+  const { monotonic } = t.clock
+  t.clock.monotonic = () => monotonic() + 0.25
+  t.turn(id, 'present')
+  assert.equal(await t.pass(seconds(40)), ['28 303 web crashed'])
 })
 
 timing('a quick repair is one message with cause and repair', async (t) => {

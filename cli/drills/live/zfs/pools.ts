@@ -98,10 +98,9 @@ const suspendsStorage = async (t: Trial): Promise<void> => {
   const { pool, fail, reconnect, data } = await addPool(t, 'mirror')
   await t.sh(`pvesm add zfspool ${pool} --pool ${pool} --nodes ${t.target.node}`)
   t.undo.push(() => t.sh(`${reconnect}; zpool clear ${pool}; pvesm remove ${pool}`))
-  const guest = await addRunning(t, container('suspended'))
-  await t.sh(
-    `pct set ${guest.vmid} --mp0 ${pool}:0.015625,mp=/data; pct snapshot ${guest.vmid} first`,
-  )
+  const options = { mp0: `${pool}:0.015625,mp=/data` }
+  const guest = await addRunning(t, { ...container('suspended'), options })
+  await t.sh(`pct snapshot ${guest.vmid} first`)
   t.undo.push(() => t.sh(`${reconnect}; zpool clear ${pool}`))
   await suspend(t, pool, fail, data)
   await expect(t, 'pool.suspended', /suspended/)
@@ -161,32 +160,32 @@ const fills = async (t: Trial): Promise<void> => {
   await demandRefusal(t, 'guest_disk_grow', { vmid: t.vmid }, /pool/)
 }
 
-/** First the owner makes room by hand, after an action that has nothing to do with it. Then Jarvis does. */
-const secondVolumeFills = async (t: Trial): Promise<void> => {
+/** Jarvis enlarges one volume. The owner empties the other, after an action that has nothing to do with it. */
+const volumesFill = async (t: Trial): Promise<void> => {
+  const small = `${t.site.storage}:0.03125`
   await t.down()
-  await t.sh(`pct set ${t.vmid} --mp0 ${t.site.storage}:0.03125,mp=/data`)
+  await t.sh(`pct set ${t.vmid} --mp0 ${small},mp=/data --mp1 ${small},mp=/cache`)
   await t.up()
-  const fill = async (): Promise<number> => {
-    await t.cause(inside(t, 'dd if=/dev/urandom of=/data/filler bs=1M || sync'), 'end')
+  const fill = async (mount: string): Promise<number> => {
+    await t.cause(inside(t, `dd if=/dev/urandom of=${mount}/filler bs=1M || sync`), 'end')
     await restart(t)
-    const { id } = await t.noticed('guest.filesystem', { says: /\/data/, withinMs: minutes(7) })
+    const { id } = await t.noticed('guest.filesystem', { says: new RegExp(mount) })
     await t.alerted()
     return id
   }
-  const id = await fill()
+  await fill('/data')
+  await t.repaired(inside(t, 'head -c 20M /dev/urandom > /data/more; sync'), { mayAsk: true })
+
+  const id = await fill('/cache')
   await request(t, 'guest_snapshot', { vmid: t.vmid, name: 'unrelated' })
   await t.untilNode('the snapshot', `pct listsnapshot ${t.vmid} | grep -q unrelated`)
-  await t.sh(inside(t, 'rm /data/filler; sync'))
+  await t.sh(inside(t, 'rm /cache/filler; sync'))
   await restart(t)
-  await t.resolved(minutes(7))
-  const recovery = t.seen.alerts.find((a) => a.topic === 'over' && a.incident === id)
-  t.demand(
-    !/snapshot/.test(JSON.stringify(recovery)),
-    `the recovery says: ${JSON.stringify(recovery)}`,
+  await t.resolved()
+  const recovery = JSON.stringify(
+    t.seen.alerts.find((a) => a.topic === 'over' && a.incident === id),
   )
-
-  await fill()
-  await t.repaired(inside(t, 'head -c 20M /dev/urandom > /data/more; sync'), { mayAsk: true })
+  t.demand(!/snapshot/.test(recovery), `the recovery says: ${recovery}`)
 }
 
 export const zfsPoolDrills: LiveDrill[] = [
@@ -194,5 +193,5 @@ export const zfsPoolDrills: LiveDrill[] = [
   drill('zfs-pool-worsens', worsens),
   drill('zfs-pool-resilvers', resilvers),
   drill('zfs-storage-suspended', suspendsStorage),
-  drill('zfs-volume-full', secondVolumeFills),
+  { ...drill('zfs-volume-full', volumesFill), guest: container('volumes') },
 ]

@@ -73,8 +73,10 @@ const migrateReplicated = async (t: Trial, { node, sync }: Replica): Promise<voi
   const filler = `${pool}/${NAME}-filler`
   const release = () => t.target.sh(`zfs destroy ${filler} 2>/dev/null || true`, { node })
   t.undo.push(release)
+  await t.down()
   await t.sh(`pct set ${vmid} --mp0 ${t.site.storage}:8,mp=/media,replicate=0
     zfs set reservation=6G "$(dirname ${await datasetOf(t)})/subvol-${vmid}-disk-1"`)
+  await t.up()
   await t.target.sh(
     `zfs create -o mountpoint=none -o reservation=$(($(zfs get -Hp -o value available ${pool}) - 5000000000)) ${filler}`,
     { node },

@@ -95,7 +95,9 @@ export const zfsUpdateDrills: LiveDrill[] = [
         { length: 9 },
         (_, i) => `--mp${i} ${t.site.storage}:1,mp=/data${i}`,
       )
+      await t.down()
       await t.sh(`pct set ${t.vmid} ${mounts.join(' ')}`)
+      await t.up()
       const volumes = `$(seq -f ${dataset.replace(/\d+$/, '')}%g@many_$i 0 9)`
       for (let first = 1; first <= 1000; first += 100)
         await t.sh(`for i in $(seq ${first} ${first + 99}); do zfs snapshot ${volumes}; done`)
