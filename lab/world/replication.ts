@@ -27,7 +27,7 @@ export const replicationOn = (node: Node, world: World) => {
 }
 
 /** `lacksSnapshot`: a rollback has deleted the one of its last run. */
-type Job = { target: string; hasSynced: boolean; lacksSnapshot?: boolean }
+type Job = { target: string; hasSynced: boolean; lacksSnapshot?: boolean; isRunning?: boolean }
 
 const added = new WeakMap<Guest, Job[]>()
 
@@ -37,6 +37,19 @@ export const replicate = (guest: Guest, target: string): Job => {
   const job = { target, hasSynced: true }
   added.set(guest, [...replicationsOf(guest), job])
   return job
+}
+
+/** A running job holds the lock that a migration or a rollback needs, and for which they wait 10 s. */
+export const awaitReplication = async (
+  guest: Guest,
+  take: (ms: number) => Promise<unknown>,
+): Promise<void> => {
+  const isRunning = (): boolean => replicationsOf(guest).some((job) => job.isRunning)
+  if (isRunning()) await take(10_000)
+  if (isRunning())
+    throw new Error(
+      `can't lock file '/var/lock/pve-manager/pve-migrate-${guest.vmid}' - got timeout`,
+    )
 }
 
 /** A migration to the target of a job turns that job around. */

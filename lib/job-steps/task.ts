@@ -21,9 +21,12 @@ export type TaskStart = {
 /** `before`: the tasks of its kind that existed already. */
 type Begun = { before: Upid[]; upid?: Upid | undefined }
 
-/** The task has then done nothing, so the next attempt of the step starts a new one. */
+/**
+ * The task has then done nothing, so the next attempt of the step starts a new one. A running replication
+ * holds the lock in `pve-manager`.
+ */
 const IS_LOCKED =
-  /\b(?:CT|VM) is locked \(|can't lock file '\/(?:var|run)\/lock\/(?:lxc|qemu-server)\//
+  /\b(?:CT|VM) is locked \(|can't lock file '\/(?:var|run)\/lock\/(?:lxc|qemu-server|pve-manager)\//
 const LOOK_MS = seconds(0.5)
 const LATE_MS = seconds(3)
 const LINES_IN_ERROR = 2

@@ -6,7 +6,7 @@
 import { seconds } from '../../../lib/base/clock.ts'
 import { messageOf } from '../../../lib/base/errors.ts'
 import { isHaManaged } from '../../world/ha.ts'
-import { replicationsOf, reverseReplication } from '../../world/replication.ts'
+import { awaitReplication, replicationsOf, reverseReplication } from '../../world/replication.ts'
 import {
   type Guest,
   inBrief,
@@ -98,6 +98,7 @@ export const migrateRoutes = (kit: Kit, kind: Kind): Route[] => {
     const began = world.now()
     const { guest } = move
     const say = (line: string) => work.log(`${stamp(world.now())} ${line}`)
+    await awaitReplication(guest, work.take)
     const wasRunning = isRunning(guest)
     try {
       if (guest.lock) throw new Error(`${inBrief(kind)} is locked (${guest.lock})`)

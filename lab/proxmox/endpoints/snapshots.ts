@@ -5,7 +5,7 @@
 
 import { disksOf, furtherDisks, isUnused, keepAsUnused } from '../../world/disks.ts'
 import { poolFaultsOf } from '../../world/pool-faults.ts'
-import { replicationsOf } from '../../world/replication.ts'
+import { awaitReplication, replicationsOf } from '../../world/replication.ts'
 import {
   configPath,
   type Guest,
@@ -73,6 +73,7 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
           throw new Error(
             `Configuration file '${configPath(kind, node.name, values.vmid!)}' does not exist`,
           )
+        if (lock === 'rollback') await awaitReplication(guest, w.take)
         if (guest.lock) throw new Error(`${inBrief(kind)} is locked (${guest.lock})`)
         await w.locked(guest, async () => {
           // The lock is written before anything changes.

@@ -45,6 +45,26 @@ test('a replicated guest goes only to a target of its replication, and comes bac
   }
 })
 
+test('a migration and the rollback of an update wait for a replication that is running', async () => {
+  const s = await withStorage('zfspool')
+  const replication = replicate(s.world.guest(302), 'Home')
+  const besideReplication = async (id) => {
+    replication.isRunning = true
+    await s.scene.pass(minutes(3))
+    replication.isRunning = false
+    return s.ended(id)
+  }
+  s.breakUpdate()
+  const update = await besideReplication(
+    await s.runUntil('Install', 'guest_update', { vmids: [302] }),
+  )
+  assert.match(update.text, /is rolled back .* It works again/)
+  const reboot = await besideReplication(
+    await s.runUntil('Migrate', 'node_rolling_reboot', MIGRATING),
+  )
+  assert.is(reboot.steps[0].text, '2 guests have left.')
+})
+
 test('only a disk that has been replicated needs no room on the target', async () => {
   const s = await withStorage('zfspool')
   const { proxmox } = s.scene.jarvis.clusterJobs.siteOf(undefined)

@@ -29,10 +29,10 @@ const replicate = async (t: Trial): Promise<Replica> => {
   const job = `${t.vmid}-0`
   const state = `pvesh get /nodes/localhost/replication/${job}/status --output-format json`
   // The scheduler of Proxmox may run the job at the same time, and pvesr ends well also after a failure.
-  const run = `for i in $(seq 30); do pvesr run --id ${job} && break; sleep 5; done`
+  const run = `for i in $(seq 5); do pvesr run --id ${job} && break; sleep 5; done`
   const sync = `${run}; ${state} | grep -q '"fail_count":0'; ${state} | grep -q '"last_sync":[1-9]'`
   await t.sh(
-    `grep -qs '^local: ${job}$' /etc/pve/replication.cfg || pvesr create-local-job ${job} ${node} --schedule '*/1'`,
+    `grep -qs '^local: ${job}$' /etc/pve/replication.cfg || pvesr create-local-job ${job} ${node} --schedule yearly`,
   )
   await t.sh(sync)
   return { node, sync }
@@ -53,10 +53,13 @@ const updateReplicated = async (t: Trial, { sync }: Replica): Promise<void> => {
   const since = t.clock.now()
   await publishBadPackage(t)
   const id = await update(t)
-  await duringInstallation(t, sync)
+  // The second replication takes 100 s, so it still runs when the rollback is due.
+  const slowly = `${inside(t, 'head -c 100M /dev/urandom > /srv/bulk; sync')}; pvesr update ${t.vmid}-0 --rate 1
+    setsid -f pvesr run --id ${t.vmid}-0 >/dev/null 2>&1`
+  await duringInstallation(t, `${sync}; ${slowly}`)
   await demandEnd(t, id, /rolled back.*works again/)
   await demandVersion(t, 1)
-  await t.sh(sync)
+  await t.sh(`pvesr update ${t.vmid}-0 --delete rate; ${sync}`)
   await publish(t, 3, ':')
   await demandEnd(t, await update(t), /is updated/)
   await t.sh(sync)
