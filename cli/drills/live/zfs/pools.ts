@@ -110,9 +110,8 @@ const suspendsStorage = async (t: Trial): Promise<void> => {
     await t.pause(minutes(1))
   }
   const waiting = await t.sh(WAITING_COMMANDS)
-  t.demand(waiting.split('\n').length <= 1, `these commands of ZFS hang: ${waiting}`)
-  const lost = t.seen.open.find(({ kind }) => /^(?:node|cluster)\./.test(kind))
-  t.result.why = `${t.seen.open.map(({ kind }) => kind)} ${lost?.says} ${waiting}`
+  t.demand(waiting === '', `these commands of ZFS hang: ${waiting}`)
+  t.demand(!t.seen.open.some(({ kind }) => kind === 'node.api'), 'the API no longer answers')
 }
 
 const HOLDS_RESILVER = '/sys/module/zfs/parameters/zfs_scan_suspend_progress'

@@ -4,6 +4,7 @@ import { vzdump } from '../backups.ts'
 import { machine } from '../guest-faults.ts'
 import { demandEnd, startJob, watchTasks } from '../jobs.ts'
 import { NAME } from '../ownership.ts'
+import { diskOf } from '../pool.ts'
 import { inside } from '../service-guest.ts'
 import type { LiveDrill, Trial } from '../trial.ts'
 import {
@@ -33,11 +34,13 @@ const demandBack = (t: Trial, said: string): void =>
   t.demand(/is back at the snapshot \S+ and is running/.test(said), `Jarvis says: ${said}`)
 
 const rollBackZvol = async (t: Trial): Promise<void> => {
-  await t.sh(`qm disk move ${t.vmid} virtio0 ${t.site.storage} --delete 1
-    qm snapshot ${t.vmid} first`)
+  await t.sh(`qm set ${t.vmid} --virtio0 ${t.site.storage}:0.0625`)
   const { dataset, sanoid, names } = await volumeOf(t)
   const disk = `/dev/zvol/${dataset}`
   const checksum = `dd if=${disk} bs=1M iflag=direct status=none | sha256sum`
+  await t.sh(
+    `dd if=${diskOf(t.guest)} of=${disk} bs=4k count=1 conv=fsync; qm snapshot ${t.vmid} first`,
+  )
   const before = await t.sh(checksum)
   await t.sh(`echo later | dd of=${disk} bs=4k seek=8 conv=fsync; ${sanoid}`)
   await t.up()
