@@ -34,11 +34,11 @@ export const whyUnwell = async (
   const { cluster, nodes } = await proxmox.cluster.status({ node })
   if (cluster && !(cluster.quorate && nodes.some(({ name, online }) => name === node && online)))
     return `${node} has no quorum.`
-  const services = await proxmox.nodes.services(node)
-  const down = SERVICES.find(
-    (name) => services.find((s) => s.service === name)?.state !== 'running',
-  )
-  return down && `${down} does not run on ${node}.`
+  // The list of all services starts a process for each, which took a slow node over 20 s (PVE 9.2.11).
+  for (const name of SERVICES)
+    if ((await proxmox.nodes.serviceState(node, name)).state !== 'running')
+      return `${name} does not run on ${node}.`
+  return undefined
 }
 
 /** A migration is a task of its source, and does not name its target. */

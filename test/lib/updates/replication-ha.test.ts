@@ -65,6 +65,13 @@ test('a migration and the rollback of an update wait for a replication that is r
   assert.is(reboot.steps[0].text, '2 guests have left.')
 })
 
+test('a reboot needs no list of all services, for which a slow node takes too long', async () => {
+  const s = await open()
+  const { nodes } = s.scene.jarvis.clusterJobs.siteOf(undefined).proxmox
+  nodes.services = () => Promise.reject(new Error('the whole list'))
+  assert.is((await s.ended((await s.call('node_rolling_reboot', PVE)).data.job)).state, 'done')
+})
+
 test('only a disk that has been replicated needs no room on the target', async () => {
   const s = await withStorage('zfspool')
   const { proxmox } = s.scene.jarvis.clusterJobs.siteOf(undefined)
