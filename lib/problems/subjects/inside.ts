@@ -321,7 +321,7 @@ const growVolume: Repair = {
       ? [{ tool: 'guest_disk_grow', args: { vmid: vmidOf(problem), mount: problem.detail } }]
       : undefined,
   overWithinMs: minutes(3),
-  onRealNode: 'no',
+  onRealNode: 'yes',
 }
 
 const unitCommands: ManualFor = (target) => {

@@ -31,9 +31,12 @@ const replicate = async (t: Trial): Promise<Replica> => {
   // The scheduler of Proxmox may run the job at the same time, and pvesr ends well also after a failure.
   const run = `for i in $(seq 5); do pvesr run --id ${job} && break; sleep 5; done`
   const sync = `${run}; ${state} | grep -q '"fail_count":0'; ${state} | grep -q '"last_sync":[1-9]'`
-  await t.sh(
-    `grep -qs '^local: ${job}$' /etc/pve/replication.cfg || pvesr create-local-job ${job} ${node} --schedule yearly`,
-  )
+  await t.sh(`pvesr create-local-job ${job} ${node} --schedule yearly`)
+  // Deleting the guest would leave its replica behind.
+  t.undo.push(async () => {
+    const home = await t.sh(`ls /etc/pve/nodes/*/lxc/${t.vmid}.conf | cut -d/ -f5`)
+    await t.target.sh(`pvesr delete ${job}; ${run} || true`, { node: home })
+  })
   await t.sh(sync)
   return { node, sync }
 }

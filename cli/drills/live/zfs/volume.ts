@@ -83,7 +83,10 @@ export const demandCard = async (
 }
 
 export const demandRefusal = async (t: Trial, tool: string, args: object, said: RegExp) => {
-  const refusal = await request(t, tool, args).catch(String)
+  const ask = () => request(t, tool, args).catch(String)
+  const first = await ask()
+  // A busy node can take longer for a plan than Jarvis waits.
+  const refusal = /with 504/.test(`${first}`) ? await ask() : first
   t.demand(said.test(`${refusal}`), `${tool} is not refused: ${refusal}`)
 }
 
