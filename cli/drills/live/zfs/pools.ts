@@ -149,7 +149,8 @@ const fills = async (t: Trial): Promise<void> => {
   const filler = `${pool}/${NAME}-filler`
   t.undo.push(() => t.sh(`zfs destroy ${filler}`))
   const free = `$(zfs get -Hp -o value available ${pool})`
-  await t.cause(`zfs create -o mountpoint=none -o reservation=$((${free} - 8000000)) ${filler}`)
+  await t.cause(`zfs create -o mountpoint=none -o reservation=$((${free} - 8000000)) ${filler}
+    ${inside(t, 'dd if=/dev/urandom of=/filler bs=64k || sync')}`)
   const on = [`node/${t.target.node}`, `storage/${t.target.node}/${t.site.storage}`]
   await t.noticed(['storage.full', 'pool.space'], { on, withinMs: minutes(6) })
   await t.alerted()
