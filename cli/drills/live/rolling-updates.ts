@@ -56,7 +56,12 @@ export const updateNode = async (
 
   const id = await startJob(t, 'node_update', { nodes: [t.target.node], migrate: true })
   await meanwhile?.(boot)
-  const { steps } = await demandEnd(t, id, /rebooted.*guests are back/, minutes(30) + BOOT_MS)
+  const { steps } = await demandEnd(
+    t,
+    id,
+    /rebooted.*guest(?:s are| is) back/,
+    minutes(30) + BOOT_MS,
+  )
   t.result.why = `took ${Math.round((t.clock.now() - since) / 1000)} s`
   const moved = steps.find(({ name }) => name.startsWith('Migrate'))?.text
   t.demand(moved === `${leaving} left.`, `before the reboot: ${moved}`)
