@@ -49,8 +49,8 @@ const report = async (ssh: Ssh, { health }: Proxmox, node: string): Promise<bool
     return share
   }
 
-  const byApi = createPoolReader({ health, ssh: undefined, limit })
-  const withSsh = createPoolReader({ health, ssh, limit })
+  const byApi = createPoolReader({ health, ssh: undefined, clock: systemClock, limit })
+  const withSsh = createPoolReader({ health, ssh, clock: systemClock, limit })
   const alone = await measure('pools, by the API alone', () => byApi(node))
   const both = await measure('pools, by the API and SSH', () => withSsh(node))
   const ceph = await measure('Ceph', () => health.cluster.ceph({ node }))

@@ -78,8 +78,9 @@ export const realSide = (command, storage) => {
     // pvesh ends well also if its task has failed.
     const [upid] = /UPID:[^"\s]+/.exec(said) ?? []
     if (!upid) return
-    const { exitstatus } = await call('GET', `/nodes/${node}/tasks/${upid}/status`)
-    if (!/^(?:OK|WARNINGS)/.test(exitstatus)) throw new Error(exitstatus)
+    // Each call of pvesh takes a small node seconds, so the result comes from the list of tasks.
+    const [, result] = /^\S+ \d \S+ (.*)/.exec(sh(`grep -F '${upid}' /var/log/pve/tasks/active`))
+    if (!/^(?:OK|WARNINGS)/.test(result)) throw new Error(result)
   }
   const parent = JSON.parse(sh(`pvesh get /storage/${storage} --output-format json`)).pool
   const [pool] = parent.split('/')
