@@ -4,11 +4,11 @@ import { count } from '../../base/format.ts'
 import type { SmartDisk } from '../../cluster/probes/commands/smart.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
 import { advice, FACT, failure, ONE_OFF, subject } from '../define.ts'
-import { list, nodeFactRule, partRule } from '../fact-rules.ts'
+import { list, nodeFactRule } from '../fact-rules.ts'
 import type { Reasoned } from '../manual.ts'
 import { nodeKey } from '../scene.ts'
 import type { Assessment, Evidence, Scene } from '../types.ts'
-import { replaceDisk } from './disks.ts'
+import { diskRule, replaceDisk } from './disks.ts'
 
 export const counted = (counters: Record<string, number>): Evidence[] =>
   Object.entries(counters)
@@ -67,7 +67,8 @@ const isRead = (disks: SmartDisk[], name: string, node: NodeState, scene: Scene)
   )
 }
 
-const smartErrors = partRule(
+const smartErrors = diskRule(
+  'disk.counters',
   'smart',
   (disks, node, scene) =>
     withLastValues(disks, reported(scene, 'disk.counters', node)).flatMap(

@@ -7,11 +7,11 @@ import { nameOf } from '../../base/sanitize.ts'
 import { defineProbe, matches, plainName, unreadable } from '../../cluster/probes/command.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
 import { advice, FACT, failure, subject, twice } from '../define.ts'
-import { partRule } from '../fact-rules.ts'
+import { type Fact, partRule } from '../fact-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { onNode, type Repair } from '../repair.ts'
 import { nodeKey, storageKey } from '../scene.ts'
-import type { Assessment, Scene } from '../types.ts'
+import type { Assessment, Rule, Scene } from '../types.ts'
 
 /** `missing`: the places without a disk, counted from 1. `isDown`: it is broken or inactive. */
 export type RaidArray = { name: string; missing: number[]; isDown: boolean }
@@ -73,7 +73,33 @@ exit 0`,
 
 const COPY_AND_REPLACE = 'Check that its data is backed up, then replace the disk.'
 
-const failing = partRule(
+const DISKS = 'Disks in the node'
+
+/** After a boot without the disk, the next one has its name. So a node with fewer disks proves nothing. */
+export const diskRule = <K extends 'disks' | 'smart'>(
+  kind: string,
+  topic: K,
+  judge: (disks: Fact<K>, node: NodeState, scene: Scene) => Assessment[],
+  isJudged: (disks: Fact<K>, name: string, node: NodeState, scene: Scene) => boolean,
+): Rule =>
+  partRule(
+    topic,
+    (disks, node, scene) => {
+      const number = disks.length > 1 ? [{ label: DISKS, value: String(disks.length) }] : []
+      return judge(disks, node, scene).map((found) => ({
+        ...found,
+        evidence: [...found.evidence, ...number],
+      }))
+    },
+    (disks, name, node, scene) => {
+      const open = scene.openOn?.(kind, nodeKey(node)).find(({ id }) => id.endsWith(` ${name}`))
+      const before = Number(open?.evidence.find(({ label }) => label === DISKS)?.value ?? 0)
+      return disks.length >= before && isJudged(disks, name, node, scene)
+    },
+  )
+
+const failing = diskRule(
+  'disk.failing',
   'disks',
   (disks) =>
     disks
@@ -91,7 +117,8 @@ const failing = partRule(
 /** Fraction of life from which on a new disk should be ordered. */
 const WORN = 0.1
 
-const worn = partRule(
+const worn = diskRule(
+  'disk.worn',
   'disks',
   (disks) =>
     disks

@@ -118,6 +118,23 @@ for (const [topic, sound, fault] of [
     assert.match(node.read({ [topic]: [sound] })[0], /^ended/)
   })
 
+test('a dead disk is not resolved when another one inherits its name', async () => {
+  const counters = { pending: 0, uncorrectable: 0, readErrors: 0, mediaErrors: 0, reallocated: 0 }
+  const sound = { ...disk, ...counters }
+  for (const [topic, fault] of [
+    ['disks', { state: 'failing' }],
+    ['disks', { lifeLeft: 0.01 }],
+    ['smart', { pending: 8 }],
+  ]) {
+    const node = await watchNode()
+    const second = { ...sound, name: 'sdb' }
+    assert.match(node.read({ [topic]: [{ ...sound, ...fault }, second] })[0], /^opened/)
+    node.restart()
+    assert.equal(node.read({ [topic]: [sound] }), [])
+    assert.match(node.read({ [topic]: [sound, second] })[0], /^ended/)
+  }
+})
+
 test('a disk with I/O errors that drops out is not resolved when its errors end', async () => {
   const node = await watchNode()
   const calmJournal = journal.parse(recorded('journalctl/calm'))
