@@ -83,10 +83,7 @@ doctor('a host key is shown, and stored after consent', (t) =>
     })
     assert.equal(
       (await findings(env)).filter((f) => f.name === 'pve probes').map((f) => f.text),
-      [
-        'Every permitted probe through the API can be read.',
-        'Every permitted probe over SSH can be read.',
-      ],
+      ['No probe through the API has failed.', 'No probe over SSH has failed.'],
     )
     assert.match((await ask(['pve'], [])).out, /already/)
   }),

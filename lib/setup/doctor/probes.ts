@@ -1,4 +1,4 @@
-/** Runs every probe once. Jarvis finds no problem of a kind whose probe it cannot read. */
+/** Runs the probes once. Jarvis finds no problem of a kind whose probe it cannot read. */
 
 import type { Clock } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
@@ -51,8 +51,10 @@ export const checkApiProbes = async (
     log: silentLog,
     timeouts: { read: LIMIT_MS },
   })
+  // On a suspended pool, each such call would take a worker of pvedaemon for good.
+  const { zfsPools: _, ...harmlessReads } = health.node
   const ofNode = (node: string): Reads =>
-    Object.entries(health.node).map(([topic, read]) => [topic, () => read(node)])
+    Object.entries(harmlessReads).map(([topic, read]) => [topic, () => read(node)])
   const all = await Promise.all([
     ...nodes.map((node) => checkAll(`${node} probes`, 'through the API', ofNode(node))),
     checkAll('cluster probes', 'through the API', Object.entries(health.cluster)),
@@ -74,5 +76,5 @@ const checkAll = async (name: string, how: string, reads: Reads): Promise<Findin
     if (error.kind === 'unreachable') break
   }
   if (failed.length > 0 || reads.length === 0) return failed
-  return [ok(name, `Every permitted probe ${how} can be read.`)]
+  return [ok(name, `No probe ${how} has failed.`)]
 }
