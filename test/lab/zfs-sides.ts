@@ -115,8 +115,12 @@ export const realSide = (command, storage) => {
     unlock: () => sh(`pct unlock ${VMID}`),
     setProperty: (name) => forEach(`zfs set ${name}=16K $set`),
     write: (id, key) => sh(`touch ${mountOf(key)}/record-${id}`),
-    ids: (vmid = VMID) =>
-      (sh(`ls ${volumes(vmid, 'mountpoint')}`).match(/(?<=record-)\d+/g) ?? []).map(Number).sort(),
+    ids(vmid = VMID) {
+      // A rollback of Proxmox leaves the volumes of a container unmounted.
+      forEach('zfs mount $set || true')
+      const names = sh(`ls ${volumes(vmid, 'mountpoint')}`)
+      return (names.match(/(?<=record-)\d+/g) ?? []).map(Number).sort()
+    },
     rewrite: () => sh(`head -c 16M /dev/urandom > ${mountOf()}/blocks; zpool sync ${pool}`),
     settle: () => sh(`zpool wait -t free ${pool}; zpool sync ${pool}`),
     // What is left beside a reservation is too little to reserve, but enough for a snapshot.
