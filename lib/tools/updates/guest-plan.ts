@@ -14,6 +14,7 @@ import { planRestore } from '../../restores/plan.ts'
 import { newRunName } from '../../updates/detached.ts'
 import type { GuestUpdate } from '../../updates/guest-notes.ts'
 import { type Package, whyNoUpdate } from '../../updates/packages.ts'
+import type { UpdateResult } from '../../updates/results.ts'
 import { canSnapshot } from '../../updates/way-back.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { guestTarget } from '../guests/target.ts'
@@ -34,6 +35,16 @@ export const readGuest = async (context: ToolContext, vmid: number) => {
   return { ...target, ...(await seeGuest(site, target.ref)) }
 }
 export type Guest = Awaited<ReturnType<typeof readGuest>>
+
+export type Found = Guest & {
+  packages: Package[]
+  /** Exactly what is installed; undefined if new package lists may add to it. */
+  wanted: Package[] | undefined
+  rehearsal?: UpdateResult | undefined
+  /** Sentences about data that a rollback does not reach, and about containers that are left alone. */
+  outside: string[]
+  leftAlone: string[]
+}
 
 export const requireNoMajor = ({ label }: Guest, packages: readonly Package[]): void => {
   const major = whyNoUpdate(packages)

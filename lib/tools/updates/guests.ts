@@ -3,10 +3,8 @@ import * as z from 'zod'
 import { toAppError } from '../../base/errors.ts'
 import { age, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
-import { harmless } from '../../base/sanitize.ts'
 import { MOST_UPDATED } from '../../base/tools/limits.ts'
 import { paths } from '../../base/urls.ts'
-import { unlessFull } from '../../db/disk-full.ts'
 import { UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
 import { fingerprintOf } from '../../job-steps/guest-mark.ts'
 import {
@@ -19,24 +17,22 @@ import {
 import { disksIn } from '../../proxmox/guest-disks.ts'
 import { newRunName } from '../../updates/detached.ts'
 import { countUpdates } from '../../updates/guest-notes.ts'
-import { keepWaiting } from '../../updates/looks.ts'
-import { readWaiting } from '../../updates/manager.ts'
 import { describePackage, type Package } from '../../updates/packages.ts'
-import { isRehearsalOf, lastResults, type UpdateResult } from '../../updates/results.ts'
-import { lookAtImages } from '../../updates/schedule/look.ts'
+import { lastResults } from '../../updates/results.ts'
 import { defineActionTool, type Listing, refusal, type ToolContext } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
 import { requireOperateRole, vmidInput } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE, placeInput, skipInput } from '../restores/find-backups.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
+import { describeImage, FOR_IMAGES, findImages } from './guest-images.ts'
+import { FOR_PACKAGES, findPackages, readPackages } from './guest-packages.ts'
 import {
+  type Found,
   type Guest,
   inBatches,
   NEWER_ZFS_SNAPSHOTS_GO,
   planBackupAndCopy,
   planWayBack,
-  readGuest,
-  requireNoMajor,
   updateOf,
   type WayPlan,
 } from './guest-plan.ts'
@@ -47,65 +43,13 @@ const vmidsInput = z
   .max(MOST_UPDATED)
 const saveToInput = storageInput.optional().meta({ description: 'Backup storage.' })
 
-/** Throws why its packages cannot be updated. */
-const readPackages = async (context: ToolContext, vmid: number) => {
-  const guest = await readGuest(context, vmid)
-  const waiting = await readWaiting(clusterJobsOf(context).site, guest.ref, guest.label)
-  requireNoMajor(guest, waiting.packages)
-  return { ...guest, ...waiting }
-}
-
 const labelOf = (guests: readonly Guest[]): string =>
   guests.length > 3 ? count(guests.length, 'guest') : guests.map(({ label }) => label).join(', ')
 
 const waitingIn = (guests: readonly (Guest & { packages: Package[] })[], images = false): string =>
   `Waiting${images ? '' : ', by the last package lists'}: ${guests.map((g) => `${countUpdates({ images }, g.packages)} in ${g.label}`).join(', ')}.`
 
-type Found = Guest & {
-  packages: Package[]
-  /** Exactly what is installed; undefined if new package lists may add to it. */
-  wanted: Package[] | undefined
-  rehearsal?: UpdateResult | undefined
-  /** Sentences about data that a rollback does not reach, and about containers that are left alone. */
-  outside: string[]
-  leftAlone: string[]
-}
 type Planned = Found & WayPlan
-
-const findPackages = async (
-  context: ToolContext,
-  vmid: number,
-  last?: UpdateResult,
-): Promise<Found> => {
-  const guest = await readPackages(context, vmid)
-  const rehearsal =
-    last && isRehearsalOf(last, guest.packages, context.clock.now()) ? last : undefined
-  const wanted = rehearsal?.outcome === 'passed' ? rehearsal.packages : undefined
-  return { ...guest, rehearsal, wanted, outside: [], leftAlone: [] }
-}
-
-const findImages = async (context: ToolContext, vmid: number): Promise<Found> => {
-  const { clusterJobs, site } = clusterJobsOf(context)
-  const guest = await readGuest(context, vmid)
-  const { label, ref } = guest
-  const found = await lookAtImages(site, ref, label)
-  const look = { at: context.clock.now(), found }
-  unlessFull(
-    () => keepWaiting(clusterJobs.looks, { site: site.id, vmid }, 'images', look),
-    () => undefined,
-  )
-  const { waiting, hasDocker } = found
-  const leftAlone = found.left.map(({ text }) => text)
-  if (!hasDocker) throw refusal('state', 'conflict', `Docker does not run in ${label}.`)
-  if (waiting.length === 0)
-    throw refusal(
-      'state',
-      'conflict',
-      harmless(`Jarvis found no newer image for ${label}. ${leftAlone.join(' ')}`.trim(), 1000),
-    )
-  const outside = [...new Set(Object.values(found.outside).flat())]
-  return { ...guest, packages: waiting, wanted: waiting, outside, leftAlone }
-}
 
 /** With `leaveOut`, a guest that cannot be updated does not hold up the others. Throws if none can. */
 const planEach = async (
@@ -148,10 +92,6 @@ const lossesOnZfs = (planned: readonly Planned[], timeZone: string): string[] =>
   return losses
 }
 
-/** `sha256:` and twelve digits, as Docker shortens ids. */
-const describeImage = ({ name, from = '', to = '' }: Package): string =>
-  `${name} ${from.slice(0, 19)} -> ${to.slice(0, 19)}`
-
 const listingOf = ({ label, packages, wanted, leftAlone }: Planned, images: boolean): Listing[] => {
   const lines = (wanted ?? packages).map(images ? describeImage : describePackage)
   const which = wanted
@@ -163,20 +103,6 @@ const listingOf = ({ label, packages, wanted, leftAlone }: Planned, images: bool
   ]
   return listings.filter((one) => one.lines.length > 0)
 }
-
-const FOR_PACKAGES = [
-  'download the packages, and note which checks, units, ports and containers work',
-  'take a snapshot, or else make a backup and prove it in a copy',
-  'install them without questions, keeping changed configuration files',
-  'restart the services that still run old code',
-  'check again, and roll back if something that worked now fails',
-]
-const FOR_IMAGES = [
-  'pull the images, and note which checks, units, ports and containers work',
-  'take a snapshot, or else make a backup and prove it in a copy',
-  'recreate the containers whose image has changed, with the files of their Compose project',
-  'check again, and roll back if something that worked now fails; otherwise remove the old images',
-]
 
 const factsOf = (context: ToolContext, guest: Planned): string[] => {
   const { label, ref, saveTo, rehearsal, settings, zfs } = guest

@@ -9,7 +9,8 @@ import type { Package } from '../packages.ts'
 import { resultIn, resultStep, type UpdateResult, updatesTarget, windowOf } from '../results.ts'
 import { kindsOf } from './bounds.ts'
 import { passingFaultIn } from './look.ts'
-import { coveredBy, lackOf, type ScheduleServices, selectionOf } from './standing.ts'
+import { selectionOf } from './selection.ts'
+import { coveredBy, lackOf, type ScheduleServices } from './standing.ts'
 import type { Run } from './store.ts'
 
 /** A job of the run. Each is for one guest. */

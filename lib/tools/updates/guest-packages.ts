@@ -1,0 +1,33 @@
+import { readWaiting } from '../../updates/manager.ts'
+import { isRehearsalOf, type UpdateResult } from '../../updates/results.ts'
+import type { ToolContext } from '../define-tool.ts'
+import { clusterJobsOf } from '../start-job.ts'
+import { type Found, readGuest, requireNoMajor } from './guest-plan.ts'
+
+/** Throws why its packages cannot be updated. */
+export const readPackages = async (context: ToolContext, vmid: number) => {
+  const guest = await readGuest(context, vmid)
+  const waiting = await readWaiting(clusterJobsOf(context).site, guest.ref, guest.label)
+  requireNoMajor(guest, waiting.packages)
+  return { ...guest, ...waiting }
+}
+
+export const findPackages = async (
+  context: ToolContext,
+  vmid: number,
+  last?: UpdateResult,
+): Promise<Found> => {
+  const guest = await readPackages(context, vmid)
+  const rehearsal =
+    last && isRehearsalOf(last, guest.packages, context.clock.now()) ? last : undefined
+  const wanted = rehearsal?.outcome === 'passed' ? rehearsal.packages : undefined
+  return { ...guest, rehearsal, wanted, outside: [], leftAlone: [] }
+}
+
+export const FOR_PACKAGES = [
+  'download the packages, and note which checks, units, ports and containers work',
+  'take a snapshot, or else make a backup and prove it in a copy',
+  'install them without questions, keeping changed configuration files',
+  'restart the services that still run old code',
+  'check again, and roll back if something that worked now fails',
+]
