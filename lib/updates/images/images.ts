@@ -81,6 +81,11 @@ const askRegistries = async (target: Target, inventory: Inventory): Promise<Imag
     inventory,
     names.map((name) => ({ name, to: answerFor(name) })),
   )
+  for (const one of left) {
+    const to = answerFor(one.name)
+    if (isDigest(to) && outdatedBy(inventory.containers, { name: one.name, to }).length > 0)
+      one.isOutdated = true
+  }
   const look: ImageLook = {
     hasDocker: true,
     waiting: [],

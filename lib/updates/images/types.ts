@@ -17,6 +17,8 @@ export type LeftImage = {
     | 'project'
     | 'shared'
   text: string
+  /** Its registry is known to have a newer image. */
+  isOutdated?: true
 }
 
 /** A project writes to `path`, which lies on the guest's mount point `mount` with the file system `type`. */
