@@ -1,14 +1,16 @@
 /** Which guests an approved schedule of restore tests covers, and which are due. Pure. */
 import { days, hours } from '../base/clock.ts'
-import { timeOfDay } from '../base/format.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
+import { type Times, windowsAround } from '../schedules/window.ts'
 import type { JobServices } from './services.ts'
 import type { TestPlan } from './test-store.ts'
 
 /** Tests run one after the other, and none begins later than this. */
 export const WINDOW_HOURS = 3
+
+export const timesOf = ({ hour }: TestPlan): Times => ({ day: 'daily', hour, hours: WINDOW_HOURS })
 
 export const coveredBy = (
   { vmids }: Pick<TestPlan, 'vmids'>,
@@ -24,14 +26,10 @@ export const coveredBy = (
 export const dueIn = (
   { tests, clock, timeZone }: JobServices,
   { id, cluster }: JobSite,
+  now: number = clock.now(),
 ): Vmid[] => {
   const plan = tests.planOf(id)
-  const now = clock.now()
-  if (
-    !plan ||
-    (Number.parseInt(timeOfDay(now, timeZone), 10) - plan.hour + 24) % 24 >= WINDOW_HOURS
-  )
-    return []
+  if (!plan || now >= windowsAround(timesOf(plan), timeZone, now).last.until) return []
   const lastTest = (vmid: Vmid) => {
     const [last] = tests.of(id, vmid)
     // One that could not run is tried again the next day.

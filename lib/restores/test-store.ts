@@ -1,10 +1,12 @@
 /** The results of restore tests, and the approved schedule of each site. Times in ms. */
+
 import { guestRef, parseRef, type SiteId } from '../base/sites.ts'
 import type { Db } from '../db/db.ts'
 import type { RestoreTest } from '../problems/history.ts'
 import type { Vmid } from '../proxmox/types.ts'
+import type { Approved } from '../schedules/approval.ts'
 
-export type TestPlan = {
+export type TestPlan = Approved & {
   /** Undefined: every guest that has a backup. */
   vmids?: Vmid[] | undefined
   everyDays: number
@@ -13,8 +15,8 @@ export type TestPlan = {
   storage?: string | undefined
   /** Names of checks that cannot pass without a network. */
   skip: string[]
-  approvedBy: string
-  approvedAt: number
+  /** The last window that Jarvis has seen, and why it tested nothing. Earlier releases stored none. */
+  lastRun?: { from: number; whySkipped?: string | undefined }
 }
 
 export type TestStore = {

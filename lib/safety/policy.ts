@@ -32,7 +32,7 @@ export type PolicyCaller = {
   scope: 'view' | 'operate' | 'admin'
   /** A step of a runbook, which a person has read and enabled. */
   runbook?: boolean | undefined
-  /** The schedule of updates, which a person has approved. */
+  /** A schedule that a person has approved. */
   isSchedule?: boolean | undefined
   /** False: no person asked; the machine acts on its own. */
   asked?: boolean | undefined
@@ -274,12 +274,12 @@ const decideForMachine = (
       `Not allowed by ${exceptionText(exception)}.`,
       'A person can do it.',
     )
-  if (caller.isSchedule && isExempt(rules, 'as scheduled update'))
+  if (caller.isSchedule && isExempt(rules, 'as scheduled') && !limit && rule !== 'settings')
     return exception && exception.allows !== 'reversible'
       ? refuse(tier, 'exception', `Not allowed by ${exceptionText(exception)}.`)
-      : run(tier, 'schedule', 'A person has approved the schedule of updates.')
+      : run(tier, 'schedule', 'A person has approved the schedule.')
   // A repair that stops silently is worse than one more question.
-  if (limit?.rule === 'rate' && caller.runbook)
+  if (limit?.rule === 'rate' && (caller.runbook || caller.isSchedule))
     return ask(tier, limit.rule, `an hourly limit is reached (${limit.reason.replace(/\.$/, '')})`)
   if (limit?.rule === 'blast-radius')
     return refuse(tier, limit.rule, limit.reason, 'Call it for each, or ask a person to do it.')

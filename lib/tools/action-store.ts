@@ -26,8 +26,10 @@ export type Requester = {
   via?: 'chat' | 'job' | undefined
   /** A step of a runbook, which a person has read and enabled. */
   runbook?: boolean | undefined
-  /** The schedule of updates. Its bounds take the place of the hourly limits. */
+  /** An approved schedule. By default, its bounds take the place of the hourly limits. */
   isSchedule?: boolean | undefined
+  /** Whether the hourly limits count for a schedule. */
+  obeysLimits?: boolean | undefined
   /** False: no person asked; the machine acts on its own. */
   asked?: boolean | undefined
 }

@@ -35,8 +35,8 @@ export type PolicyInput = {
  */
 export const limitedAs = ({ token, name }: Requester): string => token?.family ?? token?.id ?? name
 
-export const isLimited = ({ kind, isSchedule }: Requester): boolean =>
-  kind === 'machine' && !isSchedule
+export const isLimited = ({ kind, isSchedule, obeysLimits = !isSchedule }: Requester): boolean =>
+  kind === 'machine' && obeysLimits
 
 /** Limits count for all sites together, so their targets are refs. */
 export const targetsIn = (args: PolicyInput['args'], targets: readonly Target[]): Target[] => {

@@ -5,12 +5,12 @@ import type { Room } from '../job-steps/guard.ts'
 import type { ApprovedGuest } from '../job-steps/guest-mark.ts'
 import { recall } from '../job-steps/step.ts'
 import type { InSite, Step } from '../job-steps/types.ts'
+import type { Window } from '../schedules/window.ts'
 import type { Failure } from './detached.ts'
 import type { Health } from './health.ts'
 import type { UpdateKind } from './looks.ts'
 import { downloadedBy } from './manager.ts'
 import type { Package } from './packages.ts'
-import type { Window } from './schedule/store.ts'
 import type { WayBack } from './way-back.ts'
 
 export type GuestUpdate = ApprovedGuest & {

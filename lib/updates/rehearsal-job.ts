@@ -24,11 +24,11 @@ import { insideChecks, tryOut } from '../restores/copies/try-out.ts'
 import type { Backup } from '../restores/plan.ts'
 import { demandIsolated, isolate } from '../restores/restore.ts'
 import { planTest, startAnew } from '../restores/test-job.ts'
+import type { Window } from '../schedules/window.ts'
 import { describeHealth, findBroken, type Health, readHealth } from './health.ts'
 import { download, downloadedBy, install } from './manager.ts'
 import { countPackages, type Package } from './packages.ts'
 import { isToldBySchedule, keepResult, resultIn, resultStep, updatesTarget } from './results.ts'
-import type { Window } from './schedule/store.ts'
 import type { UpdateServices } from './services.ts'
 
 /** `wanted`: only these upgrades, and what they need. */

@@ -8,9 +8,9 @@ import type { Jobs } from '../jobs/jobs.ts'
 import type { Job, JobRequester } from '../jobs/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { JobServices } from '../restores/services.ts'
+import type { Window } from '../schedules/window.ts'
 import type { Asked } from './node-reboot.ts'
 import type { Package } from './packages.ts'
-import type { Window } from './schedule/store.ts'
 
 export type UpdateResult = {
   /** `passed` and `broke` are those of a rehearsal. */

@@ -1,16 +1,17 @@
 import type { OnStop } from '../base/cleanup.ts'
 import { days, seconds } from '../base/clock.ts'
 import { isKeyOf } from '../base/keys.ts'
-import { guestRef, type SiteId } from '../base/sites.ts'
+import { guestRef, type SiteId, textIn } from '../base/sites.ts'
+import { paths } from '../base/urls.ts'
 import { tokenFor } from '../config/cluster.ts'
 import type { JobSite } from '../job-steps/types.ts'
-import { levels } from '../safety/levels.ts'
+import { createWhyPaused } from '../schedules/approval.ts'
 import { sshOfSite } from '../sites/site-ssh.ts'
 import { type ClusterJobs, createClusterJobs } from '../tools/cluster-jobs.ts'
-import { runDueTests } from '../tools/restores/scheduled.ts'
+import { reportSkippedTests, runDueTests } from '../tools/restores/scheduled.ts'
 import { createScheduledUpdates } from '../tools/updates/scheduled-run.ts'
 import { createLookStore } from '../updates/looks.ts'
-import { createScheduleStore, type UpdateSchedule } from '../updates/schedule/store.ts'
+import { createScheduleStore } from '../updates/schedule/store.ts'
 import type { Needs } from './services.ts'
 
 type ForClusterJobs = Needs<'config' | 'clock' | 'log' | 'bus' | 'sites' | 'ssh' | 'hasSshKey'> &
@@ -44,20 +45,6 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
   }
 }
 
-const whyPaused = (
-  { rights, safety }: ForClusterJobs,
-  { approvedBy: name }: Pick<UpdateSchedule, 'approvedBy'>,
-): string | undefined => {
-  const ended = rights.whyEnded({ kind: 'person', name, scope: 'admin' }, 'admin')
-  if (ended) return `${ended} An admin must approve the schedule again.`
-  if (safety.limits.breaker())
-    return 'The circuit breaker has tripped. Reset it under Settings, Automation.'
-  const level = safety.level()
-  if (levels[level].RED === 'refuse')
-    return `Automation is at level ${level}, and a schedule needs level 3.`
-  return safety.policyContext().readOnly ? 'Read-only mode is on.' : undefined
-}
-
 export const openClusterJobs = (needs: ForClusterJobs, onStop: OnStop): ClusterJobs => {
   const { config, clock, log, bus, records, jobs, stop, incidents, db, safety } = needs
   const clusterJobs = createClusterJobs(
@@ -70,7 +57,7 @@ export const openClusterJobs = (needs: ForClusterJobs, onStop: OnStop): ClusterJ
       schedules: createScheduleStore(db),
       isVital: (site, vmid) =>
         safety.protectionIn(site)?.of({ kind: 'guest', id: String(vmid) })?.vital === true,
-      whyPaused: (schedule) => whyPaused(needs, schedule),
+      whyPaused: createWhyPaused(needs.rights, safety),
     },
     { jobs, stop, log, auditLog: needs.auditLog, saveChecks: needs.checks.save },
   )
@@ -96,7 +83,7 @@ export const scheduleClusterJobs = (
   >,
   onStop: OnStop,
 ): void => {
-  const { schedule, clock, bus, sites, clusterJobs, tools } = needs
+  const { schedule, clock, bus, sites, clusterJobs, tools, alerts } = needs
   const updates = sites.all.map(({ id }) => createScheduledUpdates(needs, id))
   const advance = () => {
     for (const one of updates) one.advance()
@@ -114,7 +101,17 @@ export const scheduleClusterJobs = (
   for (const one of updates) onStop(one.close)
   schedule.every('restores: run due tests, delete copies', { seconds: 120 }, async () => {
     await clusterJobs.removeLeftovers()
-    for (const { id } of sites.all) await runDueTests(clusterJobs, tools, id)
+    for (const { id } of sites.all) {
+      reportSkippedTests(clusterJobs, id, (text) => {
+        const subject = textIn(id, 'Scheduled restore tests have not run')
+        const url = alerts.link(paths.backups())
+        alerts.tell({ topic: 'warning', severity: 'warn', subject, text, url }, [
+          'report',
+          'failure',
+        ])
+      })
+      await runDueTests(clusterJobs, tools, id)
+    }
   })
   schedule.at('restores: forget old copies', '56 3 * * *', () =>
     clusterJobs.copies.sweep(clock.now() - days(30)),

@@ -1,4 +1,5 @@
 /** `/backups` and `/backups/:vmid`. */
+
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
 import { areBackupsListed } from '../../lib/base/backups/condition.ts'
@@ -12,6 +13,7 @@ import { canTake } from '../../lib/proxmox/backup-jobs.ts'
 import { isUnfinished } from '../../lib/proxmox/storage.ts'
 import type { BackupJob } from '../../lib/proxmox/types.ts'
 import { FIRST_VMID } from '../../lib/restores/copies/copies.ts'
+import { whyTestsPause } from '../../lib/tools/restores/scheduled.ts'
 import type { DeletedRow } from '../../views/backups/deleted.ts'
 import {
   type GuestBackupsPage,
@@ -114,6 +116,7 @@ export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<Bac
     schedules: sites.all.map((site) => ({
       ...{ site: site.id, name: site.name },
       plan: records.tests.planOf(site.id),
+      whyPaused: whyTestsPause(app.clusterJobs, site.id),
       storages: diskStoragesIn(site),
     })),
   }

@@ -46,6 +46,7 @@ export type SiteSchedule = {
   site: string | undefined
   name: string
   plan: TestPlan | undefined
+  whyPaused?: string | undefined
   storages: string[]
 }
 
@@ -166,9 +167,9 @@ const summaryOf = ({ isUnread, guests }: BackupsPage, rows: readonly Row[]): str
   return `${count(rows.length, 'guest')}: ${having('tested')} tested, ${having('none')} without a backup${unknown}.${unsure}`
 }
 
-export const planWords = (plan: TestPlan | undefined): string =>
+export const planWords = (plan: TestPlan | undefined, whyPaused?: string): string =>
   plan
-    ? `Every ${count(plan.everyDays, 'day')} from ${plan.hour}:00: ${plan.vmids?.join(', ') ?? 'every guest with a backup'}. Approved by ${shown(plan.approvedBy)}.`
+    ? `Every ${count(plan.everyDays, 'day')} from ${plan.hour}:00: ${plan.vmids?.join(', ') ?? 'every guest with a backup'}. Approved by ${shown(plan.approvedBy)}.${whyPaused ? ` The schedule is paused. ${shown(whyPaused)}` : ''}`
     : 'No schedule.'
 
 const scheduleForm = (
@@ -196,7 +197,7 @@ ${input('skip', SKIP_HINT)}<div class="steps">${button({ text: 'Save schedule…
 
 const schedulesOf = ({ schedules, mayAct, refused }: BackupsPage): Html =>
   html`<p class="note">A test restores the newest backup into a copy without network, runs the checks of the guest in it, and deletes it.</p>
-${schedules.map((one) => html`<p>${schedules.length > 1 ? `${shown(one.name)}: ` : ''}${planWords(one.plan)}</p>${mayAct ? scheduleForm(one, refused) : ''}`)}`
+${schedules.map((one) => html`<p>${schedules.length > 1 ? `${shown(one.name)}: ` : ''}${planWords(one.plan, one.whyPaused)}</p>${mayAct ? scheduleForm(one, refused) : ''}`)}`
 
 export const backupsPage = (m: BackupsPage): PageBody => {
   const rows = rowsOf(m)
@@ -224,7 +225,7 @@ export const backupsText = (m: BackupsPage): string => {
     summaryOf(m, rows),
     ...table.text(rows),
     '',
-    ...m.schedules.map(({ plan }) => `Restore tests: ${planWords(plan)}`),
+    ...m.schedules.map(({ plan, whyPaused }) => `Restore tests: ${planWords(plan, whyPaused)}`),
     ...deletedLines(m),
   ].join('\n')
 }

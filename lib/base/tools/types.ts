@@ -27,8 +27,8 @@ export type Exemption =
   | 'node limit'
   /** Runbooks run it at level 3 without a question. */
   | 'asking at level 3'
-  /** The schedule of updates runs it without a question, because a person has approved that schedule. */
-  | 'as scheduled update'
+  /** A schedule runs it without a question, because a person has approved that schedule. */
+  | 'as scheduled'
   /** Runbooks may run it on a protected guest, and the exception `start` allows it. */
   | 'as guest start'
   /** Neither quorum nor protection applies if its `service` answers the API, which tells both. */

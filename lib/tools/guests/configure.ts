@@ -1,4 +1,5 @@
 /** Edits cores, memory, start at boot and tags of a guest, and enlarges a disk. */
+
 import * as z from 'zod'
 import { bytes, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
@@ -24,6 +25,7 @@ import {
   whyUnchangeable,
 } from './config-writer.ts'
 import { roomToGrow } from './disk-room.ts'
+import { guardScheduleTag } from './schedule-tag.ts'
 import { type GuestTarget, guestTarget, vmidInput } from './target.ts'
 
 /** `$PVE_TAG_RE` of PVE/JSONSchema.pm. */
@@ -65,7 +67,7 @@ export const guestConfigure = defineActionTool({
     tier: {
       lowest: 'YELLOW',
       highest: 'RED',
-      when: 'if it takes memory from a running guest, or enlarges a disk',
+      when: 'if it takes memory from a running guest, enlarges a disk, or adds the tag of the update schedule',
       reason: 'the settings can be changed back',
     },
     asksMachines: true,
@@ -124,7 +126,7 @@ export const guestConfigure = defineActionTool({
     const waits =
       ref.kind === 'qemu' && state !== 'stopped' && settings.some((s) => SIZES.includes(s.key))
     const minimum = minimumFor(edit, target, config)
-    return {
+    return guardScheduleTag(context, settings, {
       label,
       minimum,
       interruptsNothing: minimum === undefined,
@@ -153,7 +155,7 @@ export const guestConfigure = defineActionTool({
         readUntilExpected({ clock: context.clock, label, retry }, () =>
           readEdit(context, target, edit, settings),
         ),
-    }
+    })
   },
 })
 

@@ -1,11 +1,14 @@
 /** The schedule of restore tests: the tool that a person approves once, and the runs that follow. */
+
 import * as z from 'zod'
 import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { SiteId } from '../../base/sites.ts'
-import { coveredBy, dueIn, WINDOW_HOURS } from '../../restores/due-tests.ts'
+import { coveredBy, dueIn, timesOf, WINDOW_HOURS } from '../../restores/due-tests.ts'
 import type { TestPlan } from '../../restores/test-store.ts'
+import { describePauses, pauseWarnings, scheduleRequester } from '../../schedules/approval.ts'
+import { describeMissed, windowWithoutRun } from '../../schedules/window.ts'
 import type { Requester } from '../action-store.ts'
 import type { ClusterJobs } from '../cluster-jobs.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
@@ -76,6 +79,7 @@ export const backupTestSchedule = defineActionTool({
         expected: describe(wanted),
         undo: 'save the schedule with 0 days',
         stays: 'All guests and backups',
+        checked: wanted && [...pauseWarnings(clusterJobs.whyPaused), describePauses('operate')],
       },
       whyNot:
         wanted && !site.ssh && !site.hasRole('restore')
@@ -83,13 +87,24 @@ export const backupTestSchedule = defineActionTool({
           : undefined,
       async run() {
         const approved = { approvedBy: by.name, approvedAt: context.clock.now() }
-        clusterJobs.tests.setPlan(site.id, wanted && { ...wanted, ...approved })
+        clusterJobs.tests.setPlan(
+          site.id,
+          wanted && { ...wanted, ...approved, lastRun: { from: 0 } },
+        )
         return { outcome: Promise.resolve({ result: 'ok' }) }
       },
       readBack: async () => ({ asExpected: present() === describe(wanted), text: present() }),
     }
   },
 })
+
+export const whyTestsPause = (
+  { tests, whyPaused }: ClusterJobs,
+  id: SiteId,
+): string | undefined => {
+  const plan = tests.planOf(id)
+  return plan && whyPaused(plan, 'operate')
+}
 
 export const backupTestDue = defineActionTool({
   ...onCopy,
@@ -98,7 +113,7 @@ export const backupTestDue = defineActionTool({
   description: 'Tests the newest backup of a guest if the approved schedule says that it is due.',
   // The server calls it by the clock; for anybody else it does no more than that.
   hidden: true,
-  rules: { ...onCopy.rules, exemptions: ['asking at level 3'] },
+  rules: { ...onCopy.rules, exemptions: ['as scheduled'] },
   words: testWords,
   input: () => z.strictObject({ vmid: vmidInput }),
   async prepare(context, { vmid }, onBehalfOf) {
@@ -106,17 +121,36 @@ export const backupTestDue = defineActionTool({
     const { storage, skip } = clusterJobs.tests.planOf(site.id) ?? {}
     const prepared = await prepareTest(context, { vmid, storage, skip }, onBehalfOf)
     const isDue = dueIn(clusterJobs, site).includes(vmid)
-    return isDue ? prepared : { ...prepared, whyNot: `No scheduled test of ${vmid} is due.` }
+    const whyNot = isDue
+      ? whyTestsPause(clusterJobs, site.id)
+      : `No scheduled test of ${vmid} is due.`
+    return whyNot ? { ...prepared, whyNot } : prepared
   },
 })
 
-/** A person has approved the schedule, as with a runbook. */
-const SCHEDULE: Requester = {
-  kind: 'machine',
-  name: 'restore tests',
-  scope: 'operate',
-  from: '',
-  runbook: true,
+const SCHEDULE: Requester = { ...scheduleRequester('restore tests'), obeysLimits: true }
+
+/** Tells of a window in which tests were due, if Jarvis has missed it or the schedule is paused. */
+export const reportSkippedTests = (
+  clusterJobs: ClusterJobs,
+  id: SiteId,
+  tell: (text: string) => void,
+): void => {
+  const { tests, clock, timeZone } = clusterJobs
+  const site = clusterJobs.siteOf(id)
+  const plan = tests.planOf(id)
+  // Until the backups are listed, no test is known to be due.
+  if (!plan || site.cluster.snapshot().parts.backups.at === undefined) return
+  const { approvedAt, lastRun } = plan
+  const times = timesOf(plan)
+  const window = windowWithoutRun({ ...times, approvedAt }, lastRun, timeZone, clock.now())
+  if (!window) return
+  const missed =
+    window.isMissed && lastRun ? describeMissed(times, window, timeZone, clock.now()) : undefined
+  const isAnyDue = dueIn(clusterJobs, site, window.from).length > 0
+  const text = isAnyDue ? (whyTestsPause(clusterJobs, id) ?? missed) : undefined
+  if (text && text !== lastRun?.whySkipped) tell(text)
+  tests.setPlan(id, { ...plan, lastRun: { from: window.from, whySkipped: text } })
 }
 
 /** Starts the next test of a site, unless a copy exists there. What prevents it becomes an incident. */
@@ -128,6 +162,7 @@ export const runDueTests = async (
   const site = clusterJobs.siteOf(id)
   const [vmid] = dueIn(clusterJobs, site)
   if (vmid === undefined || clusterJobs.copies.open().some((copy) => copy.site === id)) return
+  if (whyTestsPause(clusterJobs, id)) return
   const args = { vmid, ...(id && { cluster: id }) }
   const { state, text, error } = await tools.call({
     tool: 'backup_test_due',

@@ -1,4 +1,5 @@
 /** The tools that the schedule of updates calls. Each does only what that schedule allows at the moment. */
+
 import * as z from 'zod'
 import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
@@ -8,6 +9,7 @@ import { foreignOf } from '../../job-steps/zfs-losses.ts'
 import { newRunName } from '../../updates/detached.ts'
 import type { UpdateKind } from '../../updates/looks.ts'
 import { describePackage } from '../../updates/packages.ts'
+import { hasTag } from '../../updates/schedule/bounds.ts'
 import { listsDue, refreshLists } from '../../updates/schedule/look.ts'
 import { progressOf } from '../../updates/schedule/progress.ts'
 import { whyNoWayBack } from '../../updates/schedule/standing.ts'
@@ -30,7 +32,7 @@ const RULES: ActionRules = {
   ...LEAVES_GUEST_ALONE,
   tier: { lowest: 'RED', highest: 'RED', reason: 'only the schedule of updates runs it by itself' },
   approver: 'admin',
-  exemptions: ['as scheduled update'],
+  exemptions: ['as scheduled'],
 }
 
 const refuse = (text: string) => refusal('state', 'conflict', text)
@@ -86,6 +88,10 @@ export const guestUpdateDue = defineActionTool({
     const guest = await readGuest(context, vmid)
     const { ref, settings } = guest
     const label = `${images ? 'the images of ' : ''}${guest.label}`
+    const { tag } = run.bounds
+    // The run goes by the last poll.
+    if (tag !== undefined && !hasTag(settings.tags, tag))
+      throw refuse(`${guest.label} no longer has the tag ${harmless(tag)}.`)
     const lack = await whyNoWayBack(site, ref, settings)
     if (lack) throw refuse(`${guest.label} has no complete way back: ${lack}.`)
     const way = await planWayBack(context, guest)

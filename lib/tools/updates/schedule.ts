@@ -1,14 +1,11 @@
 /** The tool with which a person approves a schedule of updates, once. */
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
-import {
-  dayAndTime,
-  describeBounds,
-  kindsOf,
-  windowsAround,
-} from '../../updates/schedule/bounds.ts'
+import { describePauses, pauseWarnings } from '../../schedules/approval.ts'
+import { dayAndTime, WEEKDAYS, windowsAround } from '../../schedules/window.ts'
+import { describeBounds, kindsOf } from '../../updates/schedule/bounds.ts'
 import { coveredBy, labelOf, lackOf, readWayBack } from '../../updates/schedule/standing.ts'
-import { type Bounds, WEEKDAYS } from '../../updates/schedule/store.ts'
+import type { Bounds } from '../../updates/schedule/store.ts'
 import { defineActionTool, type Plan, refusal, type ToolContext } from '../define-tool.ts'
 import { requireOperateRole } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
@@ -37,8 +34,6 @@ const planOf = async (
   bounds: Bounds,
 ): Promise<Omit<Plan, 'before' | 'expected'>> => {
   const { timeZone, whyPaused } = clusterJobsOf(context).clusterJobs
-  // Its approver will be an admin, so only the settings can pause it.
-  const paused = whyPaused({ approvedBy: '' })
   const now = context.clock.now()
   const { last, next } = windowsAround(bounds, timeZone, now)
   const { taking, lacking } = await listParticipants(context, bounds)
@@ -71,7 +66,7 @@ const planOf = async (
     goes: `Updated services restart. A rollback loses what the guest has written since the snapshot or backup. ${NEWER_ZFS_SNAPSHOTS_GO}. After a good update, the snapshots of earlier updates are deleted`,
     stays: 'Your backups, and the snapshots that you or other tools took before an update',
     checked: [
-      ...(paused ? [`CAREFUL, nothing runs at present. ${paused}`] : []),
+      ...pauseWarnings(whyPaused),
       now < last.until
         ? 'The window is open, so the first run begins at once'
         : `The first run begins on ${dayAndTime(next.from, timeZone)} (${timeZone})`,
@@ -79,7 +74,7 @@ const planOf = async (
         ? 'CAREFUL, no guest takes part today'
         : 'A guest takes part only with a passing check and a complete way back',
       'A guest that meets these bounds later takes part from then on',
-      'The schedule pauses during STOP, below automation level 3, and once its approver is no longer an admin',
+      describePauses('admin'),
     ],
     listings: listings.filter(({ lines }) => lines.length > 0),
   }

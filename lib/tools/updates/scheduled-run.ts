@@ -1,15 +1,16 @@
 /** Drives the schedule of updates of one site: begins a run, starts its next job, and reports its end. */
 import type { Alerts } from '../../alerts/alerts.ts'
-import { days, isWithin, minutes } from '../../base/clock.ts'
+import { isWithin, minutes } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Log } from '../../base/log.ts'
 import { UPDATE_SCHEDULE } from '../../base/requester.ts'
 import { keyIn, type SiteId, textIn } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
 import type { KillSwitch } from '../../safety/kill-switch.ts'
+import { scheduleRequester } from '../../schedules/approval.ts'
+import { describeMissed, windowWithoutRun } from '../../schedules/window.ts'
 import type { GuestsInput } from '../../updates/guest-notes.ts'
 import { MOST_JOBS, updatesTarget, windowOf } from '../../updates/results.ts'
-import { dayAndTime, windowsAround } from '../../updates/schedule/bounds.ts'
 import { listsDue, lookWhereDue } from '../../updates/schedule/look.ts'
 import { type Item, keyOfItem, type Progress, progressOf } from '../../updates/schedule/progress.ts'
 import { type Summary, summaryOf } from '../../updates/schedule/report.ts'
@@ -19,14 +20,7 @@ import type { ClusterJobs } from '../cluster-jobs.ts'
 import type { ToolExecutor } from '../types.ts'
 import { LISTS_KEY } from './due.ts'
 
-const SCHEDULE: Requester = {
-  kind: 'machine',
-  name: UPDATE_SCHEDULE,
-  scope: 'operate',
-  from: '',
-  via: 'job',
-  isSchedule: true,
-}
+const SCHEDULE: Requester = scheduleRequester(UPDATE_SCHEDULE)
 
 /** After a refusal, and before a failure becomes a problem. */
 const PAUSE_MS = minutes(10)
@@ -66,20 +60,9 @@ export const createScheduledUpdates = (
     if (before && !before.report) return before
     if (!schedule) return undefined
     const { approvedAt, approvedBy: _, ...bounds } = schedule
-    const { last } = windowsAround(bounds, timeZone, now)
-    const from = Math.max(last.from, approvedAt)
-    // A run far in the future was made by a wrong clock.
-    const hasRun = before && before.from >= from && before.from < now + days(1)
-    if (hasRun || from >= last.until || from > now) return undefined
-    const run = {
-      from,
-      until: last.until,
-      bounds,
-      approvedAt,
-      refusals: {},
-      earlier: before?.report,
-      isMissed: now >= last.until,
-    }
+    const window = windowWithoutRun(schedule, before, timeZone, now)
+    if (!window) return undefined
+    const run = { ...window, bounds, approvedAt, refusals: {}, earlier: before?.report }
     schedules.setRun(id, run)
     return run
   }
@@ -147,10 +130,9 @@ export const createScheduledUpdates = (
   }
 
   const reportMissed = (run: Run): void => {
-    const { next } = windowsAround(run.bounds, timeZone, clock.now())
     report(run, {
       subject: 'Scheduled updates have not run',
-      text: `Jarvis was not running during the window of ${dayAndTime(run.from, timeZone)}, so all guests are left for the next run, on ${dayAndTime(next.from, timeZone)}.`,
+      text: describeMissed(run.bounds, run, timeZone, clock.now()),
       isBad: true,
     })
   }

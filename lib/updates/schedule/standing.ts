@@ -10,17 +10,17 @@ import type { Jobs } from '../../jobs/jobs.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
+import type { WhyPaused } from '../../schedules/approval.ts'
 import type { UpdateServices } from '../services.ts'
 import { canSnapshot } from '../way-back.ts'
 import { covers } from './bounds.ts'
-import type { Bounds, UpdateSchedule } from './store.ts'
+import type { Bounds } from './store.ts'
 
 export type ScheduleServices = UpdateServices & {
   jobs: Pick<Jobs, 'list' | 'openOn' | 'saved' | 'needingAttention' | 'whyHeld'>
   /** Jarvis depends on it, and so could not finish its rollback. */
   isVital(site: JobSite['id'], vmid: Vmid): boolean
-  /** Why its approval does not count at present, as sentences. */
-  whyPaused(schedule: Pick<UpdateSchedule, 'approvedBy'>): string | undefined
+  whyPaused: WhyPaused
 }
 
 /** `text` is a clause about the guest: `it has no service check`. `mayPass`: perhaps within minutes. */

@@ -1,23 +1,10 @@
 /** The approved schedule of updates of each site, and its newest run. Times in ms. */
 import type { SiteId } from '../../base/sites.ts'
 import type { Db } from '../../db/db.ts'
+import type { Approved } from '../../schedules/approval.ts'
+import type { Times, Window } from '../../schedules/window.ts'
 
-export const WEEKDAYS = [
-  'sunday',
-  'monday',
-  'tuesday',
-  'wednesday',
-  'thursday',
-  'friday',
-  'saturday',
-] as const
-
-export type Bounds = {
-  day: (typeof WEEKDAYS)[number] | 'daily'
-  /** In the time zone of Jarvis. */
-  hour: number
-  /** The length of the window. */
-  hours: number
+export type Bounds = Times & {
   /** Undefined: all guests. */
   tag?: string | undefined
   packages: 'all' | 'security' | 'none'
@@ -27,10 +14,7 @@ export type Bounds = {
   /** Its card has named the ZFS snapshots that a rollback deletes. Those of earlier releases did not. */
   coversZfs?: boolean
 }
-export type UpdateSchedule = Bounds & { approvedBy: string; approvedAt: number }
-
-/** Updates begin from `from` on, and before `until`. */
-export type Window = { from: number; until: number }
+export type UpdateSchedule = Bounds & Approved
 
 export type Refusal = { at: number; tries: number; text: string }
 export type Report = { at: number; subject: string; text: string }

@@ -6,7 +6,7 @@ import { insideOf } from '../../../lab/world/insides.ts'
 import { installedVersion, publishPackage, publishService } from '../../../lab/world/packages.ts'
 import { secretNameOf } from '../../../lib/alerts/secret-fields.ts'
 import { days, hours, minutes } from '../../../lib/base/clock.ts'
-import { windowsAround } from '../../../lib/updates/schedule/bounds.ts'
+import { windowsAround } from '../../../lib/schedules/window.ts'
 import { listsDue } from '../../../lib/updates/schedule/look.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 
