@@ -6,7 +6,13 @@ import { installedVersion, installPackages, waitingFor } from '../world/packages
 import { type Answer, failure, lines, type Place } from '../world/place.ts'
 import type { World } from '../world/world.ts'
 
-type LabPackage = { name: string; from?: string; to?: string; isSecurity?: boolean | undefined }
+type LabPackage = {
+  name: string
+  from?: string
+  to?: string
+  isSecurity?: boolean | undefined
+  whyKept?: string | undefined
+}
 
 const CONTAINER_TOOL = { name: 'pve-container', from: '6.1.10', to: '6.1.11' }
 const WITH_KERNEL = [
@@ -18,11 +24,12 @@ const WITH_KERNEL = [
 export const waitingIn = ({ guest, node }: Place): LabPackage[] => {
   if (!guest)
     return hasAilment(node, 'updates-waiting') ? WITH_KERNEL : (node.waiting ?? [CONTAINER_TOOL])
-  return waitingFor(guest).map(({ name, version, isSecurity }) => ({
+  return waitingFor(guest).map(({ name, version, isSecurity, whyKept }) => ({
     name,
     from: installedVersion(guest, name),
     to: version,
     isSecurity,
+    whyKept,
   }))
 }
 
@@ -33,6 +40,23 @@ const lineOf = ({ name, from, to, isSecurity }: LabPackage): string => {
     : `Remv ${name} [${from}]`
 }
 
+const installableIn = (place: Place): LabPackage[] =>
+  waitingIn(place).filter(({ whyKept }) => !whyKept)
+
+const surveyOf = (place: Place, isRefreshed: boolean): string[] => {
+  const { hasApk, repositoryError } = place.guest?.data ?? {}
+  if (hasApk) return []
+  const survey = ['architecture amd64']
+  if (isRefreshed && repositoryError)
+    survey.push(`broken https://apt.example.com stable ${repositoryError}`)
+  for (const { name, from, to, isSecurity, whyKept } of waitingIn(place)) {
+    const suite = isSecurity ? 'stable-security' : 'stable'
+    if (from && to) survey.push(`${name}/${suite} ${to} amd64 [upgradable from: ${from}]`)
+    if (whyKept) survey.push(`kept ${name} ${whyKept}`)
+  }
+  return survey
+}
+
 const install = ({ guest, node }: Place, pins: string[]): void => {
   if (guest) {
     const pinned = waitingFor(guest).filter((one) => pins.includes(`${one.name}=${one.version}`))
@@ -40,7 +64,7 @@ const install = ({ guest, node }: Place, pins: string[]): void => {
     return
   }
   if (hasAilment(node, 'updates-waiting')) kernelOf(node).installed = '6.17.4-2-pve'
-  node.waiting = []
+  node.waiting = (node.waiting ?? []).filter(({ whyKept }) => whyKept)
   setAilment(node, 'updates-waiting', false)
 }
 
@@ -70,7 +94,7 @@ const locked = (file: string): string =>
 const runApt: Work = ([verb, ...pins], place) => {
   const refuse = (why: string) => ({ code: verb === 'install' ? 75 : 100, log: [why], plan: [] })
   if (place.guest?.data?.isAptLocked) return refuse(locked('/var/lib/dpkg/lock-frontend'))
-  const waiting = waitingIn(place)
+  const waiting = installableIn(place)
   const gone = pins.find((pin) => !waiting.some(({ name, to }) => pin === `${name}=${to}`))
   const [name, version] = gone?.split('=') ?? []
   if (place.guest && name && installedVersion(place.guest, name) !== version)
@@ -80,7 +104,7 @@ const runApt: Work = ([verb, ...pins], place) => {
   if (verb === 'install') install(place, pins)
   const says = verb === 'install' ? 'Setting up' : 'Get:'
   const log = planned.map(({ name, to }) => `${says} ${name} (${to})`)
-  return { code: 0, log, plan: planned.map(lineOf) }
+  return { code: 0, log, plan: [...planned.map(lineOf), ...surveyOf(place, pins.length === 0)] }
 }
 
 const findOld = ({ guest }: Place): string[] => [
@@ -108,7 +132,8 @@ export const updateScripts: Record<string, Script> = {
       ? failure(locked('/var/lib/apt/lists/lock'), 68)
       : lines(
           `manager ${place.guest?.data?.hasApk ? 'apk' : 'apt'}`,
-          ...waitingIn(place).map(lineOf),
+          ...installableIn(place).map(lineOf),
+          ...surveyOf(place, Boolean(refresh)),
         ),
   'updates-run': detached(runApt),
   'updates-containers': (ids, _, { docker }) =>

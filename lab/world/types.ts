@@ -54,7 +54,7 @@ export type Node = {
   /** HA keeps its guests away from it. */
   isInMaintenance?: boolean
   /** What `apt-get dist-upgrade` would change. */
-  waiting?: { name: string; from?: string; to?: string }[]
+  waiting?: { name: string; from?: string; to?: string; whyKept?: string }[]
 }
 
 /** Why QEMU holds a virtual machine although its process runs. */
@@ -101,6 +101,8 @@ export type GuestData = {
   images?: Record<string, { digest: string; isBad: boolean }>
   /** Another program holds the lock of dpkg. */
   isAptLocked?: boolean
+  /** The error of apt for the repository of a vendor. */
+  repositoryError?: string
   /** Names apk as its package manager; its plan keeps the form of apt. */
   hasApk?: boolean
   /** How long after the start of a virtual machine its guest agent begins to answer. */
@@ -114,6 +116,8 @@ export type Published = {
   name: string
   version: string
   isSecurity?: boolean
+  /** apt keeps it back: `held`, or `removal NAME`, as `apt_survey` prints it. */
+  whyKept?: string
   /** Its installation breaks the main service. */
   isBad?: boolean
   /** The main service runs on, and fails at its next start. */

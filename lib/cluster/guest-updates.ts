@@ -10,6 +10,8 @@ import type { ClusterSnapshot, GuestState } from './state/types.ts'
 export type GuestUpdates = {
   /** Undefined = not known: a VM, a container without apt, or no count of the last day. */
   of(vmid: Vmid): number | undefined
+  /** Whether a count after `since` has found that package current. */
+  isCurrent(vmid: Vmid, name: string, since: number): boolean
   /** Asks a few containers whose count is oldest, one at a time. Never rejects. */
   readDue(most?: number): Promise<void>
   forget(vmid: Vmid): void
@@ -35,7 +37,7 @@ const canBeAsked = ({ kind, condition, lock, memory }: GuestState): boolean =>
   memory.total - memory.used >= LEAST_FREE_BYTES
 
 export const createGuestUpdates = ({ clock, log, ssh, snapshot }: Options): GuestUpdates => {
-  const counts = new Map<Vmid, { at: number; waiting?: number }>()
+  const counts = new Map<Vmid, { at: number; waiting?: string[] }>()
   let round: Promise<void> | undefined
 
   const askedAt = ({ vmid }: GuestState) => counts.get(vmid)?.at ?? 0
@@ -49,7 +51,7 @@ export const createGuestUpdates = ({ clock, log, ssh, snapshot }: Options): Gues
         `${enterContainer(vmid).join(' ')} apt list --upgradable`,
         seconds(30),
       )
-      counts.set(vmid, { at, waiting: matches(output, /^([^\s/]+)\/\S+ /gm).length })
+      counts.set(vmid, { at, waiting: matches(output, /^([^\s/]+)\/\S+ /gm) })
     } catch (error) {
       counts.set(vmid, { at })
       log.debug('updates: a container did not answer', { vmid, reason: messageOf(error) })
@@ -66,7 +68,12 @@ export const createGuestUpdates = ({ clock, log, ssh, snapshot }: Options): Gues
   return {
     of(vmid) {
       const known = counts.get(vmid)
-      return known && isWithin(known.at, days(1), clock.now()) ? known.waiting : undefined
+      return known && isWithin(known.at, days(1), clock.now()) ? known.waiting?.length : undefined
+    },
+    isCurrent(vmid, name, since) {
+      const { at = 0, waiting } = counts.get(vmid) ?? {}
+      // The list leaves out the architecture of `libc6:i386`.
+      return at > since && waiting?.includes(name.replace(/:.*/, '')) === false
     },
     forget: (vmid) => void counts.delete(vmid),
     readDue(most = PER_ROUND) {

@@ -1,4 +1,5 @@
 /** Runs the work of an update in a guest or on a node. It is detached, so nothing here can interrupt it. */
+
 import { randomBytes } from 'node:crypto'
 import { minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
@@ -9,6 +10,7 @@ import { memoryOf } from '../job-steps/step.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { ExecResult } from '../ssh/exec.ts'
+import { describeBroken, parseBroken } from './repositories.ts'
 
 /** Exit codes of sysexits.h. */
 const CANNOT_WRITE = 73
@@ -47,6 +49,8 @@ exit 0`,
 /** A guest, or a node by its name. */
 export type Machine = GuestRef | string
 
+export const TOO_LONG = 'The plan is too long for Jarvis to read. Update by hand.'
+
 const COMMAND_MS = seconds(45)
 /** An update of sshd, of the guest agent or of the network can cut the connection this long. */
 const SILENCE_MS = minutes(10)
@@ -72,6 +76,8 @@ export const runOn = (
 
 /** The lines that name the cause. */
 export const causeIn = (log: string): string => {
+  const broken = parseBroken(log)
+  if (broken.length > 0) return broken.slice(0, 2).map(describeBroken).join(' ')
   const lines = log.split('\n').filter((line) => line.trim())
   const errors = lines.filter((line) =>
     /^(?:E: |ERROR: |WARNING: updating |dpkg: error)/.test(line),
@@ -115,6 +121,8 @@ export const follow = async (
       heardAt = clock.monotonic()
       if (bytes.length === LOG_BYTES) continue
       if (state === 'died') return { code: undefined, cause: 'it was killed', plan: '' }
+      if (code && 'truncated' in ran && ran.truncated)
+        return { code: undefined, cause: TOO_LONG, plan: '' }
       if (code) return { code: +code, cause: causeIn(end), plan: ran.stdout.slice(head.length) }
     } else if (typeof machine !== 'string' && !(await isRunning(site, machine).catch(() => true)))
       return { code: undefined, cause: 'the guest has stopped', plan: '' }

@@ -9,7 +9,7 @@ import type { Window } from '../schedules/window.ts'
 import type { Failure } from './detached.ts'
 import type { Health } from './health.ts'
 import type { UpdateKind } from './looks.ts'
-import { downloadedBy } from './manager.ts'
+import { downloadedBy, type LeftByDownload, leftBy } from './manager.ts'
 import type { Package } from './packages.ts'
 import type { WayBack } from './way-back.ts'
 
@@ -63,6 +63,7 @@ export const stepName = (stage: string, { ref }: GuestUpdate): string => `${stag
 
 export type Notes = {
   packages: Package[]
+  left: LeftByDownload
   health: Health | undefined
   way: WayBack | undefined
   failure: Failure | undefined
@@ -85,6 +86,7 @@ export const notesOf = (step: Pick<Step, 'savedBy'>, guest: GuestUpdate): Notes 
   const hasRebooted = kept<boolean>(REBOOT, 'is done') === true
   return {
     packages: downloadedBy(step, stepName(DOWNLOAD, guest)),
+    left: leftBy(step, stepName(DOWNLOAD, guest)),
     health: kept(BEFORE, 'health'),
     way: kept(saveStage(guest), 'way'),
     failure,

@@ -5,7 +5,8 @@ import type { JobSite, Step } from '../job-steps/types.ts'
 import { requireNotReplaced } from '../restores/overwrite.ts'
 import { countUpdates, type GuestsInput, type GuestUpdate, kindIn, notesOf } from './guest-notes.ts'
 import { removeImages } from './images/images.ts'
-import { dropInstalled } from './looks.ts'
+import { sayLeftovers, sayNothingToInstall } from './leftovers.ts'
+import { dropInstalled, keepLeftovers } from './looks.ts'
 import type { UpdateResult } from './results.ts'
 import type { UpdateServices } from './services.ts'
 import { deleteSnapshots, nameOfWay } from './way-back.ts'
@@ -19,7 +20,15 @@ export const conclude = async (
   const { label, ref, mark, isApk, outside = [] } = guest
   const notes = notesOf(step, guest)
   const { packages, way, health, fault, needsUndo, stillBroken, needsReboot, hadNewer } = notes
-  if (!way || !health) return { outcome: 'current', text: `${label} is up to date.` }
+  const where = { site: site.id, vmid: ref.vmid }
+  const leftovers = keepLeftovers(looks, where, packages, notes.left)
+  const lacks = sayLeftovers(leftovers, input.window !== undefined)
+  if (!way || !health) {
+    const nothing = input.images
+      ? `${label} has no image that Jarvis can update.`
+      : sayNothingToInstall(label, leftovers)
+    return { outcome: 'current', text: [nothing, ...lacks].join(' ') }
+  }
   await requireNotReplaced(site, guest, needsUndo ? 1 : 0)
   const own = 'snapshot' in way ? [way.snapshot] : []
   const earlier = Object.keys(mark?.snapshots ?? {}).filter((name) => UPDATE_SNAPSHOT.test(name))
@@ -46,7 +55,6 @@ export const conclude = async (
       : []
     return { outcome: 'rolled-back', text: withRest(back, now, ...outside, ...newer) }
   }
-  const where = { site: site.id, vmid: ref.vmid }
   dropInstalled(looks, where, kindIn(input), packages)
   if (!input.images) looks.set(where, 'reboot', { at: clock.now(), found: needsReboot })
   const reboot = needsReboot ? ` It needs a reboot, because ${needsReboot}.` : ''
@@ -55,6 +63,7 @@ export const conclude = async (
     outcome: 'updated',
     text: withRest(
       `${label} is updated: ${countUpdates(input, packages)}.${reboot || restart}${left}`,
+      ...lacks,
     ),
   }
 }

@@ -3,7 +3,8 @@ import { guestRef, type SiteId } from '../base/sites.ts'
 import type { Db } from '../db/db.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { ImageLook } from './images/types.ts'
-import type { Waiting } from './manager.ts'
+import { type Leftovers, withLastRefresh } from './leftovers.ts'
+import type { LeftByDownload, Waiting } from './manager.ts'
 import type { Package } from './packages.ts'
 
 export type UpdateKind = 'packages' | 'images'
@@ -119,6 +120,19 @@ export const keepWaiting = (
 ): void => {
   looks.see(guest, waitingIn(look), look.at)
   looks.set(guest, kind, look)
+}
+
+/** Returns all that a download leaves. If it has refreshed the lists, it becomes the last look. */
+export const keepLeftovers = (
+  looks: LookStore,
+  guest: InGuest,
+  packages: Package[],
+  { refreshedAt: at, ...left }: LeftByDownload,
+): Leftovers => {
+  if (!left.kept) return left
+  if (at === undefined) return withLastRefresh(left, looks.of(guest, 'packages')?.found)
+  keepWaiting(looks, guest, 'packages', { at, found: { manager: 'apt', packages, ...left } })
+  return left
 }
 
 /** They wait no longer. */

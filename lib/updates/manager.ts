@@ -2,7 +2,7 @@
 import { minutes, seconds } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { runInside } from '../cluster/inside/run.ts'
-import { memoryOf, once, recall } from '../job-steps/step.ts'
+import { defineRecord } from '../job-steps/record.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { ExecResult } from '../ssh/exec.ts'
@@ -14,29 +14,30 @@ import {
   type Machine,
   newRunName,
   runOn,
+  TOO_LONG,
 } from './detached.ts'
-import {
-  isSamePlan,
-  type Package,
-  parsePlan,
-  pinsOf,
-  whyNoSubset,
-  whyNoUpdate,
-} from './packages.ts'
+import { type Leftovers, parseSurvey } from './leftovers.ts'
+import { isSamePlan, type Package, pinsOf, whyNoSubset, whyNoUpdate } from './packages.ts'
 import { NO_MANAGER, NOT_REFRESHED, REFRESH_SECONDS, RUN, WAITING } from './scripts.ts'
 
-export type Waiting = { manager: 'apt' | 'apk'; packages: Package[] }
+export type Waiting = Leftovers & { manager: 'apt' | 'apk'; packages: Package[] }
+
+/** `refreshedAt`: only if the download has refreshed the lists of apt. */
+export type LeftByDownload = Leftovers & { refreshedAt?: number | undefined }
+
+const record = defineRecord<{ run: string; packages: Package[]; left: LeftByDownload }>()
 
 const waitingIn = (
-  { code, stdout, stderr }: ExecResult,
+  { code, stdout, stderr, truncated }: ExecResult,
   machine: Machine,
   label: string,
 ): Waiting => {
   const manager = /^manager (apt|apk)$/m.exec(stdout)?.[1] as Waiting['manager'] | undefined
-  if (code === 0 && manager) return { manager, packages: parsePlan(stdout) }
+  if (code === 0 && manager && !truncated) return { manager, ...parseSurvey(stdout) }
   if (code === NO_MANAGER) throw new AppError('conflict', `${label} has neither apt nor apk.`)
   const needsAgent = !manager && typeof machine !== 'string' && machine.kind === 'qemu'
-  throw new AppError('conflict', `The packages of ${label} cannot be read: ${causeIn(stderr)}`, {
+  const cause = truncated ? TOO_LONG : causeIn(stderr)
+  throw new AppError('conflict', `The packages of ${label} cannot be read: ${cause}`, {
     ...(needsAgent && {
       next: 'A virtual machine needs Linux and a running QEMU guest agent that allows commands.',
     }),
@@ -53,7 +54,7 @@ export const readWaiting = async (
   return waitingIn(await runOn(site, machine, WAITING, args), machine, label)
 }
 
-/** Refreshes the lists first. Also throws `conflict` if they are locked, or a repository is down. */
+/** Refreshes the lists first. Also throws `conflict` if they are locked, or no repository works. */
 export const refreshWaiting = async (
   site: JobSite,
   ref: GuestRef,
@@ -75,7 +76,7 @@ export const refreshWaiting = async (
 
 /**
  * Downloads exactly `wanted`, or else refreshes the lists and downloads what is new. The step keeps the
- * plan for `downloadedBy`. Throws before anything is installed.
+ * plan for `downloadedBy` and `leftBy`. Throws before anything is installed.
  * `isSubset`: `wanted` are some of the waiting upgrades, and the plan may add what they newly depend on.
  */
 export const download = async (
@@ -88,23 +89,28 @@ export const download = async (
 ): Promise<Package[]> => {
   const pins = pinsOf((wanted ?? []).filter(({ from, to }) => !isSubset || (from && to)))
   if (isSubset && pins.length === 0) return []
-  const name = await once(step, 'run', async () => newRunName())
+  const name = await record.once(step, 'run', async () => newRunName())
   const args = [isSubset ? 'subset' : 'download', ...pins]
   const { code, cause, plan } = await follow(site, step, machine, { script: RUN, name, args })
   const refuse = (why: string) => new AppError('conflict', `${label} is unchanged: ${why}`)
   if (code !== 0) throw refuse(`the download failed. ${cause}`)
-  const packages = parsePlan(plan)
+  const { packages, ...left } = parseSurvey(plan)
   const refusal =
     whyNoUpdate(packages) ?? (isSubset ? whyNoSubset(packages, wanted ?? []) : undefined)
   if (refusal) throw refuse(refusal)
   if (wanted && !isSubset && !isSamePlan(packages, wanted))
     throw refuse('apt now plans other changes than those that were approved.')
-  memoryOf<Package[]>(step, 'packages').set(packages)
+  const refreshedAt = left.kept && pins.length === 0 ? site.clock.now() : undefined
+  record.set(step, 'left', { ...left, refreshedAt })
+  record.set(step, 'packages', packages)
   return packages
 }
 
 export const downloadedBy = (step: Pick<Step, 'savedBy'>, name: string): Package[] =>
-  recall<Package[]>(step, name, 'packages') ?? []
+  record.of(step, name).packages ?? []
+
+export const leftBy = (step: Pick<Step, 'savedBy'>, name: string): LeftByDownload =>
+  record.of(step, name).left ?? {}
 
 /** See `installOnce`. */
 export const install = (

@@ -1,4 +1,5 @@
 /** Updates or reboots nodes, one after the other. Nothing can undo it. */
+
 import { minutes } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
@@ -11,6 +12,7 @@ import { memoryOf, repeatable } from '../job-steps/step.ts'
 import type { InSite, Step } from '../job-steps/types.ts'
 import { defineJob, type JobKind, type JobStep } from '../jobs/types.ts'
 import type { JobServices } from '../restores/services.ts'
+import { describeLeftovers, type KeptPackage } from './leftovers.ts'
 import { download, install } from './manager.ts'
 import { whyDisarmed } from './node-ha.ts'
 import {
@@ -28,7 +30,12 @@ import { countPackages, type Package } from './packages.ts'
 import { updatesTarget, whyNotResumed } from './results.ts'
 
 /** Without packages, the node is only rebooted. */
-export type NodeUpdate = NodeReboot & { run: string; packages: Package[]; reboots: boolean }
+export type NodeUpdate = NodeReboot & {
+  run: string
+  packages: Package[]
+  reboots: boolean
+  kept?: KeptPackage[]
+}
 export type NodesInput = InSite & { label: string; nodes: NodeUpdate[] }
 
 const stepsOf = (
@@ -45,6 +52,8 @@ const stepsOf = (
     (guests) => {
       for (const { vmid } of guests) services.work.begin(job, input.site, vmid)
     }
+
+  const withKept = (text: string): string => [text, ...describeLeftovers(update)].join(' ')
 
   const downloading = stage(STEPS.download, async (step) => {
     await awaitNode(site(), step, minutes(1), () => whyUnwell(site(), node))
@@ -68,7 +77,7 @@ const stepsOf = (
     stage(STEPS.verify, async (step) => {
       await awaitNode(site(), step, minutes(3), () => whyUnwell(site(), node))
       site().cluster.probeAgain(node, 'updates', 'kernel', 'securityUpdates' as keyof NodeFacts)
-      return `${node} is updated: ${countPackages(packages)}. Its services run.`
+      return withKept(`${node} is updated: ${countPackages(packages)}. Its services run.`)
     }),
   ]
   const leaving = stage(STEPS.leave, (step) => leave(site(), step, update, silence(step)))
@@ -79,7 +88,9 @@ const stepsOf = (
       const { kernel } = await site().proxmox.nodes.status(node)
       services.work.end(step.job)
       const updated = packages.length > 0 ? `updated with ${countPackages(packages)} and ` : ''
-      return `${node} is ${updated}rebooted. It runs kernel ${harmless(kernel, 60)}, and ${count(back, 'guest is', 'guests are')} back.`
+      return withKept(
+        `${node} is ${updated}rebooted. It runs kernel ${harmless(kernel, 60)}, and ${count(back, 'guest is', 'guests are')} back.`,
+      )
     }),
   ]
   // Proxmox migrates reliably only to a node with the same or newer packages, so the guests leave first.

@@ -10,7 +10,7 @@ export type Package = {
   isSecurity?: true
 }
 
-const NAME = '(?<name>[A-Za-z0-9][\\w.+:-]{0,199})'
+export const NAME = '(?<name>[A-Za-z0-9][\\w.+:-]{0,199})'
 const version = (group: string): string => `(?<${group}>\\d[\\w.+:~-]{0,199})`
 const STEP = '^\\( *\\d+/\\d+\\)'
 const FORMS = [

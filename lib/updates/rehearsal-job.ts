@@ -26,7 +26,9 @@ import { demandIsolated, isolate } from '../restores/restore.ts'
 import { planTest, startAnew } from '../restores/test-job.ts'
 import type { Window } from '../schedules/window.ts'
 import { describeHealth, findBroken, type Health, readHealth } from './health.ts'
-import { download, downloadedBy, install } from './manager.ts'
+import { sayLeftovers, sayNothingToInstall } from './leftovers.ts'
+import { keepLeftovers } from './looks.ts'
+import { download, downloadedBy, install, leftBy } from './manager.ts'
 import { countPackages, type Package } from './packages.ts'
 import { isToldBySchedule, keepResult, resultIn, resultStep, updatesTarget } from './results.ts'
 import type { UpdateServices } from './services.ts'
@@ -112,16 +114,18 @@ const stepsOf = (
     await removeCopyOf(services, step.job, `${vmid}`)
     const [packages, fault] = [packagesOf(step), faultOf(step)]
     const health = kept(step, BEFORE, 'health')
-    const [outcome, text] = !health
-      ? (['current', `${label} is up to date.`] as const)
+    const where = { site: input.site, vmid }
+    const left = keepLeftovers(services.looks, where, packages, leftBy(step, nameOf(DOWNLOAD)))
+    const [outcome, verdict] = !health
+      ? (['current', sayNothingToInstall(label, left)] as const)
       : fault
         ? (['broke', `The update would break ${label}: in its copy, ${fault}.`] as const)
         : ([
             'passed',
             `A copy of ${label} works with ${countPackages(packages)} updated: ${describeHealth(health)}.`,
           ] as const)
-    if (fault)
-      services.looks.setTried({ site: input.site, vmid }, packages, step.job, services.clock.now())
+    const text = [verdict, ...sayLeftovers(left, input.window !== undefined)].join(' ')
+    if (fault) services.looks.setTried(where, packages, step.job, services.clock.now())
     keepResult(services, step, { vmid, outcome, text, packages })
     site().forgetUpdates(vmid)
     return text

@@ -2,7 +2,9 @@
 import type { SiteId } from '../../lib/base/sites.ts'
 import type { Jobs } from '../../lib/jobs/jobs.ts'
 import type { Job, StepRow } from '../../lib/jobs/types.ts'
-import type { GuestsInput } from '../../lib/updates/guest-notes.ts'
+import { DOWNLOAD, type GuestsInput } from '../../lib/updates/guest-notes.ts'
+import { hasLeftovers, type Leftovers } from '../../lib/updates/leftovers.ts'
+import { leftBy } from '../../lib/updates/manager.ts'
 import type { NodesInput } from '../../lib/updates/node-job.ts'
 import { MOST_JOBS, resultIn, resultStep, updatesTarget } from '../../lib/updates/results.ts'
 import type { LastRun } from '../../views/updates/updates.ts'
@@ -38,16 +40,24 @@ const ofNode = (job: Job, node: string): LastRun | undefined => {
 export const lastRuns = (jobs: Pick<Jobs, 'list' | 'saved'>, site: SiteId) => {
   const guests = new Map<number, LastRun | undefined>()
   const nodes = new Map<string, LastRun | undefined>()
+  const leftOnNodes = new Map<string, Leftovers & { at: number }>()
   for (const job of jobs.list({ target: updatesTarget({ site }), limit: MOST_JOBS })) {
     const input = job.input as Partial<GuestsInput & NodesInput>
-    for (const { node } of input.nodes ?? []) nodes.set(node, nodes.get(node) ?? ofNode(job, node))
-    for (const { label, ref } of input.guests ?? [])
-      guests.set(
-        ref.vmid,
-        guests.get(ref.vmid) ??
-          resultIn(jobs.saved(job.id, resultStep(ref.vmid))) ??
-          withoutResult(job, stepsIn(job, label)),
-      )
+    const savedBy = (step: string) => jobs.saved(job.id, step)
+    for (const { node, kept } of input.nodes ?? []) {
+      nodes.set(node, nodes.get(node) ?? ofNode(job, node))
+      if (kept && !leftOnNodes.has(node)) leftOnNodes.set(node, { at: job.startedAt, kept })
+    }
+    for (const { label, ref } of input.guests ?? []) {
+      if (guests.get(ref.vmid)) continue
+      const run = resultIn(savedBy(resultStep(ref.vmid))) ?? withoutResult(job, stepsIn(job, label))
+      const isUnproven =
+        run?.outcome === 'current' &&
+        (input.images ||
+          input.window ||
+          hasLeftovers(leftBy({ savedBy }, `${DOWNLOAD} ${ref.vmid}`)))
+      guests.set(ref.vmid, isUnproven ? { ...run, outcome: 'unchanged' } : run)
+    }
   }
-  return { guests, nodes }
+  return { guests, nodes, leftOnNodes }
 }

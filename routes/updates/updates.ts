@@ -44,6 +44,17 @@ const images = () =>
     })
     .nullable()
     .meta({ description: 'null = no Docker, or not asked yet' })
+const leftOut = () => {
+  const named = z.strictObject({ name: z.string(), reason: z.string(), text: z.string() })
+  return z
+    .strictObject({
+      at: z.string(),
+      packages: z.array(named.extend({ from: z.string(), to: z.string(), security: z.boolean() })),
+      repositories: z.array(named),
+    })
+    .nullable()
+    .meta({ description: 'What an update leaves; null = nothing, or not asked yet' })
+}
 const response = () =>
   z.strictObject({
     sites: z.array(
@@ -55,6 +66,7 @@ const response = () =>
           z.strictObject({
             ...{ vmid: z.int(), name: z.string(), waiting: counted(), checks: z.int() },
             images: images(),
+            leftOut: leftOut(),
             needsReboot: z.string().nullable().meta({ description: 'Why' }),
             last: last(),
           }),
@@ -64,6 +76,7 @@ const response = () =>
             name: z.string(),
             waiting: counted(),
             security: counted(),
+            leftOut: leftOut(),
             kernel: z
               .strictObject({
                 running: z.string(),

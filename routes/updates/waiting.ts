@@ -3,9 +3,15 @@
 import { seconds } from '../../lib/base/clock.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { needsReboot } from '../../lib/cluster/probes/commands/kernel.ts'
+import type { GuestState } from '../../lib/cluster/state/types.ts'
 import { factOn } from '../../lib/problems/fact-rules.ts'
 import { kernelOn, securityUpdates } from '../../lib/problems/subjects/updates.ts'
+import { describeLeftovers, hasLeftovers, type Leftovers } from '../../lib/updates/leftovers.ts'
+import { describeBroken } from '../../lib/updates/repositories.ts'
 import { updatesTarget } from '../../lib/updates/results.ts'
+import { covers } from '../../lib/updates/schedule/bounds.ts'
+import { keptUnder } from '../../lib/updates/schedule/selection.ts'
+import type { LeftOut } from '../../views/updates/leftovers.ts'
 import type { SiteUpdates } from '../../views/updates/updates.ts'
 import type { AppContext } from '../context.ts'
 import { lastRuns } from './last-runs.ts'
@@ -15,6 +21,28 @@ export type UpdatesContext = Pick<
   AppContext,
   'checks' | 'sites' | 'jobs' | 'clusterJobs' | 'clock' | 'records' | 'stop'
 >
+
+const leftOutOf = (left: Leftovers & { at: number }): LeftOut | undefined => {
+  if (!hasLeftovers(left)) return undefined
+  const { at, kept = [], broken = [] } = left
+  return {
+    at,
+    lines: describeLeftovers(left, Infinity),
+    packages: kept.map((one) => ({
+      name: one.name,
+      from: one.from ?? '',
+      to: one.to ?? '',
+      security: one.isSecurity === true,
+      reason: one.reason,
+      text: describeLeftovers({ kept: [one] }).join(),
+    })),
+    repositories: broken.map((one) => ({
+      name: one.name,
+      reason: one.cause,
+      text: describeBroken(one),
+    })),
+  }
+}
 
 export const updatesIn = (app: UpdatesContext): SiteUpdates[] => {
   const checks = new Map<string | undefined, number>()
@@ -29,6 +57,15 @@ export const updatesIn = (app: UpdatesContext): SiteUpdates[] => {
       const look = looks.of({ site, vmid }, 'reboot')
       return look && look.at > app.clock.now() - seconds(uptime) ? look.found : undefined
     }
+    const schedule = app.clusterJobs.schedules.of(site)
+    /** Without what the owner has installed by hand since. */
+    const leftIn = (guest: GuestState): LeftOut | undefined => {
+      const { at = 0, found } = looks.of({ site, vmid: guest.vmid }, 'packages') ?? {}
+      if (!found) return undefined
+      const all = keptUnder(found, schedule && covers(schedule, guest) ? schedule : undefined)
+      const kept = all.filter(({ name }) => !guestUpdates?.isCurrent(guest.vmid, name, at))
+      return leftOutOf({ at, kept, broken: found.broken ?? [] })
+    }
     const known = (topic: 'updates' | typeof securityUpdates, node: string) => {
       const read = factOn(cluster.probes, topic, node)
       return read.isKnown ? read.value : undefined
@@ -42,24 +79,30 @@ export const updatesIn = (app: UpdatesContext): SiteUpdates[] => {
         .filter(
           ({ vmid, condition }) => condition === 'running' && !app.records.copies.has(site, vmid),
         )
-        .map(({ vmid, name, kind, uptime }) => ({
-          vmid,
-          name,
-          waiting: guestUpdates?.of(vmid),
-          last: runs.guests.get(vmid),
-          isContainer: kind === 'lxc',
-          isVital: isVital(site, vmid),
-          images: looks.of({ site, vmid }, 'images'),
-          needsReboot: needsRebootOf(vmid, uptime),
-          checks: checks.get(guestRef({ site, vmid })) ?? 0,
-        })),
+        .map((guest) => {
+          const { vmid, name, kind, uptime } = guest
+          return {
+            vmid,
+            name,
+            waiting: guestUpdates?.of(vmid),
+            last: runs.guests.get(vmid),
+            isContainer: kind === 'lxc',
+            isVital: isVital(site, vmid),
+            images: looks.of({ site, vmid }, 'images'),
+            needsReboot: needsRebootOf(vmid, uptime),
+            checks: checks.get(guestRef({ site, vmid })) ?? 0,
+            left: leftIn(guest),
+          }
+        }),
       nodes: nodes
         .filter(({ reach }) => reach === 'online')
         .map((node) => {
           const kernel = kernelOn(cluster.probes, node, app.clock.now())
+          const [waiting, left] = [known('updates', node.name), runs.leftOnNodes.get(node.name)]
           return {
             name: node.name,
-            waiting: known('updates', node.name),
+            waiting,
+            left: waiting !== 0 && left ? leftOutOf(left) : undefined,
             security: known(securityUpdates, node.name),
             kernel: kernel && { ...kernel, needsReboot: needsReboot(kernel) },
             last: runs.nodes.get(node.name),

@@ -1,4 +1,5 @@
 /** `/updates`: the guests and nodes of each site with their waiting packages. */
+
 import { html } from 'hono/html'
 import { age, DASH } from '../../lib/base/format.ts'
 import { refIn, type SiteId } from '../../lib/base/sites.ts'
@@ -18,6 +19,7 @@ import { type Column, createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 import { type GuestImages, imageLines, imagesHtml, imagesJson, withDocker } from './images.ts'
+import { type LeftOut, leftoverLines, leftoversHtml, leftoversJson } from './leftovers.ts'
 import {
   type RefusedSchedule,
   type ScheduleState,
@@ -27,15 +29,29 @@ import {
 } from './schedule.ts'
 import { type Form, guestPager, guestsOnPage, type Selection, selectAll } from './selection.ts'
 
-/** `interrupted`: it ended after the installation had begun. `unfinished`: before that, or after it was verified. */
+/**
+ * `unchanged`: there was nothing to install, but that does not prove the guest up to date.
+ * `interrupted`: it ended after the installation had begun. `unfinished`: before that, or after it was verified.
+ */
 export type LastRun = Pick<UpdateResult, 'job' | 'at' | 'text'> & {
-  outcome: UpdateResult['outcome'] | 'rebooted' | 'running' | 'interrupted' | 'unfinished'
+  outcome:
+    | UpdateResult['outcome']
+    | 'unchanged'
+    | 'rebooted'
+    | 'running'
+    | 'interrupted'
+    | 'unfinished'
   /** Nothing is left to do about it, for example because it was rolled back since. */
   isSettled?: boolean
 }
 
 /** `waiting` is undefined if it was not counted. */
-type Row = { name: string; waiting: number | undefined; last: LastRun | undefined }
+type Row = {
+  name: string
+  waiting: number | undefined
+  last: LastRun | undefined
+  left: LeftOut | undefined
+}
 /** `isVital`: Jarvis depends on it, and so refuses its update. `needsReboot` is a clause that says why. */
 type GuestRow = Row &
   GuestImages & {
@@ -71,6 +87,7 @@ const outcomes: Record<LastRun['outcome'], [State, string]> = {
   updated: ['proven', 'Updated'],
   rebooted: ['proven', 'Rebooted'],
   current: ['proven', 'Up to date'],
+  unchanged: ['attention', 'Nothing installed'],
   'rolled-back': ['attention', 'Rolled back'],
   failed: ['failed', 'Update failed'],
   passed: ['proven', 'Rehearsal passed'],
@@ -93,7 +110,7 @@ const stateOf = ({ outcome, isSettled }: LastRun): State =>
 
 const whyOf = ({ outcome, text, isSettled }: LastRun): string => {
   if (outcome === 'interrupted') return isSettled ? '' : INTERRUPTED
-  return outcomes[outcome][0] === 'proven' ? '' : shown(text, '')
+  return outcomes[outcome][0] === 'proven' || outcome === 'unchanged' ? '' : shown(text, '')
 }
 
 const lastColumn = <R extends Row & Partial<Pick<GuestRow, 'isVital' | 'needsReboot'>>>(
@@ -209,6 +226,7 @@ const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
   const onPage = guestsOnPage(guests, m).rows
   const refusedSchedule = m.refusedSchedule?.site === site ? m.refusedSchedule : undefined
   const hasDocker = withDocker(onPage).length > 0
+  const withLeft = [...onPage, ...nodes].filter(({ left }) => left)
   const form = (what: Refused['form'], table: Html, controls: Html) =>
     titled(
       what,
@@ -228,7 +246,7 @@ const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
     html`${guestPager(site, guests, m)}${tables.guests.html(onPage)}${guestNotes(onPage)}`,
     html`${checkbox('keepSnapshot', 'yes', 'Keep the snapshot until the next update')}${checkbox('leaveOut', 'yes', 'Leave out guests that cannot be updated', m.all?.form === 'guests')}
 <div class="steps">${button({ text: 'Update…', kind: 'primary', name: 'verb', value: 'update', label: 'Update the selected guests' })}${hasDocker ? button({ text: 'Update images…', name: 'verb', value: 'images' }) : ''}${button({ text: 'Rehearse in a copy', name: 'verb', value: 'rehearse' })}${selectAll(site, 'guests', m)}</div>`,
-  )}${hasDocker ? titled('images', 'Docker images', imagesHtml(onPage, m.now)) : ''}${form(
+  )}${withLeft.length > 0 ? titled('left', 'Packages left out', leftoversHtml(withLeft, m.now)) : ''}${hasDocker ? titled('images', 'Docker images', imagesHtml(onPage, m.now)) : ''}${form(
     'nodes',
     html`${tables.nodes.html(nodes)}<p class="note">Nothing undoes the update of a node.</p>`,
     html`${checkbox('noReboot', 'yes', 'Do not reboot for a new kernel')}${checkbox('migrate', 'yes', 'Migrate guests before a reboot')}
@@ -260,6 +278,7 @@ export const updatesText = (m: UpdatesPage): string =>
         ...(one.site ? [`Site ${one.site}`] : []),
         ...(one.running ? [`${shown(one.running.title)}: ${paths.job(one.running.id)}`] : []),
         ...[...guests.text(one.guests), '', ...nodes.text(one.nodes), ''],
+        ...leftoverLines([...one.guests, ...one.nodes], m.now),
         ...imageLines(one.guests, m.now),
         ...scheduleLines(one.schedule),
         '',
@@ -282,18 +301,22 @@ export const updatesJson = ({ sites }: UpdatesPage) => ({
     schedule: scheduleJson(schedule),
     job: running?.id ?? null,
     guests: guests.map(
-      ({ vmid, name, waiting = null, checks, last, images, needsReboot = null }) => ({
+      ({ vmid, name, waiting = null, checks, last, left, images, needsReboot = null }) => ({
         vmid,
         name: shown(name, ''),
         waiting,
         checks,
         images: imagesJson(images),
+        leftOut: leftoversJson(left),
         needsReboot,
         last: lastJson(last),
       }),
     ),
-    nodes: nodes.map(({ name, waiting = null, security = null, kernel, last }) => ({
-      ...{ name, waiting, security },
+    nodes: nodes.map(({ name, waiting = null, security = null, kernel, last, left }) => ({
+      name,
+      waiting,
+      security,
+      leftOut: leftoversJson(left),
       kernel: kernelJson(kernel),
       last: lastJson(last),
     })),

@@ -3,10 +3,11 @@
 import { hours, seconds } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
-import { defineProbe, matches, type OwnProbe, unreadable } from '../../cluster/probes/command.ts'
+import { defineProbe, type OwnProbe, unreadable } from '../../cluster/probes/command.ts'
 import { type Kernel, needsReboot } from '../../cluster/probes/commands/kernel.ts'
 import type { ProbeResults } from '../../cluster/probes/results.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
+import { LIST_UPGRADABLE, parseUpgradable, VERSION_LINE } from '../../cluster/upgradable.ts'
 import { advice, FACT, subject } from '../define.ts'
 import { factOn, nodeFactRule, settingRule } from '../fact-rules.ts'
 import type { ManualFor, Reasoned } from '../manual.ts'
@@ -14,7 +15,7 @@ import { nodeOf, type Repair } from '../repair.ts'
 import { onlineNodes } from '../scene.ts'
 import type { Scene } from '../types.ts'
 
-/** The number of packages whose new version comes from Debian's security archive. */
+/** The number of packages that lack a version from Debian's security archive. */
 export const securityUpdates = defineProbe<number>({
   name: 'securityUpdates',
   // Half a second of processor time.
@@ -22,11 +23,11 @@ export const securityUpdates = defineProbe<number>({
   limit: seconds(60),
   readsLog: false,
   program: 'apt',
-  lines: /^(?:Listing\.\.\.|\S+\/\S+ \S+ \S+ \[upgradable from: \S+\]$)/,
-  script: 'apt list --upgradable',
+  lines: new RegExp(`^Listing[.]{3}|${VERSION_LINE.source}`),
+  script: LIST_UPGRADABLE,
   parse(output) {
     if (!output.startsWith('Listing...')) throw unreadable('apt')
-    return matches(output, /^[^\s/]+\/\S*(-security)[, ]/gm).length
+    return parseUpgradable(output).filter(({ isSecurity }) => isSecurity).length
   },
 })
 

@@ -1,4 +1,6 @@
+import { describeLeftovers, keptFor, withLastRefresh } from '../../updates/leftovers.ts'
 import { readWaiting } from '../../updates/manager.ts'
+import { isSamePlan } from '../../updates/packages.ts'
 import { isRehearsalOf, type UpdateResult } from '../../updates/results.ts'
 import type { ToolContext } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
@@ -7,9 +9,12 @@ import { type Found, readGuest, requireNoMajor } from './guest-plan.ts'
 /** Throws why its packages cannot be updated. */
 export const readPackages = async (context: ToolContext, vmid: number) => {
   const guest = await readGuest(context, vmid)
-  const waiting = await readWaiting(clusterJobsOf(context).site, guest.ref, guest.label)
+  const { clusterJobs, site } = clusterJobsOf(context)
+  const waiting = await readWaiting(site, guest.ref, guest.label)
   requireNoMajor(guest, waiting.packages)
-  return { ...guest, ...waiting }
+  const lastRefresh = clusterJobs.looks.of({ site: site.id, vmid }, 'packages')?.found
+  const leftAlone = describeLeftovers(withLastRefresh(waiting, lastRefresh), Infinity)
+  return { ...guest, ...waiting, leftAlone }
 }
 
 export const findPackages = async (
@@ -21,7 +26,10 @@ export const findPackages = async (
   const rehearsal =
     last && isRehearsalOf(last, guest.packages, context.clock.now()) ? last : undefined
   const wanted = rehearsal?.outcome === 'passed' ? rehearsal.packages : undefined
-  return { ...guest, rehearsal, wanted, outside: [], leftAlone: [] }
+  const others = guest.packages.filter((one) => wanted?.every((p) => !isSamePlan([p], [one])))
+  const unrehearsed = describeLeftovers({ kept: keptFor('not-chosen', others) }, Infinity)
+  const leftAlone = [...guest.leftAlone, ...unrehearsed]
+  return { ...guest, rehearsal, wanted, outside: [], leftAlone }
 }
 
 export const FOR_PACKAGES = [

@@ -147,7 +147,7 @@ export const startsNodeJob = (
   const nodes = planned.map(({ update }) => update)
   const label = nodes.map(({ node }) => node).join(', ')
   const hazards = [...new Set(planned.flatMap((one) => one.hazards))]
-  const shown = nodes.map(({ run: _, ...rest }) => rest)
+  const shown = nodes.map(({ run: _, kept: _kept, ...rest }) => rest)
   const goes = new Set([card.goes, ...planned.flatMap((one) => one.goes)].filter(Boolean))
   return {
     ...startsJob(context, 'nodeUpdate', { label, nodes }, onBehalfOf),

@@ -4,7 +4,8 @@ import { AppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { needsReboot } from '../../cluster/probes/commands/kernel.ts'
 import { newRunName } from '../../updates/detached.ts'
-import { readWaiting } from '../../updates/manager.ts'
+import { describeLeftovers, hasLeftovers } from '../../updates/leftovers.ts'
+import { readWaiting, type Waiting } from '../../updates/manager.ts'
 import type { NodeUpdate } from '../../updates/node-job.ts'
 import { countPackages, describePackage, hasKernel, whyNoUpdate } from '../../updates/packages.ts'
 import { defineActionTool, refusal, type ToolContext } from '../define-tool.ts'
@@ -25,15 +26,14 @@ type Options = { reboot: boolean; migrate: boolean }
 /** Undefined if no update waits. */
 const planNode = async (
   context: ToolContext,
-  node: string,
+  { node, packages, kept = [] }: Waiting & { node: string },
   { reboot, migrate }: Options,
 ): Promise<NodePlan | undefined> => {
   const { site } = clusterJobsOf(context)
-  const { packages } = await readWaiting(site, node, node)
   const why = whyNoUpdate(packages)
   if (why) throw refusal('state', 'conflict', `${node} is not updated: ${why}`)
   if (packages.length === 0) return undefined
-  const update: NodeUpdate = { node, packages, run: newRunName(), reboots: false, moves: [] }
+  const update: NodeUpdate = { node, packages, kept, run: newRunName(), reboots: false, moves: [] }
   const kernel = await readKernel(site, node)
   const isNeeded = (kernel && needsReboot(kernel)) || (hasKernel(packages) && !kernel?.isPinned)
   const facts: string[] = []
@@ -89,8 +89,17 @@ export const nodeUpdate = defineActionTool({
   async prepare(context, { nodes: wanted, reboot = true, migrate = false }, onBehalfOf) {
     requireOperateRole(context)
     const names = inTurn(context, wanted)
-    const all = await Promise.all(names.map((name) => planNode(context, name, { reboot, migrate })))
+    const { site } = clusterJobsOf(context)
+    const waiting = await Promise.all(
+      names.map(async (node) => ({ node, ...(await readWaiting(site, node, node)) })),
+    )
+    const withKept = waiting.filter(hasLeftovers)
+    const all = await Promise.all(waiting.map((one) => planNode(context, one, { reboot, migrate })))
     const planned = all.filter((plan) => plan !== undefined)
+    if (planned.length === 0 && withKept.length > 0) {
+      const reasons = withKept.map((one) => `On ${one.node}, ${describeLeftovers(one).join(' ')}`)
+      throw refusal('state', 'conflict', `No update can be installed. ${reasons.join(' ')}`)
+    }
     if (planned.length === 0)
       throw new AppError('conflict', `No update waits on ${names.join(', ')}.`, {
         next: 'Proxmox refreshes the package lists daily; apt update does it now.',
@@ -106,10 +115,16 @@ export const nodeUpdate = defineActionTool({
       goes: 'Updated services restart, except for Ceph and running VMs',
       stays: 'Configuration files that you have changed',
       checked: ['no package of Proxmox is removed, and the major release stays'],
-      listings: nodes.map(({ node, packages }) => ({
-        title: node,
-        lines: packages.map(describePackage),
-      })),
+      listings: [
+        ...nodes.map(({ node, packages }) => ({
+          title: node,
+          lines: packages.map(describePackage),
+        })),
+        ...withKept.map((one) => ({
+          title: `${one.node}: left alone`,
+          lines: describeLeftovers(one, Infinity),
+        })),
+      ],
     })
   },
 })

@@ -1,4 +1,5 @@
 /** Asks guests which updates wait: once a day, and anew for each run of the schedule. */
+
 import { days, hours, isWithin, minutes } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import { harmless } from '../../base/sanitize.ts'
@@ -13,6 +14,7 @@ import { readImages } from '../images/images.ts'
 import { keepWaiting, type Look, type UpdateKind } from '../looks.ts'
 import { refreshWaiting } from '../manager.ts'
 import { readNeedsReboot } from '../old-code.ts'
+import { describeBroken, mayRecover } from '../repositories.ts'
 import { covers } from './bounds.ts'
 import { coveredBy, labelOf, lackOf, readWayBack, type ScheduleServices } from './standing.ts'
 import type { Run } from './store.ts'
@@ -24,7 +26,12 @@ const RETRY_MS = minutes(20)
 export const passingFaultIn = (look: Look<UpdateKind>): string | undefined => {
   const left = look.found && 'left' in look.found ? look.found.left : []
   const passing = left.filter(({ reason }) => reason === 'registry-down' || reason === 'rate-limit')
-  return look.error ?? (passing.map(({ text }) => text).join(' ') || undefined)
+  const broken = look.found && 'packages' in look.found ? (look.found.broken ?? []) : []
+  const texts = [
+    ...passing.map(({ text }) => text),
+    ...broken.filter(mayRecover).map(describeBroken),
+  ]
+  return look.error ?? (texts.join(' ') || undefined)
 }
 
 /** If the clock was set back to before its start, no look could be new enough for it. */

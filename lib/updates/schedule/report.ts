@@ -57,10 +57,11 @@ export const summaryOf = (
   const settled = items.filter(({ is }) => is === 'settled')
   const skipped = [
     ...unchanged.map((one) => `${one.job.title}: ${textOf(one)}`),
+    ...attempts.filter((one) => !one.isRehearsal && one.result?.outcome === 'current').map(textOf),
     ...linesOf(settled, ({ reasons }) => reasons),
   ]
   const left = linesOf(open, ({ is, reasons }) =>
-    is === 'ready' ? ['its turn had not come'] : reasons,
+    is === 'ready' ? ['its turn had not come', ...reasons] : reasons,
   )
 
   const guestsIn = (vmids: readonly number[]): number => new Set(vmids).size

@@ -1,19 +1,43 @@
 /** Which updates of a guest are due, and why the others are not. */
+
 import { days, hours } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import type { JobSite } from '../../job-steps/types.ts'
+import type { LeftImage } from '../images/types.ts'
+import { describeLeftovers, type KeptPackage, keptFor } from '../leftovers.ts'
 import { type UpdateKind, waitingIn } from '../looks.ts'
+import type { Waiting } from '../manager.ts'
 import type { Package } from '../packages.ts'
+import { mayRecover } from '../repositories.ts'
 import type { UpdateServices } from '../services.ts'
+import { passingFaultIn } from './look.ts'
 import type { Bounds } from './store.ts'
 
 /** Versions are first seen by a look at the hour of the schedule, which may be some minutes late. */
 const LATE_MS = hours(1)
 
-/** `held`: clauses about the updates that are not due. */
-export type Selection = { due: Package[]; held: string[] }
+/**
+ * `held`: clauses about the updates that are not due.
+ * `needsPerson`: something stays outdated against the owner's will, and no later run changes that.
+ */
+export type Selection = { due: Package[]; held: string[]; needsPerson: boolean }
+
+const STUCK_IMAGES: LeftImage['reason'][] = ['login', 'not-found', 'project', 'shared']
+
+const isStuckFix = ({ isSecurity, reason }: KeptPackage): boolean =>
+  isSecurity === true && reason !== 'held'
+
+/** What apt keeps back, and what a schedule with these bounds never installs. */
+export const keptUnder = (
+  { manager, packages, kept = [] }: Waiting,
+  bounds: Pick<Bounds, 'packages'> | undefined,
+): KeptPackage[] => {
+  if (manager !== 'apt' || bounds?.packages !== 'security') return kept
+  const ordinary = packages.filter(({ isSecurity }) => !isSecurity)
+  return [...kept, ...keptFor('not-security', ordinary)]
+}
 
 const namesOf = (updates: readonly Package[]): string => {
   const names = updates.slice(0, 3).map(({ name }) => harmless(name, 100))
@@ -30,13 +54,19 @@ export const selectionOf = (
 ): Selection => {
   const guest = { site: site.id, vmid }
   const isSecurityOnly = kind === 'packages' && bounds.packages === 'security'
-  if (isSecurityOnly && looks.of(guest, 'packages')?.found?.manager === 'apk')
-    return { due: [], held: ['apk does not say which updates are for security'] }
+  const look = looks.of(guest, kind)
+  const packages = kind === 'packages' ? looks.of(guest, kind)?.found : undefined
+  if (isSecurityOnly && packages?.manager === 'apk')
+    return {
+      due: [],
+      held: ['apk does not say which updates are for security'],
+      needsPerson: false,
+    }
   const [due, young, tried]: [Package[], Package[], Package[]] = [[], [], []]
   const held: string[] = []
   const images = kind === 'images' ? looks.of(guest, kind)?.found : undefined
   let lastJob = 0
-  for (const update of waitingIn(looks.of(guest, kind))) {
+  for (const update of waitingIn(look)) {
     // The package manager adds the new packages that the upgrades need.
     if (!update.from || !update.to || (isSecurityOnly && !update.isSecurity)) continue
     const { seenAt = clock.now(), triedIn = null } = looks.versionOf(guest, update) ?? {}
@@ -48,12 +78,21 @@ export const selectionOf = (
     else if (clock.now() - seenAt < days(bounds.waitDays) - LATE_MS) young.push(update)
     else due.push(update)
   }
-  for (const { reason, text } of images?.left ?? []) if (reason === 'login') held.push(text)
   if (tried.length > 0)
     held.push(
       `job ${lastJob} has already tried ${namesOf(tried)}, so only you can ask for that again`,
     )
   if (young.length > 0)
     held.push(`${namesOf(young)} must first have waited ${count(bounds.waitDays, 'day')}`)
-  return { due, held }
+
+  const kept = packages ? keptUnder(packages, bounds) : []
+  const broken = (packages?.broken ?? []).filter((one) => !mayRecover(one))
+  const stuck = (images?.left ?? []).filter(({ reason }) => STUCK_IMAGES.includes(reason))
+  held.push(...describeLeftovers({ kept, broken }))
+  for (const image of images?.left ?? [])
+    if (stuck.includes(image) || image.isOutdated) held.push(image.text)
+  // It must also be named if the rest of the guest was updated.
+  const fault = look && passingFaultIn(look)
+  if (fault) held.push(fault)
+  return { due, held, needsPerson: broken.length + stuck.length > 0 || kept.some(isStuckFix) }
 }
