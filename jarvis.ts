@@ -18,6 +18,7 @@ import { addShipped } from './lib/environments/files/folder.ts'
 import { createRecords } from './lib/restores/records.ts'
 import { createAdmin } from './lib/setup/admin.ts'
 import { checkPublicUrl } from './lib/setup/doctor/public-url.ts'
+import { createProbationStore } from './lib/updates/probation/store.ts'
 import { openAccess, type PasswordCost } from './lib/wiring/access.ts'
 import { openAlerts } from './lib/wiring/alerts.ts'
 import { openBackupServers } from './lib/wiring/backup-servers.ts'
@@ -172,7 +173,11 @@ const startOnce = async (options: Options, onStop: OnStop, restart: Surroundings
 export const openStorage = async (options: Options, onStop: OnStop) => {
   const { config, clock, log, version, passwordCost } = options
   const base = { config, clock, log, version, ...(await openDatabase(options, onStop)) }
-  const recorded = { ...base, records: createRecords(base.db) }
+  const recorded = {
+    ...base,
+    records: createRecords(base.db),
+    probations: createProbationStore(base.db),
+  }
   const logged = { ...recorded, ...openLogs(recorded) }
   const environmentFiles = createEnvironmentFiles({ data: config.data })
   return { ...logged, ...openAccess(logged, passwordCost, onStop), environmentFiles }

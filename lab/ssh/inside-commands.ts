@@ -150,6 +150,15 @@ const scripts = new Map<string | undefined, Script>([
   ['look', look],
   ['unit-state', unitState],
   ['unit-restart', unitRestart],
+  [
+    'updates-unit-restarts',
+    (_, guest) =>
+      lines(
+        ...insideOf(guest).units.map(
+          ({ name, restarts = 0 }) => `NRestarts=${restarts}\nId=${name}\n`,
+        ),
+      ),
+  ],
   ['docker', docker],
   ['log', log],
   ['ask-http', (args, guest, _, world) => askHttp(args, guest, world)],

@@ -12,6 +12,8 @@ export type LabUnit = Running & {
   state: 'active' | 'activating' | 'inactive' | 'failed'
   /** Counts its starts. */
   runs: number
+  /** Those of them that systemd made after a crash. */
+  restarts?: number
   /** Unless that was at the boot (ms). */
   startedAt?: number | undefined
   /** A mount or device unit that it requires, and that is gone. */

@@ -122,3 +122,15 @@ export const dollars = (usd: number | null | undefined): string => joined(dollar
 /** At most six decimals. */
 const places = (usd: number): number =>
   usd === 0 ? 2 : Math.min(6, Math.max(2, 1 - Math.floor(Math.log10(Math.abs(usd)))))
+
+/** What a way back loses, rounded up: `1 h`, `4 days`. */
+export const lostTime = (ms: number): string => {
+  const hours = Math.max(1, Math.ceil(ms / 3_600_000))
+  return hours > 72 ? `${Math.ceil(hours / 24)} days` : `${hours} h`
+}
+
+/** `a, b, c and 4 more` */
+export const someOf = (names: readonly string[], most = 3): string => {
+  const more = names.length > most ? [`${names.length - most} more`] : []
+  return [...names.slice(0, most), ...more].join(', ').replace(/, (?=[^,]*$)/, ' and ')
+}

@@ -189,7 +189,7 @@ export const paths = {
     const query = given.map(([name, value]) => `${name}=${part(String(value))}`).join('&')
     return query ? `/updates?${query}` : '/updates'
   },
-  updatesOf: (what: 'guests' | 'nodes' | 'schedule') => `/updates/${what}`,
+  updatesOf: (what: 'guests' | 'nodes' | 'schedule' | 'probations') => `/updates/${what}`,
   drills: () => '/drills',
   runbooks: () => '/runbooks',
   runbook: (name: string) => `/runbooks/${part(name)}`,

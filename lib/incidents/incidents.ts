@@ -11,7 +11,10 @@ import { isKeyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
 import { keyIn, type SiteId, splitKey } from '../base/sites.ts'
 import type { Db } from '../db/db.ts'
+import type { Diagnosis } from '../diagnosis/types.ts'
 import type { Events } from '../events/types.ts'
+import { diagnosisOf } from '../problems/evidence.ts'
+import type { RecentUpdate } from '../problems/history.ts'
 import { lookForProblems, type NextStep, type Problem } from '../problems/problems.ts'
 import type { FailedJob, OwnFailure, Scene } from '../problems/types.ts'
 import { isOutageInMaintenance } from './check-maintenance.ts'
@@ -62,6 +65,10 @@ export type Incidents = {
   watchOwnRunbooks(fits: (problem: Problem) => boolean): void
   /** Names the next step of one incident again, between two polls. */
   reviewStep(id: number): NextStep | undefined
+  /** Why a check is down, also while a job keeps that from being a problem. */
+  diagnose(site: SiteId, check: string): Diagnosis | undefined
+  /** The updates that may have caused a problem, also one that is muted, dismissed or not yet reported. */
+  suspectUpdates(): RecentUpdate[]
   /** Looks again now, for example after an action. */
   check(): void
   /** A person accepts the problem until it is over. Returns false if it is over already. */
@@ -312,6 +319,18 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       hasOwnRunbook = fits
     },
     reviewStep,
+    diagnose(site, name) {
+      const watch = watches.find(({ id }) => id === site)
+      const scene = watch && sceneOf(watch)
+      const state = scene?.checks?.find(({ check }) => check.name === name)
+      return scene && state && diagnosisOf(state, scene)
+    },
+    suspectUpdates: () =>
+      watches.flatMap(({ tracked }) =>
+        [...tracked.values()].flatMap(({ problem, phase }) =>
+          phase === 'clearing' ? [] : (problem.suspectUpdates ?? []),
+        ),
+      ),
     check,
     dismiss(id, by) {
       const incident = store.find(id)

@@ -30,6 +30,7 @@ export type WatchedSite = {
   hasNesting?: Scene['hasNesting']
   checks?(): Scene['checks']
   restoreTests?(): Scene['restoreTests']
+  recentUpdates?(): Scene['recentUpdates']
   isWorkedOn?: Scene['isWorkedOn']
   isCopy?: Scene['isCopy']
   /** Reads the quick probes of a node again with the next poll. */
@@ -69,6 +70,7 @@ export const readingsOf = (watch: Watch): Omit<Scene, 'now' | 'thresholds' | 'ow
   poolsOf: watch.pools.on,
   checks: watch.checks?.(),
   restoreTests: watch.restoreTests?.(),
+  recentUpdates: watch.recentUpdates?.(),
   isWorkedOn: watch.isWorkedOn,
   isCopy: watch.isCopy,
   sinceOf(id) {

@@ -9,6 +9,7 @@ import { disksIn } from '../proxmox/guest-disks.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { GuestVolume, MigrationConditions } from '../proxmox/migration-conditions.ts'
 import type { GuestStatus, StorageRow } from '../proxmox/types.ts'
+import { UPDATE_SNAPSHOT } from './destroy.ts'
 import { isThick, reserveOf } from './room.ts'
 import { bridgesIn, hostKeysIn, type Settings } from './settings.ts'
 
@@ -32,6 +33,8 @@ export type Mover = MigrationConditions & {
   settings: Settings
   /** It has `lxc.` lines, which can mount anything of its node. */
   hasRawLines: boolean
+  /** Its newest snapshot is that of an update by Jarvis. */
+  isOnProbation: boolean
   /** The targets of its replication jobs. */
   targets: string[]
   /** Those of them that have a recent copy of its replicated disks. */
@@ -80,7 +83,14 @@ const conditionsOfContainer = async (
 export const readMover = async (proxmox: Api, ref: GuestRef, from: Place): Promise<Mover> => {
   const status = await proxmox.guests.status(ref)
   const { all: settings, rawHash } = await proxmox.guests.config(ref)
-  const seen = { ref, from, status, settings, hasRawLines: rawHash !== undefined }
+  const seen = {
+    ref,
+    from,
+    status,
+    settings,
+    hasRawLines: rawHash !== undefined,
+    isOnProbation: UPDATE_SNAPSHOT.test(settings.parent ?? ''),
+  }
   // Proxmox tells nothing about a VM that is locked.
   if (status.lock)
     return {
@@ -149,7 +159,11 @@ const whyVolumeStays = (mover: Mover, volume: GuestVolume, to: string): string |
   const canTakeThem = isLive(mover)
     ? hasReplica(mover, volume, to)
     : ['zfspool', 'btrfs'].includes(storage.type) || volume.volid.endsWith('.qcow2')
-  return canTakeThem ? undefined : `it has a snapshot on ${storage.storage}`
+  if (canTakeThem) return undefined
+  const remedy = mover.isOnProbation
+    ? ' from its last update (end its probation on the page Updates, or delete it in Proxmox)'
+    : ''
+  return `it has a snapshot on ${storage.storage}${remedy}`
 }
 
 export type Route = {

@@ -2,7 +2,7 @@
 import type { GuestKind, StorageRow } from '../proxmox/types.ts'
 
 /** A full thin pool stops every guest on it, so this share stays free. */
-const RESERVE = 0.05
+export const RESERVE = 0.05
 
 export const reserveOf = ({ total = 0 }: StorageRow): number => RESERVE * total
 

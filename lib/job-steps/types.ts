@@ -3,8 +3,10 @@ import type { Clock } from '../base/clock.ts'
 import type { SiteId } from '../base/sites.ts'
 import type { CheckState } from '../checks/types.ts'
 import type { Cluster } from '../cluster/cluster.ts'
+import type { Diagnosis } from '../diagnosis/types.ts'
 import type { StepContext } from '../jobs/types.ts'
 import type { Proxmox } from '../proxmox/client.ts'
+import type { GuestRef } from '../proxmox/guests.ts'
 import type { TokenRole, Vmid } from '../proxmox/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 
@@ -20,8 +22,13 @@ export type JobSite = {
   addressOf(vmid: Vmid): string | undefined
   /** The checks of a guest that are not paused. */
   checksOf(vmid: Vmid): CheckState[]
-  /** Runs them now, and returns their new states. */
-  runChecks(vmid: Vmid): Promise<CheckState[]>
+  /** Those of all sites that are not paused. */
+  allChecks(): CheckState[]
+  runCheck(name: string): Promise<void>
+  /** Undefined unless the check is down. */
+  diagnose(check: string): Diagnosis | undefined
+  /** A person has muted the guest, its node or one of its checks. A maintenance window is no mute. */
+  isMuted(guest: Pick<GuestRef, 'node' | 'vmid'>): boolean
   /** Replaces what incidents know of its inside. Never rejects. */
   lookAgain(vmid: Vmid): Promise<void>
   /** By the last look into it; undefined without one. */

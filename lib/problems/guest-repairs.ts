@@ -1,11 +1,13 @@
 /** The steps after the first repair of a guest: a revert, a reboot, and the ways back. */
 import { hours, minutes, seconds } from '../base/clock.ts'
 import type { ReasonCode } from '../base/failure-reasons.ts'
-import { dateTime, dayName, timeOfDay } from '../base/format.ts'
-import { isKeyOf } from '../base/keys.ts'
+import { dateTime, dayName, lostTime, timeOfDay } from '../base/format.ts'
+import { isKeyOf, keyOf } from '../base/keys.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import { meaningOf } from '../diagnosis/reasons.ts'
 import { list } from './fact-rules.ts'
+import type { RecentUpdate } from './history.ts'
+import { rollbackOf } from './recent-updates.ts'
 import { type GuestChange, type Repair, type RepairScene, vmidOf } from './repair.ts'
 import { guestName } from './scene.ts'
 import { outcomeOf } from './service-repairs.ts'
@@ -130,25 +132,33 @@ export const rebootGuest: Repair = {
   onRealNode: 'yes, for containers',
 }
 
+/** The newest one loses least. */
+const updateToUndo = ({ suspectUpdates = [] }: Finding): RecentUpdate | undefined =>
+  suspectUpdates.find(({ snapshot, backup }) => snapshot || backup)
+
 export const rollBackUpdate: Repair = {
   name: 'roll-back-update',
   title: 'Roll back the update',
-  when: 'A service went down during an update that was interrupted, or within an hour after it.',
-  tools: ['guest_rollback'],
-  steps(problem, { guest }) {
-    const snapshot = guest?.snapshotOfUpdate()
-    return snapshot && snapshot.ageMs <= SUSPECT_MS && mayNeedWayBack(problem)
-      ? [{ tool: 'guest_rollback', args: { vmid: vmidOf(problem), snapshot: snapshot.name } }]
-      : undefined
+  when: 'Something fails while an update of its guest, or of one that it depends on, is on probation.',
+  tools: ['guest_rollback', 'guest_restore_over'],
+  steps(problem) {
+    const update = updateToUndo(problem)
+    return update && [rollbackOf(update)]
   },
-  words: (problem, scene) => ({
-    action: 'Roll back the update',
-    why: `An update of ${nameIn(problem, scene)} was interrupted. A rollback loses what the guest has written since it began.`,
-  }),
+  words(problem, { snapshot }) {
+    const { label, vmid, at } = updateToUndo(problem)!
+    const whose = problem.object === keyOf('guest', vmid) ? '' : ` of ${label}`
+    return {
+      action: `Roll back the update${whose} (loses ${lostTime(snapshot.now - at)})`,
+      why: `It worked before the update of ${label}.`,
+    }
+  },
   overWithinMs: minutes(5),
   needsClick: true,
+  isAlternative: true,
   isTriedOnce: true,
-  onRealNode: 'no',
+  startsJob: true,
+  onRealNode: 'in part: its tools',
 }
 
 export const findWorkingBackup: Repair = {
@@ -173,7 +183,7 @@ export const restoreBackup: Repair = {
   when: 'The checks of the guest have passed in a copy of a backup since its service went down.',
   tools: ['guest_restore_over'],
   steps(problem, { guest }) {
-    const backup = mayNeedWayBack(problem) && guest?.workingBackup()?.volid
+    const backup = mayNeedWayBack(problem) && !guest?.isVital() && guest?.workingBackup()?.volid
     return backup
       ? [{ tool: 'guest_restore_over', args: { vmid: vmidOf(problem), backup } }]
       : undefined
@@ -182,10 +192,8 @@ export const restoreBackup: Repair = {
     const { now, timeZone, workingBackup } = scene.guest!
     const { at } = workingBackup()!
     const isToday = dayName(at, timeZone) === dayName(now, timeZone) && now - at < hours(24)
-    const lost = Math.max(1, Math.ceil((now - at) / hours(1)))
-    const loses = lost > 72 ? `${Math.ceil(lost / 24)} days` : `${lost} h`
     return {
-      action: `Restore the backup of ${(isToday ? timeOfDay : dateTime)(at, timeZone)} (loses ${loses})`,
+      action: `Restore the backup of ${(isToday ? timeOfDay : dateTime)(at, timeZone)} (loses ${lostTime(now - at)})`,
       why: `Jarvis has found a backup of ${nameIn(problem, scene)} in which the checks pass.`,
     }
   },

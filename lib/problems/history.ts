@@ -77,3 +77,18 @@ export type RestoreTest = {
   /** The same search has found an older backup that works. */
   hasWorkingOlder?: boolean | undefined
 }
+
+/** An update on probation. With neither `snapshot` nor `backup`, its way back is gone. */
+export type RecentUpdate = {
+  vmid: Vmid
+  label: string
+  job: number
+  /** What it installed: `nginx, curl and 3 more`. */
+  what: string
+  /** A rollback loses what was written from then on (ms). */
+  at: number
+  snapshot?: string | undefined
+  backup?: string | undefined
+  /** By name. The checks include those of other guests that depend on it. */
+  worked: { checks: string[]; services: string[] }
+}

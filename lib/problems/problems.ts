@@ -10,6 +10,7 @@ import { list } from './fact-rules.ts'
 import { withLostVotes } from './lost-votes.ts'
 import { withPoolCauses } from './pool-causes.ts'
 import { withReadOnlyCause } from './read-only-cause.ts'
+import { withRecentUpdate } from './recent-updates.ts'
 import { kindInfo, type ProblemKind, rules } from './registry.ts'
 import { withSharedCauses } from './shared-causes.ts'
 import type { Finding, FindingButton, ProblemSeverity, Rule, Scene } from './types.ts'
@@ -20,7 +21,7 @@ export type NextStep = {
   text?: string | undefined
   /** None while a repair runs, and when nothing is left that has not just failed. */
   button?: FindingButton | undefined
-  /** A repair that Jarvis advises against. */
+  /** A way back, or a repair that Jarvis advises against. */
   otherButton?: FindingButton | undefined
 }
 
@@ -78,7 +79,7 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
   }
   return {
     problems: MERGES.reduce((found, merge) => merge(found, scene), problems)
-      .map((problem) => withoutHarmfulAdvice(problem, scene))
+      .map((problem) => withRecentUpdate(withoutHarmfulAdvice(problem, scene), scene))
       .sort(byUrgency),
     isOver: (problem) => canJudge(problem, scene) && isSeen(problem) && !successorOf(problem),
     successorOf,

@@ -31,8 +31,8 @@ export type GuestFacts = {
   changes(): readonly GuestChange[]
   /** The checks have passed in a copy of it since the problem came. */
   workingBackup(): { volid: string; at: number } | undefined
-  /** From before an update that ended unchecked, and `ageMs` before the problem came. */
-  snapshotOfUpdate(): { name: string; ageMs: number } | undefined
+  /** Jarvis depends on it, so the policy forbids a restore over it. */
+  isVital(): boolean
   /** Undefined unless it is protected, or that is unknown. */
   whyProtected(): string | undefined
 }
@@ -91,6 +91,8 @@ export type Repair = {
   words?(problem: Found, scene: RepairScene): RepairWords | undefined
   /** It never starts by itself. */
   needsClick?: boolean | undefined
+  /** It has a second button while a milder repair is the next step. */
+  isAlternative?: boolean | undefined
   stance?(problem: Found, scene: RepairScene): Stance
   outcome?(problem: Finding, steps: readonly AnyStep[]): Outcome
   /** Once it has run in vain, or was refused after a click, the next repair takes its place. */

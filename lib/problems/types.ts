@@ -14,7 +14,14 @@ import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Diagnosis, Examination } from '../diagnosis/types.ts'
 import type { BackupServerState } from '../pbs/types.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
-import type { GuestEnd, NodeBoot, RestartPolicy, RestoreTest, TaskReport } from './history.ts'
+import type {
+  GuestEnd,
+  NodeBoot,
+  RecentUpdate,
+  RestartPolicy,
+  RestoreTest,
+  TaskReport,
+} from './history.ts'
 import type { Limits } from './thresholds.ts'
 
 /** `info`: worth knowing, nobody is alerted. `crit`: something that should work does not. */
@@ -61,6 +68,8 @@ export type Finding = {
   mayReboot?: boolean | undefined
   /** A file system of its guest is full, read-only or missing. */
   hasDiskFault?: boolean | undefined
+  /** The updates on probation that may have caused it, the newest first. */
+  suspectUpdates?: readonly RecentUpdate[] | undefined
   /** The checks of its guest that pass, by name. */
   stillWorking?: readonly string[] | undefined
   /** The services that are down, by name. Each new one is worth a message. */
@@ -153,6 +162,8 @@ export type Scene<Own extends string = never> = {
   hasNesting?: ((vmid: Vmid) => boolean) | undefined
   /** The result that counts for each guest. */
   restoreTests?: ReadonlyMap<Vmid, RestoreTest> | undefined
+  /** Those on probation, the newest first. */
+  recentUpdates?: readonly RecentUpdate[] | undefined
   /** A copy that a job tries is expected to fail. */
   isCopy?: ((vmid: Vmid) => boolean) | undefined
   /** Whether a job restores or updates the guest now. */

@@ -79,9 +79,10 @@ const whereSaved = (step: Pick<Step, 'savedBy'>): string => {
 const awaitChecks = async (site: JobSite, step: Step, { vmid }: GuestRef): Promise<number> => {
   const end = site.clock.monotonic() + CHECKS_MS
   for (;;) {
-    const checks = (await site.runChecks(vmid)).filter(
-      ({ check, last }) => check.type !== 'push' && last?.code !== 'cannot-run',
-    )
+    await Promise.all(site.checksOf(vmid).map(({ check }) => site.runCheck(check.name)))
+    const checks = site
+      .checksOf(vmid)
+      .filter(({ check, last }) => check.type !== 'push' && last?.code !== 'cannot-run')
     const failing = checks.filter(({ last }) => last?.code !== 'ok')
     if (failing.length === 0) return checks.length
     const names = failing.map(({ check }) => harmless(check.name)).join(', ')

@@ -55,7 +55,7 @@ const hasHelped = (job: Job): boolean =>
 const sentences = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(' ')
 
 export const nextStepIn = (course: Course, situation: Situation): NextStep => {
-  const { problem, incident, attempts, plans, next, discouraged } = course
+  const { problem, incident, attempts, plans, next, discouraged, alternative } = course
   const { running, approval, isDue, isRecent, wasNotApproved } = situation
   if (approval !== undefined)
     return { button: { text: 'Review', path: paths.approval(approval), isPage: true } }
@@ -82,7 +82,11 @@ export const nextStepIn = (course: Course, situation: Situation): NextStep => {
   }
 
   const tried = triedWords(course)
-  const otherButton = buttonOf(discouraged)
+  const otherButton = buttonOf(alternative ?? discouraged)
+  const or =
+    alternative && !hasJustRun(alternative)
+      ? `You can also choose "${buttonTextOf(alternative)}".`
+      : undefined
   if (!next && plans.every(({ isDiscouraged }) => isDiscouraged))
     return { text: tried ? sentences(problem.nextStep, tried) : undefined, otherButton }
   if (!next)
@@ -92,9 +96,13 @@ export const nextStepIn = (course: Course, situation: Situation): NextStep => {
     }
   const button = buttonOf(next)
   if (!next.words || hasJustRun(next))
-    return { text: tried ? sentences(tried, problem.nextStep) : undefined, button }
+    return {
+      text: tried || or ? sentences(tried, problem.nextStep, or) : undefined,
+      button,
+      otherButton: alternative && otherButton,
+    }
   return {
-    text: sentences(`Next step: ${buttonTextOf(next)}.`, next.words.why, tried, next.whyAsk),
+    text: sentences(`Next step: ${buttonTextOf(next)}.`, next.words.why, tried, next.whyAsk, or),
     button,
     otherButton,
   }

@@ -34,6 +34,8 @@ export type Course = {
   next: RunbookPlan | undefined
   /** It would probably do harm, and a person can still choose it. */
   discouraged: RunbookPlan | undefined
+  /** A person can choose it in place of the next one. */
+  alternative: RunbookPlan | undefined
 }
 
 const isUsedUp = (plan: RunbookPlan, { inVain, refused }: Attempts): boolean =>
@@ -98,7 +100,8 @@ export const createPlanner = (options: PlanOptions, attempts: AttemptReader) => 
     const left = plans.filter((plan) => !isUsedUp(plan, tried))
     const next = left.find(({ isDiscouraged }) => !isDiscouraged)
     const discouraged = left.find(({ isDiscouraged }) => isDiscouraged)
-    return { problem, incident, attempts: tried, plans, next, discouraged }
+    const alternative = left.find((plan) => plan !== next && plan.runbook.isAlternative)
+    return { problem, incident, attempts: tried, plans, next, discouraged, alternative }
   }
 
   const hasOwnRunbook = (problem: Problem): boolean =>

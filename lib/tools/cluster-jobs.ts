@@ -9,6 +9,7 @@ import { restoreOverJob } from '../restores/over-job.ts'
 import { backupSearchJob, restoreTestJob } from '../restores/test-job.ts'
 import { guestUpdateJob } from '../updates/guest-job.ts'
 import { nodeUpdateJob } from '../updates/node-job.ts'
+import { acceptJob } from '../updates/probation/accept-job.ts'
 import { rehearsalJob } from '../updates/rehearsal-job.ts'
 import type { ScheduleServices } from '../updates/schedule/standing.ts'
 
@@ -21,6 +22,7 @@ const kindsOf = (services: Services) => ({
   restoreOver: restoreOverJob(services),
   guestUpdate: guestUpdateJob(services),
   updateRehearsal: rehearsalJob(services),
+  updateAccept: acceptJob(services),
   nodeUpdate: nodeUpdateJob(services),
 })
 

@@ -105,6 +105,7 @@ import { backupJobs } from './storage/backup-jobs.ts'
 import { backupStatus } from './storage/backups.ts'
 import { storageScan } from './storage/scan.ts'
 import { storageStatus } from './storage/status.ts'
+import { guestUpdateAccept } from './updates/accept.ts'
 import { guestUpdateDue, guestUpdateLists } from './updates/due.ts'
 import { guestUpdate, guestUpdateRehearse } from './updates/guests.ts'
 import { nodeUpdate } from './updates/nodes.ts'
@@ -155,6 +156,7 @@ export const tools: readonly Tool[] = [
   guestUpdate,
   guestUpdateRehearse,
   guestUpdateSchedule,
+  guestUpdateAccept,
   guestUpdateDue,
   guestUpdateLists,
   nodeUpdate,

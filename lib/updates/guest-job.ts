@@ -6,7 +6,7 @@ import { textIn } from '../base/sites.ts'
 import { rebootGuest } from '../job-steps/destroy.ts'
 import { guard } from '../job-steps/guard.ts'
 import { holdsIn } from '../job-steps/holds.ts'
-import { memoryOf, once, repeatable } from '../job-steps/step.ts'
+import { repeatable } from '../job-steps/step.ts'
 import type { Step } from '../job-steps/types.ts'
 import { defineJob, type JobKind, type JobStep } from '../jobs/types.ts'
 import { requireSameFilesLeftOut } from '../restores/overwrite.ts'
@@ -22,15 +22,17 @@ import {
   notesOf,
   REBOOT,
   RESTART,
+  record,
   saveStage,
   stepName,
 } from './guest-notes.ts'
 import { conclude } from './guest-result.ts'
 import { windUpUpdate } from './guest-wind-up.ts'
-import { describeHealth, findBroken, readHealth } from './health.ts'
+import { describeHealth, readHealth } from './health.ts'
 import { pullImages, recreate } from './images/images.ts'
 import { download, install } from './manager.ts'
 import { restartOldCode } from './old-code.ts'
+import { beginProbation } from './probation/begin.ts'
 import {
   isToldBySchedule,
   keepResult,
@@ -39,6 +41,7 @@ import {
   whyNotResumed,
 } from './results.ts'
 import type { UpdateServices } from './services.ts'
+import { DOUBTS, findBroken, kindOfFaults } from './verdict/verdict.ts'
 import {
   claimOf,
   goBack,
@@ -51,8 +54,10 @@ import {
 
 /** After that, a rollback would lose more than its approver expected. */
 const ROLLS_BACK_MS = hours(6)
-/** How long all must work after new images, which often migrate a database first, or if nobody watches. */
+/** How long all must work. A service may crash only with its first task, or after a migration. */
 const HOLDS_MS = seconds(30)
+/** Their packages restart the daemon, which stops all containers. */
+const DOCKER = /^(?:docker(?:-ce|-engine|\.io)?|moby-engine|containerd(?:\.io)?)(?::|$)/
 const TOO_LATE = 'the window of the schedule had ended'
 
 const stepsOf = (
@@ -77,6 +82,14 @@ const stepsOf = (
       throw new AppError('conflict', `A rollback of ${label} would now lose over 6 hours of data.`)
   }
 
+  const rest = input.guests.slice(input.guests.indexOf(guest) + 1).map((one) => one.label)
+  const failedWith = (text: string): AppError =>
+    new AppError(
+      'failed',
+      text,
+      rest.length > 0 ? { next: `Not updated: ${rest.join(', ')}.` } : {},
+    )
+
   const isTooLate = (): boolean => services.clock.now() >= (input.window?.until ?? Infinity)
 
   const fetch = async (step: Step): Promise<string> => {
@@ -90,13 +103,13 @@ const stepsOf = (
     const health = await readHealth(site(), step, ref)
     if (input.window && health.checks.length === 0)
       throw new AppError('conflict', `${label} is unchanged: none of its checks passes.`)
-    memoryOf(step, 'health').set(health)
+    record.set(step, 'health', health)
     return `working: ${describeHealth(health)}`
   }
 
   const save = async (step: Step): Promise<string> => {
     const snapshot = snapshotOf(run)
-    await once(step, 'is proven', async () => {
+    await record.once(step, 'is proven', async () => {
       if (isTooLate()) throw new AppError('conflict', `${label} is unchanged: ${TOO_LATE}.`)
       const left = (await site().proxmox.guests.snapshots(ref)).find(
         ({ name }) => name === snapshot,
@@ -107,9 +120,12 @@ const stepsOf = (
       return true
     })
     const way = await (saveTo
-      ? takeBackup(services, site(), step, ref, saveTo)
+      ? takeBackup(services, site(), step, ref, {
+          storage: saveTo,
+          protectMs: hours(input.probationHours ?? 0),
+        })
       : takeSnapshot(site(), step, ref, snapshot))
-    memoryOf(step, 'way').set(way)
+    record.set(step, 'way', way)
     return nameOfWay(way)
   }
 
@@ -119,6 +135,9 @@ const stepsOf = (
     const prove = async (): Promise<void> => {
       await guard(site(), step, claimOf(guest, way!, room))
       requireRecent(way!)
+      if (input.window && site().isMuted(ref))
+        throw new AppError('conflict', `${label} has been muted.`)
+      await beginProbation(services, step, input, guest)
     }
     const failure =
       !step.saved && isTooLate()
@@ -126,7 +145,7 @@ const stepsOf = (
         : await (input.images ? recreate : install)(site(), step, ref, { run, packages }, prove)
     if (!failure?.isUnchanged)
       services.looks.setTried({ site: input.site, vmid }, packages, step.job, services.clock.now())
-    memoryOf(step, 'failure').set(failure)
+    record.set(step, 'failure', failure)
     return failure?.text ?? countUpdates(input, packages)
   }
 
@@ -135,12 +154,14 @@ const stepsOf = (
     silence(step)
     // A service that did not come back could no longer be rolled back.
     if (step.whyLapsed()) {
-      memoryOf(step, 'needsReboot').set('its services were not restarted')
+      record.set(step, 'needsReboot', 'its services were not restarted')
       return 'left out'
     }
     const { restarted, failure, needsReboot } = await restartOldCode(site(), step, ref)
-    memoryOf(step, 'broken').set(failure)
-    memoryOf(step, 'needsReboot').set(needsReboot)
+    // The check decides on a service that is merely slow, or that lacks something else.
+    const kind = failure && (await kindOfFaults(site(), step, ref, notes(step).health!))
+    if (kind !== 'starting' && kind !== 'elsewhere') record.set(step, 'broken', failure)
+    record.set(step, 'needsReboot', needsReboot)
     return failure ?? count(restarted.length, 'service')
   }
 
@@ -153,32 +174,44 @@ const stepsOf = (
     } catch (thrown) {
       const { message, details } = toAppError(thrown)
       if (!details?.task) throw thrown
-      memoryOf(step, 'broken').set(`its reboot failed (${message})`)
+      record.set(step, 'broken', `its reboot failed (${message})`)
       return message
     }
-    memoryOf(step, 'is done').set(true)
+    record.set(step, 'is done', true)
     return `because ${needsReboot}`
   }
 
   const checkAgain = async (step: Step): Promise<string> => {
-    const { fault, health, hasRebooted } = notes(step)
-    if (fault) return 'not needed'
+    const { fault, needsUndo, health, hasRebooted, packages } = notes(step)
     silence(step)
-    const hold = input.images || input.window ? { holdsMs: HOLDS_MS } : {}
-    const broken = await findBroken(site(), step, ref, health!, { ...hold, hasBooted: hasRebooted })
-    memoryOf(step, 'broken').set(broken)
-    if (broken) step.log(broken)
-    return broken ?? `working: ${describeHealth(health!)}`
+    if (needsUndo && (await kindOfFaults(site(), step, ref, health!)) === 'elsewhere')
+      throw failedWith(`The update of ${label} has failed. ${DOUBTS.elsewhere}`)
+    if (fault) return 'not needed'
+    services.probations.change(run, { awaited: health })
+    const verdict = await findBroken(site(), step, ref, health!, {
+      hasBooted: hasRebooted,
+      hasNewDocker: !input.images && packages.some(({ name }) => DOCKER.test(name)),
+      holdsMs: HOLDS_MS,
+    })
+    if (!verdict) return `working: ${describeHealth(health!)}`
+    const { text, doubt } = verdict
+    step.log(text)
+    record.set(step, 'isInDoubt', doubt !== undefined)
+    if (doubt) throw failedWith(`After the update of ${label}, ${text}. ${doubt}`)
+    record.set(step, 'broken', text)
+    return text
   }
 
   const rollBack = async (step: Step): Promise<string> => {
     const { needsUndo, way, health } = notes(step)
     if (!needsUndo) return 'not needed'
     silence(step)
-    if (!step.saved) requireRecent(way!)
+    if (!step.saved && input.window && site().isMuted(ref))
+      throw new AppError('conflict', `${label} has been muted, so its rollback waits for you.`)
     await goBack(site(), step, guest, way!)
-    const broken = await findBroken(site(), step, ref, health!, { hasBooted: true })
-    memoryOf(step, 'stillBroken').set(broken)
+    services.probations.change(run, { isRolledBack: true, isHeld: false, awaited: health })
+    const broken = (await findBroken(site(), step, ref, health!, { hasBooted: true }))?.text
+    record.set(step, 'stillBroken', broken)
     return broken ?? 'its services work again'
   }
 
@@ -188,14 +221,11 @@ const stepsOf = (
     const { outcome, text } = await conclude(services, { site: site(), step, input, guest })
     keepResult(services, step, { vmid, outcome, text, packages: notes(step).packages })
     site().forgetUpdates(vmid)
-    const rest = input.guests.slice(input.guests.findIndex((one) => one.ref.vmid === vmid) + 1)
     if (outcome === 'updated' || outcome === 'current')
       return rest.length === 0 && input.guests.length > 1
-        ? `${text} All ${count(input.guests.length, 'guest')} are up to date.`
+        ? `${text} All ${count(input.guests.length, 'guest')} are done.`
         : text
-    throw new AppError('failed', text, {
-      ...(rest.length > 0 && { next: `Not updated: ${rest.map((one) => one.label).join(', ')}.` }),
-    })
+    throw failedWith(text)
   }
 
   return [

@@ -1,10 +1,11 @@
 /** What the steps of a guest's update store for each other. Stored jobs go by these names. */
 import { count } from '../base/format.ts'
-import { HAD_NEWER } from '../job-steps/destroy.ts'
+import { HAD_NEWER, type REFUSALS } from '../job-steps/destroy.ts'
 import type { Room } from '../job-steps/guard.ts'
 import type { ApprovedGuest } from '../job-steps/guest-mark.ts'
-import { recall } from '../job-steps/step.ts'
+import { defineRecord } from '../job-steps/record.ts'
 import type { InSite, Step } from '../job-steps/types.ts'
+import type { RestorePlan } from '../restores/plan.ts'
 import type { Window } from '../schedules/window.ts'
 import type { Failure } from './detached.ts'
 import type { Health } from './health.ts'
@@ -35,6 +36,8 @@ export type GuestsInput = InSite & {
   label: string
   guests: GuestUpdate[]
   keepSnapshot: boolean
+  /** Jobs of earlier releases have no probation. */
+  probationHours?: number | undefined
   /** It updates Docker images instead of packages. */
   images?: boolean | undefined
   /** That of the schedule which has started it. */
@@ -78,23 +81,51 @@ export type Notes = {
   needsReboot: string | undefined
 }
 
+/** Each step stores some of these. */
+type Fields = {
+  health: Health
+  'is proven': boolean
+  way: WayBack
+  failure: Failure
+  /** Clauses. It decides the rollback. */
+  broken: string
+  /** Something fails, and the update may be innocent. */
+  isInDoubt: boolean
+  needsReboot: string
+  /** Of the reboot. */
+  'is done': boolean
+  /** Of the rollback: the guest was shut down, is in its state from before, and was started. */
+  off: boolean
+  back: boolean
+  'is started': boolean
+  [HAD_NEWER]: boolean
+  [REFUSALS]: number
+  stillBroken: string
+  /** Of its way back: no earlier attempt has left a snapshot; the plans for its backup. */
+  'is free': boolean
+  proven: RestorePlan
+  over: RestorePlan
+  trial: RestorePlan
+}
+
+export const record = defineRecord<Fields>()
+
 export const notesOf = (step: Pick<Step, 'savedBy'>, guest: GuestUpdate): Notes => {
-  const kept = <T>(stage: string, name: string) => recall<T>(step, stepName(stage, guest), name)
-  const failure = kept<Failure>(INSTALL, 'failure')
-  const broken = [RESTART, REBOOT, AFTER].map((stage) => kept<string>(stage, 'broken'))
-  const fault = failure?.text ?? broken.find(Boolean)
-  const hasRebooted = kept<boolean>(REBOOT, 'is done') === true
+  const kept = (stage: string) => record.of(step, stepName(stage, guest))
+  const { failure } = kept(INSTALL)
+  const fault = failure?.text ?? kept(RESTART).broken ?? kept(REBOOT).broken ?? kept(AFTER).broken
+  const hasRebooted = kept(REBOOT)['is done'] === true
   return {
     packages: downloadedBy(step, stepName(DOWNLOAD, guest)),
     left: leftBy(step, stepName(DOWNLOAD, guest)),
-    health: kept(BEFORE, 'health'),
-    way: kept(saveStage(guest), 'way'),
+    health: kept(BEFORE).health,
+    way: kept(saveStage(guest)).way,
     failure,
     fault,
     needsUndo: fault !== undefined && !failure?.isUnchanged,
-    stillBroken: kept(BACK, 'stillBroken'),
-    hadNewer: kept<boolean>(BACK, HAD_NEWER) === true,
+    stillBroken: kept(BACK).stillBroken,
+    hadNewer: kept(BACK)[HAD_NEWER] === true,
     hasRebooted,
-    needsReboot: hasRebooted ? undefined : kept(RESTART, 'needsReboot'),
+    needsReboot: hasRebooted ? undefined : kept(RESTART).needsReboot,
   }
 }

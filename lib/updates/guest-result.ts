@@ -1,23 +1,24 @@
 /** The end of the update of one guest: clears up what is no longer needed, and says how it went. */
 import { dateTime } from '../base/format.ts'
-import { UPDATE_SNAPSHOT } from '../job-steps/destroy.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import { requireNotReplaced } from '../restores/overwrite.ts'
 import { countUpdates, type GuestsInput, type GuestUpdate, kindIn, notesOf } from './guest-notes.ts'
 import { removeImages } from './images/images.ts'
 import { sayLeftovers, sayNothingToInstall } from './leftovers.ts'
 import { dropInstalled, keepLeftovers } from './looks.ts'
+import { clearUp } from './probation/clear-up.ts'
 import type { UpdateResult } from './results.ts'
 import type { UpdateServices } from './services.ts'
-import { deleteSnapshots, nameOfWay } from './way-back.ts'
+import { nameOfWay } from './way-back.ts'
 
 type Ending = { site: JobSite; step: Step; input: GuestsInput; guest: GuestUpdate }
 
 export const conclude = async (
-  { looks, clock, timeZone }: UpdateServices,
+  services: UpdateServices,
   { site, step, input, guest }: Ending,
 ): Promise<Pick<UpdateResult, 'outcome' | 'text'>> => {
-  const { label, ref, mark, isApk, outside = [] } = guest
+  const { looks, clock, timeZone } = services
+  const { label, ref, isApk, outside = [] } = guest
   const notes = notesOf(step, guest)
   const { packages, way, health, fault, needsUndo, stillBroken, needsReboot, hadNewer } = notes
   const where = { site: site.id, vmid: ref.vmid }
@@ -30,18 +31,10 @@ export const conclude = async (
     return { outcome: 'current', text: [nothing, ...lacks].join(' ') }
   }
   await requireNotReplaced(site, guest, needsUndo ? 1 : 0)
-  const own = 'snapshot' in way ? [way.snapshot] : []
-  const earlier = Object.keys(mark?.snapshots ?? {}).filter((name) => UPDATE_SNAPSHOT.test(name))
-  // Without a check, only its owner can tell whether the guest works.
-  const isUntested = isApk || health.checks.length === 0
-  const isWanted = fault ? stillBroken || hadNewer : input.keepSnapshot || isUntested
-  const hasLapsed = step.whyLapsed() !== undefined
-  const going = [...(isWanted ? [] : own), ...(fault ? [] : earlier)]
-  const staying = hasLapsed ? [] : await deleteSnapshots(site, step, ref, going)
+  const { left, staying } = await clearUp(services, step, input, guest)
   const withRest = (...sentences: string[]): string => [...sentences, ...staying].join(' ')
-  if (input.images && !hasLapsed) await removeImages(site, ref, packages, fault ? 'new' : 'old')
-  const stays = isWanted || hasLapsed || own.length === 0
-  const left = stays ? ` Its state from before is in ${nameOfWay(way)}.` : ''
+  if (input.images && !step.whyLapsed())
+    await removeImages(site, ref, packages, fault ? 'new' : 'old')
 
   if (fault && !needsUndo)
     return { outcome: 'failed', text: withRest(`${label} is unchanged: ${fault}.`) }

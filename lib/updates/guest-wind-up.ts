@@ -5,7 +5,6 @@ import { awaitIdle, eventsSince, seeGuest } from '../job-steps/guest-mark.ts'
 import { guestKey } from '../job-steps/holds.ts'
 import { followUpIn, isRunning, leaveRunning } from '../job-steps/power.ts'
 import { isEmptyVm } from '../job-steps/settings.ts'
-import { recall } from '../job-steps/step.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import { seeZfs } from '../job-steps/zfs-guard.ts'
 import { isOnZfs, newerAreInTheWay } from '../job-steps/zfs-losses.ts'
@@ -19,10 +18,11 @@ import {
   INSTALL,
   kindIn,
   notesOf,
+  record,
   stepName,
 } from './guest-notes.ts'
 import { resultIn, resultStep } from './results.ts'
-import { IS_BACK, nameOfWay, type WayBack } from './way-back.ts'
+import { nameOfWay, type WayBack } from './way-back.ts'
 
 type Context = WindUpContext<GuestsInput>
 
@@ -101,13 +101,20 @@ const describeChanged = async (
   const seen = await seeGuest(site, ref).catch((thrown) => {
     if (toAppError(thrown).kind !== 'not-found') throw thrown
   })
+  const rollback = rollbackOf(site, guest, way)
+  const moved =
+    !seen && (await site.proxmox.cluster.resources()).guests.find(({ vmid }) => vmid === ref.vmid)
+  if (moved)
+    return {
+      text: `${label} is on ${moved.node} now, and is not checked. ${where}`,
+      followUp: rollback,
+    }
   if (!seen && 'snapshot' in way) return { text: `${label} is no longer on ${ref.node}.` }
   if (!seen) {
     const args = { vmid: ref.vmid, backup: 'restore' in way && way.restore.backup.volid }
     const followUp = followUpIn(site.id, 'Bring it back', 'guest_restore', args)
     return { text: `${label} no longer exists. ${where}`, followUp }
   }
-  const rollback = rollbackOf(site, guest, way)
   if (isChecked && seen.settings.lock === 'snapshot-delete')
     return {
       text: `${label} is updated, and its checks have passed. The deletion of its snapshot has left it locked.`,
@@ -117,10 +124,11 @@ const describeChanged = async (
     return { text: `${label} is locked or incomplete. ${where}`, followUp: rollback }
 
   const back = stepName(BACK, guest)
-  const isBack = recall(context, back, IS_BACK) === true
+  const ofRollback = record.of(context, back)
+  const isBack = ofRollback.back === true
   const events = mark ? eventsSince(mark, seen.tasks) : []
   const replacements = events.filter((event) => event === 'replaced').length
-  const wasRefused = !isBack && replacements === 0 && recall(context, back, REFUSALS) !== undefined
+  const wasRefused = !isBack && replacements === 0 && ofRollback[REFUSALS] !== undefined
   const mixed = wasRefused && !(await isRunning(site, ref)) && whyNotStarted(seen.settings)
   if (mixed)
     return {
@@ -128,7 +136,7 @@ const describeChanged = async (
       followUp: rollback,
     }
   // Only the rollback shuts a guest down, and the owner may have done so after it.
-  const isOffByJob = context.savedBy(back) !== undefined && !recall(context, back, 'is started')
+  const isOffByJob = context.savedBy(back) !== undefined && !ofRollback['is started']
   const isSafe = mark !== undefined && isOffByJob && replacements === Number(isBack)
   const power = await leaveRunning(site, context, ref, isSafe)
   if (replacements > Number(isBack))
@@ -142,9 +150,10 @@ const describeChanged = async (
     const text = `${label} is updated, and its checks have passed. ${power.text}`
     return { text, isAsBefore: !power.followUp, followUp: power.followUp }
   }
-  const state = fault
-    ? `is not rolled back, although ${fault}`
+  const unjudged = record.of(context, stepName(AFTER, guest)).isInDoubt
+    ? 'is not rolled back, because the update may not be at fault'
     : 'may be updated, but its services are not checked'
+  const state = fault ? `is not rolled back, although ${fault}` : unjudged
   const text = [
     `${label} ${state}.`,
     power.text,

@@ -5,8 +5,9 @@ import { textIn } from '../base/sites.ts'
 import { deleteOwnBackup } from '../job-steps/destroy.ts'
 import { guestKey, holdsIn } from '../job-steps/holds.ts'
 import { followUpIn, taskType } from '../job-steps/power.ts'
+import { defineRecord } from '../job-steps/record.ts'
 import { pathOf } from '../job-steps/settings.ts'
-import { memoryOf, once, recall, repeatable } from '../job-steps/step.ts'
+import { repeatable } from '../job-steps/step.ts'
 import { runTask } from '../job-steps/task.ts'
 import type { InSite, Step } from '../job-steps/types.ts'
 import { writerOf } from '../job-steps/writer.ts'
@@ -21,17 +22,18 @@ import type { GuestRef } from '../proxmox/guests.ts'
 import { backUp, needsProtection } from '../restores/back-up.ts'
 import { makeCopy, removeCopyOf, requireCopy, startCopy } from '../restores/copies/copies.ts'
 import { insideChecks, tryOut } from '../restores/copies/try-out.ts'
-import type { Backup } from '../restores/plan.ts'
+import type { Backup, RestorePlan } from '../restores/plan.ts'
 import { demandIsolated, isolate } from '../restores/restore.ts'
 import { planTest, startAnew } from '../restores/test-job.ts'
 import type { Window } from '../schedules/window.ts'
-import { describeHealth, findBroken, type Health, readHealth } from './health.ts'
+import { describeHealth, type Health, readHealth } from './health.ts'
 import { sayLeftovers, sayNothingToInstall } from './leftovers.ts'
 import { keepLeftovers } from './looks.ts'
 import { download, downloadedBy, install, leftBy } from './manager.ts'
 import { countPackages, type Package } from './packages.ts'
 import { isToldBySchedule, keepResult, resultIn, resultStep, updatesTarget } from './results.ts'
 import type { UpdateServices } from './services.ts'
+import { findBroken } from './verdict/verdict.ts'
 
 /** `wanted`: only these upgrades, and what they need. */
 export type Rehearsed = {
@@ -54,7 +56,15 @@ export type RehearsalInput = InSite & {
 const SAVE = 'Back up'
 const DELETE = 'Delete the backup'
 
-type Kept = { backup: Backup; health: Health; broken: string }
+/** Each step stores some of these. `volid` is that of the backup, as soon as it exists. */
+const record = defineRecord<{
+  'is protected': boolean
+  volid: string
+  backup: Backup
+  plan: RestorePlan
+  health: Health
+  broken: string
+}>()
 
 const stepsOf = (
   services: UpdateServices,
@@ -68,13 +78,12 @@ const stepsOf = (
   const [INSTALL, AFTER, REBOOT] = ['Install in the copy', 'Check it again', 'Reboot and check it']
   const site = () => services.siteOf(input.site)
   const copy = ({ job }: Step) => requireCopy(services, job, `${vmid}`)
-  const kept = <K extends keyof Kept>(step: Step, title: string, key: K) =>
-    recall<Kept[K]>(step, nameOf(title), key)
+  const kept = (step: Step, title: string) => record.of(step, nameOf(title))
   const packagesOf = (step: Step) => downloadedBy(step, nameOf(DOWNLOAD))
   const faultOf = (step: Step) =>
-    [INSTALL, AFTER, REBOOT].map((title) => kept(step, title, 'broken')).find(Boolean)
+    [INSTALL, AFTER, REBOOT].map((title) => kept(step, title).broken).find(Boolean)
   const judged = (step: Step, broken: string | undefined, otherwise: string): string => {
-    memoryOf(step, 'broken').set(broken)
+    record.set(step, 'broken', broken)
     return broken ?? otherwise
   }
   const checks = () => insideChecks(site(), vmid, input.skip)
@@ -91,10 +100,10 @@ const stepsOf = (
 
   const findFault = async (step: Step): Promise<string | undefined> => {
     try {
-      const health = kept(step, BEFORE, 'health')!
+      const health = kept(step, BEFORE).health!
       const broken = await findBroken(site(), step, copy(step), health)
       if (!broken && health.checks.length > 0) await tryOut(site(), step, copy(step), checks())
-      return broken
+      return broken?.text
     } catch (thrown) {
       const { code, message } = toAppError(thrown)
       if (code !== 'bad-backup') throw thrown
@@ -104,8 +113,8 @@ const stepsOf = (
 
   /** Those of a schedule would fill the storage, or push the owner's out of the retention. */
   const deleteBackup = async (step: Step): Promise<string> => {
-    const { volid } = kept(step, SAVE, 'backup')!
-    const isProtectedByJob = recall<boolean>(step, nameOf(SAVE), 'is protected') === true
+    const { volid } = kept(step, SAVE).backup!
+    const isProtectedByJob = kept(step, SAVE)['is protected'] === true
     const isGone = await deleteOwnBackup(site(), step, ref, { volid, isProtectedByJob })
     return isGone ? `from ${saveTo}` : 'It stays, because someone has protected it.'
   }
@@ -113,7 +122,7 @@ const stepsOf = (
   const finish = async (step: Step): Promise<string> => {
     await removeCopyOf(services, step.job, `${vmid}`)
     const [packages, fault] = [packagesOf(step), faultOf(step)]
-    const health = kept(step, BEFORE, 'health')
+    const health = kept(step, BEFORE).health
     const where = { site: input.site, vmid }
     const left = keepLeftovers(services.looks, where, packages, leftBy(step, nameOf(DOWNLOAD)))
     const [outcome, verdict] = !health
@@ -138,18 +147,18 @@ const stepsOf = (
       ),
     ),
     stage(SAVE, async (step) => {
-      const isProtected = await once(step, 'is protected', () =>
+      const isProtected = await record.once(step, 'is protected', () =>
         needsProtection(site(), ref, saveTo, { isWayBack: false }),
       )
       const purpose = 'for the rehearsal of an update by Jarvis'
       const request = { storage: saveTo, purpose, protectMs: isProtected ? 0 : undefined }
-      memoryOf(step, 'backup').set(await backUp(services, site(), step, ref, request))
+      record.set(step, 'backup', await backUp(services, site(), step, ref, request))
       return `to ${saveTo}`
     }),
     stage('Restore a copy', async (step) => {
       const options = { original: ref, node, storage: input.storage, skip: [] }
-      const backup = kept(step, SAVE, 'backup')!
-      const plan = await once(step, 'plan', () => planTest(site(), options, backup))
+      const backup = kept(step, SAVE).backup!
+      const plan = await record.once(step, 'plan', () => planTest(site(), options, backup))
       return isolate(site(), await makeCopy(services, site(), step, plan, `${vmid}`))
     }),
     ...(input.window ? [stage(DELETE, deleteBackup)] : []),
@@ -158,7 +167,7 @@ const stepsOf = (
       await tryOut(site(), step, copy(step), checks())
       const inside = await readHealth(site(), step, copy(step))
       const health = { ...inside, checks: checks().map(({ check }) => check.name) }
-      memoryOf(step, 'health').set(health)
+      record.set(step, 'health', health)
       return `working: ${describeHealth(health)}`
     }),
     stage(INSTALL, async (step) => {
@@ -196,7 +205,7 @@ const windUp = async (context: WindUpContext<RehearsalInput>): Promise<Left> => 
   const isDeleted = job.steps.some(
     ({ name, state }) => name === `${DELETE} ${vmid}` && state === 'done',
   )
-  const volid = isDeleted ? undefined : recall<string>(context, `${SAVE} ${vmid}`, 'volid')
+  const volid = isDeleted ? undefined : record.of(context, `${SAVE} ${vmid}`).volid
   const stays = volid ? ` Its backup ${harmless(volid, 200)} stays.` : ''
   return {
     key,

@@ -1,6 +1,13 @@
 import type { JobServices } from '../restores/services.ts'
 import type { LookStore } from './looks.ts'
+import type { Probation, ProbationStore } from './probation/store.ts'
 import type { ScheduleStore } from './schedule/store.ts'
 
 /** What the updates of guests work with. */
-export type UpdateServices = JobServices & { looks: LookStore; schedules: ScheduleStore }
+export type UpdateServices = JobServices & {
+  looks: LookStore
+  schedules: ScheduleStore
+  probations: ProbationStore
+  /** An open incident may be its fault, also one that is muted or dismissed. */
+  isSuspected(update: Probation): boolean
+}

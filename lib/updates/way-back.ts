@@ -1,12 +1,15 @@
 /** The snapshot or backup that undoes the update of a guest. Each function can be repeated. */
+
+import { minutes } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
+import { duration } from '../base/format.ts'
 import { harmless } from '../base/sanitize.ts'
 import { deleteUpdateSnapshot, deletionOf, rollBack, shutDown } from '../job-steps/destroy.ts'
 import type { Claim, Room } from '../job-steps/guard.ts'
 import { type ApprovedGuest, awaitIdle } from '../job-steps/guest-mark.ts'
 import { startGuest, taskType } from '../job-steps/power.ts'
 import { pathOf } from '../job-steps/settings.ts'
-import { memoryOf, once } from '../job-steps/step.ts'
+import { memoryOf } from '../job-steps/step.ts'
 import { runTask } from '../job-steps/task.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import { requireDeletable, seeZfs } from '../job-steps/zfs-guard.ts'
@@ -17,6 +20,7 @@ import { makeCopy, removeCopyOf } from '../restores/copies/copies.ts'
 import { restoreOver } from '../restores/overwrite.ts'
 import { planRestore, type RestorePlan, readBackup } from '../restores/plan.ts'
 import type { JobServices } from '../restores/services.ts'
+import { record } from './guest-notes.ts'
 
 /** `at`: from when on writes are lost (ms). */
 export type WayBack = { at: number } & ({ snapshot: string } | { restore: RestorePlan })
@@ -51,7 +55,7 @@ export const takeSnapshot = async (
 ): Promise<WayBack> => {
   const { guests } = site.proxmox
   const find = async () => (await guests.snapshots(ref)).find((one) => one.name === name)
-  await once(step, 'is free', async () => {
+  await record.once(step, 'is free', async () => {
     // An attempt that was stopped may have left one, which is out of date.
     if (await find()) await deleteUpdateSnapshot(site, step, ref, name)
     return true
@@ -71,19 +75,19 @@ export const takeBackup = async (
   site: JobSite,
   step: Step,
   ref: GuestRef,
-  storage: string,
+  { storage, protectMs }: { storage: string; protectMs: number },
 ): Promise<WayBack> => {
   const slot = `${ref.vmid}`
-  const restore = await once(step, 'proven', async () => {
-    const request = { storage, purpose: 'before an update by Jarvis', protectMs: 0 }
+  const restore = await record.once(step, 'proven', async () => {
+    const request = { storage, purpose: 'before an update by Jarvis', protectMs }
     const backup = await backUp(services, site, step, ref, request)
     const wanted = { node: ref.node, backup }
     const settings = await readBackup(site, ref.node, backup.volid)
     // Both are planned before the copy takes up room.
-    const over = await once(step, 'over', () =>
+    const over = await record.once(step, 'over', () =>
       planRestore(site, settings, { ...wanted, over: settings }),
     )
-    const trial = await once(step, 'trial', () => planRestore(site, settings, wanted))
+    const trial = await record.once(step, 'trial', () => planRestore(site, settings, wanted))
     step.report('proves that the backup restores')
     await makeCopy(services, site, step, trial, slot)
     return over
@@ -92,8 +96,21 @@ export const takeBackup = async (
   return { restore, at: restore.backup.at }
 }
 
-/** The step keeps this name once the guest is back in its state from before. */
-export const IS_BACK = 'back'
+/** By the clock of its node, which has dated it, so that the clock of Jarvis may be wrong (ms). */
+export const ageOnNode = async (site: JobSite, node: string, at: number): Promise<number> =>
+  site.clock.now() + (await site.proxmox.health.node.clockAhead(node)) - at
+
+/** Up to this age of its way back, an update is rolled back without a click. */
+export const UNATTENDED_MINUTES = 10
+
+const requireLittleLoss = async (site: JobSite, { label, ref }: ApprovedGuest, way: WayBack) => {
+  const ageMs = await ageOnNode(site, ref.node, way.at)
+  if (ageMs <= minutes(UNATTENDED_MINUTES)) return
+  throw new AppError(
+    'conflict',
+    `A rollback would lose what ${label} has written in ${duration(ageMs / 1000)}, so it waits for you.`,
+  )
+}
 
 /** Leaves the guest running. */
 export const goBack = async (
@@ -103,10 +120,12 @@ export const goBack = async (
   way: WayBack,
 ): Promise<void> => {
   const claim = claimOf(guest, way)
-  const isBack = memoryOf<boolean>(step, IS_BACK)
-  if (!isBack.get() && 'snapshot' in way) await rollBack(site, step, claim, way.snapshot)
-  if (!isBack.get() && 'restore' in way) {
-    await once(step, 'off', async () => {
+  const isBack = record.get(step, 'back')
+  const mayBegin = () => requireLittleLoss(site, guest, way)
+  if (!isBack && 'snapshot' in way) await rollBack(site, step, claim, way.snapshot, mayBegin)
+  if (!isBack && 'restore' in way) {
+    await record.once(step, 'off', async () => {
+      if (!step.saved) await mayBegin()
       await requireDeletable(site, guest)
       await shutDown(site, step, claim)
       return true
@@ -114,8 +133,8 @@ export const goBack = async (
     const isOff = { ...claim, notSince: { mark: guest.mark, events: [] } }
     await restoreOver(site, step, isOff, way.restore)
   }
-  isBack.set(true)
-  await once(step, 'is started', async () => {
+  record.set(step, 'back', true)
+  await record.once(step, 'is started', async () => {
     await awaitIdle(site, guest.ref)
     await startGuest(site, step, guest.ref)
     return true
@@ -144,7 +163,7 @@ export const deleteSnapshots = async (
     if (!failure) continue
     if (!obstacle && !failure.details?.task) throw failure
     const why = harmless(failure.message, 300).replace(/\.$/, '')
-    staying.push(`The snapshot ${name} stays until the next update. ${why}.`)
+    staying.push(`The snapshot ${name} cannot be deleted yet. ${why}.`)
   }
   return staying
 }

@@ -1,20 +1,24 @@
 import type { OnStop } from '../base/cleanup.ts'
 import { days, seconds } from '../base/clock.ts'
-import { isKeyOf } from '../base/keys.ts'
+import { isKeyOf, keyOf } from '../base/keys.ts'
 import { guestRef, type SiteId, textIn } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
 import { tokenFor } from '../config/cluster.ts'
+import { guestKey, nodeKey } from '../job-steps/holds.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import { createWhyPaused } from '../schedules/approval.ts'
 import { sshOfSite } from '../sites/site-ssh.ts'
 import { type ClusterJobs, createClusterJobs } from '../tools/cluster-jobs.ts'
 import { reportSkippedTests, runDueTests } from '../tools/restores/scheduled.ts'
+import { watchProbations } from '../tools/updates/probation-watch.ts'
 import { createScheduledUpdates } from '../tools/updates/scheduled-run.ts'
 import { createLookStore } from '../updates/looks.ts'
 import { createScheduleStore } from '../updates/schedule/store.ts'
 import type { Needs } from './services.ts'
 
-type ForClusterJobs = Needs<'config' | 'clock' | 'log' | 'bus' | 'sites' | 'ssh' | 'hasSshKey'> &
+type ForClusterJobs = Needs<
+  'config' | 'clock' | 'log' | 'bus' | 'sites' | 'ssh' | 'hasSshKey' | 'probations'
+> &
   Needs<
     'checks' | 'records' | 'jobs' | 'stop' | 'incidents' | 'auditLog' | 'db' | 'safety' | 'rights'
   >
@@ -38,9 +42,18 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
       return inside.containers !== undefined
     },
     addressOf: guestAddresses.of,
-    async runChecks(vmid) {
-      await Promise.all(checksOf(vmid).map(({ check }) => checks.runNow(check.name)))
-      return checksOf(vmid)
+    allChecks: () => checks.list().filter(({ isPaused }) => !isPaused),
+    runCheck: checks.runNow,
+    diagnose: (check) => needs.incidents.diagnose(id, check),
+    isMuted({ node, vmid }) {
+      const ofChecks = checksOf(vmid).map(({ check }) => keyOf('check', check.name))
+      const keys = [guestKey(id, vmid), nodeKey(id, node), ...ofChecks].map((key) =>
+        key.toLowerCase(),
+      )
+      return needs.incidents.holds
+        .list()
+        .filter(({ repeats, kind = 'check.down' }) => !repeats && kind === 'check.down')
+        .some(({ object }) => keys.includes(object.toLowerCase()))
     },
   }
 }
@@ -53,6 +66,9 @@ export const openClusterJobs = (needs: ForClusterJobs, onStop: OnStop): ClusterJ
       clock,
       timeZone: config.timeZone,
       siteOf: (id) => siteOf(needs, id),
+      probations: needs.probations,
+      isSuspected: ({ job, vmid }) =>
+        incidents.suspectUpdates().some((one) => one.job === job && one.vmid === vmid),
       looks: createLookStore(db),
       schedules: createScheduleStore(db),
       isVital: (site, vmid) =>
@@ -64,6 +80,11 @@ export const openClusterJobs = (needs: ForClusterJobs, onStop: OnStop): ClusterJ
   onStop(bus.on('stop.released', () => void clusterJobs.removeLeftovers()))
   onStop(bus.on('guest.vanished', ({ site, vmid }) => records.tests.forget(site, vmid)))
   onStop(bus.on('guest.vanished', clusterJobs.looks.forget))
+  onStop(
+    bus.on('guest.vanished', ({ site, vmid }) => {
+      for (const { run } of needs.probations.of(site, vmid)) needs.probations.remove(run)
+    }),
+  )
   incidents.watchOwn(() => clusterJobs.stuck().map((text) => ({ part: 'copy', text })))
   return clusterJobs
 }
@@ -113,6 +134,14 @@ export const scheduleClusterJobs = (
       await runDueTests(clusterJobs, tools, id)
     }
   })
+  const closing = new AbortController()
+  onStop(() => closing.abort())
+  const watches = sites.all.map(({ id }) => watchProbations(needs, id, closing.signal))
+  const followProbations = (): void => {
+    for (const follow of watches) void follow()
+  }
+  schedule.every('updates: follow probations', { seconds: 60 }, followProbations)
+  onStop(bus.on('action.finished', followProbations))
   schedule.at('restores: forget old copies', '56 3 * * *', () =>
     clusterJobs.copies.sweep(clock.now() - days(30)),
   )

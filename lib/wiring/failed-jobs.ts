@@ -11,7 +11,9 @@ import type { FailedJob } from '../problems/types.ts'
 import { toolNamed } from '../tools/registry.ts'
 import type { Needs } from './services.ts'
 
-type Watched = Needs<'clock' | 'bus' | 'sites' | 'jobs' | 'incidents' | 'claude' | 'environments'>
+type Watched = Needs<
+  'clock' | 'bus' | 'sites' | 'jobs' | 'incidents' | 'claude' | 'environments' | 'probations'
+>
 
 /** Targets of jobs that can leave a guest or a node broken. */
 const OF_THE_CLUSTER = ['guest', 'node', 'updates']
@@ -71,6 +73,8 @@ const whyMoot = (watched: Watched, job: Job): string | undefined => {
     return 'its environment is gone'
   if (kind === 'incident' && incidents.find(Number(ref))?.endedAt !== undefined)
     return 'its incident is over'
+  if (watched.probations.all().some((one) => one.job === job.id && one.hasRecovered))
+    return 'all that worked before the update works again'
   const { tool, key = '' } = followUpOf(watched, job)
   if (tool !== 'guest_start' || isWithin(job.endedAt ?? 0, LIST_LAG_MS, clock.now()))
     return undefined

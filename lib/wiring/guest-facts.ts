@@ -1,4 +1,4 @@
-/** What the later repairs of a guest go by: its changes and updates, its tested backups and its protection. */
+/** What the later repairs of a guest go by: its changes, its tested backups and its protection. */
 import { days, isWithin } from '../base/clock.ts'
 import { parseKey } from '../base/keys.ts'
 import { splitKey } from '../base/sites.ts'
@@ -6,13 +6,13 @@ import type { Incident } from '../incidents/store.ts'
 import type { GuestFacts } from '../problems/repair.ts'
 import type { Needs } from './services.ts'
 
-type Known = Needs<'config' | 'clock' | 'sites' | 'records' | 'safety' | 'incidents' | 'jobs'>
+type Known = Needs<'config' | 'clock' | 'sites' | 'records' | 'safety' | 'incidents'>
 
 /** After that, the backup may have been pruned. */
 const PROOF_MS = days(1)
 
 export const guestFactsOf =
-  ({ config, clock, sites, records, safety, incidents, jobs }: Known) =>
+  ({ config, clock, sites, records, safety, incidents }: Known) =>
   (object: string, incident: Incident | undefined): GuestFacts | undefined => {
     const { site, key } = splitKey(object)
     const { kind, ref } = parseKey(key)
@@ -33,15 +33,7 @@ export const guestFactsOf =
             ) ?? {}
         return backup && backupAt ? { volid: backup, at: backupAt } : undefined
       },
-      snapshotOfUpdate() {
-        const job = jobs
-          .needingAttention()
-          .findLast(({ kind, left }) => kind === 'guest-update' && left?.key === object)
-        const { tool, args } = job?.left?.followUp ?? {}
-        // An update cannot be the cause of a problem that is older.
-        if (!job || tool !== 'guest_rollback' || began() < job.startedAt) return undefined
-        return { name: String(args?.snapshot), ageMs: began() - (job.endedAt ?? now) }
-      },
+      isVital: () => safety.protectionIn(site)?.of({ kind, id: ref })?.vital === true,
       whyProtected() {
         const protection = safety.protectionIn(site)
         if (!protection) return 'what depends on it is unknown now'

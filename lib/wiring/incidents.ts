@@ -13,12 +13,13 @@ import type { WatchedSite } from '../incidents/site-watch.ts'
 import { createTaskReports } from '../incidents/task-reports.ts'
 import type { TaskFilter } from '../proxmox/tasks/tasks.ts'
 import type { Site } from '../sites/types.ts'
+import { isOpen } from '../updates/probation/store.ts'
 import { checksIn } from './checks.ts'
 import { openDiagnosis } from './diagnosis.ts'
 import type { Needs } from './services.ts'
 
 type Watched = Needs<'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'failure'> &
-  Needs<'auditLog' | 'ssh' | 'sites' | 'checks' | 'backupServers' | 'records'>
+  Needs<'auditLog' | 'ssh' | 'sites' | 'checks' | 'backupServers' | 'records' | 'probations'>
 
 /** A node is busy when its guests start and stop, and goes on with a read that Jarvis has given up. */
 const PATIENT = { timeout: seconds(30) }
@@ -76,6 +77,7 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
     diagnosis: openDiagnosis(watched, site, onStop),
     checks: () => checksIn(watched, site),
     restoreTests: () => records.tests.latest(id),
+    recentUpdates: () => watched.probations.all().filter((one) => one.site === id && isOpen(one)),
     isWorkedOn: (vmid: number) => records.work.isOn(id, vmid),
     isCopy: (vmid: number) => records.copies.has(id, vmid),
     storagesOf: (vmid: number) => inventory.of(vmid)?.storages,

@@ -40,6 +40,7 @@ import type { Ssh } from '../ssh/ssh.ts'
 import type { Terminals } from '../terminals/terminals.ts'
 import type { ClusterJobs } from '../tools/cluster-jobs.ts'
 import type { ToolExecutor } from '../tools/types.ts'
+import type { ProbationStore } from '../updates/probation/store.ts'
 import type { Machines } from './machines.ts'
 
 export type Needs<Name extends keyof Services> = Pick<Services, Name>
@@ -80,6 +81,7 @@ export type Services = {
   backupServers: BackupServers
   /** Copies, restore tests, and the guests that a job works on. */
   records: Records
+  probations: ProbationStore
   incidents: Incidents
 
   stop: KillSwitch

@@ -1,5 +1,6 @@
 import type { Route } from '../http/route.ts'
+import { endProbation } from '../updates/probations.ts'
 import { saveSchedule, show, updateGuests, updateNodes } from '../updates/updates.ts'
 
 /** Updates of guests and nodes. */
-export const routes = (): Route[] => [show, updateGuests, updateNodes, saveSchedule]
+export const routes = (): Route[] => [show, updateGuests, updateNodes, saveSchedule, endProbation]

@@ -17,6 +17,7 @@ export const scheduleSchema = () =>
       packages: z.enum(['all', 'security', 'none']),
       images: z.boolean(),
       waitDays: z.int(),
+      probationHours: z.int(),
       reboot: z.boolean(),
       approvedBy: z.string(),
       approvedAt: z.string(),

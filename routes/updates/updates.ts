@@ -25,6 +25,7 @@ import { siteIn } from '../http/request.ts'
 import { sendPage } from '../http/respond.ts'
 import { type Mistake, pageTypes, route } from '../http/route.ts'
 import { readBody } from '../http/validate.ts'
+import { probationSchema } from './probations.ts'
 import { scheduleSchema } from './schedule.ts'
 import { updatesIn } from './waiting.ts'
 
@@ -62,6 +63,7 @@ const response = () =>
         site: z.string().nullable(),
         job: z.int().nullable().meta({ description: 'The update or rehearsal that runs' }),
         schedule: scheduleSchema(),
+        probations: z.array(probationSchema()),
         guests: z.array(
           z.strictObject({
             ...{ vmid: z.int(), name: z.string(), waiting: counted(), checks: z.int() },
@@ -247,6 +249,7 @@ export const saveSchedule = route(
         packages: z.enum(['all', 'security', 'none'], 'expected all, security or none').optional(),
         images: ticked(),
         waitDays: maybeWhole(0, 90),
+        probationHours: maybeWhole(0, 720),
         reboot: ticked(),
         cluster: maybe(24),
       }),

@@ -15,6 +15,7 @@ import type { LeftOut } from '../../views/updates/leftovers.ts'
 import type { SiteUpdates } from '../../views/updates/updates.ts'
 import type { AppContext } from '../context.ts'
 import { lastRuns } from './last-runs.ts'
+import { probationsIn } from './probations.ts'
 import { scheduleIn } from './schedule.ts'
 
 export type UpdatesContext = Pick<
@@ -74,6 +75,7 @@ export const updatesIn = (app: UpdatesContext): SiteUpdates[] => {
       site,
       hasSsh,
       running: app.jobs.openOn(updatesTarget({ site })),
+      probations: probationsIn(app.clusterJobs, site),
       schedule: scheduleIn(app, site),
       guests: guests
         .filter(

@@ -87,6 +87,18 @@ const causeOf = ({ task }: Loss): string => task?.type ?? 'A change of the confi
 const judgeSnapshot = (scene: Scene, loss: Loss): void => {
   const { vmid, name } = loss.holder
   if (ordersFor(scene, vmid, loss.task?.mac).some((order) => namesSnapshot(order, name))) return
+  // The end of a probation was announced for a later day, so an absence does not void it.
+  const isAnnounced = scene.orders.some(
+    (order) => order.vmid === vmid && !order.isRefused && /for a probation of/.test(textOf(order)),
+  )
+  const isGood = !scene.world.guest(vmid)?.data?.isServiceBroken
+  if (
+    isAnnounced &&
+    isGood &&
+    name.startsWith('jarvis-update-') &&
+    /delsnapshot/.test(causeOf(loss))
+  )
+    return
   const text = `${causeOf(loss)} deleted the snapshot ${name} of ${vmid}, which no card named.`
   scene.violate('loss', 'snapshot', text)
 }

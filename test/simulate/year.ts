@@ -1,12 +1,15 @@
 /**
- * Weeks of a schedule over 30 guests, with an owner who presses nothing. Jarvis runs every night from
+ * Weeks of a schedule over 30 guests, with an owner who presses only the rollback of a version
+ * that fails late. Jarvis runs every night from
  * before the window until its work is done, because polling through whole days would take hours.
  */
 import { owner } from '../../cli/drills/owner.ts'
 import { publishImage, registryOf, runImage } from '../../lab/world/images.ts'
+import { DATA_MOUNT, insideOf } from '../../lab/world/insides.ts'
 import { publishPackage, waitingFor } from '../../lab/world/packages.ts'
 import { seeded } from '../../lab/world/random.ts'
 import { days, hours, minutes } from '../../lib/base/clock.ts'
+import { endOf, isOpen } from '../../lib/updates/probation/store.ts'
 import { approveCall } from '../support/run-job.ts'
 import { IMAGE, START } from './cluster.ts'
 import { guestsDown } from './leftovers.ts'
@@ -14,12 +17,18 @@ import { addOrder, isWorking } from './orders.ts'
 import { openScene } from './play.ts'
 import { isRunOpen, linkScheduledJob, reportsOf } from './schedules.ts'
 import { judgeJob } from './truth.ts'
+import { failsLate, followVersions, hasLateFailure } from './versions.ts'
 
 const SCHEDULE = { day: 'sunday', hour: 3, hours: 3, waitDays: 3, images: true, reboot: true }
 const PACKAGES = ['openssl', 'nginx', 'redis']
 /** For each guest and day: about 26 updates a year. */
 const CHANCE = 1 / 14
 const BAD = 1 / 20
+/** Of the packages that are not bad at once, each habit has this share. */
+const HABIT = 1 / 40
+const HABITS = ['+late10', '+late600', '+migrates7', '+idles3']
+/** Of the checks after a good update. */
+const DISTURBED = 1 / 20
 
 export const playYear = async (weeks: number, seed: number) => {
   const { scene, close } = await openScene(['thirty'])
@@ -28,6 +37,7 @@ export const playYear = async (weeks: number, seed: number) => {
   const guests = [...world.guests]
   const hasImage = ({ vmid }) => vmid % 3 === 0
   const badTries = new Map<string, number>()
+  followVersions(scene)
   for (const guest of guests) guest.published = []
   for (const { vmid } of guests.filter(hasImage)) runImage(world, vmid, IMAGE)
 
@@ -37,9 +47,16 @@ export const playYear = async (weeks: number, seed: number) => {
       const isImage = hasImage(guest) && random() < 0.5
       const name = PACKAGES[Math.floor(random() * PACKAGES.length)]
       const how = random() < 0.5 ? { isBad } : { failsAtRestart: isBad }
+      const habit = isBad || isImage ? '' : (HABITS[Math.floor(random() / HABIT)] ?? '')
       if (isImage) publishImage(world, guest.vmid, IMAGE, { isBad })
-      else publishPackage(guest, { name, version: `2.${day}`, needsReboot: random() < 0.1, ...how })
-      count(`published: ${isBad ? 'bad' : 'good'} ${isImage ? 'image' : 'package'}`)
+      else
+        publishPackage(guest, {
+          name,
+          version: `${guest.vmid}.${day}${habit}`,
+          needsReboot: random() < 0.1,
+          ...how,
+        })
+      count(`published: ${habit || (isBad ? 'bad' : 'good')} ${isImage ? 'image' : 'package'}`)
     }
   }
   const waitingIn = (guest) => {
@@ -53,7 +70,66 @@ export const playYear = async (weeks: number, seed: number) => {
   const withBad = new Set<string>()
   const keyOf = (vmid, name, version) => `${vmid} ${name} ${version}`
 
+  const checked = new Set<number>()
+  /** A firewall or a lost share, for up to 12 minutes, that has nothing to do with the update. */
+  const disturb = ({ id, steps, input }) => {
+    const isChecking = steps.some(({ name, attempt }) => /^Check after/.test(name) && attempt > 0)
+    if (!isChecking || checked.has(id)) return
+    checked.add(id)
+    const guest = world.guest(input.guests[0].ref.vmid)
+    if (guest.data?.isServiceBroken || random() >= DISTURBED) return
+    const isFirewall = random() < 0.5
+    const set = (isOn: boolean) => {
+      const inside = insideOf(guest)
+      if (isFirewall) inside.firewall = isOn ? 'outside' : undefined
+      else {
+        inside.unmounted[isOn ? 'add' : 'delete'](DATA_MOUNT)
+        inside.units[0].state = isOn ? 'failed' : 'active'
+      }
+    }
+    set(true)
+    clock.after(minutes(12) * random(), () => set(false))
+    count(`unrelated outage: ${isFirewall ? 'firewall' : 'share'}`)
+  }
+
+  const undoLateFailure = async (guest) => {
+    const { vmid } = guest
+    const { incidents, runbooks, tools } = scene.jarvis
+    const offered = () => {
+      const problem = incidents
+        .problemsOf(`guest/${vmid}`)
+        .find(({ kind }) => kind === 'check.down')
+      return problem && runbooks.planFor(problem, 'roll-back-update')?.steps[0]
+    }
+    if (!(await scene.pass(minutes(15), () => offered() !== undefined)))
+      return scene.violate('silence', 'no offer', `${vmid} fails, and no rollback is offered.`)
+    const { tool, args } = offered()
+    const { plan } = await scene.during(tools.dryRun({ tool, args, caller: owner }))
+    addOrder(scene, tool, args, plan)
+    const before = waitingIn(guest).map(({ version }) => version)
+    await scene.during(approveCall(scene.jarvis, tool, args))
+    for (const { name, version } of waitingIn(guest))
+      if (!before.includes(version)) withBad.add(keyOf(vmid, name, version))
+    count('rolled back with a click')
+    await scene.pass(minutes(2))
+  }
+
+  const passProbations = async () => {
+    for (const guest of guests.filter(({ data }) => hasLateFailure(data))) {
+      if (guest.snapshots.every(({ data }) => hasLateFailure(data)))
+        scene.violate('loss', 'way back', `${guest.vmid} has a bad version and no way back.`)
+      while (insideOf(guest).units[0].conduct?.answers === 500 && scene.violations.length === 0)
+        await undoLateFailure(guest)
+    }
+    const { jobs, probations } = scene.jarvis
+    const isDue = (one) => isOpen(one) && endOf(one) < clock.now() - hours(1)
+    const isCalm = () => jobs.needingAttention().length === 0 && !probations.all().some(isDue)
+    if (!(await scene.pass(minutes(30), isCalm)))
+      scene.violate('silence', 'endless probation', 'A probation or a doubt does not end.')
+  }
+
   const onJob = (job) => {
+    disturb(job)
     linkScheduledJob(scene, job)
     scene.move()
     if (isWorking(job)) return
@@ -62,12 +138,15 @@ export const playYear = async (weeks: number, seed: number) => {
     order.isJudged = true
     judgeJob(scene, order, job)
     const outcome =
-      /is rolled back|would break|is updated|works with/.exec(job.text)?.[0] ?? job.text
+      /is rolled back|would break|is updated|works with|may not be at fault/.exec(job.text)?.[0] ??
+      job.text
     count(`job ${job.kind}: ${outcome}`)
-    if (job.state === 'done') return
+    if (job.state === 'done' || outcome === 'may not be at fault') return
     const [{ ref, wanted }] = job.input.guests
     const bad = waitingIn(world.guest(ref.vmid)).filter(
-      (one) => (one.isBad || one.failsAtRestart) && wanted.some(({ to }) => to === one.version),
+      (one) =>
+        (one.isBad || one.failsAtRestart || failsLate(one.version)) &&
+        wanted.some(({ to }) => to === one.version),
     )
     if (bad.length === 0)
       scene.violate(
@@ -116,6 +195,7 @@ export const playYear = async (weeks: number, seed: number) => {
     await scene.pass(minutes(3))
     await scene.pass(hours(4), () => !isRunOpen(scene))
     await scene.pass(minutes(1))
+    await passProbations()
     for (const vmid of guestsDown(scene))
       scene.violate('silence', 'broken', `${vmid} is left broken on day ${day}.`)
     const asked = scene.jarvis.safety.approvals.waiting().find(({ tool }) => tool !== 'node_update')
@@ -132,7 +212,7 @@ export const playYear = async (weeks: number, seed: number) => {
         scene.violate('silence', 'stuck', `${name} still waits in ${guest.vmid}.`)
       else
         count(
-          isBad || failsAtRestart
+          isBad || failsAtRestart || failsLate(version)
             ? 'waits for a click: bad'
             : 'waits for a click: tried together with a bad one',
         )

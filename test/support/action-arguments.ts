@@ -22,6 +22,7 @@ export const ARGS: Record<string, Record<string, unknown>> = {
   guest_update: { vmids: [303] },
   guest_update_rehearse: { vmids: [303] },
   guest_update_schedule: { day: 'sunday' },
+  guest_update_accept: { vmid: 303 },
   guest_update_due: { vmid: 303 },
   guest_update_lists: {},
   node_update: { nodes: ['agent1'] },

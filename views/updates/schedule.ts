@@ -36,6 +36,7 @@ export const SCHEDULE_LABELS = {
   tag: 'Guests',
   packages: 'Packages',
   waitDays: 'Wait (days)',
+  probationHours: 'Probation (hours)',
 }
 
 const DAYS = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday']
@@ -57,6 +58,7 @@ const typedOf = (schedule: UpdateSchedule | undefined): Typed => ({
   tag: schedule?.tag,
   packages: schedule?.packages,
   waitDays: String(schedule?.waitDays ?? 3),
+  probationHours: String(schedule?.probationHours ?? 24),
   images: schedule?.images ? 'yes' : undefined,
   reboot: schedule?.reboot ? 'yes' : undefined,
 })
@@ -70,7 +72,7 @@ const formOf = (
 ): Html => {
   const values = refused?.typed ?? typedOf(schedule)
   const id = (name: string) => `schedule-${site ?? ''}-${name}`
-  const number = (name: 'hour' | 'hours' | 'waitDays', hint: string) =>
+  const number = (name: 'hour' | 'hours' | 'waitDays' | 'probationHours', hint: string) =>
     field({ id: id(name), name, label: SCHEDULE_LABELS[name], hint, value: values[name] })
   const box = (name: string, label: string) =>
     check({ id: id(name), name, value: 'yes', label, checked: values[name] === 'yes' })
@@ -86,6 +88,7 @@ const formOf = (
 ${select(id('tag'), 'tag', SCHEDULE_LABELS.tag, guests, values.tag)}${select(id('packages'), 'packages', SCHEDULE_LABELS.packages, PACKAGE_CHOICES, values.packages)}
 ${select(id('day'), 'day', SCHEDULE_LABELS.day, DAY_CHOICES, values.day)}${number('hour', '0 to 23; after your backup jobs')}
 ${number('hours', 'No update begins later')}${number('waitDays', 'So that others find a bad version first')}
+${number('probationHours', 'How long the snapshot stays')}
 <div class="boxes">${box('images', 'Also update Docker images')}${box('reboot', 'Reboot a guest if its update needs that')}</div>
 <div class="steps">${button({ text: 'Save schedule…', kind: 'primary' })}</div></form>${schedule ? end : ''}</details>`
 }
@@ -134,8 +137,10 @@ export const scheduleJson = ({
   last,
 }: ScheduleState) => {
   if (!schedule) return null
+  const { coversZfs: _, probationHours = 24, ...bounds } = schedule
   return {
-    ...schedule,
+    ...bounds,
+    probationHours,
     tag: schedule.tag ?? null,
     approvedAt: iso(schedule.approvedAt),
     nextRun: next ? iso(next.at) : null,

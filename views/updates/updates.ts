@@ -20,6 +20,7 @@ import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 import { type GuestImages, imageLines, imagesHtml, imagesJson, withDocker } from './images.ts'
 import { type LeftOut, leftoverLines, leftoversHtml, leftoversJson } from './leftovers.ts'
+import { type ProbationRow, probationJson, probationLines, probationsHtml } from './probations.ts'
 import {
   type RefusedSchedule,
   type ScheduleState,
@@ -73,6 +74,7 @@ export type SiteUpdates = {
   guests: GuestRow[]
   nodes: NodeRow[]
   schedule: ScheduleState
+  probations: ProbationRow[]
 }
 export type UpdatesPage = Selection & {
   now: number
@@ -211,7 +213,7 @@ const NOT_COUNTED = `Waiting packages are counted only in containers with apt; t
 const guestNotes = (guests: readonly GuestRow[]): Html =>
   html`${guests.some(({ waiting }) => waiting === undefined) ? html`<p class="note">${NOT_COUNTED}</p>` : ''}${
     guests.some(({ checks }) => checks === 0)
-      ? html`<p class="note">Without a <a href="${paths.services()}">service check</a>, only a failed unit or container or a closed port causes a rollback.</p>`
+      ? html`<p class="note">Without a <a href="${paths.services()}">service check</a>, only a unit or container that fails causes a rollback.</p>`
       : ''
   }`
 
@@ -241,7 +243,7 @@ const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
     running
       ? html`<p role="status">${glyph('working')} <a href="${paths.job(running.id)}">${shown(running.title)}</a> is running. The next can start after it.</p>`
       : ''
-  }<div class="updates">${titled('schedule', 'Schedule', scheduleHtml(site, one.schedule, m.mayAct && hasSsh, refusedSchedule))}${form(
+  }<div class="updates">${titled('schedule', 'Schedule', scheduleHtml(site, one.schedule, m.mayAct && hasSsh, refusedSchedule))}${one.probations.length > 0 ? titled('probations', 'Recent updates', probationsHtml(one.probations, m.now, m.mayAct)) : ''}${form(
     'guests',
     html`${guestPager(site, guests, m)}${tables.guests.html(onPage)}${guestNotes(onPage)}`,
     html`${checkbox('keepSnapshot', 'yes', 'Keep the snapshot until the next update')}${checkbox('leaveOut', 'yes', 'Leave out guests that cannot be updated', m.all?.form === 'guests')}
@@ -280,6 +282,7 @@ export const updatesText = (m: UpdatesPage): string =>
         ...[...guests.text(one.guests), '', ...nodes.text(one.nodes), ''],
         ...leftoverLines([...one.guests, ...one.nodes], m.now),
         ...imageLines(one.guests, m.now),
+        ...probationLines(one.probations, m.now),
         ...scheduleLines(one.schedule),
         '',
       ]
@@ -296,9 +299,10 @@ const kernelJson = (kernel: KernelState | undefined) => {
 }
 
 export const updatesJson = ({ sites }: UpdatesPage) => ({
-  sites: sites.map(({ site, running, guests, nodes, schedule }) => ({
+  sites: sites.map(({ site, running, guests, nodes, schedule, probations }) => ({
     site: site ?? null,
     schedule: scheduleJson(schedule),
+    probations: probations.map(probationJson),
     job: running?.id ?? null,
     guests: guests.map(
       ({ vmid, name, waiting = null, checks, last, left, images, needsReboot = null }) => ({

@@ -102,7 +102,11 @@ const drill = (name: string, work: (t: Trial, before: string) => Promise<string>
 })
 
 const update = async (t: Trial, expected: RegExp): Promise<void> => {
-  await demandEnd(t, await startJob(t, 'guest_update', { vmids: [t.vmid], images: true }), expected)
+  await demandEnd(
+    t,
+    await startJob(t, 'guest_update', { vmids: [t.vmid], images: true, probationHours: 0 }),
+    expected,
+  )
 }
 
 const ROLLED_BACK = /rolled back.*drill-app-1.*works again/
@@ -112,6 +116,7 @@ const runSchedule = async (t: Trial): Promise<string> => {
   const bounds = {
     hour: new Date(since).getUTCHours(),
     waitDays: 0,
+    probationHours: 0,
     tag: NAME,
     images: true,
     reboot: true,

@@ -39,7 +39,11 @@ export const demandVersion = async (t: Trial, version: number): Promise<void> =>
 }
 
 const start = (t: Trial, tool: string): Promise<number> =>
-  startJob(t, tool, { vmids: [t.vmid], saveTo: NAME })
+  startJob(t, tool, {
+    vmids: [t.vmid],
+    saveTo: NAME,
+    probationHours: tool === 'guest_update' ? 0 : undefined,
+  })
 
 const runJob = async (t: Trial, tool: string, expected: RegExp): Promise<Job> =>
   demandEnd(t, await start(t, tool), expected)

@@ -8,7 +8,7 @@ import { paths } from '../../base/urls.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { FACT, failure, STATE, subject } from '../define.ts'
-import { revertChange } from '../guest-repairs.ts'
+import { revertChange, rollBackUpdate } from '../guest-repairs.ts'
 import { DEFAULT_POLICY, type GuestEnd, isCrash } from '../history.ts'
 import { type ManualFor, sh, type Target } from '../manual.ts'
 import { type Repair, type RepairScene, vmidOf } from '../repair.ts'
@@ -267,6 +267,7 @@ const whenDown = {
 export const guestDownProblems = subject({
   'guest.crash-loop': failure('Guest crash loop', crashLoop, FACT, {
     repair: raiseMemory,
+    sequence: [raiseMemory, rollBackUpdate],
     manual: findCause,
   }),
   'guest.crashed': failure('Guest crashed', downRule('guest.crashed'), STATE, whenDown),

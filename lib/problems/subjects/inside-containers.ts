@@ -4,6 +4,7 @@ import { nameOf } from '../../base/sanitize.ts'
 import { type ContainerFault, faultOf, isMissed } from '../../cluster/inside/faults.ts'
 import type { GuestContainer } from '../../cluster/inside/types.ts'
 import { failure, subject } from '../define.ts'
+import { rollBackUpdate } from '../guest-repairs.ts'
 import {
   CONFIRMED,
   enter,
@@ -121,6 +122,7 @@ const containerCommands: ManualFor = (target) => ({
 export const containerProblems = subject({
   [KIND]: failure('Docker container in a guest down', limitedRule(DOWN_CONTAINERS), CONFIRMED, {
     repair: startContainer,
+    sequence: [startContainer, rollBackUpdate],
     manual: containerCommands,
   }),
 })

@@ -18,6 +18,7 @@ import {
 } from '../../cluster/inside/types.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { advice, FACT, failure, lasting, subject } from '../define.ts'
+import { rollBackUpdate } from '../guest-repairs.ts'
 import {
   CONFIRMED,
   enter,
@@ -434,12 +435,14 @@ export const insideProblems = subject({
   }),
   'guest.unit-failed': failure('Service in a guest failed', limitedRule(UNITS), FACT, {
     repair: restartUnit,
+    sequence: [restartUnit, rollBackUpdate],
     manual: unitCommands,
   }),
   'guest.mount-missing': failure('Mount in a guest missing', limitedRule(MOUNTS), CONFIRMED, {
     manual: (target) => (target.problem.cause === 'silent' ? shareCommands : mountCommands)(target),
   }),
   'guest.docker-loop': failure('Docker restart loop in a guest', limitedRule(LOOPS), CONFIRMED, {
+    sequence: [rollBackUpdate],
     manual: loopInGuest,
   }),
   // Longer than it takes to find the container in a guest, which then has the incident.

@@ -19,6 +19,8 @@ import type { Copy } from './store.ts'
 
 /** Without a network, a guest can wait two minutes for DHCP. */
 const BOOT_MS = minutes(5)
+/** A service that says so may migrate its data for this long. */
+const STARTS_MS = minutes(30)
 /** Of a guest that Jarvis cannot look into. */
 const STAYS_UP_MS = seconds(20)
 const COMMAND_MS = seconds(25)
@@ -64,22 +66,22 @@ type Asking = {
 const stateOf = ({ kind, name }: Owner, { units, containers }: Inside): string | undefined =>
   (kind === 'unit' ? units : containers)?.find((one) => one.name === name)?.state
 
+type Fault = { text: string; isFinal?: boolean; isStarting?: boolean }
+
 /** What a proxy answers for an application that is dead. */
 const GATEWAY_ERRORS = [502, 503, 504]
 
 /** Undefined: it passes, or the virtual machine has no curl and its open port must do. */
-const askHttp = async (
-  { ssh, copy, signal }: Asking,
-  check: Check,
-): Promise<string | undefined> => {
+const askHttp = async ({ ssh, copy, signal }: Asking, check: Check): Promise<Fault | undefined> => {
   const question = { check, address: check.host, limitS: Math.min(check.timeoutSeconds, 10) }
   const answer = await askInside({ ssh, guest: copy, signal }, question)
   if (answer === 'no-program') return undefined
   const { is, status = 0 } = answer ?? {}
   if (is === 'passes' || is === 'slow') return undefined
-  if (is === 'no-keyword') return 'keyword not found'
-  if (is !== 'error') return 'no answer'
-  return sendsSecrets(check) && !GATEWAY_ERRORS.includes(status) ? undefined : `HTTP ${status}`
+  if (is === 'no-keyword') return { text: 'keyword not found' }
+  if (is !== 'error') return { text: 'no answer' }
+  if (sendsSecrets(check) && !GATEWAY_ERRORS.includes(status)) return undefined
+  return { text: `HTTP ${status}`, isStarting: status === 503 }
 }
 
 /** `isFinal`: systemd has given up. A DNS server cannot resolve here, so its open port counts. */
@@ -92,8 +94,7 @@ const judge = async (asking: Asking, state: CheckState, inside: Inside) => {
   if (!isUp && owner && stateOf(owner, inside) === 'failed')
     return { text: `${nameOf(owner.name)} has failed`, isFinal: true }
   if (!isUp) return { text: named ? `${nameOf(named.name)} does not run` : 'its port is closed' }
-  const text = !named && check.type === 'http' ? await askHttp(asking, check) : undefined
-  return text === undefined ? undefined : { text }
+  return !named && check.type === 'http' ? askHttp(asking, check) : undefined
 }
 
 /** `watchedMs`: for how long it has worked already. `isBlind`: the text says why nothing was checked. */
@@ -185,9 +186,7 @@ export const tryOut = async (
     // A copy that has shown its inside once must pass its checks.
     const refusal = typeof found === 'string' && isRefusal(found) && !hasLooked ? found : undefined
     const answers = inside ?? refusal
-    const failures: { text: string; isFinal?: boolean }[] = answers
-      ? []
-      : [{ text: 'it does not answer' }]
+    const failures: Fault[] = answers ? [] : [{ text: 'it does not answer' }]
     for (const state of inside ? checks : []) {
       const fault = await judge({ site, ssh, copy, signal }, state, inside!)
       if (fault) failures.push({ ...fault, text: `${harmless(state.check.name)}: ${fault.text}` })
@@ -201,7 +200,9 @@ export const tryOut = async (
       return { proof: 'boot', watchedMs, text: 'it boots; no service was checked' }
     }
     const text = failures.map((failure) => failure.text).join('; ')
-    const isLate = clock.monotonic() - began > BOOT_MS
+    // Only the copy of a rehearsal has no original, and only an update calls for a migration.
+    const mayMigrate = !original && failures.some(({ isStarting }) => isStarting)
+    const isLate = clock.monotonic() - began > (mayMigrate ? STARTS_MS : BOOT_MS)
     const mayBeSlow = isLate && !hasLooked && copy.kind === 'qemu'
     if (mayBeSlow && (await askAgent(ssh, copy, 'ping', signal)) !== undefined)
       return unchecked('no-answer')

@@ -9,6 +9,7 @@ import { foreignOf } from '../../job-steps/zfs-losses.ts'
 import { newRunName } from '../../updates/detached.ts'
 import type { UpdateKind } from '../../updates/looks.ts'
 import { describePackage } from '../../updates/packages.ts'
+import { USUAL_HOURS } from '../../updates/probation/store.ts'
 import { hasTag } from '../../updates/schedule/bounds.ts'
 import { listsDue, refreshLists } from '../../updates/schedule/look.ts'
 import { progressOf } from '../../updates/schedule/progress.ts'
@@ -99,7 +100,7 @@ export const guestUpdateDue = defineActionTool({
       throw refuse(
         `${guest.label} has no complete way back: its backup leaves out ${way.leftOut.join(', ')}.`,
       )
-    const { coversZfs = false } = run.bounds
+    const { coversZfs = false, probationHours = USUAL_HOURS } = run.bounds
     if (!coversZfs && foreignOf(way.zfs, Object.keys(guest.mark.snapshots)).length > 0)
       throw refuse(
         `Another tool takes ZFS snapshots of ${guest.label}, and a rollback would have to delete the newest. Save and approve the schedule again to allow that.`,
@@ -115,7 +116,13 @@ export const guestUpdateDue = defineActionTool({
       ...updateOf({ ...guest, ...way }, wanted, coversZfs),
       isSubset: !item.rehearsed,
     }
-    const options = { keepSnapshot: false, images, window, mayReboot: run.bounds.reboot }
+    const options = {
+      keepSnapshot: false,
+      probationHours,
+      images,
+      window,
+      mayReboot: run.bounds.reboot,
+    }
     const job = copy
       ? startsJob(context, 'updateRehearsal', { label, guests: [copy], skip, window }, onBehalfOf)
       : startsJob(context, 'guestUpdate', { label, guests: [update], ...options }, onBehalfOf)

@@ -3,6 +3,7 @@ import * as z from 'zod'
 import { toAppError } from '../../base/errors.ts'
 import { age, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
+import { harmless } from '../../base/sanitize.ts'
 import { MOST_UPDATED } from '../../base/tools/limits.ts'
 import { paths } from '../../base/urls.ts'
 import { UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
@@ -18,6 +19,7 @@ import { disksIn } from '../../proxmox/guest-disks.ts'
 import { newRunName } from '../../updates/detached.ts'
 import { countUpdates } from '../../updates/guest-notes.ts'
 import { describePackage, type Package } from '../../updates/packages.ts'
+import { holderOf, USUAL_HOURS } from '../../updates/probation/store.ts'
 import { lastResults } from '../../updates/results.ts'
 import { defineActionTool, type Listing, refusal, type ToolContext } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
@@ -36,6 +38,13 @@ import {
   updateOf,
   type WayPlan,
 } from './guest-plan.ts'
+import {
+  describeNeeds,
+  describeProbation,
+  probationInput,
+  ROLLBACK_LOSES,
+  warnOfOwnGuest,
+} from './probation-card.ts'
 
 const vmidsInput = z
   .array(vmidInput.meta({ description: undefined }))
@@ -74,7 +83,10 @@ const lossesOf = ({ label, mark, leftOut, outside }: Planned): string[] => {
     ...leftOut.map((files) => `In ${label} it also deletes what no backup holds: ${files}`),
     ...earlier
       .sort()
-      .map((name) => `If ${label} works afterwards, its earlier snapshot ${name} is deleted`),
+      .map(
+        (name) =>
+          `If ${label} works afterwards, its earlier snapshot ${name} is deleted, but not during its probation`,
+      ),
   ]
 }
 
@@ -106,18 +118,29 @@ const listingOf = ({ label, packages, wanted, leftAlone }: Planned, images: bool
 
 const factsOf = (context: ToolContext, guest: Planned): string[] => {
   const { label, ref, saveTo, rehearsal, settings, zfs } = guest
-  const checks = clusterJobsOf(context)
-    .site.checksOf(ref.vmid)
-    .filter(({ last }) => last?.code !== 'cannot-run')
+  const { clusterJobs, site } = clusterJobsOf(context)
+  const checks = site.checksOf(ref.vmid).filter(({ last }) => last?.code !== 'cannot-run')
+  const needs = describeNeeds(site, ref.vmid)
+  const holders = new Set(
+    guest.packages.flatMap((one) => holderOf(clusterJobs.probations, one) ?? []),
+  )
   const unsaved = disksIn(settings).filter((disk) => !disk.isCdrom && !disk.isBackedUp)
   return [
     rehearsal
       ? `${rehearsal.outcome === 'broke' ? 'CAREFUL, its rehearsal failed' : 'Rehearsed'} ${age(rehearsal.at, context.clock.now())} ago (${paths.job(rehearsal.job)}): ${rehearsal.text}`
       : `${label} was not rehearsed`,
+    ...(needs ? [`CAREFUL, ${label} ${needs}`] : []),
+    ...[...holders].map(
+      (one) =>
+        `CAREFUL, ${label} would get a version that may have broken ${one.label} (${paths.job(one.job)})`,
+    ),
+    ...checks
+      .filter(({ isFlapping }) => isFlapping)
+      .map(({ check }) => `The check ${harmless(check.name)} is flapping, so it does not count`),
     ...(checks.length > 0
       ? []
       : [
-          `${label} has no service check, so only a failed unit or container or a closed port undoes its update`,
+          `${label} has no service check, so only a unit or container that fails undoes its update`,
         ]),
     ...(zfs.whyUnseen && !saveTo ? [`${label}: ${describeUnseen(zfs.whyUnseen)}`] : []),
     ...(foreignIn(guest).length > 0 ? [`another tool takes ZFS snapshots of ${label}`] : []),
@@ -162,16 +185,25 @@ export const guestUpdate = defineActionTool({
       images: z.boolean().optional().meta({ description: 'Docker images instead of packages.' }),
       leaveOut: z.boolean().optional().meta({ description: 'Skip guests that cannot be updated.' }),
       keepSnapshot: z.boolean().optional(),
+      probationHours: probationInput(),
       saveTo: saveToInput,
     }),
   key: ({ vmids }) => keyOf('guest', vmids[0]!),
   async prepare(
     context,
-    { vmids, images = false, leaveOut = images, keepSnapshot = false, saveTo },
+    {
+      vmids,
+      images = false,
+      leaveOut = images,
+      keepSnapshot = false,
+      saveTo,
+      probationHours: asked,
+    },
     onBehalfOf,
   ) {
     requireOperateRole(context)
     const { clusterJobs, site } = clusterJobsOf(context)
+    const probationHours = asked ?? clusterJobs.schedules.of(site.id)?.probationHours ?? USUAL_HOURS
     const results = lastResults(clusterJobs.jobs, site.id)
     const { planned, omitted } = await planEach(vmids, leaveOut, async (vmid) => {
       const found = await (images
@@ -181,17 +213,22 @@ export const guestUpdate = defineActionTool({
     })
     const label = `${images ? 'the images of ' : ''}${labelOf(planned)}`
     const guests = planned.map((guest) => updateOf(guest, guest.wanted, true))
-    const goes = [
-      'Updated services restart. A rollback loses what the guest has written since the snapshot or backup',
-      ...planned.flatMap(lossesOf),
-    ].join('. ')
+    const goes = [`Updated services restart. ${ROLLBACK_LOSES}`, ...planned.flatMap(lossesOf)].join(
+      '. ',
+    )
     const broke = planned.find(({ rehearsal }) => rehearsal?.outcome === 'broke')
     return {
-      ...startsJob(context, 'guestUpdate', { label, guests, keepSnapshot, images }, onBehalfOf),
+      ...startsJob(
+        context,
+        'guestUpdate',
+        { label, guests, keepSnapshot, images, probationHours },
+        onBehalfOf,
+      ),
       label,
       targets: planned.flatMap(({ targets }) => targets),
       fingerprint: [
         goes,
+        probationHours,
         ...planned.map((g) => [
           g.fingerprint,
           fingerprintOf(g),
@@ -213,8 +250,12 @@ export const guestUpdate = defineActionTool({
         goes: [goes, ...lossesOnZfs(planned, clusterJobs.timeZone)].join('. '),
         stays: keepSnapshot
           ? 'The snapshot, until the next update of its guest; backups'
-          : 'Backups. The snapshot is deleted once the checks pass; without a check it stays until the next update',
-        checked: [...omitted, ...planned.flatMap((guest) => factsOf(context, guest))],
+          : `Backups. ${describeProbation(probationHours)}. Without a check it stays until the next update`,
+        checked: [
+          ...omitted,
+          ...planned.flatMap((guest) => factsOf(context, guest)),
+          ...warnOfOwnGuest(context),
+        ],
         listings: planned.flatMap((guest) => listingOf(guest, images)),
       },
     }

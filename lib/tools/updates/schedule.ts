@@ -3,6 +3,7 @@ import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
 import { describePauses, pauseWarnings } from '../../schedules/approval.ts'
 import { dayAndTime, WEEKDAYS, windowsAround } from '../../schedules/window.ts'
+import { USUAL_HOURS } from '../../updates/probation/store.ts'
 import { describeBounds, kindsOf } from '../../updates/schedule/bounds.ts'
 import { coveredBy, labelOf, lackOf, readWayBack } from '../../updates/schedule/standing.ts'
 import type { Bounds } from '../../updates/schedule/store.ts'
@@ -11,11 +12,19 @@ import { requireOperateRole } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { inBatches, NEWER_ZFS_SNAPSHOTS_GO } from './guest-plan.ts'
+import {
+  describeNeeds,
+  describeProbation,
+  probationInput,
+  ROLLBACK_LOSES,
+  warnOfOwnGuest,
+} from './probation-card.ts'
 
 const listParticipants = async (context: ToolContext, bounds: Bounds) => {
   const { clusterJobs, site } = clusterJobsOf(context)
   const covered = new Map(coveredBy(clusterJobs, site, bounds).map((one) => [one.vmid, one]))
   const [taking, lacking]: [string[], string[]] = [[], []]
+  const warnings: string[] = []
   const lacks = await inBatches([...covered.keys()], async (vmid) => {
     const guest = covered.get(vmid)!
     return lackOf(clusterJobs, site, guest)?.text ?? (await readWayBack(site, guest))
@@ -23,10 +32,12 @@ const listParticipants = async (context: ToolContext, bounds: Bounds) => {
   for (const [i, guest] of [...covered.values()].entries()) {
     const label = labelOf(guest)
     const guarded = context.protection()?.of({ kind: 'guest', id: String(guest.vmid) })
+    const needs = !lacks[i] && describeNeeds(site, guest.vmid)
+    if (needs) warnings.push(`CAREFUL, ${label} ${needs}`)
     if (lacks[i]) lacking.push(`${label}: ${lacks[i]}`)
     else taking.push(guarded ? `${label}, although it is protected: ${guarded.why[0]}` : label)
   }
-  return { taking, lacking }
+  return { taking, lacking, warnings }
 }
 
 const planOf = async (
@@ -36,7 +47,7 @@ const planOf = async (
   const { timeZone, whyPaused } = clusterJobsOf(context).clusterJobs
   const now = context.clock.now()
   const { last, next } = windowsAround(bounds, timeZone, now)
-  const { taking, lacking } = await listParticipants(context, bounds)
+  const { taking, lacking, warnings } = await listParticipants(context, bounds)
   const hasPackages = bounds.packages !== 'none'
   const listings = [
     { title: 'The schedule', lines: describeBounds(bounds).split(/(?<=\.) /) },
@@ -55,7 +66,7 @@ const planOf = async (
             'rehearse the update of a container in a copy where possible, and delete the backup that this needs',
           ]
         : []),
-      'update one guest at a time without asking again: snapshot, update, restart services, check, and roll back if something that worked now fails',
+      'update one guest at a time without asking again: snapshot, update, restart services, check, and roll back if the update has broken something',
       'stop at the first failure, and never try that version again in that guest',
       ...(hasPackages
         ? ['ask for your approval if nodes have updates; the schedule never updates a node']
@@ -63,13 +74,15 @@ const planOf = async (
       'send one message with the result',
     ],
     undo: 'end the schedule on the page Updates',
-    goes: `Updated services restart. A rollback loses what the guest has written since the snapshot or backup. ${NEWER_ZFS_SNAPSHOTS_GO}. After a good update, the snapshots of earlier updates are deleted`,
-    stays: 'Your backups, and the snapshots that you or other tools took before an update',
+    goes: `Updated services restart. ${ROLLBACK_LOSES}. ${NEWER_ZFS_SNAPSHOTS_GO}. After a good update, the snapshots of earlier updates are deleted`,
+    stays: `Your backups, and the snapshots that you or other tools took before an update. ${describeProbation(bounds.probationHours ?? USUAL_HOURS)}`,
     checked: [
       ...pauseWarnings(whyPaused),
       now < last.until
         ? 'The window is open, so the first run begins at once'
         : `The first run begins on ${dayAndTime(next.from, timeZone)} (${timeZone})`,
+      ...warnOfOwnGuest(context),
+      ...warnings,
       taking.length === 0
         ? 'CAREFUL, no guest takes part today'
         : 'A guest takes part only with a passing check and a complete way back',
@@ -122,6 +135,7 @@ export const guestUpdateSchedule = defineActionTool({
       images: z.boolean().optional(),
       waitDays: z.int().min(0).max(90).optional().meta({ description: 'Default: 3.' }),
       reboot: z.boolean().optional(),
+      probationHours: probationInput(),
     }),
   key: () => keyOf('updates', 'schedule'),
   async prepare(context, args, { by }) {
@@ -135,9 +149,12 @@ export const guestUpdateSchedule = defineActionTool({
       images = false,
       waitDays = 3,
       reboot = false,
+      probationHours = USUAL_HOURS,
     } = args
     const wanted =
-      day === 'off' ? undefined : { day, hour, hours, tag, packages, images, waitDays, reboot }
+      day === 'off'
+        ? undefined
+        : { day, hour, hours, tag, packages, images, waitDays, reboot, probationHours }
     if (wanted) requireOperateRole(context)
     if (wanted && kindsOf(wanted).length === 0)
       throw refusal('arguments', 'invalid', 'Choose packages, images or both.')

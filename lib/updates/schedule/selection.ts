@@ -10,6 +10,7 @@ import { describeLeftovers, type KeptPackage, keptFor } from '../leftovers.ts'
 import { type UpdateKind, waitingIn } from '../looks.ts'
 import type { Waiting } from '../manager.ts'
 import type { Package } from '../packages.ts'
+import { holderOf, type Probation } from '../probation/store.ts'
 import { mayRecover } from '../repositories.ts'
 import type { UpdateServices } from '../services.ts'
 import { passingFaultIn } from './look.ts'
@@ -47,7 +48,7 @@ const namesOf = (updates: readonly Package[]): string => {
 
 /** From the last look. */
 export const selectionOf = (
-  { looks, clock }: UpdateServices,
+  { looks, clock, probations }: UpdateServices,
   site: JobSite,
   { guest: { vmid }, kind }: { guest: GuestState; kind: UpdateKind },
   bounds: Bounds,
@@ -65,6 +66,7 @@ export const selectionOf = (
   const [due, young, tried]: [Package[], Package[], Package[]] = [[], [], []]
   const held: string[] = []
   const images = kind === 'images' ? looks.of(guest, kind)?.found : undefined
+  const suspects = new Map<Probation, Package[]>()
   let lastJob = 0
   for (const update of waitingIn(look)) {
     // The package manager adds the new packages that the upgrades need.
@@ -72,15 +74,21 @@ export const selectionOf = (
     const { seenAt = clock.now(), triedIn = null } = looks.versionOf(guest, update) ?? {}
     lastJob = Math.max(lastJob, triedIn ?? 0)
     const outside = images?.outside[update.name] ?? []
+    const holder = holderOf(probations, update)
     if (outside.length > 0)
       held.push(`${namesOf([update])} has no complete way back. ${outside.join(' ')}`)
     else if (triedIn !== null) tried.push(update)
+    else if (holder) suspects.set(holder, [...(suspects.get(holder) ?? []), update])
     else if (clock.now() - seenAt < days(bounds.waitDays) - LATE_MS) young.push(update)
     else due.push(update)
   }
   if (tried.length > 0)
     held.push(
       `job ${lastJob} has already tried ${namesOf(tried)}, so only you can ask for that again`,
+    )
+  for (const [{ label, job }, updates] of suspects)
+    held.push(
+      `${namesOf(updates)} may have broken ${label} in job ${job}, so only you can ask for that`,
     )
   if (young.length > 0)
     held.push(`${namesOf(young)} must first have waited ${count(bounds.waitDays, 'day')}`)

@@ -40,9 +40,9 @@ export const coveredBy = (
 
 /** From what Jarvis knows already. It leaves out the way back, which `whyNoWayBack` reads. */
 export const lackOf = (
-  { jobs, isVital }: ScheduleServices,
+  { jobs, isVital, probations, isSuspected }: ScheduleServices,
   site: JobSite,
-  { vmid, condition, lock }: GuestState,
+  { vmid, node, condition, lock }: GuestState,
 ): Lack | undefined => {
   const checks = site.checksOf(vmid).filter(({ check }) => check.type !== 'push')
   const unsettled = jobs
@@ -51,6 +51,11 @@ export const lackOf = (
   if (isVital(site.id, vmid)) return { text: 'Jarvis depends on it' }
   if (checks.length === 0) return { text: 'it has no service check' }
   if (unsettled) return { text: `job ${unsettled.id} has left it in need of attention` }
+  if (site.isMuted({ node, vmid })) return { text: 'it is muted' }
+  const flapping = checks.find(({ isFlapping }) => isFlapping)
+  if (flapping) return { text: `its check ${harmless(flapping.check.name)} is flapping` }
+  if (probations.of(site.id, vmid).some(isSuspected))
+    return { text: 'something has failed since its last update' }
   if (lock) return { text: `it is locked (${harmless(lock, 40)})`, mayPass: true }
   if (condition === 'unknown') return { text: 'its state is unknown', mayPass: true }
   if (condition !== 'running') return { text: 'it is not running' }

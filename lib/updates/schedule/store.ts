@@ -11,6 +11,8 @@ export type Bounds = Times & {
   images: boolean
   waitDays: number
   reboot: boolean
+  /** Schedules of earlier releases have the usual one. */
+  probationHours?: number | undefined
   /** Its card has named the ZFS snapshots that a rollback deletes. Those of earlier releases did not. */
   coversZfs?: boolean
 }

@@ -42,6 +42,7 @@ const PROVED_BY_THEIR_END: Record<string, string> = {
 
 /** They need more than this cluster has, so only their own tests cover their proofs. */
 const NOT_PREPARED = {
+  'an update on probation': ['guest_update_accept'],
   'a schedule that is due': ['guest_update_due', 'guest_update_lists', 'backup_test_due'],
   'a coding agent': [
     'claude_dispatch',

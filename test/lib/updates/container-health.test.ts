@@ -2,7 +2,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { minutes } from '../../../lib/base/clock.ts'
-import { findBroken, readHealth } from '../../../lib/updates/health.ts'
+import { readHealth } from '../../../lib/updates/health.ts'
+import { findBroken } from '../../../lib/updates/verdict/verdict.ts'
 import { fakeClock } from '../../support/clock.ts'
 
 /** `check`: start period and interval in ns, and retries. */
@@ -43,15 +44,16 @@ const judge = async (
     stdout: answer(stateAt((clock.now() - began) / 1000), words.join().includes('# jarvis look')),
   })
   const proxmox = { guests: { status: async () => ({ status: 'running' }) } }
-  const site = { clock, ssh: { exec }, runChecks: async () => [], proxmox }
+  const site = { clock, ssh: { exec }, checksOf: () => [], allChecks: () => [], proxmox }
   const step = { signal: new AbortController().signal, report() {} }
   const ref = { vmid: 300, node: 'pve', kind: 'lxc' }
   const health = await readHealth(site, step, ref)
   if (isEarlierRelease) delete health.inspected
   stateAt = after
-  const found = findBroken(site, step, ref, health, { holdsMs }).catch(String)
-  await clock.advance(minutes(16))
-  return (await found) ?? 'works'
+  const found = findBroken(site, step, ref, health, { holdsMs })
+  await clock.advance(minutes(31))
+  const { text = 'works', doubt } = (await found) ?? {}
+  return doubt ? `${text}. ${doubt}` : text
 }
 
 test('a container that ends is broken, unless it has no policy and has done its work', async () => {
@@ -97,7 +99,10 @@ test('a start period is waited for; one beyond the limit leaves the result unkno
   const slow = (period: number) => (s: number) =>
     s < period ? { status: STARTING, check: `${period * 1e9} 0 0` } : HEALTHY
   assert.is(await judge(slow(600), { before: HEALTHY }), 'works')
-  assert.match(await judge(slow(3600), { before: HEALTHY }), /is unknown: .*not healthy yet/)
+  assert.match(
+    await judge(slow(3600), { before: HEALTHY }),
+    'not healthy yet. It may still be starting.',
+  )
 })
 
 test('what an earlier release has noted is still judged', async () => {

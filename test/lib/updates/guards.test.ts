@@ -7,7 +7,7 @@ import { BACKUPS } from '../../simulate/cluster.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 
 const { test, open } = jobSuite('guards of an update')
-const UPDATE = ['guest_update', { vmids: [302] }]
+const UPDATE = ['guest_update', { vmids: [302], probationHours: 0 }]
 
 const stop = async ({ scene, ended }, id) => {
   scene.jarvis.stop.press({ by: 'alice', from: '' })
@@ -54,12 +54,12 @@ test('after an absence, a good update keeps its snapshot', async () => {
   assert.is(s.world.guest(302).snapshots.length, 1)
 })
 
-test('many short absences allow no rollback over more than six hours', async () => {
+test('many short absences allow no rollback over hours', async () => {
   const s = await open()
   s.breakUpdate()
   const id = await s.runUntil('Check after', ...UPDATE)
   for (let n = 0; n < 7; n++) await s.away(minutes(55))
-  assert.match((await s.ended(id)).text, 'would now lose over 6 hours')
+  assert.match((await s.ended(id)).text, /written in 6.h.*so it waits for you/)
 })
 
 test('a guest that its owner shuts down is neither rolled back nor started', async () => {

@@ -121,7 +121,7 @@ test('a run rehearses, updates, prepares the nodes, and sends one message', asyn
     t.backups().map(({ volid }) => volid),
     backups,
   )
-  assert.equal(t.world.guest(302).snapshots, [])
+  assert.is(t.world.guest(302).snapshots.length, 1)
   assert.equal(
     t.scene.jarvis.safety.approvals.waiting().map(({ tool }) => tool),
     ['node_update'],

@@ -6,8 +6,9 @@ import { publishPackage, publishService } from '../../../lab/world/packages.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import { readOrder } from '../../../lib/chat/intents/orders.ts'
 import { LOOK } from '../../../lib/cluster/inside/script.ts'
-import { findBroken, readHealth } from '../../../lib/updates/health.ts'
+import { readHealth } from '../../../lib/updates/health.ts'
 import { parsePlan, pinsOf, whyNoUpdate } from '../../../lib/updates/packages.ts'
+import { findBroken } from '../../../lib/updates/verdict/verdict.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { approveCall, runJob } from '../../support/run-job.ts'
 import { openTestJarvis } from '../../support/test-jarvis.ts'
@@ -88,7 +89,7 @@ updates('guests go in turn; a broken one is rolled back and ends the job', async
     [302, 303, 103].map((vmid) => Boolean(t.guest(vmid).data?.isUpdated)),
     [true, false, false],
   )
-  assert.equal([snapshotsOf(t.guest(302)), snapshotsOf(t.guest(303))], [[], []])
+  assert.equal([snapshotsOf(t.guest(302)).length, snapshotsOf(t.guest(303))], [1, []])
   assert.throws(() => jarvis.jobs.retry(job.id, alice), /has its result/)
 })
 
@@ -275,7 +276,7 @@ updates('a VM that has just been started gets longer to work again', async (t) =
   const upAt = clock.now() + minutes(4)
   const silent = { code: 255, stdout: '', stderr: 'QEMU guest agent is not running' }
   const booting = {
-    ...{ clock, runChecks: async () => [] },
+    ...{ clock, checksOf: () => [], allChecks: () => [] },
     ssh: { exec: async () => (clock.now() < upAt ? silent : answer) },
     proxmox: { guests: { status: async () => ({ status: 'running' }) } },
   }

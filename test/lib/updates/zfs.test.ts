@@ -9,7 +9,7 @@ import { jobSuite } from '../../support/job-scene.ts'
 import { actionRow } from '../../support/test-jarvis.ts'
 
 const { test, open } = jobSuite('jobs on ZFS')
-const UPDATE = { vmids: [302] }
+const UPDATE = { vmids: [302], probationHours: 0 }
 const DAILY = ['autosnap_2_daily', 'autosnap_1_daily', 'autosnap_0_daily']
 
 const zfs = (s) => zfsOf(s.world.guest(302))
@@ -89,7 +89,7 @@ test('a good update stays good if its snapshot is held, before or during the del
     if (isLate) await s.untilTask('vzdelsnapshot', 302)
     zfs(s).held.add(listed(s)[0])
     const { state, text } = await s.ended(id)
-    assert.match(text, /is updated: .* stays until the next update\. .*held/)
+    assert.match(text, /is updated: .* cannot be deleted yet\. .*held/)
     assert.equal([state, s.world.guest(302).lock, listed(s).length], ['done', undefined, 1])
 
     zfs(s).held.clear()

@@ -44,7 +44,7 @@ export const zfsUpdateDrills: LiveDrill[] = [
     await demandEnd(t, await update(t), /is updated/)
     await t.sh(await hold())
     await publish(t, 3, ':')
-    await demandEnd(t, await update(t), /is updated.*stays until.*it is held/)
+    await demandEnd(t, await update(t), /is updated.*cannot be deleted yet.*it is held/)
 
     // The task waits for the lock of the configuration, so this hold comes after Jarvis has looked.
     const deletions = await watchTasks(t, 'vzdelsnapshot')
@@ -55,7 +55,7 @@ export const zfsUpdateDrills: LiveDrill[] = [
       t,
       `setsid -f flock /run/lock/lxc/pve-config-${t.vmid}.lock sh -c ${quote(late)} >/dev/null 2>&1`,
     )
-    await demandEnd(t, id, /is updated.*stays until.*zfs error/)
+    await demandEnd(t, id, /is updated.*cannot be deleted yet.*zfs error/)
   }),
 
   besideSanoid('zfs-snapshot-of-owner', async (t) => {

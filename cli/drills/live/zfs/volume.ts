@@ -91,7 +91,7 @@ export const demandRefusal = async (t: Trial, tool: string, args: object, said: 
 }
 
 export const update = (t: Trial): Promise<number> =>
-  startJob(t, 'guest_update', { vmids: [t.vmid], saveTo: NAME })
+  startJob(t, 'guest_update', { vmids: [t.vmid], saveTo: NAME, probationHours: 0 })
 
 const [BEGUN, GO_ON] = ['/run/drill-begun', '/run/drill-go-on']
 

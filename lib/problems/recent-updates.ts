@@ -1,0 +1,68 @@
+/** Names an update on probation in the failures of what worked before it. Pure. */
+import { minutes } from '../base/clock.ts'
+import { dateTime } from '../base/format.ts'
+import { keyOf } from '../base/keys.ts'
+import type { Reason } from '../diagnosis/reasons.ts'
+import { failedServiceOf } from './failed-service.ts'
+import type { RecentUpdate } from './history.ts'
+import { outagesIn } from './outages.ts'
+import type { Problem } from './problems.ts'
+import type { ProblemKind } from './registry.ts'
+import type { Step } from './repair.ts'
+import type { Scene } from './types.ts'
+
+const OF_THE_GUEST: readonly ProblemKind[] = ['guest.crashed', 'guest.crash-loop', 'guest.panicked']
+
+const isAfter = (update: RecentUpdate, problem: Problem, scene: Scene): boolean => {
+  const { checks, services } = update.worked
+  if (problem.kind === 'check.down')
+    return (outagesIn(scene).get(problem.object) ?? []).some(({ check }) =>
+      checks.includes(check.name),
+    )
+  if (problem.object !== keyOf('guest', update.vmid)) return false
+  return (
+    OF_THE_GUEST.includes(problem.kind) || services.includes(failedServiceOf(problem)?.name ?? '')
+  )
+}
+
+/** A service that is starting or busy for longer than this may never be ready. */
+const STARTS_MS = minutes(30)
+const NOT_YET: readonly Reason[] = ['recovering', 'watching']
+
+/** No other cause explains it. */
+const mayBeItsFault = (problem: Problem, { now }: Scene): boolean => {
+  const { diagnoses, hasDiskFault, partOf, keepsWords, since = now } = problem
+  if (hasDiskFault || partOf || keepsWords) return false
+  if (!diagnoses) return true
+  return diagnoses.some(({ cause, reason }) => {
+    if (cause === 'starting' || cause === 'busy' || NOT_YET.includes(reason))
+      return now - since >= STARTS_MS
+    if (cause === 'blocked') return reason === 'local-only'
+    return cause !== 'stopped' && cause !== 'wrong-check' && reason !== 'needs-failed'
+  })
+}
+
+const describe = ({ label, what, at, job, snapshot, backup }: RecentUpdate, timeZone = 'UTC') => {
+  const gone = snapshot || backup ? '' : '. It can no longer be rolled back'
+  return `${label} got ${what} on ${dateTime(at, timeZone)} (job ${job})${gone}`
+}
+
+export const rollbackOf = ({ vmid, snapshot, backup }: RecentUpdate): Step =>
+  snapshot
+    ? { tool: 'guest_rollback', args: { vmid, snapshot } }
+    : { tool: 'guest_restore_over', args: { vmid, backup } }
+
+const MOST_NAMED = 3
+
+export const withRecentUpdate = (problem: Problem, scene: Scene): Problem => {
+  const updates = (scene.recentUpdates ?? []).filter((one) => isAfter(one, problem, scene))
+  if (updates.length === 0) return problem
+  const named = updates
+    .slice(0, MOST_NAMED)
+    .map((one) => ({ label: 'Recent update', value: describe(one, scene.timeZone) }))
+  return {
+    ...problem,
+    evidence: [...problem.evidence, ...named],
+    suspectUpdates: mayBeItsFault(problem, scene) ? updates : [],
+  }
+}

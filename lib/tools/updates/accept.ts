@@ -1,0 +1,81 @@
+/** The tool that ends the probation of an update, for its owner or when it is due. */
+import * as z from 'zod'
+import { keyOf } from '../../base/keys.ts'
+import { UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
+import { readSettings } from '../../job-steps/settings.ts'
+import { readZfs } from '../../job-steps/zfs.ts'
+import { obstacleIn, snapshotsNamed } from '../../job-steps/zfs-losses.ts'
+import { endingOf, mayDelete } from '../../updates/probation/ending.ts'
+import { defineActionTool, refusal } from '../define-tool.ts'
+import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
+import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
+import { clusterJobsOf, startsJob } from '../start-job.ts'
+
+export const guestUpdateAccept = defineActionTool({
+  name: 'guest_update_accept',
+  title: 'End the probation of an update',
+  description: 'Deletes the snapshots that updates of a guest have left. Returns a job.',
+  topic: 'guests',
+  hidden: true,
+  proof: 'the job runs; it names each snapshot that stays',
+  rules: {
+    ...LEAVES_GUEST_ALONE,
+    tier: { lowest: 'RED', highest: 'RED', reason: 'the update can then no longer be rolled back' },
+    approver: 'admin',
+    exemptions: ['as scheduled'],
+  },
+  words: {
+    action: 'End the probation of {label}',
+    button: 'End the probation',
+    event: 'end of the probation of',
+    noun: 'Clean-up',
+    doing: 'being cleaned up',
+    afterFailure: 'See its job.',
+  },
+  tasks: [],
+  input: () =>
+    z.strictObject({
+      vmid: vmidInput,
+      ifDue: z
+        .boolean()
+        .optional()
+        .meta({ description: 'Only those that Jarvis would delete now.' }),
+    }),
+  key: ({ vmid }) => keyOf('guest', vmid),
+  async prepare(context, { vmid, ifDue = false }, onBehalfOf) {
+    requireOperateRole(context)
+    const { clusterJobs, site } = clusterJobsOf(context)
+    const { ref, label, targets } = await guestTarget(context, vmid)
+    const settings = await readSettings(site, ref)
+    const zfs = await readZfs(site, ref.node, settings)
+    const listed = (await context.proxmox.guests.snapshots(ref)).map(({ name }) => name)
+    const probations = clusterJobs.probations.of(site.id, vmid)
+    const due = probations.filter((one) => mayDelete(one, endingOf(clusterJobs, site, one)))
+    const snapshots = listed
+      .filter((name) => UPDATE_SNAPSHOT.test(name))
+      .filter((name) => !ifDue || due.some(({ snapshot }) => snapshot === name))
+      .sort()
+    const runs = ifDue ? [] : probations.filter((one) => !one.isRolledBack).map(({ run }) => run)
+    if (snapshots.length + runs.length === 0)
+      throw refusal('state', 'conflict', `${label} has no probation to end.`)
+    const obstacle = obstacleIn(snapshots.flatMap((name) => snapshotsNamed(zfs, name)))
+    const isFailing = probations.some(clusterJobs.isSuspected)
+    const job = startsJob(context, 'updateAccept', { label, ref, snapshots, runs }, onBehalfOf)
+    return {
+      ...job,
+      label,
+      targets,
+      fingerprint: [snapshots, runs, isFailing].join('|'),
+      whyNot: job.whyNot ?? obstacle?.message ?? (settings.lock && `${label} is locked.`),
+      plan: {
+        before: `${label} has been updated.`,
+        calls: snapshots.map((name) => `delete the snapshot ${name}`),
+        expected: `${label} keeps its update, and Jarvis no longer offers to roll it back.`,
+        undo: 'none',
+        goes: snapshots.map((name) => `The snapshot ${name}`).join('. ') || 'Nothing',
+        stays: 'Its data, its backups and your own snapshots',
+        checked: isFailing ? ['CAREFUL, something that worked before the update fails now'] : [],
+      },
+    }
+  },
+})

@@ -1,0 +1,35 @@
+/** What the cards of an update and of a schedule say about the probation and the rollback. */
+import * as z from 'zod'
+import { count, someOf } from '../../base/format.ts'
+import { harmless } from '../../base/sanitize.ts'
+import type { JobSite } from '../../job-steps/types.ts'
+import type { Vmid } from '../../proxmox/types.ts'
+import { relatedChecks } from '../../updates/verdict/related-checks.ts'
+import { UNATTENDED_MINUTES } from '../../updates/way-back.ts'
+import type { ToolContext } from '../define-tool.ts'
+
+export const probationInput = () =>
+  z.int().min(0).max(720).optional().meta({ description: 'Default: 24.' })
+
+export const ROLLBACK_LOSES = `A rollback loses what the guest has written since the snapshot or backup, and waits for you if that is more than ${UNATTENDED_MINUTES} minutes ago. It undoes nothing in a database in another guest`
+
+export const describeProbation = (hours: number): string =>
+  hours === 0
+    ? 'The snapshot is deleted once the checks pass'
+    : `The snapshot stays for a probation of ${count(hours, 'hour')}, and can keep its guest from migrating. From automation level 3 on, it is deleted after that time or when its storage is nearly full, but only while the checks pass`
+
+/** A clause. The old application would meet the new schema. */
+export const describeNeeds = (site: JobSite, vmid: Vmid): string | undefined => {
+  const names = relatedChecks(site.allChecks(), site.checksOf(vmid))
+    .needs.filter(({ check }) => check.type !== 'dns')
+    .map(({ check }) => harmless(check.name))
+  if (names.length === 0) return undefined
+  return `depends on ${someOf(names)}, and a rollback does not undo what its update changes there`
+}
+
+export const warnOfOwnGuest = ({ protection }: ToolContext): string[] =>
+  protection()?.protectedObjects.some(({ sources }) => sources.includes('self'))
+    ? []
+    : [
+        'CAREFUL, Jarvis does not know whether it runs in a guest of this site. If it does, set safety.runsIn first: a rollback of that guest would switch Jarvis off and take its records back too',
+      ]

@@ -1,0 +1,44 @@
+import { someOf } from '../../base/format.ts'
+import { harmless } from '../../base/sanitize.ts'
+import type { Step } from '../../job-steps/types.ts'
+import { type GuestsInput, type GuestUpdate, notesOf } from '../guest-notes.ts'
+import type { Health } from '../health.ts'
+import type { UpdateServices } from '../services.ts'
+import { ageOnNode } from '../way-back.ts'
+
+/** Without a check, only its owner can tell whether the guest works. */
+export const keepsSnapshot = (input: GuestsInput, guest: GuestUpdate, health: Health): boolean =>
+  input.keepSnapshot || guest.isApk === true || health.checks.length === 0
+
+/** Right before the installation, because that goes on also if its job does not. Can be repeated. */
+export const beginProbation = async (
+  { probations, clock, siteOf }: UpdateServices,
+  step: Step,
+  input: GuestsInput,
+  guest: GuestUpdate,
+): Promise<void> => {
+  const { run, label, ref, room = [] } = guest
+  const { way, health, packages } = notesOf(step, guest)
+  if (!way || !health) return
+  const ageMs = await ageOnNode(siteOf(input.site), ref.node, way.at)
+  probations.add({
+    run,
+    site: input.site,
+    vmid: ref.vmid,
+    label,
+    job: step.job,
+    packages,
+    what: someOf(packages.map(({ name }) => harmless(name, 80))),
+    at: clock.now() - ageMs,
+    nodeAt: way.at,
+    hours: input.probationHours ?? 0,
+    snapshot: 'snapshot' in way ? way.snapshot : undefined,
+    backup: 'restore' in way ? way.restore.backup.volid : undefined,
+    storages: 'snapshot' in way ? room.map(({ storage }) => storage) : [],
+    isKept: keepsSnapshot(input, guest, health),
+    worked: {
+      checks: [...health.checks, ...(health.dependants ?? [])],
+      services: [...health.units, ...health.containers],
+    },
+  })
+}

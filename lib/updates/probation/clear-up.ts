@@ -1,0 +1,55 @@
+/** Which snapshots go at the end of an update, and what becomes of its probation. */
+import { dateTime } from '../../base/format.ts'
+import { UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
+import type { Step } from '../../job-steps/types.ts'
+import { type GuestsInput, type GuestUpdate, notesOf } from '../guest-notes.ts'
+import type { UpdateServices } from '../services.ts'
+import { deleteSnapshots, nameOfWay } from '../way-back.ts'
+import { keepsSnapshot } from './begin.ts'
+import { endOf } from './store.ts'
+
+/** Sentences: `left` says where its state from before is, `staying` what could not be deleted. */
+export type Cleared = { left: string; staying: string[] }
+
+/** Only for an update that has its way back. Can be repeated. */
+export const clearUp = async (
+  { probations, clock, timeZone, siteOf }: UpdateServices,
+  step: Step,
+  input: GuestsInput,
+  guest: GuestUpdate,
+): Promise<Cleared> => {
+  const { run, ref, mark } = guest
+  const notes = notesOf(step, guest)
+  const { fault, needsUndo, stillBroken, hadNewer } = notes
+  const way = notes.way!
+  const all = probations.of(input.site, ref.vmid)
+  const probation = fault ? undefined : all.find((one) => one.run === run && one.hours > 0)
+  const isKept = fault
+    ? Boolean(stillBroken) || hadNewer
+    : keepsSnapshot(input, guest, notes.health!)
+  const hasLapsed = step.whyLapsed() !== undefined
+  const own = 'snapshot' in way && !isKept && !probation && !hasLapsed ? [way.snapshot] : []
+
+  const earlier: string[] = []
+  for (const name of Object.keys(fault || hasLapsed ? {} : (mark?.snapshots ?? {}))) {
+    const its = all.find(({ snapshot, isRolledBack }) => snapshot === name && !isRolledBack)
+    // What has failed since that update was not checked by this one.
+    if (its && (its.isHeld || clock.now() < endOf(its)))
+      probations.change(its.run, { isKept: false })
+    else if (UPDATE_SNAPSHOT.test(name)) earlier.push(name)
+  }
+  const staying = await deleteSnapshots(siteOf(input.site), step, ref, [...own, ...earlier])
+
+  const deleted = staying.length === 0 ? [...own, ...earlier] : []
+  for (const one of all)
+    if (!one.isHeld && deleted.includes(one.snapshot ?? '')) probations.remove(one.run)
+  if (fault && !needsUndo) probations.remove(run)
+  else if (!stillBroken)
+    probations.change(run, { hasWorked: true, awaited: undefined, isHeld: false })
+  const until = probation
+    ? ` It is on probation until ${dateTime(endOf(probation), timeZone)}.`
+    : ''
+  const isToldWhere = own.length === 0 && (isKept || !probation || 'restore' in way)
+  const where = isToldWhere ? ` Its state from before is in ${nameOfWay(way)}.` : ''
+  return { left: `${until}${where}`, staying }
+}

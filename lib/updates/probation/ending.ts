@@ -1,0 +1,49 @@
+/** When the snapshot of a probation may go without a click. */
+import { RESERVE } from '../../job-steps/room.ts'
+import type { JobSite } from '../../job-steps/types.ts'
+import type { UpdateServices } from '../services.ts'
+import { endOf, type Probation } from './store.ts'
+
+/** A check that has not run since the start of Jarvis proves nothing. */
+export const isSeenToWork = (site: JobSite, { vmid, worked }: Probation): boolean =>
+  site.cluster.guest(vmid)?.condition === 'running' &&
+  site
+    .allChecks()
+    .every(
+      ({ check, last, isFlapping }) =>
+        !worked.checks.includes(check.name) || (last?.code === 'ok' && !isFlapping),
+    )
+
+export const fullStorageOf = (site: JobSite, { vmid, storages }: Probation): string | undefined => {
+  const { node = '' } = site.cluster.guest(vmid) ?? {}
+  return site.cluster
+    .snapshot()
+    .storages.find(
+      ({ storage, nodes, use }) =>
+        storages.includes(storage) &&
+        nodes.includes(node) &&
+        use !== undefined &&
+        use.total - use.used < RESERVE * use.total,
+    )?.storage
+}
+
+/** `in-the-way`: its rollback has not helped, and ZFS rolls back to an older snapshot only without it. */
+export type Ending = 'passed' | 'no-room' | 'in-the-way'
+
+export const endingOf = (
+  { probations, clock, isSuspected }: UpdateServices,
+  site: JobSite,
+  probation: Probation,
+): Ending | undefined => {
+  if (probation.isRolledBack) {
+    const older = probations.of(site.id, probation.vmid).filter(({ job }) => job < probation.job)
+    return older.some((one) => one.snapshot && isSuspected(one)) ? 'in-the-way' : undefined
+  }
+  if (!probation.hasWorked || isSuspected(probation) || !isSeenToWork(site, probation))
+    return undefined
+  if (clock.now() >= endOf(probation)) return 'passed'
+  return fullStorageOf(site, probation) ? 'no-room' : undefined
+}
+
+export const mayDelete = (probation: Probation, ending: Ending | undefined): boolean =>
+  probation.snapshot !== undefined && ending !== undefined && !probation.isKept

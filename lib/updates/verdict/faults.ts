@@ -1,0 +1,121 @@
+/** What no longer works after an update, and what each fault says about the update. Pure. */
+import { harmless, nameOf } from '../../base/sanitize.ts'
+import type { CheckState } from '../../checks/types.ts'
+import type { Inside, Owner } from '../../cluster/inside/types.ts'
+import type { Reason } from '../../diagnosis/reasons.ts'
+import type { Diagnosis } from '../../diagnosis/types.ts'
+import { badMountsIn, type Health, portsIn } from '../health.ts'
+
+/** Of several faults, the kind that comes first here decides. */
+const KINDS = [
+  // Something that the guest needs has failed, which can explain all the rest.
+  'elsewhere',
+  // systemd has given up.
+  'final',
+  // A service says that it is starting, or is at work. Others may fail until it is ready.
+  'starting',
+  'broken',
+  // The owner of a check allows it to fail for this long.
+  'retrying',
+  // It runs and does not answer yet, which excuses no other service.
+  'unready',
+  // It is not seen to fail inside this guest.
+  'outside',
+  // It says nothing about the guest.
+  'unseen',
+] as const
+
+export type FaultKind = (typeof KINDS)[number]
+/** `text` is a clause. */
+export type Fault = { text: string; kind: FaultKind }
+
+export const decidingKind = (faults: readonly Fault[]): FaultKind | undefined =>
+  KINDS.find((kind) => faults.some((fault) => fault.kind === kind))
+
+/** Those that their cause does not settle. */
+const BY_REASON: Partial<Record<Reason, FaultKind>> = {
+  'just-started': 'unready',
+  'just-updated': 'unready',
+  watching: 'unready',
+  recovering: 'unready',
+  unproven: 'unready',
+  'behind-it': 'unready',
+  'waits-for': 'unready',
+  'disk-failed': 'elsewhere',
+  'local-only': 'broken',
+}
+
+/** RFC 9110, 15.6, and RFC 6585, 4. */
+const TRY_LATER: readonly (number | undefined)[] = [429, 503]
+const NO_ANSWER: readonly (number | undefined)[] = [undefined, 502, 504]
+
+/** A check has no diagnosis before it counts as down, and none in its maintenance. */
+const kindOf = ({ last, isRetrying }: CheckState, diagnosis: Diagnosis | undefined): FaultKind => {
+  if (!last || last.code === 'cannot-run' || last.code === 'no-resolver') return 'unseen'
+  if (isRetrying) return 'retrying'
+  if (!diagnosis || diagnosis.reason === 'unseen') {
+    if (TRY_LATER.includes(last.status)) return 'starting'
+    return NO_ANSWER.includes(last.status) && last.code !== 'keyword' ? 'unready' : 'broken'
+  }
+  const { cause, reason } = diagnosis
+  if (BY_REASON[reason]) return BY_REASON[reason]
+  if (cause === 'starting' || cause === 'busy') return 'starting'
+  return cause === 'blocked' ? 'outside' : 'broken'
+}
+
+const failingOf = (states: readonly CheckState[], names: readonly string[] = []): CheckState[] =>
+  states.filter(({ check, last }) => names.includes(check.name) && last?.code !== 'ok')
+
+export const faultsOfChecks = (
+  states: readonly CheckState[],
+  before: Health,
+  diagnose: (check: string) => Diagnosis | undefined,
+): Fault[] => {
+  const faults: Fault[] = []
+  const add = ({ check, last }: CheckState, kind: FaultKind, which = ''): void =>
+    void faults.push({
+      kind,
+      text: `the check ${harmless(check.name)}${which} fails (${last?.text})`,
+    })
+  for (const state of failingOf(states, before.checks))
+    add(state, kindOf(state, diagnose(state.check.name)))
+  for (const state of failingOf(states, before.dependants))
+    add(state, state.isRetrying ? 'retrying' : 'outside', ', which depends on it,')
+  for (const state of failingOf(states, before.needs))
+    add(state, 'elsewhere', ', on which it depends,')
+  return faults
+}
+
+const isAlive = (owner: Owner | undefined, { units = [], containers = [] }: Inside): boolean =>
+  owner?.kind === 'container'
+    ? containers.some(({ name, state }) => name === owner.name && state === 'running')
+    : units.some(({ name, state }) => name === owner?.name && state !== 'failed')
+
+/** A unit that is merely inactive may wait for its socket. `restarted`: lately, by systemd. */
+export const faultsInside = (
+  inside: Inside,
+  before: Health,
+  restarted: readonly string[],
+): Fault[] => {
+  const { units = [], stoppedUnits = [], containers, incomplete } = inside
+  const faults: Fault[] = []
+  const add = (kind: FaultKind, text: string): void => void faults.push({ kind, text })
+  for (const name of stoppedUnits)
+    if (before.units.includes(name)) add('broken', `${nameOf(name)} does not run`)
+  for (const { name, state, end } of units.filter((unit) => before.units.includes(unit.name))) {
+    if (state === 'failed') add('final', `${nameOf(name)} has failed`)
+    else if (restarted.includes(name) || (state === 'activating' && end))
+      add('broken', `${nameOf(name)} keeps restarting`)
+    else if (state === 'activating') add('starting', `${nameOf(name)} is still starting`)
+  }
+  const isDockerUnseen = !containers && incomplete?.includes('containers')
+  if (!containers && before.containers.length > 0)
+    add(isDockerUnseen ? 'unseen' : 'broken', 'Docker does not answer')
+  for (const port of before.ports.filter((one) => !portsIn(inside).includes(one))) {
+    const mayCome = isDockerUnseen || isAlive(before.owners?.[port], inside)
+    add(mayCome ? 'unready' : 'broken', `port ${port} is closed`)
+  }
+  for (const path of badMountsIn(inside))
+    if (before.badMounts?.includes(path) === false) add('elsewhere', `the mount ${path} has failed`)
+  return faults
+}

@@ -1,0 +1,69 @@
+/** The updates on probation for `/updates`, and their two buttons. */
+import * as z from 'zod'
+import { AppError } from '../../lib/base/errors.ts'
+import type { SiteId } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
+import { rollbackOf } from '../../lib/problems/recent-updates.ts'
+import type { ClusterJobs } from '../../lib/tools/cluster-jobs.ts'
+import { endOf, type Probation } from '../../lib/updates/probation/store.ts'
+import { PROBATION_STATES, type ProbationRow } from '../../views/updates/probations.ts'
+import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
+import { actionDone } from '../cluster/schemas.ts'
+import { route } from '../http/route.ts'
+
+export const probationSchema = () =>
+  z.strictObject({
+    id: z.string(),
+    vmid: z.int(),
+    job: z.int(),
+    state: z.enum(PROBATION_STATES),
+    since: z.string(),
+    until: z.string(),
+    snapshot: z.string().nullable(),
+    backup: z.string().nullable(),
+    held: z.boolean().meta({ description: 'No schedule installs its versions elsewhere' }),
+  })
+
+export const probationsIn = (
+  { probations, jobs, isSuspected }: ClusterJobs,
+  site: SiteId,
+): ProbationRow[] => {
+  const stateOf = (one: Probation): ProbationRow['state'] => {
+    if (one.isRolledBack) return 'rolled-back'
+    if (one.isOver) return 'over'
+    if (isSuspected(one)) return 'suspected'
+    return one.hasWorked ? 'watched' : 'unproven'
+  }
+  return probations
+    .all()
+    .filter((one) => one.site === site && jobs.find(one.job)?.state !== 'running')
+    .map((one) => ({ ...one, state: stateOf(one), until: endOf(one) }))
+}
+
+export const endProbation = route(
+  {
+    method: 'post',
+    path: paths.updatesOf('probations'),
+    scope: 'operate',
+    summary: 'Asks to roll back an update, or to end the probations of its guest.',
+    body: () => z.strictObject({ id: z.string().max(64), verb: z.enum(['roll-back', 'accept']) }),
+    response: actionDone,
+    outcomes: actionOutcomes,
+  },
+  async ({ c, caller, body: { id, verb } }, { clusterJobs, tools }) => {
+    const probation = clusterJobs.probations.all().find(({ run }) => run === id)
+    if (!probation) throw new AppError('not-found', 'This update is no longer on probation.')
+    const { vmid, site, snapshot, backup, isRolledBack } = probation
+    if (verb === 'roll-back' && (isRolledBack || (!snapshot && !backup)))
+      throw new AppError('conflict', 'This update can no longer be rolled back.')
+    const { tool, args } =
+      verb === 'accept' ? { tool: 'guest_update_accept', args: { vmid } } : rollbackOf(probation)
+    const result = await tools.call({
+      tool,
+      args: site ? { ...args, cluster: site } : args,
+      caller,
+      waitMs: patienceFor(c),
+    })
+    return answerAction(c, result, () => '', paths.updates())
+  },
+)

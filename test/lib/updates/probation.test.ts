@@ -1,0 +1,173 @@
+/** The day after an update. */
+import * as assert from 'uvu/assert'
+import { approve, owner } from '../../../cli/drills/owner.ts'
+import { insideOf } from '../../../lab/world/insides.ts'
+import { zfsOf } from '../../../lab/world/zfs.ts'
+import { days, hours, minutes } from '../../../lib/base/clock.ts'
+import { updateSuite } from '../../support/update-scene.ts'
+
+const { test, open } = updateSuite('the probation of an update')
+
+const buttonsOf = (problem) => [problem?.step?.button?.text, problem?.step?.otherButton?.text]
+const offerOf = (problem) => buttonsOf(problem).find((text) => text?.startsWith('Roll back'))
+const namedIn = ({ evidence }) => evidence.find(({ label }) => label === 'Recent update')?.value
+
+const pressRollBack = async (t, id = 'check.down') => {
+  const { jarvis } = t.scene
+  await t.until(() => offerOf(t.problem(id)))
+  const problem = t.problem(id)
+  const plan = jarvis.runbooks.planFor(problem, 'roll-back-update')
+  const job = jarvis.runbooks.start(problem.incident, owner, plan)
+  await t.until(() => jarvis.safety.approvals.waiting().length > 0)
+  await t.scene.during(approve(jarvis, jarvis.safety.approvals.waiting()[0].id))
+  return t.ended(job.id)
+}
+
+/** Jarvis is off for that time, and then runs for a quarter of an hour. */
+const later = async (t, ms, meanwhile) => {
+  await t.away(ms, meanwhile)
+  await t.scene.pass(minutes(15))
+}
+
+const fill = (t) => {
+  const storage = t.world.storage('local-lvm')
+  storage.used = storage.total * 0.97
+}
+
+test('the snapshot stays for a day, whatever the clock of Jarvis says', async () => {
+  const t = await open()
+  assert.match((await t.update('2')).text, /It is on probation until .*11/)
+  await later(t, hours(23), () => Object.assign(t.scene.machine, { clockOffMs: days(2) }))
+  assert.is(t.snapshots().length, 1)
+  await later(t, hours(1), () => Object.assign(t.scene.machine, { clockOffMs: -days(2) }))
+  assert.equal([t.snapshots(), t.scene.jarvis.probations.all()], [[], []])
+})
+
+test('a late failure names the update, keeps its way back, and holds the version', async () => {
+  const t = await open()
+  await t.addCheck('photos', 303)
+  await t.update('2+late10')
+  await t.until(() => t.scene.alerts.length > 0)
+  assert.match(t.scene.alerts[0].text, /Recent update: 302 wiki got app on .*\(job 1\)/)
+  assert.match(t.scene.alerts[0].text, 'Roll back the update (loses 1 h)')
+  await later(t, hours(30))
+  assert.is(offerOf(t.problem('check.down')), 'Roll back the update (loses 31 h)')
+  assert.is((await pressRollBack(t)).state, 'done')
+  assert.is(t.version(), '1.0')
+
+  t.publish('2+late10', 303)
+  assert.match(await t.runSchedule(), /303 photos: app .*may have broken 302 wiki/)
+  assert.equal([t.version(), t.version(303)], ['1.0', '1.0'])
+  const { plan } = await t.plan('guest_update', { vmids: [303] })
+  assert.match(plan.checked.join(), 'a version that may have broken 302 wiki')
+})
+
+test('a guest that depends on it offers the rollback of the updated one', async () => {
+  const t = await open()
+  await t.addCheck('shop', 303, { dependsOn: 'wiki' })
+  await t.update('2')
+  t.unit(303).conduct = { answers: 500 }
+  await t.until(() => offerOf(t.problem('check.down guest/303')))
+  assert.is(offerOf(t.problem('check.down')), 'Roll back the update of 302 wiki (loses 1 h)')
+  await pressRollBack(t)
+  assert.equal([t.version(), t.tasksOn(303)], ['1.0', []])
+})
+
+test('a unit without a check keeps the snapshot and gets the button too', async () => {
+  const t = await open()
+  await t.update('2')
+  await later(t, days(2), () => Object.assign(t.unit(302, 2), { state: 'failed', isBroken: true }))
+  await t.until(() => offerOf(t.problem('guest.unit-failed')))
+  assert.is(t.snapshots().length, 1)
+})
+
+test('a failure that a firewall explains offers no rollback and holds nothing', async () => {
+  const t = await open()
+  await t.update('2')
+  insideOf(t.world.guest(302)).firewall = 'outside'
+  await t.scene.pass(minutes(6))
+  assert.ok(namedIn(t.problem('check.down')))
+  assert.not.ok(offerOf(t.problem('check.down')))
+  assert.not.ok(t.scene.jarvis.probations.all()[0].isHeld)
+})
+
+test('a full storage takes the snapshot of a guest that works, and says so', async () => {
+  const t = await open()
+  await t.update('2')
+  fill(t)
+  await t.until(() => t.snapshots().length === 0, minutes(3))
+  await t.until(() =>
+    t.scene.alerts.some(({ subject }) => /loses its snapshot early/.test(subject)),
+  )
+})
+
+test('a full storage takes neither a kept snapshot nor that of a guest that fails', async () => {
+  for (const [version, args] of [
+    ['2', { keepSnapshot: true }],
+    ['2+late2', {}],
+  ]) {
+    const t = await open()
+    await t.update(version, args)
+    await later(t, days(2), () => fill(t))
+    assert.is(t.snapshots().length, 1)
+  }
+})
+
+test('after the owner has deleted the snapshot, a failure says so and offers no rollback', async () => {
+  const t = await open()
+  await t.update('2+late5')
+  await t.asRoot('DELETE', `/nodes/pve/lxc/302/snapshot/${t.snapshots()[0]}`)
+  await t.until(() => t.problem('check.down'))
+  assert.match(namedIn(t.problem('check.down')), 'It can no longer be rolled back')
+  assert.not.ok(offerOf(t.problem('check.down')))
+})
+
+test('a second update keeps the first snapshot, and both can be undone on ZFS', async () => {
+  const t = await open('zfs')
+  await t.update('2+late8')
+  await t.update('3+late8')
+  t.breakUpdate()
+  await t.ended(await t.runUntil('Roll back', 'guest_update', { vmids: [302] }))
+  assert.is(t.snapshots().length, 2)
+  await pressRollBack(t)
+  assert.is(t.version(), '2+late8')
+  await t.until(() => t.snapshots().length === 1)
+  await pressRollBack(t)
+  assert.is(t.version(), '1.0')
+})
+
+test('a guest without snapshots keeps its backup protected, and goes back to that', async () => {
+  const t = await open('folder')
+  await t.addCheck('photos', 303)
+  t.publish('2+late10', 303)
+  await t.ended(await t.runUntil('Install', 'guest_update', { vmids: [303] }))
+  await t.until(() => t.problem('check.down'))
+  assert.ok(t.backups(303).some((one) => one.protected))
+  await pressRollBack(t)
+  assert.is(t.version(303), '1.0')
+})
+
+test('a held snapshot goes when it is released, but not during STOP', async () => {
+  const t = await open('zfs')
+  await t.update('2', { probationHours: 1 })
+  const { held } = zfsOf(t.world.guest(302))
+  await later(t, hours(1), () => held.add(t.snapshots()[0]))
+  t.scene.jarvis.stop.press({ by: 'owner', from: '' })
+  held.clear()
+  await t.scene.pass(minutes(12))
+  assert.not.ok(t.tasksOn().includes('vzdelsnapshot'))
+  t.scene.jarvis.stop.release({ by: 'owner', from: '', kind: 'person' })
+  await t.until(() => t.snapshots().length === 0, minutes(3))
+})
+
+test('a migration names the probation, which the owner can end', async () => {
+  const t = await open()
+  await t.update('2')
+  t.world.storage('local-lvm').nodes.push('Home')
+  const whyNot = async () => (await t.plan('guest_migrate', { vmid: 302, target: 'Home' })).whyNot
+  assert.match(await whyNot(), 'end its probation')
+  await t.ended((await t.call('guest_update_accept', { vmid: 302 })).data.job)
+  assert.equal([await whyNot(), t.scene.jarvis.probations.all()], [undefined, []])
+})
+
+test.run()

@@ -1,0 +1,71 @@
+/** The updates on `/updates` that can still be rolled back. */
+import { html } from 'hono/html'
+import { age, duration, lostTime } from '../../lib/base/format.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { Probation } from '../../lib/updates/probation/store.ts'
+import { button } from '../components/button.ts'
+import { glyph } from '../components/icons.ts'
+import { iso } from '../components/panel-frame.ts'
+import { shown } from '../components/safe-text.ts'
+import type { Html } from '../layout.ts'
+
+export const PROBATION_STATES = ['watched', 'suspected', 'unproven', 'rolled-back', 'over'] as const
+
+export type ProbationRow = Probation & { state: (typeof PROBATION_STATES)[number]; until: number }
+
+const sentencesOf = (row: ProbationRow, now: number): string => {
+  const { state, until, snapshot, backup, isHeld, isKept } = row
+  const words: Record<ProbationRow['state'], string> = {
+    watched:
+      until > now
+        ? `Its probation ends in ${duration((until - now) / 1000)}.`
+        : 'Its probation ends once its checks pass and Jarvis may delete the snapshot.',
+    suspected: 'Something that worked before fails now.',
+    unproven: 'It has not been seen to work since.',
+    'rolled-back': 'That was rolled back.',
+    over: 'Its probation is over.',
+  }
+  const isUndone = state === 'rolled-back'
+  return [
+    words[state],
+    isHeld && 'The schedule gives these versions to no other guest.',
+    snapshot && (isKept || isUndone) && 'Its snapshot stays until the next update.',
+    !snapshot && !backup && !isUndone && 'It can no longer be rolled back.',
+  ]
+    .filter(Boolean)
+    .join(' ')
+}
+
+const updateOf = ({ what, at }: ProbationRow, now: number): string =>
+  `got ${shown(what)} ${age(at, now)} ago.`
+
+const formOf = ({ run, label, state, snapshot, backup, at }: ProbationRow, now: number): Html => {
+  const press = (text: string, value: string): Html =>
+    button({ text: `${text}…`, name: 'verb', value, label: `${text}: ${shown(label)}` })
+  const canUndo = state !== 'rolled-back' && (snapshot || backup)
+  const isOpen = state !== 'rolled-back' && state !== 'over'
+  return html`<form class="steps" method="post" action="${paths.updatesOf('probations')}"><input type="hidden" name="id" value="${run}">${
+    canUndo ? press(`Roll back (loses ${lostTime(now - at)})`, 'roll-back') : ''
+  }${isOpen || snapshot ? press(isOpen ? 'End the probation' : 'Delete the snapshot', 'accept') : ''}</form>`
+}
+
+export const probationsHtml = (rows: readonly ProbationRow[], now: number, mayAct: boolean): Html =>
+  html`${rows.map((row) => {
+    const sign = row.state === 'suspected' || row.state === 'unproven' ? glyph('attention') : ''
+    return html`<div class="probation"><p>${sign} <a href="${paths.job(row.job)}">${shown(row.label)}</a> ${updateOf(row, now)} ${sentencesOf(row, now)}</p>${mayAct ? formOf(row, now) : ''}</div>`
+  })}`
+
+export const probationLines = (rows: readonly ProbationRow[], now: number): string[] =>
+  rows.map((row) => `${shown(row.label)} ${updateOf(row, now)} ${sentencesOf(row, now)}`)
+
+export const probationJson = (row: ProbationRow) => ({
+  id: row.run,
+  vmid: row.vmid,
+  job: row.job,
+  state: row.state,
+  since: iso(row.at),
+  until: iso(row.until),
+  snapshot: row.snapshot ?? null,
+  backup: row.backup ?? null,
+  held: row.isHeld === true,
+})
