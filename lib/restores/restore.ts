@@ -30,6 +30,21 @@ export const restoreParams = ({ kind, backup, params }: RestorePlan): Params =>
     ? { ostemplate: backup.volid, restore: 1, ...params }
     : { archive: backup.volid, ...params }
 
+const ensurePool = async (site: JobSite, plan: RestorePlan): Promise<void> => {
+  const exists = async (): Promise<boolean> =>
+    (await site.proxmox.get<{ poolid: string }[]>('/pools')).some(
+      ({ poolid }) => poolid === RESTORE_POOL,
+    )
+  if (await exists()) return
+  try {
+    const pool = { poolid: RESTORE_POOL, comment: RESTORE_POOL_COMMENT }
+    requireSuccess(await (await writerOf(site, plan)('POST', '/pools', pool)).outcome)
+  } catch (thrown) {
+    // Another job may have created it in the same moment.
+    if (!(await exists())) throw thrown
+  }
+}
+
 /** Otherwise it would inherit the start at boot, the protection and the marks of the original. */
 export const restoreNew = async (
   site: JobSite,
@@ -37,11 +52,7 @@ export const restoreNew = async (
   plan: RestorePlan,
   { vmid, description, unique }: { vmid: Vmid; description: string; unique: boolean },
 ): Promise<void> => {
-  const pools = await site.proxmox.get<{ poolid: string }[]>('/pools')
-  if (plan.asRoot && !pools.some(({ poolid }) => poolid === RESTORE_POOL)) {
-    const pool = { poolid: RESTORE_POOL, comment: RESTORE_POOL_COMMENT }
-    requireSuccess(await (await writerOf(site, plan)('POST', '/pools', pool)).outcome)
-  }
+  if (plan.asRoot) await ensurePool(site, plan)
   const { node, kind, asRoot, room = [] } = plan
   const own = { vmid, pool: RESTORE_POOL, onboot: 0, protection: 0, description, unique }
   const task = {

@@ -25,6 +25,8 @@ export type TestStore = {
   of(site: SiteId, vmid: Vmid): RestoreTest[]
   /** Of each guest, the last test of the newest backup that was tried, or a later one that could not run. */
   latest(site: SiteId): ReadonlyMap<Vmid, RestoreTest>
+  /** The backups of all sites that have failed their last test that could run. */
+  failedBackups(): string[]
   /** The next guest with this number is another one. */
   forget(site: SiteId, vmid: Vmid): void
   planOf(site: SiteId): TestPlan | undefined
@@ -76,6 +78,10 @@ export const createTestStore = (db: Db): TestStore => {
       if (!latest.has(site)) latest.set(site, readLatest(site))
       return latest.get(site)!
     },
+    failedBackups: () =>
+      read(
+        "where outcome = 'failed' and id in (select max(id) from restore_tests where outcome != 'not-run' group by guest, backup)",
+      ).flatMap(({ backup }) => backup ?? []),
     forget(site, vmid) {
       db.run('delete from restore_tests where guest = ?', [guestRef({ site, vmid })])
       latest.delete(site)

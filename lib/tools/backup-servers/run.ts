@@ -11,7 +11,7 @@ import { SET_UP } from '../../pbs/client.ts'
 import { roleToRun } from '../../pbs/rights.ts'
 import type { BackupServer } from '../../pbs/servers.ts'
 import { followTask } from '../../pbs/tasks.ts'
-import type { Job, Reading } from '../../pbs/types.ts'
+import type { Group, Job, Reading } from '../../pbs/types.ts'
 import { path } from '../../proxmox/path.ts'
 import type { Outcome } from '../../proxmox/types.ts'
 import {
@@ -61,8 +61,16 @@ const whyNotAllowed = (
   return role && `The token of Jarvis may not do this. Allow it: ${SET_UP} --roles ${role}`
 }
 
+/** How the volume of its newest backup ends in Proxmox VE (pve-storage, PBSPlugin.pm, `print_volid`). */
+const newestVolume = ({ type, id, snapshots }: Group): string =>
+  `:backup/${type}/${id}/${new Date(snapshots?.newest?.at ?? 0).toISOString().slice(0, 19)}Z`
+
 /** Pruning keeps the newest backup even if it is corrupt, and so may delete the last good one. */
-const whyNotPruned = ({ datastores }: Reading, job: Job): string | undefined => {
+const whyNotPruned = (
+  { datastores }: Reading,
+  job: Job,
+  failedTests: readonly string[],
+): string | undefined => {
   if (job.kind !== 'prune') return undefined
   const groups = datastores.find(({ name }) => name === job.store)?.contents?.groups
   const reached = groups?.filter(
@@ -71,9 +79,12 @@ const whyNotPruned = ({ datastores }: Reading, job: Job): string | undefined => 
   if (!reached?.every(({ snapshots }) => snapshots))
     return `The backups in ${job.store} have not been listed yet.`
   const corrupt = reached.find(({ snapshots }) => snapshots?.newest?.verification === 'failed')
+  const bad =
+    corrupt ??
+    reached.find((group) => failedTests.some((volid) => volid.endsWith(newestVolume(group))))
   return (
-    corrupt &&
-    `The newest backup of ${groupName(corrupt)} has failed verification, so this job could delete its last good one. Back it up first.`
+    bad &&
+    `The newest backup of ${groupName(bad)} has failed ${corrupt ? 'verification' : 'its restore test'}, so this job could delete its last good one. Back it up first.`
   )
 }
 
@@ -132,7 +143,8 @@ export const backupServerRun = defineActionTool({
       minimum: job.deletes ? { tier: 'RED', reason: 'it deletes backups' } : undefined,
       whyNot: job.isRunning
         ? `The ${label} is running already.`
-        : (whyNotAllowed(reading, job) ?? whyNotPruned(reading, job)),
+        : (whyNotAllowed(reading, job) ??
+          whyNotPruned(reading, job, context.clusterJobs?.tests.failedBackups() ?? [])),
       async run(signals) {
         const upid = String(await server.pbs.call('POST', call))
         void server.refresh()

@@ -1,4 +1,5 @@
 import * as assert from 'uvu/assert'
+import { owner } from '../../../cli/drills/owner.ts'
 import { type LabPbs, startPbs } from '../../../lab/pbs/server.ts'
 import { systemClock } from '../../../lib/base/clock.ts'
 import { servers } from '../../../routes/backup-servers/schemas.ts'
@@ -69,6 +70,24 @@ test('a failed job is an incident; running it fails with its error until the cau
   pbs.scenarios.off('pbs-sync-fails')
   assert.is((await run('sync', 'sync-offsite')).status, 200)
   assert.equal(await poll(), [])
+})
+
+test('no prune job runs while the newest backup of a guest has failed its restore test', async () => {
+  const { records, backupServers } = jarvis.services
+  const { reading } = await backupServers.find('pbs').refresh()
+  const { type, id, snapshots } = reading.datastores
+    .find(({ name }) => name === 'main')
+    .contents.groups.find(({ type }) => type === 'ct')
+  const backup = `pbs:backup/${type}/${id}/${new Date(snapshots.newest.at).toISOString().replace(/\.\d+/, '')}`
+  assert.match(backup, /\/20\d\d-/)
+  const after = async (outcome) => {
+    records.tests.add(undefined, Number(id), { backup, at: 1, outcome, text: '' })
+    const args = { server: 'pbs', kind: 'prune', id: 'prune-main' }
+    return (await jarvis.tools.dryRun({ tool: 'backup_server_run', args, caller: owner })).whyNot
+  }
+  assert.match(await after('failed'), 'has failed its restore test')
+  assert.match(await after('not-run'), 'has failed its restore test')
+  assert.not.ok(await after('passed'))
 })
 
 test('verifies only the failed backups again', async () => {
