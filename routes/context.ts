@@ -57,6 +57,7 @@ export type RouteServices = Omit<Services, Withheld> & {
       | 'insides'
       | 'changes'
       | 'inventory'
+      | 'owners'
     > & { proxmox: { cluster: Pick<Proxmox['cluster'], 'backupJobs'> } }
   >
   /** Hosts and their keys. */

@@ -262,6 +262,36 @@ architecture('restores, updates and prunes destroy only through lib/job-steps/de
   )
 })
 
+architecture('only `ownerOf` says whose a backup, a snapshot or a check is', () => {
+  const having = (pattern: RegExp) =>
+    sources.filter((f) => /^(?:lib|routes|views)\//.test(f) && pattern.test(textOf(f))).sort()
+  const asking = having(/\bownerOf\(|\bowners\??\.(?:of|readSamples)\(/)
+  const listing = having(/\b(?:listBackups|listOnNode|listOnAllNodes)\b|storageContent\(.*'backup'/)
+  assert.equal(
+    listing.filter((f) => !asking.includes(f)),
+    [
+      // These look for backups that a card has named, or that they have just made.
+      'lib/environments/build/destroy-steps.ts',
+      'lib/job-steps/destroy.ts',
+      'lib/restores/back-up.ts',
+      'lib/restores/protected-backups.ts',
+      'lib/restores/prune-job.ts',
+      'lib/tools/guests/backup.ts',
+      // These show what fills a storage.
+      'routes/cluster/storage.ts',
+      'routes/incidents/closer-look.ts',
+    ],
+  )
+  assert.equal(having(/vzdump\/extractconfig/), ['lib/proxmox/files/archives.ts'])
+  assert.equal(having(/\.macs\??\.some\(.*\.macs\b/), ['lib/base/ownership.ts'])
+  // Jobs and their tools get the checks of a guest from `JobSite.checksOf`.
+  const ofJobs = /^lib\/(?:job-steps|(?:tools\/)?(?:restores|updates))\//
+  assert.equal(
+    having(/check\.guest [!=]==/).filter((f) => ofJobs.test(f)),
+    [],
+  )
+})
+
 architecture('no view polls: pages follow the stream', () => {
   const wrong = sources.filter((f) => /hx-trigger="[^"]*\b(every\s|delay:)/.test(textOf(f)))
   assert.equal(wrong, [])

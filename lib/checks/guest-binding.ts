@@ -1,9 +1,6 @@
 /** Binds a check to its guest. Proxmox gives the VMID of a deleted guest to the next new one. */
-import type { CheckMemory, GuestIdentity, GuestSighting, Result } from './types.ts'
-
-/** A guest keeps its cards when it is renamed, and its name when it is rebuilt. */
-const isSameGuest = (a: GuestIdentity, b: GuestIdentity): boolean =>
-  a.name === b.name || a.macs.some((mac) => b.macs.includes(mac))
+import { ownerOf } from '../base/ownership.ts'
+import type { CheckMemory, GuestSighting, Result } from './types.ts'
 
 /** As a proxy shows it for a service that is silent, gone or not ready. */
 const getsNoAnswer = ({ code, status = 0 }: Result): boolean =>
@@ -13,7 +10,7 @@ const getsNoAnswer = ({ code, status = 0 }: Result): boolean =>
 export const learnGuest = (memory: CheckMemory, guest: GuestSighting, result: Result): boolean => {
   const { guestIdentity: known } = memory
   const hasPassed = result.code === 'ok'
-  const isOther = known && guest.identity && !isSameGuest(known, guest.identity)
+  const isOther = ownerOf({ is: 'check', of: known }, guest.identity) === 'foreign'
   const isAnsweredByIt =
     hasPassed && guest.address !== undefined && result.address === guest.address
   if (isOther && !isAnsweredByIt) return false

@@ -105,7 +105,14 @@ export type CheckMemory = {
 
 export type CheckState = Pick<
   CheckMemory,
-  'hasPassed' | 'isPaused' | 'owner' | 'likelyOwner' | 'passedAt' | 'pushedAt' | 'wasDown'
+  | 'guestIdentity'
+  | 'hasPassed'
+  | 'isPaused'
+  | 'owner'
+  | 'likelyOwner'
+  | 'passedAt'
+  | 'pushedAt'
+  | 'wasDown'
 > & {
   check: Check
   /** `pending`: no result yet, it cannot run, is retrying, or is in maintenance. Without `retries`, a single failure leaves it as it was. */

@@ -90,6 +90,7 @@ export const createWatch = ({ check, memory, day, clock, run, guestOf, onChange 
       isRetrying: isRetrying(),
       isInMaintenance,
       isOfEarlierGuest,
+      guestIdentity: memory.guestIdentity,
       likelyOwner: memory.likelyOwner,
       ...known,
     }

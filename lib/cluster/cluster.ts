@@ -15,6 +15,7 @@ import type { Events } from '../events/types.ts'
 import type { BackupServerState } from '../pbs/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
+import type { BackupOwners } from './backup-owners.ts'
 import { createHints } from './hints/hints.ts'
 import { createJournalStreams } from './hints/journal-streams.ts'
 import { createHistory, type History } from './history/history.ts'
@@ -55,6 +56,7 @@ export type ClusterOptions = {
   /** How many sites there are in all. */
   sites?: number
   proxmox: ProxmoxSource & { background?: ProxmoxSource }
+  owners?: BackupOwners | undefined
   bus: Bus<Events>
   clock: Clock
   log: Log
@@ -126,6 +128,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
   const memory = loadLastKnown(db, site)
   const readings = emptyReadings(options.nodes, limitsOf(poll), memory)
   readings.tokens = { audit: proxmox.tokenId?.('audit'), operate: proxmox.tokenId?.('operate') }
+  readings.owners = options.owners
   const rates = createRates()
   const saveMemory = createLastKnownWriter(db, options.buffer, site)
   const history = createHistory({ db, clock, log, site, sites: options.sites, source: background })

@@ -9,6 +9,7 @@ import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
+import type { Identity } from '../base/ownership.ts'
 import type { Events } from '../events/types.ts'
 import type { Proxmox } from '../proxmox/client.ts'
 import type { GuestConfig } from '../proxmox/guest-decode.ts'
@@ -208,6 +209,12 @@ export const hardwareOf = (kind: GuestKind, all: Record<string, string>): Hardwa
     hasNesting: /(?:^|,)nesting=1(?:,|$)/.test(all.features ?? ''),
   }
 }
+
+export const identityIn = (kind: GuestKind, all: Record<string, string>): Identity => ({
+  kind,
+  name: all.hostname ?? all.name,
+  macs: hardwareOf(kind, all).macs,
+})
 
 /** Parses `ip=192.168.1.103/24` and `ip6=…`; ignores `dhcp`, `auto` and `manual`. */
 const addressesIn = (text: string) =>

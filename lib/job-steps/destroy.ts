@@ -238,12 +238,16 @@ export const deleteUpdateSnapshot = async (
 /** `staying`: the backups that the card says are kept. */
 export const deleteBackup = async (
   site: JobSite,
+  step: Step,
   ref: GuestRef,
-  volid: string,
-  { staying, signal }: { staying: readonly string[]; signal: AbortSignal },
-): Promise<Write> => {
+  { volid, staying }: { volid: string; staying: readonly string[] },
+): Promise<void> => {
+  const { signal } = step
   await requireBackups(site, ref, staying)
-  return site.proxmox.nodes.deleteVolume(ref.node, storageOf(volid), volid, { signal })
+  requireApproval(step)
+  signal.throwIfAborted()
+  const write = await site.proxmox.nodes.deleteVolume(ref.node, storageOf(volid), volid, { signal })
+  requireSuccess(await write.outcome)
 }
 
 /** Deletes a backup that this job has made. False if it stays because the owner has protected it. Can be repeated. */

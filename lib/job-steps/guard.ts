@@ -2,9 +2,11 @@
  * Proves, right before something is destroyed, that the approval still holds. Each function throws
  * `conflict` if it does not, and an error that may pass if something cannot be read.
  */
+
 import { minutes } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { bytes } from '../base/format.ts'
+import { ownerOf } from '../base/ownership.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { isUsableBackup, storageOf } from '../proxmox/storage.ts'
@@ -93,7 +95,11 @@ const requireGuest = async (site: JobSite, { guest, notSince, wayBack }: Claim):
   if (changed.length > 0)
     throw refuse(`The settings of ${label} have changed since the approval: ${listOf(changed)}.`)
   const { snapshot } = wayBack
-  const others = differingKeys(approved.snapshots, mark.snapshots).filter((n) => n !== snapshot)
+  const others = Object.keys({ ...approved.snapshots, ...mark.snapshots }).filter(
+    (name) =>
+      name !== snapshot &&
+      ownerOf({ is: 'snapshot', name, at: approved.snapshots[name] }, mark) !== 'own',
+  )
   if (others.length > 0)
     throw refuse(`The snapshots of ${label} have changed since the approval: ${listOf(others)}.`)
   if (snapshot && !(snapshot in mark.snapshots))

@@ -1,4 +1,4 @@
-/** Reads the configuration of a guest or a backup: whose it is, and what ties it to its node. */
+/** Reads the configuration of a guest or a backup: what ties it to its node. */
 import { disksIn } from '../proxmox/guest-disks.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { path } from '../proxmox/path.ts'
@@ -6,13 +6,6 @@ import type { GuestKind, Vmid } from '../proxmox/types.ts'
 import type { JobSite } from './types.ts'
 
 export type Settings = Record<string, string>
-
-/** The text of `extractconfig`. Raw lines of a container keep their names, such as `lxc.idmap`. */
-export const parseSettings = (text: string): Settings => {
-  const [current = ''] = text.split(/^\[/m)
-  const pairs = [...current.matchAll(/^([a-z][\w.-]*)\s*[:=][ \t]*(.*?)\s*$/gm)]
-  return Object.fromEntries(pairs.map(([, key, value]) => [key!, value!]))
-}
 
 /** `GET config` has the raw lines as a list of pairs. */
 export const settingsOf = ({ lxc, ...rest }: Record<string, unknown>): Settings =>
@@ -72,14 +65,4 @@ export const whyRoot = (settings: Settings, kind: GuestKind): string | undefined
   const disks = kind === 'qemu' ? disksIn(settings).filter(({ volume }) => volume[0] === '/') : []
   const [key] = [...hostKeysIn(settings), ...rawKeysIn(settings), ...disks.map((d) => d.key)]
   return key && `it has the setting ${key}`
-}
-
-/** By a common MAC address, or by the name if one of them has no card. */
-export const isSameGuest = (a: Settings, b: Settings): boolean => {
-  const macsOf = (settings: Settings): string[] =>
-    cardsIn(settings).flatMap(([, card]) => /(?:\w\w:){5}\w\w/.exec(card.toLowerCase()) ?? [])
-  const [first, second] = [macsOf(a), macsOf(b)]
-  return first.length > 0 && second.length > 0
-    ? first.some((mac) => second.includes(mac))
-    : (a.hostname ?? a.name) === (b.hostname ?? b.name)
 }

@@ -1,7 +1,9 @@
 /** What the jobs for restores and updates work with. */
+
 import type { Clock } from '../base/clock.ts'
 import type { SiteId } from '../base/sites.ts'
 import type { CheckState } from '../checks/types.ts'
+import type { BackupOwners } from '../cluster/backup-owners.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Diagnosis } from '../diagnosis/types.ts'
 import type { StepContext } from '../jobs/types.ts'
@@ -16,11 +18,12 @@ export type JobSite = {
   clock: Clock
   proxmox: Proxmox
   cluster: Cluster
+  owners: BackupOwners
   /** Undefined without an SSH key. */
   ssh: Pick<Ssh, 'exec'> | undefined
   hasRole(role: TokenRole): boolean
   addressOf(vmid: Vmid): string | undefined
-  /** The checks of a guest that are not paused. */
+  /** The checks of a guest that are not paused, without those of an earlier guest with its VMID. */
   checksOf(vmid: Vmid): CheckState[]
   /** Those of all sites that are not paused. */
   allChecks(): CheckState[]

@@ -5,10 +5,11 @@ import { listBackups } from '../job-steps/guard.ts'
 import { memoryOf, once } from '../job-steps/step.ts'
 import { runTask } from '../job-steps/task.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
+import { kindOf } from '../proxmox/files/archives.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { isUsableBackup } from '../proxmox/storage.ts'
 import type { Write, WriteOptions } from '../proxmox/types.ts'
-import { type Backup, kindOf } from './plan.ts'
+import type { Backup } from './plan.ts'
 import type { JobServices } from './services.ts'
 
 /** For a user without Datastore.Allocate (pve-storage, `get_max_protected_backups`). */

@@ -1,41 +1,23 @@
-/** Whose a backup is. Two sites can write backups with one VMID to a storage, and VMIDs are reused. */
-import { AppError, toAppError } from '../base/errors.ts'
-import { isSameGuest, readSettings, type Settings } from '../job-steps/settings.ts'
+/** Reads what `ownerOf` needs to know of a guest before a restore or a deletion. */
+import { AppError } from '../base/errors.ts'
+import { type Identity, ownerOf } from '../base/ownership.ts'
+import { identityIn } from '../cluster/guest-inventory.ts'
+import { readSettings, type Settings } from '../job-steps/settings.ts'
 import type { JobSite } from '../job-steps/types.ts'
+import { kindOf } from '../proxmox/files/archives.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
-import type { GuestKind } from '../proxmox/types.ts'
-import { kindOf, readBackup } from './plan.ts'
 
-export type Identity = { kind: GuestKind; settings: Settings }
-
-/** Of a guest whose node is off, only the name is known. */
+/** While its node is off, what Jarvis has read last. */
 export const readIdentity = async (site: JobSite, ref: GuestRef): Promise<Identity> => {
   const { nodes } = await site.proxmox.cluster.status()
   if (nodes.some(({ name, online }) => name === ref.node && online))
-    return { kind: ref.kind, settings: await readSettings(site, ref) }
-  const name = site.cluster.snapshot().guests.find(({ vmid }) => vmid === ref.vmid)?.name
-  return { kind: ref.kind, settings: name ? { name } : {} }
+    return identityIn(ref.kind, await readSettings(site, ref))
+  const guest = site.cluster.guest(ref.vmid)
+  return (guest && site.owners.identityOf(guest)) ?? { kind: ref.kind, name: guest?.name }
 }
 
 export const isBackupOf = (volid: string, archive: Settings, guest: Identity): boolean =>
-  kindOf(volid) === guest.kind && isSameGuest(archive, guest.settings)
-
-export type Owner = 'own' | 'foreign' | 'unknown'
-
-/** A backup under another encryption key cannot be read either. Throws if the node does not answer. */
-export const readOwner = async (
-  site: JobSite,
-  node: string,
-  volid: string,
-  guest: Identity,
-): Promise<Owner> => {
-  try {
-    return isBackupOf(volid, await readBackup(site, node, volid), guest) ? 'own' : 'foreign'
-  } catch (thrown) {
-    if (toAppError(thrown).kind === 'unreachable') throw thrown
-    return 'unknown'
-  }
-}
+  ownerOf({ is: 'backup', of: identityIn(kindOf(volid), archive) }, guest) === 'own'
 
 export const foreignBackup = (vmid: number): AppError =>
   new AppError(

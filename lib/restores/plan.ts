@@ -6,16 +6,10 @@ import { bytes } from '../base/format.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { Room } from '../job-steps/guard.ts'
 import { isThick, reserveOf } from '../job-steps/room.ts'
-import {
-  bridgesIn,
-  hostKeysIn,
-  parseSettings,
-  type Settings,
-  whyRoot,
-} from '../job-steps/settings.ts'
+import { bridgesIn, hostKeysIn, type Settings, whyRoot } from '../job-steps/settings.ts'
 import type { JobSite } from '../job-steps/types.ts'
+import { kindOf, readArchiveSettings } from '../proxmox/files/archives.ts'
 import { type Disk, disksIn } from '../proxmox/guest-disks.ts'
-import { path } from '../proxmox/path.ts'
 import type { GuestKind, StorageRow, Vmid } from '../proxmox/types.ts'
 
 /** `at` in ms; `size` in bytes, compressed unless it is on a backup server. `node` sees it; jobs of earlier releases lack it. */
@@ -45,9 +39,6 @@ export type RestorePlan = {
   hasLease?: boolean
 }
 
-export const kindOf = (volid: string): GuestKind =>
-  /vzdump-(?:lxc|openvz)-|:backup\/ct\//.test(volid) ? 'lxc' : 'qemu'
-
 export const vmidOf = (volid: string): Vmid =>
   Number(/(?:vzdump-\w+-|:backup\/(?:ct|vm)\/)(\d+)/.exec(volid)?.[1])
 
@@ -70,12 +61,8 @@ export const readBackup = async (
   volume: string,
 ): Promise<Settings> => {
   const options = { role: 'operate', timeout: minutes(2) } as const
-  const text = await proxmox
-    .get<string>(path`/nodes/${node}/vzdump/extractconfig`, { volume }, options)
-    .catch(blameBackup)
-  const settings = parseSettings(String(text ?? ''))
-  // Proxmox ignores an error of the decompressor here.
-  if (Object.keys(settings).length > 0) return settings
+  const settings = await readArchiveSettings(proxmox, node, volume, options).catch(blameBackup)
+  if (settings) return settings
   throw new AppError('failed', 'The backup cannot be restored: it has no readable configuration.', {
     code: 'bad-backup',
   })

@@ -1,6 +1,7 @@
 import type { Bus } from '../base/event-bus.ts'
 import type { SiteId } from '../base/sites.ts'
 import type { Changes } from '../changes/changes.ts'
+import type { BackupOwners } from '../cluster/backup-owners.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { GuestAddresses } from '../cluster/guest-addresses.ts'
 import type { Inventory } from '../cluster/guest-inventory.ts'
@@ -23,6 +24,7 @@ export type Site = {
   bus: Bus<Events>
   proxmox: Proxmox
   cluster: Cluster
+  owners: BackupOwners
   macs: Macs
   inventory: Inventory
   changes: Changes

@@ -1,4 +1,5 @@
 /** The jobs that restore and update, and the clean-up after them. */
+
 import { guestKey } from '../job-steps/holds.ts'
 import type { Holds } from '../jobs/holds.ts'
 import type { Jobs } from '../jobs/jobs.ts'
@@ -6,6 +7,7 @@ import type { Job, JobKind, JobRequester } from '../jobs/types.ts'
 import { restoreBesideJob } from '../restores/beside-job.ts'
 import { createLeftovers, type LeftoverOptions, type Leftovers } from '../restores/leftovers.ts'
 import { restoreOverJob } from '../restores/over-job.ts'
+import { pruneJob } from '../restores/prune-job.ts'
 import { backupSearchJob, restoreTestJob } from '../restores/test-job.ts'
 import { guestUpdateJob } from '../updates/guest-job.ts'
 import { nodeUpdateJob } from '../updates/node-job.ts'
@@ -18,6 +20,7 @@ type Services = Omit<ScheduleServices, 'jobs'>
 const kindsOf = (services: Services) => ({
   restoreTest: restoreTestJob(services),
   backupSearch: backupSearchJob(services),
+  backupPrune: pruneJob(services),
   restoreBeside: restoreBesideJob(services),
   restoreOver: restoreOverJob(services),
   guestUpdate: guestUpdateJob(services),

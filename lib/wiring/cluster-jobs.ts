@@ -1,8 +1,10 @@
 import type { OnStop } from '../base/cleanup.ts'
 import { days, seconds } from '../base/clock.ts'
 import { isKeyOf, keyOf } from '../base/keys.ts'
+import { ownerOf } from '../base/ownership.ts'
 import { guestRef, type SiteId, textIn } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
+import type { CheckState } from '../checks/types.ts'
 import { tokenFor } from '../config/cluster.ts'
 import { guestKey, nodeKey } from '../job-steps/holds.ts'
 import type { JobSite } from '../job-steps/types.ts'
@@ -25,11 +27,24 @@ type ForClusterJobs = Needs<
 
 const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
   const { sites, ssh, hasSshKey, checks, clock, config } = needs
-  const { proxmox, cluster, place, guestAddresses, insides } = sites.of(id)
-  const checksOf: JobSite['checksOf'] = (vmid) =>
-    checks.list().filter((one) => one.check.guest === guestRef({ site: id, vmid }) && !one.isPaused)
+  const { proxmox, cluster, place, guestAddresses, insides, owners, inventory } = sites.of(id)
+  const checksOf: JobSite['checksOf'] = (vmid) => {
+    const guest = { name: cluster.guest(vmid)?.name, macs: inventory.of(vmid)?.macs }
+    // A job that goes on before the first poll must not lose its checks.
+    const isOwn = ({ guestIdentity: of }: CheckState): boolean =>
+      !of || !guest.name || ownerOf({ is: 'check', of }, guest) === 'own'
+    return checks
+      .list()
+      .filter((one) => one.check.guest === guestRef({ site: id, vmid }) && !one.isPaused)
+      .filter(isOwn)
+  }
   return {
-    ...{ id, clock, proxmox, cluster, checksOf },
+    id,
+    clock,
+    proxmox,
+    cluster,
+    owners,
+    checksOf,
     ssh: hasSshKey ? sshOfSite(ssh, id) : undefined,
     hasRole: (role) => tokenFor(place, role) !== undefined,
     forgetUpdates: (vmid) => sites.of(id).guestUpdates?.forget(vmid),

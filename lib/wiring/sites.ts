@@ -3,6 +3,7 @@ import { minutes } from '../base/clock.ts'
 import { openKnownSecrets } from '../base/mask/mask.ts'
 import { DEFAULT_SITE, keyIn, keysOf, parseRef, type SiteId, unknownSite } from '../base/sites.ts'
 import { createChanges } from '../changes/changes.ts'
+import { type BackupOwners, createBackupOwners } from '../cluster/backup-owners.ts'
 import { createCluster } from '../cluster/cluster.ts'
 import { createGuestAddresses } from '../cluster/guest-addresses.ts'
 import { createInventory } from '../cluster/guest-inventory.ts'
@@ -101,7 +102,14 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
   const containerHosts = machines.containerHosts
     .map(parseRef)
     .flatMap(({ site, name }) => (site === id ? [name] : []))
+  const owners: BackupOwners = createBackupOwners({
+    proxmox,
+    clock,
+    guest: (vmid) => cluster.guest(vmid),
+    macsOf: (vmid) => inventory.of(vmid)?.macs,
+  })
   const cluster = createCluster({
+    owners,
     ...{ site: id, proxmox, bus, clock, log, db, nodes, buffer, ownProbes },
     sites: (machines.namedSites?.length ?? 0) + 1,
     poll: { ...config.poll, ...place.poll },
@@ -151,5 +159,6 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
   return {
     ...{ id, name, place, bus, proxmox, cluster, macs, inventory, changes },
     ...{ guestAddresses, guestUpdates, insides, self, containerHosts, hasSsh },
+    owners,
   }
 }

@@ -161,6 +161,7 @@ const listed = (one: BackupFile): ListedBackup => {
     state: isUnfinished(one) ? 'unfinished' : state,
     isProtected: one.protected,
     isSavedState: one.isSavedState === true,
+    isForeign: one.owner === 'foreign',
     hasFiles: one.format?.startsWith('pbs-') === true,
   }
 }

@@ -81,6 +81,9 @@ export const ofGuest = () =>
         size: z.number().nullable(),
         state: z.enum(['complete', 'verified', 'corrupt', 'unfinished']),
         protected: z.boolean(),
+        foreign: z
+          .boolean()
+          .meta({ description: 'It is known to be of another guest with this VMID' }),
         savedState: z
           .boolean()
           .meta({ description: 'It holds the state that a restore has replaced' }),

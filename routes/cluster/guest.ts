@@ -225,7 +225,9 @@ const ask = async (
   const why = whyNotAsked(app, guest, node)
   const read = createReader(app)
   const readSlow = deferring(c, read)
-  const backups = backupsOf(app, readSlow, guest)
+  const backups = backupsOf(app, readSlow, guest).then((got) =>
+    got.error ? got : { value: got.value.filter(({ owner }) => owner !== 'foreign') },
+  )
   if (why !== undefined) {
     const not = notAsked(why)
     return { config: not, addresses: not, snapshots: not, samples: not, backups: await backups }
@@ -258,6 +260,9 @@ export const backupsOf = async (
   onUnread?: (storage: string) => void,
 ): Promise<Got<BackupFile[]>> => {
   const { nodes, storages } = onlySite(app.cluster.snapshot(), site)
+  const { owners, cluster } = app.sites.of(site)
+  const guest = cluster.guest(vmid)
+  const identity = guest && owners.identityOf(guest)
   const online = new Set(nodes.filter((n) => n.reach === 'online').map((n) => n.name))
   const places = storages.flatMap((s) => {
     const node = s.nodes.find((name) => online.has(name))
@@ -275,7 +280,14 @@ export const backupsOf = async (
       if (got.error) return got
       const files = got.value
         .filter((f) => f.vmid === vmid)
-        .map((f): BackupFile => ({ ...f, storage: id, isSavedState: isSavedState(f) }))
+        .map(
+          (f): BackupFile => ({
+            ...f,
+            storage: id,
+            isSavedState: isSavedState(f),
+            owner: owners.of(f, identity),
+          }),
+        )
       return { value: files }
     }),
   )

@@ -1,5 +1,6 @@
 /** Facts for an approval: the plan, dependants of the target, the last backup. */
 
+import { ownerCaveat } from '../../lib/base/backups/condition.ts'
 import { isFresh } from '../../lib/base/clock.ts'
 import { onlySite } from '../../lib/base/site-rows.ts'
 import { guestRef, siteOfKey, splitKey } from '../../lib/base/sites.ts'
@@ -106,5 +107,5 @@ const lastBackup = (app: ApprovalContext, { target }: Approval, planned: string)
   if (!known || !isFresh(snapshot.parts.backups, now)) return ['its backups are not known now']
   if (!known.last) return ['no backup found']
   const when = whenOf(known.last.at, { now, timeZone: app.config.timeZone })
-  return [`last backup ${when} on ${shown(known.last.storage)}`]
+  return [`last backup ${when} on ${shown(known.last.storage)}${ownerCaveat(known)}`]
 }

@@ -47,6 +47,7 @@ export const ordersFor = (scene: Scene, vmid: number, mac: string | undefined): 
 const TOOL_OF_JOB = {
   'restore-over': 'guest_restore_over',
   'restore-beside': 'guest_restore',
+  'backup-prune': 'backup_prune',
   'restore-test': 'backup_test',
   'guest-update': 'guest_update',
   'update-rehearsal': 'guest_update_rehearse',

@@ -48,6 +48,8 @@ export type ListedBackup = {
   isProtected: boolean
   /** Jarvis made it before a restore, so it usually holds a fault. */
   isSavedState: boolean
+  /** It is known to be of another guest with this VMID. */
+  isForeign: boolean
   /** It is on a backup server, which lists its files. */
   hasFiles: boolean
 }
@@ -79,7 +81,8 @@ const MOST_SHOWN = 200
 const PERIODS = ['last', 'daily', 'weekly', 'monthly'] as const
 const titleOf = ({ ref, name }: GuestBackupsPage): string => `${ref} ${shown(name, '(deleted)')}`
 
-const stateWords = ({ state, isSavedState }: ListedBackup): string => {
+const stateWords = ({ state, isSavedState, isForeign }: ListedBackup): string => {
+  if (isForeign) return `of another guest, ${state}`
   if (!isSavedState) return state
   return state === 'corrupt' || state === 'unfinished' ? `${SAVED_STATE}, ${state}` : SAVED_STATE
 }
@@ -156,10 +159,10 @@ const restoreForm = (m: GuestBackupsPage, found: readonly ListedBackup[]): Html 
     text: [
       whenOf(one.at, m),
       one.storage,
-      (!one.isSavedState && testOf(m, one)?.outcome) || stateWords(one),
+      (!one.isSavedState && !one.isForeign && testOf(m, one)?.outcome) || stateWords(one),
     ].join(', '),
   }))
-  const own = found.filter((one) => !one.isSavedState)
+  const own = found.filter((one) => !one.isSavedState && !one.isForeign)
   const good =
     own.find(({ at }) => at === m.restorable?.from) ??
     own.find((one) => one.state !== 'corrupt' && testOf(m, one)?.outcome !== 'failed')
@@ -268,6 +271,7 @@ export const guestBackupsJson = (m: GuestBackupsPage) => ({
     state: one.state,
     protected: one.isProtected,
     savedState: one.isSavedState,
+    foreign: one.isForeign,
     test: testJson(testOf(m, one)),
   })),
 })

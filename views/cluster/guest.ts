@@ -4,6 +4,7 @@ import { html } from 'hono/html'
 import { jobWords } from '../../lib/base/backups/condition.ts'
 import { age, bytes, count, duration } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import type { Owner } from '../../lib/base/ownership.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Proposal } from '../../lib/checks/proposals.ts'
@@ -50,7 +51,11 @@ import { head, type PageBody, type Pair, pairs } from './page-header.ts'
 import { type Guarded, guardedFact } from './protected-badge.ts'
 import { rangeSwitch, whenOf } from './time-range.ts'
 
-export type BackupFile = StorageContent & { storage: string; isSavedState?: boolean | undefined }
+export type BackupFile = StorageContent & {
+  storage: string
+  isSavedState?: boolean | undefined
+  owner?: Owner
+}
 
 export type GuestPage = {
   now: number

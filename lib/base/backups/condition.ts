@@ -28,10 +28,15 @@ export const backupCondition = (state: BackupState, standard: Standard): BackupC
   const { now, backupDays, part } = standard
   if (!state.last) return isNeverBackedUp(part, state) ? 'never' : 'unknown'
   if (hasMissedRun(state, standard)) return 'missed'
-  if (now - state.last.at <= days(backupDays)) return 'kept'
+  const kept = state.isOwnerUnknown ? 'unknown' : 'kept'
+  if (now - state.last.at <= days(backupDays)) return kept
   if (state.isIncomplete) return 'unknown'
-  return state.job?.isOnSchedule && backupDays >= USUAL_BACKUP_DAYS ? 'kept' : 'old'
+  return state.job?.isOnSchedule && backupDays >= USUAL_BACKUP_DAYS ? kept : 'old'
 }
+
+/** Follows the time of its last backup. */
+export const ownerCaveat = ({ isOwnerUnknown }: BackupState): string =>
+  isOwnerUnknown ? ', which may be of another guest with this number' : ''
 
 export type JobStatus = 'scheduled' | 'missed' | 'off' | 'none' | 'unknown'
 

@@ -53,6 +53,12 @@ export const restorable = (state: BackupState, evidence: Evidence): Restorable =
   const proven = newest?.outcome === 'failed' && usable.find(({ outcome }) => outcome === 'passed')
   const best = proven || usable[0]
   if (!newest || !best) return withoutGoodBackup(state, condition === 'never', newest)
+  // A test has read whose it is.
+  if (best.isOwnerUnknown && !best.outcome)
+    return {
+      answer: newest.outcome === 'failed' ? 'failed' : 'unknown',
+      text: `Not known; Jarvis has not read whose the backup of ${when(best.at, evidence)} is.`,
+    }
 
   const lastTest = best.outcome ?? tests.find(({ backupAt = 0 }) => backupAt <= best.at)?.outcome
   const isTested = best.outcome === 'passed' || (best === newest && lastTest === 'passed')
@@ -63,7 +69,8 @@ export const restorable = (state: BackupState, evidence: Evidence): Restorable =
   if (evidence.isShared) caveats.push(['shared', 'it may belong to a guest of another site'])
   if (condition === 'missed') caveats.push(['old', 'its job missed a run'])
   if (condition === 'old') caveats.push(['old', 'there is no recent backup'])
-  if (condition === 'unknown') caveats.push(['unknown', 'a storage could not be read'])
+  if (condition === 'unknown' && state.isIncomplete)
+    caveats.push(['unknown', 'a storage could not be read'])
   if (evidence.leftOut?.length) caveats.push(['partly', 'not all volumes are in it'])
   if (!best.outcome)
     caveats.push([isTested ? 'tested' : 'untested', UNTESTED[lastTest ?? 'not-run']])
@@ -93,6 +100,8 @@ const withoutGoodBackup = (state: BackupState, isNever: boolean, newest?: Judged
       answer: newest.isCorrupt ? 'corrupt' : 'failed',
       text: 'Not known; no backup that could be read is good.',
     }
+  if (isNever && state.foreign)
+    return { answer: 'none', text: 'No; the backups with its number are of another guest.' }
   return isNever
     ? { answer: 'none', text: 'No; it has no backup.' }
     : { answer: 'unknown', text: 'Not known; a storage could not be read.' }

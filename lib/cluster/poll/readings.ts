@@ -2,6 +2,7 @@
  * The last successful response of each source, and the failure of the last attempt. A failed poll
  * keeps the old value and records since when it fails.
  */
+
 import { errorText, toAppError } from '../../base/errors.ts'
 import type {
   BackupJob,
@@ -15,6 +16,7 @@ import type {
   TaskRow,
   Vmid,
 } from '../../proxmox/types.ts'
+import type { BackupOwners } from '../backup-owners.ts'
 import type { ClockOffsets } from '../probes/clocks.ts'
 import type { LastKnown } from '../state/last-known.ts'
 import type { Failure, Temperatures, Use } from '../state/types.ts'
@@ -62,6 +64,8 @@ export type Readings = {
   nodes: KnownNode[]
   /** Ids of the tokens, for the commands that grant missing privileges. */
   tokens: { audit?: string | undefined; operate?: string | undefined }
+  /** Undefined in tests of the poll alone, where the VMID tells whose a backup is. */
+  owners?: BackupOwners | undefined
   resources: Reading<Resources>
   status: Reading<ClusterStatus>
   tasks: Reading<TaskRow[]>

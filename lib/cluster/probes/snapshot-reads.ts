@@ -38,7 +38,8 @@ export type SnapshotReadsOptions = {
 
 export const snapshotReads = (options: SnapshotReadsOptions): Probe[] => {
   const { poll, onRead } = options
-  const { permissions, storage, backups, rates, votes, mayHaveChanged } = createReaders(options)
+  const { permissions, storage, backups, rates, votes, mayHaveChanged, isSampled } =
+    createReaders(options)
   const shared = { needsApi: true, onRead }
   return [
     { name: 'permissions', every: minutes(10), read: permissions, ...shared },
@@ -47,7 +48,10 @@ export const snapshotReads = (options: SnapshotReadsOptions): Probe[] => {
       name: 'backups',
       every: minutes(poll.backupMinutes),
       read: backups,
-      sooner: () => (mayHaveChanged() ? 0 : retryAfter(options)),
+      sooner() {
+        if (mayHaveChanged()) return 0
+        return retryAfter(options) ?? (isSampled() ? undefined : minutes(1))
+      },
       ...shared,
     },
     { name: 'rates', every: minutes(1), read: rates, ...shared },
@@ -84,6 +88,7 @@ const createReaders = (options: SnapshotReadsOptions) => {
   const watched = new Set<string>()
   let inactiveAtListing = ''
   let changesAtListing = 0
+  let isSampled = true
   let listableAtListing = ''
   const listableStorages = (): string =>
     backupStorages(readings, online())
@@ -103,6 +108,8 @@ const createReaders = (options: SnapshotReadsOptions) => {
   }
 
   return {
+    isSampled: (): boolean => isSampled,
+
     /** Since the last listing of backups began. */
     mayHaveChanged: (): boolean =>
       backupChanges() !== changesAtListing ||
@@ -155,6 +162,7 @@ const createReaders = (options: SnapshotReadsOptions) => {
       const listedAt = new Map(readings.backups.value?.listedAt)
       let failure: unknown
       let read = 0
+      const archives: (StorageContent & { node: string })[] = []
       let unlisted: string[] | undefined = []
       // Proxmox gives a backup server this long (pve-storage, PBSPlugin.pm).
       const patient = { timeout: minutes(2), ...(backupRole && { role: backupRole }) }
@@ -170,6 +178,7 @@ const createReaders = (options: SnapshotReadsOptions) => {
           }
           listedAt.set(id, began)
           read += 1
+          for (const row of files.get(id)!) archives.push({ ...row, node })
         } catch (error) {
           failure ??= error
           unlisted.push(id)
@@ -186,6 +195,8 @@ const createReaders = (options: SnapshotReadsOptions) => {
       })
       const timeZones = await readTimeZones()
       removeDeleted(files, readings)
+      isSampled = (await readings.owners?.readSamples(archives, backupRole ?? 'audit')) ?? true
+      readings.owners?.keep([...files.values()].flat())
       const now = clock.now()
       const value = { files, listedAt, jobs, timeZones, uncovered, vmids }
       if (failure === undefined) readings.backups = succeeded(readings.backups, value, now)

@@ -1,6 +1,9 @@
 /** The backups of each guest. */
+
+import type { Owner } from '../../base/ownership.ts'
 import { isSavedState, isUnfinished } from '../../proxmox/storage.ts'
 import type { StorageContent, Vmid } from '../../proxmox/types.ts'
+import type { BackupOwners } from '../backup-owners.ts'
 import type { Readings } from '../poll/readings.ts'
 import { type JobScene, jobState } from './backup-jobs.ts'
 import { storageId } from './storages.ts'
@@ -16,12 +19,16 @@ import type {
 type GuestBackups = Pick<BackupState, 'last' | 'count'> & {
   points: RestorePoint[]
   notes?: string | undefined
+  foreign: number
 }
+
+/** `where`: `storage` if that is shared, or else `node/storage`. */
+type Listed = { row: StorageContent; where: string }
 
 /** One row per guest, and per template that has a backup; empty until the storages were read. */
 export const backupStates = (
   previous: ClusterSnapshot,
-  { backups, resources, memory, clocks, backupPermissions }: Readings,
+  { backups, resources, memory, clocks, backupPermissions, owners }: Readings,
   guests: GuestState[],
   tasks: readonly TaskState[] = [],
   now = 0,
@@ -41,7 +48,7 @@ export const backupStates = (
   const scene: JobScene = { reading, memory, clocks, backupPermissions, runs, now }
   const stateOf = (guest: GuestState): BackupState => {
     const { vmid, name, node } = guest
-    const { last, count = 0, points = [] } = found.get(vmid) ?? {}
+    const { last, count, points, foreign } = ownBackups(found.get(vmid) ?? [], guest, owners)
     const job = jobState(guest, points, scene)
     const state: BackupState = {
       vmid,
@@ -52,6 +59,10 @@ export const backupStates = (
       points,
       uncovered: job ? job.keys.length === 0 && !job.isOff : uncovered.has(vmid),
     }
+    if (points.find(({ isCorrupt }) => !isCorrupt)?.isOwnerUnknown) state.isOwnerUnknown = true
+    if (foreign > 0) state.foreign = foreign
+    // The runs so far may have been owed to the guest that had the VMID before.
+    if (job && foreign > 0 && !last) delete job.missed
     if (job) state.job = job
     else if (!state.uncovered && vmids && (reading.jobs || !vmids.has(vmid)))
       state.isJobUnknown = true
@@ -64,35 +75,62 @@ export const backupStates = (
 export const deletedGuests = ({ backups }: Readings, guests: GuestState[]): DeletedGuest[] => {
   if (!backups.value) return []
   const present = new Set(guests.map(({ vmid }) => vmid))
-  return [...byGuest(backups.value.files)].flatMap(([vmid, { last, count, notes }]) =>
-    last && !present.has(vmid) ? { vmid, notes, last, count } : [],
-  )
+  return [...byGuest(backups.value.files)].flatMap(([vmid, listed]) => {
+    if (present.has(vmid)) return []
+    const { last, count, notes } = ownBackups(listed)
+    return last ? { vmid, notes, last, count } : []
+  })
 }
 
-const byGuest = (files: Map<string, StorageContent[]>): Map<Vmid, GuestBackups> => {
-  const known = cache.get(files)
+/** Each poll asks the same again, until the storages are listed anew. */
+const groups = new WeakMap<Map<string, StorageContent[]>, Map<Vmid, Listed[]>>()
+const summaries = new WeakMap<Listed[], { stamp: string; summary: GuestBackups }>()
+
+const byGuest = (files: Map<string, StorageContent[]>): Map<Vmid, Listed[]> => {
+  const known = groups.get(files)
   if (known) return known
-  const found = new Map<Vmid, GuestBackups>()
-  for (const [where, rows] of files) {
-    const storage = where.split('/').at(-1)!
+  const found = new Map<Vmid, Listed[]>()
+  for (const [where, rows] of files)
     for (const row of rows) {
       if (row.vmid === undefined || row.content !== 'backup') continue
-      const own = found.get(row.vmid) ?? { count: 0, points: [] }
-      found.set(row.vmid, own)
-      if (isSavedState(row) || isUnfinished(row)) continue
-      const at = (row.ctime ?? 0) * 1000
-      const isCorrupt = row.verified === 'failed'
-      const isByJarvis = row.notes?.includes('by Jarvis') === true
-      own.points.push({ volid: row.volid, storage, at, isCorrupt, isByJarvis })
-      if (isCorrupt) continue
-      own.count += 1
-      if (own.last && own.last.at >= at) continue
-      own.notes = row.notes
-      own.last = { at, storage: where, size: row.size, ...(row.verified && { isVerified: true }) }
+      if (!found.has(row.vmid)) found.set(row.vmid, [])
+      if (!isSavedState(row) && !isUnfinished(row)) found.get(row.vmid)!.push({ row, where })
     }
-  }
-  for (const { points } of found.values()) points.sort((a, b) => b.at - a.at)
-  cache.set(files, found)
+  groups.set(files, found)
   return found
 }
-const cache = new WeakMap<Map<string, StorageContent[]>, Map<Vmid, GuestBackups>>()
+
+const ownBackups = (listed: Listed[], guest?: GuestState, owners?: BackupOwners): GuestBackups => {
+  const identity = guest && owners?.identityOf(guest)
+  const stamp = JSON.stringify([identity, owners?.version()])
+  const known = summaries.get(listed)
+  if (known?.stamp === stamp) return known.summary
+  const summary = summarise(listed, (row) => owners?.of(row, identity) ?? 'own')
+  summaries.set(listed, { stamp, summary })
+  return summary
+}
+
+const summarise = (listed: Listed[], whose: (row: StorageContent) => Owner): GuestBackups => {
+  const own: GuestBackups = { count: 0, points: [], foreign: 0 }
+  for (const { row, where } of listed) {
+    const owner = whose(row)
+    if (owner === 'foreign') {
+      own.foreign += 1
+      continue
+    }
+    const storage = where.split('/').at(-1)!
+    const at = (row.ctime ?? 0) * 1000
+    const isCorrupt = row.verified === 'failed'
+    const isByJarvis = row.notes?.includes('by Jarvis') === true
+    const point: RestorePoint = { volid: row.volid, storage, at, isCorrupt, isByJarvis }
+    if (owner === 'unknown') point.isOwnerUnknown = true
+    own.points.push(point)
+    if (isCorrupt) continue
+    own.count += 1
+    if (own.last && own.last.at >= at) continue
+    own.notes = row.notes
+    own.last = { at, storage: where, size: row.size, ...(row.verified && { isVerified: true }) }
+  }
+  own.points.sort((a, b) => b.at - a.at)
+  return own
+}

@@ -228,6 +228,7 @@ export type RestorePoint = {
   /** It has failed its verification. */
   isCorrupt: boolean
   isByJarvis: boolean
+  isOwnerUnknown?: true
 }
 
 /** What the backup jobs of Proxmox do for one guest. */
@@ -275,4 +276,8 @@ export type BackupState = InSite & {
   isJobUnknown?: true
   /** A backup storage of its node could not be listed, so there may be more. */
   isIncomplete?: true
+  /** `last` may be of another guest with this VMID. */
+  isOwnerUnknown?: true
+  /** How many backups with its VMID are of another guest. No other field counts them. */
+  foreign?: number
 }

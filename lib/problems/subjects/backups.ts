@@ -36,7 +36,7 @@ import type { Finding, Rule, Scene } from '../types.ts'
 const seesBackups: Rule['sees'] = ({ snapshot: { parts, backups }, now }, object) =>
   isFresh(parts.backups, now) &&
   areBackupsListed(parts.backups) &&
-  !backups.some((b) => b.isIncomplete && keyOf('guest', b.vmid) === object)
+  !backups.some((b) => (b.isIncomplete || b.isOwnerUnknown) && keyOf('guest', b.vmid) === object)
 
 /** No threshold makes a younger backup an incident. */
 const GRACE_MS = days(2)
@@ -57,14 +57,19 @@ const find = (
 const missing: Rule = {
   reads: 'backupLists',
   find: (scene) =>
-    find(scene, ({ last, uncovered }, { tags, lock }) =>
+    find(scene, ({ last, uncovered, foreign }, { tags, lock }) =>
       // Environments have this tag and are rebuilt from their file. Tags are set when a creation ends.
       last || tags.includes('jarvis') || lock === 'create'
         ? undefined
         : {
             says: 'has never been backed up',
             severity: 'info',
-            evidence: uncovered ? [{ label: 'Backup jobs', value: 'none includes it' }] : [],
+            evidence: [
+              ...(uncovered ? [{ label: 'Backup jobs', value: 'none includes it' }] : []),
+              ...(foreign
+                ? [{ label: 'Backups of another guest with its number', value: String(foreign) }]
+                : []),
+            ],
             nextStep: uncovered ? 'Add it to a backup job.' : 'Back it up now.',
           },
     ),
@@ -104,7 +109,10 @@ const old: Rule<'backupDays'> = {
   },
   sees(scene, object) {
     const state = scene.snapshot.backups.find(({ vmid }) => keyOf('guest', vmid) === object)
-    return seesGuest(scene, object) && seesBackups(scene, state?.job?.isOnSchedule ? '' : object)
+    return (
+      seesGuest(scene, object) &&
+      seesBackups(scene, state?.job?.isOnSchedule && !state.isOwnerUnknown ? '' : object)
+    )
   },
 }
 

@@ -8,7 +8,14 @@ import type { Backup } from '../../environments/build/destroy-steps.ts'
 import type { FoundContainer } from '../../environments/build/find-container.ts'
 import type { Environment } from '../../environments/build/store.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
-import { backupsOf, describeVolumes, disksOf } from '../guests/impact.ts'
+import {
+  type Backups,
+  backupsOf,
+  describeOthers,
+  describeRestore,
+  describeVolumes,
+  disksOf,
+} from '../guests/impact.ts'
 import {
   environmentsOf,
   fingerprintOf,
@@ -119,9 +126,12 @@ export const environmentDestroy = defineActionTool({
     const { vmid } = environment
     const label = labelOf(environment)
     const found = await findOrGone(() => environments.find(environment))
-    const own = found ? await ownBackups(context, environment, found) : []
-    const deleted = choice === 'delete' ? own.filter((backup) => !backup.isProtected) : []
-    const backups = own.filter((backup) => !deleted.includes(backup))
+    const all = found ? await backupsSince(context, environment, found) : NO_BACKUPS
+    const backups = all.found.filter((backup) => choice !== 'delete' || backup.protected)
+    const deleted = all.found
+      .filter((backup) => !backups.includes(backup))
+      .map(({ node, storage, volid }): Backup => ({ node, storage, volid }))
+    const staying = backups.length > 0 ? [`its backups (${backups.length})`] : []
     const volumes = found ? disksOf(found.config).volumes : []
     const destroy = () => environments.destroy(environment, jobRequester(onBehalfOf), deleted)
     const follow = followJob(context, name, destroy, minutes(1))
@@ -147,11 +157,11 @@ export const environmentDestroy = defineActionTool({
             ]
           : [],
         expected: `${label} no longer exists.`,
-        undo: backups[0] ? `restore the backup ${backups[0].volid}` : 'none: there is no backup',
+        undo: describeRestore({ ...all, found: backups }),
         goes: found
           ? `${describeVolumes(volumes)}; its snapshots and its configuration${deleted.length > 0 ? `; ${count(deleted.length, 'backup')}` : ''}`
           : 'Only its record in Jarvis',
-        stays: backups.length > 0 ? `its backups (${backups.length})` : 'nothing',
+        stays: [...staying, ...describeOthers(all)].join('; ') || 'nothing',
       },
       whyNot: found?.config.protection
         ? `${label} has the protection flag set in its configuration.`
@@ -170,15 +180,20 @@ export const environmentDestroy = defineActionTool({
   },
 })
 
-/** Newest first. Older backups with its VMID belong to a guest that had the number before. */
-const ownBackups = async (
+const NO_BACKUPS: Backups = { found: [], foreign: [], unknown: [], unread: [] }
+
+/** Backups from before an adoption are not those of the environment. */
+const backupsSince = async (
   context: ToolContext,
   { createdAt }: Environment,
   { ref }: FoundContainer,
-) =>
-  (await backupsOf(context, ref)).found
-    .filter(({ ctime = 0 }) => ctime >= Math.floor(createdAt / 1000))
-    .map((b) => ({ node: b.node, storage: b.storage, volid: b.volid, isProtected: b.protected }))
+): Promise<Backups> => {
+  const all = await backupsOf(context, ref)
+  return {
+    ...all,
+    found: all.found.filter(({ ctime = 0 }) => ctime >= Math.floor(createdAt / 1000)),
+  }
+}
 
 const deletionCall = ({ node, storage, volid }: Backup) =>
   `DELETE /nodes/${node}/storage/${storage}/content/${volid}`

@@ -4,6 +4,7 @@ import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { whyNot } from '../../proxmox/guest-actions.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
+import { isUnfinished } from '../../proxmox/storage.ts'
 import type { StorageContent, StorageRow, Write } from '../../proxmox/types.ts'
 import { beginBackup, needsProtection } from '../../restores/back-up.ts'
 import {
@@ -14,7 +15,7 @@ import {
   type ToolContext,
 } from '../define-tool.ts'
 import { readUntilExpected } from '../verify.ts'
-import { type Backups, backupsOf, describeBackups, disksOf, freeSpace } from './impact.ts'
+import { type Backups, backupsOf, describeBackups, disksOf, FEW_READ, freeSpace } from './impact.ts'
 import { type GuestTarget, guestTarget, requireOperateRole, vmidInput } from './target.ts'
 
 export const storageInput = z
@@ -64,7 +65,7 @@ export const guestBackup = defineActionTool({
     const target = await guestTarget(context, vmid)
     const { ref, label, state, guest, row } = target
     const storages = await proxmox.nodes.storages(ref.node)
-    const backups = await backupsOf(context, { ...ref, storages })
+    const backups = await backupsOf(context, { ...ref, storages }, FEW_READ)
     const size = estimateSize(backups, row.disk)
     const { store, whyNot: full } = chooseStorage(storages, wanted, size, ref.node)
     let before: Backups | undefined
@@ -198,10 +199,12 @@ const readBack = (
     const rows = await proxmox.nodes.storageContent(node, storage, 'backup', { role: 'operate' })
     const isNew = ({ volid, ctime = 0 }: StorageContent): boolean =>
       before
-        ? !before.found.some((known) => known.volid === volid)
+        ? ![...before.found, ...before.foreign, ...before.unknown].some(
+            (known) => known.volid === volid,
+          )
         : ctime >= since / 1000 - MAX_CLOCK_DIFFERENCE_S
     const made = rows
-      .filter((b) => b.vmid === vmid && isNew(b))
+      .filter((b) => b.vmid === vmid && !isUnfinished(b) && isNew(b))
       .sort((a, b) => (b.ctime ?? 0) - (a.ctime ?? 0))[0]
     if (!made)
       return { asExpected: false, text: `There is no new backup of ${label} on ${storage}.` }

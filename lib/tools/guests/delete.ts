@@ -23,10 +23,10 @@ import {
   backupsOf,
   describeBackups,
   describeDependants,
+  describeRestore,
   describeSnapshots,
   describeVolumes,
   disksOf,
-  lastGoodOf,
   type Volume,
 } from './impact.ts'
 import { type GuestTarget, guestTarget, vmidInput } from './target.ts'
@@ -99,7 +99,7 @@ export const guestDelete = defineActionTool({
         before: `${label} is ${state} on ${ref.node}.`,
         calls: [`DELETE /nodes/${ref.node}/${ref.kind}/${vmid} purge=1`],
         expected: `Guest ${vmid} no longer exists.`,
-        undo: undoOf(backups),
+        undo: describeRestore(backups),
         goes: `${describeVolumes(volumes, disks.missing)}; ${describeSnapshots(names)}; its configuration and its entries in backup jobs${onZfs.join('')}`,
         stays: whatStays(backups, passedThrough),
         checked: [
@@ -133,12 +133,6 @@ const requireDestroyRole = ({ hasRole }: ToolContext): void => {
     'Jarvis has no API token that may delete guests. This is the default.',
     'Delete the guest in Proxmox, or add a token for the role destroy: ./jarvis setup',
   )
-}
-
-const undoOf = (backups: Backups): string => {
-  const last = lastGoodOf(backups)
-  if (last) return `restore the backup ${clean(last.volid)}`
-  return `none: there is no ${backups.found.length > 0 ? 'good ' : ''}backup`
 }
 
 const whatStays = ({ found }: Backups, passedThrough: string[]): string => {

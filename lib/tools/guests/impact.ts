@@ -7,11 +7,16 @@ import { seconds } from '../../base/clock.ts'
 import { age, bytes, count } from '../../base/format.ts'
 import { parseKey } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
+import type { Owner } from '../../base/ownership.ts'
+import { MOST_READ } from '../../cluster/backup-owners.ts'
 import { storageId } from '../../cluster/state/storages.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
+import type { GuestRef } from '../../proxmox/guests.ts'
 import { isSavedState, isUnfinished, isUsableBackup } from '../../proxmox/storage.ts'
 import type { StorageContent, StorageRow } from '../../proxmox/types.ts'
+import { readIdentity } from '../../restores/ownership.ts'
 import type { ToolContext } from '../define-tool.ts'
+import { clusterJobsOf } from '../start-job.ts'
 
 export type Volume = { key: string; volid: string; storage: string; size?: string | undefined }
 
@@ -57,12 +62,15 @@ const OTHER_NODE_MS = seconds(8)
 /** `node`: the one that has listed it. */
 export type FoundBackup = StorageContent & { storage: string; node: string }
 
-export type Backups = {
+type Listing = {
   /** Newest first. */
   found: FoundBackup[]
   /** Storages that could not be read; `pve3/local` for that of another node. */
   unread: string[]
 }
+
+/** `found` has only the guest's own. The others have its VMID too. */
+export type Backups = Listing & { foreign: FoundBackup[]; unknown: FoundBackup[] }
 
 /** `storages`: those of the node, if they were just read. Proxmox asks LVM and NFS anew for each list. */
 export type GuestOnNode = { node: string; vmid: number; storages?: StorageRow[] | undefined }
@@ -85,7 +93,7 @@ const listAll = async (
   { proxmox, hasRole }: Reader,
   places: readonly Place[],
   vmid: number,
-): Promise<Backups> => {
+): Promise<Listing> => {
   const role = hasRole('operate') ? 'operate' : 'audit'
   const lists = await Promise.all(
     places.map(({ node, storage, isUp, timeout }) =>
@@ -108,12 +116,12 @@ const listAll = async (
   }
 }
 
-/** The backups of a guest that one node sees. */
-export const backupsOn = async (context: Reader, where: GuestOnNode): Promise<Backups> =>
+/** The backups with a VMID that one node sees. */
+export const listOnNode = async (context: Reader, where: GuestOnNode): Promise<Listing> =>
   listAll(context, await placesOn(context, where), where.vmid)
 
-/** The backups of a guest on all nodes. A shared storage is listed once, if possible by `where.node`. */
-export const backupsOf = async (context: Reader, where: GuestOnNode): Promise<Backups> => {
+/** The backups with a VMID on all nodes. A shared storage is listed once, if possible by `where.node`. */
+export const listOnAllNodes = async (context: Reader, where: GuestOnNode): Promise<Listing> => {
   const [own, { storages }] = await Promise.all([
     placesOn(context, where),
     context.proxmox.cluster.resources(),
@@ -134,20 +142,55 @@ export const backupsOf = async (context: Reader, where: GuestOnNode): Promise<Ba
   return listAll(context, [...places.values()], where.vmid)
 }
 
-/** `the last of 3 backups is 8 d old, on cluster-backup (not verified)` */
-export const describeBackups = ({ found, unread }: Backups, now: number): string => {
-  const own = describeOwn({ found: found.filter((one) => !isSavedState(one)), unread }, now)
-  const saved = found.filter(isSavedState).length
-  return saved > 0 ? `${own}; ${count(saved, 'state')} saved before a restore` : own
+/** For a card that deletes no backup and relies on none, and so should not wait for many. */
+export const FEW_READ = 8
+
+/** The backups of a guest on all nodes. It reads whose the newest `most` are. */
+export const backupsOf = async (
+  context: ToolContext,
+  ref: GuestRef & GuestOnNode,
+  most: number = MOST_READ,
+): Promise<Backups> => {
+  const { site } = clusterJobsOf(context)
+  const { found, unread } = await listOnAllNodes(context, ref)
+  const complete = found.filter((one) => !isUnfinished(one))
+  const guest = complete.length > 0 ? await readIdentity(site, ref) : undefined
+  await site.owners.read(complete.slice(0, most))
+  const those = (owner: Owner): FoundBackup[] =>
+    complete.filter((one) => site.owners.of(one, guest) === owner)
+  return { found: those('own'), foreign: those('foreign'), unknown: those('unknown'), unread }
 }
 
-/** The backup that a restore would begin with. */
-export const lastGoodOf = ({ found }: Backups): Backups['found'][number] | undefined =>
-  found.find((one) => isUsableBackup(one) && !isSavedState(one))
+/** Clauses about the backups that do not count. */
+export const describeOthers = ({ foreign, unknown }: Backups): string[] => [
+  ...(foreign.length > 0
+    ? [`${count(foreign.length, 'backup')} of another guest with this number`]
+    : []),
+  ...(unknown.length > 0 ? [`${count(unknown.length, 'backup')} whose guest is not known`] : []),
+]
 
-const describeOwn = ({ found, unread }: Backups, now: number): string => {
-  const [last] = found.filter((one) => !isUnfinished(one))
+/** `the last of 3 backups is 8 d old, on cluster-backup (not verified)` */
+export const describeBackups = (backups: Backups, now: number): string => {
+  const { found } = backups
+  const own = describeOwn({ ...backups, found: found.filter((one) => !isSavedState(one)) }, now)
+  const saved = found.filter(isSavedState).length
+  const states = saved > 0 ? [`${count(saved, 'state')} saved before a restore`] : []
+  return [own, ...states, ...describeOthers(backups)].join('; ')
+}
+
+/** The way back after a deletion, for `undo` of a card. */
+export const describeRestore = ({ found, unknown, unread }: Backups): string => {
+  const last = found.find((one) => isUsableBackup(one) && !isSavedState(one))
+  if (last) return `restore the backup ${clean(last.volid)}`
+  if (unknown.length + unread.length > 0)
+    return 'none: Jarvis knows of no good backup of this guest'
+  return `none: there is no ${found.length > 0 ? 'good ' : ''}backup`
+}
+
+const describeOwn = ({ found, unread, unknown }: Backups, now: number): string => {
+  const [last] = found
   const unreadable = unread.length > 0 ? `; ${unread.map(clean).join(', ')} could not be read` : ''
+  if (!last && unknown.length > 0) return `no backup is known to be its own${unreadable}`
   if (!last) return unread.length > 0 ? `no backup found${unreadable}` : 'never backed up'
   const old = last.ctime === undefined ? 'of unknown age' : `${age(last.ctime * 1000, now)} old`
   const proven = found.find((b) => b.verified === 'ok')

@@ -30,7 +30,7 @@ import {
 } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { readUntilExpected } from '../verify.ts'
-import { backupsOf, describeBackups, describeDependants } from './impact.ts'
+import { backupsOf, describeBackups, describeDependants, FEW_READ } from './impact.ts'
 import { snapshotName } from './snapshot.ts'
 import {
   type GuestTarget,
@@ -84,7 +84,7 @@ export const guestRollback = defineActionTool({
     const after = runs || snapshot.vmstate ? 'running' : 'stopped'
     const taken = takenAt(snapshot, clock.now())
     const [backups, config, earlier] = await Promise.all([
-      backupsOf(context, ref),
+      backupsOf(context, ref, FEW_READ),
       proxmox.guests.config(ref),
       lastRollback(context, ref),
     ])

@@ -3,7 +3,7 @@
  * this tool must not taint its caller.
  */
 import * as z from 'zod'
-import { isNeverBackedUp, jobWords } from '../../base/backups/condition.ts'
+import { isNeverBackedUp, jobWords, ownerCaveat } from '../../base/backups/condition.ts'
 import { seconds } from '../../base/clock.ts'
 import { age, bytes, count, duration, rate } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
@@ -120,7 +120,7 @@ const describeBackup = (
   if (!b) return false
   const job = jobWords(b)
   if (b.last)
-    return `Last backup ${age(b.last.at, now)} ago on ${nameOf(b.last.storage)} (${b.count} kept, ${job})`
+    return `Last backup ${age(b.last.at, now)} ago on ${nameOf(b.last.storage)}${ownerCaveat(b)} (${b.count} kept, ${job})`
   return isNeverBackedUp(snapshot.parts.backups, b)
     ? `Never backed up; ${job}`
     : `No backup found, but not all can be seen; ${job}`

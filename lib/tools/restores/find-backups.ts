@@ -5,12 +5,12 @@ import { harmless } from '../../base/sanitize.ts'
 import type { ActionRules } from '../../base/tools/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import { isSavedState, isUnfinished, isUsableBackup } from '../../proxmox/storage.ts'
-import { readIdentity, readOwner } from '../../restores/ownership.ts'
+import { readIdentity } from '../../restores/ownership.ts'
 import type { Backup } from '../../restores/plan.ts'
 import { outcomeOf } from '../../restores/retention.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
-import { backupsOf, backupsOn, type FoundBackup, type GuestOnNode } from '../guests/impact.ts'
+import { type FoundBackup, type GuestOnNode, listOnAllNodes, listOnNode } from '../guests/impact.ts'
 import { clusterJobsOf } from '../start-job.ts'
 
 export const backupInput = z
@@ -70,7 +70,7 @@ export const findBackups = async (
   where: GuestOnNode & { isPinned?: boolean },
   volid?: string,
 ): Promise<[Backup, ...Backup[]]> => {
-  const { found, unread } = await (where.isPinned ? backupsOn : backupsOf)(context, where)
+  const { found, unread } = await (where.isPinned ? listOnNode : listOnAllNodes)(context, where)
   const chosen = found.filter((row) =>
     volid ? row.volid === volid : isUsableBackup(row) && !isSavedState(row),
   )
@@ -108,8 +108,8 @@ export const withoutForeign = async (
   const guest = await readIdentity(site, original)
   const own: Backup[] = []
   for (const backup of backups.slice(0, most + MOST_FOREIGN)) {
-    if ((await readOwner(site, backup.node ?? node, backup.volid, guest)) !== 'foreign')
-      own.push(backup)
+    await site.owners.read([{ ...backup, node: backup.node ?? node }])
+    if (site.owners.of(backup, guest) !== 'foreign') own.push(backup)
     if (own.length === most) break
   }
   return own.length > 0 ? own : backups.slice(0, 1)

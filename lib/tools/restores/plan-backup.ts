@@ -1,4 +1,5 @@
 /** Plans the backup that a job makes of a guest. Only reads. */
+import { identityIn } from '../../cluster/guest-inventory.ts'
 import type { Room } from '../../job-steps/guard.ts'
 import type { Settings } from '../../job-steps/settings.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
@@ -8,7 +9,7 @@ import { needsProtection } from '../../restores/back-up.ts'
 import { declaredSize } from '../../restores/plan.ts'
 import type { ToolContext } from '../define-tool.ts'
 import { chooseStorage } from '../guests/backup.ts'
-import { backupsOn } from '../guests/impact.ts'
+import { listOnNode } from '../guests/impact.ts'
 import type { GuestTarget } from '../guests/target.ts'
 import { clusterJobsOf } from '../start-job.ts'
 
@@ -30,11 +31,14 @@ export const planBackup = async (
   settings: Settings,
   { storages, storage, isWayBack }: Wanted,
 ): Promise<BackupPlan> => {
-  const { found } = await backupsOn(context, { ...ref, storages })
+  const { found } = await listOnNode(context, { ...ref, storages })
+  const { site } = clusterJobsOf(context)
+  const guest = identityIn(ref.kind, settings)
+  const last = found.find((one) => isUsableBackup(one) && site.owners.of(one, guest) !== 'foreign')
   const disks = disksIn(settings).filter(({ isBackedUp }) => isBackedUp)
   // Proxmox reports no use of a VM's disks (qemu-server, `vmstatus`), nor of a stopped container's.
-  const size = found.find(isUsableBackup)?.size || row.disk || declaredSize(disks)
+  const size = last?.size || row.disk || declaredSize(disks)
   const { store, whyNot } = chooseStorage(storages, storage, size, ref.node)
-  await needsProtection(clusterJobsOf(context).site, ref, store.storage, { isWayBack })
+  await needsProtection(site, ref, store.storage, { isWayBack })
   return { store, size, room: [{ storage: store.storage, bytes: size }], whyNot }
 }

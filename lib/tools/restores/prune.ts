@@ -1,12 +1,16 @@
-/** Deletes old backups of a guest one by one: the prune call of Proxmox would decide afresh. */
+/** Chooses the old backups of a guest that may go, and starts the job that deletes them. */
+import { once } from 'node:events'
 import * as z from 'zod'
 import { minutes } from '../../base/clock.ts'
 import { bytes, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
+import { NOT_OWN } from '../../base/ownership.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { deleteBackup } from '../../job-steps/destroy.ts'
+import { paths } from '../../base/urls.ts'
 import { listBackups } from '../../job-steps/guard.ts'
+import { backupsKey } from '../../job-steps/holds.ts'
 import type { JobSite } from '../../job-steps/types.ts'
+import type { Job } from '../../jobs/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import { path } from '../../proxmox/path.ts'
 import {
@@ -15,19 +19,19 @@ import {
   isUsableBackup,
   type Retention,
 } from '../../proxmox/storage.ts'
-import type { StorageContent } from '../../proxmox/types.ts'
-import { type Owner, readIdentity, readOwner } from '../../restores/ownership.ts'
+import type { Outcome, StorageContent } from '../../proxmox/types.ts'
+import { readIdentity } from '../../restores/ownership.ts'
+import { PRUNE_JOB, type PruneInput, readPruned } from '../../restores/prune-job.ts'
 import { retained, spared } from '../../restores/retention.ts'
+import type { ClusterJobs } from '../cluster-jobs.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
-import { runInTurn } from '../guests/config-writer.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
-import { clusterJobsOf } from '../start-job.ts'
+import { clusterJobsOf, startsJob } from '../start-job.ts'
 import { LEAVES_GUEST_ALONE, placeInput } from './find-backups.ts'
 
 /** The configuration of each is read, to tell whose it is. */
 const MOST_DELETED = 30
-const READ_AT_ONCE = 4
 
 /** Proxmox counts the backups of all guests with this VMID together, so this is only an upper limit. */
 const readRemovable = async (
@@ -44,26 +48,23 @@ const readRemovable = async (
   return new Set(marks.filter(({ mark }) => mark === 'remove').map(({ volid }) => volid))
 }
 
-const readOwners = async (
-  site: JobSite,
-  ref: GuestRef,
-  node: string,
-  backups: readonly StorageContent[],
-): Promise<Map<StorageContent, Owner>> => {
-  const guest = await readIdentity(site, ref)
-  const owners = new Map<StorageContent, Owner>()
-  for (let from = 0; from < backups.length; from += READ_AT_ONCE)
-    await Promise.all(
-      backups.slice(from, from + READ_AT_ONCE).map(async (one) => {
-        owners.set(one, await readOwner(site, node, one.volid, guest))
-      }),
-    )
-  return owners
-}
-
-const NOT_OWN: Partial<Record<Owner, string>> = {
-  foreign: 'of another guest with this number',
-  unknown: 'Jarvis cannot read whose it is',
+/** The action lasts as long as its job, so that `done` means that the backups are gone. */
+const awaitEnd = async (
+  { jobs }: ClusterJobs,
+  job: Job | undefined,
+  closing: AbortSignal,
+): Promise<Outcome> => {
+  const waiting = new AbortController()
+  const closed = once(closing, 'abort', { signal: waiting.signal }).then(
+    () => undefined,
+    () => undefined,
+  )
+  const ended = job && (await Promise.race([jobs.ended(job.id), closed]))
+  waiting.abort()
+  if (!ended) return { result: 'failed', unknown: true, text: 'Jarvis was restarted' }
+  if (ended.state === 'done') return { result: 'ok' }
+  // The read-back says what is left.
+  return { result: 'failed', text: (ended.text ?? '').replace(ended.left?.text ?? '', '').trim() }
 }
 
 const keep = z.int().min(1).max(1000).optional()
@@ -96,16 +97,15 @@ export const backupPrune = defineActionTool({
       keep: z.strictObject({ last: keep, daily: keep, weekly: keep, monthly: keep }).optional(),
     }),
   key: ({ vmid }) => keyOf('backup', vmid),
-  async prepare(context, { vmid, storage, node, keep: wanted = {} }) {
+  async prepare(context, { vmid, storage, node, keep: wanted = {} }, onBehalfOf) {
     requireOperateRole(context)
     const { clusterJobs, site } = clusterJobsOf(context)
     const { ref: original, label, guest } = await guestTarget(context, vmid)
     if (!guest.nodeOnline) throw refusal('state', 'conflict', `The node of ${label} is offline.`)
     const ref = { ...original, node: node ?? original.node }
-    const list = () => listBackups(site, ref, storage)
     const given = Object.entries(wanted).filter(([, number]) => number !== undefined)
     const rule = given.map(([period, number]) => `keep-${period}=${number}`).join(',')
-    const backups = await list()
+    const backups = await listBackups(site, ref, storage)
     const removable = await readRemovable(site, ref, storage, rule)
     const config = (await site.proxmox.storages()).find((one) => one.storage === storage)
     const retention: Retention = rule ? Object.fromEntries(given) : (config?.retention ?? {})
@@ -114,12 +114,10 @@ export const backupPrune = defineActionTool({
     const waiting = backups
       .filter(({ volid }) => removable.has(volid))
       .slice(MOST_DELETED, -MOST_DELETED)
-    const owners = await readOwners(
-      site,
-      original,
-      ref.node,
-      backups.filter((one) => !waiting.includes(one)),
-    )
+    const judged = backups.filter((one) => !waiting.includes(one))
+    const identity = await readIdentity(site, original)
+    await site.owners.read(judged.map((one) => ({ ...one, node: ref.node })))
+    const owners = new Map(judged.map((one) => [one, site.owners.of(one, identity)]))
     const own = backups.filter((one) => owners.get(one) === 'own')
     const counted = own.filter((one) => !one.protected && !isSavedState(one) && !isUnfinished(one))
     const kept = retained(counted, retention, clusterJobs.timeZone)
@@ -136,7 +134,22 @@ export const backupPrune = defineActionTool({
       const state = isSavedState(one) ? ' (the state before a restore)' : ''
       return `${going.includes(one) ? '-' : ' '} ${harmless(one.volid, 200)}${why ? ` (stays: ${why})` : state}`
     }
-    let hasRun = false
+    const input: PruneInput = {
+      label,
+      ref,
+      storage,
+      keep: Object.fromEntries(given),
+      going: going.map(({ volid, size }) => ({ volid, size })),
+      staying: staying.map(({ volid }) => volid),
+    }
+    const job = startsJob(context, 'backupPrune', input, onBehalfOf)
+    const jobSince = (since: number): Job | undefined =>
+      clusterJobs.jobs.list({
+        kind: PRUNE_JOB,
+        target: backupsKey(site.id, vmid),
+        since,
+        limit: 1,
+      })[0]
     const freed = bytes(going.reduce((sum, { size = 0 }) => sum + size, 0))
     return {
       label,
@@ -151,28 +164,27 @@ export const backupPrune = defineActionTool({
         stays: 'Its last good backup, and protected ones',
         listings: [{ title: `Backups on ${storage}`, isDiff: true, lines: backups.map(lineOf) }],
       },
+      holds: job.holds,
       whyNot:
         going.length > 0
-          ? undefined
+          ? job.whyNot
           : `Nothing to delete: the retention keeps every backup of ${label} that may go.`,
       code: going.length > 0 ? undefined : 'nothing-to-mend',
-      run(signals) {
-        hasRun = true
-        const options = { staying: staying.map(({ volid }) => volid), signal: signals.closing }
-        const calls = going.map(({ volid }) => ({
-          text: volid,
-          run: () => deleteBackup(site, ref, volid, options),
-        }))
-        return runInTurn(calls, signals)
+      async run(signals) {
+        await job.run(signals)
+        return { outcome: awaitEnd(clusterJobs, jobSince(0), signals.closing) }
       },
-      async readBack() {
-        const left = await list()
-        const undeleted = going.filter(({ volid }) => left.some((one) => one.volid === volid))
-        // After a restart, the plan is made anew from what is left.
-        const text = hasRun
-          ? `${count(going.length - undeleted.length, 'backup')} of ${label} deleted, ${left.length} left on ${storage}.`
-          : `There are ${count(left.length, 'backup')} of ${label} left on ${storage}, and ${undeleted.length} of them should go.`
-        return { asExpected: undeleted.length === 0, text }
+      resume: (since, { closing }) => awaitEnd(clusterJobs, jobSince(since), closing),
+      async readBack(since) {
+        // After a restart, `input` is made anew from what is left.
+        const started = jobSince(since)
+        if (!started) {
+          const text = `There are ${count(backups.length, 'backup')} of ${label} left on ${storage}, and ${going.length} of them should go.`
+          return { asExpected: going.length === 0, text }
+        }
+        const { isComplete, text } = await readPruned(site, started.input as PruneInput)
+        const { id, state } = started
+        return { asExpected: isComplete, text, data: { job: id, state, url: paths.job(id) } }
       },
     }
   },

@@ -1,8 +1,10 @@
 /** Restores a backup over its guest. */
+
 import * as z from 'zod'
 import { bytes, dateTime } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { identityIn } from '../../cluster/guest-inventory.ts'
 import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
 import { isEmptyVm } from '../../job-steps/settings.ts'
 import { readZfs } from '../../job-steps/zfs.ts'
@@ -14,10 +16,11 @@ import {
   whyNoDeletion,
   zfsFingerprint,
 } from '../../job-steps/zfs-losses.ts'
+import { kindOf } from '../../proxmox/files/archives.ts'
 import { storageOf } from '../../proxmox/storage.ts'
 import { filesLeftOut, whyNotOver } from '../../restores/overwrite.ts'
 import { foreignBackup, isBackupOf } from '../../restores/ownership.ts'
-import { kindOf, planRestore, readBackup, restoreCall } from '../../restores/plan.ts'
+import { planRestore, readBackup, restoreCall } from '../../restores/plan.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
 import { whyUnchangeable } from '../guests/config-writer.ts'
@@ -95,7 +98,7 @@ export const guestRestoreOver = defineActionTool({
     const { mark, settings: present } = seen
     // A failed restore leaves nothing by which to know the VM, and nothing to save.
     const isEmpty = isEmptyVm(original, present) && kindOf(backup.volid) === kind
-    if (!isEmpty && !isBackupOf(backup.volid, archive, { kind, settings: present }))
+    if (!isEmpty && !isBackupOf(backup.volid, archive, identityIn(kind, present)))
       throw foreignBackup(vmid)
     const plan = await planRestore(site, archive, { node, backup, storages, over: present })
     const trial = await planRestore(site, archive, {

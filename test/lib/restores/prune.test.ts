@@ -1,6 +1,6 @@
 /** Whose backups a prune counts and deletes. */
 import * as assert from 'uvu/assert'
-import { days, seconds } from '../../../lib/base/clock.ts'
+import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { SAVED_STATE_NOTE } from '../../../lib/proxmox/storage.ts'
 import { addBackup, BACKUPS } from '../../simulate/cluster.ts'
 import { jobSuite } from '../../support/job-scene.ts'
@@ -21,7 +21,8 @@ test('the backups of another guest with the VMID neither count nor go', async ()
 
 test('a backup whose owner cannot be read stays', async () => {
   const s = await open()
-  const [newest, unreadable] = s.backups()
+  const [newest] = s.backups()
+  const unreadable = addBackup(s.world, s.world.guest(302), s.scene.clock.now() - hours(20))
   const { get } = s.scene.jarvis.sites.home.proxmox
   s.scene.jarvis.sites.home.proxmox.get = (path, params, options) =>
     params?.volume === unreadable.volid
@@ -56,17 +57,37 @@ test('it stops when a backup that should stay has gone', async () => {
   assert.equal(volidsOf(s.backups()), [oldest.volid])
 })
 
-test('one that a restart has cut off claims no deletions that it cannot know of', async () => {
-  const s = await open()
+const killHalfway = async (s) => {
   s.scene.onMove = () => s.tasksOn().includes('imgdel') && s.scene.kill()
   approveCall(s.scene.jarvis, ...keeping({ last: 1 })).catch(() => {})
   await s.scene.pass(seconds(10))
   s.scene.onMove = undefined
+}
+
+test('one that is killed halfway goes on, and its action tells of all deletions', async () => {
+  const s = await open()
+  await killHalfway(s)
   await s.away(0)
-  await s.scene.pass(seconds(10))
+  await s.scene.pass(seconds(20))
   const { state, text } = s.scene.jarvis.tools.last('backup/302')
-  assert.equal([state, s.backups().length], ['unknown', 2])
-  assert.match(text, /2 backups of 302 wiki left on cluster-backup, and 1 of them should go\./)
+  assert.equal([state, s.backups().length], ['done', 1])
+  assert.match(text, '2 backups of 302 wiki deleted, 1 left on cluster-backup.')
+})
+
+test('after hours, or once the owner has protected a backup, it ends with an incident', async () => {
+  for (const isProtected of [false, true]) {
+    const s = await open()
+    await killHalfway(s)
+    s.backups().at(-1).protected = isProtected
+    await s.away(isProtected ? 0 : hours(3))
+    await s.scene.pass(minutes(1))
+    const { jobs, incidents } = s.scene.jarvis
+    const [job] = jobs.needingAttention()
+    assert.is(s.backups().length, 2)
+    assert.match(job.text, '1 backup of 302 wiki deleted, 2 left')
+    assert.is(jobs.followUp(job).tool, 'backup_prune')
+    assert.ok(incidents.problems().some(({ object }) => object === `job/${job.id}`))
+  }
 })
 
 test('among its own backups it keeps what Proxmox would', async () => {

@@ -279,4 +279,18 @@ sites('a model that names no site gets the only one that fits, or a question', a
   assert.match((await call(jarvis, 'guest_status', { vmid: 777 })).error!.next!, 'It is in: berlin')
 })
 
+sites('jobs judge a guest only by the checks of its own site', async (t) => {
+  const { checks, clusterJobs } = (await open(t)).jarvis.services
+  const checkOf = (name, guest) => ({
+    definition: { name, guest, push: true, everySeconds: 60, timeoutSeconds: 1 },
+  })
+  checks.add([checkOf('here', '303'), checkOf('there', 'berlin:303')], 'test')
+  const namesIn = (site) =>
+    clusterJobs
+      .siteOf(site)
+      .checksOf(303)
+      .map(({ check }) => check.name)
+  assert.equal([namesIn(undefined), namesIn('berlin')], [['here'], ['there']])
+})
+
 sites.run()

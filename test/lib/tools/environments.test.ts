@@ -155,24 +155,26 @@ tools('a lease ends by the clock alone', async ({ jarvis }) => {
 })
 
 tools(
-  'a deletion takes the backups of this environment on request, and no older ones',
+  'a deletion takes the backups of this environment on request, and none of another guest',
   async ({ jarvis }) => {
     await call(jarvis, 'environment_create', { file: 'small' }, { as: person })
     await ended(jarvis, 'small')
     const { vmid } = jarvis.environments!.named('small')
     const { volumes } = jarvis.lab.world.storage('cluster-backup')!
-    const backup = (day: string, at: number) => {
+    const backup = (day: string, at: number, of = vmid) => {
+      const saved = structuredClone(jarvis.lab.world.guest(of))
       const volid = `cluster-backup:backup/vzdump-lxc-${vmid}-${day}-02_00_00.tar.zst`
-      return { ...volumes[0]!, volid, vmid: vmid!, at }
+      return { ...volumes[0]!, volid, vmid: vmid!, at, saved }
     }
     const older = backup('2020_01_01', Date.parse('2020-01-01'))
-    volumes.push(older, backup('2026_12_01', scenario.clock.now()))
+    const foreign = backup('2026_12_02', scenario.clock.now(), 303)
+    volumes.push(older, foreign, backup('2026_12_01', scenario.clock.now()))
     const args = { name: 'small', backups: 'delete' }
     const gone = await callAllowed(jarvis, 'environment_destroy', args, String(vmid))
     assert.is(gone.state, 'done', gone.text)
     assert.equal(
       jarvis.lab.world.storage('cluster-backup')!.volumes.filter((v) => v.vmid === vmid),
-      [older],
+      [older, foreign],
     )
   },
 )

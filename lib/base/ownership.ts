@@ -1,0 +1,46 @@
+/**
+ * Whose a backup, a snapshot or a check is. A VMID does not tell: Proxmox gives that of a deleted guest
+ * to the next new one, and two sites can write backups to one storage. Pure.
+ */
+import type { GuestKind } from '../proxmox/types.ts'
+
+/** What is known of a guest, now or when a thing was made. */
+export type Identity = {
+  kind?: GuestKind | undefined
+  name?: string | undefined
+  /** Lower case. */
+  macs?: readonly string[] | undefined
+  /** Their times by name, in seconds. */
+  snapshots?: Record<string, number> | undefined
+}
+
+export type Belonging =
+  /** `of`: the guest in the archive, or the one that the check last passed with. */
+  | { is: 'backup' | 'check'; of: Identity | undefined }
+  /** As it was seen earlier. `at` in seconds. */
+  | { is: 'snapshot'; name: string; at: number | undefined }
+
+/** Only `own` permits a deletion, or counts as a way back. */
+export type Owner = 'own' | 'foreign' | 'unknown'
+
+export const ownerOf = (thing: Belonging, guest: Identity | undefined): Owner => {
+  if (thing.is === 'snapshot') {
+    if (!guest?.snapshots || thing.at === undefined) return 'unknown'
+    return guest.snapshots[thing.name] === thing.at ? 'own' : 'foreign'
+  }
+  const { of: maker } = thing
+  if (!maker || !guest) return 'unknown'
+  if (maker.kind && guest.kind && maker.kind !== guest.kind) return 'foreign'
+  if (maker.macs?.some((mac) => guest.macs?.includes(mac))) return 'own'
+  // A guest that is rebuilt under its name offers the same service, but has other data.
+  if (thing.is === 'backup' && maker.macs?.length && guest.macs?.length) return 'foreign'
+  if (maker.name === guest.name) return 'own'
+  // It may have been renamed, or be the empty VM that a failed restore leaves.
+  return guest.macs && guest.name !== undefined ? 'foreign' : 'unknown'
+}
+
+/** Follows a backup in a list. */
+export const NOT_OWN: Partial<Record<Owner, string>> = {
+  foreign: 'of another guest with this number',
+  unknown: 'Jarvis cannot read whose it is',
+}
