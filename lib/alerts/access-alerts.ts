@@ -66,6 +66,10 @@ export const listenForAccess = (options: Options): (() => void)[] => {
       if (isOwn && !isSeen) options.onOwnRequest(id, action)
     }),
     bus.on('approval.ended', ({ id }) => outbox.cancelApproval(link(paths.approval(id)) ?? '')),
+    // A confirmed approval ends only after the wait for its action, which Jarvis may not live to see.
+    bus.on('action.started', ({ approval }) => {
+      if (approval) outbox.cancelApproval(link(paths.approval(approval)) ?? '')
+    }),
     bus.on('account.created', tellUnconfirmed),
     bus.on('account.password', tellUnconfirmed),
     bus.on('session.opened', ({ account, from }) => {

@@ -51,7 +51,14 @@ type SiteEvents = {
 }
 
 export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: SiteId } } & {
-  'action.started': { id: number; tool: string; target: string; label: string; by: string }
+  'action.started': {
+    id: number
+    tool: string
+    target: string
+    label: string
+    by: string
+    approval?: number | undefined
+  }
   'action.finished': {
     id: number
     tool: string

@@ -159,8 +159,8 @@ export const createRunner = (options: Options) => {
     prepared: PreparedAction,
     waitMs: number,
   ) => {
-    const { id, target, label, who: by } = action
-    bus.emit('action.started', { id, tool: tool.name, target, label, by })
+    const { id, target, label, who: by, approval } = action
+    bus.emit('action.started', { id, tool: tool.name, target, label, by, approval })
     const end = startAndFollow(tool, action, prepared)
     const wait = new AbortController()
     const stillRunning = sleep(clock, waitMs, wait.signal).then(

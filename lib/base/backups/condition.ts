@@ -36,7 +36,7 @@ export const backupCondition = (state: BackupState, standard: Standard): BackupC
 
 /** Follows the time of its last backup. */
 export const ownerCaveat = ({ isOwnerUnknown }: BackupState): string =>
-  isOwnerUnknown ? ', which may be of another guest with this number' : ''
+  isOwnerUnknown ? '; that backup may be of another guest with this number' : ''
 
 export type JobStatus = 'scheduled' | 'missed' | 'off' | 'none' | 'unknown'
 

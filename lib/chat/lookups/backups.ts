@@ -1,6 +1,11 @@
 /** The backups of guests, and the tasks that made them. */
 
-import { isNeverBackedUp, type JobStatus, jobStatus } from '../../base/backups/condition.ts'
+import {
+  isNeverBackedUp,
+  type JobStatus,
+  jobStatus,
+  ownerCaveat,
+} from '../../base/backups/condition.ts'
 import { age, bytes } from '../../base/format.ts'
 import { guestRef } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
@@ -42,7 +47,7 @@ const ofGuest = (asked: Asked, guest: GuestState): string => {
   if (!last)
     return `${labelOf(backup)} ${isNever(asked, backup) ? 'has never been backed up' : 'has no backup that I can find'}. ${job}`
   const size = last.size === undefined ? '' : `${bytes(last.size)}, `
-  return `${labelOf(backup)} was last backed up ${age(last.at, now)} ago, on ${plainText(last.storage)} (${size}${count} kept). ${job}`
+  return `${labelOf(backup)} was last backed up ${age(last.at, now)} ago, on ${plainText(last.storage)} (${size}${count} kept)${ownerCaveat(backup)}. ${job}`
 }
 
 const ofAll = (asked: Asked): string => {

@@ -80,7 +80,7 @@ const backupInProxmox = ({ snapshot }: Inventory, host: ProjectHost, location: L
   if (location.isShared) return 'unknown'
   if (host.kind === 'node') return 'no'
   const backups = snapshot.backups.find(({ vmid }) => vmid === host.vmid)
-  if (backups?.last) return location.isOnRootDisk ? 'yes' : 'unknown'
+  if (backups?.last) return location.isOnRootDisk && !backups.isOwnerUnknown ? 'yes' : 'unknown'
   const isStorageAway = snapshot.storages.some(
     ({ content, condition }) => content.includes('backup') && condition !== 'available',
   )

@@ -120,7 +120,7 @@ const describeBackup = (
   if (!b) return false
   const job = jobWords(b)
   if (b.last)
-    return `Last backup ${age(b.last.at, now)} ago on ${nameOf(b.last.storage)}${ownerCaveat(b)} (${b.count} kept, ${job})`
+    return `Last backup ${age(b.last.at, now)} ago on ${nameOf(b.last.storage)} (${b.count} kept, ${job})${ownerCaveat(b)}`
   return isNeverBackedUp(snapshot.parts.backups, b)
     ? `Never backed up; ${job}`
     : `No backup found, but not all can be seen; ${job}`

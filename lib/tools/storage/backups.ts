@@ -4,6 +4,7 @@ import {
   isNeverBackedUp,
   jobStatus,
   jobWords,
+  ownerCaveat,
 } from '../../base/backups/condition.ts'
 import { age, bytes, count } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
@@ -49,7 +50,7 @@ export const backupStatus = defineReadOnlyTool({
         nameOf(b.name, 30),
         nameOf(b.node, 24),
         b.last
-          ? `${age(b.last.at, now)} ago`
+          ? `${age(b.last.at, now)} ago${ownerCaveat(b)}`
           : isNeverBackedUp(parts.backups, b)
             ? 'never'
             : 'none found',

@@ -1,5 +1,7 @@
 /** Whose backups a prune counts and deletes. */
+
 import * as assert from 'uvu/assert'
+import { secretNameOf } from '../../../lib/alerts/secret-fields.ts'
 import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { SAVED_STATE_NOTE } from '../../../lib/proxmox/storage.ts'
 import { addBackup, BACKUPS } from '../../simulate/cluster.ts'
@@ -66,9 +68,16 @@ const killHalfway = async (s) => {
 
 test('one that is killed halfway goes on, and its action tells of all deletions', async () => {
   const s = await open()
+  const { alerts, secrets } = s.scene.jarvis
+  const channel = alerts.add(
+    { kind: 'webhook', name: 'phone', settings: {}, topics: ['approval'] },
+    'test',
+  )
+  secrets.set(secretNameOf(channel), 'https://alerts.invalid/hook', 'test')
   await killHalfway(s)
   await s.away(0)
-  await s.scene.pass(seconds(20))
+  await s.scene.pass(minutes(3))
+  assert.equal(s.scene.alerts, [])
   const { state, text } = s.scene.jarvis.tools.last('backup/302')
   assert.equal([state, s.backups().length], ['done', 1])
   assert.match(text, '2 backups of 302 wiki deleted, 1 left on cluster-backup.')

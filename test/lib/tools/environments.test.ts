@@ -162,7 +162,7 @@ tools(
     const { vmid } = jarvis.environments!.named('small')
     const { volumes } = jarvis.lab.world.storage('cluster-backup')!
     const backup = (day: string, at: number, of = vmid) => {
-      const saved = structuredClone(jarvis.lab.world.guest(of))
+      const saved = { ...jarvis.lab.world.guest(of) }
       const volid = `cluster-backup:backup/vzdump-lxc-${vmid}-${day}-02_00_00.tar.zst`
       return { ...volumes[0]!, volid, vmid: vmid!, at, saved }
     }
