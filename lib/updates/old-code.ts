@@ -11,7 +11,7 @@ import { causeIn, detachedScript, follow, newRunName, runOn } from './detached.t
 /** Logins and jobs, which end by themselves. */
 const PASSING = `*getty*|user@*|ssh@*|sshd@*|run-*|apt-daily*|unattended-upgrades*|cron-*|emergency.*|rescue.*`
 
-/** After `override_rc` of needrestart 3.6. A restart ends sessions, the network, mounts or containers. */
+/** After `override_rc` of needrestart 3.11. A restart ends sessions, the network, mounts, containers or backups. */
 const HELD = [
   'dbus*|systemd-logind.*|elogind.*|rc-local.*|local.*',
   'display-manager.*|gdm*|[kwx]dm.*|nodm.*|sddm.*|slim.*|lightdm.*|lxdm.*|greetd.*|xrdp*|*vnc*',
@@ -19,6 +19,7 @@ const HELD = [
   'openvpn*|tinc*|*swan*|ipsec.*|bird.*|bird6.*|frr.*|quagga.*|bluetooth.*',
   'docker*|snap.docker.*|containerd.*|podman*|k3s*|kubelet.*|lxc*|*lxd*|incus*|libvirt*|virtlo*|xendomains.*',
   '*fuse*|rclone*|mergerfs*|iscsid.*|multipathd.*|mythtv-backend.*',
+  'bacula-*|systemd-nspawn*|usbguard.*|qrtr-ns*|rmtfs*',
 ].join('|')
 
 /**

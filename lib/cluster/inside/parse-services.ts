@@ -44,7 +44,7 @@ const serviceIn = (
   toOwnTime: ToOwnTime,
   isOwnPort: IsOwnPort,
 ): ExaminedService[] => {
-  const [, kind, name] = /^(unit|container):([\w@.:-]{1,128})\n/.exec(block) ?? []
+  const [, kind, name] = /^(unit|container):([\w@.:\\-]{1,128})\n/.exec(block) ?? []
   if (!name) return []
   const owner = { kind: kind as Owner['kind'], name }
   const run = newest(valuesOf(block, 'started').map(Date.parse))

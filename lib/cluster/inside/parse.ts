@@ -23,8 +23,8 @@ export const MAX = {
   ports: 200,
 }
 
-/** Neither can be a flag. */
-const UNIT_NAME = /^[a-zA-Z0-9][\w@.:-]{0,119}\.service$/
+/** Neither can be a flag. systemd writes a dash in an instance as `\x2d`. */
+const UNIT_NAME = /^[a-zA-Z0-9](?:[\w@.:-]|\\x[0-9a-f]{2}){0,119}\.service$/
 const CONTAINER_NAME = /^[a-zA-Z0-9][\w.-]{0,127}$/
 
 /** The text of each part by its name. A log may hold characters that end a line for JavaScript alone. */
@@ -162,7 +162,7 @@ const parsePaths = (text: string): string[] =>
 /** The lines of `systemctl show`. */
 export const propertiesOf = (text: string): Record<string, string | undefined> =>
   Object.fromEntries(
-    [...text.matchAll(/^([A-Z]\w{1,40})=([\w@.:-]{0,128})$/gm)].map(([, ...pair]) => pair),
+    [...text.matchAll(/^([A-Z]\w{1,40})=([\w@.:\\-]{0,128})$/gm)].map(([, ...pair]) => pair),
   )
 
 /** man systemd.exec, $SERVICE_RESULT. */

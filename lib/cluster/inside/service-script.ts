@@ -60,7 +60,7 @@ services() {
   grep -qsxE 'dpkg|apk|rpm|dnf' /proc/[0-9]*/comm && echo installing
   for service in $suspects; do
     [ $(($(date +%s) - began)) -lt ${EXAMINES_S} ] || break
-    echo "service $service"
+    printf 'service %s\\n' "$service"
     name=\${service#*:}
     if [ "$service" = "container:$name" ]; then of_docker "$name"
     elif [ -d /run/systemd/system ]; then of_systemd "$name"

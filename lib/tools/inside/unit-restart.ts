@@ -16,7 +16,7 @@ import { type ReachedGuest, reachGuest } from './reach.ts'
 
 export const unitInput = z
   .string()
-  .regex(/^[a-zA-Z0-9][\w@.:-]{0,127}$/, 'expected the name of a service')
+  .regex(/^[a-zA-Z0-9](?:[\w@.:-]|\\x[0-9a-f]{2}){0,127}$/, 'expected the name of a service')
   .meta({ description: 'Name of the service, such as nginx.' })
 
 /**

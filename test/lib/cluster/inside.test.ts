@@ -69,6 +69,14 @@ looks('output that is cut off is no look', () => {
     assert.throws(() => parseLook(whole.slice(0, length), 0), /Could not read/)
 })
 
+looks('a unit with an escape in its name is seen, with how it ended', () => {
+  const name = 'rclone@my\\x2dremote.service'
+  const shown = `Id=${name}\nType=simple\nResult=exit-code\nExecMainStatus=1`
+  const output = `== units\n${name} loaded failed\n${shown}\nok\n== links\nok\n== end\n`
+  const [unit] = parseLook(output, 0).units
+  assert.equal([unit?.name, unit?.end?.status], [name, 1])
+})
+
 looks('odd names are dropped, and long lists are cut and marked', () => {
   const odd = ['-x', '*', 'a;b', '<b>', '$(id)', '../a']
   const many = Array.from({ length: 600 }, (_, i) => `u${i}`)
