@@ -91,6 +91,16 @@ const detached =
 const locked = (file: string): string =>
   `E: Could not get lock ${file}. It is held by process 412 (apt-get)`
 
+const bootFaultsOf = ({ node, guest }: Place): string[] => {
+  const { running, installed } = kernelOf(node)
+  if (guest || !node.brokenModule || installed === running) return []
+  return [
+    `unconfigured proxmox-kernel-${installed}-signed`,
+    `no-initrd ${installed}`,
+    `unbuilt ${installed} /var/lib/dkms/${node.brokenModule}/1.0/build/make.log`,
+  ]
+}
+
 const runApt: Work = ([verb, ...pins], place) => {
   const refuse = (why: string) => ({ code: verb === 'install' ? 75 : 100, log: [why], plan: [] })
   if (place.guest?.data?.isAptLocked) return refuse(locked('/var/lib/dpkg/lock-frontend'))
@@ -102,6 +112,8 @@ const runApt: Work = ([verb, ...pins], place) => {
   const isPinned = ({ name, to }: LabPackage): boolean => pins.includes(`${name}=${to}`)
   const planned = place.guest && pins.length > 0 ? waiting.filter(isPinned) : waiting
   if (verb === 'install') install(place, pins)
+  if (verb === 'install' && bootFaultsOf(place).length > 0)
+    return { code: 1, log: ['E: Sub-process /usr/bin/dpkg returned an error code (1)'], plan: [] }
   const says = verb === 'install' ? 'Setting up' : 'Get:'
   const log = planned.map(({ name, to }) => `${says} ${name} (${to})`)
   return { code: 0, log, plan: [...planned.map(lineOf), ...surveyOf(place, pins.length === 0)] }
@@ -135,6 +147,7 @@ export const updateScripts: Record<string, Script> = {
           ...installableIn(place).map(lineOf),
           ...surveyOf(place, Boolean(refresh)),
         ),
+  'updates-boot': (_, place) => lines(...bootFaultsOf(place)),
   'updates-run': detached(runApt),
   'updates-containers': (ids, _, { docker }) =>
     lines(

@@ -49,6 +49,8 @@ export type Node = {
   excludePaths?: string[]
   /** `installed`: the newest. */
   kernel?: { running: string; installed: string; pinned?: string }
+  /** A DKMS module that does not build for a new kernel, which then stays unconfigured. */
+  brokenModule?: string
   /** `startall-onboot-delay`, in ms. */
   startDelayMs?: number
   /** HA keeps its guests away from it. */

@@ -73,7 +73,7 @@ export const createGuestUpdates = ({ clock, log, ssh, snapshot }: Options): Gues
     isCurrent(vmid, name, since) {
       const { at = 0, waiting } = counts.get(vmid) ?? {}
       // The list leaves out the architecture of `libc6:i386`.
-      return at > since && waiting?.includes(name.replace(/:.*/, '')) === false
+      return at >= since && waiting?.includes(name.replace(/:.*/, '')) === false
     },
     forget: (vmid) => void counts.delete(vmid),
     readDue(most = PER_ROUND) {

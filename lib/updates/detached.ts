@@ -6,7 +6,7 @@ import { AppError, toAppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
 import { guestScript, runInside } from '../cluster/inside/run.ts'
 import { isRunning } from '../job-steps/power.ts'
-import { memoryOf } from '../job-steps/step.ts'
+import { defineRecord } from '../job-steps/record.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { ExecResult } from '../ssh/exec.ts'
@@ -49,6 +49,8 @@ exit 0`,
 /** A guest, or a node by its name. */
 export type Machine = GuestRef | string
 
+/** A package takes about 300 bytes. */
+export const PLAN_BYTES = 2 ** 20
 export const TOO_LONG = 'The plan is too long for Jarvis to read. Update by hand.'
 
 const COMMAND_MS = seconds(45)
@@ -68,7 +70,7 @@ export const runOn = (
     throw new AppError('conflict', 'Updates need SSH, and no SSH key is configured.', {
       next: 'Connect SSH at /settings/ssh.',
     })
-  const options = { timeoutMs: COMMAND_MS, ...(signal && { signal }) }
+  const options = { timeoutMs: COMMAND_MS, maxBytes: PLAN_BYTES, ...(signal && { signal }) }
   return typeof machine === 'string'
     ? ssh.exec(machine, ['sh', '-c', script, 'sh', ...args], options)
     : runInside(ssh, machine, { script, args, ...options })
@@ -134,6 +136,8 @@ export const follow = async (
   }
 }
 
+const record = defineRecord<{ 'is confirmed': boolean }>()
+
 export type Failure = { text: string; isUnchanged: boolean }
 
 /**
@@ -147,13 +151,12 @@ export const installOnce = async (
   run: Run,
   prove: () => Promise<void>,
 ): Promise<Failure | undefined> => {
-  const isConfirmed = memoryOf<boolean>(step, 'is confirmed')
-  if (!isConfirmed.get()) {
+  if (!record.get(step, 'is confirmed')) {
     await prove()
-    isConfirmed.set(false)
+    record.set(step, 'is confirmed', false)
   }
   const confirm = (): void => {
-    if (!isConfirmed.get()) isConfirmed.set(true)
+    if (!record.get(step, 'is confirmed')) record.set(step, 'is confirmed', true)
   }
   const { code, cause } = await follow(site, step, machine, run, confirm)
   if (code === 0) return undefined

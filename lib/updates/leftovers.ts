@@ -60,7 +60,7 @@ export const withLastRefresh = ({ kept = [] }: Leftovers, last: Leftovers = {}):
 /** In a message or result. */
 const MOST_NAMES = 8
 
-const listOf = (names: readonly string[], most: number): string =>
+export const listOf = (names: readonly string[], most: number): string =>
   names.slice(0, most).join(', ') + (names.length > most ? ` and ${names.length - most} more` : '')
 
 const explain = ({ reason, removes = [] }: KeptPackage, name: string): string =>

@@ -13,6 +13,7 @@ import {
   installOnce,
   type Machine,
   newRunName,
+  PLAN_BYTES,
   runOn,
   TOO_LONG,
 } from './detached.ts'
@@ -66,6 +67,7 @@ export const refreshWaiting = async (
     script: WAITING,
     args: ['guest', 'refresh'],
     timeoutMs,
+    maxBytes: PLAN_BYTES,
   })
   if (ran.code !== NOT_REFRESHED) return waitingIn(ran, ref, label)
   throw new AppError(

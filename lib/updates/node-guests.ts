@@ -13,18 +13,15 @@ import {
 } from '../job-steps/migration.ts'
 import { isRunning, startGuest, taskType } from '../job-steps/power.ts'
 import { readSettings } from '../job-steps/settings.ts'
-import { once } from '../job-steps/step.ts'
 import { runTask } from '../job-steps/task.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import { mayPass } from '../jobs/patience.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { TaskRow } from '../proxmox/types.ts'
+import { type Moved, nodeRecord } from './node-record.ts'
 import { awaitNode } from './node-safety.ts'
 
 export type Move = GuestRef & { to: string }
-
-/** `whyNot` continues a sentence. `freed`: the room that the guest has left behind. */
-export type Moved = { whyNot?: string; freed?: Sizes }
 
 /** Asks the node itself, because the list of the cluster lags behind. */
 export const guestsOn = async ({ proxmox }: JobSite, node: string) => {
@@ -54,11 +51,11 @@ const move = (
   { to: target, ...ref }: Move,
   whyNot: (mover: Mover, to: Place, freeMemory: number) => string | undefined,
 ): Promise<Moved> =>
-  once(step, `moved ${ref.vmid}`, async (): Promise<Moved> => {
+  nodeRecord.once(step, `moved ${ref.vmid}`, async (): Promise<Moved> => {
     const { proxmox } = site
     const isOn = async (node: string) =>
       (await guestsOn(site, node)).some((guest) => guest.ref.vmid === ref.vmid)
-    const before = await once(step, `before ${ref.vmid}`, async () => ({
+    const before = await nodeRecord.once(step, `before ${ref.vmid}`, async () => ({
       ran: (await isOn(ref.node)) && (await isRunning(site, ref)),
       used: await usedOn(site, ref.node),
     }))

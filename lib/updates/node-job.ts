@@ -8,12 +8,13 @@ import { textIn } from '../base/sites.ts'
 import type { NodeFacts } from '../cluster/probes/topics.ts'
 import { requireApproval } from '../job-steps/guard.ts'
 import { holdsIn } from '../job-steps/holds.ts'
-import { memoryOf, repeatable } from '../job-steps/step.ts'
+import { repeatable } from '../job-steps/step.ts'
 import type { InSite, Step } from '../job-steps/types.ts'
 import { defineJob, type JobKind, type JobStep } from '../jobs/types.ts'
 import type { JobServices } from '../restores/services.ts'
 import { describeLeftovers, type KeptPackage } from './leftovers.ts'
 import { download, install } from './manager.ts'
+import { readBoot } from './node-boot.ts'
 import { whyDisarmed } from './node-ha.ts'
 import {
   BOOT_MS,
@@ -24,6 +25,7 @@ import {
   type Silence,
   STEPS,
 } from './node-reboot.ts'
+import { nodeRecord } from './node-record.ts'
 import { awaitNode, whyBusy, whyUnwell } from './node-safety.ts'
 import { windUpNodes } from './node-wind-up.ts'
 import { countPackages, type Package } from './packages.ts'
@@ -67,11 +69,13 @@ const stepsOf = (
         requireApproval(step)
       })
       if (!failure) return countPackages(packages)
-      memoryOf<boolean>(step, 'is unchanged').set(failure.isUnchanged)
+      nodeRecord.set(step, 'is unchanged', failure.isUnchanged)
+      const boot = await readBoot(site(), node).catch(() => undefined)
+      const remedy = boot?.whyNot ?? 'On the node, run: dpkg --configure -a && apt-get -f install'
       throw new AppError('failed', `On ${node}, ${failure.text}.`, {
         next: failure.isUnchanged
           ? 'Nothing was changed. Start a new update.'
-          : 'Do not reboot it. On the node, run: dpkg --configure -a && apt-get -f install',
+          : `Do not reboot it. ${remedy}`,
       })
     }),
     stage(STEPS.verify, async (step) => {

@@ -5,25 +5,24 @@
  */
 import { minutes, seconds, sleep } from '../base/clock.ts'
 import { requireApproval } from '../job-steps/guard.ts'
-import { memoryOf, once, recall } from '../job-steps/step.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import { cephDaemonsOn, nameDaemons } from '../proxmox/ceph/daemons.ts'
 import { clearNoout, readOsds, setNoout } from './node-ceph.ts'
+import { nodeRecord } from './node-record.ts'
 import { awaitNode } from './node-safety.ts'
 
-const OWN = 'noout'
 /** OSDs that are down for longer than this after the boot need a person, or a rebalancing. */
 const OSDS_UP_MS = minutes(5)
 
 /** The OSDs on which that step has set the flag, or was about to, and has not cleared it. */
 export const ownNoout = (step: Pick<Step, 'savedBy'>, name: string): string[] =>
-  recall<string[]>(step, name, OWN) ?? []
+  nodeRecord.of(step, name).noout ?? []
 
 export const beginNoout = async (site: JobSite, step: Step, node: string): Promise<void> => {
   if (!site.ssh) return
   requireApproval(step)
   // Stored before it is set: afterwards, Jarvis could not tell its flags from those of the owner.
-  const ids = await once(step, OWN, async () => {
+  const ids = await nodeRecord.once(step, 'noout', async () => {
     const { nodes } = await site.proxmox.cluster.status()
     const here = nodes.length > 1 ? (await cephDaemonsOn(site.proxmox, node)).osd : []
     const osds = here.length > 0 ? await readOsds(site, node) : []
@@ -51,8 +50,7 @@ const awaitOsds = async (site: JobSite, step: Step, node: string, ids: string[])
 }
 
 export const endNoout = async (site: JobSite, step: Step, node: string): Promise<void> => {
-  const memory = memoryOf<string[]>(step, OWN)
-  const ids = memory.get() ?? []
+  const ids = nodeRecord.get(step, 'noout') ?? []
   if (ids.length === 0) return
   await awaitOsds(site, step, node, ids)
   await awaitNode(site, step, OSDS_UP_MS, async () => {
@@ -60,6 +58,6 @@ export const endNoout = async (site: JobSite, step: Step, node: string): Promise
     await clearNoout(site, node, ids)
     return undefined
   })
-  memory.set([])
+  nodeRecord.set(step, 'noout', [])
   step.log(`The flag noout is cleared on ${nameDaemons('osd', ids)}.`)
 }

@@ -4,16 +4,15 @@ import { AppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
 import { rebootNode } from '../job-steps/destroy.ts'
 import { requireApproval } from '../job-steps/guard.ts'
-import { memoryOf, once, recall } from '../job-steps/step.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { Vmid } from '../proxmox/types.ts'
+import { type Boot, readBoot } from './node-boot.ts'
 import {
   awaitStartall,
   guestsOn,
   lastStartall,
   type Move,
-  type Moved,
   moveAway,
   moveBack,
   startInOrder,
@@ -22,6 +21,7 @@ import {
 import { awaitHa, haGuests, setMaintenance, whyHaIsBusy } from './node-ha.ts'
 import { requireShutdown, whyHaStays } from './node-moves.ts'
 import { beginNoout, endNoout } from './node-noout.ts'
+import { nodeRecord } from './node-record.ts'
 import { awaitNode, whyBusy, whyNeeded, whyUnwell } from './node-safety.ts'
 
 export type NodeReboot = {
@@ -30,15 +30,6 @@ export type NodeReboot = {
   moves: Move[]
   /** The guests that HA moves, while the node is in its maintenance mode. */
   movedByHa?: GuestRef[]
-}
-
-/** The reboot: when it was asked for, the uptime then, and the guests that went down with it. */
-export type Asked = {
-  at: number
-  uptime: number
-  guests: GuestRef[]
-  /** When the `startall` of its last boot began, in seconds by its own clock. */
-  startall?: number
 }
 
 /** Keeps the services of these guests from raising an alarm. */
@@ -57,21 +48,25 @@ export const STEPS = {
 export const BOOT_MS = minutes(30)
 
 const awaitSafe = async (site: JobSite, step: Step, node: string): Promise<void> => {
-  await awaitNode(
-    site,
-    step,
-    BOOT_MS,
-    async () => (await whyNeeded(site, node)) ?? (await whyBusy(site, node)) ?? whyHaIsBusy(site),
-  )
+  let boot: Boot | undefined
+  await awaitNode(site, step, BOOT_MS, async () => {
+    const why =
+      (await whyNeeded(site, node)) ?? (await whyBusy(site, node)) ?? (await whyHaIsBusy(site))
+    if (!why) boot = await readBoot(site, node)
+    return why
+  })
+  // Waiting for this would reboot the node in the middle of its owner's repair.
+  if (boot?.whyNot) throw new AppError('failed', boot.whyNot)
+  for (const hazard of boot?.hazards ?? []) step.log(`CAREFUL: ${hazard}.`)
   await requireShutdown(site, node)
 }
 
 /** Whether the job has switched the mode on, and so must switch it off. */
 export const beganMaintenance = (step: Pick<Step, 'savedBy'>, node: string): boolean =>
-  recall<boolean>(step, `${STEPS.leave} ${node}`, 'begins maintenance') === true
+  nodeRecord.of(step, `${STEPS.leave} ${node}`)['begins maintenance'] === true
 
 const handToHa = async (site: JobSite, step: Step, node: string): Promise<void> => {
-  const begins = await once(step, 'begins maintenance', async () => {
+  const begins = await nodeRecord.once(step, 'begins maintenance', async () => {
     if ((await site.proxmox.health.cluster.maintenance()).includes(node)) return false
     const whyNot = await whyHaStays(site, node)
     if (whyNot) step.log(`The guests of HA go down with ${node}: ${whyNot}.`)
@@ -110,18 +105,18 @@ export const leave = async (site: JobSite, step: Step, plan: NodeReboot, silence
 
 export const reboot = async (site: JobSite, step: Step, { node }: NodeReboot, silence: Silence) => {
   const { proxmox, clock } = site
-  const memory = memoryOf<Asked>(step, 'asked')
-  if (!memory.get()) {
+  if (!nodeRecord.get(step, 'asked')) {
     await awaitSafe(site, step, node)
     await beginNoout(site, step, node)
     const guests = (await guestsOn(site, node)).filter((g) => g.isRunning).map(({ ref }) => ref)
     const startall = (await lastStartall(site, node))?.starttime ?? 0
     const { uptime } = await proxmox.nodes.status(node)
     // Stored first: Jarvis may go down with the node, and must never reboot it twice.
-    const asking = () => memory.set({ at: clock.now(), uptime, guests, startall })
+    const asking = () =>
+      nodeRecord.set(step, 'asked', { at: clock.now(), uptime, guests, startall })
     await rebootNode(site, step, node, asking)
   }
-  const asked = memory.get()!
+  const asked = nodeRecord.get(step, 'asked')!
   silence(asked.guests)
   await awaitNode(site, step, BOOT_MS, async () => {
     const { uptime } = await proxmox.nodes.status(node).catch(() => ({ uptime: undefined }))
@@ -131,7 +126,7 @@ export const reboot = async (site: JobSite, step: Step, { node }: NodeReboot, si
     site.cluster.expectDown(node, 'reboot')
     return `${node} has not rebooted.`
   })
-  memoryOf<boolean>(step, 'is back').set(true)
+  nodeRecord.set(step, 'is back', true)
   site.cluster.probeAgain(node, 'kernel')
   await endNoout(site, step, node)
   return 'it is back'
@@ -174,7 +169,7 @@ export const findAbsent = async (
 /** Returns how many guests are back. Throws if one is not. */
 export const bringBack = async (site: JobSite, step: Step, plan: NodeReboot, silence: Silence) => {
   const { node, moves, movedByHa = [] } = plan
-  const asked = recall<Asked>(step, `${STEPS.reboot} ${node}`, 'asked')!
+  const asked = nodeRecord.of(step, `${STEPS.reboot} ${node}`).asked!
   const all = new Set([...asked.guests, ...moves, ...movedByHa].map(({ vmid }) => vmid))
   silence([...all].map((vmid) => ({ vmid })))
   await awaitStartall(site, step, node, asked.startall ?? asked.at / 1000)
@@ -190,7 +185,7 @@ export const bringBack = async (site: JobSite, step: Step, plan: NodeReboot, sil
 
   const reasons: string[] = []
   for (const planned of moves) {
-    const moved = recall<Moved>(step, `${STEPS.leave} ${node}`, `moved ${planned.vmid}`) ?? {}
+    const moved = nodeRecord.of(step, `${STEPS.leave} ${node}`)[`moved ${planned.vmid}`] ?? {}
     if (moved.whyNot) continue
     const { whyNot } = await moveBack(site, step, planned, moved)
     if (whyNot) reasons.push(`${planned.vmid} has not moved back: ${whyNot}.`)

@@ -2,14 +2,14 @@
 import { errorText, toAppError } from '../base/errors.ts'
 import { nodeKey } from '../job-steps/holds.ts'
 import { followUpIn, leaveRunning } from '../job-steps/power.ts'
-import { recall } from '../job-steps/step.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import type { FollowUp, Left, WindUpContext } from '../jobs/types.ts'
 import { clearNoout, describeNoout } from './node-ceph.ts'
 import { setMaintenance } from './node-ha.ts'
 import type { NodesInput, NodeUpdate } from './node-job.ts'
 import { ownNoout } from './node-noout.ts'
-import { type Asked, beganMaintenance, findAbsent, STEPS } from './node-reboot.ts'
+import { beganMaintenance, findAbsent, STEPS } from './node-reboot.ts'
+import { type Asked, nodeRecord } from './node-record.ts'
 
 type Context = WindUpContext<NodesInput>
 
@@ -22,9 +22,7 @@ const isUntouched = (context: Context, node: string): boolean => {
   const install = `${STEPS.install} ${node}`
   if (job.steps.some(({ name, attempt }) => name === install && attempt === 0)) return true
   if (job.by.continuedBy) return false
-  return (
-    savedBy(install) === undefined || recall<boolean>(context, install, 'is unchanged') === true
-  )
+  return savedBy(install) === undefined || nodeRecord.of(context, install)['is unchanged'] === true
 }
 
 /** Returns what is left to say. */
@@ -118,14 +116,14 @@ export const windUpNodes = async (site: JobSite, context: Context): Promise<Left
   }
 
   const rebooting = `${STEPS.reboot} ${node}`
-  const asked = recall<Asked>(context, rebooting, 'asked')
+  const { asked } = nodeRecord.of(context, rebooting)
   const isPending = reboots && !asked
   const sentences = await windUpNoout(site, context, node)
   sentences.push(...(await endMaintenance(site, context, node)))
   if (installs)
     sentences.push(`${node} is updated${isPending ? ', and still needs its reboot' : ''}.`)
   else if (isPending) sentences.push(`${node} has not been rebooted.`)
-  const isBack = isDone(rebooting) || recall<boolean>(context, rebooting, 'is back')
+  const isBack = isDone(rebooting) || nodeRecord.of(context, rebooting)['is back']
   const isAway = asked !== undefined && !isBack
   if (isAway && asked.guests.length > 0) {
     const vmids = asked.guests.map(({ vmid }) => vmid).join(', ')

@@ -9,7 +9,7 @@ import type { Job, JobRequester } from '../jobs/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { JobServices } from '../restores/services.ts'
 import type { Window } from '../schedules/window.ts'
-import type { Asked } from './node-reboot.ts'
+import { nodeRecord } from './node-record.ts'
 import type { Package } from './packages.ts'
 
 export type UpdateResult = {
@@ -69,7 +69,7 @@ export const rebootsByJobs = (
     for (const { name } of job.steps) {
       const node = /^Reboot (.+)/.exec(name)?.[1]
       if (!node) continue
-      const at = (jobs.saved(job.id, name) as { asked?: Asked } | undefined)?.asked?.at
+      const at = nodeRecord.of({ savedBy: (step) => jobs.saved(job.id, step) }, name).asked?.at
       if (at === undefined ? job.state === 'running' : at > since) reboots.push({ node, at })
     }
   }

@@ -9,6 +9,7 @@ export const NOT_REFRESHED = 68
 export const NO_MANAGER = 69
 
 export const REFRESH_SECONDS = 180
+const DETACHED_REFRESH_SECONDS = 900
 
 const APK_DB = '/lib/apk/db/installed'
 
@@ -50,21 +51,34 @@ const FIND_BEHIND = `broken=$broken awk -F '[ ]' '
   }
   END { for (name in installed) if (!(name in offered)) print name, installed[name] }'`
 
+/**
+ * With apt's own limits, a repository that never answers would use up `REFRESH_SECONDS`. apt 2.6 can hang
+ * for good if it delays the retries of several repositories.
+ */
+const IMPATIENT =
+  '-o Acquire::Retries=1 -o Acquire::Retries::Delay=false -o Acquire::http::Timeout=20'
+
 /** Each package that is kept back needs a simulation of its own. After this time, the rest gets none. */
 const EXPLAINS_SECONDS = 10
 
 /**
  * apt keeps the old lists of a broken repository, and one download that fails would block all others.
- * So `apt_upgrade` pins its packages to what is installed, for that one call. With apt's own timeouts, a
- * repository that never answers would use up `REFRESH_SECONDS`. Its errors are logged as warnings, so
- * that they do not pass for the cause of a later failure.
+ * So `apt_upgrade` pins its packages to what is installed, for that one call.
+ * `apt_refresh SECONDS` logs the errors of such a repository as warnings, so that they do not pass for the
+ * cause of a later failure. It removes passwords, which apt prints when a Release file has a wrong date.
  * `apt_survey` prints what is upgradable, and `kept NAME REASON` for all that `$plan` lacks.
  */
 const APT = `upgrade='--with-new-pkgs upgrade' broken= behind=
+in_time() {
+  "$@" && return
+  case $? in 124|143) echo 'E: The repositories have not answered in time.'; esac
+  return 1
+}
 planned() { awk '$1 == "Inst" { print $2 }'; }
 has() { printf '%s\\n' "$1" | cut -d ' ' -f 1 | grep -qxF -- "$2"; }
 apt_refresh() {
-  said=$("$@" apt-get -q -o APT::Update::Error-Mode=any -o Acquire::Retries=1 -o Acquire::http::Timeout=20 update 2>&1); code=$?
+  said=$(timeout "$1" apt-get -q -o APT::Update::Error-Mode=any ${IMPATIENT} update 2>&1); code=$?
+  said=$(printf '%s\\n' "$said" | sed 's,://[^/ ]*@,://,g')
   [ $code = 100 ] && broken=$(printf '%s\\n' "$said" | ${FIND_BROKEN}) ||
     { printf '%s\\n' "$said" "$broken"; return $code; }
   printf '%s\\n' "$said" | sed 's/^E: /W: /'
@@ -114,13 +128,9 @@ export const WAITING = guestScript(
   'updates-waiting',
   `${APK_PLAN}
 ${APT}
-refresh() {
-  "$@" >&2 </dev/null && return
-  case $? in 124|143) echo 'E: The repositories have not answered in time.' >&2; esac
-  exit ${NOT_REFRESHED}
-}
+refresh() { in_time "$@" >&2 </dev/null || exit ${NOT_REFRESHED}; }
 if command -v apt-get >/dev/null; then
-  [ -z "$2" ] || refresh apt_refresh timeout ${REFRESH_SECONDS}
+  [ -z "$2" ] || refresh apt_refresh ${REFRESH_SECONDS}
   echo 'manager apt'
   [ "$1" != node ] || upgrade=dist-upgrade
   plan=$(apt_upgrade apt-get -s) || exit
@@ -174,7 +184,7 @@ export APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none
 get() { apt-get -qy -o DPkg::Lock::Timeout=60 -o Dpkg::Use-Pty=0 "$@"; }
 ${APT}
 apt_download() {
-  if [ $# = 0 ]; then apt_refresh && apt_upgrade get --download-only
+  if [ $# = 0 ]; then in_time apt_refresh ${DETACHED_REFRESH_SECONDS} && apt_upgrade get --download-only
   else get --download-only install "$@"; fi || return
   if dpkg-query -W -f '\${db:Status-Abbrev}\\n' | grep -q '^.[HUF]'; then
     echo 'E: An earlier installation is unfinished. Run: dpkg --configure -a'; return 1

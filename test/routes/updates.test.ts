@@ -1,6 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { kernelOf } from '../../lab/world/kernels.ts'
+import { installPackages, publishPackage } from '../../lab/world/packages.ts'
 import { approveCall, runJob } from '../support/run-job.ts'
 import { openTestJarvis, type TestJarvis } from '../support/test-jarvis.ts'
 import { openLab } from '../support/test-lab.ts'
@@ -148,6 +149,20 @@ page('shows what runs, what STOP has interrupted, and the result of a node', asy
   await approveCall(jarvis, tool, args)
   await until(() => jarvis.jobs.needingAttention().length === 0)
   assert.not.match(await html(), 'the result was not checked')
+})
+
+page('names a package that is kept back, until its owner installs it', async ({ jarvis }) => {
+  const guest = jarvis.lab.world.guest('300')
+  const media = { name: 'media', version: '2', whyKept: 'removal codec6' }
+  publishPackage(guest, media)
+  await runJob(jarvis, 'guest_update', { vmids: [300] })
+  const read = async (type: string) => (await jarvis.get('/updates', 'view', type)).text()
+  for (const type of ['text/html', 'text/plain', 'application/json'])
+    assert.match(await read(type), 'media 2 is kept back, because the update would remove codec6')
+  assert.match(await read('text/plain'), /300 twingate.*Nothing installed/)
+  installPackages(guest, [media])
+  await jarvis.guestUpdates!.readDue(Infinity)
+  assert.not.match(await read('text/plain'), 'kept back')
 })
 
 page.run()

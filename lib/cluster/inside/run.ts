@@ -14,6 +14,7 @@ export type InsideCall = {
   /** `$1`, `$2` … of the script; no shell interprets them. */
   args?: readonly string[]
   timeoutMs: number
+  maxBytes?: number
   signal?: AbortSignal | undefined
 }
 
@@ -24,10 +25,10 @@ const QM_MS = 5000
 export const runInside = async (
   ssh: Pick<Ssh, 'exec'>,
   guest: GuestRef,
-  { script, args = [], timeoutMs, signal }: InsideCall,
+  { script, args = [], timeoutMs, maxBytes, signal }: InsideCall,
 ): Promise<ExecResult> => {
   const words = [...enterGuest(guest, timeoutMs), 'sh', '-c', script, 'sh', ...args]
-  const options = { timeoutMs, ...(signal && { signal }) }
+  const options = { timeoutMs, ...(maxBytes && { maxBytes }), ...(signal && { signal }) }
   if (guest.kind === 'lxc') return ssh.exec(guest.node, words, options)
   const ran = await ssh.exec(guest.node, words, { ...options, timeoutMs: timeoutMs + QM_MS })
   if (ran.code !== 0) return ran

@@ -6,6 +6,7 @@ import { toAppError } from '../../base/errors.ts'
 import { duration } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import type { Outcome } from '../../proxmox/types.ts'
+import { type Boot, readBoot } from '../../updates/node-boot.ts'
 import { whyCephObjects } from '../../updates/node-ceph.ts'
 import { whyDisarmed } from '../../updates/node-ha.ts'
 import { whyShutdownHangs } from '../../updates/node-moves.ts'
@@ -14,6 +15,7 @@ import {
   defineActionTool,
   type PreparedAction,
   type ReadBack,
+  refusal,
   type Signals,
   type ToolContext,
 } from '../define-tool.ts'
@@ -56,12 +58,16 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
       const { name: node } = findNode(context.snapshot(), wanted)
       const votes = await readVotes(context, node)
       requireQuorumWithout(votes, node, byHand)
-      const [ofCluster, ofNode, guests] = await Promise.all([
+      const [ofCluster, ofNode, guests, boot] = await Promise.all([
         findHazards(context, votes),
         votes.isOnline && !votes.standalone ? findObjections(context, node) : [],
         describeRunningGuests(context, node),
+        votes.isOnline ? checkBoot(context, node) : undefined,
       ])
-      const hazards = [...ofCluster, ...ofNode]
+      const hazards = [...ofCluster, ...ofNode, ...(boot?.hazards ?? [])]
+      if (boot?.whyNot && command === 'reboot') throw refusal('state', 'conflict', boot.whyNot)
+      // A shutdown may be urgent, as in a power cut.
+      if (boot?.whyNot) hazards.push(boot.whyNot.replace(/\.$/, ''))
       const own = warningForJarvis(context, node)
       const state = votes.isOnline ? 'online' : 'offline'
       const wait = (since: number, signals: Signals) =>
@@ -85,6 +91,7 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
           stays: 'The disks of its guests',
           checked: [
             describeMargin(votes),
+            ...(boot?.facts ?? []),
             ...describeUnpinnedCards(context, node),
             ...hazards.map((h) => `CAREFUL: ${h}`),
           ],
@@ -103,6 +110,17 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
       }
     },
   })
+
+/** A person can still reboot a node whose SSH hangs. */
+const checkBoot = async (
+  { clusterJobs, site }: ToolContext,
+  node: string,
+): Promise<Boot | undefined> =>
+  clusterJobs &&
+  readBoot(clusterJobs.siteOf(site), node).catch(() => ({
+    facts: [],
+    hazards: [`whether ${node} is ready to boot is not known`],
+  }))
 
 /** What HA and Ceph have against it. A person can take a node down although they cannot be asked. */
 const findObjections = async (

@@ -2,12 +2,11 @@
 import { createHash } from 'node:crypto'
 import * as z from 'zod'
 import { harmless } from '../../base/sanitize.ts'
-import { runOnNode } from '../../cluster/probes/command.ts'
-import { type Kernel, kernel } from '../../cluster/probes/commands/kernel.ts'
 import { readSettings } from '../../job-steps/settings.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import { cephDaemonsOn, nameDaemons } from '../../proxmox/ceph/daemons.ts'
 import type { GuestResource } from '../../proxmox/types.ts'
+import { readBoot } from '../../updates/node-boot.ts'
 import { whyCephObjects } from '../../updates/node-ceph.ts'
 import { whyDisarmed } from '../../updates/node-ha.ts'
 import type { NodeUpdate } from '../../updates/node-job.ts'
@@ -24,7 +23,6 @@ import {
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 
 const MOST_NODES = 32
-const READ_MS = 15_000
 
 export const nodesInput = () => z.array(nodeInput).min(1).max(MOST_NODES)
 
@@ -40,13 +38,6 @@ export const inTurn = (context: ToolContext, wanted: readonly string[]): string[
   const names = new Set(wanted.map((name) => findNode(context.snapshot(), name).name))
   return [...names].sort((a, b) => ownLast(a) - ownLast(b))
 }
-
-/** Undefined if it cannot be read, as without SSH. */
-export const readKernel = async ({ ssh }: JobSite, node: string): Promise<Kernel | undefined> =>
-  ssh &&
-  runOnNode(ssh, node, kernel.script, READ_MS)
-    .then(kernel.parse)
-    .catch(() => undefined)
 
 const namesOf = (guests: readonly GuestResource[]): string =>
   guests.map(({ vmid, name }) => `${vmid} ${harmless(name, 40)}`.trim()).join(', ')
@@ -83,6 +74,8 @@ export const withReboot = async (
   const byHand = `systemctl reboot${packages.length > 0 ? ', after an update with reboot=false' : ''}`
   requireQuorumWithout(votes, node, byHand)
   if (!votes.isOnline) throw refusal('state', 'conflict', `${node} is offline.`)
+  const boot = await readBoot(site, node)
+  if (boot.whyNot) throw refusal('state', 'conflict', boot.whyNot)
   const { guests } = await site.proxmox.cluster.resources()
   const running = guests.filter((guest) => guest.node === node && guest.status === 'running')
   const own = running.find(({ vmid }) => isOwn(context, 'guest', vmid))
@@ -111,6 +104,7 @@ export const withReboot = async (
     update: { ...update, reboots: true, moves, movedByHa: site.ssh ? movedByHa : [] },
     hazards: [
       ...(await findHazards(context, votes)),
+      ...boot.hazards,
       ...(ceph ? [`${ceph}, so ${node} waits`] : []),
       ...strays.map(
         ({ vmid, nodes }) =>
@@ -120,6 +114,7 @@ export const withReboot = async (
     facts: [
       ...facts,
       `${node}: ${describeMargin(votes)}`,
+      ...boot.facts,
       ...describeUnpinnedCards(context, node),
       ...(votes.standalone ? [] : await describeOsds(site, node)),
       ...moves.map(({ vmid, to }) => `${vmid} migrates to ${to} and back`),

@@ -1,4 +1,5 @@
 /** The tool that updates nodes. Its approval lists the packages, and exactly those are installed. */
+
 import * as z from 'zod'
 import { AppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
@@ -6,20 +7,14 @@ import { needsReboot } from '../../cluster/probes/commands/kernel.ts'
 import { newRunName } from '../../updates/detached.ts'
 import { describeLeftovers, hasLeftovers } from '../../updates/leftovers.ts'
 import { readWaiting, type Waiting } from '../../updates/manager.ts'
+import { readKernel } from '../../updates/node-boot.ts'
 import type { NodeUpdate } from '../../updates/node-job.ts'
 import { countPackages, describePackage, hasKernel, whyNoUpdate } from '../../updates/packages.ts'
 import { defineActionTool, refusal, type ToolContext } from '../define-tool.ts'
 import { requireOperateRole } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
 import { clusterJobsOf } from '../start-job.ts'
-import {
-  inTurn,
-  type NodePlan,
-  nodesInput,
-  readKernel,
-  startsNodeJob,
-  withReboot,
-} from './node-plan.ts'
+import { inTurn, type NodePlan, nodesInput, startsNodeJob, withReboot } from './node-plan.ts'
 
 type Options = { reboot: boolean; migrate: boolean }
 

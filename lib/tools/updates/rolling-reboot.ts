@@ -1,12 +1,14 @@
 /** The tool that reboots nodes as an update does, without installing anything. */
+
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
 import type { Kernel } from '../../cluster/probes/commands/kernel.ts'
+import { readKernel } from '../../updates/node-boot.ts'
 import { defineActionTool } from '../define-tool.ts'
 import { requireOperateRole } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
 import { clusterJobsOf } from '../start-job.ts'
-import { inTurn, nodesInput, readKernel, startsNodeJob, withReboot } from './node-plan.ts'
+import { inTurn, nodesInput, startsNodeJob, withReboot } from './node-plan.ts'
 
 const describeKernel = (node: string, kernel: Kernel | undefined): string => {
   if (!kernel?.next) return `which kernel ${node} boots next is not known`

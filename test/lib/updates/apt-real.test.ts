@@ -1,10 +1,13 @@
 /** The scripts of an update beside the real apt and dpkg. */
+
 import { existsSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { securityUpdates } from '../../../lib/problems/subjects/updates.ts'
 import { describeLeftovers } from '../../../lib/updates/leftovers.ts'
 import { download, install, leftBy, refreshWaiting } from '../../../lib/updates/manager.ts'
+import { readBoot } from '../../../lib/updates/node-boot.ts'
+import { WAITING } from '../../../lib/updates/scripts.ts'
 import { openAptRoot } from '../../support/apt-root.ts'
 
 const real = suite('beside the real apt')
@@ -100,6 +103,39 @@ gpg --export >key.gpg; gpgconf --kill gpg-agent`)
     'key key-expired',
     'label changed',
   ])
+})
+
+test('the password in the address of a repository is never shown', async () => {
+  const { stdout } = apt.sh(
+    `timeout() { echo "$error"; return 100; }; error=$3; exec 2>&1\n${WAITING}`,
+    'sh',
+    'guest',
+    'refresh',
+    // As apt 3.0.4 prints it.
+    'E: Release file for http://u:secret@mirror/debian/dists/old/InRelease is expired (invalid since 44s).',
+  )
+  assert.match(stdout, 'broken http://mirror/debian old ')
+  assert.not.match(stdout, 'secret')
+})
+
+test('a node is ready to boot only with all packages configured and an initrd for its next kernel', async () => {
+  const whyNot = async () => (await readBoot(apt.site, 'pve')).whyNot
+  for (const file of ['vmlinuz-6.1-pve', 'initrd.img-6.1-pve', 'vmlinuz-6.2-pve'])
+    apt.write(`boot/${file}`, 'x')
+  apt.install([['kernel 6.2']], `test -e ${apt.root}/fixed`)
+  // As dkms 3.2.2 writes it.
+  apt.write(
+    'var/lib/dkms/sriov/1.0/build/make.log',
+    'DKMS (dkms-3.2.2) make.log for sriov/1.0 for kernel 6.2-pve (x86_64)\n',
+  )
+  assert.match(
+    await whyNot(),
+    /not configured kernel, and kernel 6.2-pve has no initrd.*module sriov/,
+  )
+  apt.sh('touch fixed; rm -r var/lib/dkms; apt-get -y -f install')
+  assert.match(await whyNot(), /boot: kernel 6.2-pve has no initrd.*update-initramfs/)
+  apt.write('etc/kernel/proxmox-boot-pin', '6.1-pve\n')
+  assert.is(await whyNot(), undefined)
 })
 
 real.run()

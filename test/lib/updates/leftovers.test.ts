@@ -1,0 +1,95 @@
+/** What Jarvis says about the versions that it leaves, and about nodes that might not boot. */
+import * as assert from 'uvu/assert'
+import { setAilment } from '../../../lab/world/ailments.ts'
+import { kernelOf } from '../../../lab/world/kernels.ts'
+import { publishPackage } from '../../../lab/world/packages.ts'
+import { days, hours } from '../../../lib/base/clock.ts'
+import { selectionOf } from '../../../lib/updates/schedule/selection.ts'
+import { jobSuite } from '../../support/job-scene.ts'
+
+const { test, open } = jobSuite('what an update leaves')
+
+const CURL = { name: 'curl', from: '1', to: '2' }
+const run = async (s, tool, args) => s.ended((await s.call(tool, args)).data.job)
+
+/** All versions were first seen at 0. */
+const select = (kind, found, bounds = {}, now = 0) => {
+  const looks = { of: () => ({ at: 0, found }), versionOf: () => ({ seenAt: 0, triedIn: null }) }
+  const services = { looks, clock: { now: () => now } }
+  return selectionOf(services, {}, { guest: { vmid: 1 }, kind }, { waitDays: 0, ...bounds })
+}
+
+test('a version is due after all of its days, less an hour', () => {
+  const dueAt = (now) => select('packages', { packages: [CURL] }, { waitDays: 3 }, now).due
+  assert.equal([dueAt(days(3) - hours(1) - 1), dueAt(days(3) - hours(1))], [[], [CURL]])
+})
+
+test('a schedule names the packages, repositories and images that it leaves', () => {
+  const kept = [{ ...CURL, name: 'db', reason: 'held' }]
+  const broken = [
+    { name: 'a', cause: 'changed' },
+    { name: 'b', cause: 'down' },
+  ]
+  const found = { manager: 'apt', packages: [CURL], kept, broken }
+  const { held, needsPerson } = select('packages', found, { packages: 'security' })
+  assert.match(
+    held.join(' '),
+    /releaseinfo-change.*unhold db.*curl 2 .*only security.*b was left out/,
+  )
+  assert.equal(
+    [needsPerson, select('packages', { ...found, broken: [] }).needsPerson],
+    [true, false],
+  )
+
+  const left = ['project', 'shared', 'not-found', 'built'].map((reason) => ({
+    reason,
+    text: reason,
+  }))
+  left.push({ reason: 'labelled', text: 'outdated', isOutdated: true })
+  assert.equal(select('images', { waiting: [], left }).held, [
+    'project',
+    'shared',
+    'not-found',
+    'outdated',
+  ])
+})
+
+test('rehearsal, card and result name what is left, and never call the guest up to date', async () => {
+  const s = await open()
+  const [guest, args] = [s.world.guest(302), { vmids: [302] }]
+  publishPackage(guest, { name: 'media', version: '2', whyKept: 'removal codec6' })
+  guest.data = { ...guest.data, repositoryError: 'EXPKEYSIG' }
+  const named = /signing key has expired.*media 2 is kept back.*codec6/
+  assert.match((await run(s, 'guest_update_rehearse', args)).text, named)
+  assert.match((await s.plan('guest_update', args)).plan.listings.at(-1).lines.join(' '), named)
+  assert.match((await run(s, 'guest_update', args)).text, named)
+  assert.match((await run(s, 'guest_update', args)).text, /has no update that Jarvis can.*media 2/)
+
+  s.world.node('pve').waiting = [CURL, { ...CURL, name: 'zfs', whyKept: 'held' }]
+  assert.match((await run(s, 'node_update', { nodes: ['pve'] })).text, 'zfs 2 is on hold')
+  assert.match((await s.call('node_update', { nodes: ['pve'] })).text, 'On pve, zfs 2 is on hold')
+})
+
+test('after a module has not built, no tool reboots the node', async () => {
+  const s = await open()
+  setAilment(s.world.node('pve'), 'updates-waiting', true)
+  s.world.node('pve').brokenModule = 'i915-sriov'
+  const named = /pve might not boot.*module i915-sriov/
+  assert.match((await run(s, 'node_update', { nodes: ['pve'] })).text, named)
+  assert.match((await s.call('node_rolling_reboot', { nodes: ['pve'] })).text, named)
+  assert.match((await s.call('node_reboot', { node: 'pve' })).text, named)
+  assert.match((await s.plan('node_shutdown', { node: 'pve' })).plan.checked.join(), named)
+})
+
+test('a node that breaks after the approval is not rebooted', async () => {
+  const s = await open()
+  const node = s.world.node('pve')
+  setAilment(node, 'updates-waiting', true)
+  const id = await s.runUntil('Install', 'node_update', { nodes: ['pve'] })
+  assert.is(kernelOf(node).installed, '6.17.4-2-pve')
+  node.brokenModule = 'i915-sriov'
+  assert.match((await s.ended(id)).text, /pve might not boot.*still needs its reboot/)
+  assert.is(kernelOf(node).running, '6.17.4-1-pve')
+})
+
+test.run()
