@@ -135,7 +135,8 @@ real('a virtual machine needs a reboot for a kernel, and any guest if a package 
 
 real('a repository that is down is named', async () => {
   sh('rm -r /mnt/stable-security')
-  assert.match(await waiting().catch(String), /lists of web cannot be refreshed: .*stable-security/)
+  const { broken } = await refreshWaiting(site, ref, 'web')
+  assert.match(broken[0].name, 'stable-security')
 })
 
 real.run()
