@@ -40,6 +40,9 @@ export const parseSurvey = (output: string): Leftovers & { packages: Package[] }
 export const hasLeftovers = ({ kept = [], broken = [] }: Leftovers): boolean =>
   kept.length + broken.length > 0
 
+export const isUpToDate = (left: Leftovers): boolean =>
+  left.kept !== undefined && !hasLeftovers(left)
+
 /** The upgrades among `waiting` that are not installed for this reason. */
 export const keptFor = (
   reason: KeptPackage['reason'],
@@ -106,4 +109,4 @@ export const sayLeftovers = (left: Leftovers, isScheduled: boolean): string[] =>
 
 /** The first sentence of a result without packages. */
 export const sayNothingToInstall = (label: string, left: Leftovers): string =>
-  hasLeftovers(left) ? `${label} has no update that Jarvis can install.` : `${label} is up to date.`
+  isUpToDate(left) ? `${label} is up to date.` : `${label} has no update that Jarvis can install.`

@@ -57,7 +57,7 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
       return inside.containers !== undefined
     },
     addressOf: guestAddresses.of,
-    allChecks: () => checks.list().filter(({ isPaused }) => !isPaused),
+    allChecks: () => checks.list().filter((one) => !one.isPaused && !one.isOfEarlierGuest),
     runCheck: checks.runNow,
     diagnose: (check) => needs.incidents.diagnose(id, check),
     isMuted({ node, vmid }) {

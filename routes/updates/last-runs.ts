@@ -2,8 +2,8 @@
 import type { SiteId } from '../../lib/base/sites.ts'
 import type { Jobs } from '../../lib/jobs/jobs.ts'
 import type { Job, StepRow } from '../../lib/jobs/types.ts'
-import { DOWNLOAD, type GuestsInput } from '../../lib/updates/guest-notes.ts'
-import { hasLeftovers, type Leftovers } from '../../lib/updates/leftovers.ts'
+import { AFTER, DOWNLOAD, type GuestsInput } from '../../lib/updates/guest-notes.ts'
+import { isUpToDate, type Leftovers } from '../../lib/updates/leftovers.ts'
 import { leftBy } from '../../lib/updates/manager.ts'
 import type { NodesInput } from '../../lib/updates/node-job.ts'
 import { MOST_JOBS, resultIn, resultStep, updatesTarget } from '../../lib/updates/results.ts'
@@ -19,7 +19,10 @@ const withoutResult = (job: Job, steps: readonly StepRow[]): LastRun | undefined
   const begun = steps.filter(({ attempt }) => attempt > 0)
   if (begun.length === 0) return undefined
   const isVerified = begun.some(({ name, state }) => name.startsWith('Verify ') && state === 'done')
+  // Its own text says what the check has found, and what waits for the owner.
+  const isJudged = job.state === 'failed' && begun.some(({ name }) => name.startsWith(`${AFTER} `))
   const mayHaveInstalled =
+    !isJudged &&
     job.kind !== 'update-rehearsal' &&
     !(job.kind === 'node-update' && isVerified) &&
     begun.some(({ name }) => name.startsWith('Install '))
@@ -55,7 +58,7 @@ export const lastRuns = (jobs: Pick<Jobs, 'list' | 'saved'>, site: SiteId) => {
         run?.outcome === 'current' &&
         (input.images ||
           input.window ||
-          hasLeftovers(leftBy({ savedBy }, `${DOWNLOAD} ${ref.vmid}`)))
+          !isUpToDate(leftBy({ savedBy }, `${DOWNLOAD} ${ref.vmid}`)))
       guests.set(ref.vmid, isUnproven ? { ...run, outcome: 'unchanged' } : run)
     }
   }

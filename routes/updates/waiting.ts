@@ -47,7 +47,7 @@ const leftOutOf = (left: Leftovers & { at: number }): LeftOut | undefined => {
 
 export const updatesIn = (app: UpdatesContext): SiteUpdates[] => {
   const checks = new Map<string | undefined, number>()
-  for (const { check } of app.checks.list())
+  for (const { check } of app.checks.list().filter((one) => !one.isOfEarlierGuest))
     checks.set(check.guest, (checks.get(check.guest) ?? 0) + 1)
   return app.sites.all.map(({ id: site, hasSsh, cluster, guestUpdates }) => {
     const { guests, nodes } = cluster.snapshot()

@@ -1,9 +1,10 @@
 /**
- * The open jobs of 9eb92bd8. Its own code wrote their rows, in the scene of test/simulate/, and was killed at
+ * The open jobs of releases. Their own code wrote their rows, in the scene of test/simulate/, and was killed at
  * the begin of the step that names each.
  */
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
+import { insideOf } from '../../lab/world/insides.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { jobSuite } from '../support/job-scene.ts'
 import { recorded } from './upgraded.ts'
@@ -33,6 +34,24 @@ for (const [name, ending] of Object.entries(ENDINGS))
     })
     assert.match((await s.ended(1)).text, new RegExp(ending))
     assert.equal(s.tasksOn(302), [])
+  })
+
+const UPDATES = JSON.parse(recorded('169498de', 'open-jobs.json'))
+
+for (const [name, { rows, snapshot, data }] of Object.entries(UPDATES))
+  test(`an update of 169498de ends as its card said, without a probation (${name})`, async () => {
+    const s = await open()
+    const isBad = data?.isServiceBroken
+    await s.away(0, async () => {
+      await s.asRoot('POST', '/nodes/pve/lxc/302/snapshot', { snapname: snapshot })
+      s.world.guest(302).data = data
+      if (isBad) insideOf(s.world.guest(302)).units[0].state = 'failed'
+      const db = await openDb(join(s.scene.machine.data, 'jarvis.db'))
+      db.exec(rows.join(';'))
+      db.close()
+    })
+    assert.match((await s.ended(1)).text, isBad ? 'It works again' : /is updated: 2 packages\.$/)
+    assert.equal([s.world.guest(302).snapshots, s.scene.jarvis.probations.all()], [[], []])
   })
 
 test.run()

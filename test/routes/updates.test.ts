@@ -165,4 +165,28 @@ page('names a package that is kept back, until its owner installs it', async ({ 
   assert.not.match(await read('text/plain'), 'kept back')
 })
 
+page('an update on probation is listed, and both of its buttons lead to a card', async () => {
+  const jarvis = await openTestJarvis({ ssh: true, inside: true })
+  try {
+    await runJob(jarvis, 'guest_update', { vmids: [302] })
+    const read = async (who, type) => (await jarvis.get('/updates', who, type)).text()
+    assert.match(await read('alice', 'text/html'), 'Roll back (loses 1 h)')
+    assert.not.match(await read('view', 'text/html'), 'action="/updates/probations"')
+    const [{ id, state }] = JSON.parse(await read('view', 'application/json')).sites[0].probations
+    assert.is(state, 'watched')
+    const post = (json) => jarvis.post('/updates/probations', { as: 'alice', json })
+    for (const verb of ['roll-back', 'accept']) await post({ id, verb })
+    assert.equal(
+      jarvis.safety.approvals
+        .waiting()
+        .map(({ tool }) => tool)
+        .sort(),
+      ['guest_rollback', 'guest_update_accept'],
+    )
+    assert.is((await post({ id: 'other', verb: 'accept' })).status, 404)
+  } finally {
+    await jarvis.close()
+  }
+})
+
 page.run()

@@ -61,6 +61,7 @@ const needs: Need[] = [
   },
   { path: '/bin/ping', pack: 'iputils-ping', wantedBy: /test\/(sshd\/sandbox|lib\/checks\/run)/ },
   { path: '/sbin/mkfs.ext4', pack: 'e2fsprogs', wantedBy: RUNS_DOCKER },
+  { path: '/usr/bin/gpg-agent', pack: 'gnupg', wantedBy: /test\/lib\/updates\/apt-real/ },
   { path: '/usr/bin/jq', pack: 'jq', wantedBy: /test\/lib\/safety\/languages/ },
   {
     path: '/usr/bin/curl',

@@ -332,6 +332,9 @@ export const guestUpdateRehearse = defineActionTool({
         expected: `It is known whether the update breaks ${label}.`,
         undo: 'nothing to undo',
         goes: 'Nothing',
+        listings: planned
+          .filter(({ leftAlone }) => leftAlone.length > 0)
+          .map((guest) => ({ title: `${guest.label}: left alone`, lines: guest.leftAlone })),
         stays: `The installed packages of ${label}; the new backup on ${stores}`,
       },
     }

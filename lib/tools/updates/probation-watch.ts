@@ -12,6 +12,7 @@ import { scheduleRequester } from '../../schedules/approval.ts'
 import { endingOf, fullStorageOf, isSeenToWork, mayDelete } from '../../updates/probation/ending.ts'
 import { review } from '../../updates/probation/review.ts'
 import { endOf, isOpen, type Probation } from '../../updates/probation/store.ts'
+import { isBackingUp } from '../../updates/schedule/standing.ts'
 import { worksNow } from '../../updates/verdict/verdict.ts'
 import type { ClusterJobs } from '../cluster-jobs.ts'
 import type { ToolExecutor } from '../types.ts'
@@ -111,6 +112,9 @@ export const watchProbations = (
       })
     }
     const ending = endingNow(probation)
+    // A backup job fails for a guest that is locked when its turn comes.
+    if (ending === 'passed' && isBackingUp(site, guest.node) && !fullStorageOf(site, probation))
+      return
     if (mayDelete(probation, ending)) return deleteSnapshot(probation)
     const overMs = clock.now() - endOf(probation)
     const isUndone = isRolledBack && !probation.isHeld && !awaited

@@ -4,15 +4,13 @@ import type { JobSite } from '../../job-steps/types.ts'
 import type { UpdateServices } from '../services.ts'
 import { endOf, type Probation } from './store.ts'
 
-/** A check that has not run since the start of Jarvis proves nothing. */
-export const isSeenToWork = (site: JobSite, { vmid, worked }: Probation): boolean =>
-  site.cluster.guest(vmid)?.condition === 'running' &&
-  site
-    .allChecks()
-    .every(
-      ({ check, last, isFlapping }) =>
-        !worked.checks.includes(check.name) || (last?.code === 'ok' && !isFlapping),
-    )
+/** A check that has not run since the start of Jarvis proves nothing, and neither do paused ones. */
+export const isSeenToWork = (site: JobSite, { vmid, worked }: Probation): boolean => {
+  const checks = site.allChecks().filter(({ check }) => worked.checks.includes(check.name))
+  if (checks.length === 0 && worked.checks.length > 0) return false
+  const isPassing = checks.every(({ last, isFlapping }) => last?.code === 'ok' && !isFlapping)
+  return isPassing && site.cluster.guest(vmid)?.condition === 'running'
+}
 
 export const fullStorageOf = (site: JobSite, { vmid, storages }: Probation): string | undefined => {
   const { node = '' } = site.cluster.guest(vmid) ?? {}

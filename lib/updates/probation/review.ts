@@ -1,5 +1,6 @@
 /** Compares a probation with Proxmox, where the owner may have deleted its snapshot or rolled back. */
 import { minutes } from '../../base/clock.ts'
+import { ownerOf } from '../../base/ownership.ts'
 import { listBackups } from '../../job-steps/guard.ts'
 import { isWorking, seeGuest } from '../../job-steps/guest-mark.ts'
 import type { JobSite } from '../../job-steps/types.ts'
@@ -39,7 +40,8 @@ export const review = async (
     changes.isRolledBack = true
     changes.isHeld = true
   }
-  if (snapshot && !(snapshot in mark.snapshots)) changes.snapshot = undefined
+  const owner = snapshot && ownerOf({ is: 'snapshot', name: snapshot, at: nodeAt / 1000 }, mark)
+  if (owner === 'foreign') changes.snapshot = undefined
   // The list of backups wakes their disks, so it is read only when the way back matters.
   if (backup && probation.isHeld && !probation.isRolledBack) {
     const rows = await listBackups(site, ref, storageOf(backup))

@@ -10,7 +10,7 @@ import { resultIn, resultStep, type UpdateResult, updatesTarget, windowOf } from
 import { kindsOf } from './bounds.ts'
 import { passingFaultIn } from './look.ts'
 import { selectionOf } from './selection.ts'
-import { coveredBy, lackOf, type ScheduleServices } from './standing.ts'
+import { coveredBy, isBackingUp, lackOf, type ScheduleServices } from './standing.ts'
 import type { Run } from './store.ts'
 
 /** A job of the run. Each is for one guest. */
@@ -26,7 +26,10 @@ export type Attempt = {
  * `settled`: nothing more happens to it in this run. `waits`: it may still become ready.
  * `reasons`: why it is not updated, or not wholly.
  */
-type State = { reasons: string[] } & ({ is: 'settled' | 'waits' } | { is: 'ready'; due: Package[] })
+type State = { reasons: string[]; needsPerson?: boolean | undefined } & (
+  | { is: 'settled' | 'waits' }
+  | { is: 'ready'; due: Package[] }
+)
 
 /** `rehearsed`: what its rehearsal has installed, if that passed. */
 export type Item = State & {
@@ -112,21 +115,20 @@ const stateOf = (
   if (way?.found && way.at >= run.from) return { is: 'settled', reasons: [way.found] }
   if (!look || look.at < run.from) return waits('Jarvis had not yet asked it for its updates')
 
-  const { due, held } = selectionOf(services, site, { guest, kind }, run.bounds)
+  const {
+    due,
+    held: reasons,
+    needsPerson,
+  } = selectionOf(services, site, { guest, kind }, run.bounds)
   const fault = passingFaultIn(look)
-  const reasons = fault ? [...held, fault] : held
-  if (due.length === 0) return { is: fault ? 'waits' : 'settled', reasons }
+  if (due.length === 0) return { is: fault ? 'waits' : 'settled', reasons, needsPerson }
   const refusal = run.refusals[keyOfItem({ guest, kind })]
   if (refusal && refusal.tries >= TRIES) return { is: 'settled', reasons: [refusal.text] }
   if (refusal && isWithin(refusal.at, RETRY_MS, clock.now())) return waits(refusal.text)
   // The backup would lock the guest when it comes to it, and a rollback would have to wait.
-  const isBackingUp = site.cluster
-    .snapshot()
-    .tasks.some(
-      ({ node, type, outcome }) =>
-        node === guest.node && type === 'vzdump' && outcome === 'running',
-    )
-  return isBackingUp ? waits('a backup was running on its node') : { is: 'ready', due, reasons }
+  return isBackingUp(site, guest.node)
+    ? waits('a backup was running on its node')
+    : { is: 'ready', due, reasons }
 }
 
 export const progressOf = (services: ScheduleServices, site: JobSite, run: Run): Progress => {
@@ -140,13 +142,12 @@ export const progressOf = (services: ScheduleServices, site: JobSite, run: Run):
       const rehearsed =
         rehearsal?.result?.outcome === 'passed' ? rehearsal.result.packages : undefined
       const isDone = own.some((one) => !one.isRehearsal || isFailure(one))
+      const rest =
+        isDone && !own.some(isFailure)
+          ? selectionOf(services, site, { guest, kind }, run.bounds)
+          : undefined
       const state: State = isDone
-        ? {
-            is: 'settled',
-            reasons: own.some(isFailure)
-              ? []
-              : selectionOf(services, site, { guest, kind }, run.bounds).held,
-          }
+        ? { is: 'settled', reasons: rest?.held ?? [], needsPerson: rest?.needsPerson }
         : stateOf(services, site, run, { guest, kind })
       items.push({ ...state, guest, kind, rehearsal, rehearsed })
     }

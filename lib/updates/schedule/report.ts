@@ -87,6 +87,7 @@ export const summaryOf = (
   return {
     subject: `Scheduled updates: ${parts.join(', ')}`,
     text: paragraphs.join('\n\n') || 'No update was waiting.',
-    isBad: failed.length + unchanged.length + open.length > 0,
+    isBad:
+      failed.length + unchanged.length + open.length > 0 || items.some((one) => one.needsPerson),
   }
 }

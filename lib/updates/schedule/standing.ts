@@ -38,6 +38,11 @@ export const coveredBy = (
     .snapshot()
     .guests.filter((one) => covers(bounds, one) && !copies.has(site.id, one.vmid))
 
+export const isBackingUp = ({ cluster }: JobSite, node: string): boolean =>
+  cluster
+    .snapshot()
+    .tasks.some((one) => one.node === node && one.type === 'vzdump' && one.outcome === 'running')
+
 /** From what Jarvis knows already. It leaves out the way back, which `whyNoWayBack` reads. */
 export const lackOf = (
   { jobs, isVital, probations, isSuspected }: ScheduleServices,
@@ -55,7 +60,7 @@ export const lackOf = (
   const flapping = checks.find(({ isFlapping }) => isFlapping)
   if (flapping) return { text: `its check ${harmless(flapping.check.name)} is flapping` }
   if (probations.of(site.id, vmid).some(isSuspected))
-    return { text: 'something has failed since its last update' }
+    return { text: 'something has failed since its last update, which is still on probation' }
   if (lock) return { text: `it is locked (${harmless(lock, 40)})`, mayPass: true }
   if (condition === 'unknown') return { text: 'its state is unknown', mayPass: true }
   if (condition !== 'running') return { text: 'it is not running' }

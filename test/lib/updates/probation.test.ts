@@ -113,6 +113,14 @@ test('a full storage takes neither a kept snapshot nor that of a guest that fail
   }
 })
 
+test('a failing check that is paused does not pass for health', async () => {
+  const t = await open()
+  await t.update('2+late2')
+  t.scene.jarvis.checks.setPaused('wiki', true)
+  await later(t, days(2))
+  assert.is(t.snapshots().length, 1)
+})
+
 test('after the owner has deleted the snapshot, a failure says so and offers no rollback', async () => {
   const t = await open()
   await t.update('2+late5')

@@ -96,6 +96,17 @@ test('the card states the bounds, the loss, and what each guest lacks', async ()
     assert.match((await t.call('guest_update_schedule', args)).text, why)
 })
 
+test('a security fix that apt keeps back makes the message a warning', async () => {
+  const t = await open()
+  t.world.guest(302).published = [
+    { name: 'ssl', version: '2', isSecurity: true, whyKept: 'removal old' },
+  ]
+  await t.schedule()
+  const { text, topic } = await t.report()
+  assert.match(text, 'ssl 2 (security) is kept back, because the update would remove old')
+  assert.is(topic, 'warning')
+})
+
 test('a run rehearses, updates, prepares the nodes, and sends one message', async () => {
   const t = await open('retention')
   await t.addCheck(101)

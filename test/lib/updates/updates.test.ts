@@ -53,6 +53,31 @@ Conf new (1:2.0~rc1 localhost [all])`)
   assert.not.ok(whyNoUpdate([{ name: 'proxmox-kernel-6.8.12-1-pve', from: '6.8.12-1' }]))
 })
 
+updates(
+  'an update of Docker starts the containers that ran without a restart policy',
+  async (t) => {
+    const jarvis = await open(t)
+    const { docker } = jarvis.lab.world
+    const tunnel = docker.containers.find((one) => docker.stateOf(one).running && !one.crashes)
+    tunnel.restart = 'no'
+    publishPackage(t.guest(103), { name: 'docker-ce', version: '1.1' })
+    const stopListening = jarvis.jobs.onChange(() => {
+      if (!t.guest(103).data?.isUpdated) return
+      stopListening()
+      docker.stop(tunnel)
+    })
+    const job = await runJob(jarvis, 'guest_update', { vmids: [103] })
+    assert.equal([job.state, docker.stateOf(tunnel).running], ['done', true], job.text)
+  },
+)
+
+updates('with apk, nothing proves that a guest is up to date', async (t) => {
+  const jarvis = await open(t)
+  t.guest(300).data = { hasApk: true }
+  const job = await runJob(jarvis, 'guest_update', { vmids: [300] })
+  assert.match(job.text, 'has no update that Jarvis can install')
+})
+
 updates('a service that fails only at its restart is found, also with apk', async (t) => {
   const jarvis = await open(t)
   t.guest(302).data = { hasApk: true }
