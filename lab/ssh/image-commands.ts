@@ -41,9 +41,26 @@ const rowsOf = (guest: Guest, { id, name, image, project, service, runs }: Servi
   const digest = guest.data?.images?.[image]?.digest ?? digestOf(image)
   const folder = `/opt/stacks/${project}`
   const labels = project ? [project, service, HASH, 'False', folder, `${folder}/compose.yaml`] : []
+  const at = '2026-01-01T00:00:00Z'
+  const container = {
+    id,
+    name: `/${name}`,
+    image,
+    imageId: digest,
+    state: runs ? 'running' : 'exited',
+    exitCode: 0,
+    created: at,
+    started: at,
+    ended: at,
+    policy: 'unless-stopped',
+    network: 'bridge',
+    networks: 'bridge,',
+    mounts: [{ Type: 'volume', Name: name, Source: '', Destination: '/data' }],
+    labels,
+  }
   return [
-    row('container', id, `/${name}`, image, digest, runs ? 'running' : 'exited', 'bridge', labels),
-    row('image', digest, [`${image.replace(/:[^/]*$/, '')}@${digest}`], 'amd64'),
+    `container ${JSON.stringify(container)}`,
+    row('image', digest, [`${image.replace(/:[^/]*$/, '')}@${digest}`], 'amd64', [image]),
     `mount ${id} 8:1 /var/lib/docker/volumes/${name}/_data /data ext4`,
   ]
 }
@@ -79,15 +96,19 @@ export const imageScripts: Record<string, Script> = {
       ? lines(...rows, 'mount guest 8:1 / / ext4', 'end')
       : { code: 69 }
   },
-  'images-projects': (args, guest, _, world) =>
-    lines(
-      ...args
-        .filter((_, i) => i % 3 === 0)
-        .flatMap((key) => [
-          ...servicesIn(world, guest).map(({ service }) => `${key} hash ${service} ${HASH}`),
-          `${key} sum ${HASH}`,
-        ]),
-    ),
+  'images-project'([, ids = ''], guest, _, world) {
+    const members = servicesIn(world, guest).filter(({ id }) => ids.includes(id))
+    const services = Object.fromEntries(
+      members.map(({ service, image }) => [service, { image, network_mode: 'bridge' }]),
+    )
+    return lines(
+      `sum ${HASH}`,
+      `config ${JSON.stringify({ services })}`,
+      'plan complete',
+      ...members.filter(({ runs }) => runs).map(({ name }) => `plan Container ${name} Running`),
+      'end read',
+    )
+  },
   'images-ask'(args, guest, _, world) {
     const { published, fault } = registryOf(world, guest.vmid)
     const answer = (image: string): string =>

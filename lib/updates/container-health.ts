@@ -1,31 +1,43 @@
 /** Whether the Docker containers that ran before an update still work. */
 import { minutes } from '../base/clock.ts'
 import { nameOf } from '../base/sanitize.ts'
+import { PREFIX } from '../cluster/inside/compose.ts'
 import { guestScript } from '../cluster/inside/run.ts'
 import type { GuestContainer } from '../cluster/inside/types.ts'
+
+const REPLICA = ['project', 'service', 'container-number']
+  .map((label) => `{{index .Config.Labels "${PREFIX}${label}"}}`)
+  .join('/')
 
 /** Its arguments are containers. Durations are in ns, and 0 stands for Docker's default. */
 export const INSPECT = guestScript(
   'updates-containers',
-  `timeout -s KILL 20 docker container inspect --format '{{.ID}} {{.RestartCount}} policy={{.HostConfig.RestartPolicy.Name}} {{.HostConfig.AutoRemove}}{{with .Config.Healthcheck}} {{json .StartPeriod}} {{json .Interval}} {{.Retries}}{{end}}' "$@"`,
+  `timeout -s KILL 20 docker container inspect --format '{{.ID}} {{.RestartCount}} policy={{.HostConfig.RestartPolicy.Name}} {{.HostConfig.AutoRemove}}{{with .Config.Healthcheck}} {{json .StartPeriod}} {{json .Interval}} {{.Retries}}{{end}} replica=${REPLICA}' "$@"`,
 )
 
 /** Its arguments are containers. */
 export const START = guestScript('updates-start', 'timeout -s KILL 40 docker start "$@"')
 
 /** `isPassing`: from `docker run --rm`. `startsMs`: how long its health can stay "starting". */
-type Details = { restarts: number; hasPolicy: boolean; isPassing: boolean; startsMs: number }
+type Details = {
+  restarts: number
+  hasPolicy: boolean
+  isPassing: boolean
+  startsMs: number
+  /** Its project, service and number, which stay when Compose gives it another name. */
+  replica: string | undefined
+}
 export type Inspected = GuestContainer & Partial<Details>
 
 const ROW =
-  /^(\w{64}) (\d{1,9}) policy=([a-z-]{0,20}) (true|false)(?: (\d{1,19}) (\d{1,19}) (\d{1,9}))?$/gm
+  /^(\w{64}) (\d{1,9}) policy=([a-z-]{0,20}) (true|false)(?: (\d{1,19}) (\d{1,19}) (\d{1,9}))?(?: replica=(?:([\w.-]{1,128}\/[\w.-]{1,128}\/\d{1,9})|.*))?$/gm
 
 export const withDetails = (containers: readonly GuestContainer[], output: string): Inspected[] => {
   const rows = new Map<string | undefined, string[]>(
     [...output.matchAll(ROW)].map((row) => [row[1], row]),
   )
   return containers.map((container) => {
-    const [, id, restarts, policy, isRemoved, period = 0, interval, retries] =
+    const [, id, restarts, policy, isRemoved, period = 0, interval, retries, replica] =
       rows.get(container.id) ?? []
     if (!id) return container
     const checksNs = (Number(interval) || 30e9) * ((Number(retries) || 3) + 1)
@@ -34,6 +46,7 @@ export const withDetails = (containers: readonly GuestContainer[], output: strin
       restarts: Number(restarts),
       hasPolicy: policy !== '' && policy !== 'no',
       isPassing: isRemoved === 'true',
+      replica,
       startsMs: (Number(period) + checksNs) / 1e6,
     }
   })
@@ -71,10 +84,11 @@ export const watchContainers = (names: readonly string[], before: readonly Inspe
   }
   return (containers: readonly Inspected[], at: number): ContainerFault[] =>
     names.flatMap((name) => {
-      const fault = judge(
-        containers.find((one) => one.name === name),
-        at,
-      )
+      const replica = before.find((one) => one.name === name)?.replica
+      const now =
+        containers.find((one) => one.name === name) ??
+        containers.find((one) => replica && one.replica === replica)
+      const fault = judge(now && { ...now, name }, at)
       return fault ? { ...fault, text: `the container ${nameOf(name)} ${fault.text}` } : []
     })
 }

@@ -1,6 +1,7 @@
 /** The Docker images of the guests on `/updates`: which are outdated, and which are left alone. */
 import { html } from 'hono/html'
 import { age, count } from '../../lib/base/format.ts'
+import type { ImageLook } from '../../lib/updates/images/types.ts'
 import type { Look } from '../../lib/updates/looks.ts'
 import { glyph } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
@@ -12,19 +13,32 @@ export type GuestImages = { vmid: number; name: string; images: Look<'images'> |
 export const withDocker = <G extends GuestImages>(guests: readonly G[]): G[] =>
   guests.filter(({ images }) => images?.found?.hasDocker || images?.error)
 
+/** Includes the images that Jarvis leaves alone. */
+export const countOutdated = ({ waiting, left }: ImageLook): number =>
+  new Set([...waiting, ...left.filter((one) => one.isOutdated)].map(({ name }) => name)).size
+
 const headOf = ({ vmid, name, images }: GuestImages, now: number): string => {
   const { at, found } = images!
   const state = found
-    ? `${count(found.waiting.length, 'newer image')}, ${found.current} up to date`
+    ? `${count(countOutdated(found), 'newer image')}, ${found.current} up to date`
     : 'unknown'
   return `${vmid} ${shown(name, '')}: ${state} (asked ${age(at, now)} ago)`
 }
 
-const newerOf = ({ images }: GuestImages): string[] =>
-  (images?.found?.waiting ?? []).map(({ name }) => `${shown(name)} has a newer image.`)
+const newerOf = ({ images }: GuestImages): string[] => {
+  const { waiting = [], left = [] } = images?.found ?? {}
+  return [
+    ...waiting.map(({ name }) => `${shown(name)} has a newer image.`),
+    ...left
+      .filter((one) => one.isOutdated)
+      .map(({ name, text }) => `${shown(name)} has a newer image, but ${shown(text)}`),
+  ]
+}
 
 const notesOf = ({ images }: GuestImages): string[] =>
-  images?.error ? [shown(images.error)] : (images?.found?.left ?? []).map(({ text }) => shown(text))
+  images?.error
+    ? [shown(images.error)]
+    : (images?.found?.left ?? []).filter((one) => !one.isOutdated).map(({ text }) => shown(text))
 
 export const imagesHtml = (guests: readonly GuestImages[], now: number): Html =>
   html`${withDocker(guests).map(

@@ -1,42 +1,66 @@
+import { days, isWithin, seconds, sleep } from '../../base/clock.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { unlessFull } from '../../db/disk-full.ts'
+import type { Image } from '../../updates/images/types.ts'
 import { keepWaiting } from '../../updates/looks.ts'
-import type { Package } from '../../updates/packages.ts'
 import { lookAtImages } from '../../updates/schedule/look.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
-import { type Found, readGuest } from './guest-plan.ts'
+import { type Found, type Guest, readGuest } from './guest-plan.ts'
+
+/** A request has 30 s. */
+const LOOKS_MS = seconds(15)
+
+/** In a slow guest the card shows the last look, while the new one goes on. The job proves everything again. */
+const lookInTime = async (context: ToolContext, { ref, label }: Guest) => {
+  const { clock } = context
+  const { clusterJobs, site } = clusterJobsOf(context)
+  const where = { site: site.id, vmid: ref.vmid }
+  const last = clusterJobs.looks.of(where, 'images')
+  const looking = lookAtImages(site, ref, label).then((found) => {
+    unlessFull(
+      () => keepWaiting(clusterJobs.looks, where, 'images', { at: clock.now(), found }),
+      () => undefined,
+    )
+    return found
+  })
+  if (!last?.found?.waiting.length || !isWithin(last.at, days(1), clock.now())) return looking
+  const wait = new AbortController()
+  const inTime = await Promise.race([looking, sleep(clock, LOOKS_MS, wait.signal)]).finally(() =>
+    wait.abort(),
+  )
+  return inTime ?? last.found
+}
 
 export const findImages = async (context: ToolContext, vmid: number): Promise<Found> => {
-  const { clusterJobs, site } = clusterJobsOf(context)
   const guest = await readGuest(context, vmid)
-  const { label, ref } = guest
-  const found = await lookAtImages(site, ref, label)
-  const look = { at: context.clock.now(), found }
-  unlessFull(
-    () => keepWaiting(clusterJobs.looks, { site: site.id, vmid }, 'images', look),
-    () => undefined,
-  )
+  const { label } = guest
+  const found = await lookInTime(context, guest)
   const { waiting, hasDocker } = found
-  const leftAlone = found.left.map(({ text }) => text)
+  const outdated = found.left.filter((one) => one.isOutdated)
+  const leftAlone = [...new Set([...outdated, ...found.left])].map(({ text }) => text)
+  const nothing =
+    outdated.length > 0
+      ? `Jarvis cannot update the outdated images of ${label}.`
+      : `Jarvis found no newer image for ${label}.`
   if (!hasDocker) throw refusal('state', 'conflict', `Docker does not run in ${label}.`)
   if (waiting.length === 0)
-    throw refusal(
-      'state',
-      'conflict',
-      harmless(`Jarvis found no newer image for ${label}. ${leftAlone.join(' ')}`.trim(), 1000),
-    )
+    throw refusal('state', 'conflict', harmless(`${nothing} ${leftAlone.join(' ')}`.trim(), 1000))
   const outside = [...new Set(Object.values(found.outside).flat())]
   return { ...guest, packages: waiting, wanted: waiting, outside, leftAlone }
 }
 
 /** `sha256:` and twelve digits, as Docker shortens ids. */
-export const describeImage = ({ name, from = '', to = '' }: Package): string =>
-  `${name} ${from.slice(0, 19)} -> ${to.slice(0, 19)}`
+export const describeImage = ({ name, from = '', to = '', oneShots, followers }: Image): string => {
+  const parts = [`${name} ${from.slice(0, 19)} -> ${to.slice(0, 19)}`]
+  if (oneShots) parts.push(`runs ${oneShots.join(', ')} again`)
+  if (followers) parts.push(`may restart ${followers.join(', ')}`)
+  return parts.join('; ')
+}
 
 export const FOR_IMAGES = [
   'pull the images, and note which checks, units, ports and containers work',
   'take a snapshot, or else make a backup and prove it in a copy',
-  'recreate the containers whose image has changed, with the files of their Compose project',
+  'run docker compose up for the services with a new image and those that they need, and compare their mounts and networks with those from before',
   'check again, and roll back if something that worked now fails; otherwise remove the old images',
 ]

@@ -1,19 +1,58 @@
 /** Reads what the script `LIST` prints. Pure. */
+import { posix } from 'node:path'
 import * as z from 'zod'
+import { hours } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { PREFIX } from '../../cluster/inside/compose.ts'
-import { isDigest, partsOf } from './registry.ts'
-import { LABELS } from './scripts.ts'
+import { linesAfter } from './projects.ts'
+import { isDigest, isPinned, isSameTag, partsOf } from './registry.ts'
+import { LABELS, SKIP_LABELS } from './scripts.ts'
 import type { Container, Inventory, Mount } from './types.ts'
 
 const text = z.string()
-const containerRow = z.tuple([text, text, text, text, text, text, z.array(text.nullable())])
-const imageRow = z.tuple([text, z.array(text).nullable(), text])
+const time = text.transform(Date.parse)
+const containerRow = z.object({
+  id: text.regex(/^\w+$/),
+  name: text,
+  image: text,
+  imageId: text,
+  state: text,
+  exitCode: z.number(),
+  health: text.optional(),
+  created: time,
+  started: time,
+  ended: time,
+  policy: text,
+  network: text,
+  networks: text,
+  mounts: z
+    .array(z.object({ Type: text, Name: text.optional(), Source: text, Destination: text }))
+    .nullable(),
+  labels: z.array(text.nullable()),
+})
+type Row = z.infer<typeof containerRow>
+const imageRow = z.tuple([text, z.array(text).nullable(), text, z.array(text).nullable()])
+
+/** What ran longer is rather a service that has ended with its guest. */
+const ONE_SHOT_MS = hours(1)
+
+const hasRunBriefly = ({ policy, started, ended }: Row): boolean =>
+  ['', 'no', 'on-failure'].includes(policy) && ended - started < ONE_SHOT_MS
+
+const volumesOf = ({ mounts }: Row): Container['volumes'] =>
+  Object.fromEntries(
+    (mounts ?? [])
+      .filter(({ Type }) => Type === 'bind' || Type === 'volume')
+      .map((one) => [
+        posix.resolve('/', one.Destination),
+        one.Name || posix.resolve('/', one.Source),
+      ]),
+  )
 
 const inventoryIn = (output: string): Inventory => {
-  const lines = output.split('\n')
-  const after = (start: string): string[] =>
-    lines.filter((line) => line.startsWith(`${start} `)).map((line) => line.slice(start.length + 1))
+  const after = (start: string): string[] => linesAfter(output, start)
+  const hasContainerdStore = after('store')[0] === 'containerd'
+  const unstopped = after('unstopped')
   const mountsOf = (owner: string): Mount[] =>
     after(`mount ${owner}`).map((line) => {
       const [device = '', root = '', point = '', type = ''] = line
@@ -23,9 +62,11 @@ const inventoryIn = (output: string): Inventory => {
     })
   const images = after('image').map((line) => imageRow.parse(JSON.parse(line)))
   const containers = after('container').map((line): Container => {
-    const [id, name, image, imageId, state, network, values] = containerRow.parse(JSON.parse(line))
-    const labels = Object.fromEntries(LABELS.map((label, i) => [label, values[i] ?? '']))
-    const [, names, architecture = ''] = images.find(([one]) => one === imageId) ?? []
+    const row = containerRow.parse(JSON.parse(line))
+    const { id, name, image, imageId, state, network } = row
+    const exitCode = state === 'exited' ? row.exitCode : undefined
+    const labels = Object.fromEntries(LABELS.map((label, i) => [label, row.labels[i] ?? '']))
+    const [, names, architecture = '', tags] = images.find(([one]) => one === imageId) ?? []
     const digests = (names ?? []).flatMap((one) => {
       const [repository = '', digest = ''] = one.split('@')
       return partsOf(repository).repository === partsOf(image).repository ? [digest] : []
@@ -35,11 +76,19 @@ const inventoryIn = (output: string): Inventory => {
       name: nameOf(name.slice(1), 128),
       image,
       // In the containerd store the id is the digest, and an image loses its name when its tag moves on.
-      digests: (names?.length || after('store')[0] !== 'containerd' ? digests : [imageId])
-        .filter(isDigest)
-        .sort(),
+      digests: (names?.length || !hasContainerdStore ? digests : [imageId]).filter(isDigest).sort(),
       architecture: /^\w+$/.test(architecture) ? architecture : '',
       runs: state === 'running' || state === 'restarting',
+      hasTagMoved: !isPinned(image) && !tags?.some((tag) => isSameTag(tag, image)),
+      createdAt: row.created,
+      isUnhealthy: row.health === 'unhealthy',
+      exitCode,
+      hasFinished: exitCode === 0 && unstopped.includes(id) && hasRunBriefly(row),
+      volumes: volumesOf(row),
+      networks: row.networks.split(',').filter(Boolean).sort(),
+      skipLabel: Object.entries(SKIP_LABELS)
+        .find(([label, value]) => labels[label]?.toLowerCase() === value)
+        ?.join('='),
       networkOf: /^container:(.+)/.exec(network)?.[1],
       project: labels[`${PREFIX}project`]!,
       service: labels[`${PREFIX}service`]!,
@@ -50,6 +99,7 @@ const inventoryIn = (output: string): Inventory => {
   return {
     containers: containers.filter(({ labels }) => labels[`${PREFIX}oneoff`] !== 'True'),
     mounts: mountsOf('guest'),
+    hasContainerdStore,
   }
 }
 

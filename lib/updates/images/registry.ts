@@ -10,6 +10,10 @@ export const isDigest = (text = ''): boolean => /^sha256:[0-9a-f]{64}$/.test(tex
 export const isImageName = (name: string): boolean =>
   /^[a-zA-Z0-9][\w.:/-]{0,399}$/.test(name) && !name.includes('..')
 
+/** By a digest or an id. */
+export const isPinned = (image: string): boolean =>
+  !isImageName(image) || /^(?:sha256:)?[0-9a-f]{12,64}$/.test(image)
+
 const HUB = 'docker.io'
 
 /** By the rules of github.com/distribution/reference. `repository` is the same for all spellings. */
@@ -20,6 +24,9 @@ export const partsOf = (image: string): Record<'host' | 'path' | 'tag' | 'reposi
   const path = host === HUB && !rest.includes('/') ? `library/${rest}` : rest
   return { host, path, tag, repository: `${host}/${path}` }
 }
+
+export const isSameTag = (a: string, b: string): boolean =>
+  partsOf(a).repository === partsOf(b).repository && partsOf(a).tag === partsOf(b).tag
 
 /** Prints the login as the daemon takes it. It passes only through pipes and builtins. */
 const LOGIN = `login() {
@@ -95,7 +102,7 @@ const REFUSALS: [Unasked, RegExp, string][] = [
   [
     'not-found',
     /manifest unknown|name unknown|not found|no matching manifest/i,
-    'no longer has it.',
+    'no longer has it. Look up which name and tag its makers use now.',
   ],
 ]
 
@@ -103,6 +110,6 @@ const REFUSALS: [Unasked, RegExp, string][] = [
 export const refusalOf = (name: string, error: string): LeftImage => {
   const said = error ? ` (${harmless(error.replaceAll('\\"', ''), 160)})` : ''
   const known = REFUSALS.find(([, pattern]) => pattern.test(error))
-  const text = `The registry of ${name} ${known?.[2] ?? `does not answer${said}.`}`
+  const text = `The registry of ${name} ${known?.[2] ?? `does not answer${said}. If that lasts, try docker pull in the guest.`}`
   return { name, reason: known?.[0] ?? 'registry-down', text }
 }

@@ -19,6 +19,7 @@ export const LABELS = [
   ...['project', 'service', 'config-hash', 'oneoff'].map((name) => PREFIX + name),
   ...['working_dir', 'config_files', 'environment_file'].map((name) => `${PREFIX}project.${name}`),
   `${PREFIX}depends_on`,
+  `${PREFIX}version`,
   ...Object.keys(SKIP_LABELS),
 ]
 
@@ -29,16 +30,19 @@ export HOME="\${HOME:-/root}"; set -f
 within() { timeout -s KILL "$@"; }`
 
 const json = (fields: string[]): string => fields.map((field) => `{{json ${field}}}`).join(',')
-const CONTAINER = json([
-  '.ID',
-  '.Name',
-  '.Config.Image',
-  '.Image',
-  '.State.Status',
-  '.HostConfig.NetworkMode',
-])
+const CONTAINER = [
+  '"id":{{json .ID}},"name":{{json .Name}},"image":{{json .Config.Image}},"imageId":{{json .Image}}',
+  '"state":{{json .State.Status}},"exitCode":{{.State.ExitCode}}{{with .State.Health}},"health":{{json .Status}}{{end}}',
+  '"created":{{json .Created}},"started":{{json .State.StartedAt}},"ended":{{json .State.FinishedAt}}',
+  '"policy":{{json .HostConfig.RestartPolicy.Name}},"network":{{json .HostConfig.NetworkMode}}',
+  '"networks":"{{range $name, $_ := .NetworkSettings.Networks}}{{$name}},{{end}}","mounts":{{json .Mounts}}',
+  `"labels":[${json(LABELS.map((name) => `(index .Config.Labels "${name}")`))}]`,
+].join(',')
 
-/** The kernel's table names the device behind each volume and link, and no share is touched that could hang. */
+/**
+ * The kernel's table names the device behind each volume and link, and no share is touched that could hang.
+ * Only Docker's own file tells whether somebody has stopped a container; its API does not.
+ */
 export const LIST = guestScript(
   'images-list',
   `${PRELUDE}
@@ -50,70 +54,37 @@ mounts() {
 }
 ids=$(within 10 docker ps -aq --no-trunc) || exit 1
 if [ -n "$ids" ]; then
-  within 10 docker container inspect --format 'container [${CONTAINER},[${json(LABELS.map((name) => `(index .Config.Labels "${name}")`))}]]' $ids || exit 1
+  within 10 docker container inspect --format 'container {${CONTAINER}}' $ids || exit 1
   all=$(within 10 docker container inspect --format '{{.ID}} {{.State.Pid}} {{.Image}}' $ids) || exit 1
-  within 10 docker image inspect --format 'image [${json(['.ID', '.RepoDigests', '.Architecture'])}]' $(echo "$all" | cut -d' ' -f3 | sort -u)
+  within 10 docker image inspect --format 'image [${json(['.ID', '.RepoDigests', '.Architecture', '.RepoTags'])}]' $(echo "$all" | cut -d' ' -f3 | sort -u)
   [ $? -le 1 ] || exit 1
   echo "$all" | while read -r id pid image; do mounts "$id" "$pid"; done
 fi
-within 4 docker info --format '{{.DriverStatus}}' | grep -q io.containerd && echo 'store containerd'
+info=$(within 10 docker info --format '{{.DockerRootDir}}|{{.DriverStatus}}') || exit 1
+case $info in *io.containerd*) echo 'store containerd' ;; esac
+for id in $(echo "$all" | awk '$2 == "0" { print $1 }'); do
+  grep -qs '"HasBeenManuallyStopped":false' "\${info%%|*}/containers/$id/config.v2.json" && echo "unstopped $id"
+done
 mounts guest self; echo end`,
 )
 
-/** `$1` of `compose`: the directory and then the words for docker, one a line. */
-const COMPOSE = `compose() (
+/**
+ * `$1` of each function is from `wordsOf`. With another home, the plugins and logins stay those of root.
+ * `sum` reads the configuration, and adds which services run.
+ */
+export const COMPOSE = `compose() (
   words=$1; shift; IFS='
 '
-  set -- $words "$@"; cd "$1" && shift && COMPOSE_REMOVE_ORPHANS=false within $patience docker "$@"
+  set -- $words "$@"; unset IFS
+  export DOCKER_CONFIG="\${DOCKER_CONFIG:-$HOME/.docker}" COMPOSE_REMOVE_ORPHANS=false COMPOSE_PROGRESS=plain COMPOSE_ANSI=never
+  [ "$1" = HOME= ] || HOME=\${1#HOME=}
+  cd "$2" && export PWD && shift 2 && $limit docker "$@"
 )
-sum() { compose "$1" config 2>/dev/null | md5sum | cut -c1-32; }`
-
-/** For awk: the service that a line of `compose config` belongs to. */
-const SERVICE = `/^[^ ]/ { part = $1; service = "" }
-    part == "services:" && /^  [^ ]/ { service = $1; gsub(/[":]/, "", service) }`
-
-/**
- * `config --hash` differs from what `up` hashes: Compose 2.26 skips `env_file` in it, and `up` first
- * replaces `service:x` with an id and drops from `depends_on` the services that it leaves out.
- * `$1`: the words `SERVICE=ID` and `SERVICE>DEPENDENCY`.
- */
-const AS_STARTED = `as_started() {
-  awk -v facts=" $1 " '${SERVICE}
-    /^ ? ? ? ?[^ ]/ { inside = 0 }
-    service && /^    depends_on:$/ { inside = 1; head = $0 "\\n"; next }
-    inside && /^      [^ ]/ { name = $1; gsub(/[":]/, "", name); kept = index(facts, " " service ">" name " ") }
-    inside { if (kept) { print head $0; head = "" } next }
-    service && /^    network_mode: service:/ && (at = index(facts, " " service "=")) {
-      split(substr(facts, at), id, "[ =]"); $0 = "    network_mode: container:" id[3]
-    }
-    { print }'
-}`
-
-/**
- * Three arguments for each project: its name, its words, and those of `as_started`.
- * The configuration holds secrets, so only hashes of it are printed.
- */
-export const PROJECTS = guestScript(
-  'images-projects',
-  `${PRELUDE}
-${COMPOSE}
-${AS_STARTED}
-patience=10 end=$(($(date +%s) + 12))
-prove() {
-  config=$(compose "$2" config) || { within 5 docker compose version >/dev/null || [ $? -gt 125 ] || echo 'no compose'; return; }
-  { compose "$2" config --hash '*'
-    printf '%s\\n' "$config" | as_started "$3" | within 5 docker compose -f - --profile '*' config --hash '*'
-  } | sed "s/^/$1 hash /"
-  printf '%s\\n' "$config" | awk -v project="$1" '${SERVICE}
-    service && /^    (build:|pull_policy: (never|build))/ { print project, "built", service }
-    service && /^    network_mode: service:/ { print project, "joins", service }'
-  echo "$1 sum $(printf '%s\\n' "$config" | md5sum | cut -c1-32)"
+containers() {
+  project=$(echo "$1" | sed -n '/^-p$/{n;p;}'); shift
+  within 20 docker ps -f "label=${PREFIX}project=$project" -f label=${PREFIX}oneoff=False "$@"
 }
-while [ $# -gt 0 ] && [ "$(date +%s)" -lt $end ]; do
-  prove "$1" "$2" "$3" 2>/dev/null &
-  shift 3; [ $((n += 1)) -lt 4 ] || { wait; n=0; }
-done; wait`,
-)
+sum() { { grep .; containers "$1" --format '{{.Label "${PREFIX}service"}}' | sort; } | md5sum | cut -c1-32; }`
 
 /** An image with a tag is its owner's. Docker itself refuses to remove one that a container uses. */
 const REMOVE_IMAGE = `remove() {
@@ -146,17 +117,58 @@ const PULL = `pull() {
   done
 }`
 
-/** `$1`: lines of `REPOSITORY@DIGEST IMAGE`. Then for each project its sum, its words, and what `up` gets. */
+/**
+ * Compose has no time limit here, because a migration must not be cut off. It gives up on a dependency that
+ * fails its health check while it converts its data, so one that keeps running gets 30 minutes more.
+ */
+const UP = `up() {
+  end=
+  while :; do
+    { compose "$1" up -d --no-deps --no-build --pull never $2; echo $? >"$dir/code"; } 2>&1 | tee "$dir/said"
+    [ "$(cat "$dir/code")" != 0 ] || return 0
+    slow=$(sed -n 's/.*container \\([^ ]*\\) is unhealthy.*/\\1/p' "$dir/said" | tail -n 1)
+    [ -n "$slow" ] || return 1
+    : "\${end:=$(($(date +%s) + 1800))}"; echo "Waiting for $slow to become healthy"
+    while :; do
+      state=$(docker container inspect --format '{{.State.Status}} {{.RestartCount}} {{.State.Health.Status}}' "$slow")
+      [ "$(date +%s)" -lt $end ] || state=late
+      case $state in
+        running*' healthy') break ;;
+        r*ing' '[0-2]' '*) sleep 1 ;;
+        *) echo "E: The container $slow does not become healthy."; return 1 ;;
+      esac
+    done
+  done
+}`
+
+/** Compose does not wait for a one-shot service that nothing depends on, but the checks must, for up to an hour. */
+const AWAIT = `await() {
+  end=$(($(date +%s) + 3600))
+  for service in $2; do
+    for id in $(containers "$1" -aq -f "label=${PREFIX}service=$service"); do
+      while [ "$(date +%s)" -lt $end ] && docker container inspect --format '{{.State.Running}} {{.RestartCount}}' "$id" | grep -qx 'true [0-9]'; do sleep 1; done
+      docker container inspect --format "One-shot service $service: {{.State.Status}}, exit code {{.State.ExitCode}}" "$id"
+    done
+  done
+}`
+
+/** `$1`: lines of `REPOSITORY@DIGEST IMAGE`. Then for each project its sum, its words, what `up` gets, and its one-shot services. */
 const RECREATE = `is_same() {
-  while [ $# -gt 0 ]; do [ "$(sum "$2")" = "$1" ] || return; shift 3; done
+  while [ $# -gt 0 ]; do
+    [ "$(limit='within 300'; compose "$2" config --format json \${1#* } 2>/dev/null | sum "$2")" = "\${1%% *}" ] ||
+      { echo 'E: The files or the containers of a Compose project have changed meanwhile.'; return 1; }
+    shift 4
+  done
 }
 recreate() {
-  tags=$1; shift; patience=1800
-  is_same "$@" || { echo 'E: The files of a Compose project have changed meanwhile.'; return ${UNCHANGED}; }
+  tags=$1; shift
+  is_same "$@" || return ${UNCHANGED}
   docker image inspect $(echo "$tags" | cut -d' ' -f1) >/dev/null || return ${UNCHANGED}
   echo "$tags" | while read -r source image; do docker tag "$source" "$image" || exit; done || return 1
   while [ $# -gt 0 ]; do
-    compose "$2" up -d --no-deps --no-build --pull never --force-recreate $3 || return 1; shift 3
+    up "$2" "$3" || return 1
+    await "$2" "$4"; shift 4
+    [ $# = 0 ] || is_same "$1" "$2" "$3" "$4" || return 1
   done
 }`
 
@@ -165,7 +177,7 @@ const WORK = guestScript(
   'images-work',
   `dir=$1 verb=$2; shift 2
 mkdir "$dir" || exit; echo $$ >"$dir/pid"
-( ${[PRELUDE.replace(`exit ${NO_DOCKER}`, `{ echo 'E: Docker does not run.'; exit ${UNCHANGED}; }`), COMPOSE, REMOVE_IMAGE, PULL, RECREATE].join('\n')}
+( ${[PRELUDE.replace(`exit ${NO_DOCKER}`, `{ echo 'E: Docker does not run.'; exit ${UNCHANGED}; }`), COMPOSE, REMOVE_IMAGE, PULL, UP, AWAIT, RECREATE].join('\n')}
 "$verb" "$@" ) >"$dir/log" 2>&1 </dev/null
 code=$?; for try in 1 2 3 4 5 6 7 8 9; do echo $code >"$dir/exit" && break; sleep 1; done`,
 )

@@ -1,134 +1,128 @@
-/** Which containers Jarvis may recreate, and why it leaves the others alone. Pure. */
-import { harmless, nameOf } from '../../base/sanitize.ts'
-import { composeWords, PREFIX, startOf, unusualPathIn } from '../../cluster/inside/compose.ts'
-import { isImageName, partsOf } from './registry.ts'
-import { SKIP_LABELS } from './scripts.ts'
-import type { Container, LeftImage } from './types.ts'
+/** Which containers get a new image, and why Jarvis leaves the others alone. Pure. */
+import { harmless } from '../../base/sanitize.ts'
+import { hasUsableLabels, type Project, type Unread } from './projects.ts'
+import { folderOf } from './proof.ts'
+import { isInUse, type Reach, reachOf } from './reach.ts'
+import { isPinned, isSameTag } from './registry.ts'
+import type { Container, Inventory, LeftImage } from './types.ts'
 
-const isName = (name: string): boolean => /^\w[\w.-]{0,127}$/.test(name)
+/** The text follows the name of the container. */
+type Why = [LeftImage['reason'], string]
 
-/** As the scripts take them. Undefined if its labels do not tell how it was started. */
-export const wordsOf = ({ project, service, labels }: Container): string | undefined => {
-  const start = startOf(labels)
-  if (
-    !isName(project) ||
-    !isName(service) ||
-    start.files.length === 0 ||
-    unusualPathIn(start) !== undefined
-  )
-    return undefined
-  return [start.directory, ...composeWords({ name: project, ...start }), '--profile', '*'].join(
-    '\n',
+const BUILT: Why = [
+  'built',
+  'runs an image that was built or loaded in the guest. Build or load it again to update it.',
+]
+
+/** No registry is asked about such a container. */
+export const whyNotAsked = (one: Container): Why | undefined => {
+  if (isPinned(one.image))
+    return ['pinned', 'is pinned to a digest. Name only a tag to get updates.']
+  if (one.skipLabel)
+    return ['labelled', `has the label ${one.skipLabel}. Remove it to get updates.`]
+  const isBuilt = one.image === `${one.project}-${one.service}` || one.digests.length === 0
+  return isBuilt ? BUILT : undefined
+}
+
+const STOPPED: Why = [
+  'stopped',
+  'does not run, and Jarvis does not start it. Start it to get updates.',
+]
+
+const UNREAD: Record<Unread['fault'], (folder: string) => string> = {
+  missing: (folder) =>
+    `was started in ${folder} with a file that the guest does not have. Put it back, or update the project in the tool that manages it, such as Portainer.`,
+  'no-plugin': () =>
+    'needs the plugin docker compose, which does not run in the guest. Install it.',
+  invalid: (folder) =>
+    `has files that Compose refuses. Run docker compose config as root in ${folder} to see why.`,
+  slow: () =>
+    'has files that Compose did not read within 40 s. Try again when the guest is less busy.',
+  format: (folder) =>
+    `is left alone, because Jarvis does not understand Compose's answer. Update it with docker compose in ${folder}.`,
+}
+
+/** What the labels and the state of the containers tell, without the files. */
+const whyUnfit = (all: readonly Container[], one: Container): Why | undefined => {
+  if (!one.project)
+    return [
+      'no-compose',
+      'was not started by Compose, so Jarvis cannot recreate it. Move it into a Compose file.',
+    ]
+  if (!hasUsableLabels(one))
+    return [
+      'project',
+      'has labels that name no Compose file, or a path with unusual characters. Start it from a file with a plain path.',
+    ]
+  const others = all.filter(({ project }) => project === one.project)
+  if (!others.some(({ runs }) => runs)) return STOPPED
+  if (one.runs && others.some(({ service, runs }) => service === one.service && !runs))
+    return ['stopped', 'has a stopped replica, which an update would start. Start or remove that.']
+  return undefined
+}
+
+const whyNotChosen = (
+  { containers, hasContainerdStore }: Inventory,
+  project: Project | Unread | undefined,
+  one: Container,
+): Why | undefined => {
+  if (!project) return STOPPED
+  if ('fault' in project)
+    return [project.fault === 'slow' ? 'slow' : 'project', UNREAD[project.fault](folderOf(project))]
+  if (!isInUse(project, one.service)) return STOPPED
+  const service = project.services[one.service]
+  if (!service)
+    return [
+      'project',
+      `is no valid service of the files in ${folderOf(project)} any more. Put it back, or remove the container.`,
+    ]
+  if (service.pull_policy === 'never' || service.pull_policy === 'build')
+    return ['built', `has pull_policy: ${service.pull_policy}. Remove that to get updates.`]
+  // That store also gives a digest to an image that was built here.
+  if (service.build && hasContainerdStore)
+    return ['built', 'may have been built in the guest. Remove build: from it to get updates.']
+  const twin = containers.find((other) => other.skipLabel && isSameTag(one.image, other.image))
+  return (
+    twin && [
+      'shared',
+      `shares its image with ${twin.name}, which has the label ${twin.skipLabel}. Remove the label, or give one of them another tag.`,
+    ]
   )
 }
 
-/** Containers that were started with the same words, by a name for the script `PROJECTS`. */
-export const groupsOf = (containers: readonly Container[]): [string, Container[]][] =>
-  [...new Set(containers.flatMap((one) => (one.runs && wordsOf(one)) || []))].map((words, i) => {
-    const members = containers.filter((one) => one.runs && wordsOf(one) === words)
-    return [`${members[0]!.project}.${i}`, members]
-  })
+/** One `docker compose up`. */
+export type Up = Reach & { project: Project; chosen: Container[] }
 
-/** For the script `PROJECTS`. */
-export const projectArgs = (
-  containers: readonly Container[],
-  projects: ReadonlySet<string>,
-): string[] =>
-  groupsOf(containers)
-    .filter(([, members]) => projects.has(members[0]!.project))
-    .flatMap(([key, members]) => {
-      const facts = members.flatMap(({ service, networkOf, labels }) => [
-        `${service}=${networkOf ?? ''}`,
-        ...labels[`${PREFIX}depends_on`]!.split(',').map(
-          (one) => `${service}>${one.split(':')[0]}`,
-        ),
-      ])
-      return [
-        key,
-        wordsOf(members[0]!)!,
-        facts.filter((fact) => /^[\w.-]+[=>][\w.-]+$/.test(fact)).join(' '),
-      ]
-    })
+/** `fit`: the containers that are not left alone. */
+export type Selection = { ups: Up[]; fit: Container[]; left: LeftImage[] }
 
-export const sumIn = (proof: readonly string[], key: string): string | undefined =>
-  proof.find((line) => line.startsWith(`${key} sum `))?.split(' ')[2]
-
-/** The running containers that lose their network when this one is recreated. */
-export const dependentsOf = (all: readonly Container[], { id, name }: Container): Container[] =>
-  all.filter(({ runs, networkOf }) => runs && (networkOf === id || networkOf === name))
-
-const skipLabelOf = ({ labels }: Container): string | undefined =>
-  Object.entries(SKIP_LABELS)
-    .find(([label, value]) => labels[label]?.toLowerCase() === value)
-    ?.join('=')
-
-const hasSameTag = (a: Container, b: Container): boolean =>
-  JSON.stringify(partsOf(a.image)) === JSON.stringify(partsOf(b.image))
-
-type Why = [LeftImage['reason'], string] | undefined
-
-/** `proof`: the lines of the script `PROJECTS` for `projects`. The files of the others are not judged. */
+/** `projects`: those with a container of `outdated`. */
 export const selectContainers = (
-  all: readonly Container[],
-  projects: ReadonlySet<string> = new Set(),
-  proof: readonly string[] = [],
-): { chosen: Container[]; left: LeftImage[] } => {
-  const keys = new Map(
-    groupsOf(all).flatMap(([key, members]) => members.map((one) => [one, key] as const)),
-  )
-
-  const has = (one: Container, trait: string): boolean =>
-    proof.includes(`${keys.get(one)} ${trait} ${one.service}`)
-
-  const whyNotRecreated = (one: Container): Why => {
-    const { project, service, labels } = one
-    const [label, key] = [skipLabelOf(one), keys.get(one)]
-    if (label) return ['labelled', `has the label ${label}.`]
-    if (!project) return ['no-compose', 'was not started by Compose, so Jarvis cannot recreate it.']
-    if (!one.runs) return ['stopped', 'does not run, so Jarvis could not test an update.']
-    if (all.some((other) => other.project === project && other.service === service && !other.runs))
-      return ['stopped', 'has a stopped replica, which an update would start.']
-    if (!projects.has(project)) return undefined
-    if (proof.includes('no compose'))
-      return ['project', 'cannot be recreated, because the guest lacks the plugin docker compose.']
-    const belongs = `belongs to the project ${nameOf(project)}, whose files`
-    if (!key || !sumIn(proof, key))
-      return [
-        'project',
-        `${belongs} Compose cannot read in the guest. They may be missing, or belong to a tool such as Portainer.`,
-      ]
-    if (!proof.includes(`${key} hash ${service} ${labels[`${PREFIX}config-hash`]}`))
-      return [
-        'project',
-        `${belongs} no longer give the configuration that runs. Put its variables into .env, and run docker compose up.`,
-      ]
-    return undefined
+  inventory: Inventory,
+  outdated: readonly Container[],
+  projects: readonly (Project | Unread)[],
+): Selection => {
+  const all = inventory.containers
+  const reasons = new Map<Container, Why>()
+  for (const one of all) {
+    const project = projects.find(({ members }) => members.includes(one))
+    let why = whyNotAsked(one) ?? whyUnfit(all, one)
+    if (outdated.includes(one)) why ??= whyNotChosen(inventory, project, one)
+    else if (!one.runs && !one.hasFinished) why ??= STOPPED
+    if (why) reasons.set(one, why)
   }
-
-  const whyLeft = (one: Container): Why => {
-    const why = whyNotRecreated(one)
-    if (!isImageName(one.image) || /^(?:sha256:)?[0-9a-f]{12,64}$/.test(one.image))
-      return ['pinned', 'is pinned to a digest.']
-    if (why && why[0] !== 'project') return why
-    const isBuilt = one.image === `${one.project}-${one.service}` || has(one, 'built')
-    if (isBuilt || one.digests.length === 0)
-      return ['built', 'runs an image that was built or loaded in the guest.']
-    if (why || !projects.has(one.project)) return why
-    const twin = all.find((other) => skipLabelOf(other) && hasSameTag(one, other))
-    if (twin)
-      return ['shared', `shares its image with ${twin.name}, which is labelled to be skipped.`]
-    const stuck = dependentsOf(all, one).find(
-      (other) =>
-        whyNotRecreated(other) || keys.get(other) !== keys.get(one) || !has(other, 'joins'),
-    )
-    return (
-      stuck && ['shared', `shares its network with ${stuck.name}, which Jarvis cannot recreate.`]
-    )
+  const ups: Up[] = []
+  for (const project of projects) {
+    const chosen = project.members.filter((one) => outdated.includes(one) && !reasons.has(one))
+    if ('fault' in project || chosen.length === 0) continue
+    const reach = reachOf({ project, chosen, all, outdated })
+    if (typeof reach !== 'string') ups.push({ ...reach, project, chosen })
+    else for (const one of chosen) reasons.set(one, ['project', `is left alone. ${reach}`])
   }
-
-  const left = all.flatMap((one): LeftImage[] => {
-    const [reason, text] = whyLeft(one) ?? []
-    return reason ? [{ name: harmless(one.image), reason, text: `${one.name} ${text}` }] : []
+  const left = [...reasons].map(([one, [reason, text]]) => {
+    const image: LeftImage = { name: harmless(one.image), reason, text: `${one.name} ${text}` }
+    if (outdated.includes(one) && one.digests.length > 0) image.isOutdated = true
+    return image
   })
-  return { chosen: all.filter((one) => !whyLeft(one)), left }
+  return { ups, fit: all.filter((one) => !reasons.has(one)), left }
 }

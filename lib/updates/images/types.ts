@@ -4,7 +4,7 @@ import type { Package } from '../packages.ts'
 /** With these, it is not known whether the image is current. */
 export type Unasked = 'registry-down' | 'rate-limit' | 'login' | 'not-found'
 
-/** `name`: of the image. `text`: a whole sentence. */
+/** `name`: of the image. `text`: whole sentences, with the reason and the remedy. */
 export type LeftImage = {
   name: string
   reason:
@@ -16,6 +16,7 @@ export type LeftImage = {
     | 'stopped'
     | 'project'
     | 'shared'
+    | 'slow'
   text: string
   /** Its registry is known to have a newer image. */
   isOutdated?: true
@@ -30,10 +31,16 @@ export type ProjectData = {
   type: string
 }
 
-/** `waiting`: `name` is the image as its containers name it, `from` and `to` are digests. */
+/** `name` is the image as its containers name it, `from` and `to` are digests. */
+export type Image = Package & {
+  /** As `PROJECT/SERVICE`: the one-shot services that its update runs again, and the others that it may restart. */
+  oneShots?: string[]
+  followers?: string[]
+}
+
 export type ImageLook = {
   hasDocker: boolean
-  waiting: Package[]
+  waiting: Image[]
   current: number
   left: LeftImage[]
   data: ProjectData[]
@@ -49,7 +56,21 @@ export type Container = {
   /** Under which the registry has served the image that it runs. */
   digests: string[]
   architecture: string
+  /** Its tag now names another image in the guest, or none. */
+  hasTagMoved: boolean
+  /** In ms, by the clock of the guest. */
+  createdAt: number
   runs: boolean
+  isUnhealthy: boolean
+  /** Only if it has exited. */
+  exitCode: number | undefined
+  /** It has succeeded by itself, soon after its start. */
+  hasFinished: boolean
+  /** By path in the container: the name of the volume, or the path in the guest. */
+  volumes: Record<string, string>
+  networks: string[]
+  /** The label that forbids its update, with its value. */
+  skipLabel: string | undefined
   /** The name or id of the container whose network it shares. */
   networkOf: string | undefined
   /** Empty without Compose. */
@@ -59,4 +80,4 @@ export type Container = {
   mounts: Mount[]
 }
 
-export type Inventory = { containers: Container[]; mounts: Mount[] }
+export type Inventory = { containers: Container[]; mounts: Mount[]; hasContainerdStore: boolean }

@@ -3,10 +3,13 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { publishImage, setRegistryFault } from '../../../lab/world/images.ts'
 import { systemClock } from '../../../lib/base/clock.ts'
+import { watchContainers, withDetails } from '../../../lib/updates/container-health.ts'
 import { newRunName } from '../../../lib/updates/detached.ts'
 import { dataOutside } from '../../../lib/updates/images/data.ts'
 import { pullImages, readImages, recreate } from '../../../lib/updates/images/images.ts'
+import { whyNotAsBefore } from '../../../lib/updates/images/proof.ts'
 import { partsOf } from '../../../lib/updates/images/registry.ts'
+import { imageLines } from '../../../views/updates/images.ts'
 import { loneStep } from '../../support/job-step.ts'
 import { openTestJarvis } from '../../support/test-jarvis.ts'
 
@@ -101,6 +104,47 @@ images('data outside the snapshot is named, for projects with a waiting image', 
   assert.match(outside('qemu', '/srv', 'ext4', { scsi1: '/dev/sdb,backup=0' }), 'passed through')
   assert.is(outside('lxc', '/srv', 'zfs', { mp0: 'tank:subvol-1-disk-1,mp=/srv/,size=8G' }), '')
   assert.match(outside('lxc', '/srv', 'zfs', { mp0: '/tank/srv,mp=/srv' }), 'bind mount')
+})
+
+images(
+  'a new container must have the mounts and networks of the old one, and the new image',
+  () => {
+    const before = {
+      name: 'p_db_1',
+      project: 'p',
+      service: 'db',
+      volumes: { '/data': 'a' },
+      networks: ['n'],
+      digest: 'new',
+    }
+    const after = (change) => whyNotAsBefore([before], [{ ...before, digests: ['new'], ...change }])
+    assert.is(after({ name: 'p-db-1', volumes: { '/data': 'a', '/database': 'b' } }), undefined)
+    assert.match(after({ volumes: { '/data': 'b' } }), 'no longer has a at /data')
+    assert.match(after({ volumes: { '/data': 'a', '/data/db': 'b' } }), 'hides its folder /data/db')
+    assert.match(after({ networks: ['m'] }), 'connected to m instead of n')
+    assert.match(after({ digests: ['old'] }), 'did not get the new image')
+    assert.match(after({ project: 'q' }), 'is gone')
+  },
+)
+
+images('a container that Compose has renamed is not gone', () => {
+  const id = 'a'.repeat(64)
+  const seen = (name, replica) =>
+    withDetails([{ id, name, state: 'running' }], `${id} 0 policy=no false replica=${replica}`)
+  const faults = (before, now) =>
+    watchContainers(['p_app_1'], seen('p_app_1', before))(seen('p-app-1', now), 0).length
+  assert.equal(
+    [faults('p/app/1', 'p/app/1'), faults('p/app/1', 'p/app/2'), faults('//', '//')],
+    [0, 1, 1],
+  )
+})
+
+images('an outdated image that is left alone counts on the page', () => {
+  const left = [{ name: 'app:1', reason: 'stopped', text: 'web does not run.', isOutdated: true }]
+  const found = { hasDocker: true, waiting: [], current: 0, left }
+  const [head, line] = imageLines([{ vmid: 100, name: 'shop', images: { at: 0, found } }], 0)
+  assert.match(head, '1 newer image, 0 up to date')
+  assert.is(line, '  app:1 has a newer image, but web does not run.')
 })
 
 images.run()
