@@ -55,7 +55,7 @@ const rowsOf = (guest: Guest, { id, name, image, project, service, runs }: Servi
     policy: 'unless-stopped',
     network: 'bridge',
     networks: 'bridge,',
-    mounts: [{ Type: 'volume', Name: name, Source: '', Destination: '/data' }],
+    mounts: [{ Type: 'volume', Name: name, Source: '', Destination: '/data', RW: true }],
     labels,
   }
   return [

@@ -72,7 +72,7 @@ const EDITED = `edited() (
 export const PROJECT = guestScript(
   'images-project',
   `${[PRELUDE, COMPOSE, OUTLINE, HASHES, COMPARE, EDITED].join('\n')}
-words=$1 members=$2 end=$(($(date +%s) + 40)); shift 2; exec 2>/dev/null </dev/null
+words=$1 members=$2 doubted=$2 end=$(($(date +%s) + 40)); shift 2; exec 2>/dev/null </dev/null
 ask() { left=$((end - $(date +%s))); [ $left -gt 0 ] && limit="within $left" && compose "$words" "$@"; }
 finish() { if [ "$(date +%s)" -lt $end ]; then echo "end $1"; else echo 'end slow'; fi; exit; }
 for file; do [ -f "$file" ] || finish missing; done
@@ -88,12 +88,11 @@ echo sum $(printf '%s\\n' "$config" | sum "$words") $services
 printf '%s\\n' "$config" | outline
 for file; do edited "$file"; done
 if ! printf '%s\\n' "$config" | grep -qE '^ {6}"(provider|models)":'; then
-  plan=$(ask --dry-run up --no-start --no-build --pull never $present 2>&1) && echo 'plan complete'
+  plan=$(ask --dry-run up --no-start --no-build --pull never $present 2>&1) && echo 'plan complete' &&
+    case $plan in *Recreate*) ;; *Running*) doubted= ;; esac
   echo "$plan" | tr -d '"' | grep -oE '(Container|Network|Volume) +[^ ]+ +[A-Za-z]+' | tr -s ' ' | sed 's/^/plan /'
 fi
 printf '%s\\n' "$config" | hashes
-if [ -z "$plan" ] || echo "$plan" | grep -qv Running; then
-  for one in $members; do compare "\${one%=*}" "\${one#*=}"; done
-fi
+for one in $doubted; do compare "\${one%=*}" "\${one#*=}"; done
 finish read`,
 )

@@ -1,10 +1,20 @@
 /** Where Compose projects write, and which of that a snapshot of the guest does not reach. Pure. */
+import { posix } from 'node:path'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
-import type { ImageLook, Inventory, ProjectData } from './types.ts'
+import type { ImageLook, Inventory, Mount, ProjectData } from './types.ts'
 
 const isWithin = (path: string, folder: string): boolean =>
   folder === '/' || `${path}/`.startsWith(`${folder}/`)
+
+/** What a container that does not run would mount at `point`, by its path in the guest. */
+export const mountOf = (guest: readonly Mount[], path: string, point: string): Mount[] => {
+  const holder = guest
+    .toSorted((a, b) => a.point.length - b.point.length)
+    .findLast((one) => isWithin(path, one.point))
+  if (!holder) return []
+  return [{ ...holder, point, root: posix.join(holder.root, path.slice(holder.point.length)) }]
+}
 
 /** Of several mounts of a device, the outermost is the guest's own, and the others are Docker's. */
 export const dataOf = ({ containers, mounts }: Inventory): ProjectData[] => {

@@ -4,6 +4,7 @@ import * as z from 'zod'
 import { hours } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { PREFIX } from '../../cluster/inside/compose.ts'
+import { mountOf } from './data.ts'
 import { linesAfter } from './projects.ts'
 import { isDigest, isPinned, isSameTag, partsOf } from './registry.ts'
 import { LABELS, SKIP_LABELS } from './scripts.ts'
@@ -26,7 +27,15 @@ const containerRow = z.object({
   network: text,
   networks: text,
   mounts: z
-    .array(z.object({ Type: text, Name: text.optional(), Source: text, Destination: text }))
+    .array(
+      z.object({
+        Type: text,
+        Name: text.optional(),
+        Source: text,
+        Destination: text,
+        RW: z.boolean(),
+      }),
+    )
     .nullable(),
   labels: z.array(text.nullable()),
 })
@@ -60,11 +69,14 @@ const inventoryIn = (output: string): Inventory => {
         .map((field) => field.replaceAll('\\040', ' '))
       return { device, root, point, type }
     })
+  const guest = mountsOf('guest')
   const images = after('image').map((line) => imageRow.parse(JSON.parse(line)))
   const containers = after('container').map((line): Container => {
     const row = containerRow.parse(JSON.parse(line))
     const { id, name, image, imageId, state, network } = row
     const exitCode = state === 'exited' ? row.exitCode : undefined
+    const hasFinished = exitCode === 0 && unstopped.includes(id) && hasRunBriefly(row)
+    const written = (row.mounts ?? []).filter((one) => one.RW && one.Source)
     const labels = Object.fromEntries(LABELS.map((label, i) => [label, row.labels[i] ?? '']))
     const [, names, architecture = '', tags] = images.find(([one]) => one === imageId) ?? []
     const digests = (names ?? []).flatMap((one) => {
@@ -83,7 +95,7 @@ const inventoryIn = (output: string): Inventory => {
       createdAt: row.created,
       isUnhealthy: row.health === 'unhealthy',
       exitCode,
-      hasFinished: exitCode === 0 && unstopped.includes(id) && hasRunBriefly(row),
+      hasFinished,
       volumes: volumesOf(row),
       networks: row.networks.split(',').filter(Boolean).sort(),
       skipLabel: Object.entries(SKIP_LABELS)
@@ -93,12 +105,14 @@ const inventoryIn = (output: string): Inventory => {
       project: labels[`${PREFIX}project`]!,
       service: labels[`${PREFIX}service`]!,
       labels,
-      mounts: mountsOf(id),
+      mounts: hasFinished
+        ? written.flatMap((one) => mountOf(guest, one.Source, one.Destination))
+        : mountsOf(id),
     }
   })
   return {
     containers: containers.filter(({ labels }) => labels[`${PREFIX}oneoff`] !== 'True'),
-    mounts: mountsOf('guest'),
+    mounts: guest,
     hasContainerdStore,
   }
 }

@@ -25,7 +25,8 @@ const SHOP = `services:
     environment: [ "MODE=\${MODE}", "PRICE=$$5" ]
     volumes: [ "data:/data", "./link:/files", "./web.env:/settings:ro", "/run/docker.sock:/docker" ]
   sidecar: { image: "${AT}/other", network_mode: "service:web" }
-  worker: { image: "${APP}", network_mode: none, profiles: [extra], depends_on: [web, skipped] }
+  worker: { image: "${APP}", network_mode: none, profiles: [extra], depends_on: [web, skipped, init] }
+  init: { image: "${APP}", network_mode: none, command: [sh, -c, exit], volumes: ["../nas/dumps:/dumps"] }
   idle: { image: "${APP}", network_mode: none }
   skipped: { image: "${AT}/app:skipped", network_mode: none, labels: { jarvis.update: "false" } }
   local: { image: local, network_mode: none, build: . }
@@ -68,7 +69,11 @@ real('the look tells what is current, what is left alone, and where data lies', 
     data
       .map(({ path, mount, type }) => `${path} ${mount} ${type}`.replaceAll(docker.home, '~'))
       .sort(),
-    ['~/data/volumes/shop_data/_data ~/data ext4', '~/nas/files ~/nas ramfs'],
+    [
+      '~/data/volumes/shop_data/_data ~/data ext4',
+      '~/nas/dumps ~/nas ramfs',
+      '~/nas/files ~/nas ramfs',
+    ],
   )
 })
 
@@ -86,7 +91,7 @@ real('a pull moves no tag, and is undone without a trace', async () => {
 })
 
 real(
-  'the approved digest replaces only running services, with their variables and volumes',
+  'the approved digest replaces running and one-shot services, with their variables and volumes',
   async () => {
     const { waiting } = await read()
     await docker.sh(`publish app:1 'echo 3 >/version'`)
@@ -103,7 +108,9 @@ real(
     const renewed = (await listed()).filter((row) => !before.includes(row))
     assert.equal(
       renewed.map((row) => row.replace(/(-\d)? \w+ /, ' ')),
-      ['sidecar', 'web', 'worker', 'worker'].map((name) => `shop-${name} running`),
+      ['init exited', 'sidecar running', 'web running', 'worker running', 'worker running'].map(
+        (row) => `shop-${row}`,
+      ),
     )
     const inside = `docker exec shop-web-1 sh -c 'echo $MODE $KEY $(busybox cat /version /anonymous/file)'`
     assert.is(await docker.sh(inside), 'live 1 2 kept')
