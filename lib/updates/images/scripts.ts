@@ -70,11 +70,13 @@ mounts guest self; echo end`,
 
 /**
  * `$1` of each function is from `wordsOf`. With another home, the plugins and logins stay those of root.
+ * With `--compatibility`, `config` would leave out implied networks and dependencies.
  * `sum` reads the configuration, and adds which services run.
  */
 export const COMPOSE = `compose() (
   words=$1; shift; IFS='
 '
+  [ "$1" != config ] || words=\${words%--compatibility}
   set -- $words "$@"; unset IFS
   export DOCKER_CONFIG="\${DOCKER_CONFIG:-$HOME/.docker}" COMPOSE_REMOVE_ORPHANS=false COMPOSE_PROGRESS=plain COMPOSE_ANSI=never
   [ "$1" = HOME= ] || HOME=\${1#HOME=}
