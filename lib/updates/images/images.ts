@@ -57,7 +57,8 @@ const unreadable = (label: string, why: string): AppError =>
 const list = async ({ site, ref, label }: Target): Promise<Inventory | undefined> => {
   const { code, stdout, stderr } = await runOn(site, ref, LIST, [])
   if (code === NO_DOCKER) return undefined
-  if (code !== 0) throw unreadable(label, causeIn(stderr))
+  if (code !== 0)
+    throw unreadable(label, stderr.trim() ? causeIn(stderr) : 'Docker has not answered in time.')
   const inventory = stdout.endsWith('end\n') && parseInventory(stdout)
   if (inventory) return inventory
   throw unreadable(label, 'Docker has answered in an unknown format.')

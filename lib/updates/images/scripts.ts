@@ -52,15 +52,15 @@ mounts() {
     owner != "guest" && ($6 !~ /^rw/ || $5 ~ "^/(etc/(hosts|hostname|resolv.conf))?$" || n++ >= 50) { next }
     { print "mount", owner, $3, $4, $5, type }' "/proc/$2/mountinfo" 2>/dev/null
 }
-ids=$(within 10 docker ps -aq --no-trunc) || exit 1
+ids=$(within 30 docker ps -aq --no-trunc) || exit 1
 if [ -n "$ids" ]; then
-  within 10 docker container inspect --format 'container {${CONTAINER}}' $ids || exit 1
-  all=$(within 10 docker container inspect --format '{{.ID}} {{.State.Pid}} {{.Image}}' $ids) || exit 1
-  within 10 docker image inspect --format 'image [${json(['.ID', '.RepoDigests', '.Architecture', '.RepoTags'])}]' $(echo "$all" | cut -d' ' -f3 | sort -u)
+  within 30 docker container inspect --format 'container {${CONTAINER}}' $ids || exit 1
+  all=$(within 30 docker container inspect --format '{{.ID}} {{.State.Pid}} {{.Image}}' $ids) || exit 1
+  within 30 docker image inspect --format 'image [${json(['.ID', '.RepoDigests', '.Architecture', '.RepoTags'])}]' $(echo "$all" | cut -d' ' -f3 | sort -u)
   [ $? -le 1 ] || exit 1
   echo "$all" | while read -r id pid image; do mounts "$id" "$pid"; done
 fi
-info=$(within 10 docker info --format '{{.DockerRootDir}}|{{.DriverStatus}}') || exit 1
+info=$(within 30 docker info --format '{{.DockerRootDir}}|{{.DriverStatus}}') || exit 1
 case $info in *io.containerd*) echo 'store containerd' ;; esac
 for id in $(echo "$all" | awk '$2 == "0" { print $1 }'); do
   grep -qs '"HasBeenManuallyStopped":false' "\${info%%|*}/containers/$id/config.v2.json" && echo "unstopped $id"
