@@ -120,6 +120,8 @@ real(
     await docker.sh('docker rm -f shop-idle-1 shell-job-1')
     await removeImages(docker.site, docker.ref, packages, 'old')
     assert.not.match(await imageIds(), old)
+    assert.match(JSON.stringify((await read()).left), 'The service idle has no container')
+    await docker.sh(`sed -i 's/idle: {/& profiles: [unused],/' shop/stack.yml`)
     const next = await read()
     assert.equal(
       [next.waiting[0]?.from, next.current],
