@@ -143,6 +143,8 @@ export const playYear = async (weeks: number, seed: number) => {
     count(`job ${job.kind}: ${outcome}`)
     if (job.state === 'done' || outcome === 'may not be at fault') return
     const [{ ref, wanted }] = job.input.guests
+    // The version of an earlier job has begun to fail, so this one has rightly installed nothing.
+    if (/is unchanged/.test(job.text) && hasLateFailure(world.guest(ref.vmid).data)) return
     const bad = waitingIn(world.guest(ref.vmid)).filter(
       (one) =>
         (one.isBad || one.failsAtRestart || failsLate(one.version)) &&
