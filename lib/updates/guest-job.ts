@@ -56,6 +56,8 @@ import {
 const ROLLS_BACK_MS = hours(6)
 /** How long all must work. A service may crash only with its first task, or after a migration. */
 const HOLDS_MS = seconds(30)
+/** Its services raise no alarm meanwhile. After that the job fails, and the installation goes on. */
+const INSTALLS_MS = hours(2)
 /** Their packages restart the daemon, which stops all containers. */
 const DOCKER = /^(?:docker(?:-ce|-engine|\.io)?|moby-engine|containerd(?:\.io)?)(?::|$)/
 const TOO_LATE = 'the window of the schedule had ended'
@@ -232,7 +234,7 @@ const stepsOf = (
     stage(DOWNLOAD, fetch),
     stage(BEFORE, noteHealth),
     stage(saveStage(guest), save),
-    stage(INSTALL, installGuarded),
+    { ...stage(INSTALL, installGuarded), timeoutMs: INSTALLS_MS },
     ...(input.images ? [] : [stage(RESTART, restart)]),
     ...(input.mayReboot && !input.images ? [stage(REBOOT, reboot)] : []),
     stage(AFTER, checkAgain),

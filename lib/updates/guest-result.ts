@@ -2,8 +2,16 @@
 import { dateTime } from '../base/format.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import { requireNotReplaced } from '../restores/overwrite.ts'
-import { countUpdates, type GuestsInput, type GuestUpdate, kindIn, notesOf } from './guest-notes.ts'
-import { removeImages } from './images/images.ts'
+import {
+  countUpdates,
+  type GuestsInput,
+  type GuestUpdate,
+  INSTALL,
+  kindIn,
+  notesOf,
+  stepName,
+} from './guest-notes.ts'
+import { removeImages, warningsBy } from './images/images.ts'
 import { sayLeftovers, sayNothingToInstall } from './leftovers.ts'
 import { dropInstalled, keepLeftovers } from './looks.ts'
 import { clearUp } from './probation/clear-up.ts'
@@ -56,6 +64,7 @@ export const conclude = async (
     outcome: 'updated',
     text: withRest(
       `${label} is updated: ${countUpdates(input, packages)}.${reboot || restart}${left}`,
+      ...warningsBy(step, stepName(INSTALL, guest)),
       ...lacks,
     ),
   }

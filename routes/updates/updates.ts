@@ -40,7 +40,12 @@ const images = () =>
       current: z.int(),
       waiting: z.array(z.strictObject({ image: z.string(), from: z.string(), to: z.string() })),
       leftAlone: z.array(
-        z.strictObject({ image: z.string(), reason: z.string(), text: z.string() }),
+        z.strictObject({
+          image: z.string(),
+          reason: z.string(),
+          text: z.string(),
+          outdated: z.boolean(),
+        }),
       ),
     })
     .nullable()

@@ -64,6 +64,11 @@ export const imagesJson = (images: GuestImages['images']) => {
       from,
       to,
     })),
-    leftAlone: (found?.left ?? []).map(({ name, reason, text }) => ({ image: name, reason, text })),
+    leftAlone: (found?.left ?? []).map(({ name, reason, text, isOutdated = false }) => ({
+      image: name,
+      reason,
+      text,
+      outdated: isOutdated,
+    })),
   }
 }

@@ -137,7 +137,7 @@ export const scheduleJson = ({
   last,
 }: ScheduleState) => {
   if (!schedule) return null
-  const { coversZfs: _, probationHours = 24, ...bounds } = schedule
+  const { coversZfs: _zfs, coversCompose: _compose, probationHours = 24, ...bounds } = schedule
   return {
     ...bounds,
     probationHours,

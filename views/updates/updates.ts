@@ -18,7 +18,14 @@ import { shown } from '../components/safe-text.ts'
 import { type Column, createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
-import { type GuestImages, imageLines, imagesHtml, imagesJson, withDocker } from './images.ts'
+import {
+  countOutdated,
+  type GuestImages,
+  imageLines,
+  imagesHtml,
+  imagesJson,
+  withDocker,
+} from './images.ts'
 import { type LeftOut, leftoverLines, leftoversHtml, leftoversJson } from './leftovers.ts'
 import { type ProbationRow, probationJson, probationLines, probationsHtml } from './probations.ts'
 import {
@@ -185,7 +192,7 @@ const tablesOf = (m: UpdatesPage, one: SiteUpdates) => {
         },
         figure('Waiting', (row) => row.waiting),
         figure('Images', ({ images }) =>
-          images?.found?.hasDocker ? images.found.waiting.length : undefined,
+          images?.found?.hasDocker ? countOutdated(images.found) : undefined,
         ),
         figure('Checks', (row) => row.checks),
         lastColumn(m.now),

@@ -1,3 +1,4 @@
+/** The part of the card of an update that is about Docker images. */
 import { days, isWithin, seconds, sleep } from '../../base/clock.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { unlessFull } from '../../db/disk-full.ts'

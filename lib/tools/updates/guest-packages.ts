@@ -1,3 +1,4 @@
+/** The part of the card of an update that is about packages. */
 import { describeLeftovers, keptFor, withLastRefresh } from '../../updates/leftovers.ts'
 import { readWaiting } from '../../updates/manager.ts'
 import { isSamePlan } from '../../updates/packages.ts'

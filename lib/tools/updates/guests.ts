@@ -236,6 +236,7 @@ export const guestUpdate = defineActionTool({
           g.saveTo && zfsFingerprint(g.zfs, foreignIn(g)),
           g.rehearsal?.job,
           g.wanted?.map(describePackage),
+          images && g.wanted?.map(describeImage),
         ]),
       ].join('|'),
       notForMachines: broke?.rehearsal?.text,

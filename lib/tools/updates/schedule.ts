@@ -67,6 +67,11 @@ const planOf = async (
           ]
         : []),
       'update one guest at a time without asking again: snapshot, update, restart services, check, and roll back if the update has broken something',
+      ...(bounds.images
+        ? [
+            'with an image, also run the one-shot services and restart the dependants that its Compose project asks for',
+          ]
+        : []),
       'stop at the first failure, and never try that version again in that guest',
       ...(hasPackages
         ? ['ask for your approval if nodes have updates; the schedule never updates a node']
@@ -171,7 +176,12 @@ export const guestUpdateSchedule = defineActionTool({
       plan: { ...plan, before: present(), expected: describeBounds(wanted) },
       whyNot: wanted && !site.ssh ? 'Updates need SSH. Connect it at /settings/ssh.' : undefined,
       async run() {
-        const approved = { approvedBy: by.name, approvedAt: context.clock.now(), coversZfs: true }
+        const approved = {
+          approvedBy: by.name,
+          approvedAt: context.clock.now(),
+          coversZfs: true,
+          coversCompose: true,
+        }
         clusterJobs.schedules.set(site.id, wanted && { ...wanted, ...approved })
         return { outcome: Promise.resolve({ result: 'ok' }) }
       },

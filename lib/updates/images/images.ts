@@ -1,38 +1,28 @@
-/** Finds, pulls and installs newer images for the Compose projects of a guest. */
-import { seconds, sleep } from '../../base/clock.ts'
+/** Pulls and installs newer images for the Compose projects of a guest. */
+
 import { AppError } from '../../base/errors.ts'
+import { nameOf } from '../../base/sanitize.ts'
 import { defineRecord } from '../../job-steps/record.ts'
 import type { JobSite, Step } from '../../job-steps/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
-import { causeIn, type Failure, follow, installOnce, newRunName, runOn } from '../detached.ts'
+import { type Failure, follow, installOnce, newRunName, runOn } from '../detached.ts'
 import type { Package } from '../packages.ts'
-import { PROJECT } from './compose-script.ts'
-import { dataOf } from './data.ts'
-import { parseInventory } from './inventory.ts'
 import {
-  groupProjects,
-  linesAfter,
-  type Members,
-  otherHomes,
-  type Project,
-  parseProject,
-  projectArgs,
-  type Unread,
-} from './projects.ts'
-import { type Expected, whyNotAsBefore, whyNotAsFiled } from './proof.ts'
+  askRegistries,
+  list,
+  listPatiently,
+  outdatedBy,
+  SIDE_EFFECTS,
+  select,
+  servicesIn,
+  type Target,
+} from './look.ts'
+import { type Expected, whyNotAsBefore } from './proof.ts'
 import { containersOf } from './reach.ts'
-import {
-  ASK,
-  isDigest,
-  isImageName,
-  isSameTag,
-  partsOf,
-  questionOf,
-  refusalOf,
-} from './registry.ts'
-import { LIST, NO_DOCKER, REMOVE, RUN } from './scripts.ts'
-import { type Selection, selectContainers, type Up, whyNotAsked } from './selection.ts'
-import type { Container, Image, ImageLook, Inventory, LeftImage } from './types.ts'
+import { isDigest, isImageName, isSameTag, partsOf, refusalOf } from './registry.ts'
+import { REMOVE, RUN } from './scripts.ts'
+import type { Selection, Up } from './selection.ts'
+import type { Image, LeftImage } from './types.ts'
 
 /** `name`: of the run. */
 type Pull = { name: string; images: Image[]; args: string[] }
@@ -43,158 +33,10 @@ const record = defineRecord<{
   packages: Image[]
   recreate: string[]
   expected: Expected[]
+  warnings: string[]
 }>()
 
-const PROJECTS_AT_ONCE = 3
-
-/** A guest, with its name for messages. */
-type Target = { site: JobSite; ref: GuestRef; label: string }
-
-const unreadable = (label: string, why: string): AppError =>
-  new AppError('conflict', `The Docker images of ${label} cannot be read: ${why}`)
-
-/** Undefined: no Docker runs. */
-const list = async ({ site, ref, label }: Target): Promise<Inventory | undefined> => {
-  const { code, stdout, stderr } = await runOn(site, ref, LIST, [])
-  if (code === NO_DOCKER) return undefined
-  if (code !== 0)
-    throw unreadable(label, stderr.trim() ? causeIn(stderr) : 'Docker has not answered in time.')
-  const inventory = stdout.endsWith('end\n') && parseInventory(stdout)
-  if (inventory) return inventory
-  throw unreadable(label, 'Docker has answered in an unknown format.')
-}
-
-/** Applications that have just started can keep a guest too busy to answer. */
-const listPatiently = async (target: Target, { signal }: Step): Promise<Inventory | undefined> => {
-  for (let tries = 0; tries < 10; tries++) {
-    try {
-      return await list(target)
-    } catch {
-      await sleep(target.site.clock, seconds(10), signal)
-    }
-  }
-  return list(target)
-}
-
-const countProven = (project: Project | Unread): number =>
-  'fault' in project ? -1 : project.members.filter((one) => !whyNotAsFiled(project, one)).length
-
-/** No label tells who has started a project, so `~` is taken for the home that gives its containers. */
-const readProject = async (
-  { site, ref, label }: Target,
-  members: Members,
-): Promise<Project | Unread> => {
-  const ask = async (home: string): Promise<string> => {
-    const { code, stdout, stderr, timedOut } = await runOn(
-      site,
-      ref,
-      PROJECT,
-      projectArgs(members, home),
-    )
-    if (timedOut) return 'end slow'
-    if (code !== 0) throw unreadable(label, causeIn(stderr))
-    return stdout
-  }
-  const output = await ask('')
-  let best = parseProject(members, '', output)
-  if ('fault' in best && best.fault !== 'invalid') return best
-  for (const home of otherHomes(members, output)) {
-    if (countProven(best) === members.length) break
-    const other = parseProject(members, home, await ask(home))
-    if ('fault' in other && other.fault === 'slow') return other
-    if (countProven(other) > countProven(best)) best = other
-  }
-  return best
-}
-
-const outdatedBy = (containers: readonly Container[], { name, to = '' }: Package): Container[] =>
-  containers.filter(({ image, digests }) => isSameTag(image, name) && !digests.includes(to))
-
-/** Reads the files of only those projects that `images` would change, because Compose is slow. */
-const select = async (
-  target: Target,
-  inventory: Inventory,
-  images: readonly Image[],
-): Promise<Selection> => {
-  const outdated = images.flatMap((one) => outdatedBy(inventory.containers, one))
-  const groups = groupProjects(inventory.containers).filter((members) =>
-    members.some((one) => outdated.includes(one)),
-  )
-  const projects: (Project | Unread)[] = []
-  for (let first = 0; first < groups.length; first += PROJECTS_AT_ONCE) {
-    const batch = groups.slice(first, first + PROJECTS_AT_ONCE)
-    projects.push(...(await Promise.all(batch.map((members) => readProject(target, members)))))
-  }
-  return selectContainers(inventory, outdated, projects)
-}
-
 const sourceOf = (name: string, digest = ''): string => `${partsOf(name).repository}@${digest}`
-
-const SIDE_EFFECTS = ['oneShots', 'followers'] as const
-
-const servicesIn = (ups: readonly Up[], kind: (typeof SIDE_EFFECTS)[number]): string[] =>
-  ups.flatMap((up) => up[kind].map((service) => `${up.project.members[0].project}/${service}`))
-
-const withSideEffects = (update: Package, ups: readonly Up[]): Image => {
-  const image: Image = { ...update }
-  const own = ups.filter(({ chosen }) => outdatedBy(chosen, update).length > 0)
-  for (const kind of SIDE_EFFECTS) {
-    const services = servicesIn(own, kind)
-    if (services.length > 0) image[kind] = services
-  }
-  return image
-}
-
-const askRegistries = async (target: Target, inventory: Inventory): Promise<ImageLook> => {
-  const namesIn = (containers: readonly Container[]): string[] =>
-    [...new Set(containers.map(({ image }) => image))].sort()
-  const inUse = [
-    ...groupProjects(inventory.containers).flat(),
-    ...inventory.containers.filter(({ runs }) => runs),
-  ]
-  const names = namesIn(inUse.filter((one) => !whyNotAsked(one)))
-  const asked =
-    names.length > 0 ? await runOn(target.site, target.ref, ASK, names.map(questionOf)) : undefined
-  const answers = names.map((name) => ({
-    name,
-    to: linesAfter(asked?.stdout ?? '', name)[0] ?? '',
-  }))
-  const { ups, fit, left } = await select(
-    target,
-    inventory,
-    answers.filter(({ to }) => isDigest(to)),
-  )
-  const look: ImageLook = {
-    hasDocker: true,
-    waiting: [],
-    current: 0,
-    left,
-    data: dataOf(inventory),
-  }
-  for (const { name, to } of answers) {
-    const users = fit.filter(({ image }) => image === name)
-    if (users.length === 0) continue
-    const [outdated] = outdatedBy(users, { name, to })
-    if (!isDigest(to)) left.push(refusalOf(name, to.replace(/^error /, '')))
-    else if (outdated)
-      look.waiting.push(withSideEffects({ name, from: outdated.digests[0], to }, ups))
-    else if (!left.some((one) => one.name === name && one.isOutdated)) look.current += 1
-  }
-  return look
-}
-
-/** Pulls and changes nothing. Throws `conflict` if Docker cannot be read. */
-export const readImages = async (
-  site: JobSite,
-  ref: GuestRef,
-  label: string,
-): Promise<ImageLook> => {
-  const target = { site, ref, label }
-  const inventory = await list(target)
-  return inventory
-    ? askRegistries(target, inventory)
-    : { hasDocker: false, waiting: [], current: 0, left: [], data: [] }
-}
 
 /** Why the update is no longer the one that was approved. */
 const whyNotAsApproved = (
@@ -347,9 +189,26 @@ export const recreate = async (
   })
   if (failure) return failure
   const after = await listPatiently(target, step)
+  const failed = (after?.containers ?? []).filter(
+    (now) =>
+      now.exitCode &&
+      expected.some((one) => one.project === now.project && one.service === now.service),
+  )
+  record.set(
+    step,
+    'warnings',
+    failed.map(
+      (one) =>
+        `The container ${nameOf(one.name)} has ended with code ${one.exitCode}; read its log.`,
+    ),
+  )
   const text = after ? whyNotAsBefore(expected, after.containers) : 'Docker no longer runs'
   return text ? { text, isUnchanged: false } : undefined
 }
+
+/** Sentences. A one-shot service that nothing waits for may fail only because its work is done already. */
+export const warningsBy = (step: Pick<Step, 'savedBy'>, name: string): string[] =>
+  record.of(step, name).warnings ?? []
 
 /** The replaced images or the pulled ones, unless they have a tag or a container. Never throws. */
 export const removeImages = async (

@@ -10,7 +10,7 @@ import type { JobSite } from '../../job-steps/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import { windowsAround } from '../../schedules/window.ts'
 import { dataOutside } from '../images/data.ts'
-import { readImages } from '../images/images.ts'
+import { readImages } from '../images/look.ts'
 import { keepWaiting, type Look, type UpdateKind } from '../looks.ts'
 import { refreshWaiting } from '../manager.ts'
 import { readNeedsReboot } from '../old-code.ts'
@@ -25,7 +25,9 @@ const RETRY_MS = minutes(20)
 /** Why the look is incomplete for a reason that may pass, as sentences. */
 export const passingFaultIn = (look: Look<UpdateKind>): string | undefined => {
   const left = look.found && 'left' in look.found ? look.found.left : []
-  const passing = left.filter(({ reason }) => reason === 'registry-down' || reason === 'rate-limit')
+  const passing = left.filter(({ reason }) =>
+    ['registry-down', 'rate-limit', 'slow'].includes(reason),
+  )
   const broken = look.found && 'packages' in look.found ? (look.found.broken ?? []) : []
   const texts = [
     ...passing.map(({ text }) => text),

@@ -5,8 +5,8 @@ import { count } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import type { JobSite } from '../../job-steps/types.ts'
-import type { LeftImage } from '../images/types.ts'
-import { describeLeftovers, type KeptPackage, keptFor } from '../leftovers.ts'
+import type { Image, LeftImage } from '../images/types.ts'
+import { describeLeftovers, type KeptPackage, keptFor, listOf } from '../leftovers.ts'
 import { type UpdateKind, waitingIn } from '../looks.ts'
 import type { Waiting } from '../manager.ts'
 import type { Package } from '../packages.ts'
@@ -40,11 +40,11 @@ export const keptUnder = (
   return [...kept, ...keptFor('not-security', ordinary)]
 }
 
-const namesOf = (updates: readonly Package[]): string => {
-  const names = updates.slice(0, 3).map(({ name }) => harmless(name, 100))
-  const more = updates.length - names.length
-  return `${names.join(', ')}${more > 0 ? ` and ${more} more` : ''}`
-}
+const namesOf = (updates: readonly Package[]): string =>
+  listOf(
+    updates.map(({ name }) => harmless(name, 100)),
+    3,
+  )
 
 /** From the last look. */
 export const selectionOf = (
@@ -68,7 +68,11 @@ export const selectionOf = (
   const images = kind === 'images' ? looks.of(guest, kind)?.found : undefined
   const suspects = new Map<Probation, Package[]>()
   let lastJob = 0
-  for (const update of waitingIn(look)) {
+  const waiting: Image[] = waitingIn(look)
+  const uncovered = waiting.filter(
+    (one) => !bounds.coversCompose && (one.oneShots || one.followers),
+  )
+  for (const update of waiting.filter((one) => !uncovered.includes(one))) {
     // The package manager adds the new packages that the upgrades need.
     if (!update.from || !update.to || (isSecurityOnly && !update.isSecurity)) continue
     const { seenAt = clock.now(), triedIn = null } = looks.versionOf(guest, update) ?? {}
@@ -92,6 +96,17 @@ export const selectionOf = (
     )
   if (young.length > 0)
     held.push(`${namesOf(young)} must first have waited ${count(bounds.waitDays, 'day')}`)
+  if (uncovered.length > 0)
+    held.push(
+      `${namesOf(uncovered)} would also run or restart other services. Save and approve the schedule again to allow that`,
+    )
+  // An application must not get ahead of a migration that has an image of its own, nor the other way round.
+  const behind = waiting
+    .filter((one) => !due.includes(one))
+    .flatMap(({ oneShots = [] }) => oneShots)
+  const ahead = due.filter(({ oneShots }: Image) => oneShots?.some((name) => behind.includes(name)))
+  if (ahead.length > 0)
+    held.push(`${namesOf(ahead)} must wait for the other images of the same project`)
 
   const kept = packages ? keptUnder(packages, bounds) : []
   const broken = (packages?.broken ?? []).filter((one) => !mayRecover(one))
@@ -102,5 +117,9 @@ export const selectionOf = (
   // It must also be named if the rest of the guest was updated.
   const fault = look && passingFaultIn(look)
   if (fault) held.push(fault)
-  return { due, held, needsPerson: broken.length + stuck.length > 0 || kept.some(isStuckFix) }
+  return {
+    due: due.filter((one) => !ahead.includes(one)),
+    held,
+    needsPerson: uncovered.length + broken.length + stuck.length > 0 || kept.some(isStuckFix),
+  }
 }

@@ -15,6 +15,8 @@ export type Bounds = Times & {
   probationHours?: number | undefined
   /** Its card has named the ZFS snapshots that a rollback deletes. Those of earlier releases did not. */
   coversZfs?: boolean
+  /** Likewise for the migrations and restarts that come with an image. */
+  coversCompose?: boolean
 }
 export type UpdateSchedule = Bounds & Approved
 

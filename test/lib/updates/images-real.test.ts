@@ -1,12 +1,8 @@
 /** Image updates against real Docker, Compose and a registry. The tests build on each other. */
 import * as assert from 'uvu/assert'
 import { newRunName, runOn } from '../../../lib/updates/detached.ts'
-import {
-  pullImages,
-  readImages,
-  recreate,
-  removeImages,
-} from '../../../lib/updates/images/images.ts'
+import { pullImages, recreate, removeImages } from '../../../lib/updates/images/images.ts'
+import { readImages } from '../../../lib/updates/images/look.ts'
 import { ASK } from '../../../lib/updates/images/registry.ts'
 import { loneStep } from '../../support/job-step.ts'
 import { noDocker, startDocker } from '../../support/real-docker.ts'

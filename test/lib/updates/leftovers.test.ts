@@ -24,6 +24,14 @@ test('a version is due after all of its days, less an hour', () => {
   assert.equal([dueAt(days(3) - hours(1) - 1), dueAt(days(3) - hours(1))], [[], [CURL]])
 })
 
+test('an image with a migration needs a card that said so, and waits for that migration', () => {
+  const waiting = ['app', 'migrate'].map((name) => ({ ...CURL, name, oneShots: ['p/migrate'] }))
+  const dueWith = (outside, bounds) => select('images', { waiting, outside, left: [] }, bounds).due
+  assert.equal(dueWith({}, {}), [])
+  assert.equal(dueWith({}, { coversCompose: true }), waiting)
+  assert.equal(dueWith({ migrate: ['It writes to a share.'] }, { coversCompose: true }), [])
+})
+
 test('a schedule names the packages, repositories and images that it leaves', () => {
   const kept = [{ ...CURL, name: 'db', reason: 'held' }]
   const broken = [
