@@ -57,7 +57,7 @@ export const watchProbations = (
   const endingNow = (probation: Probation) => {
     const ending = endingOf(clusterJobs, site, probation)
     const isWarm = clock.monotonic() - startedAt >= WARMS_UP_MS
-    return ending === 'passed' && !isWarm && !fullStorageOf(site, probation) ? undefined : ending
+    return isWarm || ending === 'in-the-way' ? ending : undefined
   }
 
   const signOf = (probation: Probation, { vmid, node, lock }: GuestState): string => {

@@ -135,12 +135,15 @@ export const whyNotAsBefore = (
   expected: readonly Expected[],
   containers: readonly Container[],
 ): string | undefined => {
+  const free = new Set(containers)
   for (const before of expected) {
-    const differences = containers
-      .filter(({ project, service }) => project === before.project && service === before.service)
-      .map((now) => differenceOf(before, now))
-    if (!differences.includes(undefined))
-      return `the container ${before.name} ${differences[0] ?? 'is gone'}`
+    const replicas = [...free].filter(
+      ({ project, service }) => project === before.project && service === before.service,
+    )
+    const successor = replicas.find((now) => !differenceOf(before, now))
+    if (!successor)
+      return `the container ${before.name} ${replicas[0] ? differenceOf(before, replicas[0]) : 'is gone'}`
+    free.delete(successor)
   }
   return undefined
 }

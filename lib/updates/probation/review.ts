@@ -35,11 +35,13 @@ export const review = async (
   const parentAt = mark.snapshots[settings.parent ?? ''] ?? Infinity
   // With a newer update, the restore was most likely the rollback of that one.
   const isRestored = verbs.includes('restore') && !(backup && hasNewer)
-  const isBack = (isLast && parentAt * 1000 <= nodeAt) || isRestored
+  const isBack = (isLast && parentAt * 1000 <= nodeAt) || (isRestored && backup !== undefined)
   if (isBack && !probation.isRolledBack) {
     changes.isRolledBack = true
     changes.isHeld = true
   }
+  // Nothing tells whether a backup of the owner's was made before the update or after it.
+  if (isRestored && !isBack && !probation.isRolledBack) changes.isOver = true
   const owner = snapshot && ownerOf({ is: 'snapshot', name: snapshot, at: nodeAt / 1000 }, mark)
   if (owner === 'foreign') changes.snapshot = undefined
   // The list of backups wakes their disks, so it is read only when the way back matters.

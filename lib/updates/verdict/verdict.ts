@@ -125,6 +125,8 @@ export const findBroken = async (
   /** For how long each kind has decided so far. */
   const spentMs = new Map<FaultKind, number>()
   let lookedAt = began
+  /** What has failed during a slow start gets its whole time after that. */
+  let startedAt = began
   let wellSince: number | undefined
   let hasStarted = !hasBooted && !hasNewDocker
 
@@ -155,7 +157,9 @@ export const findBroken = async (
       spentMs.set(kind, (spentMs.get(kind) ?? 0) + at - lookedAt)
       const text = faults.map((fault) => fault.text).join('; ')
       step.report(`waits: ${text}`)
-      if (isTimeUp(kind, at - began)) return verdictOn(kind, text)
+      if (kind === 'starting') startedAt = at
+      const since = kind === 'broken' && at - began < PATIENCE_MS.starting ? startedAt : began
+      if (isTimeUp(kind, at - since)) return verdictOn(kind, text)
     } else {
       wellSince ??= at
       if (at - wellSince >= holdsMs) return undefined

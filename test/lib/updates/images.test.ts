@@ -125,6 +125,7 @@ images(
     assert.match(after({ networks: ['m'] }), 'connected to m instead of n')
     assert.match(after({ digests: ['old'] }), 'did not get the new image')
     assert.match(after({ project: 'q' }), 'is gone')
+    assert.match(whyNotAsBefore([before, before], [{ ...before, digests: ['new'] }]), 'is gone')
   },
 )
 

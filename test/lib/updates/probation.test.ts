@@ -76,7 +76,10 @@ test('a guest that depends on it offers the rollback of the updated one', async 
 test('a unit without a check keeps the snapshot and gets the button too', async () => {
   const t = await open()
   await t.update('2')
-  await later(t, days(2), () => Object.assign(t.unit(302, 2), { state: 'failed', isBroken: true }))
+  await later(t, days(2), () => {
+    Object.assign(t.unit(302, 2), { state: 'failed', isBroken: true })
+    fill(t)
+  })
   await t.until(() => offerOf(t.problem('guest.unit-failed')))
   assert.is(t.snapshots().length, 1)
 })
@@ -94,6 +97,7 @@ test('a failure that a firewall explains offers no rollback and holds nothing', 
 test('a full storage takes the snapshot of a guest that works, and says so', async () => {
   const t = await open()
   await t.update('2')
+  await t.scene.pass(minutes(10))
   fill(t)
   await t.until(() => t.snapshots().length === 0, minutes(3))
   await t.until(() =>

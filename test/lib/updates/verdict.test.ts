@@ -15,6 +15,16 @@ test('a service that migrates, or idles behind a closed port, gets its time', as
   assert.equal(t.scene.alerts, [])
 })
 
+test('a worker that crashes during a migration gets its two minutes after that', async () => {
+  const t = await open()
+  const id = await t.install('2+migrates3')
+  for (let crash = 1; crash <= 20; crash++) {
+    await t.scene.pass(seconds(10))
+    t.unit(302, 2).restarts = crash
+  }
+  assert.is((await t.ended(id)).state, 'done')
+})
+
 test('a slow migration also passes the rehearsal of a schedule', async () => {
   const t = await open()
   t.publish('2+migrates7')
