@@ -41,7 +41,7 @@ export const readKernel = async ({ ssh }: JobSite, node: string): Promise<Kernel
 export type Boot = { whyNot?: string; facts: string[]; hazards: string[] }
 
 /** If `next` is not known, any of its kernels may be the one. */
-const judge = (node: string, output: string, next: string | undefined): Boot => {
+export const judgeBoot = (node: string, output: string, next: string | undefined): Boot => {
   const mayBoot = (name: string): boolean => next === undefined || name === next
   const unconfigured = matches(output, /^unconfigured (\S+)$/gm).map((name) => nameOf(name))
   const bare = matches(output, /^no-initrd (\S+)$/gm).find(mayBoot)
@@ -86,7 +86,7 @@ export const readBoot = async (site: JobSite, node: string): Promise<Boot> => {
       runOn(site, node, BOOT, []),
     ])
     if (ran.code !== 0) throw new Error(causeIn(ran.stderr))
-    return judge(node, ran.stdout, next)
+    return judgeBoot(node, ran.stdout, next)
   } catch (thrown) {
     const text = `Jarvis cannot check that ${node} is ready to boot: ${messageOf(thrown)}`
     throw new AppError('conflict', text)

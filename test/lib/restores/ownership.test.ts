@@ -27,6 +27,7 @@ test('cards decide for a backup, and cards or the name for a check', () => {
   ])
     assert.is(['backup', 'check'].map((is) => ownerOf({ is, of: wiki }, guest)).join(' '), expected)
   assert.is(ownerOf({ is: 'backup', of: undefined }, wiki), 'unknown')
+  assert.is(ownerOf({ is: 'backup', of: { macs: ['a', 'removed'] } }, wiki), 'own')
 })
 
 test('three archives of a guest are read, each once, and more only beside a foreign one', async () => {
@@ -47,6 +48,7 @@ test('three archives of a guest are read, each once, and more only beside a fore
     vmid: 101,
     node: 'pve',
     ctime: 9 - i,
+    size: 2 ** 30,
   }))
   await owners.readSamples(rows, 'audit')
   await owners.readSamples(rows, 'audit')
@@ -56,6 +58,7 @@ test('three archives of a guest are read, each once, and more only beside a fore
   assert.equal(asked.splice(0), ['c', 'd'])
   await owners.read(rows)
   assert.equal(asked, ['damaged'])
+  assert.is(owners.of({ ...rows[0], size: 2 ** 31 }, { macs }), 'unknown', 'it was replaced')
 })
 
 /** What the cards and the page Backups say of 302. */

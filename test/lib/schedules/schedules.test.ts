@@ -1,8 +1,9 @@
 /** What the schedules of updates and of restore tests share. The clock starts on a Wednesday at noon. */
 import * as assert from 'uvu/assert'
+import { createRights } from '../../../lib/auth/rights.ts'
 import { hours, minutes } from '../../../lib/base/clock.ts'
 import { timeOfDay } from '../../../lib/base/format.ts'
-import { scheduleRequester } from '../../../lib/schedules/approval.ts'
+import { createWhyPaused, scheduleRequester } from '../../../lib/schedules/approval.ts'
 import { describeMissed, windowsAround, windowWithoutRun } from '../../../lib/schedules/window.ts'
 import { roleToApprove } from '../../../lib/tools/approvers.ts'
 import { reportSkippedTests, runDueTests } from '../../../lib/tools/restores/scheduled.ts'
@@ -38,6 +39,14 @@ test('a window that summer time skips is reported, and not moved', () => {
   assert.ok(window.isMissed)
   assert.match(describeMissed(schedule, window, BERLIN, now), /summer time.*5 April at 02:00/)
   assert.not.ok(windowWithoutRun(schedule, window, BERLIN, now))
+})
+
+test('an approver who is now an operator pauses updates, but not restore tests', () => {
+  const rights = createRights({ accounts: { find: () => ({ role: 'operate' }) } })
+  const safety = { limits: { breaker() {} }, level: () => 3, policyContext: () => ({}) }
+  const whyPaused = createWhyPaused(rights, safety)
+  assert.match(String(whyPaused({ approvedBy: 'alice' })), 'An admin must approve')
+  assert.is(whyPaused({ approvedBy: 'alice' }, 'operate'), undefined)
 })
 
 test('only the whole tag puts a guest on the schedule', () => {

@@ -4,6 +4,8 @@ import { setAilment } from '../../../lab/world/ailments.ts'
 import { kernelOf } from '../../../lab/world/kernels.ts'
 import { publishPackage } from '../../../lab/world/packages.ts'
 import { days, hours } from '../../../lib/base/clock.ts'
+import { parseSurvey, withLastRefresh } from '../../../lib/updates/leftovers.ts'
+import { judgeBoot } from '../../../lib/updates/node-boot.ts'
 import { selectionOf } from '../../../lib/updates/schedule/selection.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 
@@ -76,6 +78,20 @@ test('rehearsal, card and result name what is left, and never call the guest up 
   s.world.node('pve').waiting = [CURL, { ...CURL, name: 'zfs', whyKept: 'held' }]
   assert.match((await run(s, 'node_update', { nodes: ['pve'] })).text, 'zfs 2 is on hold')
   assert.match((await s.call('node_update', { nodes: ['pve'] })).text, 'On pve, zfs 2 is on hold')
+})
+
+test('a version above the chosen one is left, and a broken repository is remembered', () => {
+  const { kept } = parseSurvey(`Inst curl [1] (2 Debian:13/stable [amd64])
+architecture amd64
+curl/stable 3 amd64 [upgradable from: 1]`)
+  assert.equal(kept, [{ ...CURL, to: '3', reason: 'not-chosen' }])
+  const broken = [{ name: 'vendor', cause: 'key' }]
+  assert.equal(withLastRefresh({ kept: [] }, { kept: [], broken }).broken, broken)
+})
+
+test('while the next kernel is unknown, each one needs its initrd', () => {
+  const isRefused = (next) => judgeBoot('pve', 'no-initrd 6.8', next).whyNot !== undefined
+  assert.equal(['6.8', undefined, '6.9'].map(isRefused), [true, true, false])
 })
 
 test('after a module has not built, no tool reboots the node', async () => {

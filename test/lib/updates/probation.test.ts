@@ -4,6 +4,8 @@ import { approve, owner } from '../../../cli/drills/owner.ts'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { zfsOf } from '../../../lab/world/zfs.ts'
 import { days, hours, minutes } from '../../../lib/base/clock.ts'
+import { withRecentUpdate } from '../../../lib/problems/recent-updates.ts'
+import { fullStorageOf } from '../../../lib/updates/probation/ending.ts'
 import { updateSuite } from '../../support/update-scene.ts'
 
 const { test, open } = updateSuite('the probation of an update')
@@ -180,6 +182,50 @@ test('a migration names the probation, which the owner can end', async () => {
   assert.match(await whyNot(), 'end its probation')
   await t.ended((await t.call('guest_update_accept', { vmid: 302 })).data.job)
   assert.equal([await whyNot(), t.scene.jarvis.probations.all()], [undefined, []])
+})
+
+test('a later update leaves the snapshot of one that is still suspected', async () => {
+  const t = await open()
+  await t.update('2', { probationHours: 1 })
+  await later(t, hours(2), () => Object.assign(t.unit(302, 2), { state: 'failed', isBroken: true }))
+  assert.is((await t.update('3')).state, 'done')
+  assert.is(t.snapshots().length, 2)
+})
+
+test('only the storage that holds the snapshot counts as full', () => {
+  const fullWith = (storage, node, used) => {
+    const storages = [{ storage, nodes: [node], use: { used, total: 100 } }]
+    const cluster = { guest: () => ({ node: 'pve' }), snapshot: () => ({ storages }) }
+    return fullStorageOf({ cluster }, { storages: ['thin'] })
+  }
+  assert.is(fullWith('thin', 'pve', 96), 'thin')
+  assert.not.ok(
+    fullWith('thin', 'pve', 94) ?? fullWith('thin', 'other', 99) ?? fullWith('nas', 'pve', 99),
+  )
+})
+
+test('an update is suspected only if nothing else explains the failure', () => {
+  const recentUpdates = [{ vmid: 1, at: 0, worked: { checks: [], services: ['a.service'] } }]
+  const isSuspected = (more) => {
+    const problem = {
+      kind: 'guest.unit-failed',
+      object: 'guest/1',
+      detail: 'a.service',
+      evidence: [],
+      ...more,
+    }
+    return withRecentUpdate(problem, { now: hours(1), recentUpdates }).suspectUpdates?.length > 0
+  }
+  assert.ok(isSuspected({}) && isSuspected({ diagnoses: [{ cause: 'starting' }], since: 0 }))
+  for (const more of [
+    { hasDiskFault: true },
+    { partOf: 'storage.away' },
+    { object: 'guest/2' },
+    { detail: 'b.service' },
+    { diagnoses: [{ cause: 'stopped' }] },
+    { diagnoses: [{ cause: 'starting' }], since: minutes(50) },
+  ])
+    assert.not.ok(isSuspected(more), JSON.stringify(more))
 })
 
 test.run()

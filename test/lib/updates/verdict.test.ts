@@ -131,6 +131,25 @@ test('a rollback of more than ten minutes waits for a click, whatever the clock 
   assert.equal([job.left.followUp.tool, hasRolledBack(t)], ['guest_rollback', false])
 })
 
+test('a late rollback from a backup waits for a click too', async () => {
+  const t = await open('folder')
+  t.breakUpdate(303)
+  const id = await t.killAt('Check after', 'guest_update', { vmids: [303] })
+  await t.away(minutes(12))
+  assert.match((await t.ended(id)).text, 'so it waits for you')
+  assert.not.ok(t.tasksOn(303).includes('vzshutdown'))
+})
+
+test('a service that never works for 30 seconds in a row is not called good', async () => {
+  const t = await open()
+  const id = await t.install('2')
+  for (let turn = 0; turn < 6; turn++) {
+    await t.scene.pass(seconds(15))
+    t.unit().conduct = turn % 2 ? undefined : { answers: 500 }
+  }
+  assert.is(t.scene.jarvis.jobs.find(id).state, 'running')
+})
+
 test('Proxmox starts the guest if Jarvis dies in the rollback, and the cards warn of that', async () => {
   const t = await open()
   t.breakUpdate()
