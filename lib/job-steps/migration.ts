@@ -161,7 +161,7 @@ const whyVolumeStays = (mover: Mover, volume: GuestVolume, to: string): string |
     : ['zfspool', 'btrfs'].includes(storage.type) || volume.volid.endsWith('.qcow2')
   if (canTakeThem) return undefined
   const remedy = mover.isOnProbation
-    ? ' from its last update (end its probation on the page Updates, or delete it in Proxmox)'
+    ? ' from its last update, which you can give up on the page Updates or in Proxmox'
     : ''
   return `it has a snapshot on ${storage.storage}${remedy}`
 }
@@ -210,6 +210,12 @@ const whyNoRoom = (mover: Mover, route: Route): string | undefined => {
   return undefined
 }
 
+const withoutSnapshots = (mover: Mover): Mover => ({
+  ...mover,
+  isOnProbation: false,
+  volumes: mover.volumes.map((volume) => ({ ...volume, hasSnapshots: false })),
+})
+
 /** Why Proxmox would refuse the migration, or it would do harm. The reason continues a sentence. */
 export const whyNoMigration = (mover: Mover, route: Route): string | undefined => {
   const { to } = route
@@ -220,7 +226,8 @@ export const whyNoMigration = (mover: Mover, route: Route): string | undefined =
   // `prepare` of QemuMigrate.pm refuses this, although the preconditions do not say so.
   if (isLive(mover) && isOffTarget(mover, to.node)) return describeTargets(mover)
   const stays = volumes.map((volume) => whyVolumeStays(mover, volume, to.node)).find(Boolean)
-  if (stays) return stays
+  // Its owner must not give up the way back for a migration that fails all the same.
+  if (stays) return (mover.isOnProbation && whyNoMigration(withoutSnapshots(mover), route)) || stays
   const [storage] = route.storage ? [] : storagesMissing(mover, to)
   if (storage) return `${to.node} lacks the storage ${storage}`
   // Networks of SDN are not among the interfaces of either node.

@@ -39,6 +39,8 @@ export type LookStore = {
   see(guest: InGuest, waiting: readonly Package[], now: number): void
   versionOf(guest: InGuest, update: Package): Version | undefined
   setTried(guest: InGuest, tried: readonly Package[], job: number, now: number): void
+  /** After a rollback, no look holds any more. The versions that were tried stay. */
+  outdate(guest: InGuest): void
   /** The next guest with this number is another one. */
   forget(guest: InGuest): void
 }
@@ -74,6 +76,10 @@ export const createLookStore = (db: Db): LookStore => {
         db.run('insert or ignore into update_versions values (?, ?, ?, ?, null)', [...key, now])
       }
     })
+  const outdate: LookStore['outdate'] = (guest) => {
+    db.run('delete from update_looks where guest = ?', [guestRef(guest)])
+    cache.delete(guestRef(guest))
+  }
 
   return {
     of: <T extends Topic>(guest: InGuest, topic: T) =>
@@ -102,11 +108,10 @@ export const createLookStore = (db: Db): LookStore => {
             [job, guestRef(guest), name, to],
           )
       }),
+    outdate,
     forget(guest) {
-      const ref = guestRef(guest)
-      db.run('delete from update_looks where guest = ?', [ref])
-      db.run('delete from update_versions where guest = ?', [ref])
-      cache.delete(ref)
+      outdate(guest)
+      db.run('delete from update_versions where guest = ?', [guestRef(guest)])
     },
   }
 }

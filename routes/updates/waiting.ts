@@ -12,7 +12,7 @@ import { updatesTarget } from '../../lib/updates/results.ts'
 import { covers } from '../../lib/updates/schedule/bounds.ts'
 import { keptUnder } from '../../lib/updates/schedule/selection.ts'
 import type { LeftOut } from '../../views/updates/leftovers.ts'
-import type { SiteUpdates } from '../../views/updates/updates.ts'
+import type { LastRun, SiteUpdates } from '../../views/updates/updates.ts'
 import type { AppContext } from '../context.ts'
 import { lastRuns } from './last-runs.ts'
 import { probationsIn } from './probations.ts'
@@ -67,6 +67,13 @@ export const updatesIn = (app: UpdatesContext): SiteUpdates[] => {
       const kept = all.filter(({ name }) => !guestUpdates?.isCurrent(guest.vmid, name, at))
       return leftOutOf({ at, kept, broken: found.broken ?? [] })
     }
+    const lastOf = (vmid: number): LastRun | undefined => {
+      const last = runs.guests.get(vmid)
+      const its = app.clusterJobs.probations.of(site, vmid).find(({ job }) => job === last?.job)
+      return last?.outcome === 'updated' && its?.isRolledBack
+        ? { ...last, outcome: 'rolled-back', text: '' }
+        : last
+    }
     const known = (topic: 'updates' | typeof securityUpdates, node: string) => {
       const read = factOn(cluster.probes, topic, node)
       return read.isKnown ? read.value : undefined
@@ -87,7 +94,7 @@ export const updatesIn = (app: UpdatesContext): SiteUpdates[] => {
             vmid,
             name,
             waiting: guestUpdates?.of(vmid),
-            last: runs.guests.get(vmid),
+            last: lastOf(vmid),
             isContainer: kind === 'lxc',
             isVital: isVital(site, vmid),
             images: looks.of({ site, vmid }, 'images'),

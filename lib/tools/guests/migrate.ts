@@ -133,8 +133,9 @@ const planRoute = async (
   }
   // What no grant removes comes first.
   const why = whyNoMigration(mover, { to, storage })
-  if (why) return { storage, whyNot: `${label} cannot migrate: ${why}.` }
   const whyNot = storage && (await whyNoOtherStorage(context, guest, node))
+  const also = whyNot && mover.isOnProbation ? ` Besides, ${whyNot}` : ''
+  if (why) return { storage, whyNot: `${label} cannot migrate: ${why}.${also}` }
   return { storage, whyNot, risk: whyTied(mover, to) }
 }
 

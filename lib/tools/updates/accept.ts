@@ -20,7 +20,7 @@ export const guestUpdateAccept = defineActionTool({
   proof: 'the job runs; it names each snapshot that stays',
   rules: {
     ...LEAVES_GUEST_ALONE,
-    tier: { lowest: 'RED', highest: 'RED', reason: 'the update can then no longer be rolled back' },
+    tier: { lowest: 'RED', highest: 'RED', reason: 'the state from before the update is given up' },
     approver: 'admin',
     exemptions: ['as scheduled'],
   },
@@ -70,7 +70,7 @@ export const guestUpdateAccept = defineActionTool({
       plan: {
         before: `${label} has been updated.`,
         calls: snapshots.map((name) => `delete the snapshot ${name}`),
-        expected: `${label} keeps its update, and Jarvis no longer offers to roll it back.`,
+        expected: `${label} stays as it is now, and Jarvis no longer offers a rollback.`,
         undo: 'none',
         goes: snapshots.map((name) => `The snapshot ${name}`).join('. ') || 'Nothing',
         stays: 'Its data, its backups and your own snapshots',

@@ -247,7 +247,7 @@ export const guestUpdate = defineActionTool({
           ...(planned.length > 1 ? ['go on to the next guest; stop at the first failure'] : []),
         ],
         expected: `${label}: updated and working, or rolled back.`,
-        undo: 'guest_rollback, while the snapshot exists',
+        undo: 'roll it back on the page Updates, while the snapshot exists',
         goes: [goes, ...lossesOnZfs(planned, clusterJobs.timeZone)].join('. '),
         stays: keepSnapshot
           ? 'The snapshot, until the next update of its guest; backups'

@@ -142,6 +142,10 @@ export const watchProbations = (
     if (changes === 'busy' || isInJob() || !current(run)) return void reviews.delete(run)
     if (changes === 'replaced') return forget(run)
     probations.change(run, changes)
+    if (changes.isRolledBack || changes.isOver) {
+      site.forgetUpdates(guest.vmid)
+      clusterJobs.looks.outdate({ site: id, vmid: guest.vmid })
+    }
     if (stop.state().pressed) return void reviews.delete(run)
     await advance(current(run)!, guest)
   }

@@ -30,6 +30,8 @@ export const acceptJob = ({ siteOf, probations }: UpdateServices): JobKind<Accep
       repeatable('Delete the snapshots', async (step) => {
         const staying = await deleteSnapshots(siteOf(site), step, ref, snapshots)
         if (staying.length > 0) return staying.join(' ')
+        for (const { run, snapshot = '' } of probations.of(site, ref.vmid))
+          if (snapshots.includes(snapshot)) probations.change(run, { snapshot: undefined })
         for (const run of runs) probations.remove(run)
         return `Jarvis has deleted ${count(snapshots.length, 'snapshot')}.`
       }),

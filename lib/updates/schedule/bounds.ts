@@ -3,6 +3,7 @@ import { count } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import type { UpdateKind } from '../looks.ts'
+import { USUAL_HOURS } from '../probation/store.ts'
 import type { Bounds } from './store.ts'
 
 export const kindsOf = ({ packages, images }: Bounds): UpdateKind[] => [
@@ -33,5 +34,6 @@ export const describeBounds = (bounds: Bounds | undefined): string => {
     bounds.reboot
       ? 'A guest is rebooted if its update needs that.'
       : 'No guest is rebooted for its update.',
+    `The probation lasts ${count(bounds.probationHours ?? USUAL_HOURS, 'hour')}.`,
   ].join(' ')
 }

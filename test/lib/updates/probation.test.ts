@@ -6,6 +6,7 @@ import { zfsOf } from '../../../lab/world/zfs.ts'
 import { days, hours, minutes } from '../../../lib/base/clock.ts'
 import { withRecentUpdate } from '../../../lib/problems/recent-updates.ts'
 import { fullStorageOf } from '../../../lib/updates/probation/ending.ts'
+import { updatesIn } from '../../../routes/updates/waiting.ts'
 import { updateSuite } from '../../support/update-scene.ts'
 
 const { test, open } = updateSuite('the probation of an update')
@@ -56,6 +57,11 @@ test('a late failure names the update, keeps its way back, and holds the version
   assert.is(offerOf(t.problem('check.down')), 'Roll back the update (loses 31 h)')
   assert.is((await pressRollBack(t)).state, 'done')
   assert.is(t.version(), '1.0')
+  await t.scene.pass(minutes(1))
+  assert.is(
+    updatesIn(t.scene.jarvis)[0].guests.find(({ vmid }) => vmid === 302).last.outcome,
+    'rolled-back',
+  )
 
   t.publish('2+late10', 303)
   assert.match(await t.runSchedule(), /303 photos: app .*may have broken 302 wiki/)
@@ -177,9 +183,10 @@ test('a held snapshot goes when it is released, but not during STOP', async () =
 test('a migration names the probation, which the owner can end', async () => {
   const t = await open()
   await t.update('2')
-  t.world.storage('local-lvm').nodes.push('Home')
   const whyNot = async () => (await t.plan('guest_migrate', { vmid: 302, target: 'Home' })).whyNot
-  assert.match(await whyNot(), 'end its probation')
+  assert.match(await whyNot(), 'Besides, Home lacks a storage')
+  t.world.storage('local-lvm').nodes.push('Home')
+  assert.match(await whyNot(), /from its last update, which you can give up.*Proxmox.$/)
   await t.ended((await t.call('guest_update_accept', { vmid: 302 })).data.job)
   assert.equal([await whyNot(), t.scene.jarvis.probations.all()], [undefined, []])
 })
