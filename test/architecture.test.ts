@@ -277,7 +277,6 @@ architecture('only `ownerOf` says whose a backup, a snapshot or a check is', () 
       'lib/restores/protected-backups.ts',
       'lib/restores/prune-job.ts',
       'lib/tools/guests/backup.ts',
-      'lib/updates/probation/review.ts',
       // These show what fills a storage.
       'routes/cluster/storage.ts',
       'routes/incidents/closer-look.ts',

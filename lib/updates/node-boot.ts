@@ -1,4 +1,4 @@
-/** Whether a node would come up again after a reboot, whoever has run apt on it. */
+/** Whether a node would come up again after a reboot. */
 import { AppError, messageOf } from '../base/errors.ts'
 import { nameOf } from '../base/sanitize.ts'
 import { guestScript } from '../cluster/inside/run.ts'

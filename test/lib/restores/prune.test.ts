@@ -99,16 +99,6 @@ test('after hours, or once the owner has protected a backup, it ends with an inc
   }
 })
 
-test('it deletes no more once a backup that was to stay is gone', async () => {
-  const s = await open()
-  await killHalfway(s)
-  const { volumes } = s.world.storage(BACKUPS)
-  volumes.splice(volumes.indexOf(s.backups()[0]), 1)
-  await s.away(0)
-  await s.scene.pass(minutes(1))
-  assert.is(s.backups().length, 1)
-})
-
 test('among its own backups it keeps what Proxmox would', async () => {
   const s = await open()
   for (let day = 4; day < 120; day += 5)

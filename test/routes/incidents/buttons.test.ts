@@ -258,6 +258,15 @@ const groups: Record<string, Case[]> = {
       inVain: 'guest_unit_restart',
     },
   ],
+  'services after an update without a snapshot': [
+    {
+      kind: 'check.down',
+      cause: all(async ({ world }) => {
+        world.storage('nvme1').type = 'lvm'
+      }, cancelledUpdate),
+      runs: { 'roll-back-update': ['guest_restore_over'] },
+    },
+  ],
   nodes: [
     offers('node.down', shutDown, 'wake_node'),
     runs('node.silent', fault('pvestatd-hangs', 'agent'), 'restart-pvestatd', ['service_restart']),

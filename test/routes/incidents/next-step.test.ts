@@ -227,11 +227,8 @@ const cancelUpdate = async (stage: Stage): Promise<number> => {
   return job
 }
 
-test('a cancelled update is blamed for a service that fails soon, and not hours later', async () => {
-  for (const [later, runbook] of [
-    [minutes(1), 'roll-back-update'],
-    [hours(3), 'restore-backup'],
-  ] as const) {
+test('a cancelled update is on probation too, so its rollback is offered also hours later', async () => {
+  for (const later of [minutes(1), hours(3)]) {
     const { stage, alice } = await openDemo()
     const job = await cancelUpdate(stage)
     // Moves the clock on; it skips no test.
@@ -239,7 +236,7 @@ test('a cancelled update is blamed for a service that fails soon, and not hours 
     assert.is(stage.jobs.find(job).left.followUp.tool, 'guest_rollback')
     stage.scenarios.on('service-corrupt', '302')
     await rebootInVain(stage, alice)
-    await until(stage, () => offers(stage, runbook))
+    await until(stage, () => offers(stage, 'roll-back-update'))
     await stage.pass(minutes(1))
     assert.equal(called(stage, 'guest_rollback'), [])
   }
