@@ -118,7 +118,7 @@ const sourceOf = (file: string): string => readFileSync(join(root, file), 'utf8'
 const needsOwnProcess = (file: string): boolean =>
   /process\.(env\.\w+ = |memoryUsage|getActiveResourcesInfo)/.test(sourceOf(file)) ||
   file.startsWith('test/simulate/') ||
-  /from '.*\/(?:simulate\/[\w-]+|job-scene)\.ts'/.test(sourceOf(file))
+  /from '.*\/(?:simulate\/[\w-]+|(?:job|update)-scene)\.ts'/.test(sourceOf(file))
 
 /**
  * Real containers and cables add addresses to this machine. Every Chromium on it then aborts waiting
