@@ -16,6 +16,7 @@ const JOBS = [
   'guest-update',
   'update-rehearsal',
   'node-update',
+  'backup-prune',
 ]
 const DISTURBANCES = [
   'kill',
@@ -51,7 +52,6 @@ seeds('the seeds still reach every kind of job and disturbance', () => {
   const wanted = [
     ...JOBS.map((kind) => `job ${kind}: done`),
     ...DISTURBANCES.map((name) => `step ${name}, inside a job`),
-    'action backup_prune: done',
     'scheduled guest-update: done',
     'late approval: new plan',
     'owner: recreate',

@@ -70,7 +70,7 @@ export const guestUpdateAccept = defineActionTool({
       plan: {
         before: `${label} has been updated.`,
         calls: snapshots.map((name) => `delete the snapshot ${name}`),
-        expected: `${label} stays as it is now, and Jarvis no longer offers a rollback.`,
+        expected: `${label} keeps the update, and Jarvis no longer offers a rollback.`,
         undo: 'none',
         goes: snapshots.map((name) => `The snapshot ${name}`).join('. ') || 'Nothing',
         stays: 'Its data, its backups and your own snapshots',
