@@ -31,7 +31,12 @@ const DELETED_MS = minutes(5)
 /** By then its storage or site is most likely gone. */
 const GIVE_UP_MS = days(30)
 
-export const createLeftovers = (services: JobServices, options: LeftoverOptions): Leftovers => {
+/** `isNeeded`: its backup is still the way back of something. */
+export const createLeftovers = (
+  services: JobServices,
+  options: LeftoverOptions,
+  isNeeded: (due: Protection) => boolean,
+): Leftovers => {
   const { copies, protections, clock } = services
   const { jobs, stop, auditLog, log } = options
   const reasons = new Map<string, string>()
@@ -74,7 +79,7 @@ export const createLeftovers = (services: JobServices, options: LeftoverOptions)
 
   const removeAll = async (): Promise<void> => {
     for (const copy of copies.open()) await deleteCopy(copy)
-    for (const due of protections.due(clock.now())) await liftProtection(due)
+    for (const due of protections.due(clock.now())) if (!isNeeded(due)) await liftProtection(due)
   }
 
   const isStuck = ({ job: id, marker }: Copy): boolean => {

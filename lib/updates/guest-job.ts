@@ -160,10 +160,11 @@ const stepsOf = (
       return 'left out'
     }
     const { restarted, failure, needsReboot } = await restartOldCode(site(), step, ref)
-    // The check decides on a service that is merely slow, or that lacks something else.
+    // The check decides on a service that is merely slow, is started again, or lacks something else.
     const kind = failure && (await kindOfFaults(site(), step, ref, notes(step).health!))
-    if (kind !== 'starting' && kind !== 'elsewhere') record.set(step, 'broken', failure)
-    record.set(step, 'needsReboot', needsReboot)
+    if (kind === 'final') record.set(step, 'broken', failure)
+    const hasOldCode = failure && !kind ? 'not all of its services were restarted' : undefined
+    record.set(step, 'needsReboot', needsReboot ?? hasOldCode)
     return failure ?? count(restarted.length, 'service')
   }
 

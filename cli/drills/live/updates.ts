@@ -1,4 +1,6 @@
 /** Updates of a container from a repository inside it, whose one package breaks a service. */
+import { minutes } from '../../../lib/base/clock.ts'
+import { paths } from '../../../lib/base/urls.ts'
 import { container } from './guest-faults.ts'
 import { demandEnd, killOften, killWhen, leavingNothing, startJob, watchTasks } from './jobs.ts'
 import { findAlarm } from './judge.ts'
@@ -97,7 +99,33 @@ export const rollBackToSnapshot = async (t: Trial, killsJarvis: boolean): Promis
   t.demand((await t.sh(checksum)) === before, 'the file differs from that before the update')
 }
 
-const withSnapshot = (name: string, { killsJarvis = false } = {}): LiveDrill => ({
+/** systemd restarts it at once, so it is active at nearly every look. */
+const rollBackLoop = async (t: Trial): Promise<void> => {
+  const loop = `sed -i "s/1d/7\\nRestart=always/" /etc/systemd/system/drill-app.service; systemctl daemon-reload; systemctl restart drill-app`
+  await publishPackage(t, UNIT, loop)
+  await runJob(t, 'guest_update', /rolled back.*drill-app.service keeps restarting.*works again/)
+  await demandVersion(t, 1)
+}
+
+const rollBackLater = async (t: Trial): Promise<void> => {
+  await publishPackage(t, UNIT, 'sed -i s/1d/wrong/ /etc/systemd/system/drill-app.service')
+  await demandEnd(t, await startJob(t, 'guest_update', { vmids: [t.vmid] }), /on probation/)
+  await t.cause(inside(t, 'systemctl daemon-reload; systemctl restart drill-app'))
+  const { id, evidence } = await t.noticed('guest.unit-failed', { withinMs: minutes(12) })
+  t.demand(JSON.stringify(evidence).includes(`got ${PACKAGE}`), 'the update is not named')
+  const button = paths.incidentRepair(id, 'roll-back-update')
+  await t.until('the rollback is offered', async () =>
+    (await t.child.html(paths.incident(id))).includes(button),
+  )
+  await t.child.json(button, {})
+  const approval = await t.until('it asks for an approval', () => t.seen.approvals[0])
+  await t.child.approve(approval.id, String(t.vmid))
+  await t.resolved(minutes(8))
+  await demandVersion(t, 1)
+  await demandEnd(t, await startJob(t, 'guest_update_accept', { vmid: t.vmid }), /./)
+}
+
+const withSnapshot = (name: string, run: LiveDrill['run']): LiveDrill => ({
   name,
   is: 'fault',
   guest: container('second'),
@@ -105,7 +133,7 @@ const withSnapshot = (name: string, { killsJarvis = false } = {}): LiveDrill => 
   whyNot: ({ canSnapshot }) => !canSnapshot && 'needs a storage with snapshots',
   async run(t) {
     await t.up()
-    await leavingNothing(t, () => rollBackToSnapshot(t, killsJarvis))
+    await leavingNothing(t, () => run(t))
   },
 })
 
@@ -126,6 +154,8 @@ export const updateDrills: LiveDrill[] = [
     await runJob(t, 'guest_update', /rolled back.*nginx.service has failed.*works again/)
     await demandVersion(t, 1)
   }),
-  withSnapshot('update-back-to-snapshot'),
-  withSnapshot('jarvis-killed-in-update', { killsJarvis: true }),
+  withSnapshot('update-back-to-snapshot', (t) => rollBackToSnapshot(t, false)),
+  withSnapshot('jarvis-killed-in-update', (t) => rollBackToSnapshot(t, true)),
+  withSnapshot('update-restart-loop', rollBackLoop),
+  withSnapshot('update-fails-later', rollBackLater),
 ]

@@ -119,7 +119,12 @@ export const watchProbations = (
     const overMs = clock.now() - endOf(probation)
     const isUndone = isRolledBack && !probation.isHeld && !awaited
     if (ending !== 'passed' && !isUndone && !probation.isOver && overMs < FORGOTTEN_MS) return
-    if (snapshot) probations.change(run, { isOver: true, isHeld: false, awaited: undefined })
+    // Without it, its restore would count as the rollback of the older update.
+    const explainsRestore = probations
+      .of(id, guest.vmid)
+      .some((one) => one.job < probation.job && one.backup && isOpen(one))
+    if (snapshot || explainsRestore)
+      probations.change(run, { isOver: true, isHeld: false, awaited: undefined })
     else forget(run)
   }
 

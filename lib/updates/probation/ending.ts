@@ -5,9 +5,9 @@ import type { UpdateServices } from '../services.ts'
 import { endOf, type Probation } from './store.ts'
 
 /** A check that has not run since the start of Jarvis proves nothing, and neither do paused ones. */
-export const isSeenToWork = (site: JobSite, { vmid, worked }: Probation): boolean => {
+export const isSeenToWork = (site: JobSite, { vmid, worked, isHeld }: Probation): boolean => {
   const checks = site.allChecks().filter(({ check }) => worked.checks.includes(check.name))
-  if (checks.length === 0 && worked.checks.length > 0) return false
+  if (checks.length < worked.checks.length && (isHeld || checks.length === 0)) return false
   const isPassing = checks.every(({ last, isFlapping }) => last?.code === 'ok' && !isFlapping)
   return isPassing && site.cluster.guest(vmid)?.condition === 'running'
 }

@@ -83,12 +83,12 @@ test('one that is killed halfway goes on, and its action tells of all deletions'
   assert.match(text, '2 backups of 302 wiki deleted, 1 left on cluster-backup.')
 })
 
-test('after hours, or once the owner has protected a backup, it ends with an incident', async () => {
-  for (const isProtected of [false, true]) {
+test('after hours, or once the owner has protected or replaced a backup, it ends with an incident', async () => {
+  for (const change of [undefined, { protected: true }, { size: 12345 }]) {
     const s = await open()
     await killHalfway(s)
-    s.backups().at(-1).protected = isProtected
-    await s.away(isProtected ? 0 : hours(3))
+    Object.assign(s.backups().at(-1), change)
+    await s.away(change ? 0 : hours(3))
     await s.scene.pass(minutes(1))
     const { jobs, incidents } = s.scene.jarvis
     const [job] = jobs.needingAttention()

@@ -130,4 +130,12 @@ test('restore tests report a missed window and a pause once, and a stored plan g
   assert.is(verdictOf('backup_test_due', { overrides }), 'ask')
 })
 
+test('a run that a wrong clock has dated far ahead stops no schedule', () => {
+  const now = Date.UTC(2026, 5, 10, 3, 30)
+  const dueAfter = (from) =>
+    windowWithoutRun({ day: 'daily', hour: 3, hours: 2, approvedAt: 0 }, { from }, 'UTC', now)
+  assert.not.ok(dueAfter(now))
+  assert.is(dueAfter(Date.UTC(2036, 0)).isMissed, false)
+})
+
 test.run()

@@ -4,7 +4,7 @@ import { setAilment } from '../../../lab/world/ailments.ts'
 import { kernelOf } from '../../../lab/world/kernels.ts'
 import { publishPackage } from '../../../lab/world/packages.ts'
 import { days, hours } from '../../../lib/base/clock.ts'
-import { parseSurvey, withLastRefresh } from '../../../lib/updates/leftovers.ts'
+import { isUpToDate, parseSurvey, withLastRefresh } from '../../../lib/updates/leftovers.ts'
 import { judgeBoot } from '../../../lib/updates/node-boot.ts'
 import { selectionOf } from '../../../lib/updates/schedule/selection.ts'
 import { jobSuite } from '../../support/job-scene.ts'
@@ -114,6 +114,11 @@ test('a node that breaks after the approval is not rebooted', async () => {
   node.brokenModule = 'i915-sriov'
   assert.match((await s.ended(id)).text, /pve might not boot.*still needs its reboot/)
   assert.is(kernelOf(node).running, '6.17.4-1-pve')
+})
+
+test('a guest with a broken repository is not up to date', () => {
+  assert.ok(isUpToDate({ kept: [], broken: [] }))
+  assert.not.ok(isUpToDate({ kept: [], broken: [{}] }))
 })
 
 test.run()

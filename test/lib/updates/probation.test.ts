@@ -5,7 +5,8 @@ import { insideOf } from '../../../lab/world/insides.ts'
 import { zfsOf } from '../../../lab/world/zfs.ts'
 import { days, hours, minutes } from '../../../lib/base/clock.ts'
 import { withRecentUpdate } from '../../../lib/problems/recent-updates.ts'
-import { fullStorageOf } from '../../../lib/updates/probation/ending.ts'
+import { fullStorageOf, isSeenToWork } from '../../../lib/updates/probation/ending.ts'
+import { holderOf } from '../../../lib/updates/probation/store.ts'
 import { updatesIn } from '../../../routes/updates/waiting.ts'
 import { updateSuite } from '../../support/update-scene.ts'
 
@@ -162,9 +163,39 @@ test('a guest without snapshots keeps its backup protected, and goes back to tha
   t.publish('2+late10', 303)
   await t.ended(await t.runUntil('Install', 'guest_update', { vmids: [303] }))
   await t.until(() => t.problem('check.down'))
+  await t.scene.pass(minutes(2))
+  await later(t, days(2))
   assert.ok(t.backups(303).some((one) => one.protected))
   await pressRollBack(t)
   assert.is(t.version(303), '1.0')
+  await t.until(() => t.backups(303).every((one) => !one.protected || !/update/.test(one.notes)))
+})
+
+test('the rollback of a second update does not count as that of the first', async () => {
+  const t = await open('folder')
+  await t.addCheck('photos', 303)
+  t.publish('2', 303)
+  await t.ended(await t.runUntil('Install', 'guest_update', { vmids: [303] }))
+  t.breakUpdate(303)
+  await t.ended(await t.runUntil('Roll back', 'guest_update', { vmids: [303] }))
+  await t.update('2')
+  await t.update('3')
+  await t.asRoot('POST', `/nodes/pve/lxc/302/snapshot/${t.snapshots()[1]}/rollback`)
+  await t.scene.pass(minutes(25))
+  const { probations } = t.scene.jarvis
+  for (const vmid of [302, 303]) assert.not.ok(probations.of(undefined, vmid).at(-1).isRolledBack)
+  const isHeld = (to) => holderOf(probations, { name: 'app', to }) !== undefined
+  assert.equal(['2', '3', '4'].map(isHeld), [false, true, false])
+})
+
+test('after a failure, a check that passes does not speak for a paused one', () => {
+  const site = {
+    allChecks: () => [{ check: { name: 'port' }, last: { code: 'ok' } }],
+    cluster: { guest: () => ({ condition: 'running' }) },
+  }
+  const worked = { checks: ['port', 'page'] }
+  assert.ok(isSeenToWork(site, { worked }))
+  assert.not.ok(isSeenToWork(site, { worked, isHeld: true }))
 })
 
 test('a held snapshot goes when it is released, but not during STOP', async () => {

@@ -205,4 +205,21 @@ test('the schedule skips a muted guest and one whose check flaps', async () => {
   assert.equal([t.version(), t.version(303)], ['1.0', '1.0'])
 })
 
+test('a mount that was lost before, or a dependant that flaps, excuses and blames nothing', async () => {
+  const t = await open()
+  await t.addCheck('shop', 303, { dependsOn: 'wiki' })
+  const shop = () => t.scene.jarvis.checks.list().find(({ check }) => check.name === 'shop')
+  const block = (firewall) => Object.assign(insideOf(t.world.guest(303)), { firewall })
+  while (!shop().isFlapping) {
+    block('outside')
+    await t.until(() => shop().status === 'down')
+    block(undefined)
+    await t.until(() => shop().status === 'up')
+  }
+  assert.is((await t.update('2', {}, () => block('outside'))).state, 'done')
+  insideOf(t.world.guest(302)).unmounted.add('/srv/data')
+  const job = await t.update('3', {}, () => Object.assign(t.unit(), { state: 'failed' }))
+  assert.match(job.text, 'is rolled back')
+})
+
 test.run()
