@@ -2,6 +2,7 @@
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
+import { faultsInside } from '../../../lib/updates/verdict/faults.ts'
 import { updateSuite } from '../../support/update-scene.ts'
 
 const { test, open } = updateSuite('the verdict on an update')
@@ -205,7 +206,7 @@ test('the schedule skips a muted guest and one whose check flaps', async () => {
   assert.equal([t.version(), t.version(303)], ['1.0', '1.0'])
 })
 
-test('a mount that was lost before, or a dependant that flaps, excuses and blames nothing', async () => {
+test('a dependant that flaps takes no part', async () => {
   const t = await open()
   await t.addCheck('shop', 303, { dependsOn: 'wiki' })
   const shop = () => t.scene.jarvis.checks.list().find(({ check }) => check.name === 'shop')
@@ -217,9 +218,13 @@ test('a mount that was lost before, or a dependant that flaps, excuses and blame
     await t.until(() => shop().status === 'up')
   }
   assert.is((await t.update('2', {}, () => block('outside'))).state, 'done')
-  insideOf(t.world.guest(302)).unmounted.add('/srv/data')
-  const job = await t.update('3', {}, () => Object.assign(t.unit(), { state: 'failed' }))
-  assert.match(job.text, 'is rolled back')
+})
+
+test('a mount that was lost before the update excuses nothing', () => {
+  const before = { units: [], containers: [], ports: [], badMounts: ['/old'] }
+  assert.equal(faultsInside({ silentShares: ['/old', '/new'] }, before, []), [
+    { kind: 'elsewhere', text: 'the mount /new has failed' },
+  ])
 })
 
 test.run()
