@@ -150,6 +150,7 @@ export const paths = {
     action: 'dismiss' | 'note' | 'keep' | 'hold' | 'off' | 'removed' | 'repair' | 'check',
   ) => `/incidents/${id}/${action}`,
   incidentRepair: (id: Id, runbook: string) => asked(`/incidents/${id}/repair`, { runbook }),
+  incidentCommand: (id: Id) => `/incidents/${id}/command`,
   incidentFix: (id: Id) => `/incidents/${id}/fix`,
   deleteKeptNote: (id: Id) => `/incidents/notes/${id}/delete`,
   services: (query?: Query) => asked('/services', query),

@@ -14,6 +14,7 @@ import type { Db } from '../db/db.ts'
 import type { Diagnosis } from '../diagnosis/types.ts'
 import type { Events } from '../events/types.ts'
 import { diagnosisOf } from '../problems/evidence.ts'
+import { type Disk, disksIn } from '../problems/full-disks.ts'
 import type { RecentUpdate } from '../problems/history.ts'
 import { lookForProblems, type NextStep, type Problem } from '../problems/problems.ts'
 import type { FailedJob, OwnFailure, Scene } from '../problems/types.ts'
@@ -67,6 +68,8 @@ export type Incidents = {
   reviewStep(id: number): NextStep | undefined
   /** Why a check is down, also while a job keeps that from being a problem. */
   diagnose(site: SiteId, check: string): Diagnosis | undefined
+  /** The disk that an incident reports as full; undefined without a current reading. */
+  diskOf(incident: Incident): Disk | undefined
   /** The updates that may have caused a problem, also one that is muted, dismissed or not yet reported. */
   suspectUpdates(): RecentUpdate[]
   /** Looks again now, for example after an action. */
@@ -187,8 +190,10 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const checkSite = (watch: Watch): void => {
     try {
       watch.pools.learn(watch.snapshot().nodes, watch.probes)
+      watch.ownDisks.learn(watch.snapshot())
+      watch.recordDisks?.(() => disksIn(sceneOf(watch)))
     } catch (error) {
-      log.error('incidents: pools could not be stored', { why: messageOf(error) })
+      log.error('incidents: pools and disks could not be stored', { why: messageOf(error) })
     }
     const look = lookForProblems(sceneOf(watch))
     const why = look.broken.map((b) => `${b.kind}: ${b.why}`).join('; ')
@@ -325,6 +330,12 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       const state = scene?.checks?.find(({ check }) => check.name === name)
       return scene && state && diagnosisOf(state, scene)
     },
+    diskOf({ object, problem }) {
+      const watch = watchOf(object)
+      if (!watch) return undefined
+      const disk = disksIn(sceneOf(watch)).find((one) => idIn(watch, one.problem) === problem)
+      return disk && { ...disk, subject: keyIn(watch.id, disk.subject) }
+    },
     suspectUpdates: () =>
       watches.flatMap(({ tracked }) =>
         [...tracked.values()].flatMap(({ problem, phase }) =>
@@ -363,6 +374,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       if (!incident || !watch || !mayBeRemoved(incident)) return false
       const { object, detail = '' } = identityOf({ ...incident, id: incident.problem })
       if (incident.kind === 'pool.missing') watch.pools.forget(parseKey(object).ref, detail)
+      if (incident.kind === 'storage.disk-lost') watch.ownDisks.forget(parseKey(object).ref)
       const gone = [...active().values()].filter((one) => goesWith(one, incident))
       // Nothing has recovered, so nobody is told that it is resolved.
       recorder.endAll((one) => gone.includes(one), `${by} said that it was removed on purpose`)

@@ -4,7 +4,8 @@ import { detailOf } from '../problems/problems.ts'
 import type { Incident } from './store.ts'
 
 export const mayBeRemoved = ({ kind, phase, endedAt }: Incident): boolean =>
-  endedAt === undefined && (phase === 'uncertain' || kind === 'pool.missing')
+  endedAt === undefined &&
+  (phase === 'uncertain' || kind === 'pool.missing' || kind === 'storage.disk-lost')
 
 /** `tank` of `tank/sda`. */
 const poolOf = ({ problem, kind, object }: Incident): string | undefined =>

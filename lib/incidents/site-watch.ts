@@ -1,10 +1,13 @@
 /** One site as incidents watch it: what its rules read, and the problems that they have found. */
+
 import { seconds } from '../base/clock.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import { keyIn, type SiteId, splitKey } from '../base/sites.ts'
+import type { History } from '../cluster/history/history.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import { createKnownPools, type KnownPools } from '../cluster/state/known-pools.ts'
+import { createOwnDisks, type OwnDisks } from '../cluster/state/own-disks.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import { detailOf, type Problem } from '../problems/problems.ts'
@@ -33,12 +36,14 @@ export type WatchedSite = {
   recentUpdates?(): Scene['recentUpdates']
   isWorkedOn?: Scene['isWorkedOn']
   isCopy?: Scene['isCopy']
+  recordDisks?: History['recordDisks']
   /** Reads the quick probes of a node again with the next poll. */
   probeAgain?(node: string): void
 }
 
 export type Watch = WatchedSite & {
   pools: KnownPools
+  ownDisks: OwnDisks
   /** By the ids of its problems, which have refs. */
   tracked: Map<string, Tracked>
   /** Why rules have thrown. */
@@ -49,6 +54,7 @@ export type Watch = WatchedSite & {
 export const createWatch = (db: Db, site: WatchedSite): Watch => ({
   ...site,
   pools: createKnownPools(db, site.id),
+  ownDisks: createOwnDisks(db, site.id),
   tracked: new Map(),
   broken: '',
   rechecked: new Set(),
@@ -67,6 +73,7 @@ export const readingsOf = (watch: Watch): Omit<Scene, 'now' | 'thresholds' | 'ow
   storagesOf: watch.storagesOf,
   hardwareOf: watch.hardwareOf,
   hasNesting: watch.hasNesting,
+  hadOwnDisk: watch.ownDisks.has,
   poolsOf: watch.pools.on,
   checks: watch.checks?.(),
   restoreTests: watch.restoreTests?.(),

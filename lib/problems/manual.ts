@@ -43,7 +43,10 @@ export type Tab = keyof typeof tabs
 export type Manual = {
   /** Why only a person can fix it, as a sentence. Shown when no runbook applies. */
   why?: string | undefined
-  /** What each does, and its line for a root shell. Build it with `sh`; a word in capitals is to fill in. */
+  /**
+   * What each does, and its line for a root shell. Build it with `sh`; a word in capitals is to fill in.
+   * routes/incidents/command-calls.ts decides which of them are buttons.
+   */
   commands: readonly (readonly [does: string, command: string])[]
   /** Where they run. Default: the node of the object. */
   on?: string | undefined

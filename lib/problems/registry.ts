@@ -1,4 +1,5 @@
 /** All subjects, and what follows from their definitions. */
+
 import type { OwnProbe } from '../cluster/probes/command.ts'
 import { sharedCommands } from '../cluster/probes/topics.ts'
 import type { Definition } from './define.ts'
@@ -29,6 +30,7 @@ import { restoreTestProblems } from './subjects/restore-tests.ts'
 import { securityProblems } from './subjects/security.ts'
 import { serviceProblems } from './subjects/services.ts'
 import { stalledBackupProblems } from './subjects/stalled-backups.ts'
+import { storageDiskProblems } from './subjects/storage-disks.ts'
 import { storageProblems } from './subjects/storages.ts'
 import { taskProblems } from './subjects/tasks.ts'
 import { updateProblems } from './subjects/updates.ts'
@@ -47,6 +49,7 @@ export const subjects = [
   poolProblems,
   diskProblems,
   diskCounterProblems,
+  storageDiskProblems,
   storageProblems,
   mountProblems,
   bridgeProblems,

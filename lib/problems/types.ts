@@ -158,6 +158,8 @@ export type Scene<Own extends string = never> = {
   hardwareOf?: Inventory['of'] | undefined
   /** The names of the ZFS pools that a node has or had. */
   poolsOf?: ((node: string) => readonly string[]) | undefined
+  /** Whether a directory storage, by its id, was seen on another disk than the root disk. */
+  hadOwnDisk?: ((storage: string) => boolean) | undefined
   /** Whether a container has the feature `nesting`. */
   hasNesting?: ((vmid: Vmid) => boolean) | undefined
   /** The result that counts for each guest. */

@@ -71,6 +71,7 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
   })
   onStop(() => reports.close())
   const { probes, probeAgain } = cluster
+  const { recordDisks } = cluster.history
   const reads = {
     reportOf: reports.of,
     inside: site.insides?.of,
@@ -84,7 +85,7 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
     hardwareOf: inventory.of,
     hasNesting: (vmid: number) => inventory.of(vmid)?.hasNesting === true,
   }
-  return { id, snapshot: shared.snapshot, probes, probeAgain, ends, boots, ...reads }
+  return { id, snapshot: shared.snapshot, probes, probeAgain, recordDisks, ends, boots, ...reads }
 }
 
 /** Looks for problems after every poll, and as soon as a read has explained one. */

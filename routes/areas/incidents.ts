@@ -7,6 +7,7 @@ import * as investigations from '../incidents/investigations.ts'
 import * as objects from '../incidents/objects.ts'
 import { persistFix } from '../incidents/persist-fix.ts'
 import { repair } from '../incidents/repair.ts'
+import { runCommand } from '../incidents/run-command.ts'
 import * as drills from '../runbooks/drills.ts'
 import * as runbooks from '../runbooks/runbooks.ts'
 
@@ -29,6 +30,7 @@ export const routes = (): Route[] => [
   checkAgain,
   changes.revert,
   persistFix,
+  runCommand,
   closerLook.showLog,
   closerLook.showPrune,
   investigations.start,

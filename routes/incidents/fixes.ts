@@ -1,14 +1,17 @@
 /** What pages offer against an incident: its runbook, and the commands for a person. */
+import { createHash } from 'node:crypto'
 import { siteOfKey } from '../../lib/base/sites.ts'
 import { asItsSiteSees } from '../../lib/incidents/in-site.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { list } from '../../lib/problems/fact-rules.ts'
 import { onlineNode, placeInProxmox, targetOf } from '../../lib/problems/manual.ts'
 import { kindInfo } from '../../lib/problems/registry.ts'
-import type { ManualFix } from '../../views/incidents/manual-fix.ts'
+import { stepIn } from '../../lib/runbooks/step-in-site.ts'
+import type { ManualCommand, ManualFix } from '../../views/incidents/manual-fix.ts'
 import type { RepairOffers } from '../../views/incidents/remedy.ts'
 import { webInterfaceAt } from '../../views/panels/nodes.ts'
 import type { AppContext } from '../context.ts'
+import { callFor } from './command-calls.ts'
 
 export const repairOffers =
   ({ incidents }: Pick<AppContext, 'incidents'>): RepairOffers =>
@@ -16,8 +19,9 @@ export const repairOffers =
     incidents.problemsOf(object).find((p) => p.incident === incident)?.step?.button
 
 export const manualFix = (
-  { incidents, runbooks, sites }: Pick<AppContext, 'incidents' | 'runbooks' | 'sites'>,
+  { incidents, runbooks, sites, safety }: AppContext,
   { id, object }: Incident,
+  withButtons: boolean,
 ): ManualFix | undefined => {
   const problem = incidents.problemsOf(object).find((p) => p.incident === id)
   const snapshot = (sites.find(siteOfKey(object)) ?? sites.all[0])?.cluster.snapshot()
@@ -28,10 +32,21 @@ export const manualFix = (
   const entry = snapshot.cluster.entry ?? onlineNode(snapshot)
   const address = webInterfaceAt(snapshot.nodes.find(({ name }) => name === entry)?.address)
   const place = tab && placeInProxmox(tab, target)
+  const callOf = (command: string): ManualCommand['call'] => {
+    const host = on ?? (list(target.problem.nodes ?? []) || target.node)
+    const found = withButtons ? callFor(command, host, target, safety.shell) : undefined
+    // What Jarvis cannot see now may have been fixed or replaced meanwhile.
+    if (!found || (problem.isUncertain && !found.isReading)) return undefined
+    const { tool, args } = stepIn(siteOfKey(object), found)
+    const key = createHash('sha256')
+      .update(JSON.stringify([tool, args]))
+      .digest('base64url')
+    return { tool, args, key }
+  }
   return {
     why: runbooks.planFor(problem) ? undefined : why,
     on: on ?? (list(problem.nodes ?? []) || target.node),
-    commands: commands.map(([does, command]) => ({ does, command })),
+    commands: commands.map(([does, command]) => ({ does, command, call: callOf(command) })),
     proxmox: place && address ? { title: place.title, url: address + place.hash } : undefined,
   }
 }

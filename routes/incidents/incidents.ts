@@ -24,14 +24,14 @@ import {
 import type { AppContext } from '../context.ts'
 import { text, wholeIn } from '../http/fields.ts'
 import { idFrom, isPerson, siteIn } from '../http/request.ts'
-import type { Ctx } from '../http/respond.ts'
+import { type Ctx, formOf } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { runbookRow } from '../runbooks/runbooks.ts'
 import { awaitedApproval } from './awaited-approval.ts'
 import { changesBefore } from './changes.ts'
 import { closerLookAt } from './closer-look.ts'
 import { manualFix, repairOffers } from './fixes.ts'
-import { readingsFor } from './readings.ts'
+import { loadDiskHistory, readingsFor } from './readings.ts'
 import * as schemas from './schemas.ts'
 
 export const list = route(
@@ -89,7 +89,8 @@ export const show = route(
     response: schemas.incidentDetail,
     types: pageTypes,
   },
-  ({ c, params, send }, app) => {
+  async ({ c, params, send }, app) => {
+    if (formOf(c) === 'html') await loadDiskHistory(app, find(app, params.id))
     const page = pageOf(c, app, find(app, params.id))
     return send({
       html: () => incidentPage(page),
@@ -122,7 +123,7 @@ export const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPag
     investigation: isPerson(c) ? app.investigations.of(incident.id) : undefined,
     approval: awaitedApproval(c, app, incident.id),
     closerLook: mayAct(c) ? closerLookAt(app, incident) : undefined,
-    manual: manualFix(app, incident),
+    manual: manualFix(app, incident, mayAct(c) && isPerson(c)),
     step: problem?.step,
     cause: problem?.diagnoses?.[0]?.cause,
     isTemporary: kindInfo(incident.kind).persist !== undefined,

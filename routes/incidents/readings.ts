@@ -1,7 +1,11 @@
-import { parseKey } from '../../lib/base/keys.ts'
+import { isKeyOf, parseKey } from '../../lib/base/keys.ts'
 import { guestByRef } from '../../lib/base/site-rows.ts'
+import { QUARTER } from '../../lib/cluster/history/blocks.ts'
+import { ownerOfRootDisk } from '../../lib/cluster/history/disks.ts'
+import { outlookOf } from '../../lib/cluster/history/forecast.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
+import { type Disk, FULL_KINDS } from '../../lib/problems/full-disks.ts'
 import { type RangeName, ranges } from '../../views/cluster/time-range.ts'
 import type { Readings } from '../../views/incidents/curves.ts'
 import { pastOf } from '../cluster/graph-data.ts'
@@ -17,11 +21,40 @@ const RANGES: Partial<Record<string, RangeName[]>> = {
   storage: ['month'],
 }
 
+const diskOf = ({ incidents }: AppContext, incident: Incident): Disk | undefined =>
+  FULL_KINDS.includes(incident.kind) ? incidents.diskOf(incident) : undefined
+
+/** Reads the past of a full root disk from Proxmox, where Jarvis has gaps. Waits at most 2 s. */
+export const loadDiskHistory = async (app: AppContext, incident: Incident): Promise<void> => {
+  const subject = diskOf(app, incident)?.subject
+  if (subject && ownerOfRootDisk(subject))
+    await app.cluster.history.load(subject, app.clock.now() - ranges.month.ms)
+}
+
+const diskReadings = (app: AppContext, incident: Incident, disk: Disk): Readings | undefined => {
+  const { subject, use, title, isShare } = disk
+  const now = app.clock.now()
+  const isOpen = incident.endedAt === undefined
+  const age = now - incident.seenSince
+  if (!isOpen && age > ranges.month.ms) return undefined
+  const week = { from: now - ranges.week.ms, to: now, step: QUARTER }
+  const outlook = outlookOf(app.cluster.history.series(subject, 'used', week), use, now)
+  const span = Math.max(age, outlook.growth?.within ?? 0)
+  const range = (['hour', 'day', 'week'] as const).find((name) => span < ranges[name].ms) ?? 'month'
+  return {
+    past: pastOf(app, { subject, range, own: ['used'], isNow: true }),
+    capacity: use.total,
+    disk: { title, isShare, outlook: isOpen ? outlook : undefined },
+  }
+}
+
 /** What Jarvis keeps of the object from before the incident until now; undefined if that is over a month. */
-export const readingsFor = (
-  app: AppContext,
-  { object, seenSince }: Incident,
-): Readings | undefined => {
+export const readingsFor = (app: AppContext, incident: Incident): Readings | undefined => {
+  const { kind, object, seenSince } = incident
+  const disk = diskOf(app, incident)
+  if (disk) return diskReadings(app, incident, disk)
+  // Memory and CPU say nothing about a full disk.
+  if (FULL_KINDS.includes(kind) && !isKeyOf('storage', object)) return undefined
   const age = app.clock.now() - seenSince
   const range = RANGES[parseKey(object).kind]?.find((name) => age < ranges[name].ms * (1 - LEAD))
   if (!range) return undefined

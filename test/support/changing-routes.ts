@@ -54,6 +54,7 @@ export const changes: Record<string, Change> = {
   '/power/wake/:node': { path: '/power/wake/agent' },
   '/api/tools/execute': { json: { tool: 'guest_shutdown', args: { vmid: 303 } } },
   '/incidents/:id/repair': { needs: 'a problem with a runbook' },
+  '/incidents/:id/command': { json: { key: 'none' }, needs: 'a problem with a command' },
   '/incidents/:id/fix': { json: { state: 'permanent' }, needs: 'a fix that ends with a reboot' },
   '/incidents/:id/investigation': {},
   '/incidents/:id/investigation/plan': { json: { job: 1 }, needs: 'the plan of a model' },

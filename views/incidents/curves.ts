@@ -1,11 +1,20 @@
 /** The readings of an object as evidence of its incident. */
 
+import { days, hours } from '../../lib/base/clock.ts'
+import { bytes, count, percent } from '../../lib/base/format.ts'
+import type { Outlook } from '../../lib/cluster/history/forecast.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import type { ProblemKind } from '../../lib/problems/registry.ts'
 import { type Curve, graphAssets, type Mark, type Past } from '../cluster/graphs.ts'
+import { shown } from '../components/safe-text.ts'
 
-/** `capacity`: bytes of memory of a guest or node, or of space of a storage. */
-export type Readings = { past: Past; capacity: number | undefined }
+/** `capacity`: bytes of memory of a guest or node, or the size of a disk. */
+export type Readings = {
+  past: Past
+  capacity: number | undefined
+  /** The one that is full. `isShare`: its readings are fractions. A resolved incident has no outlook. */
+  disk?: { title: string; isShare: boolean | undefined; outlook: Outlook | undefined }
+}
 
 export const incidentAssets = [...graphAssets, 'incident-pages.css'] as const
 
@@ -23,6 +32,12 @@ const SHOWN_BY: Partial<Record<ProblemKind, CurveId>> = {
   'node.cpu': 'cpu',
   'node.lost': 'cpu',
   'node.hot': 'temperature',
+  'guest.disk': 'used',
+  'guest.filesystem': 'used',
+  'node.disk': 'used',
+  'pool.full': 'used',
+  'pool.space': 'used',
+  'pbs.datastore-full': 'used',
   'storage.full': 'used',
   'storage.filling': 'used',
 }
@@ -30,20 +45,20 @@ const SHOWN_BY: Partial<Record<ProblemKind, CurveId>> = {
 export const isShownByCurve = ({ kind }: Incident): boolean => kind in SHOWN_BY
 
 /** The curves that have readings; the one that shows the problem comes first. */
-export const curvesFor = ({ kind }: Incident, { past, capacity }: Readings): Curve[] => {
+export const curvesFor = ({ kind }: Incident, { past, capacity, disk }: Readings): Curve[] => {
   const curve = (id: CurveId, title: string, unit: Curve['kind'], words: string): Curve => ({
     id,
     title,
     kind: unit,
     series: [{ key: id, words }],
-    ...(unit === 'bytes' && { top: capacity, limit: capacity }),
+    ...((unit === 'bytes' || id === 'used') && { top: capacity, limit: capacity }),
   })
   const rank = ({ id }: Curve) => Number(id !== SHOWN_BY[kind])
   return [
     curve('memory', 'Memory', 'bytes', 'of memory'),
     curve('cpu', 'CPU', 'percent', 'CPU'),
     curve('temperature', 'Temperature', 'number', '°C'),
-    curve('used', 'Used', 'bytes', 'used'),
+    curve('used', shown(disk?.title ?? 'Used'), disk?.isShare ? 'percent' : 'bytes', 'used'),
   ]
     .filter(({ series }) => past.series[series[0]!.key]?.some((value) => value !== null))
     .sort((a, b) => rank(a) - rank(b))
@@ -54,3 +69,32 @@ export const marksFor = ({ seenSince }: Incident, log: readonly LogEntry[]): Mar
   { at: seenSince, text: 'detected' },
   ...log.filter(({ what }) => what === 'returned').map(({ at }) => ({ at, text: 'reopened' })),
 ]
+
+const growthText = ({ growth }: Outlook, capacity: number, isShare = false): string => {
+  if (!growth) return 'Not known yet'
+  const { by, within } = growth
+  const time =
+    within < days(2)
+      ? count(Math.round(within / hours(1)), 'hour')
+      : count(Math.round(within / days(1)), 'day')
+  const size = Math.abs(by)
+  if (size < capacity * (isShare ? 0.005 : 0.0001)) return `Hardly any in ${time}`
+  return `${isShare ? percent(size) : bytes(size)} ${by > 0 ? 'more' : 'less'} than ${time} ago`
+}
+
+const forecastText = ({ full }: Outlook): string => {
+  if (full === 'now') return 'It is full now'
+  if (full === 'too few readings') return 'Not known yet: it takes 6 hours of readings'
+  if (full === 'no trend') return 'Not known: it grows too little or too unevenly'
+  return full < 1 ? 'Full within a day' : `Full in about ${count(full, 'day')}`
+}
+
+/** How much a full disk has grown, and when it will have no room left. */
+export const outlookRows = (readings: Readings | undefined): [label: string, value: string][] => {
+  if (!readings?.disk?.outlook) return []
+  const { outlook, isShare } = readings.disk
+  return [
+    ['Growth', growthText(outlook, readings.capacity ?? 0, isShare)],
+    ['Forecast', forecastText(outlook)],
+  ]
+}

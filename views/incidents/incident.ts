@@ -24,7 +24,7 @@ import { updating } from '../live/updating.ts'
 import { CLEARING, incidentJson, isClearing, signOf, stateOf } from '../panels/incidents.ts'
 import { type ChangeList, changeLines, changesJson, changesPanel } from './changes.ts'
 import { type CloserLook, closerLookPanel } from './closer-look.ts'
-import { curvesFor, incidentAssets, marksFor, type Readings } from './curves.ts'
+import { curvesFor, incidentAssets, marksFor, outlookRows, type Readings } from './curves.ts'
 import { diagnosisBlock } from './diagnosis.ts'
 import { keptNotesPanel } from './kept-notes.ts'
 import { fixJson, fixLines, type ManualFix, manualPanel, persistPanel } from './manual-fix.ts'
@@ -115,11 +115,12 @@ const lastedWords = ({ incident: { seenSince, endedAt, endedBy }, now }: Inciden
     ? `for ${duration((now - seenSince) / 1000)}`
     : `${isMerged(endedBy) ? 'merged' : 'resolved'} after ${duration((endedAt - seenSince) / 1000)}`
 
-const evidencePanel = ({ incident: i, now }: IncidentPage): Html => {
+const evidencePanel = ({ incident: i, now, readings }: IncidentPage): Html => {
   const object = objectPage(i.object)
   const rows: Pair[] = [
     ['Object', object ? html`<a href="${object}">${shown(i.name)}</a>` : shown(i.name)],
     ...i.evidence.map((e): Pair => [shown(e.label), shown(e.value)]),
+    ...outlookRows(readings),
   ]
   return panel({ ...own, id: 'evidence', title: 'Evidence', now, body: pairs(rows) })
 }

@@ -11,6 +11,7 @@ import type { ProxmoxSource } from '../poll/proxmox-source.ts'
 import { failureText } from '../poll/readings.ts'
 import type { ClusterSnapshot } from '../state/types.ts'
 import { type Block, indexOf, MINUTE, QUARTER, type Step, slotOf } from './blocks.ts'
+import { isDiskSubject, ownerOfRootDisk } from './disks.ts'
 
 /**
  * At most two requests per second: pvedaemon has three workers per node, which people need as well.
@@ -87,10 +88,21 @@ export const readGaps = (
   })
 }
 
-const readerOf = (
-  { snapshot, source }: BackfillOptions,
-  subject: string,
-): ((timeframe: Timeframe) => Promise<Sample[]>) | undefined => {
+type Reader = (timeframe: Timeframe) => Promise<Sample[]>
+
+/** Proxmox records a use of 0 for a container that is off, which is no reading. */
+const rootDiskIn = ({ time, rootused, disk }: Sample): Sample => {
+  const used = rootused ?? disk
+  return used ? { time, used } : { time }
+}
+
+const readerOf = (options: BackfillOptions, subject: string): Reader | undefined => {
+  if (isDiskSubject(subject)) {
+    const owner = ownerOfRootDisk(subject)
+    const read = owner === undefined ? undefined : readerOf(options, owner)
+    return read && (async (timeframe) => (await read(timeframe)).map(rootDiskIn))
+  }
+  const { snapshot, source } = options
   const { nodes, guests, storages } = snapshot()
   const { kind, ref } = parseKey(subject)
   const isOnline = (name: string) => nodes.some((n) => n.name === name && n.reach === 'online')
@@ -109,7 +121,7 @@ const readerOf = (
  * RRD field names in the order of our metrics; memory has another name for nodes than for guests.
  */
 const keys = (subject: string) =>
-  isKeyOf('storage', subject)
+  isKeyOf('storage', subject) || isDiskSubject(subject)
     ? ['used']
     : ['cpu', isKeyOf('node', subject) ? 'memused' : 'mem', 'netin', 'netout']
 

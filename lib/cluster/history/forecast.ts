@@ -1,4 +1,5 @@
-/** Forecasts when a storage is full, with a linear regression over its past use. */
+/** Forecasts when a disk is full, with a linear regression over its past use. */
+import type { Use } from '../state/types.ts'
 import type { Series } from './history.ts'
 
 const MIN_SPAN_MS = 6 * 3_600_000
@@ -26,6 +27,30 @@ export const daysUntilFull = (past: Series, total: number, now: number): number 
   if (!(slope > 0) || rSquared < MIN_R_SQUARED) return undefined
   const left = (total - last.used) / slope
   return left > MAX_DAYS ? undefined : Math.max(0, Math.floor(left))
+}
+
+/** `growth`: by how much the use has changed, and within how many ms. */
+export type Outlook = {
+  growth: { by: number; within: number } | undefined
+  /** Days until it is full, or why there is no forecast. */
+  full: number | 'now' | 'too few readings' | 'no trend'
+}
+
+const MIN_GROWTH_SPAN_MS = 3_600_000
+/** From here on, pages say 100 %. */
+const FULL_SHARE = 0.995
+
+/** What the past says about a disk. Its present use counts, because a mean hides a sudden rise. */
+export const outlookOf = (past: Series, { used, total }: Use, now: number): Outlook => {
+  const first = past.values.findIndex((value) => value !== null)
+  const within = first < 0 ? 0 : now - past.times[first]!
+  const growth =
+    within < MIN_GROWTH_SPAN_MS ? undefined : { by: used - past.values[first]!, within }
+  if (used >= total * FULL_SHARE) return { growth, full: 'now' }
+  const readings = past.values.filter((value) => value !== null).length
+  if (within < MIN_SPAN_MS || readings < MIN_SAMPLES) return { growth, full: 'too few readings' }
+  const untilNow = { times: [...past.times, now], values: [...past.values, used] }
+  return { growth, full: daysUntilFull(untilNow, total, now) ?? 'no trend' }
 }
 
 const fit = (points: { t: number; used: number }[]) => {

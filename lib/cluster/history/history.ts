@@ -25,6 +25,7 @@ import {
   startOf,
   storeBlocks,
 } from './blocks.ts'
+import { type DiskUse, isWorthRecording } from './disks.ts'
 import { daysUntilFull } from './forecast.ts'
 import { createOnDemand, isLastHour, type OnDemand } from './on-demand.ts'
 import { createSamples, KEEP_MS, type Metric, metricsOf, type Samples } from './samples.ts'
@@ -51,6 +52,8 @@ export type History = {
   fillCount(): number
   /** Records the snapshot of a successful poll; `net` holds the exact rates of guests. */
   record(snapshot: ClusterSnapshot, net: Map<Vmid, Net>, at: number): void
+  /** Records the disks that are over half full. Calls `read` at most once a minute. */
+  recordDisks(read: () => readonly DiskUse[]): void
   /** Days until full by storage id; only storages that have been filling for 6 h. */
   forecasts(): Map<string, number>
   /** Starts periodic writes, and the backfill from RRD after the first snapshot. */
@@ -88,6 +91,7 @@ export const createHistory = ({ db, clock, log, source, site, sites }: HistoryOp
   let onDemand: OnDemand | undefined
   let started = false
   let fillCount = 0
+  let disksMinute = 0
 
   const series: History['series'] = (subject, metric, span) =>
     seriesOf(samples, subject, metric, span)
@@ -135,6 +139,14 @@ export const createHistory = ({ db, clock, log, source, site, sites }: HistoryOp
       recordStorages(snapshot, at, samples.add, totals)
       latest = snapshot
       if (started && !onDemand) startBackfill()
+    },
+    recordDisks(read) {
+      const now = clock.now()
+      const minute = Math.floor(now / minutes(1))
+      if (minute === disksMinute) return
+      disksMinute = minute
+      for (const { subject, use } of read().filter(isWorthRecording))
+        samples.add(subject, now, [use.used])
     },
     forecasts() {
       const now = clock.now()

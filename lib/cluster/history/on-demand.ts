@@ -5,6 +5,7 @@ import { messageOf } from '../../base/errors.ts'
 import { isKeyOf } from '../../base/keys.ts'
 import type { Timeframe } from '../../proxmox/types.ts'
 import { type BackfillOptions, PAUSE_MS, pause, readGaps } from './backfill.ts'
+import { isDiskSubject } from './disks.ts'
 
 /** Proxmox has gaps too, and asking again would not fill them. */
 const ASK_AGAIN_MS = minutes(30)
@@ -18,7 +19,7 @@ const WAIT_MS = seconds(2)
 export type OnDemand = {
   /** Queues a read of the last hour, which is skipped if that has no gaps. */
   queue(subject: string): void
-  /** Reads the last hour or day, or a node's month, at once. Undefined if nothing is read; never rejects. */
+  /** Reads the last hour or day, or the month of a node or root disk, at once. Undefined if nothing is read; never rejects. */
   load(subject: string, from: number): Promise<void> | undefined
 }
 
@@ -76,7 +77,7 @@ export const createOnDemand = (options: BackfillOptions): OnDemand => {
     load(subject, from) {
       const now = clock.now()
       // For a guest, the coarse month would hide that the minutes of its day are missing.
-      const isMonth = isKeyOf('node', subject) && from < now - hours(25)
+      const isMonth = (isKeyOf('node', subject) || isDiskSubject(subject)) && from < now - hours(25)
       const timeframe = isMonth ? 'month' : isLastHour(from, now) ? 'hour' : 'day'
       let reading = running.get(`${subject} ${timeframe}`)
       loadedAt = loadedAt.filter((at) => isWithin(at, minutes(1), now))

@@ -20,6 +20,7 @@ import {
   startOf,
   storeBlocks,
 } from './blocks.ts'
+import { isDiskSubject } from './disks.ts'
 import { dropRecent, fillFromRecent, type Minutes, recentHours, storeRecent } from './recent.ts'
 
 export type Metric = 'cpu' | 'memory' | 'netin' | 'netout' | 'used' | 'temperature'
@@ -30,7 +31,11 @@ const NODE: Metric[] = [...MACHINE, 'temperature']
 const STORAGE: Metric[] = ['used']
 /** The metrics of a subject, in the order in which blocks store them. */
 export const metricsOf = (subject: string): Metric[] =>
-  isKeyOf('storage', subject) ? STORAGE : isKeyOf('node', subject) ? NODE : MACHINE
+  isKeyOf('storage', subject) || isDiskSubject(subject)
+    ? STORAGE
+    : isKeyOf('node', subject)
+      ? NODE
+      : MACHINE
 
 /** How long blocks are kept, in ms. */
 export const KEEP_MS: Record<Step, number> = { 60: hours(24), 900: days(30) }

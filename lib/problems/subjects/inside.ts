@@ -340,7 +340,7 @@ const unitCommands: ManualFor = (target) => {
   }
   return {
     commands: [
-      ['See why it failed', inGuest(sh`journalctl --no-pager -n 50 --unit=${target.detail}`)],
+      ['See why it failed', inGuest(sh`journalctl --no-pager -n 50 -u ${target.detail}`)],
       ['Start it', inGuest(sh`systemctl restart ${target.detail}`)],
       ['Or clear its failed state', inGuest(sh`systemctl reset-failed ${target.detail}`)],
     ],

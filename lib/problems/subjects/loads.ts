@@ -127,13 +127,13 @@ const YOUR_CHOICE = 'Which guest to limit, stop or migrate is your choice.'
 
 const relieveMemory: Reasoned = () => ({
   why: YOUR_CHOICE,
-  commands: [['See what uses the memory', 'ps -eo rss,pid,args --sort=-rss | cut -c -120 | head']],
+  commands: [['See what uses the memory', 'top -bc -n 1 -w120 -o %MEM | head -n 20']],
   tab: 'node/summary',
 })
 
 const relieveCpu: Reasoned = () => ({
   why: YOUR_CHOICE,
-  commands: [['See what uses the CPU', 'top -bc -n 1 -w 120 | head -n 20']],
+  commands: [['See what uses the CPU', 'top -bc -n 1 -w120 | head -n 20']],
   tab: 'node/summary',
 })
 

@@ -349,7 +349,7 @@ const makeRoom: ManualFor = () => ({
 
 const cool: Reasoned = () => ({
   why: 'Somebody has to check its fans, dust and airflow.',
-  commands: [['See whether load is the cause', 'top -bc -n 1 -w 120 | head -n 20']],
+  commands: [['See whether load is the cause', 'top -bc -n 1 -w120 | head -n 20']],
   tab: 'node/summary',
 })
 

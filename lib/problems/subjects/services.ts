@@ -286,7 +286,7 @@ const findStuck: Reasoned = () => ({
 const restartUnit: ManualFor = ({ detail }) => ({
   commands: [
     ['See why it failed', sh`journalctl -e --unit=${detail}`],
-    ['Start it', sh`systemctl restart -- ${detail}`],
+    ['Start it', sh`systemctl restart -- ${detail.replace(/\.service$/, '')}`],
   ],
   tab: 'node/services',
 })
