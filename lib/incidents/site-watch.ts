@@ -26,6 +26,7 @@ export type WatchedSite = {
   ends: Pick<GuestEnds, 'all' | 'crashes' | 'accept'>
   boots?: Pick<NodeBoots, 'all'>
   reportOf?: Scene['reportOf']
+  storageReasonOf?: Scene['storageReasonOf']
   inside?: Scene['inside']
   diagnosis?: DiagnosisReaders
   storagesOf?: Scene['storagesOf']
@@ -68,6 +69,7 @@ export const readingsOf = (watch: Watch): Omit<Scene, 'now' | 'thresholds' | 'ow
   crashes: watch.ends.crashes(),
   boots: watch.boots?.all(),
   reportOf: watch.reportOf,
+  storageReasonOf: watch.storageReasonOf,
   inside: watch.inside,
   ...watch.diagnosis,
   storagesOf: watch.storagesOf,

@@ -2,9 +2,11 @@
 
 import { type Clock, isWithin, minutes } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
+import { startHintIn } from '../base/failures/journal.ts'
 import type { Log } from '../base/log.ts'
 import { reportOf, type TaskReport } from '../problems/history.ts'
 import type { Upid } from '../proxmox/types.ts'
+import type { SignReaderOptions } from './end-sign.ts'
 
 export type TaskReports = {
   /** Undefined while the log is being read. `status`: the result of the task, for a log that is lost. */
@@ -16,6 +18,7 @@ export type TaskReportsOptions = {
   clock: Pick<Clock, 'now'>
   log: Log
   readLog(upid: Upid): Promise<string[]>
+  journal: SignReaderOptions['journal']
   /** Called when all logs that were asked for have been read. */
   onRead(): void
 }
@@ -23,6 +26,8 @@ export type TaskReportsOptions = {
 const RETRY_MS = minutes(5)
 /** More than the tasks that rules look at in a large cluster. */
 const MOST_KEPT = 2000
+/** The hooks of a container have ended this many seconds after the begin of its start. */
+const START_S = 30
 
 export const createTaskReports = (options: TaskReportsOptions): TaskReports => {
   const { clock, log } = options
@@ -30,11 +35,22 @@ export const createTaskReports = (options: TaskReportsOptions): TaskReports => {
   const waiting = new Map<Upid, string>()
   let isClosed = false
 
+  const read = async (upid: Upid, status: string): Promise<TaskReport> => {
+    const report = reportOf([...(await options.readLog(upid)), status])
+    const [, node = '', , , began = '', type, vmid = ''] = upid.split(':')
+    if (type !== 'vzstart' || report.reason.hasCause) return report
+    const since = Number.parseInt(began, 16)
+    // A token without Sys.Syslog still gets what the task says.
+    const lines = await options.journal(node, { since, until: since + START_S }).catch(() => [])
+    report.reason.hint = startHintIn(lines, vmid)
+    return report
+  }
+
   /** One at a time, so that the poll still reaches Proxmox. */
   const readWaiting = async (): Promise<void> => {
     for (const [upid, status] of waiting) {
       try {
-        reports.set(upid, { report: reportOf([...(await options.readLog(upid)), status]) })
+        reports.set(upid, { report: await read(upid, status) })
       } catch (error) {
         log.debug('incidents: the log of a task was not read', { upid, why: messageOf(error) })
         reports.set(upid, { report: reportOf([status]), failedAt: clock.now() })

@@ -1,6 +1,7 @@
 /** Runs a Proxmox task from a step of a job, once, also if Jarvis is killed at any point. */
 import { seconds, sleep } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
+import { explain, quoteLine } from '../base/failures/decisive-lines.ts'
 import { findOwnTask, finishOrCancel, requireSuccess } from '../proxmox/tasks/own-tasks.ts'
 import type { Outcome, Upid, Vmid, Write } from '../proxmox/types.ts'
 import { memoryOf } from './step.ts'
@@ -30,9 +31,8 @@ const IS_LOCKED =
 const LOOK_MS = seconds(0.5)
 const LATE_MS = seconds(3)
 const LINES_IN_ERROR = 2
-/** Every failed restore of a VM ends with "error before or during data restore", which names none. */
-const NAMES_CAUSE =
-  /error(?! before or during)|unexpected|corrupt|no space|premature|can't migrate local|^vma: /i
+/** Of a longer log, the start and the end are kept: tar complains once for each file. */
+const MOST_LINES = 1000
 
 /**
  * Calls `begin` unless an earlier attempt has started the task, and copies its log to that of the job.
@@ -75,10 +75,11 @@ export const runTask = async (
   if (typeof upid !== 'string') return requireSuccess(upid, [])
   memory.set({ before, upid })
 
-  const said: string[] = []
+  const lines: string[] = []
   const onLine = ({ t }: { t: string }): void => {
     step.log(t)
-    if (NAMES_CAUSE.test(t) && said.length < LINES_IN_ERROR) said.push(t)
+    lines.push(t)
+    if (lines.length > MOST_LINES) lines.splice(MOST_LINES / 2, 1)
   }
   const following = proxmox.tasks.follow(upid, { role: 'audit', signal, onLine })
   const outcome = await finishOrCancel(
@@ -88,7 +89,9 @@ export const runTask = async (
     'operate',
   )
   signal.throwIfAborted()
-  if (outcome.result === 'failed' && [outcome.text, ...said].some((line) => IS_LOCKED.test(line))) {
+  if (outcome.result !== 'failed') return
+  const said = explain(lines).causes.slice(0, LINES_IN_ERROR).map(quoteLine)
+  if ([outcome.text, ...said].some((line) => IS_LOCKED.test(line))) {
     memory.set({ before: [...before, upid] })
     throw new AppError('busy', `Something else had locked ${vmid}.`)
   }

@@ -1,6 +1,6 @@
 /** The steps after the first repair of a guest: a revert, a reboot, and the ways back. */
 import { hours, minutes, seconds } from '../base/clock.ts'
-import type { ReasonCode } from '../base/failure-reasons.ts'
+import type { ReasonCode } from '../base/failures/reasons.ts'
 import { dateTime, dayName, lostTime, timeOfDay } from '../base/format.ts'
 import { isKeyOf, keyOf } from '../base/keys.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'

@@ -1,5 +1,5 @@
 /** What rules know of the past of guests, nodes and tasks. The stores of lib/incidents/ keep it. */
-import { backupResultsIn, type Reason, reasonIn } from '../base/failure-reasons.ts'
+import { backupResultsIn, type Reason, reasonIn } from '../base/failures/reasons.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
 
 /**

@@ -3,7 +3,8 @@
  * Texts contain names from the cluster, reduced to harmless characters; they are still untrusted.
  */
 
-import type { Reason } from '../base/failure-reasons.ts'
+import type { SoughtStorage } from '../base/failures/journal.ts'
+import type { Reason } from '../base/failures/reasons.ts'
 import type { CheckState } from '../checks/types.ts'
 import type { Inventory } from '../cluster/guest-inventory.ts'
 import type { Insides } from '../cluster/inside/types.ts'
@@ -123,6 +124,8 @@ export type Scene<Own extends string = never> = {
   restartPolicy?: ((vmid: Vmid) => RestartPolicy) | undefined
   /** What the log of an ended task says; undefined while it is being read. */
   reportOf?: ((upid: Upid, status?: string) => TaskReport | undefined) | undefined
+  /** Why the node cannot use a storage, if its journal has been read and tells. */
+  storageReasonOf?: ((node: string, storage: SoughtStorage) => Reason | undefined) | undefined
   /** When the problem with this id began (ms); undefined unless it has an open incident. */
   sinceOf?: ((problem: string) => number | undefined) | undefined
   /** Of the open incident of the problem with this id. */

@@ -1,9 +1,9 @@
 /**
  * Slow facts about the health of nodes and cluster. Every value is a number, a state or a name; messages
- * of Proxmox are left out, because others can write into them.
+ * of Proxmox are left out, because others can write into them. The exception is the line in a `Reason`.
  */
 import type { Clock } from '../base/clock.ts'
-import { type Reason, reasonIn } from '../base/failure-reasons.ts'
+import { type Reason, reasonIn } from '../base/failures/reasons.ts'
 import { createBackupProgress, type RunningBackup } from './backup-progress.ts'
 import { type CephReading, cephHealthReader } from './ceph/health.ts'
 import { filled, flag, number, present, row, text } from './decode.ts'

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
-import { harmless } from '../base/sanitize.ts'
+import { explain, quoteLine } from '../base/failures/decisive-lines.ts'
 import { guestScript, runInside } from '../cluster/inside/run.ts'
 import { isRunning } from '../job-steps/power.ts'
 import { defineRecord } from '../job-steps/record.ts'
@@ -76,16 +76,25 @@ export const runOn = (
     : runInside(ssh, machine, { script, args, ...options })
 }
 
+const MANAGER_ERROR = /^(?:E: |ERROR: |WARNING: updating |dpkg: error)/
+const NEXT_PACKAGE = /^(?:Setting up|Unpacking|Preparing to unpack|Processing triggers|Removing) /
+
 /** The lines that name the cause. */
 export const causeIn = (log: string): string => {
   const broken = parseBroken(log)
   if (broken.length > 0) return broken.slice(0, 2).map(describeBroken).join(' ')
   const lines = log.split('\n').filter((line) => line.trim())
-  const errors = lines.filter((line) =>
-    /^(?:E: |ERROR: |WARNING: updating |dpkg: error)/.test(line),
-  )
+  const errors = lines.filter((line) => MANAGER_ERROR.test(line))
+  // dpkg names only the package. The cause is on its next line, or in the output of that package before.
+  const at = lines.findIndex((line) => line.startsWith('dpkg: error processing'))
+  if (at >= 0) {
+    const begin = lines.slice(0, at).findLastIndex((line) => NEXT_PACKAGE.test(line))
+    const next = lines.slice(at + 1, at + 2)
+    const [why] = [...explain(lines.slice(begin + 1, at + 2)).causes, ...next]
+    return `${quoteLine(lines[at] ?? '')} ${quoteLine(why ?? '')}`.trim()
+  }
   const cause = errors.length > 0 ? errors.slice(0, 2) : lines.slice(-1)
-  return cause.map((line) => harmless(line, 200)).join(' ') || 'no answer'
+  return cause.map(quoteLine).join(' ') || 'no answer'
 }
 
 /** `script`: from `detachedScript`. A `name` runs only once. */

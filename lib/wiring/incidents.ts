@@ -10,6 +10,7 @@ import { createIncidents } from '../incidents/incidents.ts'
 import { createNodeBoots, watchForReboots } from '../incidents/node-boots.ts'
 import { auditFailures, memoryFailures } from '../incidents/own-health.ts'
 import type { WatchedSite } from '../incidents/site-watch.ts'
+import { createStorageReasons } from '../incidents/storage-reasons.ts'
 import { createTaskReports } from '../incidents/task-reports.ts'
 import type { TaskFilter } from '../proxmox/tasks/tasks.ts'
 import type { Site } from '../sites/types.ts'
@@ -67,6 +68,7 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
     log,
     readLog: async (upid) =>
       (await proxmox.tasks.log(upid, { limit: 0 }, PATIENT)).lines.map((l) => l.t),
+    journal,
     onRead: cluster.lookAgain,
   })
   onStop(() => reports.close())
@@ -74,6 +76,7 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
   const { recordDisks } = cluster.history
   const reads = {
     reportOf: reports.of,
+    storageReasonOf: createStorageReasons({ clock, log, journal }),
     inside: site.insides?.of,
     diagnosis: openDiagnosis(watched, site, onStop),
     checks: () => checksIn(watched, site),

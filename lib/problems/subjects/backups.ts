@@ -7,10 +7,10 @@ import {
   USUAL_BACKUP_DAYS,
 } from '../../base/backups/condition.ts'
 import { days, isFresh } from '../../base/clock.ts'
-import type { Reason } from '../../base/failure-reasons.ts'
+import { isLasting, type Reason } from '../../base/failures/reasons.ts'
 import { age, dateTime } from '../../base/format.ts'
 import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
-import { harmless, nameOf } from '../../base/sanitize.ts'
+import { nameOf } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { BackupState, GuestState, NodeState } from '../../cluster/state/types.ts'
@@ -19,6 +19,7 @@ import type { Vmid } from '../../proxmox/types.ts'
 import { advice, FACT, failure, subject } from '../define.ts'
 import { about, isKnownOn } from '../fact-rules.ts'
 import { reportOf } from '../history.ts'
+import { logEvidence, withReason } from '../log-evidence.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import type { Repair } from '../repair.ts'
 import {
@@ -200,11 +201,12 @@ const backupFailed: Rule = {
     [...(lastResults(scene) ?? [])].flatMap(([key, { run, reason }]): Finding | [] => {
       if (!reason) return []
       const found = about(run.node, {
-        says: reason.code === 'unknown' ? 'failed' : `failed: ${reason.says}`,
+        says: withReason('failed', reason),
         since: run.endedAt,
-        evidence: run.status ? [{ label: 'Message', value: harmless(run.status) }] : [],
+        evidence: logEvidence(reason),
         nextStep: reason.nextStep,
         cause: reason.code,
+        mayRepair: isLasting(reason) ? false : undefined,
       })
       if (typeof key === 'string') return { ...found, name: `The backup job on ${found.name}` }
       if (!findGuest(scene.snapshot, key) || hasBackupSince(scene, key, run.endedAt)) return []
@@ -233,12 +235,15 @@ const replicationFailed: Rule = {
         .map(({ id, guest, failures, target, reason }) =>
           Object.assign(
             about(node, {
-              says: `is failing${reason && reason.code !== 'unknown' ? `: ${reason.says}` : ''}`,
+              says: withReason('is failing', reason),
               // It follows from a shutdown that somebody has asked for.
               severity: scene.snapshot.nodes.some((n) => n.name === target && n.planned)
                 ? 'info'
                 : 'warn',
-              evidence: [{ label: 'Failed attempts', value: String(failures) }],
+              evidence: [
+                { label: 'Failed attempts', value: String(failures) },
+                ...logEvidence(reason),
+              ],
               nextStep:
                 reason && reason.code !== 'unknown'
                   ? reason.nextStep

@@ -1,7 +1,7 @@
 /** Guests that should run and do not. */
 
 import { minutes } from '../../base/clock.ts'
-import type { Reason } from '../../base/failure-reasons.ts'
+import type { Reason } from '../../base/failures/reasons.ts'
 import { parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
@@ -10,6 +10,7 @@ import type { GuestState } from '../../cluster/state/types.ts'
 import { FACT, failure, STATE, subject } from '../define.ts'
 import { revertChange, rollBackUpdate } from '../guest-repairs.ts'
 import { DEFAULT_POLICY, type GuestEnd, isCrash } from '../history.ts'
+import { logEvidence, withReason } from '../log-evidence.ts'
 import { type ManualFor, sh, type Target } from '../manual.ts'
 import { type Repair, type RepairScene, vmidOf } from '../repair.ts'
 import { guestKey, guestName, guestRule, seesGuest, taskReport } from '../scene.ts'
@@ -93,11 +94,11 @@ const failedStartWords = (
   const what = isCrash(end.sign)
     ? 'crashed and does not start again'
     : `did not start${isAtBoot ? ' at boot' : ''}`
-  const why = isFull ? 'its root disk is full' : reason.says
+  const known = reason.code === 'unknown' ? [] : [{ label: 'Reason', value: reason.says }]
   return {
-    says: `${what}: ${why}`,
-    evidence: [{ label: 'Reason', value: why }],
-    nextStep: isFull ? 'Make its disk larger, then start it.' : reason.nextStep,
+    says: isFull ? `${what}, perhaps because its root disk is full` : withReason(what, reason),
+    evidence: [...known, ...logEvidence(reason)],
+    nextStep: isFull ? `It may need a larger disk. ${reason.nextStep}` : reason.nextStep,
   }
 }
 
@@ -111,7 +112,9 @@ const wordsOf = (guest: GuestState, end: GuestEnd, scene: Scene, reason?: Reason
   const { says, evidence } = wordsFor(guest, end, scene)
   return {
     says: `${says}; HA restarts it`,
-    evidence: reason ? [...evidence, { label: 'Last start failed', value: reason.says }] : evidence,
+    evidence: reason
+      ? [...evidence, { label: 'Last start failed', value: reason.says }, ...logEvidence(reason)]
+      : evidence,
     nextStep: 'Wait for HA. If the guest stays off, run: ha-manager status',
   }
 }
@@ -126,7 +129,7 @@ const isObstacleGone = (
   const { storages, cluster, tasks, parts } = scene.snapshot
   if (reason.code === 'no-quorum') return cluster.quorate === true
   if (reason.code === 'locked') return !guest.lock
-  if (reason.code !== 'storage-offline') return undefined
+  if (reason.code !== 'storage-offline' && reason.code !== 'storage-inactive') return undefined
   const storage = storages.find((s) => s.storage === reason.subject && s.nodes.includes(guest.node))
   const failedAt = tasks.find(({ upid }) => upid === end.failedStart)?.end ?? end.at
   return storage?.condition === 'available' && (parts.storage.at ?? 0) > failedAt + 1000

@@ -1,6 +1,7 @@
 /** Storages: full, filling up, not available. */
 
 import { minutes, seconds } from '../../base/clock.ts'
+import { isLasting, type Reason } from '../../base/failures/reasons.ts'
 import { bytes, percent } from '../../base/format.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
@@ -9,6 +10,7 @@ import type { StorageConfig } from '../../proxmox/storage.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import { advice, FACT, failure, lasting, subject } from '../define.ts'
 import { clusterFactRule, list } from '../fact-rules.ts'
+import { logEvidence, withReason } from '../log-evidence.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import type { Repair } from '../repair.ts'
 import {
@@ -19,7 +21,7 @@ import {
   storageConfigOf,
   storageKey,
 } from '../scene.ts'
-import type { Rule, Scene } from '../types.ts'
+import type { Finding, Rule, Scene } from '../types.ts'
 import { MAKE_ROOM, makeRoomInPool } from '../zfs.ts'
 import { trimPools } from './disks.ts'
 
@@ -70,21 +72,43 @@ const filling: Rule<'fullInDays'> = {
   sees: seesStorage,
 }
 
+const isAway = ({ condition, why }: StorageState): boolean =>
+  condition === 'inactive' && why !== 'disabled'
+
+const SHARES: readonly (string | undefined)[] = ['nfs', 'cifs', 'cephfs', 'glusterfs']
+
+const whyAway = (storage: StorageState, scene: Scene): Reason | undefined => {
+  const node = onlineNodes(scene).find(({ name }) => storage.nodes.includes(name))?.name
+  if (!node) return undefined
+  const shares = scene.snapshot.storages.filter((one) => isAway(one) && SHARES.includes(one.plugin))
+  return scene.storageReasonOf?.(node, {
+    storage: storage.storage,
+    thinPool: storageConfigOf(storage, scene)?.thinPool,
+    isOnlyShare: shares.length === 1 && shares[0] === storage,
+  })
+}
+
 /** Enabled storages that their online nodes cannot use. */
 const away: Rule = {
   reads: 'storageStates',
   find: (scene) =>
     scene.snapshot.storages
-      .filter(({ condition, why }) => condition === 'inactive' && why !== 'disabled')
-      .filter((storage) => !lacksPool(scene, storage))
-      .map((storage) => ({
-        ...titleOf(storage),
-        says: 'is not available',
-        severity: 'crit',
-        evidence: [{ label: 'On', value: storage.nodes.map((n) => nameOf(n)).join(', ') }],
-        nextStep: 'Check whether its disk or its server is there.',
-        guests: guestsOn(storage, scene),
-      })),
+      .filter((storage) => isAway(storage) && !lacksPool(scene, storage))
+      .map((storage): Finding => {
+        const reason = whyAway(storage, scene)
+        // The other reasons are worded for tasks, or only repeat that it is away.
+        const named = reason && isLasting(reason) ? reason : undefined
+        const nodes = storage.nodes.map((n) => nameOf(n)).join(', ')
+        return {
+          ...titleOf(storage),
+          says: withReason('is not available', named),
+          severity: 'crit',
+          evidence: [{ label: 'On', value: nodes }, ...logEvidence(reason)],
+          nextStep: named?.nextStep ?? 'Check whether its disk or its server is there.',
+          mayRepair: named ? false : undefined,
+          guests: guestsOn(storage, scene),
+        }
+      }),
   sees: seesStorage,
 }
 

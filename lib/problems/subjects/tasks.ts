@@ -2,11 +2,12 @@
 
 import { hours, isFresh } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
-import { harmless, nameOf } from '../../base/sanitize.ts'
+import { nameOf } from '../../base/sanitize.ts'
 import { isConsoleTask, isStartTask, taskTypeIn } from '../../base/task-types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { TaskState } from '../../cluster/state/types.ts'
 import { failure, ONE_OFF, subject } from '../define.ts'
+import { logEvidence, withReason } from '../log-evidence.ts'
 import { type Reasoned, sh } from '../manual.ts'
 import { guestName, taskReport } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
@@ -51,10 +52,10 @@ const failed: Rule = {
       if (!reason || (task.outcome === 'ok' && !isIncomplete)) return []
       return {
         ...objectOf(scene, task),
-        says: reason.code === 'unknown' ? 'failed' : `failed: ${reason.says}`,
+        says: withReason('failed', reason),
         since: task.end ?? task.start,
         severity: 'warn',
-        evidence: task.text ? [{ label: 'Message', value: harmless(task.text) }] : [],
+        evidence: logEvidence(reason),
         nextStep: reason.nextStep,
         detail: task.type,
       }

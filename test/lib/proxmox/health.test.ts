@@ -4,7 +4,7 @@
  */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { UNKNOWN_REASON } from '../../../lib/base/failure-reasons.ts'
+import { reasonIn } from '../../../lib/base/failures/reasons.ts'
 import { ceph } from '../../../lib/proxmox/ceph/health.ts'
 import {
   backupRuns,
@@ -101,9 +101,9 @@ decoding('services: recorded; the failed one from source (PVE/API2/Services.pm)'
   assert.equal(failedServices(all), ['postfix'])
 })
 
-decoding('replication: source (PVE/API2/Replication.pm); its messages are left out', () => {
+decoding('replication: source (PVE/API2/Replication.pm)', () => {
   const job = { id: '303-0', guest: 303, target: 'pve', last_sync: 1, fail_count: 2, error: 'no\n' }
-  const failing = { target: 'pve', isDisabled: false, reason: UNKNOWN_REASON }
+  const failing = { target: 'pve', isDisabled: false, reason: reasonIn(['no']) }
   assert.equal(replication([job]), [{ id: '303-0', guest: 303, failures: 2, ...failing }])
 })
 

@@ -1,23 +1,69 @@
 /**
- * Names the reason of a failed start, backup, replication or package refresh in fixed words. Of the log,
- * which guests and strangers can write into, only the checked name of a storage or bridge is passed on.
+ * Adds fixed words and a remedy to the decisive line of a failure. Guests and strangers can write into a
+ * log, so of that line only a checked name gets into these words.
  */
-import { nameOf } from './sanitize.ts'
+import { nameOf } from '../sanitize.ts'
+import { explain, quoteLine } from './decisive-lines.ts'
 
 export type Reason = {
   code: ReasonCode | 'unknown'
   /** Continues a sentence: `storage nas is offline`. */
   says: string
   nextStep: string
-  /** The storage or bridge that the log names. */
+  /** The storage, pool, bridge or device that the log names. */
   subject?: string | undefined
+  /** The decisive line, masked and harmless. It taints its reader, so it is shown only as evidence. */
+  line?: string | undefined
+  /** False: `line` only says that it failed. */
+  hasCause?: boolean | undefined
+  /** A line of the journal from that time, as untrusted as `line`. It decides nothing. */
+  hint?: string | undefined
 }
 
 /** The first that matches counts. `NAME` stands for the first group of the pattern. */
 const reasons = {
-  interrupted: [/interrupted by signal|received interrupt/, 'it was cancelled', 'Run it again.'],
+  interrupted: [
+    /(?:interrupted by signal|received interrupt)$/,
+    'it was cancelled',
+    'Run it again.',
+  ],
+  fingerprint: [
+    /error fetching datastores - fingerprint '[^']*' not verified/,
+    'the backup server shows a certificate that Proxmox does not trust',
+    'Compare the fingerprint with the one on the dashboard of the backup server. If they match, enter it under Datacenter, Storage.',
+  ],
+  'login-refused': [
+    /error fetching datastores - 40[13]\b|NT_STATUS_LOGON_FAILURE|access denied by server/,
+    'the storage server refuses access',
+    'Check the credentials of the storage, and its permissions on the server.',
+  ],
+  'thin-metadata': [
+    /Check of pool ([\w./+-]+) failed/,
+    'the metadata of thin pool NAME failed its check',
+    'Check the disk first. With the pool inactive, run lvconvert --repair on it. Keep the copy of the old metadata that this leaves (_meta0) until you have checked every guest.',
+  ],
+  'no-acl': [
+    /^rsync: .*set_acl: .*Operation not supported/,
+    'the folder that it copies to does not support ACLs',
+    'For a backup, set tmpdir in /etc/vzdump.conf to a folder that does. On ZFS, set acltype=posixacl.',
+  ],
+  'file-denied': [
+    /^tar: FILE: Cannot \w+: Permission denied/,
+    'a file inside the container is not accessible',
+    'Give the file an owner within the ID range of the container, or exclude its path from the backup.',
+  ],
+  'unknown-system': [
+    /unsupported [\w ]+ (?:version|release) '/i,
+    'the node does not support this version of its distribution',
+    'Update the package pve-container on the node.',
+  ],
+  'no-device': [
+    /(\/dev\/[\w./-]+) is not a device|Device (\/dev\/[\w./-]+) does not exist/,
+    'device NAME is missing on the node',
+    'Connect the device or load its driver, or remove it from the resources of the guest.',
+  ],
   'storage-offline': [
-    /storage '([\w.-]+)' is not online|(?:unable to|could not) activate storage '([\w.-]+)'|\b([\w.-]+): error fetching datastores/,
+    /storage '([\w.-]+)' is not online|activate storage '([\w.-]+)'(?: - directory|.*no such pool)|\b([\w.-]+): error fetching datastores - 500 Can't connect/,
     'storage NAME is offline',
     'Bring its disk or server back.',
   ],
@@ -33,7 +79,7 @@ const reasons = {
   ],
   'no-quorum': [/no quorum/, 'the cluster had no quorum', 'Bring more nodes back.'],
   locked: [
-    /(?:CT|VM) is locked \(|can't lock file|can't acquire lock/,
+    /(?:CT|VM) is locked \(|can't (?:lock file|acquire lock) .*got timeout/,
     'another task held its lock',
     'Wait for that task, or unlock the guest if the task is dead.',
   ],
@@ -43,7 +89,7 @@ const reasons = {
     'Create the bridge on the node, or give the guest another.',
   ],
   'volume-missing': [
-    /volume '[^']*' does not exist|no such logical volume|Failed to find logical volume|dataset does not exist/,
+    /volume '(?![^']*:(?:vztmpl|backup)\/)[^']*' does not exist|no such logical volume|Failed to find logical volume|dataset does not exist/,
     'one of its disks or CD images is missing',
     'Remove it from the hardware of the guest, or restore it.',
   ],
@@ -63,9 +109,9 @@ const reasons = {
     'Give the guest fewer cores, or another CPU type.',
   ],
   'device-missing': [
-    /no PCI device found|(?:PCI|USB) (?:device mapping|Mapping) (?:invalid|not found)|annot prepare PCI pass-through|vfio .*: (?:failed|error)|PCI device '[^']*' already in use|Device \S+ does not exist/i,
-    'a device that is passed through to it is missing or in use',
-    'Connect the device, or remove it from the hardware of the guest.',
+    /no PCI device found|(?:PCI|USB) (?:device mapping|Mapping) (?:invalid|not found)|annot prepare PCI pass-through|vfio .*: (?:failed|error)|PCI device '[^']*' already in use/i,
+    'a device that is passed through to it is missing or cannot be used',
+    'Check the device, or remove it from the hardware of the guest.',
   ],
   hookscript: [
     /hookscript error|hook script .* failed|script '[^']*' (?:does not exist|is not executable)/,
@@ -73,17 +119,12 @@ const reasons = {
     'Run the script by hand to see its error, or remove it.',
   ],
   'io-error': [
-    /Input\/output error|Structure needs cleaning|can't read superblock|wrong fs type/,
+    /Input\/output error|Structure needs cleaning|can't read superblock/,
     'a disk or file system is damaged or does not respond',
     'Check the disks of the node; for a container, run pct fsck.',
   ],
-  'pre-start': [
-    /Failed to run lxc\.hook\.pre-start/,
-    'its file systems could not be prepared',
-    'Check that its root disk is not full or damaged, and that the folders of its mount points exist.',
-  ],
   'no-init': [
-    /Failed to exec "|Failed to spawn container/,
+    /Failed to exec "/,
     'its init system could not be started',
     'Start it with pct start --debug to see why, or restore it from a backup.',
   ],
@@ -103,7 +144,7 @@ const reasons = {
     'Move the disk, or exclude it.',
   ],
   'no-base': [
-    /No common base (?:snapshot|to restore)|volume '[^']*' already exists/,
+    /No common base (?:snapshot|to restore)/,
     'the copy on the target has no snapshot in common with the guest',
     'Remove the replication job with its copy, and create it again.',
   ],
@@ -113,7 +154,7 @@ const reasons = {
     'Run on both nodes: pvecm updatecerts',
   ],
   subscription: [
-    /enterprise\.proxmox\.com.*\b401\b|\b401 +Unauthorized/,
+    /enterprise\.proxmox\.com.*\b401\b|Failed to fetch .*\b401 +Unauthorized/,
     'a repository refuses access, as the enterprise repository does without a subscription',
     'Add a subscription, or switch to the no-subscription repository under Updates, Repositories.',
   ],
@@ -123,7 +164,7 @@ const reasons = {
     'Check its DNS server under System, DNS.',
   ],
   unreachable: [
-    /No route to host|Network is unreachable|Connection (?:refused|timed out)|(?:Could not|Unable to) connect to|Can't connect to|command '[^']*\bssh .*exit code 255/,
+    /No route to host|Network is unreachable|Connection (?:refused|timed out)|(?:Could not|Unable to) connect to|Can't connect to (?!destination)/,
     'the other side cannot be reached',
     'Check that it is online, and the network to it.',
   ],
@@ -147,33 +188,64 @@ const reasons = {
     'a repository is misspelt or no longer exists',
     'Correct or disable it under Updates, Repositories.',
   ],
+  'tmpdir-denied': [
+    /^tar: \/\S+\.tmp\/?: Cannot open: Permission denied/,
+    'the container has no access to the temporary folder of the backup',
+    'Set tmpdir in /etc/vzdump.conf to a local folder.',
+  ],
   permission: [
     /Permission denied|Read-only file system|permission check failed|authentication failed/i,
     'it was not allowed to read or write',
-    'Check the permissions of the storage. For an unprivileged container on NFS, set tmpdir in /etc/vzdump.conf.',
+    'Check the permissions of what the log names.',
   ],
   killed: [
-    /unexpected status|got unexpected control message|unable to read tail|broken pipe/i,
+    /unexpected status|unable to read tail/,
     'its process was killed, or the node restarted',
     'Run it again.',
+  ],
+  'storage-inactive': [
+    /(?:unable to|could not) activate storage '([\w.-]+)'/,
+    'storage NAME could not be activated',
+    'Check its disk or server, and its settings.',
+  ],
+  'pre-start': [
+    /^Failed to run lxc\.hook\.pre-start/,
+    'its pre-start hook failed',
+    'To see why, start it on the node with pct start --debug. Proxmox logs the output of the hook only then.',
   ],
 } as const satisfies Record<string, readonly [RegExp, string, string]>
 
 export type ReasonCode = keyof typeof reasons
 
-export const UNKNOWN_REASON: Reason = {
+/** Another try fails in the same way until a person has changed something. */
+const LASTING: readonly Reason['code'][] = [
+  'fingerprint',
+  'login-refused',
+  'thin-metadata',
+  'no-acl',
+  'file-denied',
+  'tmpdir-denied',
+]
+
+export const isLasting = ({ code }: Reason): boolean => LASTING.includes(code)
+
+const UNKNOWN_REASON: Reason = {
   code: 'unknown',
   says: 'the reason is unknown',
   nextStep: 'Read the log of the task.',
 }
 
-/** Patterns with `.*` take quadratic time on very long lines; commands in errors have about 800 characters. */
-const LONGEST_LINE = 2000
+/** A guest chooses the names of its files, so they must not choose the reason. */
+const withoutFileNames = (line: string): string =>
+  line
+    .replace(/^tar: \.\/.*(?=: Cannot |: Read error|: File |: file |: Wrote )/, 'tar: FILE')
+    .replace(/^(rsync: [^("]*)[("].*[)"](?=:| failed)/, '$1FILE')
+    .replace(/(?<=error at |failed to \w+ \w+ )".*"/, 'FILE')
 
-export const reasonIn = (lines: readonly string[]): Reason => {
-  const short = lines.map((line) => line.slice(0, LONGEST_LINE))
+const knownReasonOf = (line: string): Reason | undefined => {
+  const text = withoutFileNames(line)
   for (const [code, [pattern, says, nextStep]] of Object.entries(reasons)) {
-    const match = pattern.exec(short.findLast((line) => pattern.test(line)) ?? '')
+    const match = pattern.exec(text)
     if (!match) continue
     const name = match.slice(1).find(Boolean)
     const subject = name && nameOf(name)
@@ -184,7 +256,17 @@ export const reasonIn = (lines: readonly string[]): Reason => {
       subject,
     }
   }
-  return UNKNOWN_REASON
+  return undefined
+}
+
+const FAILED_HOOK = /Failed to run lxc\.hook\.[\w-]+/
+
+/** Only the decisive line and the verdict name the reason: other lines hold warnings that did no harm. */
+export const reasonIn = (lines: readonly string[]): Reason => {
+  const { causes, verdict } = explain(lines)
+  const line = causes[0] ?? FAILED_HOOK.exec(lines.join('\n'))?.[0] ?? verdict
+  const known = knownReasonOf(verdict) ?? knownReasonOf(line) ?? UNKNOWN_REASON
+  return { ...known, line: quoteLine(line), hasCause: causes.length > 0 }
 }
 
 /** Each guest in the log of a backup, with the reason if it failed (pve-manager, PVE/VZDump.pm). */
@@ -203,12 +285,6 @@ export const backupResultsIn = (lines: readonly string[]): Map<number, Reason | 
     section?.push(line)
   }
   return new Map(
-    [...sections].map(([vmid, own]) => [vmid, saved.has(vmid) ? undefined : backupReason(own)]),
+    [...sections].map(([vmid, own]) => [vmid, saved.has(vmid) ? undefined : reasonIn(own)]),
   )
-}
-
-/** The error itself first: earlier lines hold warnings that did no harm. */
-const backupReason = (lines: readonly string[]): Reason => {
-  const reason = reasonIn(lines.filter((line) => line.startsWith('ERROR: Backup of VM')))
-  return reason.code === 'unknown' || reason.code === 'killed' ? reasonIn(lines) : reason
 }

@@ -1,0 +1,127 @@
+/**
+ * Finds the lines of a log that explain a failure, without knowing the error. Proxmox ends a task with a
+ * verdict. If that only says that a program failed, the cause is what the program complained of before.
+ */
+import { withoutSecrets } from '../mask/mask.ts'
+import { harmless } from '../sanitize.ts'
+
+/** Patterns with `.*` take quadratic time on very long lines; commands in errors have about 800 characters. */
+const LONGEST_LINE = 2000
+const LONGEST_QUOTE = 300
+
+/** Time, replication job, remote node and level, as migrations and vzdump put them before a line. */
+const FRAME =
+  /^(?:(?:\d+: )?\d{4}-\d\d-\d\d \d\d:\d\d:\d\d:? (?:\d+-\d+: )?(?:\[[\w.-]+\] )?)?\s*(?:INFO: )?\s*((?:TASK )?ERROR: )?/
+/** From the innermost: the end of one guest says more than the end of its task. */
+const VERDICTS = [
+  /Backup of VM \d+ failed - |online migrate failure - |end replication job with error: /,
+  /migration aborted \(duration [\d:]+\): /,
+]
+/** `pct start --debug`. LXC logs the output of hooks at this level only. */
+const LXC_DEBUG = /\b(TRACE|DEBUG|INFO|NOTICE|WARN|ERROR) +\w+ - \S+:\d+ - (.*)/
+const HOOK_OUTPUT = /^Script exec .* produced output: (.*)/
+const LXC_ERROR = /^(?:lxc-start:? \S+ \S+ )?[a-z_\d]+: \d+ (?=[A-Z])/
+
+const anyOf = (...patterns: RegExp[]): RegExp =>
+  new RegExp(patterns.map(({ source }) => source).join('|'), 'i')
+
+/** It says that something has failed, and not why. */
+const HOLLOW = anyOf(
+  /exit(?:ed)?(?: with)? (?:code|status):? -?\d+\W*$|returned (?:an )?error (?:code|exit status)|got signal 13|broken pipe/,
+  /job errors$|finished with (?:errors|problems)|^Failed at |migration (?:aborted|problems)$|check log$|^aborting|status error: failed$/,
+  /startup for container '\d+' failed|unable to get PID|mounting container failed|occurred in another process|Received container state/,
+  /Failed to (?:run lxc\.hook|(?:initialize|spawn|setup) container|receive the container state)/,
+  /error before or during data restore|Error is not recoverable|previous errors|using public key$|Some index files failed/,
+  /^dpkg: error processing .*:$|^Errors were encountered|^Job for \S+ failed/,
+)
+/** The program went on after it. */
+const WARNING = anyOf(
+  /(?:^|: )warn(?:ing)?\b|\bignor(?:ed|ing)\b|trying to continue|\bskipping\b|^mode failure|monitor socket/,
+  /^(?:(?:CT|VM) Name|starting new backup job|run|Ign|Err|Get|Hit|debconf|locale):|^# |^Use of uninitialized/,
+)
+/** Words in names and paths do not count: `libgpg-error0`, `/var/log/error.log`. */
+const COMPLAINT = anyOf(
+  /(?<![\w/.-])(?:errors?|fail(?:ed|ure)|fatal|cannot|can't|could(?: not|n't)|unable|invalid|denied|refused|unexpected|unsupported|corrupt\w*|missing|premature|exceeded|timed out|unreachable)(?![\w/-]|\.\w)/,
+  /\b(?:no (?:such|space|route)|not (?:found|exist|permitted|supported|a valid)|already exists|out of (?:space|memory))\b/,
+  /^(?:E|kvm|tar|rsync|vma|qemu-img|mount(?:\.\w+)?|ssh|gzip|lzop|zstd|xz): /,
+)
+/** vzdump has got over whatever it complained of before. */
+const NEXT_PHASE = /^(?:creating .* archive '|starting (?:first|final) sync|started backup task)/
+
+type Line = { text: string; isError: boolean; isEnd: boolean; isFromHook?: boolean }
+
+/** Arguments fill a screen, and may hold secrets. */
+const withoutArguments = (text: string): string =>
+  text.replace(/command '(?:set -o pipefail && )?([^\s']+) .{40,}' failed/, "command '$1 …' failed")
+
+const parseLine = (raw: string): Line => {
+  const line = withoutArguments(raw.slice(0, LONGEST_LINE)).trim()
+  const [, level, message = ''] = LXC_DEBUG.exec(line) ?? []
+  if (level === 'ERROR') return { text: message, isError: true, isEnd: false }
+  if (level) {
+    const text = HOOK_OUTPUT.exec(message)?.[1] ?? ''
+    return { text, isError: false, isEnd: false, isFromHook: true }
+  }
+  const [frame = '', error] = FRAME.exec(line) ?? []
+  const text = line.slice(frame.length)
+  return {
+    text: text.replace(LXC_ERROR, ''),
+    isError: error !== undefined || LXC_ERROR.test(text),
+    isEnd: error === 'TASK ERROR: ',
+  }
+}
+
+/** `at`: its index, or the length of a log that has none. */
+const verdictIn = (lines: readonly Line[]): { at: number; text: string | undefined } => {
+  for (const pattern of VERDICTS) {
+    const at = lines.findIndex(({ text }) => text.search(pattern) === 0)
+    if (at >= 0) return { at, text: lines[at]?.text.replace(pattern, '') }
+  }
+  const at = lines.findLastIndex(({ isEnd }) => isEnd)
+  return { at: at < 0 ? lines.length : at, text: lines[at]?.text }
+}
+
+/** Later complaints follow from the first, or come from cleaning up. QEMU and hooks die with their last. */
+const complaintsIn = (lines: readonly Line[]): string[] => {
+  const said = lines
+    .slice(lines.findLastIndex(({ text }) => NEXT_PHASE.test(text)) + 1)
+    .filter(({ text }) => !HOLLOW.test(text) && !WARNING.test(text))
+  const ranked = [
+    said.findLast(({ text }) => text.startsWith('kvm: ')),
+    // apt sums up its failures, with the address of each.
+    ...said.filter(({ text }) => /^E: (?:Failed to fetch|The repository)/.test(text)),
+    ...said.filter(({ text }) => text.startsWith('W: Failed to fetch')),
+    ...said.filter(({ text, isError }) => isError || COMPLAINT.test(text)),
+    said.findLast(({ isFromHook }) => isFromHook),
+  ]
+  return [...new Set(ranked.flatMap((line) => line?.text ?? []))]
+}
+
+/** All of it is untrusted, and must pass `quoteLine` before it is shown. */
+export type Explanation = {
+  /** The most decisive first. Empty: the log names no cause. */
+  causes: string[]
+  /** What Proxmox says at the end, or else the last line. */
+  verdict: string
+}
+
+export const explain = (log: readonly string[]): Explanation => {
+  const lines = log
+    .flatMap((entry) => entry.split(/[\r\n]+/))
+    .map(parseLine)
+    .filter(({ text }) => text !== '')
+  const { at, text } = verdictIn(lines)
+  const isTelling = text !== undefined && !HOLLOW.test(text)
+  return {
+    causes: isTelling ? [text] : complaintsIn(lines.slice(0, at)),
+    verdict: text ?? lines.at(-1)?.text ?? '',
+  }
+}
+
+/** Masked and harmless. A long line loses its middle, because the error follows the path or the options. */
+export const quoteLine = (line: string): string => {
+  const letters = [...withoutSecrets(harmless(withoutSecrets(line), LONGEST_LINE))]
+  if (letters.length > LONGEST_QUOTE)
+    letters.splice(LONGEST_QUOTE / 3, letters.length - LONGEST_QUOTE + 1, '…')
+  return letters.join('')
+}
