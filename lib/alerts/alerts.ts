@@ -79,6 +79,7 @@ export type AlertsOptions = Pick<
   | 'notesAbout'
   | 'isOnHold'
   | 'logLinesOf'
+  | 'hidesLogs'
   | 'triedFor'
 > & {
   db: Db

@@ -6,6 +6,7 @@ import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
 import type { Incident } from '../incidents/store.ts'
+import { withoutLogLines } from '../problems/log-evidence.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { RepairStatus } from '../runbooks/runbooks.ts'
 import { topicsOf } from './audience.ts'
@@ -47,6 +48,7 @@ export type IncidentAlertsOptions = {
   isOnHold?(incident: Incident): boolean
   notesAbout?: ((incident: Incident) => readonly KeptNote[]) | undefined
   logLinesOf?: ((incident: Incident) => readonly string[]) | undefined
+  hidesLogs?: boolean | undefined
   /** The actions of repairs since its problem last came. */
   triedFor?: ((incident: Incident) => readonly string[]) | undefined
   /** The address of a page. */
@@ -88,13 +90,15 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
 
   const wanting = (topics: readonly Topic[]) =>
     channels().filter((channel) => topics.some((topic) => channel.topics.includes(topic)))
+  const toldOf = (incident: Incident): Incident =>
+    options.hidesLogs ? withoutLogLines(incident) : incident
   const alarmOf = (incident: Incident, status?: RepairStatus) => {
     const lines = options.logLinesOf?.(incident) ?? []
     // After a repair, the log ends with the new start.
     if (lines.length > 0 && !(status?.is === 'repairing' && logLines.has(incident.id)))
       logLines.set(incident.id, lines)
     return alarmMessage(
-      incident,
+      toldOf(incident),
       options.notesAbout?.(incident) ?? [],
       status,
       logLines.get(incident.id),
@@ -234,7 +238,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     const tried = options.triedFor?.(incident) ?? []
     for (const channel of channels().filter(isTold)) {
       const lines = isAlarmed(channel) ? [] : (logLines.get(id) ?? [])
-      const recovery = recoveryMessage(incident, { repair, tried, logLines: lines })
+      const recovery = recoveryMessage(toldOf(incident), { repair, tried, logLines: lines })
       const message = { ...recovery, url: link(paths.incident(id)) }
       // A channel that got the alarm at night gets the recovery at night too.
       const isUrgent = last.get(channel.id) === 'critical'

@@ -11,7 +11,11 @@ export const logEvidence = (reason: Reason | undefined): Evidence[] =>
     { label: HINT, value: reason?.hint ?? '' },
   ].filter(({ value }) => value !== '')
 
-export const isFromLog = ({ label }: Evidence): boolean => label === LOG || label === HINT
+/** For owners whose alerts go to a service that must not see logs. */
+export const withoutLogLines = <T extends { evidence: Evidence[] }>(incident: T): T => ({
+  ...incident,
+  evidence: incident.evidence.filter(({ label }) => label !== LOG && label !== HINT),
+})
 
 /** `failed: storage nas is offline`, or only `failed`. */
 export const withReason = (what: string, reason: Reason | undefined): string =>

@@ -12,6 +12,7 @@ import { type BridgePorts, bridgePorts } from './network/bridge-ports.ts'
 import { path } from './path.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { type StorageConfig, storageConfigs } from './storage.ts'
+import { logLines } from './tasks/tasks.ts'
 import type { Upid, Vmid } from './types.ts'
 import { type ZfsPool, type ZfsStatus, zfsPools, zfsStatus } from './zfs/pools.ts'
 
@@ -104,6 +105,9 @@ export const createHealth = (options: Options): Health => ({
     zfsStatus(await options.read(path`/nodes/${node}/disks/zfs/${pool}`, {}, o)),
 })
 
+/** `zfs send` logs a line a second. */
+const LOG_LINES = 5000
+
 const nodeHealth = ({ read, clock }: Options): NodeHealth => {
   const get = (path: string, options?: CallOptions) => read(path, {}, options)
   const progressOf = createBackupProgress(read, clock)
@@ -128,7 +132,18 @@ const nodeHealth = ({ read, clock }: Options): NodeHealth => {
       )
     },
     disks: async (node, o) => diskHealth(await get(path`/nodes/${node}/disks/list`, o)),
-    replication: async (node, o) => replication(await get(path`/nodes/${node}/replication`, o)),
+    async replication(node, o) {
+      const jobs = replication(await get(path`/nodes/${node}/replication`, o))
+      for (const job of jobs) {
+        if (!job.reason || job.reason.hasCause || job.isDisabled) continue
+        // The state of a job names only the command that failed. Its output is in the log of the last run.
+        const log = read(path`/nodes/${node}/replication/${job.id}/log`, { limit: LOG_LINES }, o)
+        const lines = await log.then(logLines).catch(() => [])
+        const reason = reasonIn(lines.map(({ t }) => t))
+        if (reason.hasCause) job.reason = reason
+      }
+      return jobs
+    },
     async bridgePorts(node, o) {
       const rows = listOf(await get(path`/nodes/${node}/network`, o))
       for (const { iface } of rows) needed(text(iface), 'interface')

@@ -51,6 +51,7 @@ export const openAlerts = (
     repairStatus,
     notesAbout: incidents.keptNotes.about,
     logLinesOf: (incident) => logLinesOf(needs, incident),
+    hidesLogs: config.repairs.logLinesInAlerts === 0,
     triedFor: (incident) => triedFor(needs, incident),
     isOnHold: incidents.isOnHold,
     secret: (name, usedBy) => secrets.read(name, { usedBy, isUrgent: true }),

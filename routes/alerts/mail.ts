@@ -4,6 +4,7 @@ import type { Message } from '../../lib/alerts/types.ts'
 import { days } from '../../lib/base/clock.ts'
 import { dayName } from '../../lib/base/format.ts'
 import { hasSeveralSites } from '../../lib/base/site-rows.ts'
+import { withoutLogLines } from '../../lib/problems/log-evidence.ts'
 import { incidentMail, RECENT_DAYS } from '../../views/alerts/incident-mail.ts'
 import { type MailPlace, messageMail } from '../../views/alerts/mail.ts'
 import { shown } from '../../views/components/safe-text.ts'
@@ -38,7 +39,7 @@ export const createMailHtml =
     const notes = incidents.keptNotes.about(incident)
     return incidentMail({
       message,
-      incident,
+      incident: config.repairs.logLinesInAlerts > 0 ? incident : withoutLogLines(incident),
       entries,
       repeats,
       notes,

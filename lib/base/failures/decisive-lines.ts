@@ -11,7 +11,7 @@ const LONGEST_QUOTE = 300
 
 /** Time, replication job, remote node and level, as migrations and vzdump put them before a line. */
 const FRAME =
-  /^(?:(?:\d+: )?\d{4}-\d\d-\d\d \d\d:\d\d:\d\d:? (?:\d+-\d+: )?(?:\[[\w.-]+\] )?)?\s*(?:INFO: )?\s*((?:TASK )?ERROR: )?/
+  /^(?:(?:\d+: )?\d{4}-\d\d-\d\d \d\d:\d\d:\d\d:? (?:\d+-\d+: )?(\[[\w.-]+\] )?)?\s*(?:INFO: )?\s*((?:TASK )?ERROR: )?/
 /** From the innermost: the end of one guest says more than the end of its task. */
 const VERDICTS = [
   /Backup of VM \d+ failed - |online migrate failure - |end replication job with error: /,
@@ -27,28 +27,30 @@ const anyOf = (...patterns: RegExp[]): RegExp =>
 
 /** It says that something has failed, and not why. */
 const HOLLOW = anyOf(
-  /exit(?:ed)?(?: with)? (?:code|status):? -?\d+\W*$|returned (?:an )?error (?:code|exit status)|got signal 13|broken pipe/,
+  /(?:exit|exited|failed|an error)(?: with)? (?:code|status):? \(?-?\d+\W*$|got signal 13|broken pipe/,
   /job errors$|finished with (?:errors|problems)|^Failed at |migration (?:aborted|problems)$|check log$|^aborting|status error: failed$/,
   /startup for container '\d+' failed|unable to get PID|mounting container failed|occurred in another process|Received container state/,
   /Failed to (?:run lxc\.hook|(?:initialize|spawn|setup) container|receive the container state)/,
   /error before or during data restore|Error is not recoverable|previous errors|using public key$|Some index files failed/,
-  /^dpkg: error processing .*:$|^Errors were encountered|^Job for \S+ failed/,
+  /^dpkg: error processing .*:$|^Errors were encountered|^Job for \S+ failed|is not signed\.$|^send\/receive failed/,
 )
-/** The program went on after it. */
+/** The program went on after it, or only tells what it does. `zfs send` calls its errors warnings. */
 const WARNING = anyOf(
-  /(?:^|: )warn(?:ing)?\b|\bignor(?:ed|ing)\b|trying to continue|\bskipping\b|^mode failure|monitor socket/,
-  /^(?:(?:CT|VM) Name|starting new backup job|run|Ign|Err|Get|Hit|debconf|locale):|^# |^Use of uninitialized/,
+  /(?:^|: )warn(?:ing)?\b(?!: cannot send)|\bignor(?:ed|ing)\b|trying to continue|\bskipping\b|^mode failure|monitor socket/,
+  /^(?:(?:CT|VM) Name|starting new backup job|run|Ign|Err|Get|Hit|debconf|locale):|^# |^raise |^Use of uninitialized/,
+  /^(?:generating cloud-init|stopping swtpm|swtpm_setup: Not overwriting|trying to acquire lock|task started by|OK$)/,
 )
 /** Words in names and paths do not count: `libgpg-error0`, `/var/log/error.log`. */
 const COMPLAINT = anyOf(
-  /(?<![\w/.-])(?:errors?|fail(?:ed|ure)|fatal|cannot|can't|could(?: not|n't)|unable|invalid|denied|refused|unexpected|unsupported|corrupt\w*|missing|premature|exceeded|timed out|unreachable)(?![\w/-]|\.\w)/,
-  /\b(?:no (?:such|space|route)|not (?:found|exist|permitted|supported|a valid)|already exists|out of (?:space|memory))\b/,
+  /(?<![\w/.-])(?:errors?|fail(?:ed|ure)|fatal|cannot|can't|could(?: not|n't)|unable|invalid|denied|unauthorized|refused|unexpected|unsupported|corrupt\w*|missing|premature|exceeded|timed out|unreachable)(?![\w/-]|\.\w)/,
+  /\b(?:no (?:such|space|route)|not (?:found|installed|exist|permitted|supported|a valid)|already exists|out of (?:space|memory))\b/,
   /^(?:E|kvm|tar|rsync|vma|qemu-img|mount(?:\.\w+)?|ssh|gzip|lzop|zstd|xz): /,
 )
 /** vzdump has got over whatever it complained of before. */
 const NEXT_PHASE = /^(?:creating .* archive '|starting (?:first|final) sync|started backup task)/
 
-type Line = { text: string; isError: boolean; isEnd: boolean; isFromHook?: boolean }
+/** `isOutput`: it comes from a hook or from another node, and not from the task itself. */
+type Line = { text: string; isError: boolean; isEnd: boolean; isOutput?: boolean }
 
 /** Arguments fill a screen, and may hold secrets. */
 const withoutArguments = (text: string): string =>
@@ -60,14 +62,15 @@ const parseLine = (raw: string): Line => {
   if (level === 'ERROR') return { text: message, isError: true, isEnd: false }
   if (level) {
     const text = HOOK_OUTPUT.exec(message)?.[1] ?? ''
-    return { text, isError: false, isEnd: false, isFromHook: true }
+    return { text, isError: false, isEnd: false, isOutput: true }
   }
-  const [frame = '', error] = FRAME.exec(line) ?? []
+  const [frame = '', remote, error] = FRAME.exec(line) ?? []
   const text = line.slice(frame.length)
   return {
     text: text.replace(LXC_ERROR, ''),
     isError: error !== undefined || LXC_ERROR.test(text),
     isEnd: error === 'TASK ERROR: ',
+    isOutput: remote !== undefined,
   }
 }
 
@@ -75,14 +78,16 @@ const parseLine = (raw: string): Line => {
 const verdictIn = (lines: readonly Line[]): { at: number; text: string | undefined } => {
   for (const pattern of VERDICTS) {
     const at = lines.findIndex(({ text }) => text.search(pattern) === 0)
-    if (at >= 0) return { at, text: lines[at]?.text.replace(pattern, '') }
+    const text = lines[at]?.text.replace(pattern, '')
+    if (text?.endsWith(':')) return { at, text: `${text} ${lines[at + 1]?.text ?? ''}` }
+    if (text) return { at, text }
   }
   const at = lines.findLastIndex(({ isEnd }) => isEnd)
   return { at: at < 0 ? lines.length : at, text: lines[at]?.text }
 }
 
 /** Later complaints follow from the first, or come from cleaning up. QEMU and hooks die with their last. */
-const complaintsIn = (lines: readonly Line[]): string[] => {
+const complaintsIn = (lines: readonly Line[], isQemuStart: boolean): string[] => {
   const said = lines
     .slice(lines.findLastIndex(({ text }) => NEXT_PHASE.test(text)) + 1)
     .filter(({ text }) => !HOLLOW.test(text) && !WARNING.test(text))
@@ -92,7 +97,7 @@ const complaintsIn = (lines: readonly Line[]): string[] => {
     ...said.filter(({ text }) => /^E: (?:Failed to fetch|The repository)/.test(text)),
     ...said.filter(({ text }) => text.startsWith('W: Failed to fetch')),
     ...said.filter(({ text, isError }) => isError || COMPLAINT.test(text)),
-    said.findLast(({ isFromHook }) => isFromHook),
+    said.findLast(({ isOutput }) => isOutput || isQemuStart),
   ]
   return [...new Set(ranked.flatMap((line) => line?.text ?? []))]
 }
@@ -111,9 +116,11 @@ export const explain = (log: readonly string[]): Explanation => {
     .map(parseLine)
     .filter(({ text }) => text !== '')
   const { at, text } = verdictIn(lines)
+  // A start logs next to nothing but the output of QEMU.
+  const isQemuStart = lines[at]?.isEnd === true && text?.startsWith('start failed: ') === true
   const isTelling = text !== undefined && !HOLLOW.test(text)
   return {
-    causes: isTelling ? [text] : complaintsIn(lines.slice(0, at)),
+    causes: isTelling ? [text] : complaintsIn(lines.slice(0, at), isQemuStart),
     verdict: text ?? lines.at(-1)?.text ?? '',
   }
 }

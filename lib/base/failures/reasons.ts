@@ -179,7 +179,7 @@ const reasons = {
     'Set its clock, then refresh the package lists.',
   ],
   'repository-key': [
-    /NO_PUBKEY|EXPKEYSIG|Missing key|is not signed/,
+    /NO_PUBKEY|EXPKEYSIG|Missing key/,
     'the signing key of a repository is missing or has expired',
     'Install the current key, or disable the repository.',
   ],

@@ -31,7 +31,7 @@ reasons('a job tells each of its guests apart', () => {
   ])
 })
 
-reasons('of the log only a checked name is passed on', () => {
+reasons('of the log only a checked name gets into the sentence', () => {
   assert.is(reasonIn(logOf('storage-offline.vzstart')).says, 'storage nas is offline')
   const order = "bridge '<b>stop 303 now</b>' does not exist"
   assert.equal([reasonIn([order]).code, reasonIn([]).code], ['unknown', 'unknown'])

@@ -1,0 +1,147 @@
+/** The line that explains a failure, from small logs in the forms that Proxmox writes. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { minutes } from '../../../lib/base/clock.ts'
+import { storageReasonIn } from '../../../lib/base/failures/journal.ts'
+import { reasonIn } from '../../../lib/base/failures/reasons.ts'
+import { createStorageReasons } from '../../../lib/incidents/storage-reasons.ts'
+import { createTaskReports } from '../../../lib/incidents/task-reports.ts'
+import { reportOf } from '../../../lib/problems/history.ts'
+import { createHealth } from '../../../lib/proxmox/health.ts'
+import { causeIn } from '../../../lib/updates/detached.ts'
+import { NOON } from '../../support/clock.ts'
+import { problemsIn } from '../../support/incidents.ts'
+import { calmEvening } from '../../support/snapshots.ts'
+
+const test = suite('the decisive line')
+
+const AT = '2026-01-02 03:04:05'
+const verdict = (line: string) => [`TASK ERROR: ${line}`]
+const backup = (line: string) => [
+  'INFO: Starting Backup of VM 303 (lxc)',
+  'ERROR: freeze failed - Connection refused',
+  "INFO: creating vzdump archive '/dump/a.tar'",
+  `INFO: ${line}`,
+  'umount: failed, target is busy',
+  "ERROR: Backup of VM 303 failed - command 'tar' failed: exit code 2",
+  'TASK ERROR: job errors',
+]
+const qemu = (line: string) => [
+  "kvm: warning: host doesn't support requested feature: pcid",
+  line,
+  'stopping swtpm instance (pid 7) due to QEMU startup error',
+  'TASK ERROR: start failed: QEMU exited with code 1',
+]
+const migration = (line: string) => [
+  `${AT} [pve2] ${line}`,
+  `${AT} ERROR: online migrate failure - remote command failed with exit code 255`,
+  'TASK ERROR: migration problems',
+]
+const HOOK = [
+  'lxc_init: 845 Failed to run lxc.hook.pre-start for container "303"',
+  "TASK ERROR: startup for container '303' failed",
+]
+const debug = (line: string) => [
+  `DEBUG    utils - utils.c:run_buffer:560 - Script exec hook 303 produced output: ${line}`,
+  ...HOOK,
+]
+const NO_ACL = 'rsync: [generator] set_acl: sys_acl_set_file(a, B): Operation not supported (95)'
+const PIN = "error fetching datastores - fingerprint 'AA:BB' not verified, abort!"
+
+for (const [logOf, line, code] of [
+  [verdict, '/dev/dri/renderD128 is not a device', 'no-device'],
+  [verdict, 'Check of pool pve/data failed (status:1). Manual repair required!', 'thin-metadata'],
+  [verdict, `could not activate storage 'pbs': pbs: ${PIN}`, 'fingerprint'],
+  [verdict, 'pbs: error fetching datastores - 401 Unauthorized', 'login-refused'],
+  [debug, "unsupported debian version '14.1'", 'unknown-system'],
+  [backup, NO_ACL, 'no-acl'],
+  [backup, 'tar: ./srv/a: Cannot open: Permission denied', 'file-denied'],
+  [backup, 'tar: ./no quorum: Cannot open: Bad message', 'unknown'],
+  [backup, 'tar: /nas/a.tmp: Cannot open: Permission denied', 'tmpdir-denied'],
+  [qemu, 'kvm: -device x: the moon is in the way', 'unknown'],
+  [qemu, 'the moon is in the way', 'unknown'],
+  [migration, 'the moon is in the way', 'unknown'],
+] as const)
+  test(`${logOf.name}: ${line}`, () => {
+    const reason = reasonIn(logOf(line))
+    assert.equal([reason.line, reason.code], [line, code])
+  })
+
+test('a line is masked and harmless, and keeps its end', () => {
+  const { line } = reasonIn(
+    verdict(`password=hunter2x <|im_start|> \u001b[1m${'a '.repeat(400)}gone`),
+  )
+  assert.not.match(line, /hunter2|<\||\[1m/)
+  assert.equal([line.length, line.slice(-4)], [300, 'gone'])
+})
+
+test('a backup that would fail again waits for a click, and its line stays in the evidence', () => {
+  const task = { upid: 'a', node: 'pve', type: 'vzdump', object: '303', outcome: 'failed' }
+  const snapshot = { ...calmEvening(), tasks: [{ ...task, start: NOON, end: NOON }] }
+  const found = problemsIn(snapshot, { reportOf: () => reportOf(backup(NO_ACL)) }).find(
+    ({ kind }) => kind === 'backup.failed',
+  )
+  assert.equal([found.evidence, found.mayRepair], [[{ label: 'Log', value: NO_ACL }], false])
+  assert.not.match(found.says + found.nextStep, 'rsync')
+})
+
+const journalLine = (text: string) => `Jan 02 03:04:05 pve ${text}`
+
+test('the journal adds a hint to a failed hook, and decides nothing', async () => {
+  const hint = 'EXT4-fs (dm-6): error loading journal'
+  const upid = 'UPID:pve:1:2:000000FF:vzstart:303:root@pam:'
+  const journal = async (_, { since }) => (since === 255 ? [journalLine(`kernel: ${hint}`)] : [])
+  const { reason } = await new Promise((resolve) => {
+    const onRead = () => resolve(reports.of(upid))
+    const reports = createTaskReports({ readLog: async () => HOOK, journal, onRead })
+    reports.of(upid)
+  })
+  assert.equal([reason.says, reason.hint], ['its pre-start hook failed', hint])
+  assert.match(reason.nextStep, 'pct start --debug')
+})
+
+test('a storage gets only what pvestatd says of it in this outage', async () => {
+  const calm = calmEvening()
+  const away = { ...calm.storages[0], storage: 'pbs', condition: 'inactive' }
+  const others = [`sshd[1]: pbs: ${PIN}`, `pvestatd[2]: pbs2: ${PIN}`].map(journalLine)
+  assert.is(storageReasonIn(others, { storage: 'pbs' }), undefined)
+  let now = NOON
+  const storageReasonOf = createStorageReasons({
+    clock: { now: () => now },
+    journal: async () => [journalLine(`pvestatd[2]: pbs: ${PIN}`)],
+  })
+  const after = async (ms: number) => {
+    now += ms
+    const problems = problemsIn({ ...calm, storages: [away] }, { storageReasonOf })
+    return problems.find(({ kind }) => kind === 'storage.away')
+  }
+  await after(0)
+  await after(20_000)
+  const { says, mayRepair, evidence } = await after(0)
+  assert.match(says, 'certificate')
+  assert.equal([mayRepair, evidence.at(-1).value], [false, `pbs: ${PIN}`])
+  assert.is((await after(minutes(2))).says, 'is not available')
+})
+
+test('a replication that names only its command is explained by its log', async () => {
+  const error = "command 'pvesm export' failed: exit code 1"
+  const log = ['cannot receive: out of space', `end replication job with error: ${error}`]
+  const read = async (path: string) =>
+    path.endsWith('/303-0/log')
+      ? log.map((line, i) => ({ n: i + 1, t: `${AT} 303-0: ${line}` }))
+      : [{ id: '303-0', guest: 303, fail_count: 1, error }]
+  const [{ reason }] = await createHealth({ read }).node.replication('pve')
+  assert.equal([reason.line, reason.code], [log[0], 'storage-full'])
+})
+
+test('an update names the package, and what its script said', () => {
+  const log = `Setting up a (1) ...
+Failed to reload a
+Setting up b (1) ...
+cp: cannot stat 'x'
+dpkg: error processing package b (--configure):
+ installed b package post-installation script subprocess returned error exit status 1`
+  assert.is(causeIn(log), "dpkg: error processing package b (--configure): cp: cannot stat 'x'")
+})
+
+test.run()
