@@ -14,7 +14,7 @@ const FIRST_READ_MS = seconds(15)
 const READ_EVERY_MS = minutes(5)
 const LOOK_BACK_MS = minutes(2)
 /** Rules ask at each poll while a storage is away, so a longer pause means another outage. */
-const SAME_OUTAGE_MS = minutes(1)
+const SAME_OUTAGE_MS = minutes(2)
 
 /** The returned function never waits: it gives undefined until a read has found a reason. */
 export const createStorageReasons = ({ clock, log, journal }: Options) => {

@@ -5,7 +5,7 @@
 import { withoutSecrets } from '../mask/mask.ts'
 import { harmless } from '../sanitize.ts'
 
-/** Patterns with `.*` take quadratic time on very long lines; commands in errors have about 800 characters. */
+/** Patterns with `.*` take quadratic time on very long lines. */
 const LONGEST_LINE = 2000
 const LONGEST_QUOTE = 300
 
@@ -18,7 +18,7 @@ const VERDICTS = [
   /migration aborted \(duration [\d:]+\): /,
 ]
 /** `pct start --debug`. LXC logs the output of hooks at this level only. */
-const LXC_DEBUG = /\b(TRACE|DEBUG|INFO|NOTICE|WARN|ERROR) +\w+ - \S+:\d+ - (.*)/
+const LXC_DEBUG = /\b([A-Z]{4,6}) +\w+ - \S+:\d+ - (.*)/
 const HOOK_OUTPUT = /^Script exec .* produced output: (.*)/
 const LXC_ERROR = /^(?:lxc-start:? \S+ \S+ )?[a-z_\d]+: \d+ (?=[A-Z])/
 
@@ -42,22 +42,32 @@ const WARNING = anyOf(
 )
 /** Words in names and paths do not count: `libgpg-error0`, `/var/log/error.log`. */
 const COMPLAINT = anyOf(
-  /(?<![\w/.-])(?:errors?|fail(?:ed|ure)|fatal|cannot|can't|could(?: not|n't)|unable|invalid|denied|unauthorized|refused|unexpected|unsupported|corrupt\w*|missing|premature|exceeded|timed out|unreachable)(?![\w/-]|\.\w)/,
+  /(?<![\w/.-])(?:errors?|fail(?:ed|ure)|fatal|cannot|can't|could(?: not|n't)|unable|invalid|denied|unauthorized|refused|unexpected|unsupported|corrupt\w*|missing|premature|interrupt(?:ed)?|exceeded|timed out|unreachable)(?![\w/-]|\.\w)/,
   /\b(?:no (?:such|space|route)|not (?:found|installed|exist|permitted|supported|a valid)|already exists|out of (?:space|memory))\b/,
   /^(?:E|kvm|tar|rsync|vma|qemu-img|mount(?:\.\w+)?|ssh|gzip|lzop|zstd|xz): /,
 )
-/** vzdump has got over whatever it complained of before. */
-const NEXT_PHASE = /^(?:creating .* archive '|starting (?:first|final) sync|started backup task)/
+/** The task has got over whatever it complained of before. */
+const NEXT_PHASE = anyOf(
+  /^(?:creating .* archive '|starting (?:first|final) sync|started backup task)/,
+  /^starting (?:migration of|online\/live migration)/,
+)
 
 /** `isOutput`: it comes from a hook or from another node, and not from the task itself. */
 type Line = { text: string; isError: boolean; isEnd: boolean; isOutput?: boolean }
+
+/** The error follows the path or the options, so a long line keeps its end. */
+const withoutMiddle = (line: string, most: number): string => {
+  if (line.length <= most) return line
+  const head = Math.floor(most / 3)
+  return `${line.slice(0, head)}…${line.slice(head + 1 - most)}`
+}
 
 /** Arguments fill a screen, and may hold secrets. */
 const withoutArguments = (text: string): string =>
   text.replace(/command '(?:set -o pipefail && )?([^\s']+) .{40,}' failed/, "command '$1 …' failed")
 
 const parseLine = (raw: string): Line => {
-  const line = withoutArguments(raw.slice(0, LONGEST_LINE)).trim()
+  const line = withoutArguments(withoutMiddle(raw, LONGEST_LINE)).trim()
   const [, level, message = ''] = LXC_DEBUG.exec(line) ?? []
   if (level === 'ERROR') return { text: message, isError: true, isEnd: false }
   if (level) {
@@ -125,10 +135,8 @@ export const explain = (log: readonly string[]): Explanation => {
   }
 }
 
-/** Masked and harmless. A long line loses its middle, because the error follows the path or the options. */
+/** Masked before it is cut, so that no part of a secret is left, and cleaned after it. */
 export const quoteLine = (line: string): string => {
-  const letters = [...withoutSecrets(harmless(withoutSecrets(line), LONGEST_LINE))]
-  if (letters.length > LONGEST_QUOTE)
-    letters.splice(LONGEST_QUOTE / 3, letters.length - LONGEST_QUOTE + 1, '…')
-  return letters.join('')
+  const masked = withoutSecrets(harmless(withoutSecrets(line), LONGEST_LINE))
+  return harmless(withoutMiddle(masked, LONGEST_QUOTE), LONGEST_QUOTE)
 }

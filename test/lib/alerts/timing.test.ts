@@ -57,9 +57,10 @@ const openWorld = async () => {
   })
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
   const statuses = new Map<number, RepairStatus | undefined>()
-  const start = () => {
+  const start = (hidesLogs = false) => {
     const started = createAlerts({
       ...{ db, clock, bus, log: silentLog, timeZone: 'UTC', mailHtml: () => '' },
+      hidesLogs,
       findIncident: store.find,
       activeIncidents: store.active,
       repairStatus: (id) => statuses.get(id),
@@ -114,9 +115,9 @@ const openWorld = async () => {
       }
       return got.map(({ afterS, subject }) => `${afterS} ${subject}`)
     },
-    async restart() {
+    async restart(hidesLogs = false) {
       await alerts.close()
-      alerts = start()
+      alerts = start(hidesLogs)
     },
     async close() {
       await alerts.close()
@@ -332,6 +333,21 @@ timing('links use the address at which the admin was, also after a restart', asy
   const id = t.open(crash())
   await t.pass(0)
   assert.is(t.got[0]!.url, `https://nas.home:8443/incidents/${id}`)
+})
+
+timing('an alert quotes the line of a log, unless the owner keeps logs out', async (t) => {
+  const evidence = [{ label: 'Log', value: 'kvm: no bus' }]
+  const id = t.open({ ...crash(), evidence })
+  await t.pass(minutes(2))
+  await t.restart(true)
+  t.end(id)
+  await t.pass(minutes(2))
+  t.open({ ...crash(304), evidence })
+  await t.pass(minutes(2))
+  assert.equal(
+    t.got.map(({ text }) => text.includes('Log: kvm: no bus')),
+    [true, false, false],
+  )
 })
 
 timing.run()

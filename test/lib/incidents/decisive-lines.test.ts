@@ -33,6 +33,8 @@ const qemu = (line: string) => [
   'TASK ERROR: start failed: QEMU exited with code 1',
 ]
 const migration = (line: string) => [
+  `${AT} conntrack state migration not supported or disabled`,
+  `${AT} starting migration of VM 303 to node 'pve2'`,
   `${AT} [pve2] ${line}`,
   `${AT} ERROR: online migrate failure - remote command failed with exit code 255`,
   'TASK ERROR: migration problems',
@@ -73,6 +75,12 @@ test('a line is masked and harmless, and keeps its end', () => {
   )
   assert.not.match(line, /hunter2|<\||\[1m/)
   assert.equal([line.length, line.slice(-4)], [300, 'gone'])
+})
+
+test('the end of a very long command counts', () => {
+  const command = `/usr/bin/kvm ${'-device x '.repeat(500)}`
+  const { line } = reasonIn(verdict(`start failed: command '${command}' failed: got timeout`))
+  assert.is(line, "start failed: command '/usr/bin/kvm …' failed: got timeout")
 })
 
 test('a backup that would fail again waits for a click, and its line stays in the evidence', () => {
@@ -120,7 +128,7 @@ test('a storage gets only what pvestatd says of it in this outage', async () => 
   const { says, mayRepair, evidence } = await after(0)
   assert.match(says, 'certificate')
   assert.equal([mayRepair, evidence.at(-1).value], [false, `pbs: ${PIN}`])
-  assert.is((await after(minutes(2))).says, 'is not available')
+  assert.is((await after(minutes(3))).says, 'is not available')
 })
 
 test('a replication that names only its command is explained by its log', async () => {
