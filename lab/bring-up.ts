@@ -16,6 +16,7 @@ import { pastOf } from './past.ts'
 import { startPbs } from './pbs/server.ts'
 import { addPbsStorage } from './pbs/storage.ts'
 import { DEMO_IMAGE, publishImage } from './world/images.ts'
+import { pileUpBackups } from './world/storages.ts'
 import { GiB } from './world/types.ts'
 import { backupVolume } from './world/volumes.ts'
 
@@ -50,6 +51,7 @@ export const bringUpLab = async ({
   const pbs = isDemo ? await startPbs({ clock }) : undefined
   if (pbs) addPbsStorage(lab.world, pbs.world)
   if (isDemo) shrinkManagement(lab.world)
+  if (isDemo) pileUpBackups(lab.world)
   // Jarvis runs in the guest with most containers, and so cannot update that one.
   if (isDemo) publishImage(lab.world, 303, DEMO_IMAGE)
   const boardOf = (name: string) => (name.startsWith('pbs-') && pbs?.scenarios) || lab.scenarios

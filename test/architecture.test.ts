@@ -75,7 +75,9 @@ const arrows: Record<string, string[]> = {
     'restores',
     'updates',
     'schedules',
+    'space',
   ],
+  space: ['base', 'proxmox', 'cluster', 'problems', 'jobs', 'job-steps', 'restores', 'updates'],
   'job-steps': ['base', 'proxmox', 'cluster', 'jobs'],
   restores: ['base', 'db', 'proxmox', 'cluster', 'diagnosis', 'jobs', 'job-steps', 'schedules'],
   updates: [
@@ -254,7 +256,7 @@ architecture('restores, updates and prunes destroy only through lib/job-steps/de
   const destroys =
     /\.(?:rollback|destroy|deleteSnapshot|deleteVolume|shutdown|reset|power)\(ref|\.(?:deleteVolume|power|destroy)\(|proxmox\.delete\(|\('DELETE'|\bforce:|zfs (?:destroy|rollback) "/
   const files = sources.filter((f) =>
-    /^lib\/(?:job-steps|(?:tools\/)?(?:restores|updates))\//.test(f),
+    /^lib\/(?:job-steps|space|(?:tools\/)?(?:restores|updates))\//.test(f),
   )
   assert.equal(
     files.filter((f) => destroys.test(textOf(f))),

@@ -17,7 +17,10 @@ export const insideFaults = (
   const mainUnit = (vmid: string) => insideOf(guest(vmid)).units[0]!
   const full = (title: string, mount: string, of: 'bytes' | 'inodes'): FaultSwitch => ({
     ...{ ...onGuest, title },
-    on: (target) => void insideOf(guest(target)).full.set(mount, of),
+    on(target) {
+      insideOf(guest(target)).freed.clear()
+      insideOf(guest(target)).full.set(mount, of)
+    },
     off: (target) => void insideOf(guest(target)).full.delete(mount),
   })
   const acts = (title: string, conduct: Conduct, isNewRun = false): FaultSwitch => ({

@@ -11,6 +11,7 @@ import { dockerCommands } from './docker-cli.ts'
 import { portsOf, statusOf } from './docker-text.ts'
 import { askHttp, askPort, endedRows, serviceRows, unitLog } from './examine-commands.ts'
 import { imageScripts, ownContainerRows } from './image-commands.ts'
+import { spaceScripts, useOf } from './space-commands.ts'
 import { journalctl } from './systemctl.ts'
 import { updateScripts } from './update-commands.ts'
 
@@ -47,13 +48,15 @@ const portRows = (unit: LabUnit): string[] =>
   )
 
 const BLOCK = 4096
-const GiB = 1024 ** 3
 
 const fileSystemRows = (guest: Guest, place: Place, world: World): string[] => {
   const { full } = insideOf(guest)
   const row = (mount: string, { used, total }: { used: number; total: number }) => {
     const blocks = Math.round(total / BLOCK)
-    const free = full.get(mount) === 'bytes' ? 0 : Math.max(0, Math.round((total - used) / BLOCK))
+    const free =
+      mount === '/' && full.get(mount) === 'bytes'
+        ? 0
+        : Math.max(0, Math.round((total - used) / BLOCK))
     const inodes = Math.round(blocks / 4)
     const freeInodes = full.get(mount) === 'inodes' ? 0 : Math.round(inodes * 0.93)
     return [BLOCK, blocks, free, free, inodes, freeInodes, mount].join(' ')
@@ -61,7 +64,7 @@ const fileSystemRows = (guest: Guest, place: Place, world: World): string[] => {
   const hasData = guest.name === 'homeassistant' || full.has(DATA_MOUNT)
   return [
     row('/', figuresOf(place, world).root),
-    ...(hasData ? [row(DATA_MOUNT, { used: 23 * GiB, total: 64 * GiB })] : []),
+    ...(hasData ? [row(DATA_MOUNT, useOf(DATA_MOUNT, place, world))] : []),
   ]
 }
 
@@ -164,7 +167,7 @@ const scripts = new Map<string | undefined, Script>([
   ['ask-http', (args, guest, _, world) => askHttp(args, guest, world)],
   ['ask-port', (args, guest, _, world) => askPort(args, guest, world)],
   ...Object.entries(imageScripts),
-  ...Object.entries(updateScripts).map(([name, run]): [string, Script] => [
+  ...Object.entries({ ...updateScripts, ...spaceScripts }).map(([name, run]): [string, Script] => [
     name,
     (args, _, place, world) => run(args, place, world),
   ]),

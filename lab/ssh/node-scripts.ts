@@ -2,12 +2,13 @@
 import { messageOf } from '../../lib/base/errors.ts'
 import { callAsRoot } from '../proxmox/as-root.ts'
 import type { Verb } from '../proxmox/routing.ts'
-import { type Answer, failure, inGuest, type Place } from '../world/place.ts'
+import { type Answer, failure, inGuest, lines, type Place } from '../world/place.ts'
 import type { World } from '../world/world.ts'
 import { cephCommand } from './ceph.ts'
 import { answerTo } from './commands.ts'
 import { haMaintenance } from './ha-maintenance.ts'
 import { answerInside } from './inside-commands.ts'
+import { spaceScripts } from './space-commands.ts'
 import { updateScripts } from './update-commands.ts'
 import { zfsScripts } from './zfs-commands.ts'
 
@@ -38,6 +39,9 @@ const scripts: Record<string, Script> = {
   ceph: cephCommand,
   ...updateScripts,
   ...zfsScripts,
+  ...spaceScripts,
+  'space-content': async ([path = ''], _, world) =>
+    lines(JSON.stringify(await callAsRoot(world, 'GET', path, {})), '== end'),
   unlock: ([cli = '', vmid = ''], place, world) => answerTo([cli, 'unlock', vmid], place, world),
   'ask-http': inNetworkOfGuest,
   'ask-port': inNetworkOfGuest,

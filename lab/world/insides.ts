@@ -31,6 +31,8 @@ export type LabInside = {
   units: LabUnit[]
   /** Mount points without space, or without inodes. */
   full: Map<string, 'bytes' | 'inodes'>
+  /** The kinds of items that have been deleted on its full data disk. */
+  freed: Set<string>
   needsReboot: boolean
   readOnly: Set<string>
   /** Lines of fstab that are not mounted. */
@@ -76,6 +78,7 @@ export const insideOf = (guest: Guest): LabInside => {
   const fresh: LabInside = {
     units,
     full: new Map(),
+    freed: new Set(),
     readOnly: new Set(),
     unmounted: new Set(),
     needsReboot: false,

@@ -110,3 +110,28 @@ const lastNight = (now: number) => {
   const today = now - (now % days(1)) + hours(2)
   return today <= now ? today : today - days(1)
 }
+
+/** Nothing has pruned the backups of two guests for five weeks, and they are all that fills their storage. */
+export const pileUpBackups = ({
+  storages,
+  guests,
+  now,
+}: {
+  storages: Storage[]
+  guests: Guest[]
+  now(): number
+}): void => {
+  const storage = storages.find(({ name }) => name === 'cluster-backup')
+  const piling = guests.filter(({ vmid }) => vmid === 103 || vmid === 300)
+  if (!storage?.used || !storage.total || piling.length === 0) return
+  for (const guest of piling)
+    for (let nights = 3; nights < 36; nights++)
+      storage.volumes.push({
+        ...backupVolume(storage.name, guest, lastNight(now()) - days(nights)),
+        notes: guest.name,
+      })
+  const scale = storage.volumes.reduce((sum, { size }) => sum + size, 0) / storage.used
+  storage.used = Math.round(storage.used * scale)
+  storage.total = Math.round(storage.total * scale)
+  storage.growth *= scale
+}

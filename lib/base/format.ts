@@ -134,3 +134,7 @@ export const someOf = (names: readonly string[], most = 3): string => {
   const more = names.length > most ? [`${names.length - most} more`] : []
   return [...names.slice(0, most), ...more].join(', ').replace(/, (?=[^,]*$)/, ' and ')
 }
+
+/** `21 GiB (88 % → 71 %)` */
+export const freeing = (size: number, { used, total }: { used: number; total: number }): string =>
+  `${bytes(size)} (${percent(used / total)} → ${percent(Math.max(0, used - size) / total)})`

@@ -144,7 +144,7 @@ export const paths = {
     id: Id,
     action: 'answer' | 'resume' | 'stop' | 'remove' | 'commit' | 'discard' | 'terminal',
   ) => `/claude/${id}/${action}`,
-  incidentLook: (id: Id, look: 'log' | 'prune') => `/incidents/${id}/${look}`,
+  incidentLook: (id: Id, look: 'log' | 'prune' | 'space') => `/incidents/${id}/${look}`,
   incidentAction: (
     id: Id,
     action: 'dismiss' | 'note' | 'keep' | 'hold' | 'off' | 'removed' | 'repair' | 'check',

@@ -5,6 +5,7 @@ import type { SiteId } from '../base/sites.ts'
 import type { CheckState } from '../checks/types.ts'
 import type { BackupOwners } from '../cluster/backup-owners.ts'
 import type { Cluster } from '../cluster/cluster.ts'
+import type { FileSystem } from '../cluster/inside/types.ts'
 import type { Diagnosis } from '../diagnosis/types.ts'
 import type { StepContext } from '../jobs/types.ts'
 import type { Proxmox } from '../proxmox/client.ts'
@@ -36,6 +37,7 @@ export type JobSite = {
   lookAgain(vmid: Vmid): Promise<void>
   /** By the last look into it; undefined without one. */
   hasDocker(vmid: Vmid): boolean | undefined
+  fileSystemsOf(vmid: Vmid): readonly FileSystem[] | undefined
   /** How often guests ask their registries for newer images. 0: only for an update. */
   imageHours: number
   /** Its waiting packages are counted anew. */

@@ -17,7 +17,7 @@ const MiB = 1024 ** 2
 const ROOM_TO_RESUME = 256 * MiB
 
 /** Proxmox does not tell on which pool a directory is, but all datasets of one have the same free room. */
-const sharesRoom = (use: Use | undefined, others: readonly (Use | undefined)[]): boolean =>
+export const sharesRoom = (use: Use | undefined, others: readonly (Use | undefined)[]): boolean =>
   use !== undefined &&
   others.some(
     (other) => other && Math.abs(freeOf(use) - freeOf(other)) <= Math.max(MiB, freeOf(other) / 100),

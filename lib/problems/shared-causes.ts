@@ -25,7 +25,10 @@ const UNREAD_BACKUPS = member('cluster.hidden', 'cluster', 'backups')
 const SAME_USE = 0.05
 
 /** Proxmox does not tell on which file system a directory is, but that of the root has its figures. */
-const isOnRootDisk = (storage: StorageState, { snapshot }: Layout): boolean => {
+export const isOnRootDisk = (
+  storage: StorageState,
+  { snapshot }: Pick<Layout, 'snapshot'>,
+): boolean => {
   const { plugin, shared, nodes, use } = storage
   const root = snapshot.nodes.find(({ name }) => name === nodes[0])?.root
   if (plugin !== 'dir' || shared || !root || !use) return false

@@ -187,6 +187,7 @@ export const contentRows = (data: unknown): StorageContent[] =>
           content: text(r.content) ?? '',
           format: filled(r.format),
           size: number(r.size),
+          used: number(r.used),
           ctime: number(r.ctime),
           vmid: number(r.vmid),
           notes: filled(r.notes),

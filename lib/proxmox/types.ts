@@ -217,6 +217,8 @@ export type StorageContent = {
   content: string
   format?: string | undefined
   size?: number | undefined
+  /** What a thin volume occupies. */
+  used?: number | undefined
   ctime?: number | undefined
   vmid?: Vmid | undefined
   notes?: string | undefined

@@ -47,7 +47,8 @@ export const readPruned = async (
   }
 }
 
-const deleteListed = async (
+/** One backup for each step. Can be repeated. */
+export const deleteListed = async (
   site: JobSite,
   step: Step,
   { ref, storage, staying }: PruneInput,

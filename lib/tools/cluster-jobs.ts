@@ -9,6 +9,8 @@ import { createLeftovers, type LeftoverOptions, type Leftovers } from '../restor
 import { restoreOverJob } from '../restores/over-job.ts'
 import { pruneJob } from '../restores/prune-job.ts'
 import { backupSearchJob, restoreTestJob } from '../restores/test-job.ts'
+import { freeJob } from '../space/free-job.ts'
+import type { SpaceLooks } from '../space/looks.ts'
 import { guestUpdateJob } from '../updates/guest-job.ts'
 import { nodeUpdateJob } from '../updates/node-job.ts'
 import { acceptJob } from '../updates/probation/accept-job.ts'
@@ -16,7 +18,7 @@ import { isOpen } from '../updates/probation/store.ts'
 import { rehearsalJob } from '../updates/rehearsal-job.ts'
 import type { ScheduleServices } from '../updates/schedule/standing.ts'
 
-type Services = Omit<ScheduleServices, 'jobs'>
+type Services = Omit<ScheduleServices, 'jobs'> & { spaceLooks: SpaceLooks }
 
 const kindsOf = (services: Services) => ({
   restoreTest: restoreTestJob(services),
@@ -27,6 +29,7 @@ const kindsOf = (services: Services) => ({
   guestUpdate: guestUpdateJob(services),
   updateRehearsal: rehearsalJob(services),
   updateAccept: acceptJob(services),
+  spaceFree: freeJob(services),
   nodeUpdate: nodeUpdateJob(services),
 })
 

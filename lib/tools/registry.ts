@@ -104,6 +104,7 @@ import { backupFindWorking, backupTest } from './restores/test.ts'
 import { backupJobs } from './storage/backup-jobs.ts'
 import { backupStatus } from './storage/backups.ts'
 import { storageScan } from './storage/scan.ts'
+import { spaceFree, spaceUsage } from './storage/space.ts'
 import { storageStatus } from './storage/status.ts'
 import { guestUpdateAccept } from './updates/accept.ts'
 import { guestUpdateDue, guestUpdateLists } from './updates/due.ts'
@@ -167,6 +168,8 @@ export const tools: readonly Tool[] = [
   backupTestDue,
   backupJobAdd,
   backupPrune,
+  spaceUsage,
+  spaceFree,
   guestMigrate,
   guestDelete,
   guestCommand,

@@ -10,6 +10,7 @@ import { guestKey, nodeKey } from '../job-steps/holds.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import { createWhyPaused } from '../schedules/approval.ts'
 import { sshOfSite } from '../sites/site-ssh.ts'
+import { createSpaceLooks } from '../space/looks.ts'
 import { type ClusterJobs, createClusterJobs } from '../tools/cluster-jobs.ts'
 import { reportSkippedTests, runDueTests } from '../tools/restores/scheduled.ts'
 import { watchProbations } from '../tools/updates/probation-watch.ts'
@@ -56,6 +57,7 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
         return undefined
       return inside.containers !== undefined
     },
+    fileSystemsOf: (vmid) => insides?.of(vmid)?.fileSystems,
     addressOf: guestAddresses.of,
     allChecks: () => checks.list().filter((one) => !one.isPaused && !one.isOfEarlierGuest),
     runCheck: checks.runNow,
@@ -84,6 +86,7 @@ export const openClusterJobs = (needs: ForClusterJobs, onStop: OnStop): ClusterJ
       probations: needs.probations,
       isSuspected: ({ job, vmid }) =>
         incidents.suspectUpdates().some((one) => one.job === job && one.vmid === vmid),
+      spaceLooks: createSpaceLooks(db, clock),
       looks: createLookStore(db),
       schedules: createScheduleStore(db),
       isVital: (site, vmid) =>

@@ -8,6 +8,7 @@ import * as objects from '../incidents/objects.ts'
 import { persistFix } from '../incidents/persist-fix.ts'
 import { repair } from '../incidents/repair.ts'
 import { runCommand } from '../incidents/run-command.ts'
+import { freeSpace, showSpace } from '../incidents/space.ts'
 import * as drills from '../runbooks/drills.ts'
 import * as runbooks from '../runbooks/runbooks.ts'
 
@@ -33,6 +34,8 @@ export const routes = (): Route[] => [
   runCommand,
   closerLook.showLog,
   closerLook.showPrune,
+  showSpace,
+  freeSpace,
   investigations.start,
   investigations.runPlan,
   investigations.converse,

@@ -22,6 +22,7 @@ import { createReader } from '../cluster/live-reads.ts'
 import type { AppContext } from '../context.ts'
 import { idFrom } from '../http/request.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { placeOf } from './space.ts'
 
 const LOG_LINES = 15
 
@@ -61,7 +62,7 @@ const fullBackupStorages = ({ sites, backupServers }: AppContext, incident: Inci
 export const closerLookAt = (app: AppContext, incident: Incident): CloserLook | undefined => {
   if (incident.endedAt !== undefined) return undefined
   if (serviceOf(app, incident)) return 'log'
-  return fullBackupStorages(app, incident).length > 0 ? 'prune' : undefined
+  return placeOf(app, incident) ? 'space' : undefined
 }
 
 const readOffers = async (
@@ -174,7 +175,9 @@ export const showPrune = route(
     summary:
       'The guests with several backups on the full storage of an incident, the largest first.',
     response: pruneOffers,
-    outcomes: { 404: 'There is no such incident, or it is not about a full backup storage.' },
+    outcomes: {
+      404: 'There is no such incident, or it is not about a full backup storage.',
+    },
   },
   async ({ params, send }, app) => {
     const incident = app.incidents.find(idFrom(params.id))
@@ -186,7 +189,7 @@ export const showPrune = route(
     const failure = found.length === 0 ? lists.find(({ error }) => error) : undefined
     const offers = failure ?? { value: found }
     return send({
-      html: () => prunePage({ incident, now: app.clock.now() }, offers),
+      html: () => prunePage({ incident, now: app.clock.now() }, required(offers)),
       text: () => required(offers).map(offerLine).join('\n'),
       json: () => ({ guests: required(offers) }),
     })

@@ -24,9 +24,10 @@ import {
 /** Routes that answer HTML, but no page that a person stays on. */
 export const notPages = [
   '/f/:panel',
-  // The page of an incident loads these two into a panel.
+  // The page of an incident loads these into a panel.
   '/incidents/:id/log',
   '/incidents/:id/prune',
+  '/incidents/:id/space',
   '/login/provider/answer',
   '/environments/:name/services/:service',
 ]

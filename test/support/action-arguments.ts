@@ -22,6 +22,7 @@ export const ARGS: Record<string, Record<string, unknown>> = {
   guest_update: { vmids: [303] },
   guest_update_rehearse: { vmids: [303] },
   guest_update_schedule: { day: 'sunday' },
+  space_free: { node: 'pve', storage: 'cluster-backup', keepLast: 1 },
   guest_update_accept: { vmid: 303 },
   guest_update_due: { vmid: 303 },
   guest_update_lists: {},

@@ -53,6 +53,7 @@ export const changes: Record<string, Change> = {
   '/power/wake/all': { needs: 'a node that is off' },
   '/power/wake/:node': { path: '/power/wake/agent' },
   '/api/tools/execute': { json: { tool: 'guest_shutdown', args: { vmid: 303 } } },
+  '/incidents/:id/space': { json: { item: 'packages' }, needs: 'a full disk' },
   '/incidents/:id/repair': { needs: 'a problem with a runbook' },
   '/incidents/:id/command': { json: { key: 'none' }, needs: 'a problem with a command' },
   '/incidents/:id/fix': { json: { state: 'permanent' }, needs: 'a fix that ends with a reboot' },

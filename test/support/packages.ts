@@ -18,7 +18,7 @@ type Need = { path: string; pack: string; wantedBy: RegExp; after?: string }
 /** Test files that boot the Debian system of the lab. */
 const BOOTS = /test\/(lib\/environments\/real|package)/
 
-const RUNS_DOCKER = /test\/lib\/updates\/images-real/
+const RUNS_DOCKER = /test\/lib\/(updates\/images-real|space\/real)/
 
 const needs: Need[] = [
   { path: '/usr/bin/chromium-headless-shell', pack: 'chromium-headless-shell', wantedBy: BROWSES },

@@ -1,23 +1,20 @@
-/** Panels of an incident that need a slow read: the log of its service, or backups to prune. */
+/** Panels of an incident that need a slow read: the log of its service, or what fills its disk. */
 import { html } from 'hono/html'
 import { bytes, count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Owner } from '../../lib/cluster/inside/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { LABELS } from '../backups/forms.ts'
 import { errorBody, type Got, nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
-import { button } from '../components/button.ts'
-import { field } from '../components/field.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
-export type CloserLook = 'log' | 'prune'
+export type CloserLook = 'log' | 'space'
 
 const WORDS: Record<CloserLook, { title: string; link: string }> = {
   log: { title: 'Last log lines', link: 'Show the last log lines' },
-  prune: { title: 'Prune backups', link: 'Show the backups that can be pruned' },
+  space: { title: 'What takes the space?', link: 'Show what takes the space' },
 }
 
 const panelOf = (look: CloserLook, now: number, body: Html): Html =>
@@ -30,7 +27,7 @@ const panelOf = (look: CloserLook, now: number, body: Html): Html =>
     body,
   })
 
-type Host = { incident: Incident; now: number; closerLook?: CloserLook | undefined }
+export type Host = { incident: Incident; now: number; closerLook?: CloserLook | undefined }
 
 /** It fetches its content once. Updates of the page neither repeat the read nor clear the fields. */
 export const closerLookPanel = ({ incident, now, closerLook: look }: Host): Html | '' => {
@@ -43,7 +40,7 @@ export const closerLookPanel = ({ incident, now, closerLook: look }: Host): Html
   )
 }
 
-const pageOf = ({ incident, now }: Host, look: CloserLook, content: Html): PageBody => {
+export const pageOf = ({ incident, now }: Host, look: CloserLook, content: Html): PageBody => {
   const { title } = WORDS[look]
   const path = [
     { text: 'Incidents', href: paths.incidents() },
@@ -90,9 +87,6 @@ export type PruneOffer = {
   size: number
 }
 
-const USUALLY_KEPT = 3
-const MOST_OFFERS = 10
-
 const holdingsOf = ({ count: number, size, storage }: PruneOffer): string =>
   `has ${count(number, 'backup')} (${bytes(size)}) on ${shown(storage)}.`
 
@@ -100,31 +94,9 @@ const titleOf = ({ guest, name }: PruneOffer): string => `${guest} ${shown(name,
 
 export const offerLine = (offer: PruneOffer): string => `${titleOf(offer)} ${holdingsOf(offer)}`
 
-const pruneForm = (offer: PruneOffer, i: number): Html => {
-  const { guest, storage, node } = offer
-  const title = titleOf(offer)
-  const kept = String(Math.min(USUALLY_KEPT, offer.count - 1))
-  return html`<form class="prune-offer" method="post" action="${paths.backupAction(guest, 'prune')}"><input type="hidden" name="storage" value="${storage}">${node ? html`<input type="hidden" name="node" value="${node}">` : ''}
-<p><a href="${paths.guestBackups(guest)}">${title}</a> ${holdingsOf(offer)}</p>
-${field({ id: `prune-last-${i}`, name: 'last', label: LABELS.last, value: kept })}${button({ text: 'Preview…', label: `Preview: prune the backups of ${title}` })}</form>`
-}
-
-/** `offers`: the largest first. */
-export const prunePage = (host: Host, offers: Got<PruneOffer[]>): PageBody => {
-  if (offers.error) return pageOf(host, 'prune', errorBody(offers.error))
-  if (offers.value.length === 0)
-    return pageOf(
-      host,
-      'prune',
-      nothing('No guest has more than one backup here, so there is nothing to prune.'),
-    )
-  const more =
-    offers.value.length > MOST_OFFERS
-      ? html` The other guests are under <a href="${paths.backups()}">Backups</a>.`
-      : ''
-  return pageOf(
+export const prunePage = (host: Host, offers: PruneOffer[]): PageBody =>
+  pageOf(
     host,
-    'prune',
-    html`${offers.value.slice(0, MOST_OFFERS).map(pruneForm)}<p class="note">The preview lists each backup that would be deleted, and nothing happens until an admin approves it. The last good backup always stays.${more}</p>`,
+    'space',
+    html`${offers.map((offer) => html`<p>${offerLine(offer)}</p>`)}<p><a href="${paths.incidentLook(host.incident.id, 'space')}">Show what can be freed</a></p>`,
   )
-}

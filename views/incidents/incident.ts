@@ -77,7 +77,7 @@ export const incidentPage = (m: IncidentPage): PageBody => {
       title: `${shown(i.name)} ${shown(i.says)}`,
       facts: [factsOf(m)],
     })}
-<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${closerLookPanel(m)}${persistPanel(m)}${changesPanel(m.changes, m)}${manualPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${timelinePanel(m)}${m.mayAct && i.kind !== 'job.failed' ? keptNotesPanel(m.notes, m) : ''}</div>
+<div class="columns aside"><div>${firstPanels(m)}${persistPanel(m)}${changesPanel(m.changes, m)}${manualPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${timelinePanel(m)}${m.mayAct && i.kind !== 'job.failed' ? keptNotesPanel(m.notes, m) : ''}</div>
 <div>${evidencePanel(m)}${m.readings ? curvePanels(m, m.readings) : ''}${earlierPanel(m)}</div></div>
 ${updating('incidents', paths.incident(i.id))}
 ${formLinks([
@@ -85,6 +85,12 @@ ${formLinks([
   { text: 'JSON', href: `${paths.incident(i.id)}?as=json` },
 ])}`,
   }
+}
+
+/** Freeing a disk comes before making it larger. */
+const firstPanels = (m: IncidentPage): (Html | '')[] => {
+  const next = m.incident.endedAt === undefined ? nextPanel(m) : ''
+  return m.closerLook === 'space' ? [closerLookPanel(m), next] : [next, closerLookPanel(m)]
 }
 
 const factsOf = (m: IncidentPage): string => {

@@ -55,6 +55,7 @@ export const contentRoutes = (kit: Kit): Route[] => {
         if (volume && storage.volumes.includes(volume)) {
           storage.volumes.splice(storage.volumes.indexOf(volume), 1)
           occupy(storage, node, -volume.size)
+          storage.full = false
         } else log(`disk image '${storage.options.path}/template/${name}' does not exist`)
         log(`Removed volume '${volid}'`)
       },

@@ -1,5 +1,6 @@
 /** Configuration, state and content of storages. */
 
+import { hasAilment } from '../../world/ailments.ts'
 import { disksOf } from '../../world/disks.ts'
 import type { Node, Storage } from '../../world/types.ts'
 import { unmountedText } from '../../world/volumes.ts'
@@ -71,7 +72,10 @@ export const storageRoutes = (kit: Kit): Route[] => {
             content: g.kind === 'qemu' ? 'images' : 'rootdir',
             format: s.type === 'zfspool' && g.kind === 'lxc' ? 'subvol' : 'raw',
             size: disk.size,
-            used: Math.round(disk.used),
+            used:
+              s.type === 'lvmthin' && hasAilment(node, 'pool-untrimmed')
+                ? disk.size
+                : Math.round(disk.used),
             ctime: Math.floor(g.states[0]!.at / 1000),
             vmid: g.vmid,
             parent: null,

@@ -50,20 +50,26 @@ test('a container on a container host shows its log too', async () => {
   assert.match(await read(`/incidents/${id}/log`), 'cannot reach the database')
 })
 
-test('a full backup storage offers a prune, which waits for its approval', async () => {
-  const { stage, ask, read } = await openDemo()
+test('a full backup storage says what it cannot explain, and has one card for all guests', async () => {
+  const { stage, ask, read, asViewer } = await openDemo()
   await stage.pass(seconds(30))
   const { id } = stage.incidents.active().find(({ object }) => object === 'storage/cluster-backup')!
-  assert.match(await read(`/incidents/${id}`), `hx-get="/incidents/${id}/prune"`)
-  const offers = await read(`/incidents/${id}/prune`)
-  assert.match(offers, /302 adguard<\/a> has 3 backups \(.*\) on cluster-backup\./)
+  const space = `/incidents/${id}/space`
+  assert.match(await read(`/incidents/${id}`), `hx-get="${space}"`)
+  assert.match(await read(`/incidents/${id}/prune?as=text`), '302 adguard has 3 backups')
+  assert.is((await asViewer(space)).status, 403)
+  assert.match(await read(space), /nothing here that it can safely free.*explains only/s)
+  const offers = await read(`${space}?keepLast=2`)
+  assert.match(offers, /Free [\d.]+\sGiB \(88\s% → 8\d\s%\)/)
+  const body = new URLSearchParams({ keepLast: '2' })
+  assert.is((await ask(space, { method: 'POST', body })).status, 422)
+  for (const [item] of offers.matchAll(/backups:[\w:-]+/g)) body.append('item', item)
   const { volumes } = stage.world.storage('cluster-backup')!
   const before = volumes.length
-  const body = new URLSearchParams({ storage: 'cluster-backup', node: 'pve', last: '2' })
-  const asked = await ask('/backups/302/prune', { method: 'POST', body })
+  const asked = await ask(space, { method: 'POST', body })
   assert.match(asked.headers.get('location') ?? '', /^\/approvals\/\d+/)
-  const [approval] = stage.safety.approvals.waiting()
-  assert.equal([approval?.plan.calls.length, volumes.length], [1, before])
+  const [{ plan }] = stage.safety.approvals.waiting()
+  assert.equal([plan.calls.length, plan.needsAdmin, volumes.length], [3, true, before])
 })
 
 test.run()

@@ -1,0 +1,116 @@
+/** The fixed scripts for a file system, whose mount point is `$1`. None needs room on it. */
+import { guestScript } from '../cluster/inside/run.ts'
+import { END } from '../cluster/probes/command.ts'
+
+const DONE = `echo '${END.trim()}'`
+/** A page must be ready within 30 s. */
+export const COUNTS_S = 18
+
+export const USE = guestScript(
+  'space-use',
+  `timeout -s KILL 5 stat -f -c '%S %b %f %a' "$1" && ${DONE}`,
+)
+
+/**
+ * Lists what has at least `$2` KiB, each folder after its content. du touches every mount point that it
+ * meets, so a share that hangs would stop it. A private bind mount has none, and also shows the files
+ * that a mount hides. The du of BusyBox has neither a threshold nor times.
+ */
+export const PARTS = guestScript(
+  'space-parts',
+  `cd "$1" || exit
+ulimit -v 524288
+least=$2
+idle="timeout -s KILL ${COUNTS_S} nice -n 19"
+if ionice -c 3 true 2>/dev/null; then idle="$idle ionice -c 3"; fi
+alone() { unshare -m --propagation private sh -c 'mount -n --bind . /dev && cd /dev && exec "$@"' sh "$@"; }
+alone true 2>/dev/null || alone() { "$@"; }
+if du -0 -t 1 /dev/null >/dev/null 2>&1; then
+  alone $idle du -0xak -t "$least"K --time --time-style=+%s . | tr '\\n\\000' '?\\n'
+else
+  alone $idle du -xk -d 5 . | awk -v least="$least" '$1 + 0 >= least + 0'
+fi 2>/dev/null | tail -n 1000 | cut -c -500
+${DONE}`,
+)
+
+/**
+ * The offer and the deletion find their files in the same way. Of the archived journals, the newest stay
+ * up to 2 % of the disk or 500 MiB. A log is oversized from 2 % or 100 MiB. Both limits are in KiB.
+ */
+const FILES = `device=$(timeout -s KILL 5 stat -L -c %d "$1") || exit
+share=$(($(stat -f -c '%b / 50 * %S / 1024' "$1")))
+here() { [ "$(timeout -s KILL 2 stat -L -c %d "$1" 2>/dev/null)" = "$device" ]; }
+packages() { here /var/cache/apt/archives && find /var/cache/apt/archives/ -maxdepth 2 -type f -name '*.deb' -exec stat -c %b {} +; }
+journals() {
+  here /var/log/journal && cd /var/log/journal || return 0
+  find . -xdev -maxdepth 2 -type f -name '*@*.journal*' ! -path '*[!a-z0-9@~./-]*' -exec stat -c '%Y %b %n' {} + |
+    grep -E ' [.]/[0-9a-f]{32}/(system|user-[0-9]+)@[0-9a-f-]+[.]journal~?$' | sort -k1,1nr -k3r |
+    awk -v kept=$((share < 512000 ? share : 512000)) '(sum += $2 / 2) > kept { print $2, "/var/log/journal/" $3 }'
+}
+docker_root() { pidof dockerd >/dev/null && timeout -s KILL 4 docker info -f '{{.DockerRootDir}}' 2>/dev/null | grep ^/ || echo /var/lib/docker; }
+oversized() {
+  log=$root/containers/$1/$1-json.log
+  [ -f "$log" ] && [ ! -L "$log" ] && [ "$(stat -c %h "$log")" = 1 ] &&
+    [ $(($(stat -c %b "$log") / 2)) -ge $((share < 102400 ? share : 102400)) ]
+}`
+
+/**
+ * Sizes in blocks of 512 bytes. `docker system df` would measure every volume, so the engine is asked
+ * directly. It drops a request whose input ends, and answers in another shape from API 1.52 on.
+ */
+export const OFFER = guestScript(
+  'space-offer',
+  `${FILES}
+total() { awk -v kind=$1 '{ sum += $1 } END { printf "%s %.0f\\n", kind, sum }'; }
+packages | total packages
+journals | total journals
+root=$(docker_root)
+if here "$root/containers"; then
+  for id in $(ls "$root/containers" | grep -xE '[0-9a-f]{64}'); do
+    oversized $id && echo "log $(stat -c %b "$log") $id $(grep -so '"Name":"/[^"]*' "$root/containers/$id/config.v2.json" | tail -n 1 | cut -d / -f 2)"
+  done
+  api=$(pidof dockerd >/dev/null && timeout -s KILL 3 docker version -f '{{.Server.APIVersion}}')
+  case $api in 1.[5-9]?) api=1.50 ;; esac
+  printf 'docker '
+  [ -z "$api" ] || (printf 'GET /v%s/system/df?type=image&type=build-cache HTTP/1.0\\r\\n\\r\\n' $api; sleep 10 &) 2>/dev/null |
+    timeout -s KILL 10 docker system dial-stdio | tail -n 1
+  echo
+fi
+${DONE}`,
+)
+
+/** `$2`: the kind; then its ids. Without --force, Docker refuses an image that a container has come to use. */
+export const FREE = guestScript(
+  'space-free',
+  `${FILES}
+kind=$2; shift 2
+case $kind in
+  packages) here /var/cache/apt/archives && apt-get clean ;;
+  journals) journals | while read -r _ file; do rm -f "$file" || exit; done ;;
+  logs) root=$(docker_root); for id; do if oversized "$id"; then : >"$log"; fi; done ;;
+  images) for id; do docker image rm "$id" >/dev/null || failed=1; done; [ -z "$failed" ] ;;
+  build-cache) docker builder prune --all --force >/dev/null ;;
+  *) false ;;
+esac && ${DONE}`,
+)
+
+/** On a suspended pool, `zfs` hangs and cannot be killed (lib/job-steps/zfs.ts). After the pool: snapshots. */
+export const POOL = guestScript(
+  'space-pool',
+  `pool=$1; shift
+case $pool in
+  */*) timeout -s KILL 15 lvs --noheadings --units b --nosuffix --separator '|' -o lv_name,pool_lv,lv_size,data_percent "\${pool%/*}" ;;
+  *) state=/proc/spl/kstat/zfs/$pool/state
+    grep -qsxE 'ONLINE|DEGRADED' "$state" || { echo 'the pool is not online' >&2; exit 1; }
+    exec 9<"$state"
+    flock -w 10 9 || exit
+    if [ $# -gt 0 ]; then zfs list -Hp -o used "$@"
+    else zfs list -Hp -r -t filesystem,volume -o name,used,avail,usedds,usedsnap,usedrefreserv,reservation "$pool"; fi ;;
+esac && ${DONE}`,
+)
+
+/** `$1`: a path of the API. */
+export const CONTENT = guestScript(
+  'space-content',
+  `timeout -s KILL 15 pvesh get "$1" --output-format json && ${DONE}`,
+)

@@ -1,0 +1,85 @@
+/** The scripts on a real ext4 that is full to its last block, with real Docker. The tests build on each other. */
+import * as assert from 'uvu/assert'
+import { diskInGuest, readUse, runAt } from '../../../lib/space/disk.ts'
+import { offerFiles } from '../../../lib/space/offer-files.ts'
+import { parseParts, readParts, sizeOf } from '../../../lib/space/parts.ts'
+import { FREE, PARTS } from '../../../lib/space/scripts.ts'
+import { noDocker, startDocker } from '../../support/real-docker.ts'
+import { suiteNeeding } from '../../support/requirements.ts'
+
+const real = suiteNeeding('space with real programs', noDocker())
+const AT = '127.0.0.1:5000'
+const JOURNAL = `/var/log/journal/${'a'.repeat(32)}`
+
+let docker: Awaited<ReturnType<typeof startDocker>>
+let disk: ReturnType<typeof diskInGuest>
+const free = ({ kind, ids = [] }) => runAt(docker.site, disk, FREE, [disk.mount, kind, ...ids])
+const offered = async () => (await offerFiles(docker.site, disk)).items.filter(({ size }) => size)
+
+real.before(async () => {
+  docker = await startDocker()
+  disk = diskInGuest(docker.ref, 'it', `${docker.home}/data`)
+  await docker.sh(`for image in app:1 app:2 stopped:1 down:1; do publish $image ": $image"; docker pull -q ${AT}/$image; done
+tar -C image -c bin | docker import - built-here
+docker create --network none ${AT}/stopped:1
+docker run --name loud --network none -v records:/data ${AT}/app:2 sh -c 'busybox seq 1000 >/data/records; busybox yes $(busybox seq 300) | busybox head -c 20000000' >/dev/null
+mkdir -p data/journal data/apt data/nas /var/log/journal
+mount --bind data/journal /var/log/journal; mount --bind data/apt /var/cache/apt
+mkdir -p data/apt/archives ${JOURNAL}; fallocate -l 10M data/apt/archives/a.deb
+for name in system system@1 system@2 system@3 export@0; do fallocate -l 4M ${JOURNAL}/$name.journal; done
+fallocate -l 30M data/nas/hidden; mount -t tmpfs none data/nas; fallocate -l 40M data/nas/elsewhere
+cat /dev/zero >'data/<b>photos\n999999\t1\t.' || true; sync -f data`)
+})
+real.after(() => docker.close())
+
+real('the parts stay on one file system, and no name forges a line', async () => {
+  const use = await readUse(docker.site, disk)
+  const { parts, notes } = await readParts(docker.site, disk, use)
+  const names = parts.map(({ name }) => name).join('\n')
+  assert.ok(use.used / use.total > 0.99)
+  assert.equal(notes, [])
+  assert.match(parts[0].name, 'photos?999999')
+  assert.ok(/nas\/hidden/.test(names) && !/elsewhere/.test(names), names)
+})
+
+real('BusyBox counts too, and a count that is cut off is known as such', async () => {
+  const { used } = await readUse(docker.site, disk)
+  const script = `exec /usr/local/sbin/busybox sh -c "$1" sh "$2" 2000`
+  const output = await runAt(docker.site, disk, script, [PARTS, disk.mount])
+  const whole = parseParts(output, disk.mount, used)
+  assert.ok(!whole.isCutOff && Math.abs(whole.counted / used - 1) < 0.2, output)
+  assert.ok(parseParts(output.split('\n')[0], disk.mount, used).isCutOff)
+})
+
+real('it frees what it has promised, and nothing else', async () => {
+  const items = (await offered()).filter(({ caution }) => !caution)
+  assert.equal(
+    items.map(({ kind }) => kind),
+    ['journals', 'packages', 'logs', 'images'],
+  )
+  assert.match(items[2].title, /container loud$/)
+  const before = await readUse(docker.site, disk)
+  for (const item of items) await free(item)
+  const freed = before.used - (await readUse(docker.site, disk)).used
+  assert.ok(Math.abs(sizeOf(items) / freed - 1) < 0.05, `${sizeOf(items)} and ${freed}`)
+  const left = await docker.sh(`ls ${JOURNAL}; wc -l <data/volumes/records/_data/records
+docker image ls --format '{{.Repository}}:{{.Tag}}' | sed 's,.*/,,' | sort`)
+  assert.is(
+    left.replaceAll('\n', ' '),
+    'export@0.journal system.journal system@3.journal 1000 app:2 built-here:latest down:1 stopped:1',
+  )
+})
+
+real(
+  'an image that has got a container stays, as does a file behind the name of a log',
+  async () => {
+    const [image] = await offered()
+    const id = await docker.sh(`id=$(docker create --network none ${AT}/down:1); echo $id
+ln -sf ~/data/nas/elsewhere data/containers/$id/$id-json.log`)
+    assert.match(await free(image).catch(String), 'is being used')
+    await free({ kind: 'logs', ids: [id] })
+    assert.is(await docker.sh('stat -c %s data/nas/elsewhere'), `${40 * 2 ** 20}`)
+  },
+)
+
+real.run()

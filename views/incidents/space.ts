@@ -1,0 +1,70 @@
+/** The panel "What takes the space?", with the items that Jarvis can free. */
+import { html } from 'hono/html'
+import type { AppError } from '../../lib/base/errors.ts'
+import { age, bytes, count, freeing } from '../../lib/base/format.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { Part, ShownItem, SpaceLook } from '../../lib/space/types.ts'
+import { errorBody } from '../cluster/loaded.ts'
+import type { PageBody } from '../cluster/page-header.ts'
+import { button } from '../components/button.ts'
+import { check, field } from '../components/field.ts'
+import { meter } from '../components/meter.ts'
+import type { Html } from '../layout.ts'
+import { type Host, pageOf } from './closer-look.ts'
+
+/** Set if freeing is not enough for the disk of a guest. */
+export type Growing = { whyNot?: string | undefined }
+
+type SpacePage = Host & {
+  look: SpaceLook
+  keepLast: number | undefined
+  growing: Growing | undefined
+}
+
+/** A share of the part's own size. */
+const NOTABLE_GROWTH = 0.02
+const USUALLY_KEPT = 3
+
+const changeOf = ({ growth = 0, size, writtenAt }: Part, { look, now }: SpacePage): string => {
+  if (growth > size * NOTABLE_GROWTH)
+    return `has grown by ${bytes(growth)} in ${age(look.comparedAt, now)}`
+  return writtenAt ? `last written ${age(Math.min(writtenAt, now), now)} ago` : ''
+}
+
+const partRow = (part: Part, m: SpacePage): Html =>
+  html`<li><span>${part.name} <span class="note">${changeOf(part, m)}</span></span><b>${bytes(part.size)}</b>${meter({ value: part.size / m.look.use.used })}</li>`
+
+const itemRow = ({ id, title, size, caution }: ShownItem, i: number): Html =>
+  html`<li>${check({ id: `space-item-${i}`, name: 'item', value: id, label: title, checked: !caution })}<b>${size === undefined ? 'size unknown' : bytes(size)}</b>${caution ? html`<span class="note">${caution}</span>` : ''}</li>`
+
+const SELECTED = 'Free the selected items'
+
+/** The style sheet takes the figures off the button once a tick has changed. */
+const freeForm = ({ look: { items, use }, keepLast }: SpacePage, action: string): Html => {
+  if (items.length === 0) return html`<p>Jarvis has found nothing here that it can safely free.</p>`
+  const ticked = items.reduce((sum, { size = 0, caution }) => (caution ? sum : sum + size), 0)
+  return html`<form class="space-free" method="post" action="${action}">${keepLast ? html`<input type="hidden" name="keepLast" value="${keepLast}">` : ''}
+<ul class="plain sizes">${items.map(itemRow)}</ul>
+<button class="btn primary"><span class="as-offered">${ticked > 0 ? `Free ${freeing(ticked, use)}` : SELECTED}</span><span class="as-changed">${SELECTED}</span></button></form>`
+}
+
+const keepForm = ({ keepLast }: SpacePage, action: string): Html =>
+  html`<form class="prune-offer" action="${action}"><p class="note">Each guest keeps ${keepLast ? `its last ${count(keepLast, 'backup')}` : 'what the retention of the storage says'}, and always its last good backup.</p>
+${field({ id: 'space-keep', name: 'keepLast', label: 'Or only the last', value: String(keepLast ?? USUALLY_KEPT) })}${button({ text: 'Preview', label: 'Preview what keeping only these would free' })}</form>`
+
+const growForm = ({ whyNot }: Growing, action: string): Html =>
+  html`<form class="prune-offer" method="post" action="${action}"><p>The disk would stay nearly full. ${whyNot ?? ''}</p>${whyNot ? '' : button({ text: 'Enlarge the disk', name: 'verb', value: 'grow' })}</form>`
+
+export const spacePage = (m: SpacePage): PageBody => {
+  const { parts, use, notes, hasBackups } = m.look
+  const action = paths.incidentLook(m.incident.id, 'space')
+  return pageOf(
+    m,
+    'space',
+    html`<h3>What Jarvis can free</h3>${freeForm(m, action)}${hasBackups ? keepForm(m, action) : ''}${m.growing ? growForm(m.growing, action) : ''}
+<h3>The largest parts of ${bytes(use.used)}</h3><ul class="plain sizes">${parts.map((part) => partRow(part, m))}</ul>${notes.map((note) => html`<p class="note">${note}</p>`)}`,
+  )
+}
+
+export const unreadSpacePage = (host: Host, error: AppError): PageBody =>
+  pageOf(host, 'space', errorBody(error))
