@@ -118,7 +118,7 @@ const disk = guestRule((guest, scene) => {
     evidence: [{ label: 'Disk', value: percent(share) }],
     nextStep: isPool
       ? `Its ZFS pool is short of room. ${MAKE_ROOM}`
-      : 'Delete files in it, or make its disk larger.',
+      : 'See what takes the space and free it, or make its disk larger.',
     cause: isPool ? 'pool-full' : undefined,
   }
 })
@@ -240,10 +240,7 @@ const resize: ManualFor = ({ cli, vmid }) => ({
   why: 'The partition and file system of a VM must be enlarged inside it.',
   commands:
     cli === 'pct'
-      ? [
-          ['See what is large', sh`pct exec ${vmid} -- du -xh -d 2 -t 200M /`],
-          ['Enlarge its root disk', sh`pct resize ${vmid} rootfs +4G`],
-        ]
+      ? [['Enlarge its root disk', sh`pct resize ${vmid} rootfs +4G`]]
       : [
           ['Find the disk', sh`qm config ${vmid}`],
           ['Enlarge it', sh`qm disk resize ${vmid} DISK +4G`],

@@ -200,7 +200,7 @@ const remedyFor = (
   { vmid }: GuestState,
   { hardwareOf, snapshot }: Scene,
 ): Pick<Assessment, 'cause' | 'nextStep'> => {
-  const nextStep = 'Delete files in it, or make its disk larger.'
+  const nextStep = 'See what takes the space and free it, or make its disk larger.'
   const volume = hardwareOf?.(vmid)?.disks?.find((disk) => disk.mount === mount)
   if (!volume) return { cause: 'space', nextStep }
   const isZfs = snapshot.storages.some(
@@ -389,16 +389,16 @@ const makeRoom: Reasoned = (target) => {
       commands: [['See what fills the pool', 'zfs list -o space']],
       tab: 'node/jsconsole',
     }
-  const [what, du] =
+  const [what, command] =
     problem.cause === 'inodes'
       ? ['See where the files are', sh`du -x --inodes -d 3 -t 5000 ${detail}`]
-      : ['See what is large', sh`du -xh -d 2 -t 200M ${detail}`]
+      : ['See its file systems', 'df -h']
   return {
     why: 'Only you know which files can go, and which disk of the guest holds this file system.',
     commands: [
       problem.cause === 'space-by-agent'
         ? ['See its file systems', sh`qm guest cmd ${vmid} get-fsinfo`]
-        : [what, `${enter(target)} ${du}`],
+        : [what, `${enter(target)} ${command}`],
       ['Find its disk', sh`${cli} config ${vmid}`],
       [
         'Enlarge it',

@@ -45,7 +45,7 @@ const full: Rule = {
         nextStep:
           storage.plugin === 'zfspool'
             ? MAKE_ROOM
-            : 'Delete what is no longer needed: old backups, images, unused disks.',
+            : 'See what takes the space, and free what is no longer needed.',
       }
     }),
   sees: seesStorage,
