@@ -74,7 +74,7 @@ poll:
   storageSeconds: 30
   backupMinutes: 10 # backups are listed only if their storage may have changed
   insideMinutes: 5 # look inside guests over SSH; 0 = never
-  imageHours: 24 # let guests ask their registries for newer Docker images; 0 = only for an update
+  imageHours: 24 # let guests ask for newer Docker images and applications; 0 = only for an update
 
 # timeZone: Europe/Berlin   (default: the time zone of the server)
 

@@ -52,7 +52,12 @@ export const bringUpLab = async ({
   if (pbs) addPbsStorage(lab.world, pbs.world)
   if (isDemo) shrinkManagement(lab.world)
   if (isDemo) pileUpBackups(lab.world)
-  // Jarvis runs in the guest with most containers, and so cannot update that one.
+  const adguard = isDemo && lab.world.guest(302)
+  if (adguard)
+    adguard.data = {
+      ...adguard.data,
+      application: { name: 'AdGuard Home', version: '0.107.52', latest: '0.107.67' },
+    }
   if (isDemo) publishImage(lab.world, 303, DEMO_IMAGE)
   const boardOf = (name: string) => (name.startsWith('pbs-') && pbs?.scenarios) || lab.scenarios
   const control: LabControl = {

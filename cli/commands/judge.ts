@@ -70,7 +70,7 @@ const question = ({ tool, args }: Call): Question => ({
     level: 4,
     tainted: false,
     quorate: true,
-    protection: { of: () => undefined, protectedObjects: [], edges: [] },
+    protection: { of: () => undefined, protectedObjects: [], runsIn: [], edges: [] },
     readOnly: false,
     stopped: false,
     hour: 12,

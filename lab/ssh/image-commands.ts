@@ -70,7 +70,7 @@ const work = ([verb, ...words]: string[], guest: Guest, world: World): [string, 
   const { published, fault } = registryOf(world, guest.vmid)
   if (verb === 'pull')
     return fault ? [`E: ${words[0]?.split(' ')[0]}: ${ERRORS[fault]}\n`, 1] : ['Pulled.\n', 0]
-  const images = { ...guest.data?.images }
+  const images = verb === 'back' ? {} : { ...guest.data?.images }
   for (const [image, versions] of published)
     for (const version of versions)
       if (words.some((word) => word.includes(`@${version.digest} ${image}`)))
@@ -123,5 +123,10 @@ export const imageScripts: Record<string, Script> = {
     runs.set(world, all.set(name, [log, code]))
     return lines(`exit ${code}`, Buffer.from(log).subarray(Number(known)).toString('base64'))
   },
+  'images-filed': () => lines(),
+  'images-tags': ([, path, tag = '', file]) =>
+    path === 'grafana/grafana'
+      ? lines(`line ${file}:14:    image: ${path}:${tag}`, 't 12.3.1', 't 13.0.2', 'status 200')
+      : lines('status 200'),
   'images-remove': () => lines(),
 }

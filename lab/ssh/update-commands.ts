@@ -138,7 +138,36 @@ const restartOld: Work = (_, place) => {
   return { code: 0, log, plan: [...ends, ...findOld(place)] }
 }
 
+const runUpdater: Work = (_, { guest }) => {
+  const application = guest?.data?.application
+  if (guest && application && !application.error) {
+    const { name, latest: version, isBad = false } = application
+    installPackages(guest, [{ name, version, isBad }])
+    guest.data = { ...guest.data, application: { ...application, version } }
+  }
+  return { code: 0, log: [application?.error ?? 'Updated successfully!'], plan: [] }
+}
+
 export const updateScripts: Record<string, Script> = {
+  'application-updater'([fetch], { guest }) {
+    if (!guest?.data?.application) return { code: 69 }
+    const url = `https://scripts.example.com/ct/${guest.name}.sh`
+    const script = [
+      `APP="${guest.data.application.name}"`,
+      `check_for_gh_release "${guest.name}" "example/app"`,
+    ]
+    return lines(url, ...(fetch ? script : []))
+  },
+  'application-versions'([, repository, run], { guest }) {
+    const { version, latest, error = '' } = guest?.data?.application ?? {}
+    return lines(
+      `version ${version}`,
+      `latest ${repository && latest}`,
+      `error ${run && error}`,
+      'end',
+    )
+  },
+  'application-run': detached(runUpdater),
   'updates-waiting': ([, refresh], place) =>
     refresh && place.guest?.data?.isAptLocked
       ? failure(locked('/var/lib/apt/lists/lock'), 68)

@@ -101,6 +101,8 @@ export type GuestData = {
   installed?: Record<string, string>
   /** By image, the version that an update has installed. */
   images?: Record<string, { digest: string; isBad: boolean }>
+  /** It is from the community scripts. `error`: its updater prints that, changes nothing and ends with 0. */
+  application?: { name: string; version: string; latest: string; isBad?: boolean; error?: string }
   /** Another program holds the lock of dpkg. */
   isAptLocked?: boolean
   /** The error of apt for the repository of a vendor. */

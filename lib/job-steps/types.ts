@@ -22,6 +22,8 @@ export type JobSite = {
   owners: BackupOwners
   /** Undefined without an SSH key. */
   ssh: Pick<Ssh, 'exec'> | undefined
+  /** Jarvis itself runs in that guest. */
+  runsIn(vmid: Vmid): boolean
   hasRole(role: TokenRole): boolean
   addressOf(vmid: Vmid): string | undefined
   /** The checks of a guest that are not paused, without those of an earlier guest with its VMID. */

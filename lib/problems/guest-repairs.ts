@@ -134,7 +134,7 @@ export const rebootGuest: Repair = {
 
 /** The newest one loses least. */
 const updateToUndo = ({ suspectUpdates = [] }: Finding): RecentUpdate | undefined =>
-  suspectUpdates.find(({ snapshot, backup }) => snapshot || backup)
+  suspectUpdates.find(({ snapshot, backup, hasJarvis }) => (snapshot || backup) && !hasJarvis)
 
 export const rollBackUpdate: Repair = {
   name: 'roll-back-update',
@@ -158,7 +158,7 @@ export const rollBackUpdate: Repair = {
   isAlternative: true,
   isTriedOnce: true,
   startsJob: true,
-  onRealNode: 'in part: its tools',
+  onRealNode: 'yes, to a snapshot',
 }
 
 export const findWorkingBackup: Repair = {

@@ -80,6 +80,8 @@ export type RestoreTest = {
 
 /** An update on probation. With neither `snapshot` nor `backup`, its way back is gone. */
 export type RecentUpdate = {
+  /** Jarvis runs in its guest, and so cannot roll it back. */
+  hasJarvis?: boolean | undefined
   vmid: Vmid
   label: string
   job: number

@@ -101,6 +101,8 @@ export type Protection = {
   of(target: Pick<Target, 'kind' | 'id'>): ProtectedObject | undefined
   /** All protected objects, sorted by key. */
   protectedObjects: ProtectedObject[]
+  /** The keys of the guests or nodes in which Jarvis runs. */
+  runsIn: string[]
   /** For drawing. */
   edges: Edge[]
 }
@@ -136,6 +138,7 @@ export const buildProtection = (
   return {
     of: (target) => protectedObjects.get(`${target.kind}/${target.id}`),
     protectedObjects: sorted,
+    runsIn: [...ownLocations(marks)],
     get edges() {
       return edgesOf(world, marks)
     },

@@ -165,7 +165,7 @@ const finalTier = (question: Question, line: TierRule, isIrreversible: boolean):
     const reason = `${protectedObject.label} is protected: ${protectedObject.why[0]}`
     if (question.interruptsNothing) tierDecision.guardedBecause = reason
     else raise('RED', 'protection', reason)
-    if (protectedObject.vital && isIrreversible)
+    if (protectedObject.vital && isIrreversible && !target.keepsRunning)
       raise(
         'BLACK',
         'protection',

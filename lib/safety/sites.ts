@@ -47,6 +47,7 @@ export const protectionAcross = (
   return {
     of: ({ kind, id }) => protectedObjects.find(({ key }) => key === `${kind}/${id}`),
     protectedObjects,
+    runsIn: known.flatMap(({ site, graph }) => graph.runsIn.map((key) => keyIn(site, key))),
     get edges() {
       return known.flatMap(({ site, graph }) =>
         graph.edges.map(({ from, to, what }) => ({

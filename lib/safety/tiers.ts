@@ -20,6 +20,8 @@ export type Target = {
   node?: string | undefined
   /** For tasks: whether Jarvis started it. */
   own?: boolean | undefined
+  /** For guests: this call neither stops nor replaces it, although its tool can. */
+  keepsRunning?: boolean | undefined
 }
 
 export type TierRule = {

@@ -10,6 +10,7 @@ import { repeatable } from '../job-steps/step.ts'
 import type { Step } from '../job-steps/types.ts'
 import { defineJob, type JobKind, type JobStep } from '../jobs/types.ts'
 import { requireSameFilesLeftOut } from '../restores/overwrite.ts'
+import { confirmApplication, runUpdater } from './application/run.ts'
 import {
   AFTER,
   BACK,
@@ -29,7 +30,7 @@ import {
 import { conclude } from './guest-result.ts'
 import { windUpUpdate } from './guest-wind-up.ts'
 import { describeHealth, readHealth } from './health.ts'
-import { pullImages, recreate } from './images/images.ts'
+import { pullImages, recreate, recreateOld } from './images/images.ts'
 import { download, install } from './manager.ts'
 import { restartOldCode } from './old-code.ts'
 import { beginProbation } from './probation/begin.ts'
@@ -95,6 +96,7 @@ const stepsOf = (
   const isTooLate = (): boolean => services.clock.now() >= (input.window?.until ?? Infinity)
 
   const fetch = async (step: Step): Promise<string> => {
+    if (input.application) return countUpdates(input, await confirmApplication(site(), step, guest))
     const fetched = await (input.images
       ? pullImages(site(), step, ref, label, wanted)
       : download(site(), step, ref, label, wanted, { isSubset }))
@@ -141,10 +143,12 @@ const stepsOf = (
         throw new AppError('conflict', `${label} has been muted.`)
       await beginProbation(services, step, input, guest)
     }
+    const change = () =>
+      input.application
+        ? runUpdater(site(), step, guest, prove)
+        : (input.images ? recreate : install)(site(), step, ref, { run, packages }, prove)
     const failure =
-      !step.saved && isTooLate()
-        ? { text: TOO_LATE, isUnchanged: true }
-        : await (input.images ? recreate : install)(site(), step, ref, { run, packages }, prove)
+      !step.saved && isTooLate() ? { text: TOO_LATE, isUnchanged: true } : await change()
     if (!failure?.isUnchanged)
       services.looks.setTried({ site: input.site, vmid }, packages, step.job, services.clock.now())
     record.set(step, 'failure', failure)
@@ -193,7 +197,8 @@ const stepsOf = (
     services.probations.change(run, { awaited: health })
     const verdict = await findBroken(site(), step, ref, health!, {
       hasBooted: hasRebooted,
-      hasNewDocker: !input.images && packages.some(({ name }) => DOCKER.test(name)),
+      hasNewDocker:
+        input.application || (!input.images && packages.some(({ name }) => DOCKER.test(name))),
       holdsMs: HOLDS_MS,
     })
     if (!verdict) return `working: ${describeHealth(health!)}`
@@ -205,15 +210,26 @@ const stepsOf = (
     return text
   }
 
+  const backToImages = async (step: Step): Promise<void> => {
+    const { packages, way } = notes(step)
+    const old = { run, packages, install: stepName(INSTALL, guest) }
+    const failure = await recreateOld(site(), step, ref, old, () =>
+      guard(site(), step, claimOf(guest, way!)),
+    )
+    if (failure) throw failedWith(`${label} could not go back to its old images: ${failure}.`)
+    record.set(step, 'back', true)
+  }
+
   const rollBack = async (step: Step): Promise<string> => {
     const { needsUndo, way, health } = notes(step)
     if (!needsUndo) return 'not needed'
     silence(step)
     if (!step.saved && input.window && site().isMuted(ref))
       throw new AppError('conflict', `${label} has been muted, so its rollback waits for you.`)
-    await goBack(site(), step, guest, way!)
+    await (guest.hasJarvis ? backToImages(step) : goBack(site(), step, guest, way!))
     services.probations.change(run, { isRolledBack: true, isHeld: false, awaited: health })
-    const broken = (await findBroken(site(), step, ref, health!, { hasBooted: true }))?.text
+    const broken = (await findBroken(site(), step, ref, health!, { hasBooted: !guest.hasJarvis }))
+      ?.text
     record.set(step, 'stillBroken', broken)
     return broken ?? 'its services work again'
   }

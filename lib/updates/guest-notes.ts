@@ -29,6 +29,10 @@ export type GuestUpdate = ApprovedGuest & {
   wanted?: Package[] | undefined
   /** `wanted` names only upgrades, and the package manager may add what they need. */
   isSubset?: boolean | undefined
+  /** The URL of the script that updates its application. */
+  updater?: string | undefined
+  /** Jarvis runs in it, so it goes back to its old images in place of a rollback. */
+  hasJarvis?: boolean | undefined
   /** Only in the jobs of earlier releases, which restarted no services after apk. */
   isApk?: boolean | undefined
 }
@@ -40,18 +44,30 @@ export type GuestsInput = InSite & {
   probationHours?: number | undefined
   /** It updates Docker images instead of packages. */
   images?: boolean | undefined
+  /** It runs the updater of the application instead. */
+  application?: boolean | undefined
   /** That of the schedule which has started it. */
   window?: Window | undefined
   mayReboot?: boolean | undefined
 }
 
-export const kindIn = ({ images }: Pick<GuestsInput, 'images'>): UpdateKind =>
-  images ? 'images' : 'packages'
+type Flags = Pick<GuestsInput, 'images' | 'application'>
 
-export const countUpdates = (
-  input: Pick<GuestsInput, 'images'>,
-  updates: readonly Package[],
-): string => count(updates.length, input.images ? 'image' : 'package')
+export const kindIn = ({ images, application }: Flags): UpdateKind => {
+  if (application) return 'application'
+  return images ? 'images' : 'packages'
+}
+
+/** The arguments of the tools that ask for it. */
+export const flagsOf = (kind: UpdateKind): Flags => (kind === 'packages' ? {} : { [kind]: true })
+
+export const labelFor = (kind: UpdateKind, guests: string): string =>
+  kind === 'packages' ? guests : `the ${kind} of ${guests}`
+
+const NOUNS = { packages: 'package', images: 'image', application: 'application' }
+
+export const countUpdates = (input: Flags, updates: readonly Package[]): string =>
+  count(updates.length, NOUNS[kindIn(input)])
 
 export const DOWNLOAD = 'Download'
 export const BEFORE = 'Check before'

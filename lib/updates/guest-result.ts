@@ -2,8 +2,10 @@
 import { dateTime } from '../base/format.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import { requireNotReplaced } from '../restores/overwrite.ts'
+import { judgeApplication } from './application/run.ts'
 import {
   countUpdates,
+  DOWNLOAD,
   type GuestsInput,
   type GuestUpdate,
   INSTALL,
@@ -12,6 +14,8 @@ import {
   stepName,
 } from './guest-notes.ts'
 import { removeImages, warningsBy } from './images/images.ts'
+import { howToRollBack } from './images/own-guest.ts'
+import type { Image } from './images/types.ts'
 import { sayLeftovers, sayNothingToInstall } from './leftovers.ts'
 import { dropInstalled, keepLeftovers } from './looks.ts'
 import { clearUp } from './probation/clear-up.ts'
@@ -32,13 +36,21 @@ export const conclude = async (
   const where = { site: site.id, vmid: ref.vmid }
   const leftovers = keepLeftovers(looks, where, packages, notes.left)
   const lacks = sayLeftovers(leftovers, input.window !== undefined)
+  const kind = kindIn(input)
+  const application = looks.of(where, 'application')?.found?.application
+  if (kind === 'packages' && application && !input.window)
+    lacks.push(`${application.name} has an updater of its own, on the page Updates.`)
   if (!way || !health) {
-    const nothing = input.images
-      ? `${label} has no image that Jarvis can update.`
-      : sayNothingToInstall(label, leftovers)
+    const nothing = {
+      images: `${label} has no image that Jarvis can update.`,
+      application: `The application of ${label} has that version already.`,
+      packages: application
+        ? `${label} has no package that Jarvis can update.`
+        : sayNothingToInstall(label, leftovers),
+    }[kind]
     return { outcome: 'current', text: [nothing, ...lacks].join(' ') }
   }
-  await requireNotReplaced(site, guest, needsUndo ? 1 : 0)
+  await requireNotReplaced(site, guest, needsUndo && !guest.hasJarvis ? 1 : 0)
   const { left, staying } = await clearUp(services, step, input, guest)
   const withRest = (...sentences: string[]): string => [...sentences, ...staying].join(' ')
   if (input.images && !step.whyLapsed())
@@ -46,7 +58,18 @@ export const conclude = async (
 
   if (fault && !needsUndo)
     return { outcome: 'failed', text: withRest(`${label} is unchanged: ${fault}.`) }
+  if (fault && guest.hasJarvis) {
+    const back = `${label} runs its old images again, because ${fault}.`
+    const now = stillBroken ? `Even so, ${stillBroken}.` : 'It works again.'
+    const data = `What the new images have written stays. ${howToRollBack(ref.vmid, nameOfWay(way))}.`
+    return { outcome: 'rolled-back', text: withRest(back, now, data) }
+  }
   if (fault) {
+    const edits = packages.flatMap(({ name, replaces }: Image) =>
+      replaces
+        ? `Its files still name ${name}. Change that back to ${replaces} before you run docker compose up.`
+        : [],
+    )
     const back = `${label} is rolled back to ${dateTime(way.at, timeZone)}, because ${fault}.`
     const now = stillBroken ? `Even so, ${stillBroken}.${left}` : 'It works again.'
     const newer = hadNewer
@@ -54,11 +77,19 @@ export const conclude = async (
           `The ZFS snapshots that were taken during the update are deleted, and ${nameOfWay(way)} stays until the next update, because a replication may need it.`,
         ]
       : []
-    return { outcome: 'rolled-back', text: withRest(back, now, ...outside, ...newer) }
+    return { outcome: 'rolled-back', text: withRest(back, now, ...edits, ...outside, ...newer) }
   }
-  dropInstalled(looks, where, kindIn(input), packages)
   if (!input.images) looks.set(where, 'reboot', { at: clock.now(), found: needsReboot })
   const reboot = needsReboot ? ` It needs a reboot, because ${needsReboot}.` : ''
+  if (kind === 'application') {
+    const { outcome, text } = await judgeApplication(
+      { site, step, guest },
+      looks,
+      stepName(DOWNLOAD, guest),
+    )
+    return { outcome, text: withRest(`${text}${reboot}${left}`) }
+  }
+  dropInstalled(looks, where, kind, packages)
   const restart = isApk ? ' apk restarts no services: restart them, or the guest.' : ''
   return {
     outcome: 'updated',

@@ -13,6 +13,7 @@ import type { GuestRef } from '../proxmox/guests.ts'
 import {
   AFTER,
   BACK,
+  flagsOf,
   type GuestsInput,
   type GuestUpdate,
   INSTALL,
@@ -21,6 +22,7 @@ import {
   record,
   stepName,
 } from './guest-notes.ts'
+import { howToRollBack } from './images/own-guest.ts'
 import { resultIn, resultStep } from './results.ts'
 import { nameOfWay, type WayBack } from './way-back.ts'
 
@@ -36,14 +38,13 @@ export const windUpUpdate = async (site: JobSite, context: Context): Promise<Lef
   const key = guestKey(site.id, ref.vmid)
   const { way, fault, stillBroken } = notesOf(context, guest)
   const vmids = open.map((one) => one.ref.vmid)
-  const again = followUpIn(
-    site.id,
-    'Request the update again',
-    'guest_update',
-    input.images ? { vmids, images: true } : { vmids },
-  )
+  const again = followUpIn(site.id, 'Request the update again', 'guest_update', {
+    vmids,
+    ...flagsOf(kindIn(input)),
+  })
 
   const result = resultIn(context.savedBy(resultStep(ref.vmid)))
+  if (result && stillBroken && guest.hasJarvis) return { key, text: '' }
   if (result && stillBroken) {
     const search = { vmid: ref.vmid }
     const followUp = followUpIn(site.id, 'Find a backup that works', 'backup_find_working', search)
@@ -65,6 +66,15 @@ export const windUpUpdate = async (site: JobSite, context: Context): Promise<Lef
     return { key, text, isAsBefore: true, followUp: again }
   }
   const isChecked = !fault && stepOf(stepName(AFTER, guest))?.state === 'done'
+  if (guest.hasJarvis && !isChecked) {
+    const images = record.of(context, stepName(BACK, guest)).back
+      ? 'runs its old images'
+      : 'may run new images'
+    return {
+      key,
+      text: `${label} ${images}, and is not seen to work. ${howToRollBack(ref.vmid, nameOfWay(way))}.`,
+    }
+  }
   return { key, ...(await describeChanged(site, context, guest, { way, fault, isChecked })) }
 }
 

@@ -2,17 +2,21 @@
 import { guestRef, type SiteId } from '../base/sites.ts'
 import type { Db } from '../db/db.ts'
 import type { Vmid } from '../proxmox/types.ts'
+import type { ApplicationLook } from './application/look.ts'
+import type { TagLook } from './images/tag-look.ts'
 import type { ImageLook } from './images/types.ts'
 import { type Leftovers, withLastRefresh } from './leftovers.ts'
 import type { LeftByDownload, Waiting } from './manager.ts'
 import type { Package } from './packages.ts'
 
-export type UpdateKind = 'packages' | 'images'
+export type UpdateKind = 'packages' | 'images' | 'application'
 
 type Findings = {
   packages: Waiting
   /** `outside`: by image, sentences about data that a rollback does not reach. */
   images: ImageLook & { outside: Record<string, string[]> }
+  application: ApplicationLook
+  tags: TagLook[]
   /** A clause that says why the guest needs a reboot. */
   reboot: string
   /** A clause that says what a rollback would not bring back. */
@@ -144,7 +148,7 @@ export const keepLeftovers = (
 export const dropInstalled = (
   looks: LookStore,
   guest: InGuest,
-  kind: UpdateKind,
+  kind: 'packages' | 'images',
   installed: readonly Package[],
 ): void => {
   const look = looks.of(guest, kind)

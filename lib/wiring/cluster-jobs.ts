@@ -58,6 +58,7 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
       return inside.containers !== undefined
     },
     fileSystemsOf: (vmid) => insides?.of(vmid)?.fileSystems,
+    runsIn: (vmid) => needs.safety.protectionIn(id)?.runsIn.includes(keyOf('guest', vmid)) === true,
     addressOf: guestAddresses.of,
     allChecks: () => checks.list().filter((one) => !one.isPaused && !one.isOfEarlierGuest),
     runCheck: checks.runNow,

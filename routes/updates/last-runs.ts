@@ -57,6 +57,7 @@ export const lastRuns = (jobs: Pick<Jobs, 'list' | 'saved'>, site: SiteId) => {
       const isUnproven =
         run?.outcome === 'current' &&
         (input.images ||
+          input.application ||
           input.window ||
           !isUpToDate(leftBy({ savedBy }, `${DOWNLOAD} ${ref.vmid}`)))
       guests.set(ref.vmid, isUnproven ? { ...run, outcome: 'unchanged' } : run)

@@ -16,6 +16,7 @@ export const scheduleSchema = () =>
       tag: z.string().nullable(),
       packages: z.enum(['all', 'security', 'none']),
       images: z.boolean(),
+      applications: z.boolean(),
       waitDays: z.int(),
       probationHours: z.int(),
       reboot: z.boolean(),

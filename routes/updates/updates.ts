@@ -6,6 +6,7 @@ import { siteNamed } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { WEEKDAYS } from '../../lib/schedules/window.ts'
 import type { Result } from '../../lib/tools/types.ts'
+import { flagsOf } from '../../lib/updates/guest-notes.ts'
 import { faultText } from '../../views/backups/forms.ts'
 import { SCHEDULE_LABELS } from '../../views/updates/schedule.ts'
 import { pageWith } from '../../views/updates/selection.ts'
@@ -39,6 +40,14 @@ const images = () =>
       error: z.string().nullable(),
       current: z.int(),
       waiting: z.array(z.strictObject({ image: z.string(), from: z.string(), to: z.string() })),
+      newerTags: z.array(
+        z.strictObject({
+          image: z.string(),
+          tag: z.string(),
+          major: z.boolean(),
+          changes: z.array(z.strictObject({ file: z.string(), line: z.int(), text: z.string() })),
+        }),
+      ),
       leftAlone: z.array(
         z.strictObject({
           image: z.string(),
@@ -50,6 +59,19 @@ const images = () =>
     })
     .nullable()
     .meta({ description: 'null = no Docker, or not asked yet' })
+const application = () => {
+  const maybeText = z.string().nullable()
+  return z
+    .strictObject({
+      name: z.string(),
+      updater: z.string(),
+      version: maybeText,
+      latest: maybeText,
+      error: maybeText,
+    })
+    .nullable()
+    .meta({ description: 'Of a container from the community scripts' })
+}
 const leftOut = () => {
   const named = z.strictObject({ name: z.string(), reason: z.string(), text: z.string() })
   return z
@@ -73,6 +95,7 @@ const response = () =>
           z.strictObject({
             ...{ vmid: z.int(), name: z.string(), waiting: counted(), checks: z.int() },
             images: images(),
+            application: application(),
             leftOut: leftOut(),
             needsReboot: z.string().nullable().meta({ description: 'Why' }),
             last: last(),
@@ -189,7 +212,7 @@ export const updateGuests = route(
     summary: 'Updates the packages or images of guests, or rehearses their update in a copy.',
     body: () =>
       z.strictObject({
-        verb: z.enum(['update', 'images', 'rehearse']),
+        verb: z.enum(['update', 'images', 'application', 'rehearse']),
         vmid: several(z.coerce.number(), 'guest'),
         keepSnapshot: ticked(),
         leaveOut: ticked(),
@@ -203,7 +226,7 @@ export const updateGuests = route(
       tool: isUpdate ? 'guest_update' : 'guest_update_rehearse',
       args: {
         vmids,
-        ...(verb === 'images' && { images: true }),
+        ...flagsOf(verb === 'images' || verb === 'application' ? verb : 'packages'),
         ...(isUpdate && leaveOut && { leaveOut: true }),
         ...(isUpdate && keepSnapshot && { keepSnapshot: true }),
         ...(cluster && { cluster }),
@@ -253,6 +276,7 @@ export const saveSchedule = route(
         tag: maybe(100),
         packages: z.enum(['all', 'security', 'none'], 'expected all, security or none').optional(),
         images: ticked(),
+        applications: ticked(),
         waitDays: maybeWhole(0, 90),
         probationHours: maybeWhole(0, 720),
         reboot: ticked(),
@@ -275,6 +299,7 @@ export const saveSchedule = route(
     const given = Object.entries({
       ...body,
       images: Boolean(body.images),
+      applications: Boolean(body.applications),
       reboot: Boolean(body.reboot),
     })
     const args = Object.fromEntries(

@@ -67,8 +67,12 @@ export const updatesIn = (app: UpdatesContext): SiteUpdates[] => {
       const kept = all.filter(({ name }) => !guestUpdates?.isCurrent(guest.vmid, name, at))
       return leftOutOf({ at, kept, broken: found.broken ?? [] })
     }
+    const applicationOf = (vmid: number) =>
+      looks.of({ site, vmid }, 'application')?.found?.application
     const lastOf = (vmid: number): LastRun | undefined => {
       const last = runs.guests.get(vmid)
+      if (last?.outcome === 'current' && applicationOf(vmid))
+        return { ...last, outcome: 'unchanged' }
       const its = app.clusterJobs.probations.of(site, vmid).find(({ job }) => job === last?.job)
       return last?.outcome === 'updated' && its?.isRolledBack
         ? { ...last, outcome: 'rolled-back', text: '' }
@@ -98,6 +102,8 @@ export const updatesIn = (app: UpdatesContext): SiteUpdates[] => {
             isContainer: kind === 'lxc',
             isVital: isVital(site, vmid),
             images: looks.of({ site, vmid }, 'images'),
+            tags: looks.of({ site, vmid }, 'tags')?.found,
+            application: applicationOf(vmid),
             needsReboot: needsRebootOf(vmid, uptime),
             checks: checks.get(guestRef({ site, vmid })) ?? 0,
             left: leftIn(guest),

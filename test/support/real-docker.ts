@@ -92,7 +92,7 @@ export const startDocker = async () => {
   const exec: typeof shell.exec = (host, words, options) =>
     shell.exec(host, [...enter, ...words.slice(words.indexOf('sh'))], options)
   return {
-    site: { ssh: { exec }, clock: systemClock } as JobSite,
+    site: { ssh: { exec }, clock: systemClock, runsIn: () => false } as unknown as JobSite,
     ref: { node: 'pve', kind: 'lxc', vmid: 100 } as const,
     home: shell.home,
     /** Runs in the home folder of the guest, with the function `publish`. Throws if a command fails. */

@@ -44,7 +44,7 @@ const LONG_TESTS = [
   /^test\/browser\/(many-guests|unusual-clusters)\./,
   /^test\/views\/(hud-accessibility|page-layout)\./,
   // A real engine starts a project for each case.
-  /^test\/lib\/updates\/images-real\.compose\./,
+  /^test\/lib\/updates\/images-real\.(compose|tags)\./,
   // The first is `npm run conformance`; the second tests the benchmarks, not the product.
   /^test\/(conformance|bench)\//,
 ]

@@ -1,44 +1,86 @@
 /** The Docker images of the guests on `/updates`: which are outdated, and which are left alone. */
 import { html } from 'hono/html'
 import { age, count } from '../../lib/base/format.ts'
-import type { ImageLook } from '../../lib/updates/images/types.ts'
+import type { TagLook } from '../../lib/updates/images/tag-look.ts'
+import type { Image, Versioned } from '../../lib/updates/images/types.ts'
 import type { Look } from '../../lib/updates/looks.ts'
 import { glyph } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
-export type GuestImages = { vmid: number; name: string; images: Look<'images'> | undefined }
+type Looks = { images: Look<'images'> | undefined; tags?: TagLook[] | undefined }
+export type GuestImages = Looks & { vmid: number; name: string }
 
 export const withDocker = <G extends GuestImages>(guests: readonly G[]): G[] =>
   guests.filter(({ images }) => images?.found?.hasDocker || images?.error)
 
-/** Includes the images that Jarvis leaves alone. */
-export const countOutdated = ({ waiting, left }: ImageLook): number =>
-  new Set([...waiting, ...left.filter((one) => one.isOutdated)].map(({ name }) => name)).size
+/** For each image that has a version tag now. */
+const tagsOf = ({ images, tags }: Looks): (TagLook & Versioned)[] =>
+  (images?.found?.versioned ?? []).map((one) => {
+    const unasked = { changes: [], whyUnknown: 'its registry has not been asked for its tags' }
+    return { ...one, ...(tags?.find(({ image }) => image === one.image) ?? unasked) }
+  })
 
-const headOf = ({ vmid, name, images }: GuestImages, now: number): string => {
-  const { at, found } = images!
-  const state = found
-    ? `${count(countOutdated(found), 'newer image')}, ${found.current} up to date`
-    : 'unknown'
-  return `${vmid} ${shown(name, '')}: ${state} (asked ${age(at, now)} ago)`
+/** Includes the images that Jarvis leaves alone, and those with a newer tag. */
+export const countOutdated = (looks: Looks): number => {
+  const { waiting = [], left = [] } = looks.images?.found ?? {}
+  const names = new Set(
+    [...waiting, ...left.filter((one) => one.isOutdated)].map(({ name }) => name),
+  )
+  for (const { image, newer } of tagsOf(looks)) if (newer) names.add(image)
+  return names.size
 }
 
-const newerOf = ({ images }: GuestImages): string[] => {
-  const { waiting = [], left = [] } = images?.found ?? {}
+const countCurrent = (looks: Looks): number =>
+  (looks.images?.found?.current ?? 0) -
+  tagsOf(looks).filter(({ isCurrent, newer, whyUnknown }) => isCurrent && (newer || whyUnknown))
+    .length
+
+const headOf = (guest: GuestImages, now: number): string => {
+  const { at, found } = guest.images!
+  const state = found
+    ? `${count(countOutdated(guest), 'newer image')}, ${countCurrent(guest)} up to date`
+    : 'unknown'
+  return `${guest.vmid} ${shown(guest.name, '')}: ${state} (asked ${age(at, now)} ago)`
+}
+
+const describeWaiting = ({ name, replaces, version }: Image): string =>
+  replaces
+    ? `${shown(replaces)} runs, and its files now name ${shown(name)}.`
+    : `${shown(name)} has a newer image${version ? ` than version ${version}` : ''}.`
+
+const describeTag = ({ image, newer, changes }: TagLook): string[] => {
+  if (!newer) return []
+  const { tag, isMajor, minorTag } = newer
+  const tags = minorTag ? `tags ${minorTag} and ${tag}` : `tag ${tag}`
+  const edits = changes.map(({ file, line, text }) => `line ${line} of ${file} to "${text}"`)
+  const major = isMajor ? ` ${tag} is a major step, so read its release notes first.` : ''
+  const how = edits.length > 0 ? ` Change ${edits.join(' and ')}, and then update the images.` : ''
+  return [`${shown(image)} has the newer ${tags}.${major}${how}`]
+}
+
+const newerOf = (guest: GuestImages): string[] => {
+  const { waiting = [], left = [] } = guest.images?.found ?? {}
   return [
-    ...waiting.map(({ name }) => `${shown(name)} has a newer image.`),
+    ...waiting.map(describeWaiting),
+    ...tagsOf(guest).flatMap(describeTag),
     ...left
       .filter((one) => one.isOutdated)
       .map(({ name, text }) => `${shown(name)} has a newer image, but ${shown(text)}`),
   ]
 }
 
-const notesOf = ({ images }: GuestImages): string[] =>
-  images?.error
-    ? [shown(images.error)]
-    : (images?.found?.left ?? []).filter((one) => !one.isOutdated).map(({ text }) => shown(text))
+const notesOf = (guest: GuestImages): string[] => {
+  const { error, found } = guest.images ?? {}
+  if (error) return [shown(error)]
+  return [
+    ...(found?.left ?? []).filter((one) => !one.isOutdated).map(({ text }) => shown(text)),
+    ...tagsOf(guest).flatMap(({ image, whyUnknown }) =>
+      whyUnknown ? `${shown(image)} may have a newer tag, but ${whyUnknown}.` : [],
+    ),
+  ]
+}
 
 export const imagesHtml = (guests: readonly GuestImages[], now: number): Html =>
   html`${withDocker(guests).map(
@@ -52,13 +94,17 @@ export const imageLines = (guests: readonly GuestImages[], now: number): string[
     ...[...newerOf(guest), ...notesOf(guest)].map((line) => `  ${line}`),
   ])
 
-export const imagesJson = (images: GuestImages['images']) => {
+export const imagesJson = (looks: Looks) => {
+  const { images } = looks
   if (!images || images.found?.hasDocker === false) return null
   const { at, found, error = null } = images
   return {
     at: iso(at),
     error,
-    current: found?.current ?? 0,
+    current: countCurrent(looks),
+    newerTags: tagsOf(looks).flatMap(({ image, newer, changes }) =>
+      newer ? { image, tag: newer.tag, major: newer.isMajor, changes } : [],
+    ),
     waiting: (found?.waiting ?? []).map(({ name, from = '', to = '' }) => ({
       image: name,
       from,

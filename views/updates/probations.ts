@@ -39,10 +39,13 @@ const sentencesOf = (row: ProbationRow, now: number): string => {
 const updateOf = ({ what, at }: ProbationRow, now: number): string =>
   `got ${shown(what)} ${age(at, now)} ago.`
 
-const formOf = ({ run, label, state, snapshot, backup, at }: ProbationRow, now: number): Html => {
+const formOf = (
+  { run, label, state, snapshot, backup, at, hasJarvis }: ProbationRow,
+  now: number,
+): Html => {
   const press = (text: string, value: string): Html =>
     button({ text: `${text}…`, name: 'verb', value, label: `${text}: ${shown(label)}` })
-  const canUndo = state !== 'rolled-back' && (snapshot || backup)
+  const canUndo = state !== 'rolled-back' && (snapshot || backup) && !hasJarvis
   const isOpen = state !== 'rolled-back' && state !== 'over'
   return html`<form class="steps" method="post" action="${paths.updatesOf('probations')}"><input type="hidden" name="id" value="${run}">${
     canUndo ? press(`Roll back (loses ${lostTime(now - at)})`, 'roll-back') : ''

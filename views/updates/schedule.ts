@@ -60,6 +60,7 @@ const typedOf = (schedule: UpdateSchedule | undefined): Typed => ({
   waitDays: String(schedule?.waitDays ?? 3),
   probationHours: String(schedule?.probationHours ?? 24),
   images: schedule?.images ? 'yes' : undefined,
+  applications: schedule?.applications ? 'yes' : undefined,
   reboot: schedule?.reboot ? 'yes' : undefined,
 })
 
@@ -89,7 +90,7 @@ ${select(id('tag'), 'tag', SCHEDULE_LABELS.tag, guests, values.tag)}${select(id(
 ${select(id('day'), 'day', SCHEDULE_LABELS.day, DAY_CHOICES, values.day)}${number('hour', '0 to 23; after your backup jobs')}
 ${number('hours', 'No update begins later')}${number('waitDays', 'So that others find a bad version first')}
 ${number('probationHours', 'How long the snapshot stays')}
-<div class="boxes">${box('images', 'Also update Docker images')}${box('reboot', 'Reboot a guest if its update needs that')}</div>
+<div class="boxes">${box('images', 'Also update Docker images')}${box('applications', 'Also run the updaters of community scripts')}${box('reboot', 'Reboot a guest if its update needs that')}</div>
 <div class="steps">${button({ text: 'Save schedule…', kind: 'primary' })}</div></form>${schedule ? end : ''}</details>`
 }
 
@@ -141,6 +142,7 @@ export const scheduleJson = ({
   return {
     ...bounds,
     probationHours,
+    applications: schedule.applications ?? false,
     tag: schedule.tag ?? null,
     approvedAt: iso(schedule.approvedAt),
     nextRun: next ? iso(next.at) : null,

@@ -19,6 +19,12 @@ import { type Column, createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 import {
+  applicationJson,
+  applicationLines,
+  applicationsHtml,
+  type GuestApplication,
+} from './applications.ts'
+import {
   countOutdated,
   type GuestImages,
   imageLines,
@@ -62,10 +68,10 @@ type Row = {
 }
 /** `isVital`: Jarvis depends on it, and so refuses its update. `needsReboot` is a clause that says why. */
 type GuestRow = Row &
+  GuestApplication &
   GuestImages & {
     checks: number
     isContainer: boolean
-    isVital: boolean
     needsReboot: string | undefined
   }
 type KernelState = Kernel & { needsReboot: boolean }
@@ -111,7 +117,7 @@ const figure = <R>(head: string, of: (row: R) => number | undefined): Column<R> 
   text: (row) => String(of(row) ?? DASH),
 })
 
-const VITAL = 'Jarvis depends on it. Update it in a terminal.'
+const VITAL = 'Jarvis depends on it. Update its packages in a terminal.'
 const INTERRUPTED = 'Updates may have been installed, and the result was not checked. See the job.'
 
 const stateOf = ({ outcome, isSettled }: LastRun): State =>
@@ -184,16 +190,14 @@ const tablesOf = (m: UpdatesPage, one: SiteUpdates) => {
       columns: [
         {
           ...{ key: 'guest', head: 'Guest', isRowHead: true, text: labelOf },
-          // The update of a container can still be rehearsed.
+          // The update of a container can still be rehearsed, and Docker images can be updated.
           html: (row) =>
-            row.isVital && !row.isContainer
+            row.isVital && !row.isContainer && !row.images?.found?.hasDocker
               ? labelOf(row)
               : choice('vmid', row.vmid, labelOf(row), all === 'guests' && !row.isVital),
         },
         figure('Waiting', (row) => row.waiting),
-        figure('Images', ({ images }) =>
-          images?.found?.hasDocker ? countOutdated(images.found) : undefined,
-        ),
+        figure('Images', (row) => (row.images?.found?.hasDocker ? countOutdated(row) : undefined)),
         figure('Checks', (row) => row.checks),
         lastColumn(m.now),
       ],
@@ -255,7 +259,7 @@ const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
     html`${guestPager(site, guests, m)}${tables.guests.html(onPage)}${guestNotes(onPage)}`,
     html`${checkbox('keepSnapshot', 'yes', 'Keep the snapshot until the next update')}${checkbox('leaveOut', 'yes', 'Leave out guests that cannot be updated', m.all?.form === 'guests')}
 <div class="steps">${button({ text: 'Update…', kind: 'primary', name: 'verb', value: 'update', label: 'Update the selected guests' })}${hasDocker ? button({ text: 'Update images…', name: 'verb', value: 'images' }) : ''}${button({ text: 'Rehearse in a copy', name: 'verb', value: 'rehearse' })}${selectAll(site, 'guests', m)}</div>`,
-  )}${withLeft.length > 0 ? titled('left', 'Packages left out', leftoversHtml(withLeft, m.now)) : ''}${hasDocker ? titled('images', 'Docker images', imagesHtml(onPage, m.now)) : ''}${form(
+  )}${onPage.some(({ application }) => application) ? titled('applications', 'Applications', applicationsHtml(site, onPage, canStart(m, one))) : ''}${withLeft.length > 0 ? titled('left', 'Packages left out', leftoversHtml(withLeft, m.now)) : ''}${hasDocker ? titled('images', 'Docker images', imagesHtml(onPage, m.now)) : ''}${form(
     'nodes',
     html`${tables.nodes.html(nodes)}<p class="note">Nothing undoes the update of a node.</p>`,
     html`${checkbox('noReboot', 'yes', 'Do not reboot for a new kernel')}${checkbox('migrate', 'yes', 'Migrate guests before a reboot')}
@@ -288,6 +292,7 @@ export const updatesText = (m: UpdatesPage): string =>
         ...(one.running ? [`${shown(one.running.title)}: ${paths.job(one.running.id)}`] : []),
         ...[...guests.text(one.guests), '', ...nodes.text(one.nodes), ''],
         ...leftoverLines([...one.guests, ...one.nodes], m.now),
+        ...applicationLines(one.guests),
         ...imageLines(one.guests, m.now),
         ...probationLines(one.probations, m.now),
         ...scheduleLines(one.schedule),
@@ -312,12 +317,24 @@ export const updatesJson = ({ sites }: UpdatesPage) => ({
     probations: probations.map(probationJson),
     job: running?.id ?? null,
     guests: guests.map(
-      ({ vmid, name, waiting = null, checks, last, left, images, needsReboot = null }) => ({
+      ({
+        vmid,
+        name,
+        waiting = null,
+        checks,
+        last,
+        left,
+        images,
+        tags,
+        application,
+        needsReboot = null,
+      }) => ({
         vmid,
         name: shown(name, ''),
         waiting,
         checks,
-        images: imagesJson(images),
+        images: imagesJson({ images, tags }),
+        application: applicationJson(application),
         leftOut: leftoversJson(left),
         needsReboot,
         last: lastJson(last),

@@ -7,6 +7,7 @@ import { harmless } from '../../base/sanitize.ts'
 import type { ActionRules } from '../../base/tools/types.ts'
 import { foreignOf } from '../../job-steps/zfs-losses.ts'
 import { newRunName } from '../../updates/detached.ts'
+import { flagsOf, kindIn, labelFor } from '../../updates/guest-notes.ts'
 import type { UpdateKind } from '../../updates/looks.ts'
 import { describePackage } from '../../updates/packages.ts'
 import { USUAL_HOURS } from '../../updates/probation/store.ts'
@@ -18,6 +19,7 @@ import { defineActionTool, refusal, type ToolContext } from '../define-tool.ts'
 import { requireOperateRole, vmidInput } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
+import { findApplication } from './guest-application.ts'
 import {
   type Guest,
   planBackupAndCopy,
@@ -80,15 +82,21 @@ export const guestUpdateDue = defineActionTool({
     afterFailure: 'See its job.',
   },
   tasks: [],
-  input: () => z.strictObject({ vmid: vmidInput, images: z.boolean().optional() }),
+  input: () =>
+    z.strictObject({
+      vmid: vmidInput,
+      images: z.boolean().optional(),
+      application: z.boolean().optional(),
+    }),
   key: ({ vmid }) => keyOf('guest', vmid),
-  async prepare(context, { vmid, images = false }, onBehalfOf) {
+  async prepare(context, { vmid, images = false, application = false }, onBehalfOf) {
     requireOperateRole(context)
     const { clusterJobs, site } = clusterJobsOf(context)
-    const { run, item } = requireDue(context, vmid, images ? 'images' : 'packages')
-    const guest = await readGuest(context, vmid)
+    const kind = kindIn({ images, application })
+    const { run, item } = requireDue(context, vmid, kind)
+    const guest = await (application ? findApplication : readGuest)(context, vmid)
     const { ref, settings } = guest
-    const label = `${images ? 'the images of ' : ''}${guest.label}`
+    const label = labelFor(kind, guest.label)
     const { tag } = run.bounds
     // The run goes by the last poll.
     if (tag !== undefined && !hasTag(settings.tags, tag))
@@ -105,10 +113,10 @@ export const guestUpdateDue = defineActionTool({
       throw refuse(
         `Another tool takes ZFS snapshots of ${guest.label}, and a rollback would have to delete the newest. Save and approve the schedule again to allow that.`,
       )
-    if (!images) requireNoMajor(guest, item.due)
+    if (kind === 'packages') requireNoMajor(guest, item.due)
 
     const window = { from: run.from, until: run.until }
-    const saveTo = !images && !item.rehearsal && (await planRehearsal(context, guest))
+    const saveTo = kind === 'packages' && !item.rehearsal && (await planRehearsal(context, guest))
     const skip = clusterJobs.tests.planOf(site.id)?.skip ?? []
     const copy = saveTo && { label, ref, saveTo, run: newRunName(), wanted: item.due }
     const wanted = item.rehearsed ?? item.due
@@ -119,7 +127,7 @@ export const guestUpdateDue = defineActionTool({
     const options = {
       keepSnapshot: false,
       probationHours,
-      images,
+      ...flagsOf(kind),
       window,
       mayReboot: run.bounds.reboot,
     }

@@ -2,9 +2,12 @@
 import { days, isWithin, seconds, sleep } from '../../base/clock.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { unlessFull } from '../../db/disk-full.ts'
+import { partsOf } from '../../updates/images/registry.ts'
+import { isMajorStep } from '../../updates/images/tags.ts'
 import type { Image } from '../../updates/images/types.ts'
 import { keepWaiting } from '../../updates/looks.ts'
 import { lookAtImages } from '../../updates/schedule/look.ts'
+import { canSnapshot } from '../../updates/way-back.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { type Found, type Guest, readGuest } from './guest-plan.ts'
@@ -48,12 +51,34 @@ export const findImages = async (context: ToolContext, vmid: number): Promise<Fo
   if (waiting.length === 0)
     throw refusal('state', 'conflict', harmless(`${nothing} ${leftAlone.join(' ')}`.trim(), 1000))
   const outside = [...new Set(Object.values(found.outside).flat())]
-  return { ...guest, packages: waiting, wanted: waiting, outside, leftAlone }
+  const { site } = clusterJobsOf(context)
+  const hasJarvis = site.runsIn(vmid)
+  if (hasJarvis && !(await canSnapshot(site, guest.ref)))
+    throw refusal(
+      'state',
+      'conflict',
+      `Jarvis runs in ${label}, and updates its images only if it can take a snapshot.`,
+    )
+  return { ...guest, packages: waiting, wanted: waiting, outside, leftAlone, hasJarvis }
 }
 
 /** `sha256:` and twelve digits, as Docker shortens ids. */
-export const describeImage = ({ name, from = '', to = '', oneShots, followers }: Image): string => {
-  const parts = [`${name} ${from.slice(0, 19)} -> ${to.slice(0, 19)}`]
+export const describeImage = ({
+  name,
+  from = '',
+  to = '',
+  oneShots,
+  followers,
+  replaces,
+  version,
+}: Image): string => {
+  const parts = [
+    replaces
+      ? `${replaces} -> ${name}, as its files now say`
+      : `${name} ${version ?? from.slice(0, 19)} -> ${to.slice(0, 19)}`,
+  ]
+  if (replaces && isMajorStep(partsOf(replaces).tag, partsOf(name).tag))
+    parts.push('CAREFUL, a major step')
   if (oneShots) parts.push(`runs ${oneShots.join(', ')} again`)
   if (followers) parts.push(`may restart ${followers.join(', ')}`)
   return parts.join('; ')

@@ -44,7 +44,9 @@ export type Found = Guest & {
   /** Sentences about data that a rollback does not reach, and about containers that are left alone. */
   outside: string[]
   leftAlone: string[]
-}
+} & Special
+
+type Special = Pick<GuestUpdate, 'updater' | 'hasJarvis'>
 
 export const requireNoMajor = ({ label }: Guest, packages: readonly Package[]): void => {
   const major = whyNoUpdate(packages)
@@ -126,13 +128,26 @@ const describeBinds = ({ settings }: Guest): string[] => {
 
 /** Its part of the input of the job. `coversZfs`: whether the approval covers foreign ZFS snapshots. */
 export const updateOf = (
-  planned: Guest & WayPlan & { outside?: string[] },
+  planned: Guest & WayPlan & Special & { outside?: string[] },
   wanted: Package[] | undefined,
   coversZfs: boolean,
 ): GuestUpdate => {
-  const { label, ref, mark, saveTo, room, leftOut } = planned
+  const { label, ref, mark, saveTo, room, leftOut, updater, hasJarvis } = planned
   const outside = [...describeBinds(planned), ...(planned.outside ?? [])]
-  return { label, ref, mark, saveTo, room, leftOut, outside, coversZfs, wanted, run: newRunName() }
+  return {
+    label,
+    ref,
+    mark,
+    saveTo,
+    room,
+    leftOut,
+    outside,
+    coversZfs,
+    wanted,
+    updater,
+    hasJarvis,
+    run: newRunName(),
+  }
 }
 
 /** For the card of an update or a schedule. */

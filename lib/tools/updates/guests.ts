@@ -17,7 +17,9 @@ import {
 } from '../../job-steps/zfs-losses.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
 import { newRunName } from '../../updates/detached.ts'
-import { countUpdates } from '../../updates/guest-notes.ts'
+import { countUpdates, flagsOf, kindIn, labelFor } from '../../updates/guest-notes.ts'
+import { howToRollBack } from '../../updates/images/own-guest.ts'
+import type { UpdateKind } from '../../updates/looks.ts'
 import { describePackage, type Package } from '../../updates/packages.ts'
 import { holderOf, USUAL_HOURS } from '../../updates/probation/store.ts'
 import { lastResults } from '../../updates/results.ts'
@@ -26,6 +28,7 @@ import { storageInput } from '../guests/backup.ts'
 import { requireOperateRole, vmidInput } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE, placeInput, skipInput } from '../restores/find-backups.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
+import { describeApplication, FOR_APPLICATION, findApplication } from './guest-application.ts'
 import { describeImage, FOR_IMAGES, findImages } from './guest-images.ts'
 import { FOR_PACKAGES, findPackages, readPackages } from './guest-packages.ts'
 import {
@@ -55,8 +58,32 @@ const saveToInput = storageInput.optional().meta({ description: 'Backup storage.
 const labelOf = (guests: readonly Guest[]): string =>
   guests.length > 3 ? count(guests.length, 'guest') : guests.map(({ label }) => label).join(', ')
 
-const waitingIn = (guests: readonly (Guest & { packages: Package[] })[], images = false): string =>
-  `Waiting${images ? '' : ', by the last package lists'}: ${guests.map((g) => `${countUpdates({ images }, g.packages)} in ${g.label}`).join(', ')}.`
+const waitingIn = (
+  guests: readonly (Guest & { packages: Package[] })[],
+  kind: UpdateKind = 'packages',
+): string =>
+  `Waiting${kind === 'packages' ? ', by the last package lists' : ''}: ${guests.map((g) => `${countUpdates(flagsOf(kind), g.packages)} in ${g.label}`).join(', ')}.`
+
+const KINDS = {
+  packages: {
+    find: findPackages,
+    describe: describePackage,
+    calls: FOR_PACKAGES,
+    which: 'exactly these versions, as rehearsed',
+  },
+  images: {
+    find: findImages,
+    describe: describeImage,
+    calls: FOR_IMAGES,
+    which: 'exactly these images',
+  },
+  application: {
+    find: findApplication,
+    describe: describeApplication,
+    calls: FOR_APPLICATION,
+    which: 'its application',
+  },
+}
 
 type Planned = Found & WayPlan
 
@@ -74,6 +101,15 @@ const planEach = async (
     (planned.length === 0 && errors[0])
   if (fatal) throw fatal
   return { planned, omitted: errors.map(({ message }) => `Left out: ${message}`) }
+}
+
+const risksOf = ({ label, ref, updater, hasJarvis }: Planned): string[] => {
+  if (updater) return [`This runs a script from the internet as root in ${label}: ${updater}`]
+  if (!hasJarvis) return []
+  return [
+    `Jarvis runs in ${label}, so after a failure it only goes back to the old images. That does not bring back data which a new version has changed`,
+    howToRollBack(ref.vmid, 'the snapshot of this update'),
+  ]
 }
 
 const lossesOf = ({ label, mark, leftOut, outside }: Planned): string[] => {
@@ -104,13 +140,14 @@ const lossesOnZfs = (planned: readonly Planned[], timeZone: string): string[] =>
   return losses
 }
 
-const listingOf = ({ label, packages, wanted, leftAlone }: Planned, images: boolean): Listing[] => {
-  const lines = (wanted ?? packages).map(images ? describeImage : describePackage)
-  const which = wanted
-    ? 'exactly these versions, as rehearsed'
-    : 'these, and what new package lists add'
+const listingOf = (
+  { label, packages, wanted, leftAlone }: Planned,
+  kind: UpdateKind,
+): Listing[] => {
+  const lines = (wanted ?? packages).map(KINDS[kind].describe)
+  const which = wanted ? KINDS[kind].which : 'these, and what new package lists add'
   const listings = [
-    { title: `${label}: ${images ? 'exactly these images' : which}`, lines },
+    { title: `${label}: ${which}`, lines },
     { title: `${label}: left alone`, lines: leftAlone },
   ]
   return listings.filter((one) => one.lines.length > 0)
@@ -183,6 +220,7 @@ export const guestUpdate = defineActionTool({
     z.strictObject({
       vmids: vmidsInput,
       images: z.boolean().optional().meta({ description: 'Docker images instead of packages.' }),
+      application: z.boolean().optional().meta({ description: 'Its community script instead.' }),
       leaveOut: z.boolean().optional().meta({ description: 'Skip guests that cannot be updated.' }),
       keepSnapshot: z.boolean().optional(),
       probationHours: probationInput(),
@@ -194,6 +232,7 @@ export const guestUpdate = defineActionTool({
     {
       vmids,
       images = false,
+      application = false,
       leaveOut = images,
       keepSnapshot = false,
       saveTo,
@@ -203,29 +242,37 @@ export const guestUpdate = defineActionTool({
   ) {
     requireOperateRole(context)
     const { clusterJobs, site } = clusterJobsOf(context)
+    if (images && application)
+      throw refusal('arguments', 'invalid', 'Choose either images or application.')
+    const kind = kindIn({ images, application })
     const probationHours = asked ?? clusterJobs.schedules.of(site.id)?.probationHours ?? USUAL_HOURS
     const results = lastResults(clusterJobs.jobs, site.id)
     const { planned, omitted } = await planEach(vmids, leaveOut, async (vmid) => {
-      const found = await (images
-        ? findImages(context, vmid)
-        : findPackages(context, vmid, results.get(vmid)))
+      const found = await KINDS[kind].find(context, vmid, results.get(vmid))
       return { ...found, ...(await planWayBack(context, found, saveTo)) }
     })
-    const label = `${images ? 'the images of ' : ''}${labelOf(planned)}`
+    const label = labelFor(kind, labelOf(planned))
     const guests = planned.map((guest) => updateOf(guest, guest.wanted, true))
-    const goes = [`Updated services restart. ${ROLLBACK_LOSES}`, ...planned.flatMap(lossesOf)].join(
-      '. ',
-    )
+    const rolledBack = planned.filter(({ hasJarvis }) => !hasJarvis)
+    const goes = [
+      ...planned.flatMap(risksOf),
+      rolledBack.length > 0
+        ? `Updated services restart. ${ROLLBACK_LOSES}`
+        : 'Updated services restart',
+      ...planned.flatMap(lossesOf),
+    ].join('. ')
     const broke = planned.find(({ rehearsal }) => rehearsal?.outcome === 'broke')
     return {
       ...startsJob(
         context,
         'guestUpdate',
-        { label, guests, keepSnapshot, images, probationHours },
+        { label, guests, keepSnapshot, images, application, probationHours },
         onBehalfOf,
       ),
       label,
-      targets: planned.flatMap(({ targets }) => targets),
+      targets: planned.flatMap(({ targets, hasJarvis }) =>
+        hasJarvis ? targets.map((target) => ({ ...target, keepsRunning: true })) : targets,
+      ),
       fingerprint: [
         goes,
         probationHours,
@@ -240,15 +287,16 @@ export const guestUpdate = defineActionTool({
         ]),
       ].join('|'),
       notForMachines: broke?.rehearsal?.text,
+
       plan: {
-        before: waitingIn(planned, images),
+        before: waitingIn(planned, kind),
         calls: [
-          ...(images ? FOR_IMAGES : FOR_PACKAGES),
+          ...KINDS[kind].calls,
           ...(planned.length > 1 ? ['go on to the next guest; stop at the first failure'] : []),
         ],
         expected: `${label}: updated and working, or rolled back.`,
-        undo: 'roll it back on the page Updates, while the snapshot exists',
-        goes: [goes, ...lossesOnZfs(planned, clusterJobs.timeZone)].join('. '),
+        undo: `roll it back ${rolledBack.length > 0 ? 'on the page Updates' : 'in Proxmox'}, while the snapshot exists`,
+        goes: [goes, ...lossesOnZfs(rolledBack, clusterJobs.timeZone)].join('. '),
         stays: keepSnapshot
           ? 'The snapshot, until the next update of its guest; backups'
           : `Backups. ${describeProbation(probationHours)}. Without a check it stays until the next update`,
@@ -257,7 +305,7 @@ export const guestUpdate = defineActionTool({
           ...planned.flatMap((guest) => factsOf(context, guest)),
           ...warnOfOwnGuest(context),
         ],
-        listings: planned.flatMap((guest) => listingOf(guest, images)),
+        listings: planned.flatMap((guest) => listingOf(guest, kind)),
       },
     }
   },

@@ -79,7 +79,7 @@ const planOf = async (
       'send one message with the result',
     ],
     undo: 'end the schedule on the page Updates',
-    goes: `Updated services restart. ${ROLLBACK_LOSES}. ${NEWER_ZFS_SNAPSHOTS_GO}. After a good update, the snapshots of earlier updates are deleted`,
+    goes: `${bounds.applications ? 'Containers from the community scripts run their updaters, which are scripts from the internet, as root. ' : ''}Updated services restart. ${ROLLBACK_LOSES}. ${NEWER_ZFS_SNAPSHOTS_GO}. After a good update, the snapshots of earlier updates are deleted`,
     stays: `Your backups, and the snapshots that you or other tools took before an update. ${describeProbation(bounds.probationHours ?? USUAL_HOURS)}`,
     checked: [
       ...pauseWarnings(whyPaused),
@@ -138,6 +138,7 @@ export const guestUpdateSchedule = defineActionTool({
         .optional()
         .meta({ description: 'Default: all.' }),
       images: z.boolean().optional(),
+      applications: z.boolean().optional(),
       waitDays: z.int().min(0).max(90).optional().meta({ description: 'Default: 3.' }),
       reboot: z.boolean().optional(),
       probationHours: probationInput(),
@@ -152,6 +153,7 @@ export const guestUpdateSchedule = defineActionTool({
       tag,
       packages = 'all',
       images = false,
+      applications = false,
       waitDays = 3,
       reboot = false,
       probationHours = USUAL_HOURS,
@@ -159,10 +161,21 @@ export const guestUpdateSchedule = defineActionTool({
     const wanted =
       day === 'off'
         ? undefined
-        : { day, hour, hours, tag, packages, images, waitDays, reboot, probationHours }
+        : {
+            day,
+            hour,
+            hours,
+            tag,
+            packages,
+            images,
+            applications,
+            waitDays,
+            reboot,
+            probationHours,
+          }
     if (wanted) requireOperateRole(context)
     if (wanted && kindsOf(wanted).length === 0)
-      throw refusal('arguments', 'invalid', 'Choose packages, images or both.')
+      throw refusal('arguments', 'invalid', 'Choose packages, images or applications.')
     if (wanted && tag && coveredBy(clusterJobs, site, wanted).length === 0)
       throw refusal('target', 'not-found', `No guest has the tag ${tag}.`)
     const present = () => describeBounds(clusterJobs.schedules.of(site.id))

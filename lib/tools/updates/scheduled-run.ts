@@ -10,6 +10,7 @@ import type { KillSwitch } from '../../safety/kill-switch.ts'
 import { scheduleRequester } from '../../schedules/approval.ts'
 import { describeMissed, windowWithoutRun } from '../../schedules/window.ts'
 import type { GuestsInput } from '../../updates/guest-notes.ts'
+import { flagsOf } from '../../updates/guest-notes.ts'
 import { MOST_JOBS, updatesTarget, windowOf } from '../../updates/results.ts'
 import { listsDue, lookWhereDue } from '../../updates/schedule/look.ts'
 import { type Item, keyOfItem, type Progress, progressOf } from '../../updates/schedule/progress.ts'
@@ -68,8 +69,7 @@ export const createScheduledUpdates = (
   }
 
   const start = async (run: Run, item: Item): Promise<void> => {
-    const args =
-      item.kind === 'images' ? { vmid: item.guest.vmid, images: true } : { vmid: item.guest.vmid }
+    const args = { vmid: item.guest.vmid, ...flagsOf(item.kind) }
     const { state, text, data } = await call('guest_update_due', args)
     // A job that has failed at once is an attempt like any other.
     if (state === 'done' || state === 'running' || data?.job || !mayAct()) return

@@ -65,14 +65,15 @@ const EDITED = `edited() (
 )`
 
 /**
- * `$1`: the words of the project. `$2`: `SERVICE=ID` for each container. Then its files.
+ * `$1`: the words of the project. `$2`: `SERVICE=ID` for each container. `$3`: a program of sed that
+ * undoes a change of tags, so that the hash proves that nothing else has changed. Then its files.
  * A named service switches on only its own profile; all profiles together may exclude each other.
  * A provider or a model is another program, which knows no dry run.
  */
 export const PROJECT = guestScript(
   'images-project',
   `${[PRELUDE, COMPOSE, OUTLINE, HASHES, COMPARE, EDITED].join('\n')}
-words=$1 members=$2 doubted=$2 end=$(($(date +%s) + 40)); shift 2; exec 2>/dev/null </dev/null
+words=$1 members=$2 doubted=$2 formerly=$3 end=$(($(date +%s) + 40)); shift 3; exec 2>/dev/null </dev/null
 ask() { left=$((end - $(date +%s))); [ $left -gt 0 ] && limit="within $left" && compose "$words" "$@"; }
 finish() { if [ "$(date +%s)" -lt $end ]; then echo "end $1"; else echo 'end slow'; fi; exit; }
 for file; do [ -f "$file" ] || finish missing; done
@@ -93,6 +94,19 @@ if ! printf '%s\\n' "$config" | grep -qE '^ {6}"(provider|models)":'; then
   echo "$plan" | tr -d '"' | grep -oE '(Container|Network|Volume) +[^ ]+ +[A-Za-z]+' | tr -s ' ' | sed 's/^/plan /'
 fi
 printf '%s\\n' "$config" | hashes
+[ -z "$formerly" ] || printf '%s\\n' "$config" | sed "$formerly" | hashes
 for one in $doubted; do compare "\${one%=*}" "\${one#*=}"; done
 finish read`,
+)
+
+/** For each project its words and its services. Prints `filed N SERVICE IMAGE`, where N counts them from 1. */
+export const FILED = guestScript(
+  'images-filed',
+  `${PRELUDE}\n${COMPOSE}
+limit='within 20'
+while [ $# -gt 0 ]; do
+  compose "$1" config --format json $2 2>/dev/null </dev/null | awk -v n=$((n + 1)) '${PLACE}
+    at[1] == "services" && depth == 3 && key == "image" { gsub(/[",]/, "", value); print "filed", n, at[2], value }'
+  n=$((n + 1)); shift 2
+done`,
 )

@@ -10,6 +10,7 @@ import type { Package } from '../packages.ts'
 import {
   askRegistries,
   list,
+  listAsFiled,
   listPatiently,
   outdatedBy,
   SIDE_EFFECTS,
@@ -34,6 +35,7 @@ const record = defineRecord<{
   recreate: string[]
   expected: Expected[]
   warnings: string[]
+  versions: string[]
 }>()
 
 const sourceOf = (name: string, digest = ''): string => `${partsOf(name).repository}@${digest}`
@@ -45,6 +47,8 @@ const whyNotAsApproved = (
 ): string | undefined => {
   for (const image of images) {
     const { name } = image
+    if (!image.replaces && outdatedBy(fit, image).some(({ formerImage }) => formerImage))
+      return `The files now give ${name} to another container, which the approval did not say.`
     if (outdatedBy(fit, image).length > 0) continue
     const obstacle = left.find((one) => one.name === name && one.isOutdated)
     if (obstacle) return obstacle.text
@@ -77,7 +81,7 @@ const refusal = (label: string, why: string): AppError =>
 
 const planPull = async (target: Target, step: Step, wanted?: readonly Package[]): Promise<Pull> => {
   const { label } = target
-  const inventory = await list(target)
+  const inventory = await listAsFiled(target)
   if (!inventory) throw refusal(label, 'Docker does not run in it.')
   const { waiting, left } = wanted
     ? { waiting: wanted, left: [] }
@@ -126,7 +130,10 @@ export const pullImages = async (
     }
     // An index that changed only for another platform has given the running image one more digest.
     const after = await list(target)
-    if (after) packages = images.filter((one) => outdatedBy(after.containers, one).length > 0)
+    if (after)
+      packages = images.filter(
+        (one) => one.replaces || outdatedBy(after.containers, one).length > 0,
+      )
   }
   record.set(step, 'packages', packages)
   return packages
@@ -155,7 +162,7 @@ const planRecreation = async (
   target: Target,
   images: readonly Image[],
 ): Promise<Recreation | string> => {
-  const inventory = await list(target)
+  const inventory = await listAsFiled(target)
   if (!inventory) return 'Docker does not run'
   const found = await select(target, inventory, images)
   const tags = images.map(({ name, to }) => `${sourceOf(name, to)} ${name}`).join('\n')
@@ -202,13 +209,47 @@ export const recreate = async (
         `The container ${nameOf(one.name)} has ended with code ${one.exitCode}; read its log.`,
     ),
   )
+  const versions = packages.flatMap(({ name, to = '' }) => {
+    const { version } = after?.containers.find(({ digests }) => digests.includes(to)) ?? {}
+    return version ? `${name} now has version ${version}.` : []
+  })
+  record.set(step, 'versions', versions)
   const text = after ? whyNotAsBefore(expected, after.containers) : 'Docker no longer runs'
   return text ? { text, isUnchanged: false } : undefined
 }
 
+/** Gives the services of the step `install` their old images. Can be repeated. Returns a clause if that fails. */
+export const recreateOld = async (
+  site: JobSite,
+  step: Step,
+  ref: GuestRef,
+  { run, packages, install }: { run: string; packages: readonly Image[]; install: string },
+  prove: () => Promise<void>,
+): Promise<string | undefined> => {
+  const [, , ...projects] = record.of(step, install).recreate ?? []
+  const tags = packages.map(({ name, from }) => `${sourceOf(name, from)} ${name}`).join('\n')
+  const args = ['back', run, tags, ...projects]
+  const failure = await installOnce(
+    site,
+    step,
+    ref,
+    { script: RUN, name: `${run}-back`, args },
+    prove,
+  )
+  if (failure) return failure.text
+  const after = await listPatiently({ site, ref, label: `${ref.vmid}` }, step)
+  const expected = (record.of(step, install).expected ?? []).map((one) => ({
+    ...one,
+    digest: packages.find(({ to }) => to === one.digest)?.from,
+  }))
+  return whyNotAsBefore(expected, after?.containers ?? [])
+}
+
 /** Sentences. A one-shot service that nothing waits for may fail only because its work is done already. */
-export const warningsBy = (step: Pick<Step, 'savedBy'>, name: string): string[] =>
-  record.of(step, name).warnings ?? []
+export const warningsBy = (step: Pick<Step, 'savedBy'>, name: string): string[] => [
+  ...(record.of(step, name).versions ?? []),
+  ...(record.of(step, name).warnings ?? []),
+]
 
 /** The replaced images or the pulled ones, unless they have a tag or a container. Never throws. */
 export const removeImages = async (

@@ -7,7 +7,7 @@ import { PREFIX } from '../../cluster/inside/compose.ts'
 import { mountOf } from './data.ts'
 import { linesAfter } from './projects.ts'
 import { isDigest, isPinned, isSameTag, partsOf } from './registry.ts'
-import { LABELS, SKIP_LABELS } from './scripts.ts'
+import { LABELS, SKIP_LABELS, VERSION_LABEL } from './scripts.ts'
 import type { Container, Inventory, Mount } from './types.ts'
 
 const text = z.string()
@@ -37,10 +37,14 @@ const containerRow = z.object({
       }),
     )
     .nullable(),
+  ports: z.record(text, z.array(z.object({ HostPort: text })).nullable()).nullish(),
   labels: z.array(text.nullable()),
 })
 type Row = z.infer<typeof containerRow>
 const imageRow = z.tuple([text, z.array(text).nullable(), text, z.array(text).nullable()])
+
+/** An image that is built on Ubuntu and states none inherits that of Ubuntu. */
+const STATED_VERSION = /^(?!\d\d\.(?:04|10)$)v?\d[\w.+-]{0,50}$/
 
 /** What ran longer is rather a service that has ended with its guest. */
 const ONE_SHOT_MS = hours(1)
@@ -87,6 +91,10 @@ const inventoryIn = (output: string): Inventory => {
       id,
       name: nameOf(name.slice(1), 128),
       image,
+      version: STATED_VERSION.exec(labels[VERSION_LABEL]!)?.[0],
+      ports: Object.values(row.ports ?? {}).flatMap((all) =>
+        (all ?? []).map(({ HostPort }) => Number(HostPort)),
+      ),
       // In the containerd store the id is the digest, and an image loses its name when its tag moves on.
       digests: (names?.length || !hasContainerdStore ? digests : [imageId]).filter(isDigest).sort(),
       architecture: /^\w+$/.test(architecture) ? architecture : '',

@@ -2,15 +2,17 @@
 
 import { seconds, sleep } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
+import { startOf } from '../../cluster/inside/compose.ts'
 import type { JobSite, Step } from '../../job-steps/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import { causeIn, runOn } from '../detached.ts'
 import type { Package } from '../packages.ts'
-import { PROJECT } from './compose-script.ts'
+import { FILED, PROJECT } from './compose-script.ts'
 import { dataOf } from './data.ts'
 import { parseInventory } from './inventory.ts'
 import {
   groupProjects,
+  hasUsableLabels,
   linesAfter,
   type Members,
   otherHomes,
@@ -18,11 +20,13 @@ import {
   parseProject,
   projectArgs,
   type Unread,
+  wordsOf,
 } from './projects.ts'
 import { whyNotAsFiled } from './proof.ts'
-import { ASK, isDigest, isSameTag, questionOf, refusalOf } from './registry.ts'
+import { ASK, isDigest, isPinned, isSameTag, partsOf, questionOf, refusalOf } from './registry.ts'
 import { LIST, NO_DOCKER } from './scripts.ts'
 import { type Selection, selectContainers, type Up, whyNotAsked } from './selection.ts'
+import { isVersionTag } from './tags.ts'
 import type { Container, Image, ImageLook, Inventory } from './types.ts'
 
 const PROJECTS_AT_ONCE = 3
@@ -42,6 +46,43 @@ export const list = async ({ site, ref, label }: Target): Promise<Inventory | un
   const inventory = stdout.endsWith('end\n') && parseInventory(stdout)
   if (inventory) return inventory
   throw unreadable(label, 'Docker has answered in an unknown format.')
+}
+
+const hasVersionTag = (one: Container): boolean =>
+  !whyNotAsked(one) && isVersionTag(partsOf(one.image).tag)
+
+/** Like `list`. A container whose version tag its owner has changed in the files counts as having the new one. */
+export const listAsFiled = async (target: Target): Promise<Inventory | undefined> => {
+  const { site, ref } = target
+  const inventory = await list(target)
+  if (!inventory) return undefined
+  const groups = groupProjects(inventory.containers).filter((members) =>
+    members.some(hasVersionTag),
+  )
+  const args = groups.flatMap((members) => [
+    wordsOf(members, ''),
+    members
+      .filter(hasVersionTag)
+      .map(({ service }) => service)
+      .join(' '),
+  ])
+  const output = args.length > 0 ? (await runOn(site, ref, FILED, args)).stdout : ''
+  for (const [i, members] of groups.entries())
+    for (const one of members.filter(hasVersionTag)) {
+      const [filed = ''] = linesAfter(output, `filed ${i + 1} ${one.service}`)
+      const [now, next] = [partsOf(one.image), partsOf(filed)]
+      if (
+        isPinned(filed) ||
+        next.repository !== now.repository ||
+        next.tag === now.tag ||
+        !isVersionTag(next.tag)
+      )
+        continue
+      one.formerImage = one.image
+      one.image = filed
+      one.hasTagMoved = true
+    }
+  return { ...inventory, hasJarvis: site.runsIn(ref.vmid) }
 }
 
 /** Applications that have just started can keep a guest too busy to answer. */
@@ -122,11 +163,20 @@ export const servicesIn = (ups: readonly Up[], kind: (typeof SIDE_EFFECTS)[numbe
 const withSideEffects = (update: Package, ups: readonly Up[]): Image => {
   const image: Image = { ...update }
   const own = ups.filter(({ chosen }) => outdatedBy(chosen, update).length > 0)
+  for (const { formerImage, version } of own.flatMap(({ chosen }) => outdatedBy(chosen, update))) {
+    if (formerImage) image.replaces = formerImage
+    if (version) image.version = version
+  }
   for (const kind of SIDE_EFFECTS) {
     const services = servicesIn(own, kind)
     if (services.length > 0) image[kind] = services
   }
   return image
+}
+
+const filesOf = ({ labels }: Container): string[] => {
+  const { files, envFiles, directory } = startOf(labels)
+  return [...files, ...envFiles, `${directory}/.env`]
 }
 
 export const askRegistries = async (target: Target, inventory: Inventory): Promise<ImageLook> => {
@@ -155,6 +205,7 @@ export const askRegistries = async (target: Target, inventory: Inventory): Promi
     left,
     data: dataOf(inventory),
   }
+  const current: string[] = []
   for (const { name, to } of answers) {
     const users = fit.filter(({ image }) => image === name)
     if (users.length === 0) continue
@@ -162,8 +213,19 @@ export const askRegistries = async (target: Target, inventory: Inventory): Promi
     if (!isDigest(to)) left.push(refusalOf(name, to.replace(/^error /, '')))
     else if (outdated)
       look.waiting.push(withSideEffects({ name, from: outdated.digests[0], to }, ups))
-    else if (!left.some((one) => one.name === name && one.isOutdated)) look.current += 1
+    else if (!left.some((one) => one.name === name && one.isOutdated)) current.push(name)
   }
+  look.current = current.length
+  const versioned = inUse.filter((one) => hasVersionTag(one) && !one.formerImage)
+  look.versioned = namesIn(versioned).map((image) => ({
+    image,
+    files: [
+      ...new Set(
+        versioned.filter((one) => one.image === image && hasUsableLabels(one)).flatMap(filesOf),
+      ),
+    ],
+    isCurrent: current.includes(image),
+  }))
   return look
 }
 
@@ -174,7 +236,7 @@ export const readImages = async (
   label: string,
 ): Promise<ImageLook> => {
   const target = { site, ref, label }
-  const inventory = await list(target)
+  const inventory = await listAsFiled(target)
   return inventory
     ? askRegistries(target, inventory)
     : { hasDocker: false, waiting: [], current: 0, left: [], data: [] }

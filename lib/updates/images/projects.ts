@@ -1,6 +1,7 @@
 /** The Compose projects of a guest, and what the script `PROJECT` says about each. Pure. */
 import * as z from 'zod'
 import { composeWords, startOf, unusualPathIn } from '../../cluster/inside/compose.ts'
+import { partsOf } from './registry.ts'
 import type { Container } from './types.ts'
 
 const NAME = /^\w[\w.-]{0,127}$/
@@ -54,10 +55,27 @@ export const wordsOf = (members: Members, home: string): string => {
   return words.join('\n')
 }
 
+/** A tag from `.env` is often in the environment of its service too. */
+const formerly = ({ image, formerImage }: Container): string[] => {
+  if (!formerImage) return []
+  const literal = (text: string): string => text.replaceAll('.', '[.]')
+  const [tag, formerTag] = [partsOf(image).tag, partsOf(formerImage).tag]
+  return [
+    `s|"${literal(image)}"|"${formerImage}"|`,
+    ...['TAG', 'VERSION'].map((name) => `s|${name}": "${literal(tag)}"|${name}": "${formerTag}"|`),
+  ]
+}
+
 export const projectArgs = (members: Members, home: string): string[] => {
   const { files, envFiles } = startOf(members[0].labels)
   const ids = members.map(({ service, id }) => `${service}=${id}`)
-  return [wordsOf(members, home), ids.join(' '), ...files, ...envFiles]
+  return [
+    wordsOf(members, home),
+    ids.join(' '),
+    members.flatMap(formerly).join('\n'),
+    ...files,
+    ...envFiles,
+  ]
 }
 
 const text = z.string().default('')

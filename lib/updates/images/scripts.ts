@@ -2,7 +2,7 @@
 import { PREFIX } from '../../cluster/inside/compose.ts'
 import { guestScript } from '../../cluster/inside/run.ts'
 import { HAS_DOCKERD } from '../../cluster/inside/script.ts'
-import { detachedScript, UNCHANGED } from '../detached.ts'
+import { detachedScript, FOLDER, UNCHANGED } from '../detached.ts'
 
 /** An exit code of sysexits.h. */
 export const NO_DOCKER = 69
@@ -14,6 +14,8 @@ export const SKIP_LABELS: Record<string, string> = {
   'com.centurylinklabs.watchtower.monitor-only': 'true',
 }
 
+export const VERSION_LABEL = 'org.opencontainers.image.version'
+
 /** Other labels may hold secrets, and stay in the guest. */
 export const LABELS = [
   ...['project', 'service', 'config-hash', 'oneoff'].map((name) => PREFIX + name),
@@ -21,6 +23,7 @@ export const LABELS = [
   `${PREFIX}depends_on`,
   `${PREFIX}version`,
   ...Object.keys(SKIP_LABELS),
+  VERSION_LABEL,
 ]
 
 /** The guest agent and systemd set no HOME, and cannot end a program that hangs. */
@@ -36,6 +39,7 @@ const CONTAINER = [
   '"created":{{json .Created}},"started":{{json .State.StartedAt}},"ended":{{json .State.FinishedAt}}',
   '"policy":{{json .HostConfig.RestartPolicy.Name}},"network":{{json .HostConfig.NetworkMode}}',
   '"networks":"{{range $name, $_ := .NetworkSettings.Networks}}{{$name}},{{end}}","mounts":{{json .Mounts}}',
+  '"ports":{{json .HostConfig.PortBindings}}',
   `"labels":[${json(LABELS.map((name) => `(index .Config.Labels "${name}")`))}]`,
 ].join(',')
 
@@ -174,15 +178,27 @@ recreate() {
   done
 }`
 
+/** `$1`: the run that is undone. Then as for `recreate`. The containerd store knows an old image only by its id. */
+const BACK = `back() {
+  began=${FOLDER}/$1/pid tags=$2; shift 2
+  printf '%s\\n' "$@" | grep ^/ | while read -r file; do
+    [ ! -d "$file" ] || file=$file/.env
+    [ ! "$file" -nt "$began" ] || { echo "E: $file has been edited meanwhile."; exit 1; }
+  done || return 1
+  echo "$tags" | while read -r source image; do docker tag "$source" "$image" || docker tag "\${source#*@}" "$image" || exit; done || return 1
+  while [ $# -gt 0 ]; do up "$2" "$3" || failed=1; shift 4; done
+  [ -z "$failed" ]
+}`
+
 /** After a pull that has filled the disk, containerd frees it only some seconds later. */
 const WORK = guestScript(
   'images-work',
   `dir=$1 verb=$2; shift 2
 mkdir "$dir" || exit; echo $$ >"$dir/pid"
-( ${[PRELUDE.replace(`exit ${NO_DOCKER}`, `{ echo 'E: Docker does not run.'; exit ${UNCHANGED}; }`), COMPOSE, REMOVE_IMAGE, PULL, UP, AWAIT, RECREATE].join('\n')}
+( ${[PRELUDE.replace(`exit ${NO_DOCKER}`, `{ echo 'E: Docker does not run.'; exit ${UNCHANGED}; }`), COMPOSE, REMOVE_IMAGE, PULL, UP, AWAIT, RECREATE, BACK].join('\n')}
 "$verb" "$@" ) >"$dir/log" 2>&1 </dev/null
 code=$?; for try in 1 2 3 4 5 6 7 8 9; do echo $code >"$dir/exit" && break; sleep 1; done`,
 )
 
-/** Its first argument is `pull` or `recreate`. */
+/** Its first argument is `pull`, `recreate` or `back`. */
 export const RUN = detachedScript('images-run', WORK)

@@ -1,5 +1,6 @@
 /** Which containers get a new image, and why Jarvis leaves the others alone. Pure. */
 import { harmless } from '../../base/sanitize.ts'
+import { whyNeeded } from './own-guest.ts'
 import { hasUsableLabels, type Project, type Unread } from './projects.ts'
 import { folderOf } from './proof.ts'
 import { isInUse, type Reach, reachOf } from './reach.ts'
@@ -107,6 +108,8 @@ export const selectContainers = (
   for (const one of all) {
     const project = projects.find(({ members }) => members.includes(one))
     let why = whyNotAsked(one) ?? whyUnfit(all, one)
+    const needed = inventory.hasJarvis && whyNeeded(all, one)
+    if (needed) why ??= ['needed', needed]
     if (outdated.includes(one)) why ??= whyNotChosen(inventory, project, one)
     else if (!one.runs && !one.hasFinished) why ??= STOPPED
     if (why) reasons.set(one, why)

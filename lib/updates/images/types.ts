@@ -17,6 +17,7 @@ export type LeftImage = {
     | 'project'
     | 'shared'
     | 'slow'
+    | 'needed'
   text: string
   /** Its registry is known to have a newer image. */
   isOutdated?: true
@@ -36,7 +37,14 @@ export type Image = Package & {
   /** As `PROJECT/SERVICE`: the one-shot services that its update runs again, and the others that it may restart. */
   oneShots?: string[]
   followers?: string[]
+  /** The image that runs, if the files now name another tag. */
+  replaces?: string
+  /** That the running image states. */
+  version?: string
 }
+
+/** An image with a version tag, and the files that may name it. `isCurrent`: within that tag. */
+export type Versioned = { image: string; files: string[]; isCurrent: boolean }
 
 export type ImageLook = {
   hasDocker: boolean
@@ -44,6 +52,7 @@ export type ImageLook = {
   current: number
   left: LeftImage[]
   data: ProjectData[]
+  versioned?: Versioned[]
 }
 
 /** As in /proc/PID/mountinfo: `root` is the folder of the device that appears at `point`. */
@@ -53,6 +62,11 @@ export type Container = {
   id: string
   name: string
   image: string
+  /** If its files name another tag, that is its `image`, and this one runs. */
+  formerImage?: string | undefined
+  version: string | undefined
+  /** Those that it publishes in the guest. */
+  ports: number[]
   /** Under which the registry has served the image that it runs. */
   digests: string[]
   architecture: string
@@ -80,4 +94,9 @@ export type Container = {
   mounts: Mount[]
 }
 
-export type Inventory = { containers: Container[]; mounts: Mount[]; hasContainerdStore: boolean }
+export type Inventory = {
+  containers: Container[]
+  mounts: Mount[]
+  hasContainerdStore: boolean
+  hasJarvis?: boolean
+}

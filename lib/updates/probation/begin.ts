@@ -35,6 +35,7 @@ export const beginProbation = async (
     snapshot: 'snapshot' in way ? way.snapshot : undefined,
     backup: 'restore' in way ? way.restore.backup.volid : undefined,
     storages: 'snapshot' in way ? room.map(({ storage }) => storage) : [],
+    hasJarvis: guest.hasJarvis,
     isKept: keepsSnapshot(input, guest, health),
     worked: {
       checks: [...health.checks, ...(health.dependants ?? [])],

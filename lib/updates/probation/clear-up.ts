@@ -25,7 +25,7 @@ export const clearUp = async (
   const all = probations.of(input.site, ref.vmid)
   const probation = fault ? undefined : all.find((one) => one.run === run && one.hours > 0)
   const isKept = fault
-    ? Boolean(stillBroken) || hadNewer
+    ? Boolean(stillBroken) || hadNewer || (needsUndo && guest.hasJarvis === true)
     : keepsSnapshot(input, guest, notes.health!)
   const hasLapsed = step.whyLapsed() !== undefined
   const own = 'snapshot' in way && !isKept && !probation && !hasLapsed ? [way.snapshot] : []

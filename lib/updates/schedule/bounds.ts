@@ -6,9 +6,10 @@ import type { UpdateKind } from '../looks.ts'
 import { USUAL_HOURS } from '../probation/store.ts'
 import type { Bounds } from './store.ts'
 
-export const kindsOf = ({ packages, images }: Bounds): UpdateKind[] => [
+export const kindsOf = ({ packages, images, applications }: Bounds): UpdateKind[] => [
   ...(packages === 'none' ? [] : (['packages'] as const)),
   ...(images ? (['images'] as const) : []),
+  ...(applications ? (['application'] as const) : []),
 ]
 
 /** `setting`: the tags as a configuration has them. Proxmox ignores their case, unless it is told otherwise. */
@@ -27,6 +28,7 @@ export const describeBounds = (bounds: Bounds | undefined): string => {
   const { day, hour, tag, waitDays } = bounds
   const when = day === 'daily' ? 'day' : `${day[0]!.toUpperCase()}${day.slice(1)}`
   const what = [...PACKAGES[bounds.packages], ...(bounds.images ? ['newer Docker images'] : [])]
+  if (bounds.applications) what.push('newer applications from the community scripts')
   const who = tag === undefined ? 'all guests' : `the guests with the tag ${harmless(tag)}`
   return [
     `Every ${when} between ${clockTime(hour)} and ${clockTime(hour + bounds.hours)}, ${who} get ${what.join(' and ')}.`,

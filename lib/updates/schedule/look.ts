@@ -9,8 +9,10 @@ import { readSettings } from '../../job-steps/settings.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import { windowsAround } from '../../schedules/window.ts'
+import { readApplication } from '../application/look.ts'
 import { dataOutside } from '../images/data.ts'
 import { readImages } from '../images/look.ts'
+import { readTags } from '../images/tag-look.ts'
 import { keepWaiting, type Look, type UpdateKind } from '../looks.ts'
 import { refreshWaiting } from '../manager.ts'
 import { readNeedsReboot } from '../old-code.ts'
@@ -111,7 +113,7 @@ export const refreshLists = async (
   }
 }
 
-/** Takes the looks that only read and are due, one at a time: at images, and at the way back. */
+/** Takes the looks that only read and are due, one at a time: at applications, images and the way back. */
 export const lookWhereDue = async (
   services: ScheduleServices,
   site: JobSite,
@@ -119,6 +121,9 @@ export const lookWhereDue = async (
 ): Promise<void> => {
   const { schedules, looks, clock } = services
   const [schedule, run] = [schedules.of(site.id), openRun(services, site)]
+  // With a little slack, or a daily look that comes a moment early would ask only every second day.
+  const asksEveryMs =
+    site.imageHours > 0 ? hours(Math.max(24, site.imageHours)) - minutes(5) : undefined
   for (const guest of site.cluster.snapshot().guests) {
     const [where, now] = [{ site: site.id, vmid: guest.vmid }, clock.now()]
     const isCovered = schedule !== undefined && covers(schedule, guest)
@@ -136,11 +141,33 @@ export const lookWhereDue = async (
       hasDocker !== false &&
       isNeededBy(run, images, now) &&
       !lackOf(services, site, guest)
-    if (!(isWayDue || isDaily || isForRun) || !mayGoOn() || !canBeAsked(services, site, guest))
+    const application = looks.of(where, 'application')
+    const isAsked = isCovered && run?.bounds.applications && isNeededBy(run, application, now)
+    // `hasDocker` is known only for guests that Jarvis looks into.
+    const isApplicationDue =
+      guest.kind === 'lxc' &&
+      (isAsked || (hasDocker !== undefined && !isWithin(application?.at ?? 0, days(1), now)))
+    if (
+      !(isWayDue || isDaily || isForRun || isApplicationDue) ||
+      !mayGoOn() ||
+      !canBeAsked(services, site, guest)
+    )
       continue
     if (isWayDue) looks.set(where, 'way back', await attempt(now, () => readWayBack(site, guest)))
+    if (isApplicationDue) {
+      const last = application?.found?.application
+      const read = () => readApplication(site, guest, last, isAsked ? RETRY_MS : asksEveryMs)
+      keepWaiting(looks, where, 'application', await attempt(now, read))
+    }
     if (!isDaily && !isForRun) continue
     const look = await attempt(now, () => lookAtImages(site, guest, labelOf(guest)))
     keepWaiting(looks, where, 'images', look)
+    const { versioned = [] } = look.found ?? {}
+    if (
+      versioned.length > 0 &&
+      asksEveryMs &&
+      !isWithin(looks.of(where, 'tags')?.at ?? 0, asksEveryMs, now)
+    )
+      looks.set(where, 'tags', await attempt(now, () => readTags(site, guest, versioned)))
   }
 }

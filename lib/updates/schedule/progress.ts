@@ -138,6 +138,9 @@ export const progressOf = (services: ScheduleServices, site: JobSite, run: Run):
     for (const kind of kindsOf(run.bounds)) {
       const own = attempts.filter((one) => one.vmid === guest.vmid && one.kind === kind)
       if (kind === 'images' && own.length === 0 && site.hasDocker(guest.vmid) === false) continue
+      const found = services.looks.of({ site: site.id, vmid: guest.vmid }, 'application')?.found
+      if (kind === 'application' && (guest.kind !== 'lxc' || (found && !found.application)))
+        continue
       const rehearsal = own.find(({ isRehearsal }) => isRehearsal)
       const rehearsed =
         rehearsal?.result?.outcome === 'passed' ? rehearsal.result.packages : undefined

@@ -79,7 +79,9 @@ export const selectionOf = (
     lastJob = Math.max(lastJob, triedIn ?? 0)
     const outside = images?.outside[update.name] ?? []
     const holder = holderOf(probations, update)
-    if (outside.length > 0)
+    if (update.replaces)
+      held.push(`its files now name ${namesOf([update])}, which only you can ask for`)
+    else if (outside.length > 0)
       held.push(`${namesOf([update])} has no complete way back. ${outside.join(' ')}`)
     else if (triedIn !== null) tried.push(update)
     else if (holder) suspects.set(holder, [...(suspects.get(holder) ?? []), update])
@@ -114,6 +116,15 @@ export const selectionOf = (
   held.push(...describeLeftovers({ kept, broken }))
   for (const image of images?.left ?? [])
     if (stuck.includes(image) || image.isOutdated) held.push(image.text)
+  const { application } = (kind === 'application' && looks.of(guest, kind)?.found) || {}
+  if (application && !(application.version && application.latest))
+    held.push(
+      application.fault ??
+        `only its updater knows whether ${application.name} has a newer version, so only you can ask for that`,
+    )
+  for (const { image, newer } of looks.of(guest, 'tags')?.found ?? [])
+    if (newer && images?.versioned?.some((one) => one.image === image))
+      held.push(`${image} has the newer tag ${newer.tag}, for which you have to change its file`)
   // It must also be named if the rest of the guest was updated.
   const fault = look && passingFaultIn(look)
   if (fault) held.push(fault)

@@ -9,6 +9,8 @@ export type Bounds = Times & {
   tag?: string | undefined
   packages: 'all' | 'security' | 'none'
   images: boolean
+  /** It runs the updaters of the community scripts. */
+  applications?: boolean | undefined
   waitDays: number
   reboot: boolean
   /** Schedules of earlier releases have the usual one. */

@@ -91,7 +91,7 @@ test('the card states the bounds, the loss, and what each guest lacks', async ()
   )
   for (const [args, why] of [
     [{ day: 'sunday', tag: 'nightly' }, 'No guest has the tag nightly'],
-    [{ day: 'sunday', packages: 'none' }, 'Choose packages, images or both'],
+    [{ day: 'sunday', packages: 'none' }, 'Choose packages, images or applications'],
   ])
     assert.match((await t.call('guest_update_schedule', args)).text, why)
 })

@@ -321,4 +321,25 @@ updates('the chat takes an update as an order', async (t) => {
   )
 })
 
+updates(
+  'the guest of Jarvis gets images, goes back to the old ones, and is never stopped',
+  async (t) => {
+    const jarvis = await open(t, { marks: { self: 'guest/103' } })
+    const args = { vmids: [103], images: true }
+    assert.match(
+      (await t.plan('guest_update', args)).goes,
+      /does not bring back data.*open 103 in Proxmox/,
+    )
+    assert.match((await approveCall(jarvis, 'guest_update', { vmids: [103] })).text, 'Forbidden')
+    assert.is((await runJob(jarvis, 'guest_update', args)).state, 'done')
+    const { images } = t.guest(103).data
+    jarvis.lab.scenarios.on('image-breaks', '103')
+    const { text } = await runJob(jarvis, 'guest_update', args)
+    assert.match(text, /runs its old images again.*It works again/)
+    assert.equal(t.guest(103).data.images, images)
+    assert.match(text, snapshotsOf(t.guest(103)).at(-1).name)
+    assert.equal(t.tasks(t.guest(103).node, 'qmrollback'), [])
+  },
+)
+
 updates.run()

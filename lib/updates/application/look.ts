@@ -1,0 +1,82 @@
+/** Finds the application of a container from the community scripts, with its version and the newest one. */
+import { isWithin } from '../../base/clock.ts'
+import { AppError } from '../../base/errors.ts'
+import { harmless } from '../../base/sanitize.ts'
+import type { JobSite } from '../../job-steps/types.ts'
+import type { GuestRef } from '../../proxmox/guests.ts'
+import { causeIn, runOn } from '../detached.ts'
+import { linesAfter } from '../images/projects.ts'
+import type { Package } from '../packages.ts'
+import { NO_UPDATER, UPDATER, VERSIONS } from './scripts.ts'
+import { parseUpdater, type Updater, versionIn } from './updater.ts'
+
+export type Application = Updater & {
+  url: string
+  version?: string | undefined
+  latest?: string | undefined
+  /** When the guest last asked the internet (ms), and what went wrong there, as a sentence. */
+  askedAt?: number | undefined
+  fault?: string | undefined
+}
+
+/** `waiting` has the application if both versions are known and differ. */
+export type ApplicationLook = { application?: Application | undefined; waiting: Package[] }
+
+const unreadable = ({ vmid }: GuestRef, stderr: string): AppError =>
+  new AppError('unreachable', `Jarvis cannot read the application of ${vmid}: ${causeIn(stderr)}`)
+
+/** `error`: the first that the updater has printed in that run. */
+export const readVersions = async (
+  site: JobSite,
+  ref: GuestRef,
+  key: string,
+  { repository = '', run = '' } = {},
+) => {
+  const { stdout, stderr } = await runOn(site, ref, VERSIONS, [key, repository, run])
+  if (!stdout.endsWith('end\n')) throw unreadable(ref, stderr)
+  const first = (word: string) => linesAfter(stdout, word).map(versionIn).find(Boolean)
+  const error = harmless(linesAfter(stdout, 'error')[0], 300).replace(/[.!]$/, '')
+  return { version: first('version'), latest: first('latest'), error, stderr }
+}
+
+export const asPackage = ({ name, version, latest }: Application): Package => ({
+  name,
+  from: version,
+  to: latest,
+})
+
+export const lookOf = (application: Application): ApplicationLook => {
+  const { version, latest } = application
+  return {
+    application,
+    waiting: version && latest && version !== latest ? [asPackage(application)] : [],
+  }
+}
+
+/** The guest asks the internet unless `last` has done so within `freshMs`. Undefined: it never does. */
+export const readApplication = async (
+  site: JobSite,
+  ref: GuestRef,
+  last: Application | undefined,
+  freshMs: number | undefined,
+): Promise<ApplicationLook> => {
+  const now = site.clock.now()
+  const asks = freshMs !== undefined && !isWithin(last?.askedAt ?? 0, freshMs, now)
+  const { code, stdout, stderr } = await runOn(site, ref, UPDATER, asks ? ['fetch'] : [])
+  if (code === NO_UPDATER) return { waiting: [] }
+  const [, url, script] = /^(https:\/\/[\w./-]{1,200})\n(.*)$/s.exec(stdout) ?? []
+  if (!url) throw unreadable(ref, stderr)
+  const known = !script && last?.url === url ? last : parseUpdater(url, script)
+  const application: Application = { ...known, url }
+  const repository = script ? (application.repository ?? '') : ''
+  const read = await readVersions(site, ref, application.key, { repository })
+  application.version = read.version
+  if (asks) {
+    application.askedAt = now
+    application.latest = script ? (application.pinned ?? read.latest) : undefined
+    if (!script) application.fault = `The guest cannot download its updater (${causeIn(stderr)}).`
+    else if (repository && !read.latest)
+      application.fault = `GitHub did not name its latest release (${causeIn(read.stderr)}).`
+  }
+  return lookOf(application)
+}

@@ -1,0 +1,71 @@
+/** The steps of an update that runs the updater of an application. */
+import { AppError } from '../../base/errors.ts'
+import { defineRecord } from '../../job-steps/record.ts'
+import type { JobSite, Step } from '../../job-steps/types.ts'
+import { type Failure, installOnce } from '../detached.ts'
+import type { GuestUpdate } from '../guest-notes.ts'
+import type { LookStore } from '../looks.ts'
+import type { Package } from '../packages.ts'
+import type { UpdateResult } from '../results.ts'
+import { type Application, asPackage, lookOf, readApplication, readVersions } from './look.ts'
+import { RUN } from './scripts.ts'
+
+const record = defineRecord<{ packages: Package[]; application: Application }>()
+
+/** In place of a download. An updater takes no version, so it must still have the approved one to install. */
+export const confirmApplication = async (
+  site: JobSite,
+  step: Step,
+  { ref, label, wanted, updater }: GuestUpdate,
+): Promise<Package[]> => {
+  const refuse = (why: string) => new AppError('conflict', `${label} is unchanged. ${why}`)
+  const { application } = await readApplication(site, ref, undefined, 0)
+  if (!application || application.url !== updater)
+    throw refuse('Its updater has been changed since the approval.')
+  const { name, version, latest, fault } = application
+  if (fault) throw refuse(fault)
+  if (latest !== wanted?.[0]?.to)
+    throw refuse(`Its updater would now install another version of ${name}.`)
+  const packages = version && version === latest ? [] : [asPackage(application)]
+  record.set(step, 'application', application)
+  record.set(step, 'packages', packages)
+  return packages
+}
+
+/** See `installOnce`. */
+export const runUpdater = (
+  site: JobSite,
+  step: Step,
+  { ref, run, updater = '' }: GuestUpdate,
+  prove: () => Promise<void>,
+): Promise<Failure | undefined> =>
+  installOnce(site, step, ref, { script: RUN, name: run, args: [updater] }, prove)
+
+/** After an updater has ended with 0, and the guest works. `download`: the name of that step. */
+export const judgeApplication = async (
+  { site, step, guest }: { site: JobSite; step: Step; guest: GuestUpdate },
+  looks: LookStore,
+  download: string,
+): Promise<Pick<UpdateResult, 'outcome' | 'text'>> => {
+  const { ref, label, run } = guest
+  const before = record.of(step, download).application!
+  const { version, error } = await readVersions(site, ref, before.key, { run })
+  const found = lookOf({ ...before, version })
+  looks.set({ site: site.id, vmid: ref.vmid }, 'application', { at: site.clock.now(), found })
+  const what = `${before.name} in ${label}`
+  const said = error ? ` Its updater has said: ${error}.` : ''
+  if (version && version !== before.version)
+    return { outcome: 'updated', text: `${what} is updated to ${version}.${said}` }
+  const state = version
+    ? `${what} still has version ${version}`
+    : `The version of ${what} is unknown`
+  if (error || found.waiting.length > 0)
+    return {
+      outcome: 'failed',
+      text: `${state}.${said} The guest works, so it is not rolled back.`,
+    }
+  return {
+    outcome: version ? 'current' : 'updated',
+    text: `${state}. Its updater has run without an error.`,
+  }
+}
