@@ -7,6 +7,7 @@ import { nameOf } from '../base/sanitize.ts'
 import type { StorageState } from '../cluster/state/types.ts'
 import type { Problem } from './problems.ts'
 import { kindInfo, type ProblemKind } from './registry.ts'
+import { isOnRootDisk } from './root-disk.ts'
 import { datastoreOf, storageConfigOf, storageKey } from './scene.ts'
 import type { Evidence, ProblemSeverity, Scene } from './types.ts'
 
@@ -21,23 +22,6 @@ const member = (kind: ProblemKind, ...rest: string[]): Member => ({
 
 const SEVERITIES: readonly ProblemSeverity[] = ['info', 'warn', 'crit']
 const UNREAD_BACKUPS = member('cluster.hidden', 'cluster', 'backups')
-/** Node and storage are read up to 30 s apart, while a backup may be filling the disk. */
-const SAME_USE = 0.05
-
-/** Proxmox does not tell on which file system a directory is, but that of the root has its figures. */
-export const isOnRootDisk = (
-  storage: StorageState,
-  { snapshot }: Pick<Layout, 'snapshot'>,
-): boolean => {
-  const { plugin, shared, nodes, use } = storage
-  const root = snapshot.nodes.find(({ name }) => name === nodes[0])?.root
-  if (plugin !== 'dir' || shared || !root || !use) return false
-  // The total of a storage leaves out the 5 % that ext4 keeps for root.
-  const isSameSize = use.total <= root.total && use.total >= root.total * 0.93
-  return isSameSize && (storage.storage === 'local' || isNear(use.used, root.used))
-}
-
-const isNear = (a: number, b: number): boolean => Math.abs(a - b) <= b * SAME_USE
 
 /** The deepest cause first. */
 const whenFull = (storage: StorageState, scene: Layout): Member[] => {

@@ -164,7 +164,8 @@ export const guestFaults: LiveDrill[] = [
       `${inside} fallocate -l ${free}K /filler || ${inside} dd if=/dev/urandom of=/filler bs=1M count=1024 || true`,
       'end',
     )
-    await t.noticed('guest.disk')
+    const { id } = await t.noticed('guest.disk')
+    await t.child.json(paths.incidentRepair(id, 'grow-disk'), {})
     await t.repaired(`test ${free} -gt 1000000`, { mayAsk: true })
     await t.alerted()
   }),

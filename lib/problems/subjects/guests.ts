@@ -190,6 +190,8 @@ const growDisk: Repair = {
   title: 'Resize disk',
   when: 'The disk of a container is full.',
   tools: ['guest_disk_grow'],
+  // A disk never shrinks again, so its alert leads to what can be freed.
+  needsClick: true,
   steps: (problem, { snapshot }) => {
     const vmid = vmidOf(problem)
     const isContainer = snapshot.guests.find((g) => g.vmid === vmid)?.kind === 'lxc'

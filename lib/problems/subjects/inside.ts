@@ -317,6 +317,7 @@ const growVolume: Repair = {
   title: 'Resize volume',
   when: 'A mount point of a container is full, and its ZFS pool is not the cause.',
   tools: ['guest_disk_grow'],
+  needsClick: true,
   steps: (problem) =>
     problem.cause === 'volume'
       ? [{ tool: 'guest_disk_grow', args: { vmid: vmidOf(problem), mount: problem.detail } }]

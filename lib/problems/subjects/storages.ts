@@ -13,6 +13,7 @@ import { clusterFactRule, list } from '../fact-rules.ts'
 import { logEvidence, withReason } from '../log-evidence.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import type { Repair } from '../repair.ts'
+import { lagsBehindRootDisk } from '../root-disk.ts'
 import {
   onlineNodes,
   realGuestsOn,
@@ -32,11 +33,11 @@ const titleOf = (storage: StorageState) => ({
 
 const full: Rule = {
   reads: 'poll',
-  find: ({ snapshot, thresholds }) =>
-    available(snapshot.storages).flatMap((storage) => {
-      const { storageWarn, storageCrit } = thresholds(storageKey(storage))
+  find: (scene) =>
+    available(scene.snapshot.storages).flatMap((storage) => {
+      const { storageWarn, storageCrit } = scene.thresholds(storageKey(storage))
       const share = shareOf(storage.use) ?? 0
-      if (share < storageWarn) return []
+      if (share < storageWarn || lagsBehindRootDisk(storage, scene)) return []
       return {
         ...titleOf(storage),
         says: `is ${percent(share)} full`,

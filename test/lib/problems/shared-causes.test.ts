@@ -122,6 +122,7 @@ test('a full root disk lists the storage on it, also while it clears', () => {
   const disk = 'node.disk node/pve'
   assert.equal(ids({ polled: 10, storage, rootUsed: 97 }), [disk])
   assert.equal(ids({ polled: 10, storage, rootUsed: 50, open: { [disk]: 'crit' } }), [])
+  assert.equal(ids({ polled: 10, storage, rootUsed: 75, open: { [disk]: 'info' } }), [disk])
 })
 
 const faults = ({ incidents }: Stage): string[] =>

@@ -1,6 +1,7 @@
 /** A repair that cannot run says why, and holds up no other. */
 import * as assert from 'uvu/assert'
 import { changesIn } from '../../../cli/drills/judge.ts'
+import { owner } from '../../../cli/drills/owner.ts'
 import { createCast } from '../../../lab/world/default-cluster.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
@@ -30,7 +31,10 @@ test('a guest is restarted while the approval for its larger disk waits', async 
   const stage = await open()
   const guest = stage.world.guest(303)!
   guest.disk.used = guest.disk.size * 0.94
-  await waitFor(stage, () => stage.safety.approvals.waiting()[0], minutes(4))
+  await stage.pass(minutes(4))
+  assert.equal(stage.safety.approvals.waiting(), [])
+  stage.runbooks.start(incidentOf(stage, 'guest.disk')!.id, owner)
+  await waitFor(stage, () => stage.safety.approvals.waiting()[0])
   stage.scenarios.on('guest-killed', '303')
   await stage.pass(seconds(45))
   assert.ok(runs(stage, 303))

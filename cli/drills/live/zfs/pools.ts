@@ -1,5 +1,6 @@
 /** ZFS pools that get worse, vanish or fill up. */
 import { minutes } from '../../../../lib/base/clock.ts'
+import { paths } from '../../../../lib/base/urls.ts'
 import { addRunning } from '../cluster-drill.ts'
 import { container } from '../guest-faults.ts'
 import { request } from '../jobs.ts'
@@ -173,7 +174,7 @@ const volumesFill = async (t: Trial): Promise<void> => {
     await t.alerted()
     return id
   }
-  await fill('/data')
+  await t.child.json(paths.incidentRepair(await fill('/data'), 'grow-volume'), {})
   await t.repaired(inside(t, 'head -c 20M /dev/urandom > /data/more; sync'), { mayAsk: true })
 
   const id = await fill('/cache')
