@@ -83,7 +83,7 @@ const offer: Script = ([mount], place) => {
   }
   return lines(
     `packages ${packagesAt(place) / 512}`,
-    `log ${leftAt(place, mount, 'logs') / 512} ${ID} frigate`,
+    `logs ${leftAt(place, mount, 'logs') / 512} ${ID} frigate`,
     `docker ${JSON.stringify(docker)}`,
     END,
   )

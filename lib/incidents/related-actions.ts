@@ -17,9 +17,13 @@ const placeOf = (key: string): string | undefined => key.split('/')[1]?.toLowerC
 /** The unit, datastore or task with which a key or the id of a problem ends. */
 const partOf = (key: string): string => key.toLowerCase().replace(/^.*[/ ]|\.service$/g, '')
 
+const FULL = /[.-](?:disk|filesystem|full|filling|space)$/
+
 const freesRoom = ({ tool, target }: Call, { problem }: Found, scene: Layout): boolean =>
   storagesBehind(problem, scene).some((storage) => {
     if (tool === 'backup_prune') return storage.content.includes('backup')
+    if (tool === 'space_free')
+      return storage.shared && storage.storage.toLowerCase() === partOf(target)
     if (tool === 'guest_delete')
       return scene.storagesOf?.(Number(parseKey(target).ref))?.includes(storage.storage)
     const datastore = datastoreOf(storage, scene)
@@ -34,6 +38,7 @@ export const isRelated = (call: Call, found: Found, scene: Layout): boolean => {
   const isRepair = kindInfo(found.kind).repair?.tools.some((one) => one === tool) === true
   const isNear = placeOf(target) === placeOf(found.object)
   if (found.kind === 'quorum.lost') return isRepair
+  if (tool === 'space_free' && !FULL.test(found.kind)) return false
   if (isKeyOf('task', target)) return isSamePart
   if (isNear && isKeyOf('service', target)) return isSamePart || isRepair
   // One tool runs all jobs of a backup server, so the datastore decides.
@@ -62,6 +67,7 @@ const LASTING = /^(?:backups?|restore|updates|disk|raid|storage|pool)[.-]|\.(?:d
 export const canEnd = (tool: string, kind: ProblemKind): boolean => {
   const { repair, sequence = [] } = kindInfo(kind)
   if ([repair, ...sequence].some((one) => one?.tools.some((name) => name === tool))) return true
+  if (tool === 'space_free') return FULL.test(kind)
   if (tool.includes('backup')) return kind.startsWith('backup')
   if (tool.endsWith('_update')) return kind.startsWith('updates.')
   return FAR_REACHING.includes(tool) || (POWER.test(tool) && !LASTING.test(kind))

@@ -99,15 +99,21 @@ export const parseOffer = (output: string): Offer => {
     const blocks = new RegExp(`^${kind} (\\d{1,13})$`, 'm').exec(output)?.[1] ?? 0
     items.push(plainItem(kind, Number(blocks) * BLOCK))
   }
-  for (const [, blocks, id = '', name] of output.matchAll(/^log (\d{1,13}) ([0-9a-f]{64}) (.*)$/gm))
+  for (const [, open, blocks, id = '', name] of output.matchAll(
+    /^(open-)?logs (\d{1,13}) ([0-9a-f]{64}) (.*)$/gm,
+  )) {
+    const kind = open ? 'open-logs' : 'logs'
+    const container = harmless(name, 80) || id.slice(0, 12)
     items.push({
-      kind: 'logs',
-      id: `log:${id.slice(0, 12)}`,
-      title: `The whole log of the Docker container ${harmless(name, 80) || id.slice(0, 12)}`,
+      kind,
+      id: `${kind}:${id.slice(0, 12)}`,
+      title: `The whole log of the Docker container ${container}`,
+      caution: open && `This restarts ${container}.`,
       size: Number(blocks) * BLOCK,
       ids: [id],
       names: [],
     })
+  }
   const docker = /^docker (.*)$/m.exec(output)?.[1]
   try {
     return { items: docker === undefined ? items : [...items, ...dockerItems(docker)], notes: [] }

@@ -36,6 +36,7 @@ ${DONE}`,
 /**
  * The offer and the deletion find their files in the same way. Of the archived journals, the newest stay
  * up to 2 % of the disk or 500 MiB. A log is oversized from 2 % or 100 MiB. Both limits are in KiB.
+ * The restart of a `shared` container would cut off those that use its network.
  */
 const FILES = `device=$(timeout -s KILL 5 stat -L -c %d "$1") || exit
 share=$(($(stat -f -c '%b / 50 * %S / 1024' "$1")))
@@ -48,6 +49,12 @@ journals() {
     awk -v kept=$((share < 512000 ? share : 512000)) '(sum += $2 / 2) > kept { print $2, "/var/log/journal/" $3 }'
 }
 docker_root() { pidof dockerd >/dev/null && timeout -s KILL 4 docker info -f '{{.DockerRootDir}}' 2>/dev/null | grep ^/ || echo /var/lib/docker; }
+name_of() { grep -so '"Name":"/[^"]*' "$root/containers/$1/config.v2.json" | tail -n 1 | cut -d / -f 2; }
+kind_of() {
+  if grep -qs '"Running":false' "$root/containers/$1/config.v2.json"; then echo logs
+  elif grep -qsE "\\"container:($(echo $1 | cut -c -12)|$(name_of $1)\\")" "$root"/containers/*/hostconfig.json; then echo shared
+  else echo open-logs; fi
+}
 oversized() {
   log=$root/containers/$1/$1-json.log
   [ -f "$log" ] && [ ! -L "$log" ] && [ "$(stat -c %h "$log")" = 1 ] &&
@@ -67,7 +74,7 @@ journals | total journals
 root=$(docker_root)
 if here "$root/containers"; then
   for id in $(ls "$root/containers" | grep -xE '[0-9a-f]{64}'); do
-    oversized $id && echo "log $(stat -c %b "$log") $id $(grep -so '"Name":"/[^"]*' "$root/containers/$id/config.v2.json" | tail -n 1 | cut -d / -f 2)"
+    oversized $id && echo "$(kind_of $id) $(stat -c %b "$log") $id $(name_of $id)"
   done
   api=$(pidof dockerd >/dev/null && timeout -s KILL 3 docker version -f '{{.Server.APIVersion}}')
   case $api in 1.[5-9]?) api=1.50 ;; esac
@@ -79,7 +86,11 @@ fi
 ${DONE}`,
 )
 
-/** `$2`: the kind; then its ids. Without --force, Docker refuses an image that a container has come to use. */
+/**
+ * `$2`: the kind; then its ids. Without --force, Docker refuses an image that a container has come to use.
+ * Docker remembers the size of an open log. If that is emptied without a restart, `docker logs --tail` hangs
+ * and the daemon takes a whole core (seen with 26.1), so STOP must not end it between the two.
+ */
 export const FREE = guestScript(
   'space-free',
   `${FILES}
@@ -87,7 +98,11 @@ kind=$2; shift 2
 case $kind in
   packages) here /var/cache/apt/archives && apt-get clean ;;
   journals) journals | while read -r _ file; do rm -f "$file" || exit; done ;;
-  logs) root=$(docker_root); for id; do if oversized "$id"; then : >"$log"; fi; done ;;
+  logs|open-logs) root=$(docker_root)
+    if ! oversized "$1"; then :
+    elif [ "$(kind_of "$1")" = logs ]; then : >"$log"
+    elif [ "$(kind_of "$1")" = "$kind" ]; then setsid sh -c ': >"$1" && docker restart "$2" >/dev/null' sh "$log" "$1"
+    else echo 'The container has been started or shared meanwhile' >&2; false; fi ;;
   images) for id; do docker image rm "$id" >/dev/null || failed=1; done; [ -z "$failed" ] ;;
   build-cache) docker builder prune --all --force >/dev/null ;;
   *) false ;;

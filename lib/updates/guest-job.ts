@@ -96,7 +96,8 @@ const stepsOf = (
   const isTooLate = (): boolean => services.clock.now() >= (input.window?.until ?? Infinity)
 
   const fetch = async (step: Step): Promise<string> => {
-    if (input.application) return countUpdates(input, await confirmApplication(site(), step, guest))
+    if (input.application)
+      return countUpdates(input, await confirmApplication(site(), step, guest, services.looks))
     const fetched = await (input.images
       ? pullImages(site(), step, ref, label, wanted)
       : download(site(), step, ref, label, wanted, { isSubset }))

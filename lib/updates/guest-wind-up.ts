@@ -44,7 +44,8 @@ export const windUpUpdate = async (site: JobSite, context: Context): Promise<Lef
   })
 
   const result = resultIn(context.savedBy(resultStep(ref.vmid)))
-  if (result && stillBroken && guest.hasJarvis) return { key, text: '' }
+  if (result?.outcome === 'rolled-back' && guest.hasJarvis)
+    return { key, text: '', isAsBefore: !stillBroken }
   if (result && stillBroken) {
     const search = { vmid: ref.vmid }
     const followUp = followUpIn(site.id, 'Find a backup that works', 'backup_find_working', search)

@@ -160,7 +160,7 @@ export const spaceFree = defineActionTool({
         .meta({ description: 'Their ids. Default: all without a caution.' }),
     }),
   key: ({ vmid, node = '', storage, pool }) =>
-    vmid ? keyOf('guest', vmid) : keyOf('service', node, `space-${storage ?? pool ?? 'root'}`),
+    vmid ? keyOf('guest', vmid) : keyOf('service', node, 'space', storage ?? pool ?? node),
   async prepare(context, args, onBehalfOf) {
     requireOperateRole(context)
     const { clusterJobs, site } = clusterJobsOf(context)

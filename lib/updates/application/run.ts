@@ -4,7 +4,7 @@ import { defineRecord } from '../../job-steps/record.ts'
 import type { JobSite, Step } from '../../job-steps/types.ts'
 import { type Failure, installOnce } from '../detached.ts'
 import type { GuestUpdate } from '../guest-notes.ts'
-import type { LookStore } from '../looks.ts'
+import { keepWaiting, type LookStore } from '../looks.ts'
 import type { Package } from '../packages.ts'
 import type { UpdateResult } from '../results.ts'
 import { type Application, asPackage, lookOf, readApplication, readVersions } from './look.ts'
@@ -17,9 +17,15 @@ export const confirmApplication = async (
   site: JobSite,
   step: Step,
   { ref, label, wanted, updater }: GuestUpdate,
+  looks: LookStore,
 ): Promise<Package[]> => {
   const refuse = (why: string) => new AppError('conflict', `${label} is unchanged. ${why}`)
-  const { application } = await readApplication(site, ref, undefined, 0)
+  const found = await readApplication(site, ref, undefined, 0)
+  keepWaiting(looks, { site: site.id, vmid: ref.vmid }, 'application', {
+    at: site.clock.now(),
+    found,
+  })
+  const { application } = found
   if (!application || application.url !== updater)
     throw refuse('Its updater has been changed since the approval.')
   const { name, version, latest, fault } = application

@@ -75,14 +75,15 @@ test('only the chosen items go, and the incident of a full data disk ends', asyn
   const { text } = await free(t, { ...DATA, items: ['images', 'build-cache'] })
   assert.match(text, /freed 15\sGiB on \/srv\/data in 302 wiki \(100\s% → 77\s%\)/)
   assert.equal(await kindsAt(t, DATA), ['logs'])
-  await t.until(() => !t.problem('guest.filesystem'), minutes(3))
+  await t.scene.pass(minutes(4))
+  assert.match(t.scene.jarvis.incidents.ended({ object: 'guest/302' })[0].endedBy, /free space/i)
 })
 
 test('nothing goes after hours without Jarvis, or in another guest with that VMID', async () => {
   for (const isReplaced of [false, true]) {
     const t = await open()
     fillData(t)
-    const id = await t.killAt('log:', 'space_free', DATA)
+    const id = await t.killAt('logs:', 'space_free', DATA)
     await t.away(isReplaced ? 0 : hours(3), () => isReplaced && t.owner('recreate'))
     assert.is.not((await t.ended(id)).state, 'done')
     assert.is(insideOf(t.world.guest(302)).freed.size, 0)

@@ -82,4 +82,24 @@ ln -sf ~/data/nas/elsewhere data/containers/$id/$id-json.log`)
   },
 )
 
+real(
+  'the log of a running container goes only with its restart, and can be read afterwards',
+  async () => {
+    await docker.sh(
+      `docker run -d --name open --network none --stop-timeout 0 ${AT}/app:2 sh -c '[ -e /ran ] || busybox yes $(busybox seq 300) | busybox head -n 8000; : >/ran; echo up; busybox sleep 999'`,
+    )
+    const lastLine = () =>
+      docker.sh(`timeout 20 sh -c 'until docker logs --tail 1 open | grep up; do :; done'`)
+    await lastLine()
+    const [log] = await offered()
+    assert.is(log.caution, 'This restarts open.')
+    assert.match(await free({ ...log, kind: 'logs' }).catch(String), 'has been started')
+    await docker.sh(`docker create --name follower --network container:open ${AT}/app:2`)
+    assert.equal(await offered(), [])
+    await docker.sh('docker rm follower')
+    await free(log)
+    assert.equal([await lastLine(), await offered()], ['up', []])
+  },
+)
+
 real.run()
