@@ -84,6 +84,7 @@ const offer: Script = ([mount], place) => {
   return lines(
     `packages ${packagesAt(place) / 512}`,
     `logs ${leftAt(place, mount, 'logs') / 512} ${ID} frigate`,
+    'classic store',
     `docker ${JSON.stringify(docker)}`,
     END,
   )

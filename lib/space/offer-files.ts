@@ -32,8 +32,11 @@ const named = (names: string[] | null): string[] =>
   (names ?? []).filter((name) => !name.startsWith('<none>'))
 const repositoryOf = (name: string): string => name.replace(/@.*|:[^:/]*$/, '')
 
-/** An image with a tag and no digest was built here, and one with two tags was given one on purpose. */
-const dockerItems = (answer: string): Item[] => {
+/**
+ * An image with a tag and no digest was built here, and one with two tags was given one on purpose.
+ * The containerd store gives every image a digest.
+ */
+const dockerItems = (answer: string, isClassic: boolean): Item[] => {
   const { Images, BuildCache } = dockerUse().parse(JSON.parse(answer))
   const all = (Images ?? []).map((image) => {
     const [tags, digests] = [named(image.RepoTags), named(image.RepoDigests)]
@@ -41,6 +44,7 @@ const dockerItems = (answer: string): Item[] => {
     return {
       id: image.Id,
       repository,
+      mayBeBuilt: !isClassic && tags.length > 0,
       name: harmless(tags[0] ?? `${repository} ${image.Id.slice(7, 19)}`),
       size: image.Size - Math.max(0, image.SharedSize),
       isUsed: image.Containers !== 0 || Images?.some(({ ParentId }) => ParentId === image.Id),
@@ -52,7 +56,9 @@ const dockerItems = (answer: string): Item[] => {
     .filter(({ isUsed, mayGo }) => !isUsed && mayGo)
     .sort((a, b) => a.id.localeCompare(b.id))
     .slice(0, MOST_IMAGES)
-  const replaced = unused.filter(({ repository }) => repository === '' || inUse.has(repository))
+  const replaced = unused.filter(
+    ({ repository, mayBeBuilt }) => !mayBeBuilt && (repository === '' || inUse.has(repository)),
+  )
   const itemOf = (id: string, title: string, images: typeof all, caution?: string): Item => ({
     kind: 'images',
     id,
@@ -67,9 +73,9 @@ const dockerItems = (answer: string): Item[] => {
     itemOf('images', 'Unused versions of Docker images', replaced),
     itemOf(
       'other-images',
-      'Docker images of applications without a container',
+      'Other Docker images without a container',
       unused.filter((one) => !replaced.includes(one)),
-      'Their next start needs the registry, and may get a newer version.',
+      'They have to be pulled or built again for their next start, which may give a newer version.',
     ),
     plainItem(
       'build-cache',
@@ -116,7 +122,13 @@ export const parseOffer = (output: string): Offer => {
   }
   const docker = /^docker (.*)$/m.exec(output)?.[1]
   try {
-    return { items: docker === undefined ? items : [...items, ...dockerItems(docker)], notes: [] }
+    return {
+      items:
+        docker === undefined
+          ? items
+          : [...items, ...dockerItems(docker, /^classic store$/m.test(output))],
+      notes: [],
+    }
   } catch {
     return { items, notes: ['Docker did not list its images, so none is offered.'] }
   }

@@ -49,6 +49,10 @@ export const offerSnapshots = async (
       title: `The snapshot of ${guest.label} from before its update on ${dayName(at, services.timeZone)}`,
       size: sizes.match(/^\d+$/gm)?.reduce((sum, size) => sum + Number(size), 0),
       names: [name],
+      caution:
+        one.isKept || one.isRolledBack
+          ? 'It was kept as the way back to the data from before that update.'
+          : undefined,
       guest,
       name,
     })

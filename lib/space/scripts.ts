@@ -78,6 +78,8 @@ if here "$root/containers"; then
   done
   api=$(pidof dockerd >/dev/null && timeout -s KILL 3 docker version -f '{{.Server.APIVersion}}')
   case $api in 1.[5-9]?) api=1.50 ;; esac
+  [ -n "$api" ] && store=$(timeout -s KILL 3 docker info -f '{{.DriverStatus}}') &&
+    case $store in *io.containerd*) ;; *) echo 'classic store' ;; esac
   printf 'docker '
   [ -z "$api" ] || (printf 'GET /v%s/system/df?type=image&type=build-cache HTTP/1.0\\r\\n\\r\\n' $api; sleep 10 &) 2>/dev/null |
     timeout -s KILL 10 docker system dial-stdio | tail -n 1

@@ -51,7 +51,17 @@ export const conclude = async (
     return { outcome: 'current', text: [nothing, ...lacks].join(' ') }
   }
   await requireNotReplaced(site, guest, needsUndo && !guest.hasJarvis ? 1 : 0)
-  const { left, staying } = await clearUp(services, step, input, guest)
+  const judged =
+    input.application && !fault
+      ? await judgeApplication({ site, step, guest }, looks, stepName(DOWNLOAD, guest))
+      : undefined
+  const { left, staying } = await clearUp(
+    services,
+    step,
+    input,
+    guest,
+    judged?.outcome === 'failed',
+  )
   const withRest = (...sentences: string[]): string => [...sentences, ...staying].join(' ')
   if (input.images && !step.whyLapsed())
     await removeImages(site, ref, packages, fault ? 'new' : 'old')
@@ -81,15 +91,8 @@ export const conclude = async (
   }
   if (!input.images) looks.set(where, 'reboot', { at: clock.now(), found: needsReboot })
   const reboot = needsReboot ? ` It needs a reboot, because ${needsReboot}.` : ''
-  if (kind === 'application') {
-    const { outcome, text } = await judgeApplication(
-      { site, step, guest },
-      looks,
-      stepName(DOWNLOAD, guest),
-    )
-    return { outcome, text: withRest(`${text}${reboot}${left}`) }
-  }
-  dropInstalled(looks, where, kind, packages)
+  if (judged) return { outcome: judged.outcome, text: withRest(`${judged.text}${reboot}${left}`) }
+  dropInstalled(looks, where, input.images ? 'images' : 'packages', packages)
   const restart = isApk ? ' apk restarts no services: restart them, or the guest.' : ''
   return {
     outcome: 'updated',

@@ -3,6 +3,7 @@ import { minutes } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
 import { unlessFull } from '../../db/disk-full.ts'
 import { asPackage, readApplication } from '../../updates/application/look.ts'
+import { isDowngrade } from '../../updates/application/updater.ts'
 import { keepWaiting } from '../../updates/looks.ts'
 import type { Package } from '../../updates/packages.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
@@ -41,11 +42,14 @@ export const findApplication = async (context: ToolContext, vmid: number): Promi
 }
 
 export const describeApplication = ({ name, from, to }: Package): string =>
-  `${name} ${from ?? '(version unknown)'} -> ${to ?? 'what its updater finds'}`
+  `${name} ${from ?? '(version unknown)'} -> ${to ?? 'what its updater finds'}${isDowngrade({ name, from, to }) ? '; CAREFUL, that is older' : ''}`
+
+export const UPDATERS_REACH =
+  'An updater may also upgrade all packages, and recreate Docker containers'
 
 export const FOR_APPLICATION = [
   'note which checks, units, ports and containers work',
   'take a snapshot, or else make a backup and prove it in a copy',
   'run /usr/bin/update without questions, and restart the services that still run old code',
-  'check again, and roll back if the updater has failed, or something that worked now fails',
+  'check again, and roll back if the updater ends with an error code, or something that worked now fails',
 ]

@@ -28,7 +28,12 @@ import { storageInput } from '../guests/backup.ts'
 import { requireOperateRole, vmidInput } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE, placeInput, skipInput } from '../restores/find-backups.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
-import { describeApplication, FOR_APPLICATION, findApplication } from './guest-application.ts'
+import {
+  describeApplication,
+  FOR_APPLICATION,
+  findApplication,
+  UPDATERS_REACH,
+} from './guest-application.ts'
 import { describeImage, FOR_IMAGES, findImages } from './guest-images.ts'
 import { FOR_PACKAGES, findPackages, readPackages } from './guest-packages.ts'
 import {
@@ -104,7 +109,8 @@ const planEach = async (
 }
 
 const risksOf = ({ label, ref, updater, hasJarvis }: Planned): string[] => {
-  if (updater) return [`This runs a script from the internet as root in ${label}: ${updater}`]
+  if (updater)
+    return [`This runs a script from the internet as root in ${label}: ${updater}`, UPDATERS_REACH]
   if (!hasJarvis) return []
   return [
     `Jarvis runs in ${label}, so after a failure it only goes back to the old images. That does not bring back data which a new version has changed`,

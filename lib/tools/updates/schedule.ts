@@ -11,6 +11,7 @@ import { defineActionTool, type Plan, refusal, type ToolContext } from '../defin
 import { requireOperateRole } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
 import { clusterJobsOf } from '../start-job.ts'
+import { UPDATERS_REACH } from './guest-application.ts'
 import { inBatches, NEWER_ZFS_SNAPSHOTS_GO } from './guest-plan.ts'
 import {
   describeNeeds,
@@ -79,7 +80,7 @@ const planOf = async (
       'send one message with the result',
     ],
     undo: 'end the schedule on the page Updates',
-    goes: `${bounds.applications ? 'Containers from the community scripts run their updaters, which are scripts from the internet, as root. ' : ''}Updated services restart. ${ROLLBACK_LOSES}. ${NEWER_ZFS_SNAPSHOTS_GO}. After a good update, the snapshots of earlier updates are deleted`,
+    goes: `${bounds.applications ? `Containers from the community scripts run their updaters, which are scripts from the internet, as root. ${UPDATERS_REACH}. ` : ''}Updated services restart. ${ROLLBACK_LOSES}. ${NEWER_ZFS_SNAPSHOTS_GO}. After a good update, the snapshots of earlier updates are deleted`,
     stays: `Your backups, and the snapshots that you or other tools took before an update. ${describeProbation(bounds.probationHours ?? USUAL_HOURS)}`,
     checked: [
       ...pauseWarnings(whyPaused),

@@ -1,5 +1,6 @@
 /** What the text of a community script says about its application. Pure. */
 import { harmless } from '../../base/sanitize.ts'
+import type { Package } from '../packages.ts'
 
 export type Updater = {
   name: string
@@ -54,3 +55,7 @@ export const parseUpdater = (url: string, script = ''): Updater => {
   else if (!prefix) updater.repository = repository
   return updater
 }
+
+/** An updater also installs an older version, when a release is withdrawn or its pin is lowered. */
+export const isDowngrade = ({ from, to }: Package): boolean =>
+  from !== undefined && to !== undefined && to.localeCompare(from, 'en', { numeric: true }) < 0

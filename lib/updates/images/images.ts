@@ -36,6 +36,7 @@ const record = defineRecord<{
   expected: Expected[]
   warnings: string[]
   versions: string[]
+  'run back': string
 }>()
 
 const sourceOf = (name: string, digest = ''): string => `${partsOf(name).repository}@${digest}`
@@ -228,14 +229,9 @@ export const recreateOld = async (
 ): Promise<string | undefined> => {
   const [, , ...projects] = record.of(step, install).recreate ?? []
   const tags = packages.map(({ name, from }) => `${sourceOf(name, from)} ${name}`).join('\n')
+  const name = await record.once(step, 'run back', async () => newRunName())
   const args = ['back', run, tags, ...projects]
-  const failure = await installOnce(
-    site,
-    step,
-    ref,
-    { script: RUN, name: `${run}-back`, args },
-    prove,
-  )
+  const failure = await installOnce(site, step, ref, { script: RUN, name, args }, prove)
   if (failure) return failure.text
   const after = await listPatiently({ site, ref, label: `${ref.vmid}` }, step)
   const expected = (record.of(step, install).expected ?? []).map((one) => ({

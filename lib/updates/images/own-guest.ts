@@ -1,7 +1,7 @@
 /** The guest in which Jarvis runs: what must stay up there, and the way back without a rollback. */
 import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
-import { partsOf } from './registry.ts'
+import { isSameTag, partsOf } from './registry.ts'
 import type { Container } from './types.ts'
 
 /** Docker mounts /etc/hostname from the folder of the container, also if that has a name of its own. */
@@ -36,6 +36,16 @@ export const whyNeeded = (all: readonly Container[], one: Container): string | u
     return 'belongs to a project that may be needed to reach Jarvis. Update it in a terminal.'
   if (project.some(({ formerImage }) => formerImage))
     return 'has a changed tag in its project, from which Jarvis could not go back in its own guest. Apply it with docker compose up -d.'
+  // A tag can go back to only one image.
+  if (
+    all.some(
+      (other) =>
+        other.runs &&
+        isSameTag(other.image, one.image) &&
+        other.digests.join() !== one.digests.join(),
+    )
+  )
+    return 'shares its tag with a container that runs another image, so Jarvis could not go back in its own guest. Update them in a terminal.'
   return undefined
 }
 

@@ -172,21 +172,26 @@ recreate() {
   docker image inspect $(echo "$tags" | cut -d' ' -f1) >/dev/null || return ${UNCHANGED}
   echo "$tags" | while read -r source image; do docker tag "$source" "$image" || exit; done || return 1
   while [ $# -gt 0 ]; do
-    up "$2" "$3" || return 1
+    echo >>"$dir/reached"; up "$2" "$3" || return 1
     await "$2" "$4"; shift 4
     [ $# = 0 ] || is_same "$1" "$2" "$3" "$4" || return 1
   done
 }`
 
-/** `$1`: the run that is undone. Then as for `recreate`. The containerd store knows an old image only by its id. */
-const BACK = `back() {
-  began=${FOLDER}/$1/pid tags=$2; shift 2
-  printf '%s\\n' "$@" | grep ^/ | while read -r file; do
+/**
+ * `$1`: the run that is undone. Then as for `recreate`. It touches only the projects that that run has reached.
+ * The containerd store knows an old image only by its id.
+ */
+const BACK = `is_unedited() {
+  echo "$1" | grep ^/ | while read -r file; do
     [ ! -d "$file" ] || file=$file/.env
-    [ ! "$file" -nt "$began" ] || { echo "E: $file has been edited meanwhile."; exit 1; }
-  done || return 1
+    [ ! "$file" -nt "$undone/pid" ] || { echo "E: $file has been edited meanwhile."; exit 1; }
+  done
+}
+back() {
+  undone=${FOLDER}/$1 tags=$2; shift 2
   echo "$tags" | while read -r source image; do docker tag "$source" "$image" || docker tag "\${source#*@}" "$image" || exit; done || return 1
-  while [ $# -gt 0 ]; do up "$2" "$3" || failed=1; shift 4; done
+  for _ in $(seq "$(cat "$undone/reached" | wc -l)"); do is_unedited "$2" && up "$2" "$3" || failed=1; shift 4; done
   [ -z "$failed" ]
 }`
 

@@ -11,12 +11,13 @@ import { endOf } from './store.ts'
 /** Sentences: `left` says where its state from before is, `staying` what could not be deleted. */
 export type Cleared = { left: string; staying: string[] }
 
-/** Only for an update that has its way back. Can be repeated. */
+/** Only for an update that has its way back. Can be repeated. `isUnproven`: it may be half done, so all stay. */
 export const clearUp = async (
   { probations, clock, timeZone, siteOf }: UpdateServices,
   step: Step,
   input: GuestsInput,
   guest: GuestUpdate,
+  isUnproven: boolean,
 ): Promise<Cleared> => {
   const { run, ref, mark } = guest
   const notes = notesOf(step, guest)
@@ -26,12 +27,12 @@ export const clearUp = async (
   const probation = fault ? undefined : all.find((one) => one.run === run && one.hours > 0)
   const isKept = fault
     ? Boolean(stillBroken) || hadNewer || (needsUndo && guest.hasJarvis === true)
-    : keepsSnapshot(input, guest, notes.health!)
+    : isUnproven || keepsSnapshot(input, guest, notes.health!)
   const hasLapsed = step.whyLapsed() !== undefined
   const own = 'snapshot' in way && !isKept && !probation && !hasLapsed ? [way.snapshot] : []
 
   const earlier: string[] = []
-  for (const name of Object.keys(fault || hasLapsed ? {} : (mark?.snapshots ?? {}))) {
+  for (const name of Object.keys(fault || hasLapsed || isUnproven ? {} : (mark?.snapshots ?? {}))) {
     const its = all.find(({ snapshot, isRolledBack }) => snapshot === name && !isRolledBack)
     // What has failed since that update was not checked by this one.
     if (its && (its.isHeld || clock.now() < endOf(its)))
@@ -43,6 +44,7 @@ export const clearUp = async (
   const deleted = staying.length === 0 ? [...own, ...earlier] : []
   for (const one of all)
     if (!one.isHeld && deleted.includes(one.snapshot ?? '')) probations.remove(one.run)
+  if (isUnproven) probations.change(run, { isKept })
   if (fault && !needsUndo) probations.remove(run)
   else if (!stillBroken)
     probations.change(run, { hasWorked: true, awaited: undefined, isHeld: false })

@@ -5,6 +5,7 @@ import { count } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import type { JobSite } from '../../job-steps/types.ts'
+import { isDowngrade } from '../application/updater.ts'
 import type { Image, LeftImage } from '../images/types.ts'
 import { describeLeftovers, type KeptPackage, keptFor, listOf } from '../leftovers.ts'
 import { type UpdateKind, waitingIn } from '../looks.ts'
@@ -81,6 +82,8 @@ export const selectionOf = (
     const holder = holderOf(probations, update)
     if (update.replaces)
       held.push(`its files now name ${namesOf([update])}, which only you can ask for`)
+    else if (kind === 'application' && isDowngrade(update))
+      held.push(`${namesOf([update])} would go back to ${update.to}, which only you can ask for`)
     else if (outside.length > 0)
       held.push(`${namesOf([update])} has no complete way back. ${outside.join(' ')}`)
     else if (triedIn !== null) tried.push(update)

@@ -105,7 +105,9 @@ test('a snapshot is offered only after its probation, and not while its guest fa
     await t.scene.pass(minutes(2))
     assert.equal(await kindsAt(t, pool), kinds)
   }
-  await free(t, pool)
+  const [{ id, caution }] = (await look(t, pool)).items
+  assert.ok(caution)
+  await free(t, { ...pool, items: [id] })
   assert.equal(t.snapshots(), [])
 })
 

@@ -5,7 +5,7 @@ import { updateSuite } from '../../support/update-scene.ts'
 
 const { test, open } = updateSuite('the update of an application')
 
-const ARGS = { vmids: [302], application: true }
+const ARGS = { vmids: [302], application: true, probationHours: 0 }
 const publish = (t, latest, more = {}) => {
   const guest = t.world.guest(302)
   const { version = '1.0' } = guest.data?.application ?? {}
@@ -15,7 +15,7 @@ const versionIn = (t) => t.world.guest(302).data.application.version
 const update = async (t, atBegin) =>
   t.ended(await t.runUntil('Download', 'guest_update', ARGS, atBegin))
 
-test('the card names the script, and a good version goes on probation', async () => {
+test('the card names the script, and a good version stays', async () => {
   const t = await open()
   publish(t, '2.0')
   assert.match(
@@ -27,7 +27,7 @@ test('the card names the script, and a good version goes on probation', async ()
     packages.text,
     '302 wiki has no package that Jarvis can update. Wiki has an updater of its own, on the page Updates.',
   )
-  assert.match((await update(t)).text, 'Wiki in 302 wiki is updated to 2.0. It is on probation')
+  assert.match((await update(t)).text, 'Wiki in 302 wiki is updated to 2.0.')
 })
 
 test('a bad version is rolled back, an error with code 0 is no success, and another version does not run', async () => {
@@ -36,7 +36,7 @@ test('a bad version is rolled back, an error with code 0 is no success, and anot
   assert.match((await update(t)).text, /is rolled back.*works again/)
   publish(t, '2.0', { error: 'No installation found!' })
   const { state, text } = await update(t)
-  assert.is(state, 'failed')
+  assert.equal([state, t.snapshots().length], ['failed', 1])
   assert.match(text, 'still has version 1.0. Its updater has said: No installation found.')
   assert.match((await update(t, () => publish(t, '3.0'))).text, 'would now install another version')
   assert.equal(
@@ -45,13 +45,14 @@ test('a bad version is rolled back, an error with code 0 is no success, and anot
   )
 })
 
-test('a schedule runs an updater only if its owner has ticked that', async () => {
-  for (const [args, version] of [
+test('a schedule runs an updater only if its owner has ticked that, and never downgrades', async () => {
+  for (const [args, version, latest = '2.0'] of [
     [{}, '1.0'],
     [{ applications: true }, '2.0'],
+    [{ applications: true }, '1.0', '0.9'],
   ]) {
     const t = await open()
-    publish(t, '2.0')
+    publish(t, latest)
     t.scene.jarvis.clusterJobs.looks.outdate({ vmid: 302 })
     await t.runSchedule(args)
     assert.is(versionIn(t), version)
