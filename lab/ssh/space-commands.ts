@@ -51,7 +51,7 @@ const parts: Script = ([mount = '/'], place, world) => {
   const inner =
     mount === DATA_MOUNT
       ? [
-          row(`./docker/containers/${ID}/${ID}-json.log`, leftAt(place, mount, 'logs'), 4),
+          row(`./docker/containers/${ID}/${ID}-json.log`, leftAt(place, mount, 'logs'), 7200),
           row(
             './docker/overlay2',
             4 * GiB + leftAt(place, mount, 'images') + leftAt(place, mount, 'build-cache'),

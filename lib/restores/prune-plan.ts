@@ -14,7 +14,7 @@ import { retained, spared } from './retention.ts'
 import type { JobServices } from './services.ts'
 
 /** The configuration of each is read, to tell whose it is. */
-const MOST_DELETED = 30
+export const MOST_DELETED = 30
 
 /** Proxmox counts the backups of all guests with this VMID together, so this is only an upper limit. */
 const readRemovable = async (

@@ -4,7 +4,7 @@ import { count, dayName } from '../base/format.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import type { Retention } from '../proxmox/storage.ts'
-import { planPrune } from '../restores/prune-plan.ts'
+import { MOST_DELETED, planPrune } from '../restores/prune-plan.ts'
 import { retained } from '../restores/retention.ts'
 import type { JobServices } from '../restores/services.ts'
 import { labelOf, listContent, sizeOf } from './parts.ts'
@@ -78,10 +78,12 @@ export const offerBackups = async (
     const { input: prune, backups } = await planPrune(services, site, request)
     if (prune.going.length === 0) continue
     const { ctime = 0 } = backups.find(({ volid }) => volid === prune.going[0]?.volid) ?? {}
+    if (prune.going.length === MOST_DELETED)
+      offer.notes.push(`At most ${MOST_DELETED} backups of ${label} go at once.`)
     offer.items.push({
       kind: 'backups',
       id,
-      title: `${prune.going.length} of the ${backups.length} backups of ${label}, up to that of ${dayName(ctime * 1000, services.timeZone)}`,
+      title: `${prune.going.length} of the ${backups.length} backups of ${label}, none newer than ${dayName(ctime * 1000, services.timeZone)}`,
       size: plugin === 'pbs' ? undefined : sizeOf(prune.going),
       names: prune.going.map(({ volid }) => harmless(volid)),
       caution,

@@ -7,7 +7,7 @@ import type { Part, ShownItem, SpaceLook } from '../../lib/space/types.ts'
 import { errorBody } from '../cluster/loaded.ts'
 import type { PageBody } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
-import { check, field } from '../components/field.ts'
+import { check } from '../components/field.ts'
 import { meter } from '../components/meter.ts'
 import type { Html } from '../layout.ts'
 import { type Host, pageOf } from './closer-look.ts'
@@ -23,7 +23,6 @@ type SpacePage = Host & {
 
 /** A share of the part's own size. */
 const NOTABLE_GROWTH = 0.02
-const USUALLY_KEPT = 3
 
 const changeOf = ({ growth = 0, size, writtenAt }: Part, { look, now }: SpacePage): string => {
   if (growth > size * NOTABLE_GROWTH)
@@ -49,8 +48,8 @@ const freeForm = ({ look: { items, use }, keepLast }: SpacePage, action: string)
 }
 
 const keepForm = ({ keepLast }: SpacePage, action: string): Html =>
-  html`<form class="prune-offer" action="${action}"><p class="note">Each guest keeps ${keepLast ? `its last ${count(keepLast, 'backup')}` : 'what the retention of the storage says'}, and always its last good backup.</p>
-${field({ id: 'space-keep', name: 'keepLast', label: 'Or only the last', value: String(keepLast ?? USUALLY_KEPT) })}${button({ text: 'Preview', label: 'Preview what keeping only these would free' })}</form>`
+  html`<form class="prune-offer" action="${action}"><p class="note">Each guest keeps ${keepLast ? `${count(keepLast, 'recent backup')}` : 'what the retention of the storage says'}, and always its last good backup.</p>
+<div class="field"><label for="space-keep">Or only the last</label><input id="space-keep" name="keepLast" type="number" min="1" max="1000" value="${keepLast ?? ''}"></div>${button({ text: 'Preview', label: 'Preview what keeping only these would free' })}</form>`
 
 const growForm = ({ whyNot }: Growing, action: string): Html =>
   html`<form class="prune-offer" method="post" action="${action}"><p>The disk would stay nearly full. ${whyNot ?? ''}</p>${whyNot ? '' : button({ text: 'Enlarge the disk', name: 'verb', value: 'grow' })}</form>`

@@ -10,7 +10,7 @@ import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
 type Looks = { images: Look<'images'> | undefined; tags?: TagLook[] | undefined }
-export type GuestImages = Looks & { vmid: number; name: string }
+export type GuestImages = Looks & { vmid: number; name: string; isVital: boolean }
 
 export const withDocker = <G extends GuestImages>(guests: readonly G[]): G[] =>
   guests.filter(({ images }) => images?.found?.hasDocker || images?.error)
@@ -50,13 +50,16 @@ const describeWaiting = ({ name, replaces, version }: Image): string =>
     ? `${shown(replaces)} runs, and its files now name ${shown(name)}.`
     : `${shown(name)} has a newer image${version ? ` than version ${version}` : ''}.`
 
-const describeTag = ({ image, newer, changes }: TagLook): string[] => {
+const describeTag = ({ image, newer, changes }: TagLook, isVital: boolean): string[] => {
   if (!newer) return []
   const { tag, isMajor, minorTag } = newer
   const tags = minorTag ? `tags ${minorTag} and ${tag}` : `tag ${tag}`
   const edits = changes.map(({ file, line, text }) => `line ${line} of ${file} to "${text}"`)
   const major = isMajor ? ` ${tag} is a major step, so read its release notes first.` : ''
-  const how = edits.length > 0 ? ` Change ${edits.join(' and ')}, and then update the images.` : ''
+  const apply = isVital
+    ? 'run docker compose up -d, because Jarvis depends on this guest'
+    : 'update the images'
+  const how = edits.length > 0 ? ` Change ${edits.join(' and ')}, and then ${apply}.` : ''
   return [`${shown(image)} has the newer ${tags}.${major}${how}`]
 }
 
@@ -64,7 +67,7 @@ const newerOf = (guest: GuestImages): string[] => {
   const { waiting = [], left = [] } = guest.images?.found ?? {}
   return [
     ...waiting.map(describeWaiting),
-    ...tagsOf(guest).flatMap(describeTag),
+    ...tagsOf(guest).flatMap((tag) => describeTag(tag, guest.isVital)),
     ...left
       .filter((one) => one.isOutdated)
       .map(({ name, text }) => `${shown(name)} has a newer image, but ${shown(text)}`),

@@ -46,7 +46,7 @@ export const findImages = async (context: ToolContext, vmid: number): Promise<Fo
   const nothing =
     outdated.length > 0
       ? `Jarvis cannot update the outdated images of ${label}.`
-      : `Jarvis found no newer image for ${label}.`
+      : `Jarvis found no newer image for ${label}.${found.versioned?.length ? ' A newer tag has to be in its files first.' : ''}`
   if (!hasDocker) throw refusal('state', 'conflict', `Docker does not run in ${label}.`)
   if (waiting.length === 0)
     throw refusal('state', 'conflict', harmless(`${nothing} ${leftAlone.join(' ')}`.trim(), 1000))
