@@ -32,7 +32,7 @@ export const buttonName = (tool: string): string | undefined => wordingOf(tool)?
 const VERBS = `add:added adopt:adopted allow:allowed answer:answered back:backed bring:brought/bringing
   cancel:cancelled change:changed commit:committed continue:continued create:created delete:deleted
   disable:disabled discard:discarded dismiss:dismissed edit:edited empty:emptied/emptying end:ended
-  enlarge:enlarged extend:extended find:found/finding force-stop:force-stopped forget:forgot/forgetting give:gave/giving
+  enlarge:enlarged extend:extended find:found/finding force-stop:force-stopped forget:forgot/forgetting free:freed/freeing give:gave/giving
   install:installed keep:kept/keeping leave:left/leaving migrate:migrated mount:mounted pause:paused prepare:prepared
   prune:pruned reboot:rebooted reconnect:reconnected refresh:refreshed rehearse:rehearsed release:released
   remember:remembered remove:removed rename:renamed renew:renewed replace:replaced reset:reset/resetting

@@ -10,6 +10,7 @@ import type { Db } from '../../lib/db/db.ts'
 import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import { root, withFolder } from '../cli/driver.ts'
 import { alice } from '../support/cast.ts'
+import { until } from '../support/until.ts'
 import { lost, type Survey, surveyFrom } from './names.ts'
 import { answerTo, declarationsOf, request } from './survey.ts'
 import { dbOf, RECORDINGS, recorded, type Upgraded, upgrade } from './upgraded.ts'
@@ -128,7 +129,10 @@ release('its configuration loads', (name) =>
 release(
   'no route, field, tool, argument, flag, metric, setting or variable is gone',
   async (name, jarvis) => {
-    declared ??= declarationsOf(jarvis)
+    // A backup server that was slow at the start is read again after a minute.
+    const hasDatastores = async () =>
+      /pbs_snapshots/.test(await (await request(jarvis, 'token GET /metrics')).text())
+    declared ??= until(hasDatastores, 'a datastore', 150_000).then(() => declarationsOf(jarvis))
     const now = await declared
     const gone = Object.entries(surveyFrom(recorded(name, 'names.txt'))).flatMap(
       ([place, names]) =>

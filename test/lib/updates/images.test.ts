@@ -21,7 +21,7 @@ const open = async (t, vmid) => {
   const { world, scenarios } = t.jarvis.lab
   const guest = world.guest(`${vmid}`)
   const ref = { vmid, kind: guest.kind, node: guest.node }
-  const site = { ssh: t.jarvis.services.ssh, clock: systemClock }
+  const site = { ssh: t.jarvis.services.ssh, clock: systemClock, runsIn: () => false }
   const pull = () => pullImages(site, loneStep(), ref, 'it')
   const update = async () =>
     recreate(site, loneStep(), ref, { run: newRunName(), packages: await pull() }, async () => {})

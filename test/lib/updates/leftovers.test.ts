@@ -16,7 +16,10 @@ const run = async (s, tool, args) => s.ended((await s.call(tool, args)).data.job
 
 /** All versions were first seen at 0. */
 const select = (kind, found, bounds = {}, now = 0) => {
-  const looks = { of: () => ({ at: 0, found }), versionOf: () => ({ seenAt: 0, triedIn: null }) }
+  const looks = {
+    of: (_, topic) => (topic === kind ? { at: 0, found } : undefined),
+    versionOf: () => ({ seenAt: 0, triedIn: null }),
+  }
   const services = { looks, probations: { all: () => [] }, clock: { now: () => now } }
   return selectionOf(services, {}, { guest: { vmid: 1 }, kind }, { waitDays: 0, ...bounds })
 }
