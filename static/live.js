@@ -351,14 +351,19 @@
 
   // Forms in rows are sent without leaving the page; the answer is the new row or an error
 
+  /** An update can take a form out of its row before the answer arrives. */
+  const sentFromRows = new WeakSet()
+
   document.addEventListener('submit', async (event) => {
     const form = event.target
     const row = form.method === 'post' && rowOf(form)
     if (!row || event.defaultPrevented) return
     event.preventDefault()
+    sentFromRows.add(form)
     const { submitter } = event
     submitter?.setAttribute('aria-busy', 'true')
     const values = Object.fromEntries(new FormData(form, submitter))
+    if (form.popover) form.hidePopover()
     // Closed, because an open menu would delay the update that shows the action.
     const menu = form.closest('details')
     if (menu) {
@@ -394,7 +399,8 @@
   // A form in a row that is answered with a redirect leads to that page, which is no row.
   document.addEventListener('htmx:before:response', (event) => {
     const { sourceElement, response } = event.detail.ctx
-    if (!response.raw.redirected || !rowOf(sourceElement)) return
+    const isFromRow = sentFromRows.has(sourceElement) || rowOf(sourceElement)
+    if (!response.raw.redirected || !isFromRow) return
     event.preventDefault()
     location.assign(response.raw.url)
   })

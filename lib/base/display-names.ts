@@ -1,10 +1,14 @@
 /** What is shown for values that stay unchanged in the database, in JSON and in metrics. */
 import type { Tier } from './tools/types.ts'
 
+/** What the card of an approval shows in place of its tier. */
+export type Risk = 'LOW' | 'RED'
+
 /** What people read; JSON and the configuration use the keys. */
-export const tierLabels: Record<Tier, string> = {
+export const tierLabels: Record<Tier | Risk, string> = {
   GREEN: 'Read-only',
   YELLOW: 'Reversible',
+  LOW: 'Low risk',
   RED: 'High risk',
   BLACK: 'Forbidden',
 }

@@ -123,9 +123,11 @@ export const dollars = (usd: number | null | undefined): string => joined(dollar
 const places = (usd: number): number =>
   usd === 0 ? 2 : Math.min(6, Math.max(2, 1 - Math.floor(Math.log10(Math.abs(usd)))))
 
-/** What a way back loses, rounded up: `1 h`, `4 days`. */
+/** What a way back loses, rounded up: `5 min`, `2 h`, `4 days`. */
 export const lostTime = (ms: number): string => {
-  const hours = Math.max(1, Math.ceil(ms / 3_600_000))
+  const minutes = Math.max(1, Math.ceil(ms / 60_000))
+  if (minutes < 60) return `${minutes} min`
+  const hours = Math.ceil(minutes / 60)
   return hours > 72 ? `${Math.ceil(hours / 24)} days` : `${hours} h`
 }
 

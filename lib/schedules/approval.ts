@@ -42,5 +42,5 @@ export const describePauses = (role: ApproverRole): string =>
 /** For the card of a new schedule. Its approver will have the role, so only the settings can pause it. */
 export const pauseWarnings = (whyPaused: WhyPaused): string[] => {
   const paused = whyPaused({ approvedBy: '' })
-  return paused ? [`CAREFUL, nothing runs at present. ${paused}`] : []
+  return paused ? [`Nothing runs at present. ${paused}`] : []
 }

@@ -88,6 +88,7 @@ export const offerBackups = async (
       names: prune.going.map(({ volid }) => harmless(volid)),
       caution,
       prune,
+      newestAt: ctime * 1000,
     })
   }
   if (plugin === 'pbs' && offer.items.length > 0)

@@ -46,7 +46,7 @@ export type Removal =
   | { kind: 'logs' | 'open-logs' | 'images' | 'kernels'; ids: string[] }
   | { kind: 'trim'; guest: ApprovedGuest }
   | { kind: 'snapshot'; guest: ApprovedGuest; name: string }
-  | { kind: 'backups'; prune: PruneInput }
+  | { kind: 'backups'; prune: PruneInput; newestAt: number }
 
 export type Item = Removal & {
   id: string

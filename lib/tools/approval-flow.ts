@@ -24,7 +24,13 @@ import type { Safety } from '../safety/safety.ts'
 import type { Tier } from '../safety/tiers.ts'
 import { type Action, type ActionStore, auditEntry, type Requester } from './action-store.ts'
 import { requireDecider, whyNotApprove } from './approvers.ts'
-import { type ActionTool, type OnBehalfOf, type PreparedAction, refusal } from './define-tool.ts'
+import {
+  type ActionTool,
+  type OnBehalfOf,
+  type Plan,
+  type PreparedAction,
+  refusal,
+} from './define-tool.ts'
 import { limitedAs } from './policy-input.ts'
 import { requireNotStopped, requireQuorum, requireTool } from './preconditions.ts'
 import { scopeFor, toolNamed } from './registry.ts'
@@ -114,7 +120,7 @@ export const createApprovalFlow = (options: Options) => {
       target: key,
       label: prepared.label,
       plan: {
-        ...prepared.plan,
+        ...planOf(prepared),
         tainted: tainted || undefined,
         whyAsked: verdict.reason,
         job: jobOf(request),
@@ -211,14 +217,14 @@ export const createApprovalFlow = (options: Options) => {
       caller: { kind: 'person', scope: 'admin' },
       context: { ...safety.policyContext(site.id), tainted: false, quorate: true, stopped: false },
     })
-    const { label, plan, typed, whyNot, fingerprint } = prepared
+    const { label, typed, whyNot, fingerprint } = prepared
     const now: Rechecked = {
       verdict: whyNot === undefined ? verdict.verdict : 'refuse',
       tier: verdict.tier,
       reason: whyNot ?? verdict.reason,
       targetState: fingerprint,
       label,
-      plan,
+      plan: planOf(prepared),
       typed,
     }
     return { now, prepared }
@@ -313,6 +319,11 @@ export const createApprovalFlow = (options: Options) => {
     },
   }
 }
+
+const planOf = ({ plan, interruptsNothing = false }: PreparedAction): Plan => ({
+  ...plan,
+  isHarmless: plan.isHarmless ?? interruptsNothing,
+})
 
 /** The job whose step makes the request. */
 const jobOf = ({ context = '' }: ToolRequest): number | undefined =>

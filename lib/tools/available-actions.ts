@@ -25,6 +25,7 @@ export type AvailableAction = {
 }
 
 export type GuestActions = {
+  name: string
   offers: AvailableAction[]
   /** The running action: `being restarted by alice (started 3 s ago)`. */
   busy?: string | undefined
@@ -54,6 +55,7 @@ export const availableActions = (guest: GuestState, circumstances: Circumstances
     nodeOnline,
   }
   return {
+    name: guest.name ?? '',
     offers: guestActions.map((verb) => ({
       verb,
       tier: tierOf(verb, guest, circumstances),

@@ -107,6 +107,8 @@ export type Listing = {
   title: string
   lines: string[]
   isDiff?: boolean
+  /** The card folds it, so it must not be the only place that names a loss. */
+  isDetail?: boolean | undefined
   /** Set if this text is why a person is asked. The card then begins with it. */
   why?: string | undefined
 }
@@ -117,13 +119,24 @@ export type Plan = {
   calls: string[]
   expected: string
   undo: string
-  /**
-   * For the approval card: what is lost, what remains, what was checked. Defaults: nothing,
-   * everything, the state.
-   */
+  /** Replaces the action and the button of the tool's wording, where they depend on the state. */
+  title?: string | undefined
+  button?: string | undefined
+  /** What happens, if `expected` is too long for the card or says too little. */
+  summary?: string | undefined
+  /** What is lost or interrupted. The card never folds it, nor the warnings. */
   goes?: string | undefined
+  warnings?: string[] | undefined
+  /** What remains and what was checked, for the details of the card. */
   stays?: string | undefined
   checked?: string[] | undefined
+  /** The calls hold a command or a text of the requester, which has to be read before it is approved. */
+  showsCalls?: boolean | undefined
+  /**
+   * It loses no data and interrupts nothing that works, so its card is not red. This has no effect
+   * on the tier. Default: `interruptsNothing`.
+   */
+  isHarmless?: boolean | undefined
   /** Text that the card shows in full. It is as its author wrote it, so views must clean it. */
   listings?: Listing[] | undefined
   /** Only an admin may approve it, although other calls of its tool need none. */

@@ -1,8 +1,10 @@
 /** Prepares a turn for pages: tier of each call, pending approvals, tokens. */
+
 import type { LiveTurn } from '../../lib/chat/chat.ts'
 import { targetOf } from '../../lib/chat/evidence.ts'
 import type { Step } from '../../lib/chat/store.ts'
 import { extrasOf } from '../../lib/chat/text.ts'
+import { riskOf } from '../../lib/safety/risk.ts'
 import { tiers } from '../../lib/safety/tiers.ts'
 import type { CallView, TurnView } from '../../views/components/chat-turn.ts'
 import type { AppContext } from '../context.ts'
@@ -46,6 +48,7 @@ const callView = (app: ConversationContext, step: Step): CallView => {
     result: step.text.replace(/^\[[\w-]+\] /, ''),
     state: step.state,
     tier: approval?.tier ?? action?.tier ?? tierOf(tool),
+    risk: approval && riskOf(approval),
     took: step.took,
     decision: waits ? { ...factsOf(app, approval), until: approval.expiresAt } : undefined,
   }

@@ -300,7 +300,7 @@ export const asFailure = ({ error, id, text, site }: Result): AppError => {
     ...(id !== undefined && { action: String(id) }),
     ...(site && { site }),
   }
-  return new AppError(p.kind, p.message, { ...(p.next && { next: p.next }), details })
+  return new AppError(p.kind, p.message, { ...(p.next && { next: p.next }), details, code: p.code })
 }
 
 /** Redirects a form back to its page; htmx gets the row, or the error. */

@@ -13,6 +13,7 @@ import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.
 import { OWN_TAG } from '../../lib/environments/build/ownership.ts'
 import { whyNot } from '../../lib/proxmox/guest-actions.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
+import { riskOf } from '../../lib/safety/risk.ts'
 import type { Safety } from '../../lib/safety/safety.ts'
 import type {
   GuestQuery,
@@ -140,7 +141,8 @@ export const lineOf = (a: Approval): PendingApproval => ({
   target: a.target,
   label: a.label,
   tier: a.tier,
-  plan: { goes: a.plan.goes, expected: a.plan.expected },
+  risk: riskOf(a),
+  plan: { title: a.plan.title, goes: a.plan.goes, expected: a.plan.expected },
   by: a.askedBy,
   kind: a.askedKind,
   since: a.askedAt,

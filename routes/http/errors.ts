@@ -2,6 +2,7 @@
  * Turns errors into responses: status by kind, message and next step in the requested format.
  * Internal errors get an id, under which the log has the stack trace. Responses never contain it.
  */
+
 import { randomBytes } from 'node:crypto'
 import { HTTPException } from 'hono/http-exception'
 import { AppError, type AppErrorKind, errorText, toAppError } from '../../lib/base/errors.ts'
@@ -13,6 +14,7 @@ import { isWall, wallError } from '../cluster/wall.ts'
 import type { AppContext } from '../context.ts'
 import { retryAfter } from './form-errors.ts'
 import { withoutPushToken } from './push-path.ts'
+import { backTo } from './request.ts'
 import {
   type Ctx,
   formOf,
@@ -64,7 +66,7 @@ export const createFailures = (
     if (form === 'json') return sendUndeclaredJson(c, asJson(appError, links), code)
     if (form === 'text') return sendText(c, asText(appError, links), code)
     if (isWall(c.req.path)) return sendHtml(c, wallError(c, app, appError, code), code)
-    const { title, body } = failurePage(appError, links, code)
+    const { title, body } = failurePage(appError, links, code, backTo(c, undefined))
     return sendPage(c, app, { title, body, status: code })
   }
 

@@ -2,8 +2,8 @@ import { sleep } from '../../lib/base/clock.ts'
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
 import type { Job } from '../../lib/jobs/types.ts'
 import { inputOf } from '../../lib/runbooks/attempts.ts'
+import { riskOf } from '../../lib/safety/risk.ts'
 import { actionWords } from '../../views/components/action-labels.ts'
-import type { TierName } from '../../views/components/badge.ts'
 import type { AwaitedApproval } from '../../views/incidents/remedy.ts'
 import { PATIENCE_OF_PAGES_MS } from '../cluster/actions.ts'
 import type { AppContext } from '../context.ts'
@@ -20,7 +20,7 @@ export const awaitedApproval = (
   const approval = status?.is === 'approval' ? safety.approvals.current(status.approval) : undefined
   if (approval?.state !== 'open') return undefined
   const action = actionWords(visibleTo(callerIn(c), approval))
-  return { id: approval.id, tier: approval.tier as TierName, action }
+  return { id: approval.id, risk: riskOf(approval), action }
 }
 
 const LOOK_EVERY_MS = 50

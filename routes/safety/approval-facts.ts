@@ -6,13 +6,13 @@ import { onlySite } from '../../lib/base/site-rows.ts'
 import { guestRef, siteOfKey, splitKey } from '../../lib/base/sites.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
+import { riskOf } from '../../lib/safety/risk.ts'
 import type { Safety } from '../../lib/safety/safety.ts'
 import type { Plan } from '../../lib/tools/define-tool.ts'
 import { toolNamed } from '../../lib/tools/registry.ts'
 import { whenOf } from '../../views/cluster/time-range.ts'
 import { actionWords, toolWords, verbWords } from '../../views/components/action-labels.ts'
 import type { CardFacts } from '../../views/components/approval-card.ts'
-import type { TierName } from '../../views/components/badge.ts'
 import { safeJson, shown } from '../../views/components/safe-text.ts'
 import { shownListing } from '../../views/safety/listings.ts'
 import type { AppContext } from '../context.ts'
@@ -26,22 +26,25 @@ export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
   const stays = said(plan.stays) ?? ''
   return {
     id: a.id,
-    tier: a.tier as TierName,
+    risk: riskOf(a),
     action: actionWords(a),
-    verb: verbWords(a.tool),
+    verb: said(plan.button) ?? verbWords(a.tool),
     label: shown(a.label),
     why: whyAsked(a),
+    showsWhy: a.rule !== 'tier' || !goes,
+    summary: said(plan.summary ?? plan.expected) ?? '',
+    warnings: (plan.warnings ?? []).map((warning) => shown(warning)),
     goes,
     stays,
     checked: [
       ...(plan.checked ?? [plan.before ?? '']).map((line) => shown(line, '')).filter(Boolean),
-      ...(isForSeveral(a) || dependants.test(plan.checked?.join() ?? '')
-        ? []
-        : leaningOn(app.safety, a)),
+      ...(isForSeveral(a) || a.rule === 'protection' ? [] : leaningOn(app.safety, a)),
       ...lastBackup(app, a, `${goes} ${stays} ${plan.checked?.join(' ') ?? ''}`),
     ].map((line) => line.replace(/\.$/, '')),
     exact: `${a.tool} ${oneLine(a.args)}`,
     calls: (plan.calls ?? []).map((call) => shown(call)),
+    showsCalls: plan.showsCalls === true,
+    showsDetails: plan.isHarmless === undefined,
     listings: (plan.listings ?? []).map(shownListing),
     expected: said(plan.expected),
     undo: undoWords(plan.undo),
@@ -65,9 +68,6 @@ const whyAsked = ({ plan, tier }: Approval): string => {
     : 'This needs approval because the automation settings ask for it.'
 }
 
-/** Words that a plan contains if it lists dependants itself (lib/tools/guests/impact.ts). */
-const dependants = /needed|depends/
-
 const said = (text: string | undefined) => (text === undefined ? undefined : shown(text, ''))
 
 const oneLine = (args: Record<string, unknown>) =>
@@ -77,14 +77,14 @@ const oneLine = (args: Record<string, unknown>) =>
 
 /** A tool that undoes the action is shown by its verb; other texts are shown unchanged. */
 const undoWords = (undo: string | undefined) =>
-  undo && toolNamed(undo) ? `${toolWords(undo)} (${undo})` : said(undo)
+  undo && toolNamed(undo) ? toolWords(undo) : said(undo)
 
 const kindAndId = (target: string): [string, string] => {
   const at = target.indexOf('/')
   return [target.slice(0, at), target.slice(at + 1)]
 }
 
-/** What depends on the target, by the current dependency graph. */
+/** Why the target is protected. The graph cannot prove that nothing depends on it. */
 const leaningOn = (safety: Pick<Safety, 'protectionIn'>, { target }: Approval): string[] => {
   const { site, key } = splitKey(target)
   const [kind, id] = kindAndId(key)
@@ -93,7 +93,7 @@ const leaningOn = (safety: Pick<Safety, 'protectionIn'>, { target }: Approval): 
   const protection = safety.protectionIn(site)
   if (!protection) return ['its dependants are not known now']
   const protectedObject = protection.of({ kind: kind as 'guest', id })
-  if (!protectedObject) return ['nothing depends on it']
+  if (!protectedObject) return []
   return [`protected: ${shown(protectedObject.why[0])}`]
 }
 

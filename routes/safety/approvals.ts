@@ -212,8 +212,8 @@ const armed = async (
     await loadEvidence(app, asked)
     const { approval, nonce, expiresAt } = await openCard(c, app, asked)
     const page = pageOf(c, app, approval)
-    // What can be undone gets no countdown.
-    if (approval.tier === 'YELLOW' && approval.typed === undefined)
+    // A low risk gets no countdown.
+    if (page.facts.risk === 'LOW' && approval.typed === undefined)
       return sendPage(c, app, { ...approvalPage(page), status })
     const { hash } = approval
     // What was typed for another plan confirms nothing.

@@ -136,6 +136,7 @@ export const approval = () =>
     why: z.string().meta({ description: 'Why it needs an approval, in one sentence' }),
     goes: z.string(),
     stays: z.string(),
+    warnings: z.array(z.string()),
     checked: z.array(z.string()),
     calls: z.array(z.string()),
     listings: z.array(

@@ -37,7 +37,8 @@ approvals('shutting down 303 shows the task, then the result', async ({ browser,
   await isLive(page)
   await page.evaluate('window.stayed = true')
   await page.click('#guest-303 details.menu summary')
-  await send(page, '#guest-303 details.menu button:has-text("Shut down")')
+  await page.click('#guest-303 .item:has-text("Shut down")')
+  await send(page, '.confirm:popover-open .primary')
   await showsWithin(
     jarvis,
     seconds(5),

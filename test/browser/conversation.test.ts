@@ -64,7 +64,7 @@ conversation(
     await holds(page, lastTurn('waiting'))
     assert.match(await textOf(page, '.turn:last-child .plain'), 'shut home assistant down\nplease')
     assert.is(await page.inputValue('#ask-text'), '')
-    assert.match(await textOf(page, '.turn:last-child summary'), /Reversible\s*guest_shutdown 303/)
+    assert.match(await textOf(page, '.turn:last-child summary'), /Low risk\s*guest_shutdown 303/)
     assert.match(await textOf(page, '.turn:last-child .approval'), 'Shut down 303 homeassistant')
     assert.match(await textOf(page, '.turn:last-child .evidence'), 'approval: guest_shutdown 303')
 

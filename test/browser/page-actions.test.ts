@@ -49,7 +49,7 @@ pages('the page follows an action that takes long', async ({ browser, jarvis }) 
   const { page } = await sitDown(browser, jarvis, '/guests/303')
   await Promise.all([
     page.waitForEvent('load'),
-    page.locator('form[action="/guests/303/shutdown"] button').click(),
+    page.click('#action-shutdown').then(() => page.click('.confirm:popover-open .primary')),
   ])
   assert.match(await page.locator('.under-way').innerText(), 'being shut down by')
   assert.match(await page.locator('#action-reboot-why').innerText(), 'being shut down by')

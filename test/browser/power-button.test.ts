@@ -132,10 +132,26 @@ updates('a late answer to an action does not bring back an older row', async (t)
     if (detail.ctx.request.method === 'POST') window.shown = document.querySelector('#guest-303 th a').text
   })`)
   await page.click('#guest-303 button[aria-label^="Restart"]')
+  await page.click('.confirm:popover-open .primary')
   await holds(page, 'window.shown')
   guest.name = name
   assert.is(await page.evaluate('window.shown'), 'newer')
 })
+
+updates(
+  'a redirect is followed although an update has taken the form out of its row',
+  async (t) => {
+    const { page } = await sitDown(t.browser, t.jarvis)
+    await isLive(page)
+    await page.route('**/303/reboot', async (route) => {
+      await page.evaluate(`document.querySelector('#guest-303 .confirm').remove()`)
+      await route.fulfill({ status: 303, headers: { location: '/approvals' } })
+    })
+    await page.click('#guest-303 button[aria-label^="Restart"]')
+    await page.click('.confirm:popover-open .primary')
+    await page.waitForURL('**/approvals')
+  },
+)
 
 updates('a guest appears, is renamed, moves and vanishes while its row has focus', async (t) => {
   const { browser, jarvis } = t
@@ -199,7 +215,8 @@ updates('an action runs without leaving the page, and its row shows the result',
   )
   assert.is(await page.evaluate('window.stayed'), true)
   await page.click(`${menuOf(100)} summary`)
-  await send(page, `${menuOf(100)} button:has-text("Shut down")`)
+  await page.click(`${menuOf(100)} .item:has-text("Shut down")`)
+  await send(page, '.confirm:popover-open .primary')
   await showsWithin(
     jarvis,
     NEXT_POLL,

@@ -50,6 +50,7 @@ sites('one dashboard shows all sites, and a button acts in its own', async ({ br
       .locator('#pane [data-vmid="berlin:303"]')
       .getByRole('button', { name: 'Shut down' })
       .click()
+    await page.click('.confirm:popover-open .primary')
     await page.locator('#guest-berlin_3a303').waitFor({ state: 'detached' })
     assert.equal(
       [jarvis.lab, berlin, shop].map((lab) => stateIn(lab, 303)),

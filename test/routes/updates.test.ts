@@ -170,7 +170,7 @@ page('an update on probation is listed, and both of its buttons lead to a card',
   try {
     await runJob(jarvis, 'guest_update', { vmids: [302] })
     const read = async (who, type) => (await jarvis.get('/updates', who, type)).text()
-    assert.match(await read('alice', 'text/html'), 'Roll back (loses 1 h)')
+    assert.match(await read('alice', 'text/html'), 'Roll back (loses 1 min)')
     assert.not.match(await read('view', 'text/html'), 'action="/updates/probations"')
     const [{ id, state }] = JSON.parse(await read('view', 'application/json')).sites[0].probations
     assert.is(state, 'watched')

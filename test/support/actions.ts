@@ -1,6 +1,8 @@
 /** Callers for the tests of the tools, and a person who confirms approvals. */
+
 import type { Requester } from '../../lib/tools/action-store.ts'
 import type { Approver } from '../../lib/tools/approvers.ts'
+import type { Plan } from '../../lib/tools/define-tool.ts'
 import { alice } from './cast.ts'
 import type { TestJarvis } from './test-jarvis.ts'
 
@@ -49,3 +51,7 @@ export const callAllowed = async (
   const asked = await call(jarvis, tool, args)
   return asked.approval ? allow(jarvis, asked.approval.id, typed) : asked
 }
+
+/** The pre-checks and the warnings of a plan, one on each line. */
+export const findingsOf = ({ checked = [], warnings = [] }: Partial<Plan> = {}): string =>
+  [...checked, ...warnings.map((warning) => `CAREFUL: ${warning}`)].join('\n')

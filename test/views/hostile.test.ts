@@ -43,6 +43,7 @@ const extra: PanelData = {
     target: name,
     label: name,
     tier: 'RED',
+    risk: 'RED',
     by: name,
     kind: 'machine',
     since: NOON,

@@ -36,6 +36,7 @@ const asked = {
   target: 'guest/100',
   label: '100 Ubuntu-Desktop',
   tier: 'RED',
+  risk: 'RED',
   by: 'butler',
   kind: 'machine',
   since: NOON - 60_000,

@@ -6,6 +6,7 @@ import { dateTime } from '../../lib/base/format.ts'
 import { type GuestAction, paths } from '../../lib/base/urls.ts'
 import { type TierName, tierBadge } from '../components/badge.ts'
 import { button } from '../components/button.ts'
+import { guestForm } from '../components/confirm-power.ts'
 import { glyph, type Icon, icon } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
@@ -17,6 +18,7 @@ import { PAGE_LIMIT_MS } from './loaded.ts'
 export type ActionStore = {
   /** With its site: `berlin:303`. */
   vmid: string
+  name: string
   offers: { verb: GuestAction; tier: TierName; whyNot?: string | undefined }[]
   /** `being restarted by alice since 3 s`. */
   busy?: string | undefined
@@ -96,9 +98,25 @@ const offersOf = (d: ActionStore, verbs: GuestAction[]): Offer[] =>
 
 /** For the head of the page. */
 export const powerButtons = (d: ActionStore): Html[] =>
-  offersOf(d, POWER).map(({ verb, whyNot }) =>
+  offersOf(d, POWER).map(({ verb, tier, whyNot }) =>
     whyNot === undefined
-      ? formOf(d, verb)
+      ? guestForm(
+          {
+            place: 'page',
+            vmid: d.vmid,
+            name: shown(d.name, ''),
+            verb,
+            opensCard: tier === 'RED',
+            next: paths.guest(d.vmid),
+          },
+          (opens) =>
+            button({
+              text: labels[verb].text,
+              icon: labels[verb].icon,
+              id: `action-${verb}`,
+              opens,
+            }),
+        )
       : html`${disabledButton(verb)}<span hidden id="action-${verb}-why">${shown(whyNot)}</span>`,
   )
 
@@ -156,13 +174,22 @@ const fieldOf = (d: ActionStore, verb: GuestAction, m: Moment): Html | '' => {
   if (verb === 'snapshot')
     return html`<input class="input mono" form="${form}" name="name" value="${nameFor(m)}" aria-label="Name of the snapshot"
   maxlength="40" required autocomplete="off" spellcheck="false"> `
-  if (verb === 'migrate') return choice(form, 'target', 'Target node', d.nodes ?? [])
+  if (verb === 'migrate') return choice(form, 'target', 'Target node', d.nodes ?? [], NO_NODE)
   if (verb === 'rollback') return choice(form, 'snapshot', 'Snapshot', d.snapshots ?? [])
   return ''
 }
 
-const choice = (form: string, name: string, label: string, values: readonly string[]): Html =>
-  html`<select class="input" form="${form}" name="${name}" aria-label="${label}">${values.map(
+/** Only the tool finds out which nodes can take the guest, so the page suggests none. */
+const NO_NODE = html`<option value="">Choose a node</option>`
+
+const choice = (
+  form: string,
+  name: string,
+  label: string,
+  values: readonly string[],
+  first?: Html,
+): Html =>
+  html`<select class="input" form="${form}" name="${name}" aria-label="${label}" required>${first}${values.map(
     (v) => html`<option value="${v}">${shown(v)}</option>`,
   )}</select> `
 

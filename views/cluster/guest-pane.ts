@@ -1,9 +1,11 @@
 /** One guest beside the list: problems, actions, load and events. Nothing here asks Proxmox. */
+
 import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { linkButton } from '../components/button.ts'
+import { guestForm } from '../components/confirm-power.ts'
 import { glyph, icon } from '../components/icons.ts'
 import { use } from '../components/labels.ts'
 import type { Moment } from '../components/panel-state.ts'
@@ -51,10 +53,17 @@ const actions = ({ row, mayOpenConsole }: GuestPane) =>
       : ''
   }${linkButton({ text: 'More', icon: 'more', href: `${paths.guest(row.vmid)}#actions` })}</div>`
 
-const actionForm = ({ vmid }: GuestRow, { verb, whyNot }: GuestRow['verbs'][number]) =>
-  html`<form id="pane-${vmid}-${verb}" method="post" action="${paths.guestAction(vmid, verb)}"><button class="btn"${
-    whyNot ? html` disabled title="${whyNot}"` : ''
-  }>${icon(verbLabels[verb].icon)}${verbLabels[verb].text}</button></form>`
+const actionForm = (
+  { vmid, name, guarded }: GuestRow,
+  { verb, whyNot }: GuestRow['verbs'][number],
+) =>
+  guestForm(
+    { place: 'pane', vmid, name, verb, opensCard: guarded !== undefined },
+    (opens) =>
+      html`<button class="btn"${opens}${
+        whyNot ? html` disabled title="${whyNot}"` : ''
+      }>${icon(verbLabels[verb].icon)}${verbLabels[verb].text}</button>`,
+  )
 
 const factsOf = ({ source, backup, updates, guarded }: GuestRow): Pair[] => {
   const facts: Pair[] = [

@@ -41,6 +41,12 @@ const planWords = ({ whyNot, needsApproval }: Planned) => {
   return needsApproval ? 'Needs its own approval' : 'Immediately'
 }
 
+const EFFECTS: Partial<Record<Together, string>> = {
+  reboot: 'The services of each guest are down until it is back.',
+  shutdown: 'Each guest stays off until you start it.',
+  stop: 'Each guest loses its unsaved data, and stays off until you start it.',
+}
+
 /** One card for all selected guests. Nothing has run yet. */
 export const reviewPage = (verb: Together, plan: readonly Planned[], now: number): PageBody => {
   const { text } = verbLabels[verb]
@@ -48,7 +54,7 @@ export const reviewPage = (verb: Together, plan: readonly Planned[], now: number
   const title = `${text}: ${count(included.length, 'guest')}`
   const body = html`<form class="stack" method="post" action="${paths.guestsTogether()}"><input type="hidden" name="verb" value="${verb}">
 ${included.map(({ vmid }) => html`<input type="hidden" name="vmid" value="${vmid}">`)}
-${pairs(plan.map((one) => [cut(one.label, 24), planWords(one)]))}
+${EFFECTS[verb] ? html`<p>${EFFECTS[verb]}</p>` : ''}${pairs(plan.map((one) => [cut(one.label, 24), planWords(one)]))}
 <div class="steps">${included.length > 0 ? button({ text: title, kind: verb === 'stop' ? 'danger' : 'primary' }) : ''}
 ${linkButton({ text: 'Cancel', href: paths.guests() })}</div></form>`
   return {

@@ -3,8 +3,15 @@ import { actionName, buttonName, type NamedAction } from '../../lib/base/action-
 import { shown } from './safe-text.ts'
 
 /** `Delete 100 Ubuntu-Desktop`; safe to show. */
-export const actionWords = ({ tool, label, args }: NamedAction): string =>
-  shown(actionName({ tool, label: shown(label), args }))
+export const actionWords = ({
+  tool,
+  label,
+  args,
+  plan,
+}: NamedAction & { plan?: { title?: unknown } }): string =>
+  shown(
+    typeof plan?.title === 'string' ? plan.title : actionName({ tool, label: shown(label), args }),
+  )
 
 /** `Delete permanently`. */
 export const verbWords = (tool: string): string => buttonName(tool) ?? 'Run'

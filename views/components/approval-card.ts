@@ -1,13 +1,15 @@
 /**
- * The card of an approval: what is lost, what stays, what was checked, what will run, and last the
- * requester's own words. Only the session that opened the card gets a form with a one-time code.
+ * The card of an approval: what happens and what is lost, the buttons, and the rest folded.
+ * Only the session that opened the card gets a form with a one-time code.
  */
+
 import { html } from 'hono/html'
+import type { Risk } from '../../lib/base/display-names.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Listing } from '../../lib/tools/define-tool.ts'
 import type { Html } from '../layout.ts'
 import { listingFigure, listingLines } from '../safety/listings.ts'
-import { type TierName, tierBadge, tierLabels } from './badge.ts'
+import { tierBadge, tierLabels } from './badge.ts'
 import { button } from './button.ts'
 import { glyph } from './icons.ts'
 import { shown } from './safe-text.ts'
@@ -17,7 +19,7 @@ export type CardFacts = {
   id: number
   /** The earlier request, whose plan has changed. */
   replaces?: number | undefined
-  tier: TierName
+  risk: Risk
   /** `Delete 100 Ubuntu-Desktop` */
   action: string
   /** `Delete permanently` */
@@ -25,6 +27,10 @@ export type CardFacts = {
   label: string
   /** Why it needs an approval, as a sentence. */
   why: string
+  /** False if `why` would only repeat what is lost. */
+  showsWhy: boolean
+  summary: string
+  warnings: string[]
   /** Empty if the plan does not say. */
   goes: string
   /** Empty if the plan does not say. */
@@ -34,6 +40,9 @@ export type CardFacts = {
   exact: string
   /** The API calls or commands that will run. */
   calls: string[]
+  showsCalls: boolean
+  /** A plan of an earlier release has its warnings and commands among the details. */
+  showsDetails: boolean
   /** Differences and scripts. */
   listings: Listing[]
   expected: string | undefined
@@ -62,7 +71,7 @@ export type Arming = {
 
 export const armedCard = (f: CardFacts, a: Arming): Html => {
   const seconds = Math.max(0, Math.ceil((a.until - a.now) / 1000))
-  return html`<section class="approval" id="approval" data-tier="${f.tier}" aria-labelledby="approval-action"
+  return html`<section class="approval" id="approval" data-risk="${f.risk}" aria-labelledby="approval-action"
   x-data="approval" x-bind:class="left === 0 ? 'over' : ''" data-typed="${f.typed ?? ''}" data-until="${a.until}" data-from="${a.now}">
 ${headOf(
   f,
@@ -70,14 +79,13 @@ ${headOf(
   aria-hidden="true"><rect class="track" width="100%" height="2"/><rect class="value" width="100%" height="2"
   x-bind:width="left / 1.2 + '%'"/></svg><span class="unseen" role="alert" x-text="left > 30 || left === 0 ? '' : '30 seconds are left to decide.'"></span>`,
 )}
-${whyOf(f)}${rowsOf(f)}
+${rowsOf(f)}
 <form method="post" action="${paths.approvalConfirm(f.id)}" autocomplete="off" x-ref="form" x-on:submit="send"><input type="hidden"
   name="nonce" value="${a.nonce}"><input type="hidden" name="hash" value="${a.hash}">${f.typed === undefined ? '' : typing(f.typed, a)}<button
   class="btn armed" id="approval-verb" x-bind:disabled="!isArmed()" x-bind:aria-busy="isSent">Approve: ${f.verb}</button><button
   class="btn refuse" formaction="${paths.approvalDeny(f.id)}" formnovalidate>Deny</button></form>
-<p class="note" x-bind:hidden="left === 0">You have two minutes to confirm. It works once, in this session only.</p>
 ${againForm(f)}
-${asksOf(f)}
+${footOf(f)}
 </section>`
 }
 
@@ -107,17 +115,17 @@ export type Closed = {
 }
 
 export const closedCard = (f: CardFacts, c: Closed): Html =>
-  html`<section class="approval" id="approval" data-tier="${f.tier}" aria-labelledby="approval-action">
-${headOf(f, html`<span class="left-time">Expires ${c.until}</span>`)}
+  html`<section class="approval" id="approval" data-risk="${f.risk}" aria-labelledby="approval-action">
+${headOf(f, '')}
 ${faultOf(c.fault)}
-${whyOf(f)}${rowsOf(f)}
+${rowsOf(f)}
 ${
   c.may
     ? deciding(f, c.fault?.typed)
     : html`<p
   class="note">Only a person can approve it: logged in with the browser, or on the host with <code>./jarvis approvals approve ${f.id}</code>.</p>`
 }
-${asksOf(f)}
+${footOf(f, `. Expires ${c.until}.`)}
 </section>`
 
 const deciding = (f: CardFacts, typed: string | undefined): Html =>
@@ -127,61 +135,81 @@ const deciding = (f: CardFacts, typed: string | undefined): Html =>
       : html`<label for="approval-typed">Type <b class="fig">${f.typed}</b></label><input class="input mono"
   id="approval-typed" name="typed" inputmode="numeric" required value="${typed ?? ''}">`
   }<button class="btn armed" id="approval-verb">Approve: ${f.verb}</button><button class="btn refuse"
-  formaction="${paths.approvalDeny(f.id)}" formnovalidate>Deny</button></form>
-<p class="note">Jarvis repeats the pre-checks first. If the plan has changed, nothing runs.</p>`
-
-export const whyOf = ({ why }: Pick<CardFacts, 'why'>): Html =>
-  html`<p class="why-asked">${why}</p>`
+  formaction="${paths.approvalDeny(f.id)}" formnovalidate>Deny</button></form>`
 
 const faultOf = (fault: Closed['fault']): Html | '' =>
   fault ? html`<p class="fault" role="alert">${glyph('attention')}${fault.message}</p>` : ''
 
 /** A decided request: grey, with its outcome. */
 export const overCard = (f: CardFacts, outcome: Html, fault?: Closed['fault']): Html =>
-  html`<section class="approval over" id="approval" data-tier="${f.tier}" aria-labelledby="approval-action">
+  html`<section class="approval over" id="approval" data-risk="${f.risk}" aria-labelledby="approval-action">
 ${headOf(f, '')}
 ${faultOf(fault)}${outcome}
-${rowsOf(f)}
-${asksOf(f)}
+${rowsOf({ ...f, showsWhy: false })}
+${footOf(f)}
 </section>`
 
 const headOf = (f: CardFacts, right: Html | ''): Html =>
-  html`<header>${tierBadge(f.tier)}<strong class="name" id="approval-action">${f.action}</strong>${right}</header>`
+  html`<header>${tierBadge(f.risk)}<strong class="name" id="approval-action">${f.action}</strong>${right}</header>`
+
+type Row = [label: string, text: string]
+
+const filled = (rows: Row[]): Row[] => rows.filter(([, text]) => text)
+
+export type Effects = Pick<
+  CardFacts,
+  'summary' | 'goes' | 'warnings' | 'why' | 'showsWhy' | 'typed' | 'undo'
+>
+
+/** The way back matters most where the target has to be typed. */
+const effectRows = (f: Effects): Row[] =>
+  filled([
+    ['Expected', f.summary],
+    ['Impact', f.goes],
+    ['Undo', f.typed === undefined ? '' : (f.undo ?? '')],
+  ])
+
+const detailRows = (f: CardFacts): Row[] =>
+  filled([
+    ['Preserved', f.stays],
+    ['Pre-checks', f.checked.join('; ')],
+    ['Undo', f.typed === undefined ? (f.undo ?? '') : ''],
+  ])
+
+const withStop = (text: string): string => (/[.!?…]$/.test(text) ? text : `${text}.`)
+
+const pair = ([label, text]: [string, Html | string]): Html =>
+  html`<div><dt>${label}</dt><dd>${text}</dd></div>`
+
+export const effectsOf = (f: Effects): Html =>
+  html`<dl>${effectRows(f).map(([label, text]) => pair([label, withStop(text)]))}</dl>${f.warnings.map(
+    (warning) => html`<p class="warning">${glyph('attention')}${withStop(warning)}</p>`,
+  )}${f.showsWhy ? whyOf(f) : ''}`
+
+const whyOf = ({ why }: Effects): Html => html`<p class="why-asked">${why}</p>`
+
+const callsOf = ({ calls }: CardFacts): Html | '' =>
+  calls.length > 0 ? pair(['Runs', html`${calls.map((call) => html`<code>${call}</code> `)}`]) : ''
 
 const leading = (f: CardFacts): Listing[] => f.listings.filter(({ why }) => why)
 const trailing = (f: CardFacts): Listing[] => f.listings.filter(({ why }) => !why)
 
-export type Effects = Pick<CardFacts, 'goes' | 'stays' | 'checked' | 'expected'>
-
-/** Without a known impact, the expected result stands in its place. */
-export const effectRows = (f: Effects): [label: string, text: string][] =>
-  Object.entries({
-    ...(f.goes ? { Impact: f.goes } : { Expected: f.expected ?? 'Unknown' }),
-    Preserved: f.stays,
-    'Pre-checks': f.checked.join('; '),
-  }).filter(([, text]) => text)
-
 const newPlanOf = ({ replaces }: CardFacts): string =>
   `The plan has changed since request ${replaces}. This is the new plan.`
 
-const rowsOf = (f: CardFacts): Html =>
-  html`${f.replaces === undefined ? '' : faultOf({ message: newPlanOf(f) })}${f.typed === undefined ? '' : html`<p class="grave">This cannot be undone. You have to confirm it yourself.</p>`}${leading(f).map(listingFigure)}<dl>${[
-    ...effectRows(f),
-    ...(f.undo ? [['Undo', f.undo]] : []),
-  ].map(
-    ([what, is]) => html`<div><dt>${what}</dt><dd>${is}</dd></div>`,
-  )}</dl>${trailing(f).map(listingFigure)}${detailsOf(f)}`
+const rowsOf = (f: CardFacts): Html => {
+  const newPlan = f.replaces === undefined ? '' : faultOf({ message: newPlanOf(f) })
+  const calls = f.showsCalls ? html`<dl>${callsOf(f)}</dl>` : ''
+  const listings = trailing(f).filter(({ isDetail }) => !isDetail)
+  return html`${newPlan}${leading(f).map(listingFigure)}${effectsOf(f)}${calls}${listings.map(listingFigure)}`
+}
 
-const API_CALL = /^(?:GET|POST|PUT|DELETE) \//
-
-/** Only API calls are folded away: a command has to be read before it is approved. */
-const detailsOf = ({ calls, exact }: CardFacts): Html => {
-  const isFolded = calls.length > 0 && calls.every((call) => API_CALL.test(call))
-  return html`<details class="technical"${isFolded ? '' : ' open'}><summary>Technical details</summary><dl>${
-    calls.length > 0
-      ? html`<div><dt>Runs</dt><dd>${calls.map((call) => html`<code>${call}</code> `)}</dd></div>`
-      : ''
-  }<div><dt>Request</dt><dd><code>${exact}</code></dd></div></dl></details>`
+const detailsOf = (f: CardFacts): Html => {
+  const listings = trailing(f).filter(({ isDetail }) => isDetail)
+  return html`<details class="technical"${f.showsDetails ? ' open' : ''}><summary>Details</summary>
+${f.showsWhy ? '' : whyOf(f)}${listings.map(listingFigure)}
+<dl>${detailRows(f).map(pair)}${f.showsCalls ? '' : callsOf(f)}${pair(['Request', html`<code>${f.exact}</code>`])}</dl>
+<p class="note">Jarvis repeats the pre-checks first. If the plan has changed, nothing runs.</p></details>`
 }
 
 const requesterOf = ({ by, kind }: CardFacts): string =>
@@ -191,9 +219,9 @@ const requesterOf = ({ by, kind }: CardFacts): string =>
 const captionOf = ({ kind }: CardFacts): string =>
   kind === 'person' ? 'Reason' : "The requester's own words, not verified"
 
-/** Last and marked as a quotation: the words of a machine are not verified. */
-const asksOf = (f: CardFacts): Html =>
-  html`<footer><p class="note">${requesterOf(f)}</p>${
+/** The reason comes last and as a quotation: the words of a machine are not verified. */
+const footOf = (f: CardFacts, expiry = ''): Html =>
+  html`${detailsOf(f)}<footer><p class="note">${requesterOf(f)}${expiry}</p>${
     f.reason
       ? html`<figure
   class="their-words"><figcaption>${captionOf(f)}:</figcaption><blockquote>${f.reason}</blockquote></figure>`
@@ -210,15 +238,15 @@ const clock = (seconds: number) =>
 
 /** The same for a terminal. */
 export const cardLines = (f: CardFacts): string[] => [
-  `${tierLabels[f.tier]}  ${f.action}`,
+  `${tierLabels[f.risk]}  ${f.action}`,
   `  ${f.why}`,
   ...(f.replaces === undefined ? [] : [`  ${newPlanOf(f)}`]),
-  ...(f.typed === undefined ? [] : ['  This cannot be undone. You have to confirm it yourself.']),
   ...leading(f).flatMap(listingLines),
   ...[
     ...effectRows(f),
+    ...f.warnings.map((warning) => ['Warning', warning] as const),
+    ...detailRows(f),
     ...f.calls.map((call) => ['Runs', call] as const),
-    ...(f.undo ? [['Undo', f.undo] as const] : []),
   ].map(([label, text]) => `  ${label.padEnd(10)}  ${text}`),
   ...trailing(f).flatMap(listingLines),
   `  ${requesterOf(f)}: ${f.exact}`,

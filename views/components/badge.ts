@@ -1,13 +1,14 @@
 /** Small marks: the tier of an action as a shape and a word, and the tag that explains a row. */
 
 import { html } from 'hono/html'
-import { tierLabels } from '../../lib/base/display-names.ts'
+import { type Risk, tierLabels } from '../../lib/base/display-names.ts'
 import type { Html } from '../layout.ts'
 import { type Icon, icon } from './icons.ts'
 
 export type TierName = 'GREEN' | 'YELLOW' | 'RED' | 'BLACK'
 
-const forms: Record<TierName, Html> = {
+const forms: Record<TierName | Risk, Html> = {
+  LOW: html`<circle cx="6" cy="6" r="4.5" fill="currentColor"/>`,
   GREEN: html`<circle cx="6" cy="6" r="4.5" fill="none" stroke="currentColor" stroke-width="1.6"/>`,
   YELLOW: html`<path d="M6 1.6 11 10.6H1z" fill="none" stroke="currentColor" stroke-width="1.5" stroke-linejoin="round"/>`,
   RED: html`<path d="M3.8.6h4.4l3.2 3.2v4.4l-3.2 3.2H3.8L.6 8.2V3.8z" fill="currentColor"/>`,
@@ -16,7 +17,7 @@ const forms: Record<TierName, Html> = {
 
 export { tierLabels }
 
-export const tierBadge = (tier: TierName): Html =>
+export const tierBadge = (tier: TierName | Risk): Html =>
   html`<span class="tier ${tier.toLowerCase()}"><svg viewBox="0 0 12 12" aria-hidden="true">${forms[tier]}</svg>${tierLabels[tier]}</span>`
 
 export type Tag = { text: string; icon?: Icon | undefined; waits?: boolean }

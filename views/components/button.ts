@@ -16,6 +16,8 @@ export type Button = {
   name?: string | undefined
   value?: string | undefined
   id?: string | undefined
+  /** The attribute that names its popover. */
+  opens?: Html | '' | undefined
   /** For readers, where the words alone are not enough: `Restart 303 homeassistant`. */
   label?: string | undefined
 }
@@ -23,7 +25,7 @@ export type Button = {
 const classes = (kind: ButtonKind = 'plain') => (kind === 'plain' ? 'btn' : `btn ${kind}`)
 
 const attributes = (b: Button) =>
-  html`${b.id ? html` id="${b.id}"` : ''}${b.name ? html` name="${b.name}"` : ''}${
+  html`${b.opens}${b.id ? html` id="${b.id}"` : ''}${b.name ? html` name="${b.name}"` : ''}${
     b.value === undefined ? '' : html` value="${b.value}"`
   }${b.label ? html` aria-label="${b.label}"` : ''}`
 

@@ -4,13 +4,14 @@
  */
 
 import { html } from 'hono/html'
+import type { Risk } from '../../lib/base/display-names.ts'
 import { dollars, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Evidence } from '../../lib/chat/evidence.ts'
 import type { PageLink } from '../../lib/chat/text.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'
 import type { Html } from '../layout.ts'
-import { type CardFacts, denyButton, type Effects, effectRows, whyOf } from './approval-card.ts'
+import { type CardFacts, denyButton, type Effects, effectsOf } from './approval-card.ts'
 import { type TierName, tierBadge, tierLabels } from './badge.ts'
 import { button } from './button.ts'
 import { glyph, icon, type State } from './icons.ts'
@@ -28,13 +29,15 @@ export type CallView = {
   result: string
   state: 'pending' | 'running' | 'waiting' | 'done' | 'failed' | 'refused'
   tier?: TierName | undefined
+  /** Of its approval. */
+  risk?: Risk | undefined
   /** Seconds. */
   took?: number | undefined
   /** The approval that the call waits for. */
   decision?: Decision | undefined
 }
-/** The head and the three rows of the approval card. The card opens on a page of its own. */
-export type Decision = Pick<CardFacts, 'id' | 'tier' | 'action' | 'why'> &
+/** The head and the effects of the approval card. The card opens on a page of its own. */
+export type Decision = Pick<CardFacts, 'id' | 'risk' | 'action'> &
   Effects & {
     /** How long the request stays open, milliseconds since 1970. */
     until: number
@@ -123,7 +126,7 @@ const MOST_SHOWN = 4000
 
 const callLine = (c: CallView): Html =>
   html`<details id="call-${c.id}"
-  class="call"><summary>${c.tier ? tierBadge(c.tier) : ''}<code>${cut(shown(c.tool), 40)}${c.target ? ` ${cut(shown(c.target), 60)}` : ''}</code><span
+  class="call"><summary>${c.tier ? tierBadge(c.risk ?? c.tier) : ''}<code>${cut(shown(c.tool), 40)}${c.target ? ` ${cut(shown(c.target), 60)}` : ''}</code><span
   class="end">${callWords(c)}</span></summary>
 ${c.args && c.args !== '{}' ? html`<pre tabindex="0">${shownLines(c.args.slice(0, MOST_SHOWN))}</pre>` : ''}${
   c.result
@@ -153,10 +156,10 @@ const seconds = (s: number) => (s < 9.95 ? `${s.toFixed(1)}\u2009s` : duration(s
 /** A closed card. Opening it checks the request again and shows the whole plan. */
 const waitingCard = ({ conversation }: TurnView, { decision: d }: CallView): Html | '' =>
   d
-    ? html`<section class="approval" id="decision-${d.id}" data-tier="${d.tier}" aria-label="${d.action}"><header>${tierBadge(d.tier)}<a class="name"
+    ? html`<section class="approval" id="decision-${d.id}" data-risk="${d.risk}" aria-label="${d.action}"><header>${tierBadge(d.risk)}<a class="name"
   href="${paths.approval(d.id)}">${d.action}</a></header>
-${whyOf(d)}<dl>${effectRows(d).map(([what, is]) => html`<div><dt>${what}</dt><dd>${is}</dd></div>`)}</dl>
-<form method="post" action="${paths.approvalOpen(d.id)}">${button({ text: 'Approve…', kind: d.tier === 'YELLOW' ? 'primary' : 'danger' })}${denyButton(d.id, paths.conversation(conversation))}</form></section>`
+${effectsOf(d)}
+<form method="post" action="${paths.approvalOpen(d.id)}">${button({ text: 'Approve…', kind: d.risk === 'LOW' ? 'primary' : 'danger' })}${denyButton(d.id, paths.conversation(conversation))}</form></section>`
     : ''
 
 /** Only an `ending` is read aloud, and the line of a waiting turn will still change. */
@@ -281,8 +284,8 @@ export const endLine = (t: TurnView): string => {
 }
 
 const indented = (text: string) => shownLines(text).replaceAll('\n', '\n        ')
-const callText = ({ tier, tool, target }: CallView) =>
-  `        ${tier ? `[${tierLabels[tier]}] ` : ''}${shown(tool)}${target ? ` ${shown(target)}` : ''}`
+const callText = ({ tier, risk, tool, target }: CallView) =>
+  `        ${tier ? `[${tierLabels[risk ?? tier]}] ` : ''}${shown(tool)}${target ? ` ${shown(target)}` : ''}`
 const callWordsText = ({ state, took, result }: CallView) =>
   `${signs[state].word}${took === undefined ? '' : `, ${seconds(took)}`}${state === 'done' ? '' : `: ${cut(shown(result, ''), 200)}`}`.replaceAll(
     '\u2009',

@@ -10,6 +10,7 @@ import { type GuestFigures, guestFigures } from '../cluster/guest-figures.ts'
 import { PAGE_LIMIT_MS } from '../cluster/loaded.ts'
 import { head, type PageBody, pairs } from '../cluster/page-header.ts'
 import { type Button, button } from '../components/button.ts'
+import { guestForm } from '../components/confirm-power.ts'
 import { panel, says } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -150,6 +151,13 @@ const powerPanel = (m: ConsolePage) =>
   )
 
 const powerForm = ({ guest }: ConsolePage, verb: GuestAction, label: Button, note?: string) =>
-  html`<form method="post" action="${paths.guestAction(guestRef(guest), verb)}">${button(label)}${
-    note ? html`<span class="note">${note}</span>` : ''
-  }</form>`
+  html`<div class="power-action">${guestForm(
+    {
+      place: 'console',
+      vmid: guestRef(guest),
+      name: shown(guest.name, ''),
+      verb,
+      opensCard: false,
+    },
+    (opens) => button({ ...label, opens }),
+  )}${note ? html`<span class="note">${note}</span>` : ''}</div>`

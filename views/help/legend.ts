@@ -22,9 +22,10 @@ const signs: Record<State, Pair> = {
   proven: ['Done', 'Finished successfully.'],
 }
 
-const tiers: Record<TierName, string> = {
+const tiers: Record<TierName | 'LOW', string> = {
   GREEN: 'Only reads, and runs at once.',
   YELLOW: 'Can be undone. Your click runs it; whether Jarvis asks first depends on the level.',
+  LOW: 'Waits for an approval, but can be undone or harms nothing.',
   RED: 'May lose data or cut a connection. Needs the approval of a person.',
   BLACK: 'Forbidden. Jarvis refuses it for everybody.',
 }

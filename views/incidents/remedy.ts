@@ -1,21 +1,23 @@
 /** The button that helps most against a problem, where one click can help. */
+
 import { html } from 'hono/html'
+import type { Risk } from '../../lib/base/display-names.ts'
 import { keyOf, parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { FindingButton } from '../../lib/problems/types.ts'
 import { denyButton } from '../components/approval-card.ts'
-import { type TierName, tierBadge } from '../components/badge.ts'
+import { tierBadge } from '../components/badge.ts'
 import { button, linkButton } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
 /** The approval that the repair of an incident waits for. `action` is safe to show. */
-export type AwaitedApproval = { id: number; tier: TierName; action: string }
+export type AwaitedApproval = { id: number; risk: Risk; action: string }
 
 /** `page`: where Deny returns to. */
 export const approvalForm = (a: AwaitedApproval, page: string, mayAct: boolean): Html =>
-  html`<form class="awaited" method="post" action="${paths.approvalOpen(a.id)}"><p>Approval required: <a href="${paths.approval(a.id)}">${a.action}</a> ${tierBadge(a.tier)}</p>${
+  html`<form class="awaited" method="post" action="${paths.approvalOpen(a.id)}"><p>Approval required: <a href="${paths.approval(a.id)}">${a.action}</a> ${tierBadge(a.risk)}</p>${
     mayAct
       ? html`<div class="steps">${button({ text: 'Approve…', kind: 'primary' })}${denyButton(a.id, page)}</div>`
       : ''

@@ -1,12 +1,13 @@
 /** Requests that wait for approval: who asks, for what, since when. A POST opens the card. */
 
 import { html } from 'hono/html'
+import type { Risk } from '../../lib/base/display-names.ts'
 import { dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'
 import { actionWords } from '../components/action-labels.ts'
-import { type TierName, tierBadge, tierLabels } from '../components/badge.ts'
+import { tierBadge, tierLabels } from '../components/badge.ts'
 import { moment } from '../components/labels.ts'
 import { iso, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
@@ -24,7 +25,7 @@ export type WaitingRow = {
   until: string
   /** Id of the request, as in URLs. */
   number: number
-  tier: string
+  risk: Risk
   /** When it was requested, ISO 8601. */
   iso: string
   source: PendingApproval
@@ -65,7 +66,7 @@ const rowOf = (w: PendingApproval, extra: PanelData): WaitingRow => ({
   since: moment(w.since, extra),
   until: dateTime(w.expires, extra.timeZone),
   number: w.id,
-  tier: w.tier,
+  risk: w.risk,
   iso: iso(w.since),
   source: w,
 })
@@ -83,13 +84,13 @@ const byCard = (rows: WaitingRow[]): Map<string, WaitingRow[]> => {
 }
 
 const waitingRow = (r: Drawn<WaitingRow>): Html => {
-  const tier = tierBadge(r.tier as TierName)
+  const tier = tierBadge(r.risk)
   const name = html`<a href="${paths.approval(r.number)}">${cut(r.action, 90)}</a>`
   const since = html`<time datetime="${r.iso}">${r.since}</time>`
   const asks = html`<span class="asks">Requested by ${named(r.by)}, ${since}</span>`
   const open = paths.approvalOpen(r.number)
   const decide = html`<form method="post" action="${open}"><button class="btn">Review<span class="unseen">: ${r.action}</span></button><button class="btn refuse" formaction="${paths.approvalDeny(r.number)}">Deny<span class="unseen">: ${r.action}</span></button></form>`
-  return html`<div id="${r.id}" class="waiting" data-tier="${r.tier}">${tier}<strong class="name">${name}</strong><span class="effect">${r.effect}</span>${asks}${decide}</div>
+  return html`<div id="${r.id}" class="waiting" data-risk="${r.risk}">${tier}<strong class="name">${name}</strong><span class="effect">${r.effect}</span>${asks}${decide}</div>
 `
 }
 
@@ -142,7 +143,7 @@ export const waitingJson = (w: PendingApproval) =>
 
 const columns: TextColumn<WaitingRow>[] = [
   { head: 'ID', text: (r) => String(r.number), align: 'right' },
-  { head: 'Tier', text: (r) => tierLabels[r.tier as TierName] },
+  { head: 'Risk', text: (r) => tierLabels[r.risk] },
   { head: 'Action', text: (r) => r.action, most: 60 },
   { head: 'Requested by', text: (r) => r.by, most: 30 },
   { head: 'Since', text: (r) => r.since },

@@ -1,7 +1,9 @@
 /** The button and the menu in the row of a guest. */
+
 import { html } from 'hono/html'
 import { keyOf } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { guestForm } from '../components/confirm-power.ts'
 import { type Icon, icon } from '../components/icons.ts'
 import { markup } from '../components/markup.ts'
 import type { Html } from '../layout.ts'
@@ -28,14 +30,24 @@ export const rowActions = (r: Cell): Html | string => {
 
 type Verb = GuestRow['verbs'][number]
 
+const rowForm = (
+  { vmid, name, guarded }: Cell,
+  verb: GuestVerb,
+  draw: Parameters<typeof guestForm>[1],
+): Html => guestForm({ place: 'row', vmid, name, verb, opensCard: guarded !== undefined }, draw)
+
 /** One action as a button. */
 export const actionButton = (r: Cell, { verb, whyNot }: Verb): Html => {
   const { text, icon: name } = verbLabels[verb]
   const title = whyNot ? `${text} ${r.name}: ${whyNot}` : `${text} ${r.name}`
   const sign = drawnIcons[name as keyof typeof drawnIcons] ?? icon(name)
-  const action = paths.guestAction(r.vmid, verb)
   const disabled = whyNot ? ' disabled' : ''
-  return markup`<form method="post" action="${action}"><button class="tool" title="${title}" aria-label="${title}"${disabled}>${sign}</button></form>`
+  return rowForm(
+    r,
+    verb,
+    (opens) =>
+      markup`<button class="tool" title="${title}" aria-label="${title}"${opens}${disabled}>${sign}</button>`,
+  )
 }
 
 const menu = (r: Cell, verbs: Verb[]): Html => {
@@ -55,8 +67,7 @@ const menuItem = (r: Cell, { verb, whyNot }: Verb): Html => {
   const { text, icon: name } = verbLabels[verb]
   const disabled = whyNot ? html` disabled` : ''
   const reason = whyNot ? html`<span class="reason">${whyNot}</span>` : ''
-  const action = paths.guestAction(r.vmid, verb)
-  return html`<li><form method="post" action="${action}"><button class="item"${disabled}>${icon(name)}${text}</button>${reason}</form></li>`
+  return html`<li>${rowForm(r, verb, (opens) => html`<button class="item"${opens}${disabled}>${icon(name)}${text}</button>${reason}`)}</li>`
 }
 
 const menuLink = (href: string, name: Icon, text: string): Html =>

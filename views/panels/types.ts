@@ -1,5 +1,6 @@
 /** The shape of every panel: one model, rendered as HTML, text and JSON. */
 
+import type { Risk } from '../../lib/base/display-names.ts'
 import type { PanelTopic } from '../../lib/base/topic-words.ts'
 import type { PanelName } from '../../lib/base/urls.ts'
 import type { Run } from '../../lib/claude/types.ts'
@@ -58,8 +59,9 @@ export type PendingApproval = {
   target: string
   label: string
   tier: TierName
+  risk: Risk
   /** What is lost, and the expected result. */
-  plan?: { goes?: unknown; expected?: unknown }
+  plan?: { title?: unknown; goes?: unknown; expected?: unknown }
   by: string
   kind: string
   since: number

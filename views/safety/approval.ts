@@ -139,7 +139,9 @@ export const approvalJson = (m: ApprovalPage) => {
     why: f.why,
     goes: f.goes || (f.expected ?? 'Unknown'),
     stays: f.stays,
-    checked: f.checked,
+    warnings: f.warnings,
+    // Scripts of earlier releases look for the warnings here.
+    checked: [...f.checked, ...f.warnings.map((warning) => `CAREFUL: ${warning}`)],
     calls: f.calls,
     listings: f.listings.map(({ title, lines, why }) => ({ title, lines, why: why ?? null })),
     expected: f.expected ?? null,

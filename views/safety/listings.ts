@@ -9,10 +9,17 @@ const MISLEADING = /(?![ \t])[\p{C}\p{Z}\p{M}\p{Default_Ignorable_Code_Point}]/g
 const spelled = (line: string): string =>
   line.replace(MISLEADING, (c) => `\\u{${c.codePointAt(0)!.toString(16)}}`)
 
-export const shownListing = ({ title, lines, isDiff = false, why }: Listing): Listing => ({
+export const shownListing = ({
+  title,
+  lines,
+  isDiff = false,
+  isDetail,
+  why,
+}: Listing): Listing => ({
   title: spelled(title),
   lines: lines.map(spelled),
   isDiff,
+  isDetail,
   why: why && spelled(why),
 })
 

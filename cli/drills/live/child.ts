@@ -143,11 +143,16 @@ export const createChild = (config: RealConfig, folder: string, io: Io): Child =
     async approve(id, typed) {
       const form = await read(paths.approvalOpen(id), 'text/html', {})
       const field = (name: string) => new RegExp(`name="${name}" value="([^"]*)"`).exec(form)?.[1]
-      await read(paths.approvalConfirm(id), 'text/html', {
-        nonce: field('nonce'),
-        hash: field('hash'),
-        ...(form.includes('name="typed"') && { typed }),
-      })
+      // The card of a low risk has no one-time code.
+      await read(
+        field('nonce') ? paths.approvalConfirm(id) : paths.approvalApprove(id),
+        'text/html',
+        {
+          nonce: field('nonce'),
+          hash: field('hash'),
+          ...(form.includes('name="typed"') && { typed }),
+        },
+      )
     },
   }
 }

@@ -127,7 +127,7 @@ export const backupServerRun = defineActionTool({
     const job = jobIn(reading)
     const call = kind === 'gc' ? path`/admin/datastore/${id}/gc` : path`/admin/${kind}/${id}/run`
     const scope = `${job.store}${job.namespace && `/${job.namespace}`}`
-    const goes = `Backups in ${scope}, as the job decides (${job.about})`
+    const goes = `Backups in ${scope} are deleted, as the job decides (${job.about})`
     return {
       label,
       targets: [],

@@ -81,6 +81,7 @@ export const claudeAnswer = defineActionTool({
         before: `Claude Code waits for an answer.`,
         calls: [`${given.answer}: ${asks}`],
         expected: 'Claude Code goes on.',
+        showsCalls: true,
         undo: 'stop the run, and discard its changes',
       },
       async run() {

@@ -55,6 +55,7 @@ export const claudeCommit = defineActionTool({
         before: `${count(files.length, 'file')} changed.`,
         calls: [`git commit on ${branch}: ${harmless(message)}`],
         expected: `The branch ${branch} has the changes.`,
+        showsCalls: true,
         undo: 'git reset HEAD~1 in the environment',
       },
       async run() {
@@ -107,7 +108,7 @@ export const claudeDiscard = defineActionTool({
         calls: ['git reset --hard', 'git clean -fd'],
         expected: 'All files are as in the last commit.',
         undo: 'none',
-        goes: names,
+        goes: `These changes are lost: ${names}`,
         stays: 'Everything that is committed',
       },
       async run() {

@@ -85,6 +85,7 @@ export const claudeDispatch = defineActionTool({
           ...excerptOf(wanted.prompt),
         ],
         expected: `${agent.name} works, and ${agent.isInteractive ? 'asks before it does' : 'is refused'} what the file does not allow.`,
+        showsCalls: true,
         undo: 'stop it, and discard its changes',
       },
       run() {

@@ -70,7 +70,7 @@ export const cancelTask = defineActionTool({
         calls: [`DELETE /nodes/${task.node}/tasks/${upid}`],
         expected: `${label} has ended.`,
         undo: 'none; start the task again',
-        goes: `The remaining work of the task${own ? '' : `, which ${clean(ownerOf(upid))} started`}`,
+        goes: `This breaks off the task${own ? '' : `, which ${clean(ownerOf(upid))} started`}`,
         stays: 'Work already completed',
       },
       whyNot: task.running ? undefined : `${label} has already ended.`,

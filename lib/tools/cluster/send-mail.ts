@@ -58,6 +58,7 @@ export const sendMail = defineActionTool({
           ...quoted(text.split('\n'), 2000).lines,
         ],
         expected: 'The mail server takes it.',
+        showsCalls: true,
         undo: 'none: a sent mail cannot be called back',
       },
       whyNot: undefined,

@@ -85,8 +85,8 @@ export const composeUp = defineActionTool({
         undo: 'none; restore the old compose file and run compose up again',
         goes:
           recreated.length > 0
-            ? `Data outside volumes in containers that are recreated: ${joinNames(recreated)}`
-            : 'Nothing: no container is recreated, unless its image was built or pulled anew',
+            ? `Data outside volumes is lost in containers that are recreated: ${joinNames(recreated)}`
+            : 'Only a container whose image was built or pulled anew is recreated, and loses its data outside volumes',
         stays: 'Volumes, and containers whose configuration is unchanged',
         checked: [
           `Compose files: ${files.join(', ')}`,

@@ -115,7 +115,7 @@ export const certificateRestore = nodeCure({
   part: () => 'certificate',
   expected: 'The node answers with a valid certificate of the cluster.',
   undo: 'upload the former certificate again, under System > Certificates',
-  goes: 'The broken certificate',
+  goes: 'The broken certificate is removed',
   isForApi: () => true,
   stays: 'All guests and logins',
   look: (read, { node, broken }) =>

@@ -33,8 +33,11 @@ export const crashEvidenceSet = nodeCure({
       state: z.enum(['on', 'off']).default('on').meta({ description: 'Default: on.' }),
     }),
   part: () => 'crash-evidence',
-  expected: 'The journal tells crashes from shutdowns, or no longer does.',
-  undo: 'the same tool with the other state',
+  partName: 'crash evidence',
+  isHarmless: () => true,
+  expected: ({ state }) =>
+    `The journal ${state === 'on' ? 'tells' : 'no longer tells'} crashes from shutdowns.`,
+  undo: 'switch it back',
   stays: 'All guests keep running',
   async look(read, { node, state }) {
     const now = crashEvidence.parse((await read(crashEvidence.script)).stdout)

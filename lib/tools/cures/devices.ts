@@ -64,7 +64,7 @@ export const shareRelease = nodeCure({
   part: ({ path }) => path,
   expected: 'The share is no longer mounted.',
   undo: 'mount PATH',
-  goes: 'Pending writes to the share',
+  goes: 'Pending writes to the share are lost',
   stays: 'The files of the share',
   async look(read, { node, path }) {
     const mounts = await readProbe(read, networkMounts)

@@ -134,7 +134,7 @@ export const guestReset = defineActionTool({
         ),
         expected: `${label} is running.`,
         undo: 'none; unsaved data stays lost',
-        goes: 'Unsaved data in memory',
+        goes: 'Unsaved data in memory is lost',
         stays: 'Its disks',
       },
       whyNot:

@@ -20,6 +20,7 @@ type Growth = {
   undo: string
   whyNot?: string | undefined
   checked?: string[] | undefined
+  warnings?: string[] | undefined
   /** Reads the size from the configuration, in bytes. */
   read(config: GuestConfig): number
   /** Why the guest gets nothing from the new size. */
@@ -51,7 +52,7 @@ const growth = async (
   const { proxmox, clock } = context
   const target = await guestTarget(context, vmid)
   const { ref, label } = target
-  const { what, from, to, words, undo, whyNot, checked, read, whyUnused } = await plan(
+  const { what, from, to, words, undo, whyNot, checked, warnings, read, whyUnused } = await plan(
     await proxmox.guests.config(ref),
     target,
   )
@@ -68,6 +69,8 @@ const growth = async (
       expected: says(to),
       undo,
       checked: checked && [`${what} of ${label}: ${bytes(from)}`, ...checked],
+      warnings,
+      isHarmless: !warnings,
       stays: 'The guest keeps running, with all of its data',
     },
     whyNot: whyNot ?? (from > 0 ? undefined : `${what} of ${label}: the size cannot be read.`),
@@ -190,6 +193,7 @@ export const guestDiskGrow = defineActionTool({
         words: ['pct', 'resize', String(vmid), disk, `+${more}G`],
         undo: 'none; a disk cannot be made smaller',
         checked: room?.checked,
+        warnings: room?.warnings,
         whyNot:
           ref.kind === 'qemu'
             ? `${label} is a virtual machine; its file system has to be enlarged inside.`

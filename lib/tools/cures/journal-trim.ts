@@ -29,7 +29,7 @@ export const journalTrim = nodeCure({
   part: () => 'log',
   expected: 'The log takes up 500 MiB or less.',
   undo: 'none; old entries are gone',
-  goes: 'The oldest journal entries',
+  goes: 'The oldest journal entries are deleted',
   stays: 'Entries of the last days, and all other files',
   async look(read, { node }) {
     const { size } = await readProbe(read, journal)

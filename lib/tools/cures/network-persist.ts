@@ -69,9 +69,12 @@ const shared = {
     noun: 'Change',
     doing: 'being changed',
   },
-  expected:
-    'A systemd unit sets the fix at every boot; or fix and unit are gone, and the problem can return.',
-  undo: 'the same tool with the other state',
+  expected: ({ state }: { state: State }) =>
+    state === 'undone'
+      ? 'The fix and its systemd unit are gone, so the problem can return.'
+      : 'A systemd unit sets the fix at every boot.',
+  isHarmless: ({ state }: { state: State }) => state !== 'undone',
+  undo: 'switch it back',
   stays: '/etc/network/interfaces, and all other settings',
 } as const
 

@@ -61,6 +61,8 @@ export type Reading = {
   isWell: boolean
   /** A sentence, made of numbers and checked names: `The log of pve takes up 1.2 GiB.` */
   says: string
+  /** What the commands delete, if that depends on the reading. */
+  goes?: string | undefined
   /** Why the commands cannot help now. */
   whyNot?: string | undefined
   /** Why a person must approve the commands in this state. */
@@ -75,12 +77,15 @@ type NodeCure<Args extends { node: string }, Read extends Reading> = Pick<
     input(): z.ZodType<Args>
     /** The part of the node that it works on, for limits and for one action at a time. */
     part(args: Args): string
+    /** What people call that part, if not the same. */
+    partName?: string
+    isHarmless?(args: Args): boolean
     /** `hasRun`: the commands have just ended well; `before` is then the reading that led to them. */
     look(read: ReadOnNode, args: Args, hasRun?: boolean, before?: Read): Promise<Read>
     commands(args: Args, reading: Read): NodeCommand[]
     /** Runs if a command fails or STOP is pressed. */
     rollback?: readonly NodeCommand[]
-    expected: string
+    expected: string | ((args: Args) => string)
     minimum?(args: Args): TierRule | undefined
     /** It repairs the API, so it cannot wait for the API to tell the state of the node. */
     isForApi?(args: Args): boolean
@@ -100,7 +105,7 @@ export const nodeCure = <Args extends { node: string }, Read extends Reading = R
   cure: NodeCure<Args, Read>,
 ): ActionTool => {
   const { input, part, look, commands, rollback, minimum, isForApi, ...described } = cure
-  const { expected, undo, goes, stays, ...tool } = described
+  const { expected, undo, goes, stays, isHarmless, partName, ...tool } = described
   return defineActionTool<Args>({
     ...tool,
     topic: 'nodes',
@@ -123,7 +128,7 @@ export const nodeCure = <Args extends { node: string }, Read extends Reading = R
         ssh.exec(host, words, { timeoutMs: READ_MS, ...more })
       const now = await look(async (...call) => requireAnswer(await read(...call), node), args)
       const planned = commands(args, now)
-      const label = `${part(args)} on ${clean(node)}`
+      const label = `${partName ?? part(args)} on ${clean(node)}`
       let hasRun = false
       return {
         label,
@@ -134,9 +139,10 @@ export const nodeCure = <Args extends { node: string }, Read extends Reading = R
         plan: {
           before: now.says,
           calls: planned.map(({ words }) => `ssh ${clean(node)} ${words.join(' ')}`),
-          expected,
+          expected: typeof expected === 'string' ? expected : expected(args),
           undo,
-          goes,
+          goes: now.goes ?? goes,
+          isHarmless: isHarmless?.(args),
           stays,
         },
         ...(now.isWell ? nothingToMend(now.says) : { whyNot: now.whyNot }),

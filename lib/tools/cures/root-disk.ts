@@ -22,9 +22,11 @@ export const packageCacheClean = nodeCure({
   words: { action: 'Empty the {label}', button: 'Empty', noun: 'Cleanup', doing: 'being emptied' },
   input: () => z.strictObject({ node: nodeInput }),
   part: () => 'package-cache',
+  partName: 'package cache',
+  isHarmless: () => true,
   expected: 'The package cache is empty.',
   undo: 'none; apt downloads again what it needs',
-  goes: 'Downloaded package files',
+  goes: 'Downloaded package files are deleted',
   stays: 'All installed packages',
   async look(read, { node }) {
     const [, kib] = await readMatch(read, ['du', '-sk', '/var/cache/apt/archives'], /^(\d+)\t/)
@@ -52,9 +54,10 @@ export const kernelsRemove = nodeCure<{ node: string }, Reading & { names: strin
   },
   input: () => z.strictObject({ node: nodeInput }),
   part: () => 'old-kernels',
-  expected: 'These kernels are gone from the disk and the boot menu.',
+  partName: 'old kernels',
+  isHarmless: () => true,
+  expected: 'The old kernels are gone from the disk and the boot menu.',
   undo: 'apt install PACKAGE, while the repository has it',
-  goes: 'The listed kernels and their modules',
   stays: 'The running kernel, the two newest, the newest of each series, and pinned ones',
   async look(read, { node }, hasRun) {
     const old = oldKernels(await readProbe(read, kernels))
@@ -64,6 +67,7 @@ export const kernelsRemove = nodeCure<{ node: string }, Reading & { names: strin
     return {
       isWell: false,
       says: `${node} has ${count(old.length, 'old kernel')} (${size}): ${old.map(({ version }) => version).join(', ')}.`,
+      goes: `${node} can no longer boot ${old.map(({ version }) => version).join(', ')}`,
       whyNot: hasRun ? undefined : await objectionOfApt(read, names),
       names,
     }

@@ -69,6 +69,7 @@ export const serviceStart = nodeCure({
   minimum: ({ service }) => serviceTier(service),
   expected: 'The service runs.',
   undo: 'systemctl stop',
+  goes: 'Whatever still runs of this service is restarted',
   stays: 'All other services',
   isForApi: ({ service }) => isApiService(service),
   async look(read, { node, service }, hasRun) {

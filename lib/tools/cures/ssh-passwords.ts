@@ -44,9 +44,10 @@ export const sshPasswordsOff = nodeCure({
   },
   input: () => z.strictObject({ node: nodeInput }),
   part: () => 'ssh-passwords',
+  partName: 'SSH passwords',
   expected: 'SSH accepts only keys.',
   undo: `rm ${FILE} && systemctl restart ssh`,
-  goes: 'SSH logins with a password, yours too: Jarvis has tested only its own key. Joining the cluster with pvecm add --use_ssh then needs a key',
+  goes: 'SSH logins with a password stop working, yours too: Jarvis has tested only its own key. Joining the cluster with pvecm add --use_ssh then needs a key',
   stays: 'Keys, open sessions, the web interface with its shell, and joining the cluster there',
   async look(read, { node }) {
     const accepts = await readProbe(read, acceptsPasswords)

@@ -47,6 +47,8 @@ export const thinTrim = nodeCure<{ node: string }, Reading & ThinPools>({
   words: { action: 'Trim the {label}', button: 'Trim', noun: 'Trim', doing: 'being trimmed' },
   input: () => z.strictObject({ node: nodeInput }),
   part: () => 'thin-pools',
+  partName: 'thin pools',
+  isHarmless: () => true,
   expected: 'The pools get back the blocks of deleted files, unless a snapshot holds them.',
   undo: 'none; deleted files can no longer be recovered from the disk',
   stays: 'All files and snapshots. The guests keep running',

@@ -175,10 +175,8 @@ const prepareBuild = async (
         ...changes.map((change) => unreviewedListing(context, change)),
         ...scriptListings(settings),
       ],
-      checked: [
-        'its name is free',
-        ...redParts.map(({ setting, reason }) => `${setting}: ${reason}`),
-      ],
+      checked: ['its name is free'],
+      warnings: redParts.map(({ setting, reason }) => `${setting}: ${reason}`),
     },
     whyNot: undefined,
     ...followJob(context, name, start, WAIT_MS),

@@ -73,7 +73,7 @@ export const environmentReset = defineActionTool({
         ],
         expected: `${label} is as it was after its build.`,
         undo: 'none',
-        goes: 'Everything written in it since its build',
+        goes: 'Everything written in it since its build is lost',
         stays: 'What its build installed',
       },
       whyNot: environment.hasSnapshot
@@ -159,8 +159,8 @@ export const environmentDestroy = defineActionTool({
         expected: `${label} no longer exists.`,
         undo: describeRestore({ ...all, found: backups }),
         goes: found
-          ? `${describeVolumes(volumes)}; its snapshots and its configuration${deleted.length > 0 ? `; ${count(deleted.length, 'backup')}` : ''}`
-          : 'Only its record in Jarvis',
+          ? `It loses ${describeVolumes(volumes)}; its snapshots and its configuration${deleted.length > 0 ? `; ${count(deleted.length, 'backup')}` : ''}`
+          : 'Only its record in Jarvis is deleted',
         stays: [...staying, ...describeOthers(all)].join('; ') || 'nothing',
       },
       whyNot: found?.config.protection
@@ -256,7 +256,8 @@ export const environmentForget = defineActionTool({
         calls: [],
         expected: `${name} is no longer listed.`,
         undo: 'environment_adopt',
-        goes: 'Its lease, its address and its host key',
+        goes: 'Jarvis forgets its lease, its address and its host key',
+        isHarmless: true,
         stays: 'Its container',
       },
       whyNot: undefined,

@@ -66,6 +66,7 @@ export const environmentExpire = defineActionTool({
         before: `${label} runs.`,
         calls: [isDeleted ? `DELETE ${at} purge=1 force=1` : `POST ${at}/status/shutdown`],
         expected: `${label} is ${isDeleted ? 'deleted' : 'stopped'}.`,
+        goes: isDeleted ? 'It loses its disk for good' : 'Its running processes and terminals end',
         undo: isDeleted ? 'none' : 'environment_start',
       },
       whyNot: await environments.leases.whyNotEnded(environment),

@@ -126,7 +126,7 @@ export const environmentStop = defineActionTool({
         calls: [`POST /nodes/${ref.node}/lxc/${ref.vmid}/status/shutdown forceStop=1`],
         expected: `${label} is stopped.`,
         undo: 'environment_start',
-        goes: 'Its running processes and terminals',
+        goes: 'Its running processes and terminals end',
       },
       whyNot: undefined,
       ...followJob(context, name, () => environments.stop(environment, jobRequester(onBehalfOf))),
@@ -257,6 +257,7 @@ export const environmentExtend = defineActionTool({
         calls: [],
         expected: `Its lease lasts ${lifetime} longer.`,
         undo: 'none',
+        isHarmless: true,
       },
       whyNot:
         before === undefined

@@ -68,11 +68,12 @@ export const guestBackup = defineActionTool({
     const backups = await backupsOf(context, { ...ref, storages }, FEW_READ)
     const size = estimateSize(backups, row.disk)
     const { store, whyNot: full } = chooseStorage(storages, wanted, size, ref.node)
+    const freezes = await mayFreeze(context, target, storages)
     let before: Backups | undefined
     return {
       label,
       targets: target.targets,
-      interruptsNothing: !(await mayFreeze(context, target, storages)),
+      interruptsNothing: !freezes,
       fingerprint: `${target.fingerprint}|${store.storage}`,
       plan: {
         before: `${label} is ${state} on ${ref.node}; ${describeBackups(backups, clock.now())}.`,
@@ -81,7 +82,7 @@ export const guestBackup = defineActionTool({
         ],
         expected: `There is a new backup of ${label} on ${store.storage}.`,
         undo: 'delete that backup',
-        goes: 'Nothing',
+        goes: freezes ? 'The container may be frozen for a part of the backup' : 'Nothing',
         stays: whatStays(target),
         checked: [`${store.storage}: ${freeSpace(store.avail)}`],
       },

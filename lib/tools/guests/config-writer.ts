@@ -138,7 +138,7 @@ export const lossBy = (
   ref.kind === 'lxc' &&
   state === 'running' &&
   settings.some((s) => s.key === 'memory' && Number(s.after ?? 512) < Number(s.before ?? 512))
-    ? 'Processes that no longer fit into its memory'
+    ? 'Processes that no longer fit into its memory are killed'
     : undefined
 
 /** `whyNot` for any change of the configuration. */

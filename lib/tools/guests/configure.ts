@@ -140,6 +140,8 @@ export const guestConfigure = defineActionTool({
         goes: lossBy(target, settings),
         stays: 'Its data. It is not restarted',
         checked: room?.checked,
+        warnings: room?.warnings,
+        isHarmless: !room?.warnings && !minimumFor({ ...edit, grow: undefined }, target, config),
         listings: [differenceOf([...settings, ...sizes])],
       },
       whyNot:

@@ -22,7 +22,6 @@ import {
   type Backups,
   backupsOf,
   describeBackups,
-  describeDependants,
   describeRestore,
   describeSnapshots,
   describeVolumes,
@@ -99,14 +98,11 @@ export const guestDelete = defineActionTool({
         before: `${label} is ${state} on ${ref.node}.`,
         calls: [`DELETE /nodes/${ref.node}/${ref.kind}/${vmid} purge=1`],
         expected: `Guest ${vmid} no longer exists.`,
+        summary: `It is deleted. ${capitalise(backup)}.`,
         undo: describeRestore(backups),
-        goes: `${describeVolumes(volumes, disks.missing)}; ${describeSnapshots(names)}; its configuration and its entries in backup jobs${onZfs.join('')}`,
+        goes: `It loses ${describeVolumes(volumes, disks.missing)}; ${describeSnapshots(names)}; its configuration and its entries in backup jobs${onZfs.join('')}`,
         stays: whatStays(backups, passedThrough),
-        checked: [
-          capitalise(backup),
-          capitalise(describeSnapshots(names)),
-          capitalise(describeDependants(context, keyOf('guest', vmid))),
-        ],
+        checked: [capitalise(backup), capitalise(describeSnapshots(names))],
       },
       whyNot:
         whyNot('destroy', guest) ??

@@ -10,6 +10,7 @@ import type { GuestTarget } from './target.ts'
 export type DiskRoom = {
   /** For the card. */
   checked: string[]
+  warnings?: string[] | undefined
   whyNot?: string | undefined
 }
 
@@ -26,7 +27,7 @@ export const roomToGrow = async (
   const name = harmless(storage)
   const row = await proxmox.nodes.storageStatus(ref.node, storage).catch(() => undefined)
   if (!row?.active || row.avail === undefined)
-    return { checked: [`CAREFUL: the free room of ${name} cannot be read`] }
+    return { checked: [], warnings: [`The free room of ${name} cannot be read`] }
   const free = `${name} has ${bytes(row.avail)} free`
   const isZfs = row.type === 'zfspool'
   if (isZfs && ref.kind === 'lxc') {
@@ -43,5 +44,5 @@ export const roomToGrow = async (
   const short = `${free}, less than the ${bytes(more)} that are added`
   return isThick(row, isSparse, ref.kind)
     ? { checked: [free], whyNot: `${short}.` }
-    : { checked: [`CAREFUL: ${short}. If it fills up, none of its guests can write`] }
+    : { checked: [], warnings: [`${short}. If it fills up, none of its guests can write`] }
 }

@@ -5,7 +5,6 @@
 
 import { seconds } from '../../base/clock.ts'
 import { age, bytes, count } from '../../base/format.ts'
-import { parseKey } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import type { Owner } from '../../base/ownership.ts'
 import { MOST_READ } from '../../cluster/backup-owners.ts'
@@ -206,18 +205,6 @@ const describeOwn = ({ found, unread, unknown }: Backups, now: number): string =
       : ''
   const which = found.length === 1 ? 'the only backup' : `the last of ${found.length} backups`
   return `${which} is ${old}, on ${clean(last.storage)} (${check})${earlier}${unreadable}`
-}
-
-/** Why an object is protected: the things that depend on it. */
-export const describeDependants = (
-  { protection }: Pick<ToolContext, 'protection'>,
-  key: string,
-): string => {
-  const graph = protection()
-  if (!graph) return 'what depends on it is unknown now'
-  const { kind, ref } = parseKey(key)
-  const why = graph.of({ kind: kind as 'guest', id: ref })?.why
-  return why ? `something depends on it: ${why[0]}` : 'nothing known depends on it'
 }
 
 export const describeSnapshots = (names: readonly string[]): string =>

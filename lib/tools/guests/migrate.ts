@@ -84,7 +84,8 @@ export const guestMigrate = defineActionTool({
         undo: `migrate it back to ${ref.node}`,
         goes: whatIsLost(guest, running),
         stays: `Its disks, which migrate too${place.storage === undefined ? '' : `, to ${place.storage}`}`,
-        ...(place.risk && { checked: [`CAREFUL: ${place.risk}`] }),
+        warnings: place.risk ? [place.risk] : [],
+        isHarmless: !place.risk && (state === 'stopped' || ref.kind === 'qemu'),
       },
       whyNot: blocked ?? place.whyNot,
       notForMachines: place.risk && `${label} may not work on ${to}: ${place.risk}.`,
@@ -149,7 +150,7 @@ const whyNoOtherStorage = async (
   if (status?.ha?.managed) return `${lacks}, and HA cannot move disks to another one.`
   const rights = await proxmox.permissions('operate')
   if (holds(rights, `/vms/${ref.vmid}`, 'VM.Config.Disk')) return undefined
-  return `${lacks}. To move its disks to another one, the token ${ownToken()} needs VM.Config.Disk on /vms/${ref.vmid}, which also allows removing disks. Grant it, or migrate the guest in Proxmox.`
+  return `${lacks}. Choose another node, or migrate the guest in Proxmox. For Jarvis to move its disks, the token ${ownToken()} needs VM.Config.Disk on /vms/${ref.vmid}, which also allows removing disks.`
 }
 
 /** Asks both nodes, because the lists of the cluster lag behind. */

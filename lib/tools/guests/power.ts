@@ -12,7 +12,9 @@ import { guestTarget, readGuestBack, requireOperateRole, vmidInput } from './tar
 const MAX_CLOCK_DIFFERENCE_S = 3
 
 /** pve-ha-manager PVE/HA/Resources/PVEVM.pm sets `forceStop`. */
-const FORCED_BY_HA = { goes: 'Unsaved data, if it still runs after 60 s: HA then forces it off' }
+const FORCED_BY_HA = {
+  goes: 'If it still runs after 60 s, HA forces it off, and unsaved data is lost',
+}
 
 type GuestPowerTool = Pick<
   ActionTool,
@@ -128,6 +130,7 @@ export const guestShutdown = guestPowerTool({
   tasks: ['vzshutdown', 'qmshutdown', 'hastop'],
   expected: 'stopped',
   undo: 'guest_start',
+  card: { goes: 'Its services are down until it is started again' },
   run: (guests, ref, options) => guests.shutdown(ref, options),
 })
 
@@ -162,6 +165,7 @@ export const guestReboot = guestPowerTool({
   tasks: ['vzreboot', 'qmreboot'],
   expected: 'running',
   undo: 'none; it runs as before',
+  card: { goes: 'Its services are down until it is back' },
   run: (guests, ref, options) => guests.reboot(ref, options),
   // The state proves nothing, because the guest was running before. Its uptime must have restarted.
   isExpected: ({ uptime }, seconds) => uptime <= seconds + MAX_CLOCK_DIFFERENCE_S,
@@ -195,7 +199,7 @@ export const guestStop = guestPowerTool({
   },
   tasks: ['vzstop', 'qmstop', 'hastop'],
   expected: 'stopped',
-  undo: 'guest_start; unsaved data stays lost',
-  card: { goes: 'Unsaved data in memory', stays: 'Its disks' },
+  undo: 'start it again; unsaved data stays lost',
+  card: { goes: 'Unsaved data in memory is lost', stays: 'Its disks' },
   run: (guests, ref, options) => guests.stop(ref, options),
 })

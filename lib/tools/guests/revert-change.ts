@@ -1,10 +1,12 @@
 /** Sets back a recorded change of a guest's configuration, and restarts the guest if that needs it. */
+
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { SettingChange } from '../../changes/types.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
 import { defineActionTool, refusal, type ToolContext } from '../define-tool.ts'
+import { clusterJobsOf } from '../start-job.ts'
 import { readUntilExpected } from '../verify.ts'
 import {
   type Call,
@@ -82,6 +84,11 @@ export const guestRevertChange = defineActionTool({
     const calls = [writer?.set(settings, config.digest), power].filter((call) => call !== undefined)
     // After a restart of Jarvis the values are set already, and nothing is left in `settings`.
     const expected = isEmpty ? back : settings
+    const goes = lossBy(target, settings)
+    const checks = clusterJobsOf(context).site.checksOf(vmid)
+    const isOut =
+      state === 'stopped' || (checks.length > 0 && checks.every(({ status }) => status === 'down'))
+    const interrupts = power !== undefined || settings.some(({ key }) => /^net\d/.test(key))
     return {
       label,
       targets: target.targets,
@@ -91,8 +98,10 @@ export const guestRevertChange = defineActionTool({
         calls: calls.map(({ text }) => text),
         expected: `${label} has its former settings. ${power?.says ?? 'It is not restarted.'}`,
         undo: 'make the change again',
-        goes: lossBy(target, settings),
-        stays: left.length > 0 ? `Not reverted: ${harmless(left.join(', '))}` : 'Its data',
+        goes,
+        isHarmless: !goes && (isOut || !interrupts),
+        warnings: left.length > 0 ? [`Not reverted: ${harmless(left.join(', '))}`] : [],
+        stays: 'Its data',
         listings: [differenceOf(settings)],
       },
       whyNot:

@@ -1,5 +1,5 @@
 import * as z from 'zod'
-import { age, dateTime } from '../../base/format.ts'
+import { age, dateTime, someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { nearest } from '../../base/suggest.ts'
@@ -21,6 +21,7 @@ import { finishOnZfs } from '../../job-steps/zfs-rollback.ts'
 import { stateOf, whyNot } from '../../proxmox/guest-actions.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Snapshot, TaskRow } from '../../proxmox/types.ts'
+import { describePackage } from '../../updates/packages.ts'
 import {
   defineActionTool,
   type PreparedAction,
@@ -30,7 +31,7 @@ import {
 } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { readUntilExpected } from '../verify.ts'
-import { backupsOf, describeBackups, describeDependants, FEW_READ } from './impact.ts'
+import { backupsOf, describeBackups, FEW_READ } from './impact.ts'
 import { snapshotName } from './snapshot.ts'
 import {
   type GuestTarget,
@@ -93,6 +94,11 @@ export const guestRollback = defineActionTool({
     const listed = (await proxmox.guests.snapshots(ref)).map((s) => s.name)
     const foreign = foreignIn(newerThan(zfs, name), listed)
     const newer = all.filter((s) => (s.at ?? 0) > (snapshot.at ?? 0)).map((s) => clean(s.name))
+    const update = context.clusterJobs?.probations
+      .of(context.site, vmid)
+      .find((one) => one.snapshot === name && !one.isRolledBack)
+    const packages = update?.packages ?? []
+    const undone = packages.map((one) => clean(one.name))
     const obstacle =
       zfs.whyUnseen && newer.length > 0 ? newerAreInTheWay(newer) : whyNoRollback(zfs, name, listed)
     return {
@@ -112,18 +118,20 @@ export const guestRollback = defineActionTool({
           `POST /nodes/${ref.node}/${ref.kind}/${vmid}/snapshot/${name}/rollback`,
         ],
         expected: `${label} is back at the snapshot and ${after}.`,
+        title: update && `Roll back the update of ${label}`,
+        summary: undone.length > 0 ? `This undoes the update of ${someOf(undone)}.` : undefined,
+        listings:
+          undone.length > 0
+            ? [{ title: 'The update', lines: packages.map(describePackage), isDetail: true }]
+            : [],
         // On ZFS, a newer snapshot would prevent the rollback.
         undo: `none; ${isOnZfs(zfs) ? 'back it up' : 'take a snapshot of the current state'} first`,
         goes: [
-          `Everything that ${label} has written since ${taken}${runs ? ', and the contents of its memory' : ''}`,
+          `${label} loses all that it has written since ${taken}${runs ? ', and the contents of its memory' : ''}`,
           ...describeNewer(zfs, foreign),
         ].join('. '),
         stays: `The snapshot ${name} and the backups`,
-        checked: [
-          describeOrder(label, newer, zfs, foreign),
-          describeBackups(backups, clock.now()),
-          describeDependants(context, keyOf('guest', vmid)),
-        ],
+        checked: [describeOrder(label, newer, zfs, foreign), describeBackups(backups, clock.now())],
       },
       whyNot: snapshot.isIncomplete
         ? `The snapshot ${name} of ${label} is incomplete.`

@@ -13,11 +13,17 @@ export const guardScheduleTag = (
   const { before, after } = changes.find(({ key }) => key === 'tags') ?? {}
   if (tag === undefined || hasTag(before, tag) || !hasTag(after, tag)) return action
   const reason = `the tag ${harmless(tag)} puts the guest on the schedule of updates`
-  const warning = `CAREFUL, ${reason}, which updates it and may roll it back without asking`
+  const warning =
+    'The schedule of updates then updates the guest, and may roll it back, without asking'
   return {
     ...action,
     minimum: action.minimum ?? { tier: 'RED', reason },
     fingerprint: `${action.fingerprint}|scheduled`,
-    plan: { ...action.plan, needsAdmin: true, checked: [warning, ...(action.plan.checked ?? [])] },
+    plan: {
+      ...action.plan,
+      needsAdmin: true,
+      isHarmless: false,
+      warnings: [warning, ...(action.plan.warnings ?? [])],
+    },
   }
 }

@@ -54,7 +54,7 @@ export const forget = defineActionTool({
         calls: [`forget ${id}: ${harmless(text, 400)}`],
         expected: 'The memory no longer has it.',
         undo: 'restore it on /memory within 10 minutes',
-        goes: harmless(text, 400),
+        goes: `This is deleted: ${harmless(text, 400)}`,
         stays: 'Other entries, except summaries that repeat it; the audit log; conversations',
       },
       whyNot: undefined,

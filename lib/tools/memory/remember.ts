@@ -71,7 +71,8 @@ export const remember = defineActionTool({
         before: 'The memory does not have it, or it was not confirmed recently.',
         calls: [`remember as ${tainted ? 'untrusted, for one day' : kind}: ${harmless(text, 400)}`],
         expected: 'The memory has the entry.',
-        undo: 'delete the entry with forget',
+        showsCalls: true,
+        undo: 'delete the entry',
       },
       whyNot: undefined,
       async run() {

@@ -111,6 +111,7 @@ export const prepareCommand = async (target: CommandTarget): Promise<PreparedAct
       before: `${where} is online.`,
       calls: line ? [`${via} ${line}`] : [],
       expected: 'The command exits with code 0.',
+      showsCalls: true,
       undo: 'unknown; it depends on the command',
       goes: `What the command does: ${verdict.reason}`,
       stays: 'Everything that the command does not change',

@@ -47,7 +47,7 @@ export const tmuxInstall = defineActionTool({
     exemptions: [],
   },
   words: {
-    action: 'Install tmux on {label}',
+    action: 'Install {label}',
     button: 'Install',
     event: 'install of',
     noun: 'Installation',
@@ -74,6 +74,7 @@ export const tmuxInstall = defineActionTool({
         before: result.code === 0 ? `${label} is installed.` : `${label} is not installed.`,
         calls: [DOWNLOAD, INSTALL].map((words) => `ssh ${name} ${words.join(' ')}`),
         expected: `${label} is installed.`,
+        isHarmless: true,
         undo: 'apt-get remove tmux',
       },
       whyNot: result.code === 0 ? `${label} is already installed.` : undefined,

@@ -28,6 +28,7 @@ import {
   findHazards,
   readVotes,
   requireQuorumWithout,
+  warnOfMargin,
 } from './quorum-check.ts'
 
 type NodePowerTool = Pick<
@@ -89,12 +90,8 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
           undo,
           goes: [guests, ...own].join('; '),
           stays: 'The disks of its guests',
-          checked: [
-            describeMargin(votes),
-            ...(boot?.facts ?? []),
-            ...describeUnpinnedCards(context, node),
-            ...hazards.map((h) => `CAREFUL: ${h}`),
-          ],
+          checked: [describeMargin(votes), ...(boot?.facts ?? [])],
+          warnings: [...hazards, ...warnOfMargin(votes), ...describeUnpinnedCards(context, node)],
         },
         whyNot: votes.isOnline ? undefined : `${node} is already offline.`,
         notForMachines:
@@ -288,5 +285,5 @@ export const nodeShutdown = nodePowerTool({
     afterFailure: 'Check its console.',
   },
   byHand: 'systemctl poweroff',
-  undo: 'wake_node, if Wake-on-LAN is enabled',
+  undo: 'wake it, if Wake-on-LAN is enabled',
 })

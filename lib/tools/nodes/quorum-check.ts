@@ -123,11 +123,11 @@ export const describeMargin = (votes: Votes): string => {
   if (standalone) return 'Single node; no quorum is needed'
   const left = online - own
   const words = `${left} of ${total} votes remain without it, ${needed} are needed`
-  if (isMajorityLost(votes)) return `THE CLUSTER MAY LOSE QUORUM: ${words}`
-  return left === needed
-    ? `NO MARGIN: ${words}; if one more node fails, the cluster loses quorum`
-    : words
+  return isMajorityLost(votes) ? `THE CLUSTER MAY LOSE QUORUM: ${words}` : words
 }
+
+export const warnOfMargin = ({ standalone, online, own, needed }: Votes): string[] =>
+  !standalone && online - own === needed ? ['If one more node fails, the cluster loses quorum'] : []
 
 const RECENT_MS = minutes(15)
 const BUSY_TASKS = new Set(['vzdump', 'qmigrate', 'vzmigrate'])

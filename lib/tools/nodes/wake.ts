@@ -104,6 +104,7 @@ const prepareWake = async (
       before: `${node} is ${member?.online ? 'online' : members ? 'offline' : 'in an unknown state'}.`,
       calls: [mac ? `Wake-on-LAN packets to ${mac}` : `POST /nodes/${node}/wakeonlan`],
       expected: `${node} is online.`,
+      isHarmless: true,
       undo: 'shut the node down again',
     },
     whyNot: member?.online ? `${node} is already online.` : undefined,

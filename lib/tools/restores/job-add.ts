@@ -5,9 +5,15 @@ import { writerOf } from '../../job-steps/writer.ts'
 import { adding, canTake, includes } from '../../proxmox/backup-jobs.ts'
 import { path } from '../../proxmox/path.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
+import { type Backups, backupsOf } from '../guests/impact.ts'
 import { guestTarget, vmidInput } from '../guests/target.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { LEAVES_GUEST_ALONE } from './find-backups.ts'
+
+/** The retention goes by the VMID, so it also takes the backups of an earlier guest with this number. */
+const hasNoneOn = (storage: string, { found, foreign, unknown, unread }: Backups): boolean =>
+  !unread.includes(storage) &&
+  [...found, ...foreign, ...unknown].every((one) => one.storage !== storage)
 
 export const backupJobAdd = defineActionTool({
   name: 'backup_job_add',
@@ -40,7 +46,7 @@ export const backupJobAdd = defineActionTool({
   key: ({ vmid }) => keyOf('backup', vmid),
   async prepare(context, { vmid, job: id }) {
     const { site } = clusterJobsOf(context)
-    const { label, row } = await guestTarget(context, vmid)
+    const { label, row, ref } = await guestTarget(context, vmid)
     const read = () => context.proxmox.cluster.backupJobs()
     const jobs = await read()
     const open = jobs.filter((one) => one.enabled && canTake(one, row))
@@ -66,11 +72,14 @@ export const backupJobAdd = defineActionTool({
       )
     const [name, at, params] = [nameOf(job.id), path`/cluster/backup/${job.id}`, adding(job, vmid)]
     const isIn = includes(job, row)
+    const storage = job.storage || 'local'
+    const backups = await backupsOf(context, ref, 0).catch(() => undefined)
+    const isHarmless = backups !== undefined && hasNoneOn(storage, backups)
     return {
       label,
       targets: [],
       // Proxmox has no digest for jobs, so a list that has changed must be read again.
-      fingerprint: JSON.stringify([job.id, job.storage, params]),
+      fingerprint: JSON.stringify([job.id, job.storage, params, isHarmless]),
       plan: {
         before: `The job ${name} writes to ${nameOf(job.storage) || 'local'}.`,
         calls: [
@@ -78,7 +87,10 @@ export const backupJobAdd = defineActionTool({
         ],
         expected: `${name} backs up ${label} from its next run on.`,
         undo: 'remove it from the job in Proxmox',
-        goes: 'The job will delete older backups of the guest on that storage, according to its retention',
+        isHarmless,
+        goes: isHarmless
+          ? `Nothing is lost: it has no backup on ${nameOf(storage)} yet`
+          : `The job will delete older backups of the guest on ${nameOf(storage)}, according to its retention`,
       },
       whyNot: canTake(job, row)
         ? undefined

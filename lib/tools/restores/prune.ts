@@ -1,7 +1,7 @@
 /** Starts the job that deletes the old backups of a guest. */
 import { once } from 'node:events'
 import * as z from 'zod'
-import { bytes, count } from '../../base/format.ts'
+import { bytes, count, dayName } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
@@ -82,6 +82,8 @@ export const backupPrune = defineActionTool({
         since,
         limit: 1,
       })[0]
+    const { ctime } = backups.find(({ volid }) => volid === going[0]?.volid) ?? {}
+    const until = ctime ? `, none newer than ${dayName(ctime * 1000, clusterJobs.timeZone)}` : ''
     const freed = bytes(going.reduce((sum, { size = 0 }) => sum + size, 0))
     return {
       label,
@@ -92,9 +94,9 @@ export const backupPrune = defineActionTool({
         calls: going.map(({ volid }) => `DELETE ${harmless(volid, 200)}`),
         expected: `${count(backups.length - going.length, 'backup')} left. A backup server frees the space with its next garbage collection.`,
         undo: 'none',
-        goes: `${count(going.length, 'backup')}, ${freed}`,
+        goes: `It loses ${count(going.length, 'backup')} for good (${freed})${until}`,
         stays: 'Its last good backup, and protected ones',
-        listings: [{ title: `Backups on ${storage}`, isDiff: true, lines }],
+        listings: [{ title: `Backups on ${storage}`, isDiff: true, isDetail: true, lines }],
       },
       holds: job.holds,
       whyNot:

@@ -160,8 +160,9 @@ export const guestRestoreOver = defineActionTool({
           ...(wasRunning ? [`start ${vmid}, and wait for its checks`] : []),
         ],
         expected: `${label} has the disks and settings of the backup${wasRunning ? ', and runs' : ''}.`,
+        summary: 'It gets the disks and settings of the backup.',
         undo: saveTo
-          ? 'none, except by restoring the present state, which is backed up first'
+          ? 'Restore the present state, which is backed up first'
           : 'none; the VM is empty',
         goes: [goes, ...onZfs].join('. '),
         stays: saveTo
@@ -169,7 +170,10 @@ export const guestRestoreOver = defineActionTool({
           : 'Its backups',
         checked: save
           ? [`${saveTo} has ${bytes(save.store.avail)} free`, 'the backup is of this guest']
-          : ['the VM is empty, so Jarvis cannot tell whether the backup is of it'],
+          : [],
+        warnings: save
+          ? []
+          : ['The VM is empty, so Jarvis cannot tell whether the backup is of it'],
       },
       whyNot:
         job.whyNot ??

@@ -119,6 +119,7 @@ export const guestRestore = defineActionTool({
           'disconnect every card, remove host mounts and devices, read that back',
         ],
         expected: `${vmid} is on ${node}, stopped and disconnected.${lacks}`,
+        isHarmless: true,
         undo: 'guest_delete',
         goes: 'Nothing',
         stays: 'All other guests',

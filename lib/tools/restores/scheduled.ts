@@ -74,12 +74,14 @@ export const backupTestSchedule = defineActionTool({
       plan: {
         before: present(),
         calls: wanted
-          ? [`backup_test for ${count(covered.length, 'guest')}, without asking again`]
+          ? [`test the backups of ${count(covered.length, 'guest')}, without asking again`]
           : [],
         expected: describe(wanted),
+        isHarmless: true,
         undo: 'save the schedule with 0 days',
         stays: 'All guests and backups',
-        checked: wanted && [...pauseWarnings(clusterJobs.whyPaused), describePauses('operate')],
+        warnings: wanted && pauseWarnings(clusterJobs.whyPaused),
+        checked: wanted && [describePauses('operate')],
       },
       whyNot:
         wanted && !site.ssh && !site.hasRole('restore')

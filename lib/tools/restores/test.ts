@@ -80,6 +80,7 @@ export const prepareTest = async (
           : []),
       ],
       expected: `It is known whether ${isSearch ? 'a' : 'this'} backup works. The copy is deleted.`,
+      isHarmless: true,
       undo: 'nothing to undo',
       goes: 'Nothing',
       stays: `${label} and its backups`,

@@ -1,7 +1,7 @@
 /** The tools that show what takes the space of a disk, and that free it. */
 import * as z from 'zod'
 import { messageOf } from '../../base/errors.ts'
-import { bytes, freeing, percent } from '../../base/format.ts'
+import { bytes, count, dayName, freeing, percent, someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { keyIn } from '../../base/sites.ts'
@@ -64,6 +64,20 @@ const findDisk = async (context: ToolContext, place: Place): Promise<Disk> => {
 
 const withSize = ({ title, size }: ShownItem): string =>
   `${title} (${size === undefined ? 'size unknown' : bytes(size)})`
+
+/** The backups of several guests are summed up, and the details name each. */
+const lossesOf = (items: readonly Item[], timeZone: string): string[] => {
+  const backups = items.filter((item) => item.kind === 'backups')
+  if (backups.length < 2) return items.map(withSize)
+  const total = count(backups.flatMap(({ names }) => names).length, 'backup')
+  const guests = someOf(backups.map(({ prune }) => prune.label))
+  const newest = dayName(Math.max(...backups.map(({ newestAt }) => newestAt)), timeZone)
+  const others = items.filter(({ kind }) => kind !== 'backups')
+  return [`${total} of ${guests}, none newer than ${newest}`, ...others.map(withSize)]
+}
+
+/** These hold nothing that cannot be fetched or built again. */
+const CACHES: readonly Item['kind'][] = ['packages', 'build-cache', 'trim']
 
 const callsOf = (item: Item): string[] => {
   if (item.kind !== 'backups') return [`free ${item.id}`]
@@ -207,19 +221,16 @@ export const spaceFree = defineActionTool({
         calls: items.flatMap(callsOf),
         expected: `${expected}.`,
         undo: 'none',
-        goes: `${expected}. These go for good: ${items.map(withSize).join('; ')}`,
+        goes: `These go for good: ${lossesOf(items, clusterJobs.timeZone).join('; ')}`,
+        isHarmless: items.every(({ kind, caution }) => CACHES.includes(kind) && !caution),
         stays: hasBackups
           ? 'The last good backup of each guest, protected backups, and all other files'
           : 'Docker volumes, backups, and all other files',
-        checked: [
-          `${bytes(before.total - before.used)} are free now`,
-          ...new Set(
-            items.flatMap(({ caution }) => (caution ? `CAREFUL: ${caution.slice(0, -1)}` : [])),
-          ),
-        ],
+        checked: [`${bytes(before.total - before.used)} are free now`],
+        warnings: [...new Set(items.flatMap(({ caution }) => caution ?? []))],
         listings: items
-          .filter(({ kind }) => kind === 'images' || kind === 'kernels')
-          .map(({ title, names }) => ({ title, lines: names })),
+          .filter(({ kind }) => kind === 'images' || kind === 'kernels' || kind === 'backups')
+          .map((item) => ({ title: withSize(item), lines: item.names, isDetail: true })),
         needsAdmin: hasBackups || items.some(({ kind }) => kind === 'snapshot'),
       },
     }

@@ -1,11 +1,14 @@
 /** The tool that ends the probation of an update, for its owner or when it is due. */
+
 import * as z from 'zod'
+import { someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
 import { readSettings } from '../../job-steps/settings.ts'
 import { readZfs } from '../../job-steps/zfs.ts'
 import { obstacleIn, snapshotsNamed } from '../../job-steps/zfs-losses.ts'
 import { endingOf, mayDelete } from '../../updates/probation/ending.ts'
+import { isOpen } from '../../updates/probation/store.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
@@ -60,6 +63,8 @@ export const guestUpdateAccept = defineActionTool({
       throw refusal('state', 'conflict', `${label} has no probation to end.`)
     const obstacle = obstacleIn(snapshots.flatMap((name) => snapshotsNamed(zfs, name)))
     const isFailing = probations.some(clusterJobs.isSuspected)
+    const isOver = snapshots.length > 0 && !probations.some(isOpen)
+    const noun = snapshots.length === 1 ? 'snapshot' : 'snapshots'
     const job = startsJob(context, 'updateAccept', { label, ref, snapshots, runs }, onBehalfOf)
     return {
       ...job,
@@ -70,11 +75,17 @@ export const guestUpdateAccept = defineActionTool({
       plan: {
         before: `${label} has been updated.`,
         calls: snapshots.map((name) => `delete the snapshot ${name}`),
-        expected: `${label} keeps the update, and Jarvis no longer offers a rollback.`,
+        title: isOver ? `Delete the ${noun} of ${label}` : undefined,
+        button: isOver ? `Delete the ${noun}` : undefined,
+        expected: `${label} keeps its present state, and Jarvis no longer offers a rollback.`,
         undo: 'none',
-        goes: snapshots.map((name) => `The snapshot ${name}`).join('. ') || 'Nothing',
+        goes:
+          snapshots.length > 0
+            ? `It loses the ${noun} ${someOf(snapshots, Infinity)} for good`
+            : 'Nothing',
+        isHarmless: snapshots.length === 0,
         stays: 'Its data, its backups and your own snapshots',
-        checked: isFailing ? ['CAREFUL, something that worked before the update fails now'] : [],
+        warnings: isFailing ? ['Something that worked before the update fails now'] : [],
       },
     }
   },

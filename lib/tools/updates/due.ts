@@ -142,13 +142,13 @@ export const guestUpdateDue = defineActionTool({
       fingerprint: [guest.fingerprint, saveTo, ...lines].join('|'),
       plan: {
         before: `The schedule has ${count(wanted.length, 'update')} for ${guest.label}.`,
-        calls: [copy ? 'guest_update_rehearse' : 'guest_update'],
+        calls: [copy ? 'rehearse the update in a copy' : 'update the guest'],
         expected: copy
           ? `It is known whether the update breaks ${label}.`
           : `${label}: updated and working, or rolled back.`,
         undo: 'none',
         goes: 'A rollback loses what the guest has written since the snapshot or backup',
-        listings: [{ title: label, lines }],
+        listings: [{ title: label, lines, isDetail: true }],
       },
     }
   },
@@ -185,6 +185,7 @@ export const guestUpdateLists = defineActionTool({
         before: 'The lists are older than the schedule needs them.',
         calls: ['apt-get update, or apk update'],
         expected: 'It is known which updates wait.',
+        isHarmless: true,
         undo: 'nothing to undo',
       },
       whyNot: due.length === 0 ? 'No package lists are due.' : undefined,

@@ -38,11 +38,22 @@ export const findApplication = async (context: ToolContext, vmid: number): Promi
       'Raise that on the page of the guest for the update.',
     )
   const packages = [asPackage(found.application)]
-  return { ...guest, packages, wanted: packages, updater: url, outside: [], leftAlone: [] }
+  const warnings = packages
+    .filter(isDowngrade)
+    .map(({ from, to }) => `${name} ${to} is older than the installed ${from}`)
+  return {
+    ...guest,
+    packages,
+    warnings,
+    wanted: packages,
+    updater: url,
+    outside: [],
+    leftAlone: [],
+  }
 }
 
 export const describeApplication = ({ name, from, to }: Package): string =>
-  `${name} ${from ?? '(version unknown)'} -> ${to ?? 'what its updater finds'}${isDowngrade({ name, from, to }) ? '; CAREFUL, that is older' : ''}`
+  `${name} ${from ?? '(version unknown)'} -> ${to ?? 'what its updater finds'}`
 
 export const UPDATERS_REACH =
   'An updater may also upgrade all packages, and recreate Docker containers'

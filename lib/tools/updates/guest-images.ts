@@ -59,7 +59,12 @@ export const findImages = async (context: ToolContext, vmid: number): Promise<Fo
       'conflict',
       `Jarvis runs in ${label}, and updates its images only if it can take a snapshot.`,
     )
-  return { ...guest, packages: waiting, wanted: waiting, outside, leftAlone, hasJarvis }
+  const warnings = waiting
+    .filter(
+      ({ name, replaces }) => replaces && isMajorStep(partsOf(replaces).tag, partsOf(name).tag),
+    )
+    .map(({ name, replaces }) => `From ${replaces} to ${name} is a major step`)
+  return { ...guest, packages: waiting, warnings, wanted: waiting, outside, leftAlone, hasJarvis }
 }
 
 /** `sha256:` and twelve digits, as Docker shortens ids. */
@@ -77,8 +82,6 @@ export const describeImage = ({
       ? `${replaces} -> ${name}, as its files now say`
       : `${name} ${version ?? from.slice(0, 19)} -> ${to.slice(0, 19)}`,
   ]
-  if (replaces && isMajorStep(partsOf(replaces).tag, partsOf(name).tag))
-    parts.push('CAREFUL, a major step')
   if (oneShots) parts.push(`runs ${oneShots.join(', ')} again`)
   if (followers) parts.push(`may restart ${followers.join(', ')}`)
   return parts.join('; ')

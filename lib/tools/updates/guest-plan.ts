@@ -41,6 +41,7 @@ export type Found = Guest & {
   /** Exactly what is installed; undefined if new package lists may add to it. */
   wanted: Package[] | undefined
   rehearsal?: UpdateResult | undefined
+  warnings?: string[] | undefined
   /** Sentences about data that a rollback does not reach, and about containers that are left alone. */
   outside: string[]
   leftAlone: string[]
@@ -149,7 +150,3 @@ export const updateOf = (
     run: newRunName(),
   }
 }
-
-/** For the card of an update or a schedule. */
-export const NEWER_ZFS_SNAPSHOTS_GO =
-  'On ZFS, a rollback also deletes the snapshots that other tools take during the update. Older ones stay, and so does that of the update, from which a replication can go on'

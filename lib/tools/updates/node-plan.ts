@@ -19,6 +19,7 @@ import {
   findHazards,
   readVotes,
   requireQuorumWithout,
+  warnOfMargin,
 } from '../nodes/quorum-check.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 
@@ -26,7 +27,14 @@ const MOST_NODES = 32
 
 export const nodesInput = () => z.array(nodeInput).min(1).max(MOST_NODES)
 
-export type NodePlan = { update: NodeUpdate; facts: string[]; hazards: string[]; goes: string[] }
+export type NodePlan = {
+  update: NodeUpdate
+  facts: string[]
+  /** Machines may not request it while there is one. */
+  hazards: string[]
+  warnings?: string[]
+  goes: string[]
+}
 
 /** Whether Jarvis runs in it or on it. */
 const isOwn = ({ protection }: ToolContext, kind: 'node' | 'guest', id: string | number): boolean =>
@@ -111,11 +119,11 @@ export const withReboot = async (
           `HA may move ${vmid} to ${nodes.join(' or ')}, where it has no replica, unless a rule of HA prevents that`,
       ),
     ],
+    warnings: [...warnOfMargin(votes), ...describeUnpinnedCards(context, node)],
     facts: [
       ...facts,
       `${node}: ${describeMargin(votes)}`,
       ...boot.facts,
-      ...describeUnpinnedCards(context, node),
       ...(votes.standalone ? [] : await describeOsds(site, node)),
       ...moves.map(({ vmid, to }) => `${vmid} migrates to ${to} and back`),
       ...movedByHa.map(({ vmid }) => `HA moves ${vmid} while ${node} is in maintenance mode`),
@@ -132,7 +140,7 @@ export const withReboot = async (
 
 type Card = PreparedAction['plan']
 
-/** The action that starts the job. The plans add to `goes` and `checked` of the card. */
+/** The action that starts the job. The plans add to `goes`, `warnings` and `checked` of the card. */
 export const startsNodeJob = (
   context: ToolContext,
   planned: readonly NodePlan[],
@@ -153,11 +161,8 @@ export const startsNodeJob = (
     plan: {
       ...card,
       goes: [...goes].join('; '),
-      checked: [
-        ...(card.checked ?? []),
-        ...planned.flatMap(({ facts }) => facts),
-        ...hazards.map((hazard) => `CAREFUL: ${hazard}`),
-      ],
+      checked: [...(card.checked ?? []), ...planned.flatMap(({ facts }) => facts)],
+      warnings: [...hazards, ...new Set(planned.flatMap(({ warnings = [] }) => warnings))],
     },
   }
 }

@@ -106,6 +106,7 @@ export const nodeUpdate = defineActionTool({
       before: `Waiting: ${nodes.map((one) => `${countPackages(one.packages)} on ${one.node}`).join(', ')}.`,
       calls: nodes.map(describeCalls),
       expected: `${nodes.map(({ node }) => node).join(', ')}: updated, one at a time. The first failure ends the job.`,
+      summary: `Jarvis installs ${countPackages(nodes.flatMap(({ packages }) => packages))}${nodes.length > 1 ? ', node by node' : ''}. This cannot be undone.`,
       undo: 'none; a node has no snapshot',
       goes: 'Updated services restart, except for Ceph and running VMs',
       stays: 'Configuration files that you have changed',
@@ -113,10 +114,12 @@ export const nodeUpdate = defineActionTool({
       listings: [
         ...nodes.map(({ node, packages }) => ({
           title: node,
+          isDetail: true,
           lines: packages.map(describePackage),
         })),
         ...withKept.map((one) => ({
           title: `${one.node}: left alone`,
+          isDetail: true,
           lines: describeLeftovers(one, Infinity),
         })),
       ],

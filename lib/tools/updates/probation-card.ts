@@ -11,7 +11,12 @@ import type { ToolContext } from '../define-tool.ts'
 export const probationInput = () =>
   z.int().min(0).max(720).optional().meta({ description: 'Default: 24.' })
 
-export const ROLLBACK_LOSES = `A rollback loses what the guest has written since the snapshot or backup, and waits for you if that is more than ${UNATTENDED_MINUTES} minutes ago. It undoes nothing in a database in another guest`
+export const ROLLBACK_LOSES = 'A rollback loses what was written since the snapshot or backup'
+
+/** Continues `ROLLBACK_LOSES`. */
+export const AND_ON_ZFS = ', and ZFS snapshots that other tools take meanwhile'
+
+export const ROLLBACK_LIMITS = `A rollback waits for you if it would lose more than ${UNATTENDED_MINUTES} minutes, and undoes nothing in a database in another guest`
 
 export const describeProbation = (hours: number): string =>
   hours === 0
@@ -30,6 +35,4 @@ export const describeNeeds = (site: JobSite, vmid: Vmid): string | undefined => 
 export const warnOfOwnGuest = ({ protection }: ToolContext): string[] =>
   protection()?.protectedObjects.some(({ sources }) => sources.includes('self'))
     ? []
-    : [
-        'CAREFUL, Jarvis does not know whether it runs in a guest of this site. If it does, set safety.runsIn first: a rollback of that guest would switch Jarvis off and take its records back too',
-      ]
+    : ['If Jarvis runs in a guest here, set safety.runsIn first, or it may roll itself back']

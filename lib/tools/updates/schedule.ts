@@ -1,5 +1,7 @@
 /** The tool with which a person approves a schedule of updates, once. */
+
 import * as z from 'zod'
+import { someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { describePauses, pauseWarnings } from '../../schedules/approval.ts'
 import { dayAndTime, WEEKDAYS, windowsAround } from '../../schedules/window.ts'
@@ -12,11 +14,13 @@ import { requireOperateRole } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { UPDATERS_REACH } from './guest-application.ts'
-import { inBatches, NEWER_ZFS_SNAPSHOTS_GO } from './guest-plan.ts'
+import { inBatches } from './guest-plan.ts'
 import {
+  AND_ON_ZFS,
   describeNeeds,
   describeProbation,
   probationInput,
+  ROLLBACK_LIMITS,
   ROLLBACK_LOSES,
   warnOfOwnGuest,
 } from './probation-card.ts'
@@ -26,6 +30,7 @@ const listParticipants = async (context: ToolContext, bounds: Bounds) => {
   const covered = new Map(coveredBy(clusterJobs, site, bounds).map((one) => [one.vmid, one]))
   const [taking, lacking]: [string[], string[]] = [[], []]
   const warnings: string[] = []
+  const guardedOnes: string[] = []
   const lacks = await inBatches([...covered.keys()], async (vmid) => {
     const guest = covered.get(vmid)!
     return lackOf(clusterJobs, site, guest)?.text ?? (await readWayBack(site, guest))
@@ -34,10 +39,13 @@ const listParticipants = async (context: ToolContext, bounds: Bounds) => {
     const label = labelOf(guest)
     const guarded = context.protection()?.of({ kind: 'guest', id: String(guest.vmid) })
     const needs = !lacks[i] && describeNeeds(site, guest.vmid)
-    if (needs) warnings.push(`CAREFUL, ${label} ${needs}`)
+    if (needs) warnings.push(`${label} ${needs}`)
+    if (guarded && !lacks[i]) guardedOnes.push(label)
     if (lacks[i]) lacking.push(`${label}: ${lacks[i]}`)
     else taking.push(guarded ? `${label}, although it is protected: ${guarded.why[0]}` : label)
   }
+  if (guardedOnes.length > 0) warnings.push(`It includes the protected ${someOf(guardedOnes)}`)
+  if (taking.length === 0) warnings.push('No guest takes part today. The details say why')
   return { taking, lacking, warnings }
 }
 
@@ -50,8 +58,9 @@ const planOf = async (
   const { last, next } = windowsAround(bounds, timeZone, now)
   const { taking, lacking, warnings } = await listParticipants(context, bounds)
   const hasPackages = bounds.packages !== 'none'
+  const sentences = describeBounds(bounds).split(/(?<=\.) /)
   const listings = [
-    { title: 'The schedule', lines: describeBounds(bounds).split(/(?<=\.) /) },
+    { title: 'The schedule', lines: sentences },
     { title: 'These take part today', lines: taking },
     { title: 'These are left out while they lack something', lines: lacking },
   ]
@@ -80,22 +89,27 @@ const planOf = async (
       'send one message with the result',
     ],
     undo: 'end the schedule on the page Updates',
-    goes: `${bounds.applications ? `Containers from the community scripts run their updaters, which are scripts from the internet, as root. ${UPDATERS_REACH}. ` : ''}Updated services restart. ${ROLLBACK_LOSES}. ${NEWER_ZFS_SNAPSHOTS_GO}. After a good update, the snapshots of earlier updates are deleted`,
+    goes: `${bounds.applications ? `Containers from the community scripts run their updaters, which are scripts from the internet, as root. ${UPDATERS_REACH}. ` : ''}${bounds.reboot ? 'Guests may reboot' : 'Services restart'}. ${ROLLBACK_LOSES}${AND_ON_ZFS}. Earlier update snapshots are deleted`,
+    summary: `${sentences[0]}${lacking.length > 0 && taking.length > 0 ? ` ${lacking.length} ${lacking.length === 1 ? 'is' : 'are'} left out today.` : ''}`,
+    warnings: [
+      ...pauseWarnings(whyPaused),
+      ...(now < last.until ? ['The first run begins at once'] : []),
+      ...warnOfOwnGuest(context),
+      ...warnings,
+    ],
     stays: `Your backups, and the snapshots that you or other tools took before an update. ${describeProbation(bounds.probationHours ?? USUAL_HOURS)}`,
     checked: [
-      ...pauseWarnings(whyPaused),
       now < last.until
         ? 'The window is open, so the first run begins at once'
         : `The first run begins on ${dayAndTime(next.from, timeZone)} (${timeZone})`,
-      ...warnOfOwnGuest(context),
-      ...warnings,
-      taking.length === 0
-        ? 'CAREFUL, no guest takes part today'
-        : 'A guest takes part only with a passing check and a complete way back',
+      ROLLBACK_LIMITS,
+      'A guest takes part only with a passing check and a complete way back',
       'A guest that meets these bounds later takes part from then on',
       describePauses('admin'),
     ],
-    listings: listings.filter(({ lines }) => lines.length > 0),
+    listings: listings
+      .filter(({ lines }) => lines.length > 0)
+      .map((one) => ({ ...one, isDetail: true })),
   }
 }
 
@@ -182,11 +196,15 @@ export const guestUpdateSchedule = defineActionTool({
     const present = () => describeBounds(clusterJobs.schedules.of(site.id))
     const plan = wanted
       ? await planOf(context, wanted)
-      : { calls: [], undo: 'save a schedule again' }
+      : { calls: [], undo: 'save a schedule again', isHarmless: true }
     return {
       label: 'the schedule of updates',
       targets: [],
-      fingerprint: [present(), plan.checked?.[0]].join('|'),
+      fingerprint: [
+        present(),
+        wanted && pauseWarnings(clusterJobs.whyPaused),
+        plan.checked?.[0],
+      ].join('|'),
       plan: { ...plan, before: present(), expected: describeBounds(wanted) },
       whyNot: wanted && !site.ssh ? 'Updates need SSH. Connect it at /settings/ssh.' : undefined,
       async run() {

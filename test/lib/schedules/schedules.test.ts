@@ -82,7 +82,7 @@ test('adding the tag needs an admin, and removing it counts before the next poll
     [verdict.verdict, roleToApprove({ tool: 'guest_configure', plan })],
     ['ask', 'admin'],
   )
-  assert.match(plan.checked[0], 'puts the guest on the schedule of updates')
+  assert.match(plan.warnings[0], 'The schedule of updates then updates the guest')
   assert.is((await edit('no-auto')).verdict.verdict, 'run')
 })
 

@@ -111,7 +111,7 @@ containers(
         undefined,
       ],
     )
-    assert.match(plan?.goes ?? '', /^Nothing/)
+    assert.match(plan?.goes ?? '', /^Only a container whose image/)
   },
 )
 

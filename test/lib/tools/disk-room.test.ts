@@ -1,8 +1,9 @@
 /** The tools that enlarge a disk look at the room of its storage first. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { GiB } from '../../../lib/proxmox/guest-sizes.ts'
-import { callAllowed, person } from '../../support/actions.ts'
+import { callAllowed, findingsOf, person } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 
 const room = suite<{ jarvis: TestJarvis }>('room to enlarge a disk')
@@ -13,7 +14,7 @@ room.after.each(({ jarvis }) => jarvis.close())
 
 const plan = async ({ tools }: TestJarvis, tool: string, args: unknown) => {
   const { plan, whyNot } = await tools.dryRun({ tool, args, caller: person })
-  return { whyNot, checked: plan?.checked?.join('; ').replaceAll('\u2009', ' ') ?? '' }
+  return { whyNot, checked: findingsOf(plan).replaceAll('\u2009', ' ') }
 }
 const growBoth = (jarvis: TestJarvis) =>
   Promise.all([

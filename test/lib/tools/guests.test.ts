@@ -59,12 +59,11 @@ actions('a rollback waits for approval, shows what is lost, and then runs', asyn
   const plan = await planOf(jarvis, 'guest_rollback', { vmid: 303, snapshot: 'good' })
   assert.match(
     plan.goes!,
-    /Everything that 303 homeassistant has written since 20.* UTC, \d+.s ago/,
+    /303 homeassistant loses all that it has written since 20.* UTC, \d+.s ago/,
   )
   assert.equal(plan.checked, [
     'ZFS snapshots that Proxmox does not list cannot be seen (Jarvis has no SSH), and a newer one prevents the rollback',
     'never backed up',
-    'nothing known depends on it',
   ])
   const asked = await call(jarvis, 'guest_rollback', { vmid: 303, snapshot: 'good' })
   assert.is(asked.state, 'needs-approval')

@@ -96,7 +96,7 @@ memory('forgetting needs approval, shows the entry, and works once', async ({ ja
   const asked = await jarvis.tools.call({ tool: 'forget', args: { id: 1 }, caller: butler })
   assert.is(asked.state, 'needs-approval')
   const row = jarvis.safety.approvals.find(asked.approval!.id)!
-  assert.equal([row.tier, row.plan.goes], ['RED', '303 likes its backup at noon.'])
+  assert.equal([row.tier, row.plan.goes], ['RED', 'This is deleted: 303 likes its backup at noon.'])
   assert.is(jarvis.memory.find(1).id, 1)
   const done = await allow(jarvis, row.id)
   assert.is(done.state, 'done', done.text)

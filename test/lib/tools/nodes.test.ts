@@ -32,7 +32,8 @@ nodes('the approval of a reboot shows votes, guests, and whether Jarvis is affec
   const plan = await planOf(jarvis, 'node_reboot', 'pve')
   assert.match(plan.goes!, /^3 guests go down: 103 management, 300 twingate, 302 adguard/)
   assert.match(plan.goes!, /JARVIS ITSELF: Jarvis runs in 103 management, which runs on pve/)
-  assert.match(plan.checked![0]!, /^NO MARGIN: 3 of 4 votes remain without it, 3 are needed/)
+  assert.match(plan.checked![0]!, /^3 of 4 votes remain without it, 3 are needed/)
+  assert.match(plan.warnings![0]!, 'the cluster loses quorum')
   const other = await planOf(jarvis, 'node_reboot', 'agent')
   assert.match(other.goes!, /^No guests are running there$/)
 })
@@ -56,7 +57,7 @@ nodes(
     const asked = await call(jarvis, 'node_reboot', { node: 'agent1' }, { as: person })
     assert.is(asked.state, 'needs-approval')
     const { plan } = jarvis.safety.approvals.find(asked.approval!.id)!
-    assert.match(JSON.stringify(plan.checked), /CAREFUL: agent went down/)
+    assert.match(JSON.stringify(plan.warnings), /agent went down/)
   },
 )
 
@@ -125,7 +126,7 @@ nodes('with a QDevice one of two nodes may restart', async (t) => {
   const jarvis = await open(t, { lab })
   const [, node] = lab.world.nodes.map((n) => n.name)
   const plan = await planOf(jarvis, 'node_reboot', node!)
-  assert.match(plan.checked![0]!, /^NO MARGIN: 2 of 3 votes remain without it, 2 are needed/)
+  assert.match(plan.checked![0]!, /^2 of 3 votes remain without it, 2 are needed/)
   const done = await callAllowed(jarvis, 'node_reboot', { node })
   assert.is(done.state, 'done', done.text)
 })

@@ -1,8 +1,10 @@
 /** Ceph in the simulated cluster: pve has osd.0 and osd.1. Home, which Jarvis asks first, has no Ceph. */
+
 import * as assert from 'uvu/assert'
 import { owner } from '../../../cli/drills/owner.ts'
 import { addCeph } from '../../../lab/world/ceph.ts'
 import { days, minutes } from '../../../lib/base/clock.ts'
+import { findingsOf } from '../../support/actions.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 
 const { test, open } = jobSuite('Ceph')
@@ -19,7 +21,7 @@ const withCeph = async () => {
     reboots: () => s.world.node('pve').runs.length - boots,
   }
 }
-const card = async (s, tool, args) => (await s.plan(tool, args)).plan.checked.join('\n')
+const card = async (s, tool, args) => findingsOf((await s.plan(tool, args)).plan)
 const start = async (s) => (await s.call(...REBOOT)).data.job
 /** Returns the id of the job while pve is down. */
 const untilDown = async (s) => {

@@ -105,7 +105,7 @@ test('after a module has not built, no tool reboots the node', async () => {
   assert.match((await run(s, 'node_update', { nodes: ['pve'] })).text, named)
   assert.match((await s.call('node_rolling_reboot', { nodes: ['pve'] })).text, named)
   assert.match((await s.call('node_reboot', { node: 'pve' })).text, named)
-  assert.match((await s.plan('node_shutdown', { node: 'pve' })).plan.checked.join(), named)
+  assert.match((await s.plan('node_shutdown', { node: 'pve' })).plan.warnings.join(), named)
 })
 
 test('a node that breaks after the approval is not rebooted', async () => {

@@ -53,9 +53,12 @@ test('a late failure names the update, keeps its way back, and holds the version
   await t.update('2+late10')
   await t.until(() => t.scene.alerts.length > 0)
   assert.match(t.scene.alerts[0].text, /Recent update: 302 wiki got app on .*\(job 1\)/)
-  assert.match(t.scene.alerts[0].text, 'Roll back the update (loses 1 h)')
+  assert.match(t.scene.alerts[0].text, /Roll back the update \(loses \d+ min\)/)
   await later(t, hours(30))
   assert.is(offerOf(t.problem('check.down')), 'Roll back the update (loses 31 h)')
+  const [{ snapshot }] = t.scene.jarvis.probations.all()
+  const card = (await t.plan('guest_rollback', { vmid: 302, snapshot })).plan
+  assert.is(card.summary, 'This undoes the update of app.')
   assert.is((await pressRollBack(t)).state, 'done')
   assert.is(t.version(), '1.0')
   await t.scene.pass(minutes(1))
@@ -68,7 +71,7 @@ test('a late failure names the update, keeps its way back, and holds the version
   assert.match(await t.runSchedule(), /303 photos: app .*may have broken 302 wiki/)
   assert.equal([t.version(), t.version(303)], ['1.0', '1.0'])
   const { plan } = await t.plan('guest_update', { vmids: [303] })
-  assert.match(plan.checked.join(), 'a version that may have broken 302 wiki')
+  assert.match(plan.warnings.join(), 'a version that may have broken 302 wiki')
 })
 
 test('a guest that depends on it offers the rollback of the updated one', async () => {
@@ -77,7 +80,7 @@ test('a guest that depends on it offers the rollback of the updated one', async 
   await t.update('2')
   t.unit(303).conduct = { answers: 500 }
   await t.until(() => offerOf(t.problem('check.down guest/303')))
-  assert.is(offerOf(t.problem('check.down')), 'Roll back the update of 302 wiki (loses 1 h)')
+  assert.is(offerOf(t.problem('check.down')), 'Roll back the update of 302 wiki (loses 3 min)')
   await pressRollBack(t)
   assert.equal([t.version(), t.tasksOn(303)], ['1.0', []])
 })

@@ -1,4 +1,5 @@
 /** Reboots in a cluster with replication and HA: 302 and the VM 101 run on pve. */
+
 import * as assert from 'uvu/assert'
 import { setAilment } from '../../../lab/world/ailments.ts'
 import { addToHa, haSettingsOf } from '../../../lab/world/ha.ts'
@@ -6,6 +7,7 @@ import { replicate } from '../../../lab/world/replication.ts'
 import { GiB } from '../../../lab/world/types.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { migrationConditions } from '../../../lib/proxmox/migration-conditions.ts'
+import { findingsOf } from '../../support/actions.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 
 const { test, open } = jobSuite('reboots with replication and HA')
@@ -18,7 +20,7 @@ const withStorage = async (type) => {
   await s.scene.pass(seconds(15))
   return s
 }
-const card = async (s, tool, args) => (await s.plan(tool, args)).plan.checked.join('\n')
+const card = async (s, tool, args) => findingsOf((await s.plan(tool, args)).plan)
 const refusalOf = async (s, tool, args) => (await s.call(tool, args)).text
 const snapshot = (s) =>
   s.world.guest(302).snapshots.push({ name: 'late', description: '', at: 0, vmstate: false })

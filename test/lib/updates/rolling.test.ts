@@ -1,4 +1,5 @@
 /** Rolling updates and reboots over the simulated cluster: 302 and the VM 101 run on pve. */
+
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { owner } from '../../../cli/drills/owner.ts'
@@ -8,6 +9,7 @@ import { kernelOf } from '../../../lab/world/kernels.ts'
 import { GiB } from '../../../lab/world/types.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { openDb } from '../../../lib/db/db.ts'
+import { findingsOf } from '../../support/actions.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 
 const { test, open } = jobSuite('rolling updates')
@@ -21,7 +23,7 @@ const withKernel = async (...traits) => {
   setAilment(s.world.node('pve'), 'updates-waiting', true)
   return s
 }
-const checked = async (s, tool, args) => (await s.plan(tool, args)).plan.checked.join('\n')
+const checked = async (s, tool, args) => findingsOf((await s.plan(tool, args)).plan)
 const run = async (s, tool, args) => s.ended((await s.call(tool, args)).data.job)
 const places = (s) => [302, 101].map((vmid) => `${s.world.guest(vmid).node} ${s.statusOf(vmid)}`)
 const AT_HOME = ['pve running', 'pve running']
@@ -121,13 +123,13 @@ test('a card warns of the nodes that a job has rebooted or will reboot, and of n
   const s = await withKernel()
   const card = () => checked(s, 'node_reboot', { node: 'agent1' })
   await run(s, 'node_update', { nodes: ['pve'], reboot: false })
-  assert.not.match(await card(), 'CAREFUL')
+  assert.not.match(await card(), /will reboot|went down/)
   const job = await s.runUntil('Reboot', 'node_rolling_reboot', { nodes: ['Home', 'pve'] })
   assert.match(await card(), 'CAREFUL: a running job will reboot pve')
   await s.ended(job)
   assert.match(await card(), /CAREFUL: Home went down .* ago\nCAREFUL: pve went down/)
   await s.scene.pass(minutes(16))
-  assert.not.match(await card(), 'CAREFUL')
+  assert.not.match(await card(), /will reboot|went down/)
 })
 
 test('a snapshot after the approval leaves the guest on its node, and the job ends well', async () => {

@@ -77,7 +77,7 @@ test('the card states the bounds, the loss, and what each guest lacks', async ()
     plan.listings[0].lines.join(' '),
     'Every Sunday between 03:00 and 06:00, all guests get all package updates and newer Docker images. A version must have waited 3 days.',
   )
-  assert.match(plan.goes, 'A rollback loses what the guest has written since the snapshot')
+  assert.match(plan.goes, 'A rollback loses what was written since the snapshot')
   assert.match(plan.checked[0], 'Sunday 14 June at 03:00')
   assert.equal(
     plan.listings.slice(1).map(({ lines }) => lines),
@@ -356,7 +356,7 @@ test('the circuit breaker sends an alert, and the schedule names it', async () =
   assert.ok(await t.scene.pass(minutes(1), () => t.scene.alerts.length > 0))
   assert.match(t.scene.alerts[0].subject, 'stopped its repairs')
   const { plan } = await t.plan('guest_update_schedule', NOW)
-  assert.match(plan.checked[0], /^CAREFUL.*circuit breaker/)
+  assert.match(plan.warnings[0], /^Nothing runs.*circuit breaker/)
 })
 
 test('STOP in a rehearsal names the backup that stays', async () => {

@@ -106,7 +106,7 @@ updates('guests go in turn; a broken one is rolled back and ends the job', async
   await t.addCheck(302)
   t.breaks(303)
   const args = { vmids: [302, 303, 103] }
-  assert.match((await t.plan('guest_update', args)).goes, 'loses what the guest has written since')
+  assert.match((await t.plan('guest_update', args)).goes, 'loses what was written since')
   const job = await runJob(jarvis, 'guest_update', args)
   assert.match(job.text, /303 .* rolled back .* homeassistant.service has failed.* works again/)
   assert.match(job.text, 'Not updated: 103')
@@ -190,7 +190,7 @@ updates('a rehearsal installs only in a copy, and the approval shows its result'
   const args = { vmids: [302] }
   const bad = await runJob(jarvis, 'guest_update_rehearse', args)
   assert.match(bad.text, /would break 302.*AdGuardHome.service has failed/)
-  assert.match((await t.plan('guest_update', args)).checked[0], 'CAREFUL, its rehearsal failed')
+  assert.match((await t.plan('guest_update', args)).warnings[0], 'The rehearsal failed')
 
   jarvis.lab.scenarios.off('update-breaks', '302')
   assert.is((await runJob(jarvis, 'guest_update_rehearse', args)).state, 'done')

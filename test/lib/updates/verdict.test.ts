@@ -57,7 +57,7 @@ test('a unit that has failed together with its database is not rolled back', asy
   await t.addCheck('db', 303)
   await t.addCheck('shop', 302, { dependsOn: 'db' })
   const { plan } = await t.plan('guest_update', { vmids: [302] })
-  assert.match(plan.checked.join(), '302 wiki depends on db, and a rollback does not undo')
+  assert.match(plan.warnings.join(), '302 wiki depends on db, and a rollback does not undo')
   const id = await t.install('2', {}, () => {
     t.unit(303).conduct = { answers: 503 }
     t.unit().state = 'failed'
@@ -158,7 +158,7 @@ test('Proxmox starts the guest if Jarvis dies in the rollback, and the cards war
     ['guest_update', { vmids: [302] }],
     ['guest_update_schedule', { day: 'sunday' }],
   ])
-    assert.match((await t.plan(tool, args)).plan.checked.join(), 'set safety.runsIn first')
+    assert.match((await t.plan(tool, args)).plan.warnings.join(), 'set safety.runsIn first')
   await t.runUntil('Roll back', 'guest_update', { vmids: [302] })
   await t.untilTask('vzrollback', 302)
   await t.kill()

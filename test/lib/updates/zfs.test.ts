@@ -27,7 +27,7 @@ test('a bad update is rolled back past newer snapshots, and the older ones stay'
   const s = await open('zfs', 'sanoid')
   s.breakUpdate()
   const { plan } = await s.plan('guest_update', UPDATE)
-  assert.match(plan.goes, 'also deletes the snapshots that other tools take during the update')
+  assert.match(plan.goes, 'ZFS snapshots that other tools take meanwhile')
   const id = await s.runUntil('Install', 'guest_update', UPDATE)
   take(s, 'syncoid_nas with a space')
   const job = await s.ended(id)

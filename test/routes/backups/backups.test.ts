@@ -104,6 +104,9 @@ backups('the page answers for each guest, and a job takes a new one', async (t) 
   assert.match((await approveCall(t.jarvis, 'backup_job_add', { vmid: 303 })).text, 'includes 303')
   assert.is((await t.rows())[303].nextRun, before[302].nextRun)
   assert.ok(t.jarvis.lab.world.nightly.includes(302), 'the others stay in it')
+  const request = { tool: 'backup_job_add', args: { vmid: 302, job: 'backup-nightly' } }
+  const { plan } = await t.jarvis.tools.dryRun({ ...request, caller: person })
+  assert.is(plan.isHarmless, false, 'the job may prune the backups that 302 has')
 
   t.volumes()[0].isTruncated = true
   await runJob(t.jarvis, 'backup_test', { vmid: 302 })

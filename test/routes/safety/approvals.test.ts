@@ -103,7 +103,7 @@ approvals('a card is opened and confirmed, and its page shows the result', async
     'protected: its name suggests that it is the DNS server',
     'POST /nodes/pve/lxc/302/status/shutdown',
     'guest_shutdown { &quot;vmid&quot;: 302 }',
-    'Start (guest_start)',
+    '<dt>Undo</dt><dd>Start</dd>',
     '2:00',
   ])
     assert.match(card, words)
@@ -150,7 +150,7 @@ approvals('that button runs no plan that its page has not shown', async (t) => {
   for (const click of ['first', 'second']) {
     const answer = await desk.post(`/approvals/${id}/approve`)
     assert.equal([answer.status, jarvis.writes], [409, []], click)
-    assert.match(await answer.text(), /needs approval because.*The plan has changed/s)
+    assert.match(await answer.text(), /The plan has changed.*needs approval because/s)
   }
 })
 
@@ -248,7 +248,7 @@ approvals('API calls are folded away, a command is not', async (t) => {
   const args = { node: 'pve', command: 'touch /tmp/marker' }
   const asked = await jarvis.tools.call({ tool: 'run_command', args, caller: butler })
   assert.is(asked.state, 'needs-approval', asked.text)
-  assert.match(await pageOf(asked.approval!.id), '<details class="technical" open>')
+  assert.match(await pageOf(asked.approval!.id), /<code>[^<]*touch.*Approve: /s)
 })
 
 approvals('tokens and the control socket can read approvals, but not decide', async (t) => {
@@ -472,7 +472,7 @@ approvals('the load of the target is beside a card until it is decided', async (
   const id = await ask(jarvis)
   const browser = await browserOf(jarvis)
   const read = async (path: string) => (await browser.get(path)).text()
-  assert.match(await read('/approvals'), /class="effect">[^<]*302 adguard/)
+  assert.match(await read('/approvals'), /class="effect">Impact: Its services are down/)
   assert.match(await read(`/approvals/${id}`), 'CPU of 302 adguard')
   await browser.post(`/approvals/${id}/deny`)
   assert.not.match(await read(`/approvals/${id}`), 'CPU of')
@@ -523,6 +523,14 @@ approvals('a long list has pages, and each button belongs to one request on them
   await desk.post(`/approvals/${first.id}/deny`)
   const { waiting, ended } = JSON.parse(await read('/approvals.json'))
   assert.equal([waiting.length, ended.length], [60, 1])
+})
+
+approvals('bad input in a form leads back to its page, and names no tool', async (t) => {
+  const browser = await browserOf(await open(t))
+  const from = { referer: 'http://localhost/guests/303' }
+  const page = await (await browser.post('/guests/303/snapshot', { name: '1 !' }, from)).text()
+  assert.match(page, 'href="/guests/303">Go back')
+  assert.not.match(page, /guest_snapshot|GET \/api/)
 })
 
 approvals.run()

@@ -1,0 +1,214 @@
+import { age, count, someOf } from '../../base/format.ts'
+import { harmless } from '../../base/sanitize.ts'
+import { UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
+import { describeUnseen, foreignOf, isOnZfs, lossesOfVolumes } from '../../job-steps/zfs-losses.ts'
+import { disksIn } from '../../proxmox/guest-disks.ts'
+import { countUpdates, flagsOf } from '../../updates/guest-notes.ts'
+import { howToRollBack } from '../../updates/images/own-guest.ts'
+import type { UpdateKind } from '../../updates/looks.ts'
+import { describePackage, type Package } from '../../updates/packages.ts'
+import { holderOf } from '../../updates/probation/store.ts'
+import type { Listing, Plan, ToolContext } from '../define-tool.ts'
+import { clusterJobsOf } from '../start-job.ts'
+import {
+  describeApplication,
+  FOR_APPLICATION,
+  findApplication,
+  UPDATERS_REACH,
+} from './guest-application.ts'
+import { describeImage, FOR_IMAGES, findImages } from './guest-images.ts'
+import { FOR_PACKAGES, findPackages } from './guest-packages.ts'
+import type { Found, Guest, WayPlan } from './guest-plan.ts'
+import {
+  AND_ON_ZFS,
+  describeNeeds,
+  describeProbation,
+  ROLLBACK_LIMITS,
+  ROLLBACK_LOSES,
+  warnOfOwnGuest,
+} from './probation-card.ts'
+
+export const labelOf = (guests: readonly Guest[]): string =>
+  guests.length > 3 ? count(guests.length, 'guest') : guests.map(({ label }) => label).join(', ')
+
+export const waitingIn = (
+  guests: readonly (Guest & { packages: Package[] })[],
+  kind: UpdateKind = 'packages',
+): string =>
+  `Waiting${kind === 'packages' ? ', by the last package lists' : ''}: ${guests.map((g) => `${countUpdates(flagsOf(kind), g.packages)} in ${g.label}`).join(', ')}.`
+
+export const KINDS = {
+  packages: {
+    find: findPackages,
+    describe: describePackage,
+    calls: FOR_PACKAGES,
+    which: 'exactly these versions, as rehearsed',
+  },
+  images: {
+    find: findImages,
+    describe: describeImage,
+    calls: FOR_IMAGES,
+    which: 'exactly these images',
+  },
+  application: {
+    find: findApplication,
+    describe: describeApplication,
+    calls: FOR_APPLICATION,
+    which: 'its application',
+  },
+}
+
+export type Planned = Found & WayPlan
+
+const risksOf = ({ label, ref, updater, hasJarvis }: Planned): string[] => {
+  if (updater)
+    return [`This runs a script from the internet as root in ${label}: ${updater}`, UPDATERS_REACH]
+  if (!hasJarvis) return []
+  return [
+    `Jarvis runs in ${label}, so after a failure it only goes back to the old images. That does not bring back data which a new version has changed`,
+    howToRollBack(ref.vmid, 'the snapshot of this update'),
+  ]
+}
+
+const lossesOf = ({ label, leftOut, outside, saveTo, settings, mark }: Planned): string[] => {
+  const losses = [
+    ...outside.map((sentence) => `In ${label}: ${sentence.replace(/\.$/, '')}`),
+    ...leftOut.map((files) => `In ${label} it also deletes what no backup holds: ${files}`),
+  ]
+  if (!saveTo) return losses
+  const unsaved = disksIn(settings).filter((disk) => !disk.isCdrom && !disk.isBackedUp)
+  if (unsaved.length > 0)
+    losses.push(
+      `A rollback of ${label} does not restore ${unsaved.map(({ key }) => key).join(', ')}`,
+    )
+  if (Object.keys(mark.snapshots).length > 0)
+    losses.push(`A rollback of ${label} deletes any snapshots that it has`)
+  return losses
+}
+
+/** Without the losses on ZFS volumes, which change with each snapshot of another tool. */
+export const lossesIn = (planned: readonly Planned[]): string[] => {
+  const rolledBack = planned.filter(({ hasJarvis }) => !hasJarvis)
+  const hasZfs = rolledBack.some(({ zfs, saveTo }) => isOnZfs(zfs) && !saveTo)
+  const earlier = planned
+    .flatMap(({ mark }) => Object.keys(mark.snapshots))
+    .filter((name) => UPDATE_SNAPSHOT.test(name))
+  const losses = [...planned.flatMap(risksOf), 'Updated services restart']
+  if (rolledBack.length > 0) losses.push(`${ROLLBACK_LOSES}${hasZfs ? AND_ON_ZFS : ''}`)
+  losses.push(...planned.flatMap(lossesOf))
+  if (earlier.length > 0)
+    losses.push(
+      `A good update deletes the earlier ${earlier.length === 1 ? 'snapshot' : 'snapshots'} ${someOf(earlier.sort(), Infinity)}, unless on probation`,
+    )
+  return losses
+}
+
+export const foreignIn = ({ zfs, mark }: Planned) => foreignOf(zfs, Object.keys(mark.snapshots))
+
+const lossesOnZfs = (planned: readonly Planned[], timeZone: string): string[] => {
+  const losses: string[] = []
+  for (const { label, zfs, mark, saveTo } of planned) {
+    const sentences = saveTo ? lossesOfVolumes(zfs, Object.keys(mark.snapshots), timeZone) : []
+    if (sentences.length > 0)
+      losses.push(`A rollback of ${label} replaces its ZFS volumes with new ones`, ...sentences)
+  }
+  return losses
+}
+
+const listingOf = (
+  { label, packages, wanted, leftAlone }: Planned,
+  kind: UpdateKind,
+): Listing[] => {
+  const lines = (wanted ?? packages).map(KINDS[kind].describe)
+  const which = wanted ? KINDS[kind].which : 'these, and what new package lists add'
+  const listings = [
+    { title: `${label}: ${which}`, lines, isDetail: true },
+    { title: `${label}: left alone`, lines: leftAlone, isDetail: true },
+  ]
+  return listings.filter((one) => one.lines.length > 0)
+}
+
+const checksOf = (context: ToolContext, { ref }: Planned) =>
+  clusterJobsOf(context)
+    .site.checksOf(ref.vmid)
+    .filter(({ last }) => last?.code !== 'cannot-run')
+
+const warningsOf = (context: ToolContext, guest: Planned): string[] => {
+  const { label, ref, rehearsal, packages } = guest
+  const { clusterJobs, site } = clusterJobsOf(context)
+  const warnings = [...(guest.warnings ?? [])]
+  if (rehearsal?.outcome === 'broke') warnings.push(`The rehearsal failed: ${rehearsal.text}`)
+  const needs = describeNeeds(site, ref.vmid)
+  if (needs) warnings.push(`${label} ${needs}`)
+  const holders = new Set(packages.flatMap((one) => holderOf(clusterJobs.probations, one) ?? []))
+  for (const holder of holders)
+    warnings.push(`${label} would get a version that may have broken ${holder.label}`)
+  return warnings
+}
+
+const factsOf = (context: ToolContext, guest: Planned): string[] => {
+  const { label, saveTo, rehearsal, zfs } = guest
+  const checks = checksOf(context, guest)
+  const facts: string[] = []
+  if (rehearsal)
+    facts.push(`Rehearsed ${age(rehearsal.at, context.clock.now())} ago: ${rehearsal.text}`)
+  for (const { check, isFlapping } of checks)
+    if (isFlapping)
+      facts.push(`The check ${harmless(check.name)} is flapping, so it does not count`)
+  if (checks.length === 0)
+    facts.push(
+      `${label} has no service check, so only a unit or container that fails undoes its update`,
+    )
+  if (zfs.whyUnseen && !saveTo) facts.push(`${label}: ${describeUnseen(zfs.whyUnseen)}`)
+  if (foreignIn(guest).length > 0) facts.push(`another tool takes ZFS snapshots of ${label}`)
+  if (saveTo)
+    facts.push(
+      `${label} can take no snapshot. It is backed up to ${saveTo}; a rollback restores over it`,
+    )
+  return facts
+}
+
+type Update = {
+  kind: UpdateKind
+  label: string
+  /** A sentence for each guest that is left out. */
+  omitted: string[]
+  keepSnapshot: boolean
+  probationHours: number
+}
+
+export const cardOf = (
+  context: ToolContext,
+  planned: readonly Planned[],
+  { kind, label, omitted, keepSnapshot, probationHours }: Update,
+): Plan => {
+  const { timeZone } = clusterJobsOf(context).clusterJobs
+  const rolledBack = planned.filter(({ hasJarvis }) => !hasJarvis)
+  const packages = planned.flatMap((guest) => guest.wanted ?? guest.packages)
+  const mayGrow = planned.some(({ wanted }) => !wanted)
+  const unchecked = planned.filter((guest) => checksOf(context, guest).length === 0)
+  const warnings = planned.flatMap((guest) => warningsOf(context, guest))
+  if (unchecked.length > 0) warnings.push(`No service check watches ${labelOf(unchecked)}`)
+  if (omitted.length > 0) warnings.push(`${count(omitted.length, 'guest')} cannot take part`)
+  return {
+    before: waitingIn(planned, kind),
+    calls: [
+      ...KINDS[kind].calls,
+      ...(planned.length > 1 ? ['go on to the next guest; stop at the first failure'] : []),
+    ],
+    expected: `${label}: updated and working, or rolled back.`,
+    summary: `Jarvis updates ${countUpdates(flagsOf(kind), packages)}${mayGrow ? ' or more' : ''}, and rolls back if something breaks.`,
+    undo: `roll it back ${rolledBack.length > 0 ? 'on the page Updates' : 'in Proxmox'}, while the snapshot exists`,
+    goes: [...lossesIn(planned), ...lossesOnZfs(rolledBack, timeZone)].join('. '),
+    warnings: [...warnings, ...warnOfOwnGuest(context)],
+    stays: keepSnapshot
+      ? 'The snapshot, until the next update of its guest; backups'
+      : `Backups. ${describeProbation(probationHours)}. Without a check it stays until the next update`,
+    checked: [
+      ...omitted,
+      ...planned.flatMap((guest) => factsOf(context, guest)),
+      ...(rolledBack.length > 0 ? [ROLLBACK_LIMITS] : []),
+    ],
+    listings: planned.flatMap((guest) => listingOf(guest, kind)),
+  }
+}
