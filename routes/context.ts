@@ -58,7 +58,12 @@ export type RouteServices = Omit<Services, Withheld> & {
       | 'changes'
       | 'inventory'
       | 'owners'
-    > & { proxmox: { cluster: Pick<Proxmox['cluster'], 'backupJobs'> } }
+    > & {
+      proxmox: {
+        cluster: Pick<Proxmox['cluster'], 'backupJobs'>
+        nodes: Pick<Proxmox['nodes'], 'updates'>
+      }
+    }
   >
   /** Hosts and their keys. */
   ssh: Pick<Services['ssh'], 'host' | 'state' | 'accept'>

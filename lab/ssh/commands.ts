@@ -86,7 +86,10 @@ const apt: Command = (words, place) => {
     return failure('E: This apt knows only: list --upgradable', 100)
   return lines(
     'Listing...',
-    ...waitingIn(place).map(({ name }) => `${name}/stable 1.1 amd64 [upgradable from: 1.0]`),
+    ...waitingIn(place).map(
+      ({ name, from, to, isSecurity }) =>
+        `${name}/stable${isSecurity ? '-security' : ''} ${to} amd64 [upgradable from: ${from}]`,
+    ),
   )
 }
 

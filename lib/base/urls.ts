@@ -185,6 +185,7 @@ export const paths = {
     cluster?: string
     site?: string
     page?: number
+    from?: number
   }) => {
     const given = Object.entries(where).filter(([, value]) => value !== undefined)
     const query = given.map(([name, value]) => `${name}=${part(String(value))}`).join('&')

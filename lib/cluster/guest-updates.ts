@@ -1,15 +1,18 @@
-/** Counts the packages that apt could upgrade in each container, from the container's own lists. */
+/** Lists the packages that apt could upgrade in each container, from the container's own lists. */
 import { type Clock, days, hours, isWithin, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import { enterContainer } from '../proxmox/enter-guest.ts'
 import type { Vmid } from '../proxmox/types.ts'
-import { matches, runOnNode, type SshAccess } from './probes/command.ts'
+import { runOnNode, type SshAccess } from './probes/command.ts'
 import type { ClusterSnapshot, GuestState } from './state/types.ts'
+
+type Newer = { name: string; from: string | undefined; to: string; isSecurity?: true }
 
 export type GuestUpdates = {
   /** Undefined = not known: a VM, a container without apt, or no count of the last day. */
   of(vmid: Vmid): number | undefined
+  packagesOf(vmid: Vmid): readonly Newer[] | undefined
   /** Whether a count after `since` has found that package current. */
   isCurrent(vmid: Vmid, name: string, since: number): boolean
   /** Asks a few containers whose count is oldest, one at a time. Never rejects. */
@@ -29,6 +32,14 @@ const PER_ROUND = 3
 /** apt loads its package lists into memory, which must not push a service out of a small container. */
 const LEAST_FREE_BYTES = 200 * 2 ** 20
 
+/** The words in the brackets are in the language of the container. */
+const LINE = /^([^\s/]{1,200})\/(\S+) (\S{1,200})(?: \S+ \[[^\d\n]*(\d[\w.+:~-]{0,199}))?/gm
+
+const parseList = (output: string): Newer[] =>
+  [...output.matchAll(LINE)].map(([, name = '', suites = '', to = '', from]) =>
+    /-security(?:,|$)/.test(suites) ? { name, from, to, isSecurity: true } : { name, from, to },
+  )
+
 const canBeAsked = ({ kind, condition, lock, memory }: GuestState): boolean =>
   kind === 'lxc' &&
   condition === 'running' &&
@@ -37,7 +48,7 @@ const canBeAsked = ({ kind, condition, lock, memory }: GuestState): boolean =>
   memory.total - memory.used >= LEAST_FREE_BYTES
 
 export const createGuestUpdates = ({ clock, log, ssh, snapshot }: Options): GuestUpdates => {
-  const counts = new Map<Vmid, { at: number; waiting?: string[] }>()
+  const counts = new Map<Vmid, { at: number; waiting?: Newer[] }>()
   let round: Promise<void> | undefined
 
   const askedAt = ({ vmid }: GuestState) => counts.get(vmid)?.at ?? 0
@@ -51,7 +62,7 @@ export const createGuestUpdates = ({ clock, log, ssh, snapshot }: Options): Gues
         `${enterContainer(vmid).join(' ')} apt list --upgradable`,
         seconds(30),
       )
-      counts.set(vmid, { at, waiting: matches(output, /^([^\s/]+)\/\S+ /gm) })
+      counts.set(vmid, { at, waiting: parseList(output) })
     } catch (error) {
       counts.set(vmid, { at })
       log.debug('updates: a container did not answer', { vmid, reason: messageOf(error) })
@@ -64,16 +75,18 @@ export const createGuestUpdates = ({ clock, log, ssh, snapshot }: Options): Gues
     const due = guests.filter(isDue).sort((a, b) => askedAt(a) - askedAt(b))
     for (const guest of due.slice(0, most)) await ask(guest)
   }
+  const packagesOf = (vmid: Vmid): Newer[] | undefined => {
+    const known = counts.get(vmid)
+    return known && isWithin(known.at, days(1), clock.now()) ? known.waiting : undefined
+  }
 
   return {
-    of(vmid) {
-      const known = counts.get(vmid)
-      return known && isWithin(known.at, days(1), clock.now()) ? known.waiting?.length : undefined
-    },
+    of: (vmid) => packagesOf(vmid)?.length,
+    packagesOf,
     isCurrent(vmid, name, since) {
       const { at = 0, waiting } = counts.get(vmid) ?? {}
       // The list leaves out the architecture of `libc6:i386`.
-      return at >= since && waiting?.includes(name.replace(/:.*/, '')) === false
+      return at >= since && waiting?.some((one) => one.name === name.replace(/:.*/, '')) === false
     },
     forget: (vmid) => void counts.delete(vmid),
     readDue(most = PER_ROUND) {

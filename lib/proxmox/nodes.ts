@@ -83,6 +83,8 @@ export type Nodes = Storages & {
   /** Lines of text. Needs Sys.Syslog. */
   journal(node: string, range?: JournalRange, options?: CallOptions): Promise<string[]>
   disks(node: string, options?: CallOptions): Promise<Disk[]>
+  /** The packages with a newer version. Needs Sys.Modify, so it uses the token for actions. */
+  updates(node: string, o?: CallOptions): Promise<{ name: string; from?: string; to?: string }[]>
 }
 
 export const createNodes = (
@@ -144,6 +146,12 @@ export const createNodes = (
         ? data.filter((line): line is string => typeof line === 'string')
         : []
     },
+    updates: async (node, o) =>
+      rows(await read(path`/nodes/${node}/apt/update`, {}, { role: 'operate', ...o })).map((r) => ({
+        name: text(r.Package) ?? '',
+        from: text(r.OldVersion),
+        to: text(r.Version),
+      })),
     disks: async (node, options) => disks(await read(path`/nodes/${node}/disks/list`, {}, options)),
   }
 }

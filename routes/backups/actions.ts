@@ -2,15 +2,16 @@
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { type BackupAction, backupActions, paths } from '../../lib/base/urls.ts'
-import { faultText } from '../../views/backups/forms.ts'
+import { faultText, type Refused } from '../../views/backups/forms.ts'
 import { guestBackupsPage } from '../../views/backups/guest.ts'
 import { backupsPage } from '../../views/backups/overview.ts'
 import { actionOutcomes, answerAction, guestArgs, patienceFor } from '../cluster/actions.ts'
 import { actionDone } from '../cluster/schemas.ts'
 import { statusOf } from '../http/errors.ts'
-import { maybe, maybeWhole, whole } from '../http/fields.ts'
+import { maybe, maybeWhole, text, whole } from '../http/fields.ts'
 import { sendPage } from '../http/respond.ts'
 import { type Route, route } from '../http/route.ts'
+import { readBody } from '../http/validate.ts'
 import { overviewOf, pageOf, params } from './backups.ts'
 
 const filled = (fields: Record<string, unknown>): Record<string, unknown> =>
@@ -18,16 +19,32 @@ const filled = (fields: Record<string, unknown>): Record<string, unknown> =>
     Object.entries(fields).filter(([, value]) => value !== undefined && value !== ''),
   )
 
-const listIn = (text: string | undefined, between: RegExp): string[] | undefined => {
-  const words = (text ?? '')
-    .split(between)
+/** A list comes as ticks, or as one text with separators. */
+const listIn = (ticked: string[], typed: unknown, between: RegExp): string[] | undefined => {
+  const words = [...ticked, ...String(typed ?? '').split(between)]
     .map((word) => word.trim())
     .filter(Boolean)
   return words.length > 0 ? words : undefined
 }
 
+const repeated = () =>
+  z
+    .union([text(100), z.array(text(100)).max(1000)])
+    .optional()
+    .meta({ description: 'Repeated in a form' })
+
+const tickedIn = ({ vmid, skipCheck }: Record<string, unknown>): Refused['ticked'] => ({
+  vmid: [vmid].flat().filter((one) => typeof one === 'string'),
+  skipCheck: [skipCheck].flat().filter((one) => typeof one === 'string'),
+})
+
 /** One form has the buttons of three tools. Only the test uses `skip`. */
-const chosen = () => ({ backup: maybe(300), storage: maybe(100), skip: maybe(2000) })
+const chosen = () => ({
+  backup: maybe(300),
+  storage: maybe(100),
+  skip: maybe(2000),
+  skipCheck: repeated(),
+})
 const kept = () => maybeWhole(1, 1000)
 
 const FORMS: Record<BackupAction, [tool: string, summary: string, fields: () => z.ZodRawShape]> = {
@@ -70,14 +87,16 @@ const onGuest = (action: BackupAction): Route => {
       ...{ path: paths.backupAction(':vmid', action), summary, params },
       body: () => z.strictObject(fields()),
       async again({ c, params: { vmid }, error, typed }, app) {
-        const refused = { form: action, fault: faultText(error), typed }
+        const ticked = tickedIn(await readBody(c))
+        const refused = { form: action, fault: faultText(error), typed, ticked }
         const page = guestBackupsPage({ ...(await pageOf(c, app, vmid)), refused })
         return sendPage(c, app, { ...page, status: statusOf[error.kind] })
       },
     },
     async ({ c, caller, params: { vmid }, body }, { tools }) => {
-      const skip = action === 'test' ? listIn(body.skip as string | undefined, /[,;]/) : undefined
-      const given = filled({ ...body, skip })
+      const skip =
+        action === 'test' ? listIn(tickedIn(body).skipCheck, body.skip, /[,;]/) : undefined
+      const given = filled({ ...body, skip, skipCheck: undefined })
       const { storage, node, ...keep } = given
       const args = {
         ...guestArgs(vmid),
@@ -109,19 +128,30 @@ export const schedule = route(
         vmids: maybe(10_000),
         storage: maybe(100),
         skip: maybe(2000),
+        vmid: repeated(),
+        skipCheck: repeated(),
         cluster: maybe(30),
       }),
     async again({ c, error, typed }, app) {
-      const refused = { form: `schedule-${typed.cluster ?? ''}`, fault: faultText(error), typed }
+      const ticked = tickedIn(await readBody(c))
+      const refused = {
+        form: `schedule-${typed.cluster ?? ''}`,
+        fault: faultText(error),
+        typed,
+        ticked,
+      }
       const page = backupsPage({ ...(await overviewOf(c, app)), refused })
       return sendPage(c, app, { ...page, status: statusOf[error.kind] })
     },
   },
   async ({ c, caller, body }, { tools }) => {
-    const vmids = listIn(body.vmids, /[\s,;]+/)
+    const { everyDays, hour, storage, cluster } = body
+    const ticked = tickedIn(body)
+    const skip = listIn(ticked.skipCheck, body.skip, /[,;]/)
+    const vmids = listIn(ticked.vmid, body.vmids, /[\s,;]+/)
     if (vmids?.some((word) => !/^[1-9]\d{2,8}$/.test(word)))
       throw new AppError('invalid', 'Guests are numbers from 100 on, such as 100, 302.')
-    const args = filled({ ...body, vmids: vmids?.map(Number), skip: listIn(body.skip, /[,;]/) })
+    const args = filled({ everyDays, hour, storage, cluster, skip, vmids: vmids?.map(Number) })
     const result = await tools.call({
       tool: 'backup_test_schedule',
       args,

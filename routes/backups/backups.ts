@@ -3,6 +3,7 @@
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
 import { areBackupsListed } from '../../lib/base/backups/condition.ts'
+import { days } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { partsOf } from '../../lib/base/site-rows.ts'
@@ -13,6 +14,7 @@ import { canTake } from '../../lib/proxmox/backup-jobs.ts'
 import { isUnfinished } from '../../lib/proxmox/storage.ts'
 import type { BackupJob } from '../../lib/proxmox/types.ts'
 import { FIRST_VMID } from '../../lib/restores/copies/copies.ts'
+import { coveredBy } from '../../lib/restores/due-tests.ts'
 import { whyTestsPause } from '../../lib/tools/restores/scheduled.ts'
 import type { DeletedRow } from '../../views/backups/deleted.ts'
 import {
@@ -23,16 +25,19 @@ import {
   type ListedBackup,
 } from '../../views/backups/guest.ts'
 import type { Scheduled } from '../../views/backups/model.ts'
+import { NIGHTS } from '../../views/backups/nights.ts'
 import {
   type BackupsPage,
   backupsJson,
   backupsPage,
   backupsText,
 } from '../../views/backups/overview.ts'
+import { judged } from '../../views/checks/state.ts'
 import type { BackupFile } from '../../views/cluster/guest.ts'
 import { guestArgs } from '../cluster/actions.ts'
 import { backupsOf } from '../cluster/guest.ts'
 import { createReader } from '../cluster/live-reads.ts'
+import { extraOf } from '../cluster/panel-data.ts'
 import type { AppContext } from '../context.ts'
 import { maybe, maybeWhole } from '../http/fields.ts'
 import { callerIn } from '../http/request.ts'
@@ -84,6 +89,29 @@ const deletedIn = ({ id: site, cluster }: Site): DeletedRow[] => {
     .map((guest) => ({ ...guest, ref: guestRef({ site, vmid: guest.vmid }) }))
 }
 
+const MOST_INCIDENTS = 5000
+
+/** Only an incident remembers a failed backup: when it was first seen, and while it lasts, the last run. */
+const failuresIn = ({ incidents, clock }: AppContext): { object: string; at: number }[] => {
+  const present = incidents.problems().filter(({ kind }) => kind === 'backup.failed')
+  const ended = incidents.ended({ endedSince: clock.now() - days(NIGHTS), limit: MOST_INCIDENTS })
+  const reported = [...incidents.active(), ...incidents.clearing(), ...ended]
+    .filter(({ kind }) => kind === 'backup.failed')
+    .filter(
+      ({ id, seenSince }) => !present.some((one) => one.incident === id && one.since < seenSince),
+    )
+  return [
+    ...present.map(({ object, since }) => ({ object, at: since })),
+    ...reported.map(({ object, seenSince }) => ({ object, at: seenSince })),
+  ]
+}
+
+const checkNames = ({ clusterJobs }: AppContext, { id }: Site, vmids: number[]): string[] => {
+  const refs = new Set(vmids.map((vmid) => guestRef({ site: id, vmid })))
+  const checks = clusterJobs.siteOf(id).allChecks()
+  return checks.flatMap(({ check }) => (refs.has(check.guest ?? '') ? check.name : []))
+}
+
 const may = (c: Ctx, scope: 'operate' | 'admin'): boolean => covers(callerIn(c).scope, scope)
 
 export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<BackupsPage> => {
@@ -95,8 +123,11 @@ export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<Bac
   const shownSites = sites.all.filter(
     ({ id }) => snapshot.sites?.some((shown) => shown.id === id) ?? true,
   )
+  const failures = failuresIn(app)
+  const failing = judged(snapshot, extraOf(app, false)).filter(({ is }) => is === 'down')
   return {
     now: clock.now(),
+    timeZone: app.config.timeZone,
     mayAct: may(c, 'operate'),
     from,
     isUnread: shownSites.some(({ cluster }) => cluster.snapshot().parts.backups.at === undefined),
@@ -104,11 +135,19 @@ export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<Bac
       .filter(({ site, vmid }) => !records.copies.has(site, vmid))
       .map((state) => {
         const guest = guests.get(guestRef(state))
+        const key = keyOf('guest', guestRef(state))
+        const test = records.tests.latest(state.site).get(state.vmid)
+        const problem = app.incidents.problemsOf(key).find(({ severity }) => severity === 'crit')
+        const isDown =
+          failing.some((one) => one.guest === guest) || (problem && guest?.condition !== 'running')
         return {
           ...scheduledOf(running, sites.of(state.site), guest),
           state,
           isSure: areBackupsListed(partsOf(snapshot, state.site).backups),
-          test: records.tests.latest(state.site).get(state.vmid),
+          test,
+          tests: test ? records.tests.of(state.site, state.vmid) : [],
+          failures: failures.filter(({ object }) => object === key).map(({ at }) => at),
+          outage: guest && isDown ? { incident: problem?.incident } : undefined,
           restorable: judge(state),
         }
       }),
@@ -118,6 +157,11 @@ export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<Bac
       plan: records.tests.planOf(site.id),
       whyPaused: whyTestsPause(app.clusterJobs, site.id),
       storages: diskStoragesIn(site),
+      guests: site.cluster
+        .snapshot()
+        .guests.filter(({ vmid, template }) => !template && !records.copies.has(site.id, vmid))
+        .map(({ vmid, name }) => ({ value: String(vmid), text: `${vmid} ${name}` })),
+      checks: checkNames(app, site, coveredBy({}, site.cluster.snapshot())),
     })),
   }
 }
@@ -198,6 +242,7 @@ export const pageOf = async (c: Ctx, app: AppContext, ref: string): Promise<Gues
     jobs: jobs.filter((job) => guest && canTake(job, guest)),
     storages: diskStoragesIn(site),
     mayAct: may(c, 'operate'),
+    checks: checkNames(app, site, guest ? [vmid] : []),
     isAdmin: may(c, 'admin'),
   }
 }

@@ -13,6 +13,7 @@ import type { GuestRef } from '../../lib/proxmox/guests.ts'
 import { isSavedState } from '../../lib/proxmox/storage.ts'
 import type { Sample, Snapshot } from '../../lib/proxmox/types.ts'
 import { availableActions } from '../../lib/tools/available-actions.ts'
+import { isOpen } from '../../lib/updates/probation/store.ts'
 import { judged } from '../../views/checks/state.ts'
 import { type BackupFile, type GuestPage, guestPage } from '../../views/cluster/guest.ts'
 import {
@@ -34,6 +35,7 @@ import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { undescribed } from '../http/schemas.ts'
 import { problemsOf } from '../incidents/objects.ts'
+import { probationsIn } from '../updates/probations.ts'
 import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
 import { editOf } from './guest-edit.ts'
@@ -113,6 +115,9 @@ export const showGuest = route(
       backups: asked.backups,
       backup: snapshot.backups.find((b) => guestRef(b) === guestRef(guest)),
       protectedObject: protectedObjectOf(app, { kind: 'guest', id: guestRef(guest) }),
+      probations: probationsIn(app.clusterJobs, guest.site).filter(
+        (one) => one.vmid === guest.vmid && isOpen(one),
+      ),
       problems: problemsOf(c, app, subject),
       events: app.events.query({
         subject,

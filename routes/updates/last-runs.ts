@@ -2,12 +2,12 @@
 import type { SiteId } from '../../lib/base/sites.ts'
 import type { Jobs } from '../../lib/jobs/jobs.ts'
 import type { Job, StepRow } from '../../lib/jobs/types.ts'
-import { AFTER, DOWNLOAD, type GuestsInput } from '../../lib/updates/guest-notes.ts'
+import { AFTER, DOWNLOAD, type GuestsInput, kindIn } from '../../lib/updates/guest-notes.ts'
 import { isUpToDate, type Leftovers } from '../../lib/updates/leftovers.ts'
 import { leftBy } from '../../lib/updates/manager.ts'
 import type { NodesInput } from '../../lib/updates/node-job.ts'
 import { MOST_JOBS, resultIn, resultStep, updatesTarget } from '../../lib/updates/results.ts'
-import type { LastRun } from '../../views/updates/updates.ts'
+import type { LastRun } from '../../views/updates/last-run.ts'
 
 const stepsIn = ({ steps }: Job, phase: string): StepRow[] =>
   steps.filter((step) => step.phase === phase)
@@ -60,7 +60,9 @@ export const lastRuns = (jobs: Pick<Jobs, 'list' | 'saved'>, site: SiteId) => {
           input.application ||
           input.window ||
           !isUpToDate(leftBy({ savedBy }, `${DOWNLOAD} ${ref.vmid}`)))
-      guests.set(ref.vmid, isUnproven ? { ...run, outcome: 'unchanged' } : run)
+      if (!run) continue
+      const outcome = isUnproven ? 'unchanged' : run.outcome
+      guests.set(ref.vmid, { ...run, outcome, kind: kindIn(input) })
     }
   }
   return { guests, nodes, leftOnNodes }

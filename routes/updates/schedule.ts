@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import type { SiteId } from '../../lib/base/sites.ts'
 import { dayAndTime, windowsAround } from '../../lib/schedules/window.ts'
-import { describeBounds } from '../../lib/updates/schedule/bounds.ts'
+import { describeBounds, summariseBounds } from '../../lib/updates/schedule/bounds.ts'
 import { coveredBy, lackOf } from '../../lib/updates/schedule/standing.ts'
 import type { ScheduleState } from '../../views/updates/schedule.ts'
 import type { AppContext } from '../context.ts'
@@ -48,6 +48,7 @@ export const scheduleIn = (
   })
   return {
     schedule,
+    sentence: summariseBounds(schedule),
     words: describeBounds(schedule),
     next: next ? { at: next, text: dayAndTime(next, timeZone) } : undefined,
     isRunning: run !== undefined && !run.report,

@@ -8,6 +8,7 @@ import { WEEKDAYS } from '../../lib/schedules/window.ts'
 import type { Result } from '../../lib/tools/types.ts'
 import { flagsOf } from '../../lib/updates/guest-notes.ts'
 import { faultText } from '../../views/backups/forms.ts'
+import { guidedHint } from '../../views/setup/lab.ts'
 import { SCHEDULE_LABELS } from '../../views/updates/schedule.ts'
 import { pageWith } from '../../views/updates/selection.ts'
 import {
@@ -18,12 +19,13 @@ import {
   updatesText,
 } from '../../views/updates/updates.ts'
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
+import { createReader } from '../cluster/live-reads.ts'
 import { actionDone } from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
 import { maybe, maybeWhole } from '../http/fields.ts'
 import { siteIn } from '../http/request.ts'
-import { sendPage } from '../http/respond.ts'
+import { formOf, sendPage } from '../http/respond.ts'
 import { type Mistake, pageTypes, route } from '../http/route.ts'
 import { readBody } from '../http/validate.ts'
 import { probationSchema } from './probations.ts'
@@ -147,9 +149,12 @@ export const show = route(
     const chosenSite = siteIn(c)
     const sites = updatesIn(app).filter(({ site }) => !chosenSite || site === siteNamed(chosenSite))
     const wanted = Number.parseInt(c.req.query('page') ?? '', 10) || undefined
+    const from = Math.max(0, Number.parseInt(c.req.query('from') ?? '', 10) || 0)
+    const hint = app.lab && guidedHint(app.lab.list(), paths.updates())
     const page = { now: app.clock.now(), mayAct, isCounting, all, sites, chosenSite, page: wanted }
+    if (formOf(c) === 'html') await nameNodePackages(app, sites)
     return send({
-      html: () => updatesPage(page),
+      html: () => updatesPage({ ...page, from, hint }),
       text: () => updatesText(page),
       json: () => updatesJson(page),
     })
@@ -158,6 +163,19 @@ export const show = route(
 
 /** How long the page waits for counts. The others are there at the next visit. */
 const COUNT_MS = seconds(1.5)
+
+/** The poll keeps only their number. A node that answers late is shown with that. */
+const nameNodePackages = async (app: AppContext, sites: SiteUpdates[]): Promise<void> => {
+  const read = createReader(app)
+  const reads = sites.flatMap(({ site, nodes }) =>
+    nodes.map(async (node) => {
+      if (node.waiting === 0) return
+      const { proxmox } = app.sites.of(site)
+      node.packages = (await read((options) => proxmox.nodes.updates(node.name, options))).value
+    }),
+  )
+  await Promise.race([Promise.all(reads), sleep(app.clock, COUNT_MS)])
+}
 
 const several = <T>(one: z.ZodType<T>, what: string) =>
   z

@@ -1,18 +1,20 @@
 /** What waits in the guests and on the nodes of each site, for `/updates` and the chat. */
 
-import { seconds } from '../../lib/base/clock.ts'
+import { days, isWithin, seconds } from '../../lib/base/clock.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { needsReboot } from '../../lib/cluster/probes/commands/kernel.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import { factOn } from '../../lib/problems/fact-rules.ts'
 import { kernelOn, securityUpdates } from '../../lib/problems/subjects/updates.ts'
 import { describeLeftovers, hasLeftovers, type Leftovers } from '../../lib/updates/leftovers.ts'
+import type { Package } from '../../lib/updates/packages.ts'
 import { describeBroken } from '../../lib/updates/repositories.ts'
 import { updatesTarget } from '../../lib/updates/results.ts'
 import { covers } from '../../lib/updates/schedule/bounds.ts'
 import { keptUnder } from '../../lib/updates/schedule/selection.ts'
+import type { LastRun } from '../../views/updates/last-run.ts'
 import type { LeftOut } from '../../views/updates/leftovers.ts'
-import type { LastRun, SiteUpdates } from '../../views/updates/updates.ts'
+import type { SiteUpdates } from '../../views/updates/updates.ts'
 import type { AppContext } from '../context.ts'
 import { lastRuns } from './last-runs.ts'
 import { probationsIn } from './probations.ts'
@@ -67,6 +69,12 @@ export const updatesIn = (app: UpdatesContext): SiteUpdates[] => {
       const kept = all.filter(({ name }) => !guestUpdates?.isCurrent(guest.vmid, name, at))
       return leftOutOf({ at, kept, broken: found.broken ?? [] })
     }
+    /** A virtual machine is asked only by a schedule or an update. */
+    const packagesOf = (vmid: number): readonly Package[] | undefined => {
+      const { at = 0, found } = looks.of({ site, vmid }, 'packages') ?? {}
+      const looked = isWithin(at, days(1), app.clock.now()) ? found?.packages : undefined
+      return guestUpdates?.packagesOf(vmid) ?? looked
+    }
     const applicationOf = (vmid: number) =>
       looks.of({ site, vmid }, 'application')?.found?.application
     const lastOf = (vmid: number): LastRun | undefined => {
@@ -82,22 +90,28 @@ export const updatesIn = (app: UpdatesContext): SiteUpdates[] => {
       const read = factOn(cluster.probes, topic, node)
       return read.isKnown ? read.value : undefined
     }
+    const own = guests.filter(
+      ({ vmid, template }) => !template && !app.records.copies.has(site, vmid),
+    )
     return {
       site,
       hasSsh,
       running: app.jobs.openOn(updatesTarget({ site })),
       probations: probationsIn(app.clusterJobs, site),
       schedule: scheduleIn(app, site),
-      guests: guests
-        .filter(
-          ({ vmid, condition }) => condition === 'running' && !app.records.copies.has(site, vmid),
-        )
+      unseen: [
+        ...nodes.flatMap(({ name, reach }) => (reach === 'online' ? [] : `node ${name}`)),
+        ...own.flatMap((one) => (one.condition === 'running' ? [] : `${one.vmid} ${one.name}`)),
+      ],
+      guests: own
+        .filter(({ condition }) => condition === 'running')
         .map((guest) => {
           const { vmid, name, kind, uptime } = guest
           return {
             vmid,
             name,
             waiting: guestUpdates?.of(vmid),
+            packages: packagesOf(vmid),
             last: lastOf(vmid),
             isContainer: kind === 'lxc',
             isVital: isVital(site, vmid),

@@ -34,7 +34,7 @@ try {
   await take('services')
   await openWith(paths.backups(), /services work/)
   await take('backups')
-  await openWith(paths.updates(), /zigbee2mqtt/)
+  await openWith(paths.updates(), /AdGuard Home.*zigbee2mqtt.*openssl.*pve-container/s)
   await take('updates')
   await post(page, paths.labScenario('service-corrupt'), { on: '1', target: '302' })
   await openWith(paths.incidents(), /Reboot 302/)

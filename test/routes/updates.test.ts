@@ -24,6 +24,18 @@ page('lists what waits, and offers a viewer no form', async ({ jarvis }) => {
   assert.is(guests.find(({ vmid }: { vmid: number }) => vmid === 302).waiting, 2)
 })
 
+page('a row names its packages and versions, and has its own button', async ({ jarvis }) => {
+  const html = await (await jarvis.get('/updates', 'alice', 'text/html')).text()
+  const rowOf = (name) => html.match(/<li data-is.*?<\/li>/gs).find((row) => row.includes(name))
+  assert.match(rowOf('302 adguard'), /openssl .*1\.0 → <b>1\.1<.*name="vmid" value="302"/s)
+  assert.match(
+    rowOf('Node pve'),
+    /pve-container .*6\.1\.10 → <b>6\.1\.11<.*name="node" value="pve"/s,
+  )
+  assert.match(rowOf('103 management'), 'has not counted')
+  assert.not.ok(rowOf('300 twingate'))
+})
+
 page('several guests make one approval, and none make an error', async ({ jarvis }) => {
   const post = (vmid: number[]) =>
     jarvis.post('/updates/guests', { as: 'alice', json: { verb: 'update', vmid } })
@@ -68,10 +80,7 @@ page(
     const post = (json) => jarvis.post('/updates/schedule', { as: 'alice', json })
     const refused = await post({ day: 'monday', hour: '25', tag: '' })
     assert.is(refused.status, 422)
-    assert.match(
-      await refused.text(),
-      /From \(hour\): expected 0 to 23.*value="monday" selected.*value="25"/s,
-    )
+    assert.match(await refused.text(), /From: expected 0 to 23.*value="monday" selected/s)
     assert.is((await post({ day: 'monday', hour: '4', tag: '', images: 'yes' })).status, 307)
     await approveCall(jarvis, 'guest_update_schedule', { day: 'monday', hour: 4 })
     const text = await (await jarvis.get('/updates', 'view', 'text/plain')).text()
@@ -174,6 +183,8 @@ page('an update on probation is listed, and both of its buttons lead to a card',
     assert.not.match(await read('view', 'text/html'), 'action="/updates/probations"')
     const [{ id, state }] = JSON.parse(await read('view', 'application/json')).sites[0].probations
     assert.is(state, 'watched')
+    const guest = await (await jarvis.get('/guests/302', 'alice', 'text/html')).text()
+    assert.match(guest, /openssl to 1\.1.*Its probation ends in/)
     const post = (json) => jarvis.post('/updates/probations', { as: 'alice', json })
     for (const verb of ['roll-back', 'accept']) await post({ id, verb })
     assert.equal(

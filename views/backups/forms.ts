@@ -1,10 +1,10 @@
-/** The parts that the forms of both pages are made of. */
+/** The parts that the forms of backups and of schedules are made of. */
 import { html } from 'hono/html'
 import { type AppError, errorText } from '../../lib/base/errors.ts'
 import { type BackupAction, paths } from '../../lib/base/urls.ts'
 import { type Button, button } from '../components/button.ts'
-import type { Choice } from '../components/field.ts'
-import { glyph } from '../components/icons.ts'
+import { type Choice, check } from '../components/field.ts'
+import { glyph, icon } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
@@ -13,11 +13,12 @@ export type Refused = {
   form: string
   fault: string
   typed: Readonly<Record<string, string | undefined>>
+  ticked: { vmid: string[]; skipCheck: string[] }
 }
 
 export const LABELS = {
-  everyDays: 'Every (days)',
-  hour: 'From (hour)',
+  everyDays: 'How often',
+  hour: 'From',
   vmids: 'Guests',
   skip: 'Checks to leave out',
   last: 'Keep last',
@@ -25,8 +26,6 @@ export const LABELS = {
   weekly: 'Keep weekly',
   monthly: 'Keep monthly',
 }
-
-export const SKIP_HINT = 'Names, with commas: those that a test without network cannot pass'
 
 /** An error about fields names them as the page does. */
 export const faultText = (error: AppError, labels: Record<string, string> = LABELS): string => {
@@ -54,6 +53,46 @@ export const select = (
   )}</select></div>`
 
 export const named = (value: string): Choice => ({ value, text: value })
+
+export const HOURS: Choice[] = Array.from({ length: 24 }, (_, hour) => ({
+  value: String(hour),
+  text: `${String(hour).padStart(2, '0')}:00`,
+}))
+
+export const clusterField = (site: string | undefined): Html | '' =>
+  site ? html`<input type="hidden" name="cluster" value="${site}">` : ''
+
+export const ticks = (
+  id: string,
+  name: string,
+  legend: string,
+  choices: readonly Choice[],
+  ticked: readonly string[],
+): Html | '' => {
+  if (choices.length === 0) return ''
+  const boxes = choices.map(({ value, text }, i) =>
+    check({
+      id: `${id}-${name}-${i}`,
+      name,
+      value,
+      label: shown(text),
+      checked: ticked.includes(value),
+    }),
+  )
+  return html`<fieldset><legend class="label">${legend}</legend><div class="boxes">${boxes}</div></fieldset>`
+}
+
+export const skipTicks = (id: string, checks: readonly string[], ticked: string[]): Html | '' => {
+  const legend = `${LABELS.skip}, because they need the network`
+  return ticks(id, 'skipCheck', legend, [...new Set(checks)].map(named), ticked)
+}
+
+type ScheduleLine = { sentence: string; form: Html | undefined; isOpen: boolean; below: Html | '' }
+
+export const scheduleLine = ({ sentence, form, isOpen, below }: ScheduleLine): Html => {
+  const words = html`${icon('clock')}<span>${shown(sentence)}</span>`
+  return html`<div class="panel schedule-line">${form ? html`<details hx-morph-skip${isOpen ? html` open` : ''}><summary class="when-what">${words}<span class="btn">Change</span></summary>${form}</details>` : html`<p class="when-what">${words}</p>`}${below}</div>`
+}
 
 export const actionForm = (ref: string, action: BackupAction, b: Button): Html =>
   html`<form method="post" action="${paths.backupAction(ref, action)}">${button(b)}</form>`

@@ -26,8 +26,8 @@ import {
   LABELS,
   named,
   type Refused,
-  SKIP_HINT,
   select,
+  skipTicks,
 } from './forms.ts'
 import {
   nextWords,
@@ -70,6 +70,7 @@ export type GuestBackupsPage = Scheduled & {
   jobs: readonly BackupJob[]
   /** For disks. */
   storages: readonly string[]
+  checks: readonly string[]
   mayAct: boolean
   isAdmin: boolean
   refused?: Refused | undefined
@@ -170,17 +171,7 @@ const restoreForm = (m: GuestBackupsPage, found: readonly ListedBackup[]): Html 
   // A browser would choose the first.
   if (!chosen) choices.unshift({ value: '', text: 'Choose one' })
   return html`<form method="post" action="${paths.backupAction(ref, 'restore')}" class="backup-form" id="restore-${found.length}" hx-morph-skip>${faultOf(refused, ...actions)}
-${select('restore-backup', 'backup', 'Backup', choices, chosen)}${select('restore-storage', 'storage', 'Storage for the new guest or copy', [{ value: '', text: 'where its disks were' }, ...m.storages.map(named)], typed.storage)}${
-  m.name === undefined
-    ? ''
-    : field({
-        id: 'restore-skip',
-        name: 'skip',
-        label: LABELS.skip,
-        hint: SKIP_HINT,
-        value: typed.skip,
-      })
-}
+${select('restore-backup', 'backup', 'Backup', choices, chosen)}${select('restore-storage', 'storage', 'Storage for the new guest or copy', [{ value: '', text: 'where its disks were' }, ...m.storages.map(named)], typed.storage)}${skipTicks('restore', m.checks, refused?.ticked.skipCheck ?? [])}
 <div class="steps">${
     // Enter in a field presses the first button, so that is the one that changes nothing.
     m.name === undefined

@@ -5,55 +5,45 @@ import type { Answer, Restorable } from '../../lib/base/backups/restorable.ts'
 import { age, count, DASH } from '../../lib/base/format.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { BackupState } from '../../lib/cluster/state/types.ts'
 import type { RestoreTest } from '../../lib/problems/history.ts'
 import type { TestPlan } from '../../lib/restores/test-store.ts'
 import { storedPanel } from '../checks/form.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
-import { button, linkButton } from '../components/button.ts'
-import { field } from '../components/field.ts'
+import { linkButton } from '../components/button.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
-import { createTable } from '../components/table.ts'
+import { type Column, createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 import { backupJson } from '../panels/backups.ts'
 import { type DeletedRow, deletedJson, deletedLines, deletedPanel } from './deleted.ts'
-import {
-  actionForm,
-  backingUp,
-  backUpForm,
-  faultOf,
-  LABELS,
-  named,
-  type Refused,
-  SKIP_HINT,
-  select,
-} from './forms.ts'
+import { actionForm, backingUp, backUpForm, type Refused } from './forms.ts'
 import { nextWords, restorableJson, type Scheduled, testJson, testWords } from './model.ts'
+import {
+  NIGHTS,
+  type Night,
+  type NightEvidence,
+  nightsBar,
+  nightsLegend,
+  nightsOf,
+} from './nights.ts'
+import { type SiteSchedule, schedulesHtml } from './schedule.ts'
 
-export type GuestBackups = Scheduled & {
-  state: BackupState
-  /** All backup storages of its site were read. */
-  isSure: boolean
-  test: RestoreTest | undefined
-  restorable: Restorable
-}
-
-export type SiteSchedule = {
-  site: string | undefined
-  name: string
-  plan: TestPlan | undefined
-  whyPaused?: string | undefined
-  storages: string[]
-}
+export type GuestBackups = Scheduled &
+  NightEvidence & {
+    test: RestoreTest | undefined
+    restorable: Restorable
+    /** Set while the guest or one of its services is down. */
+    outage: { incident: number | undefined } | undefined
+  }
 
 export type BackupsPage = {
   /** The backups of a site have never been read, so its guests are missing. */
   isUnread: boolean
   now: number
+  timeZone: string
   guests: GuestBackups[]
   deleted: DeletedRow[]
   schedules: SiteSchedule[]
@@ -84,6 +74,8 @@ type Row = {
   name: string
   answer: Answer
   guest: GuestBackups
+  /** Only on the page. */
+  nights?: Night[]
   now: number
   mayAct: boolean
 }
@@ -100,17 +92,21 @@ const rowsOf = (m: BackupsPage): Row[] => {
     .sort((a, b) => order.indexOf(a.answer) - order.indexOf(b.answer))
 }
 
-const fixOf = ({
-  ref,
-  name,
-  answer,
-  guest: { state, isRunning },
-  mayAct,
-}: Pick<Row, 'ref' | 'name' | 'answer' | 'mayAct'> & {
-  guest: { state: Pick<BackupState, 'uncovered'>; isRunning: boolean }
-}): Html | '' => {
+/** A new backup would keep the fault. The incident comes first, because it knows the mildest step. */
+const outageSteps = ({ ref, name, guest: { outage, restorable } }: Row): Html => {
+  const look = outage?.incident
+    ? linkButton({ text: 'View incident', href: paths.incident(outage.incident), kind: 'primary' })
+    : linkButton({ text: 'View guest', href: paths.guest(ref) })
+  const restore = linkButton({ text: 'Restore…', href: `${paths.guestBackups(ref)}#restore` })
+  return html`${look}${restorable.answer === 'none' ? backUpForm(ref, name, paths.backups()) : restore}`
+}
+
+const fixOf = (row: Row): Html | '' => {
+  const { ref, name, answer, mayAct } = row
+  const { state, isRunning, outage } = row.guest
   if (isRunning) return backingUp()
   if (!mayAct || answer === 'exempt') return ''
+  if (outage) return html`<div class="steps">${outageSteps(row)}</div>`
   const first = ['none', 'failed', 'corrupt', 'older', 'old', 'unknown'].includes(answer)
     ? backUpForm(ref, name, paths.backups())
     : actionForm(ref, 'test', { text: 'Test', label: `Test the backup: ${name}` })
@@ -122,14 +118,23 @@ const fixOf = ({
   return html`<div class="steps">${first}${state.uncovered ? linkButton(add) : ''}</div>`
 }
 
-/** On a phone each cell carries its head. */
-const labelled = (key: string, title: string, text: (row: Row) => string) => ({
+const answerOf = ({ guest: { restorable, state, test, leftOut, outage }, now }: Row): Html => {
+  const next = nextWords(state, now)
+  const facts = [
+    test && `Restore test: ${testWords(test, now)}`,
+    state.last?.isVerified && state.last.at === restorable.from && 'Verified',
+    leftOut?.length && `Left out: ${leftOut.join(', ')}`,
+    state.job?.nextRun ? `Next run ${next}` : next.replace(/^./, (first) => first.toUpperCase()),
+  ]
+  return html`<p>${restorable.text}</p><p class="note">${facts.filter(Boolean).join(' · ')}</p>${outage ? html`<p>${glyph('failed')} The guest or one of its services is down.</p>` : ''}`
+}
+
+const inText = (key: string, head: string, text: (row: Row) => string): Column<Row> => ({
   key,
-  head: title,
+  head,
   text,
   most: 200,
-  html: (row: unknown) =>
-    html`<span class="label" aria-hidden="true">${title}</span>${text(row as Row)}`,
+  html: false,
 })
 
 const table = createTable<Row>({
@@ -137,23 +142,42 @@ const table = createTable<Row>({
   is: ({ answer }) => answer,
   columns: [
     {
-      ...{ key: 'guest', head: 'Guest', isRowHead: true, text: (row: Row) => row.name },
+      key: 'guest',
+      head: 'Guest',
+      isRowHead: true,
+      text: ({ name }) => name,
       html: ({ answer, ref, name }) =>
         html`${glyph(SIGNS[answer])} <a href="${paths.guestBackups(ref)}">${name}</a>`,
     },
-    labelled('answer', 'Restorable', ({ guest }) => guest.restorable.text),
-    labelled('last', 'Last complete', ({ guest: { state }, now }) =>
+    {
+      key: 'nights',
+      head: `Last ${NIGHTS} nights`,
+      class: 'last-nights',
+      html: ({ nights = [] }) => nightsBar(nights),
+    },
+    {
+      ...inText('answer', 'Restorable', ({ guest }) => guest.restorable.text),
+      class: 'restorable',
+      html: (row) => answerOf(row as Row),
+    },
+    inText('last', 'Last complete', ({ guest: { state }, now }) =>
       state.last ? `${age(state.last.at, now)} ago` : DASH,
     ),
-    labelled('verified', 'Verified', ({ guest: { state } }) =>
+    inText('verified', 'Verified', ({ guest: { state } }) =>
       state.last?.isVerified ? 'yes' : state.last ? 'no' : DASH,
     ),
-    labelled('test', 'Restore test', ({ guest, now }) => testWords(guest.test, now)),
-    labelled('left', 'Left out', ({ guest: { leftOut } }) =>
+    inText('test', 'Restore test', ({ guest, now }) => testWords(guest.test, now)),
+    inText('left', 'Left out', ({ guest: { leftOut } }) =>
       leftOut ? leftOut.join(', ') || 'nothing' : DASH,
     ),
-    labelled('next', 'Next run', ({ guest, now }) => nextWords(guest.state, now)),
-    { key: 'fix', head: 'Actions', isHeadHidden: true, class: 'fix', html: fixOf },
+    inText('next', 'Next run', ({ guest, now }) => nextWords(guest.state, now)),
+    {
+      key: 'fix',
+      head: 'Actions',
+      isHeadHidden: true,
+      class: 'fix',
+      html: (row) => fixOf(row as Row),
+    },
   ],
 })
 
@@ -172,37 +196,11 @@ export const planWords = (plan: TestPlan | undefined, whyPaused?: string): strin
     ? `Every ${count(plan.everyDays, 'day')} from ${plan.hour}:00: ${plan.vmids?.join(', ') ?? 'every guest with a backup'}. Approved by ${shown(plan.approvedBy)}.${whyPaused ? ` The schedule is paused. ${shown(whyPaused)}` : ''}`
     : 'No schedule.'
 
-const scheduleForm = (
-  { site, plan, storages }: SiteSchedule,
-  refused: Refused | undefined,
-): Html => {
-  const form = `schedule-${site ?? ''}`
-  const values: Refused['typed'] =
-    refused?.form === form
-      ? refused.typed
-      : {
-          everyDays: String(plan?.everyDays ?? 30),
-          hour: String(plan?.hour ?? 5),
-          vmids: plan?.vmids?.join(', '),
-          storage: plan?.storage,
-          skip: plan?.skip.join(', '),
-        }
-  const input = (name: keyof typeof LABELS, hint: string) =>
-    field({ id: `${form}-${name}`, name, label: LABELS[name], hint, value: values[name] })
-  return html`<form method="post" action="${paths.backupSchedule()}" class="backup-form">${faultOf(refused, form)}
-${site ? html`<input type="hidden" name="cluster" value="${site}">` : ''}${input('everyDays', '0 ends the schedule')}${input('hour', '0 to 23; after your backup jobs')}
-${input('vmids', 'Such as 100, 302. Empty: all')}${select(`${form}-storage`, 'storage', 'Storage for the copies', [{ value: '', text: 'that of each guest' }, ...storages.map(named)], values.storage)}
-${input('skip', SKIP_HINT)}<div class="steps">${button({ text: 'Save schedule…', kind: 'primary' })}</div></form>`
-}
-
-const schedulesOf = ({ schedules, mayAct, refused }: BackupsPage): Html =>
-  html`<p class="note">A test restores the newest backup into a copy without network, runs the checks of the guest in it, and deletes it.</p>
-${schedules.map((one) => html`<p>${schedules.length > 1 ? `${shown(one.name)}: ` : ''}${planWords(one.plan, one.whyPaused)}</p>${mayAct ? scheduleForm(one, refused) : ''}`)}`
-
 export const backupsPage = (m: BackupsPage): PageBody => {
-  const rows = rowsOf(m)
+  const rows = rowsOf(m).sort((a, b) => Number(!a.guest.outage) - Number(!b.guest.outage))
   const next = m.from + ROWS_ON_PAGE
-  const list = html`<p class="note">${summaryOf(m, rows)}</p>${table.html(rows.slice(m.from, next))}${
+  const onPage = rows.slice(m.from, next).map((row) => ({ ...row, nights: nightsOf(row.guest, m) }))
+  const list = html`<p class="note">${summaryOf(m, rows)}</p>${table.html(onPage)}${nightsLegend(onPage.flatMap(({ nights }) => nights))}${
     next < rows.length
       ? html`<div class="steps">${linkButton({ text: `${rows.length - next} more`, href: `${paths.backups()}?from=${next}` })}</div>`
       : ''
@@ -211,7 +209,7 @@ export const backupsPage = (m: BackupsPage): PageBody => {
     title: 'Backups',
     assets: ['backups.css'],
     body: html`${head([], { title: 'Backups' })}
-${storedPanel('restorable', 'Can I get it back?', list)}${deletedPanel(m)}${storedPanel('tests', 'Restore tests', schedulesOf(m))}
+${schedulesHtml(m.schedules, m.mayAct, m.refused)}${storedPanel('restorable', 'Can I get it back?', list)}${deletedPanel(m)}
 ${updating('backups', `${paths.backups()}?from=${m.from}`, '#restorable')}${formLinks([
   { text: 'text', href: `${paths.backups()}?as=text` },
   { text: 'JSON', href: `${paths.backups()}?as=json` },

@@ -37,6 +37,7 @@ import {
 } from '../incidents/object-problems.ts'
 import type { Html } from '../layout.ts'
 import type { EventLine } from '../panels/types.ts'
+import { type ProbationRow, probationsPanel } from '../updates/probations.ts'
 import { feedOf, marksOf } from './event-list.ts'
 import { type Curve, curvePanel, graphAssets, networkCurve, type Past } from './graphs.ts'
 import { type ActionStore, actionsPanel, powerButtons, powerNote } from './guest-actions.ts'
@@ -84,6 +85,7 @@ export type GuestPage = {
   backup: BackupState | undefined
   protectedObject: Guarded
   problems: ObjectProblems
+  probations?: readonly ProbationRow[]
   mayOpenConsole?: boolean
   changes?: ChangeList | undefined
   /** Undefined if the viewer may not edit it. */
@@ -123,7 +125,7 @@ export const guestPage = (m: GuestPage): PageBody => {
   const name = shown(g.name, guestRef(g))
   const page = {
     title: `${guestRef(g)} ${name}`,
-    assets: [...graphAssets, 'guest.css', 'changes.css'],
+    assets: [...graphAssets, 'guest.css', 'changes.css', 'updates.css'],
     body: html`${head(
       [
         { text: 'Guests', href: paths.guests() },
@@ -138,7 +140,7 @@ export const guestPage = (m: GuestPage): PageBody => {
         right: html`${powerButtons(m.actions)}${terminalLink(m)}${consoleLink(m)}`,
       },
     )}
-${powerNote(m.actions)}${openProblemsPanel(m.problems, m)}${keptNotesPanel(m.problems.notes, m)}
+${powerNote(m.actions)}${openProblemsPanel(m.problems, m)}${probationsPanel(m.probations ?? [], m.now, m.problems.mayAct)}${keptNotesPanel(m.problems.notes, m)}
 <div class="guest-columns"><div>${stateColumn(m)}</div><div>${settingsColumn(m)}</div></div>`,
   }
   return withDeferred(page, {

@@ -42,7 +42,7 @@ const GUIDED: Guided[] = [
     target: '303',
     title: 'An update goes wrong',
     steps:
-      'A new Docker image crashes at its start. Select homeassistant and press "Update images". Jarvis finds the crash and rolls the guest back.',
+      'A new Docker image crashes at its start. Press "Update…" in the row zigbee2mqtt, and approve it. Jarvis finds the crash and rolls the guest back.',
     watch: paths.updates(),
   },
   {
@@ -54,6 +54,14 @@ const GUIDED: Guided[] = [
     watch: paths.hud(),
   },
 ]
+
+/** The instruction of the guided fault that is active, and is watched on that page. */
+export const guidedHint = (switches: readonly Switch[], path: string): string | undefined =>
+  GUIDED.find(
+    ({ name, target, watch }) =>
+      watch === path &&
+      switches.some((one) => one.on && one.name === name && one.target === target),
+  )?.steps
 
 const formOf = ({ name }: Pick<Switch, 'name'>, body: Html): Html =>
   html`<form method="post" action="${paths.labScenario(name)}">${body}</form>`

@@ -1,11 +1,6 @@
 /** The applications on `/updates` that have an updater of their own. */
-import { html } from 'hono/html'
-import type { SiteId } from '../../lib/base/sites.ts'
-import { paths } from '../../lib/base/urls.ts'
 import type { Application } from '../../lib/updates/application/look.ts'
-import { button } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
-import type { Html } from '../layout.ts'
 
 export type GuestApplication = {
   vmid: number
@@ -27,21 +22,6 @@ export const applicationLines = (guests: readonly GuestApplication[]): string[] 
   guests.flatMap(({ vmid, name, application }) =>
     application ? `${application.name} in ${vmid} ${shown(name, '')} ${stateOf(application)}` : [],
   )
-
-export const applicationsHtml = (
-  site: SiteId,
-  guests: readonly GuestApplication[],
-  canStart: boolean,
-): Html => {
-  const rowOf = (guest: GuestApplication): Html => {
-    const { vmid, application, isVital } = guest
-    const isCurrent =
-      application?.latest !== undefined && application.latest === application.version
-    const label = `Update ${application?.name} in ${vmid}`
-    return html`<div class="steps"><span>${applicationLines([guest])}</span>${canStart && !isCurrent && !isVital ? button({ text: 'Update…', label, name: 'vmid', value: `${vmid}` }) : ''}</div>`
-  }
-  return html`<form class="stack" method="post" action="${paths.updatesOf('guests')}"><input type="hidden" name="verb" value="application">${site ? html`<input type="hidden" name="cluster" value="${site}">` : ''}${guests.filter(({ application }) => application).map(rowOf)}</form>`
-}
 
 export const applicationJson = (application: Application | undefined) => {
   if (!application) return null

@@ -1,13 +1,10 @@
 /** The Docker images of the guests on `/updates`: which are outdated, and which are left alone. */
-import { html } from 'hono/html'
 import { age, count } from '../../lib/base/format.ts'
 import type { TagLook } from '../../lib/updates/images/tag-look.ts'
 import type { Image, Versioned } from '../../lib/updates/images/types.ts'
 import type { Look } from '../../lib/updates/looks.ts'
-import { glyph } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
-import type { Html } from '../layout.ts'
 
 type Looks = { images: Look<'images'> | undefined; tags?: TagLook[] | undefined }
 export type GuestImages = Looks & { vmid: number; name: string; isVital: boolean }
@@ -16,7 +13,7 @@ export const withDocker = <G extends GuestImages>(guests: readonly G[]): G[] =>
   guests.filter(({ images }) => images?.found?.hasDocker || images?.error)
 
 /** For each image that has a version tag now. */
-const tagsOf = ({ images, tags }: Looks): (TagLook & Versioned)[] =>
+export const tagsOf = ({ images, tags }: Looks): (TagLook & Versioned)[] =>
   (images?.found?.versioned ?? []).map((one) => {
     const unasked = { changes: [], whyUnknown: 'its registry has not been asked for its tags' }
     return { ...one, ...(tags?.find(({ image }) => image === one.image) ?? unasked) }
@@ -50,17 +47,24 @@ const describeWaiting = ({ name, replaces, version }: Image): string =>
     ? `${shown(replaces)} runs, and its files now name ${shown(name)}.`
     : `${shown(name)} has a newer image${version ? ` than version ${version}` : ''}.`
 
-const describeTag = ({ image, newer, changes }: TagLook, isVital: boolean): string[] => {
-  if (!newer) return []
-  const { tag, isMajor, minorTag } = newer
-  const tags = minorTag ? `tags ${minorTag} and ${tag}` : `tag ${tag}`
+/** Each of its sentences begins with a space. */
+export const describeTagEdit = ({ newer, changes }: TagLook, isVital: boolean): string => {
   const edits = changes.map(({ file, line, text }) => `line ${line} of ${file} to "${text}"`)
-  const major = isMajor ? ` ${tag} is a major step, so read its release notes first.` : ''
+  const major = newer?.isMajor
+    ? ` ${newer.tag} is a major step, so read its release notes first.`
+    : ''
   const apply = isVital
     ? 'run docker compose up -d, because Jarvis depends on this guest'
     : 'update the images'
   const how = edits.length > 0 ? ` Change ${edits.join(' and ')}, and then ${apply}.` : ''
-  return [`${shown(image)} has the newer ${tags}.${major}${how}`]
+  return `${major}${how}`
+}
+
+const describeTag = (look: TagLook, isVital: boolean): string[] => {
+  if (!look.newer) return []
+  const { tag, minorTag } = look.newer
+  const tags = minorTag ? `tags ${minorTag} and ${tag}` : `tag ${tag}`
+  return [`${shown(look.image)} has the newer ${tags}.${describeTagEdit(look, isVital)}`]
 }
 
 const newerOf = (guest: GuestImages): string[] => {
@@ -85,11 +89,13 @@ const notesOf = (guest: GuestImages): string[] => {
   ]
 }
 
-export const imagesHtml = (guests: readonly GuestImages[], now: number): Html =>
-  html`${withDocker(guests).map(
-    (guest) =>
-      html`<h3>${headOf(guest, now)}</h3><ul>${newerOf(guest).map((line) => html`<li>${glyph('attention')} ${line}</li>`)}${notesOf(guest).map((line) => html`<li class="note">${line}</li>`)}</ul>`,
-  )}`
+const UNASKED = ['registry-down', 'rate-limit', 'login', 'not-found', 'slow']
+
+/** Why it is not known whether its images are current, as sentences. */
+export const unaskedIn = ({ images }: Looks): string[] =>
+  images?.error
+    ? [images.error]
+    : (images?.found?.left ?? []).flatMap((one) => (UNASKED.includes(one.reason) ? one.text : []))
 
 export const imageLines = (guests: readonly GuestImages[], now: number): string[] =>
   withDocker(guests).flatMap((guest) => [

@@ -1,9 +1,7 @@
 /** The newer packages on `/updates` that an update leaves, and the repositories that are broken. */
-import { html } from 'hono/html'
 import { age } from '../../lib/base/format.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
-import type { Html } from '../layout.ts'
 
 type Named = { name: string; reason: string; text: string }
 
@@ -18,24 +16,12 @@ export type LeftOut = {
 /** A guest, or a node. */
 type Machine = { vmid?: number; name: string; left: LeftOut | undefined }
 
-const sectionsOf = (machines: readonly Machine[], now: number) =>
+export const leftoverLines = (machines: readonly Machine[], now: number): string[] =>
   machines.flatMap(({ vmid, name, left }) => {
     if (!left) return []
     const title = `${vmid ?? 'Node'} ${shown(name, '')} (asked ${age(left.at, now)} ago)`
-    return { title, lines: left.lines.map((line) => shown(line)) }
+    return [`Packages left out: ${title}`, ...left.lines.map((line) => `  ${shown(line)}`)]
   })
-
-export const leftoversHtml = (machines: readonly Machine[], now: number): Html =>
-  html`${sectionsOf(machines, now).map(
-    ({ title, lines }) =>
-      html`<h3>${title}</h3><ul>${lines.map((line) => html`<li>${line}</li>`)}</ul>`,
-  )}`
-
-export const leftoverLines = (machines: readonly Machine[], now: number): string[] =>
-  sectionsOf(machines, now).flatMap(({ title, lines }) => [
-    `Packages left out: ${title}`,
-    ...lines.map((line) => `  ${line}`),
-  ])
 
 export const leftoversJson = (left: LeftOut | undefined) =>
   left ? { at: iso(left.at), packages: left.packages, repositories: left.repositories } : null

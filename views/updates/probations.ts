@@ -1,8 +1,9 @@
-/** The updates on `/updates` that can still be rolled back. */
+/** The updates that can still be rolled back, on `/updates` and on the page of their guest. */
 import { html } from 'hono/html'
-import { age, duration, lostTime } from '../../lib/base/format.ts'
+import { age, duration, lostTime, someOf } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Probation } from '../../lib/updates/probation/store.ts'
+import { storedPanel } from '../checks/form.ts'
 import { button } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
@@ -36,8 +37,13 @@ const sentencesOf = (row: ProbationRow, now: number): string => {
     .join(' ')
 }
 
-const updateOf = ({ what, at }: ProbationRow, now: number): string =>
-  `got ${shown(what)} ${age(at, now)} ago.`
+/** It does not say that the guest got them, because a probation begins before the installation. */
+const updateOf = ({ packages, at }: ProbationRow, now: number): string => {
+  const names = packages.map(({ name, to }) =>
+    !to || to.startsWith('sha256:') ? name : `${name} to ${to}`,
+  )
+  return `The update of ${shown(someOf(names))} ran ${age(at, now)} ago.`
+}
 
 const formOf = (
   { run, label, state, snapshot, backup, at, hasJarvis }: ProbationRow,
@@ -52,14 +58,21 @@ const formOf = (
   }${isOpen || snapshot ? press(isOpen ? 'End the probation' : 'Delete the snapshot', 'accept') : ''}</form>`
 }
 
-export const probationsHtml = (rows: readonly ProbationRow[], now: number, mayAct: boolean): Html =>
-  html`${rows.map((row) => {
+export const probationsPanel = (
+  rows: readonly ProbationRow[],
+  now: number,
+  mayAct: boolean,
+): Html | '' => {
+  if (rows.length === 0) return ''
+  const lines = rows.map((row) => {
     const sign = row.state === 'suspected' || row.state === 'unproven' ? glyph('attention') : ''
-    return html`<div class="probation"><p>${sign} <a href="${paths.job(row.job)}">${shown(row.label)}</a> ${updateOf(row, now)} ${sentencesOf(row, now)}</p>${mayAct ? formOf(row, now) : ''}</div>`
-  })}`
+    return html`<div class="probation"><p>${sign} <a href="${paths.job(row.job)}">${shown(row.label)}</a>: ${updateOf(row, now)} ${sentencesOf(row, now)}</p>${mayAct ? formOf(row, now) : ''}</div>`
+  })
+  return storedPanel(`probations-${rows[0]?.site ?? ''}`, 'Recent updates', html`${lines}`)
+}
 
 export const probationLines = (rows: readonly ProbationRow[], now: number): string[] =>
-  rows.map((row) => `${shown(row.label)} ${updateOf(row, now)} ${sentencesOf(row, now)}`)
+  rows.map((row) => `${shown(row.label)}: ${updateOf(row, now)} ${sentencesOf(row, now)}`)
 
 export const probationJson = (row: ProbationRow) => ({
   id: row.run,

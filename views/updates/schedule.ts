@@ -4,7 +4,7 @@ import type { SiteId } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Report, UpdateSchedule } from '../../lib/updates/schedule/store.ts'
 import { faultLine } from '../account/login.ts'
-import { select } from '../backups/forms.ts'
+import { clusterField, HOURS, scheduleLine, select } from '../backups/forms.ts'
 import { button } from '../components/button.ts'
 import { check, field } from '../components/field.ts'
 import { glyph } from '../components/icons.ts'
@@ -14,7 +14,8 @@ import type { Html } from '../layout.ts'
 
 export type ScheduleState = {
   schedule: UpdateSchedule | undefined
-  /** Its bounds, as sentences. */
+  sentence: string
+  /** All its bounds, as sentences. */
   words: string
   /** `text`: `Sunday 3 January at 03:00`. */
   next: { at: number; text: string } | undefined
@@ -31,7 +32,7 @@ export type Typed = Readonly<Record<string, string | undefined>>
 
 export const SCHEDULE_LABELS = {
   day: 'Day',
-  hour: 'From (hour)',
+  hour: 'From',
   hours: 'Window (hours)',
   tag: 'Guests',
   packages: 'Packages',
@@ -73,7 +74,7 @@ const formOf = (
 ): Html => {
   const values = refused?.typed ?? typedOf(schedule)
   const id = (name: string) => `schedule-${site ?? ''}-${name}`
-  const number = (name: 'hour' | 'hours' | 'waitDays' | 'probationHours', hint: string) =>
+  const number = (name: 'hours' | 'waitDays' | 'probationHours', hint: string) =>
     field({ id: id(name), name, label: SCHEDULE_LABELS[name], hint, value: values[name] })
   const box = (name: string, label: string) =>
     check({ id: id(name), name, value: 'yes', label, checked: values[name] === 'yes' })
@@ -82,16 +83,15 @@ const formOf = (
     { value: '', text: 'All guests' },
     ...known.map((tag) => ({ value: tag, text: `With the tag ${tag}` })),
   ]
-  const cluster = site ? html`<input type="hidden" name="cluster" value="${site}">` : ''
+  const cluster = clusterField(site)
   const end = html`<form method="post" action="${paths.updatesOf('schedule')}">${cluster}${button({ text: 'End the schedule…', name: 'day', value: 'off' })}</form>`
-  return html`<details hx-morph-skip${refused ? html` open` : ''}><summary>${schedule ? 'Change the schedule' : 'Set up a schedule'}</summary>
-<form method="post" action="${paths.updatesOf('schedule')}" class="schedule-form">${faultLine(refused?.fault)}${cluster}
+  return html`<form method="post" action="${paths.updatesOf('schedule')}" class="backup-form">${faultLine(refused?.fault)}${cluster}
 ${select(id('tag'), 'tag', SCHEDULE_LABELS.tag, guests, values.tag)}${select(id('packages'), 'packages', SCHEDULE_LABELS.packages, PACKAGE_CHOICES, values.packages)}
-${select(id('day'), 'day', SCHEDULE_LABELS.day, DAY_CHOICES, values.day)}${number('hour', '0 to 23; after your backup jobs')}
+${select(id('day'), 'day', SCHEDULE_LABELS.day, DAY_CHOICES, values.day)}${select(id('hour'), 'hour', `${SCHEDULE_LABELS.hour} (after your backup jobs)`, HOURS, values.hour)}
 ${number('hours', 'No update begins later')}${number('waitDays', 'So that others find a bad version first')}
 ${number('probationHours', 'How long the snapshot stays')}
 <div class="boxes">${box('images', 'Also update Docker images')}${box('applications', 'Also run the updaters of community scripts')}${box('reboot', 'Reboot a guest if its update needs that')}</div>
-<div class="steps">${button({ text: 'Save schedule…', kind: 'primary' })}</div></form>${schedule ? end : ''}</details>`
+<div class="steps">${button({ text: 'Save schedule…', kind: 'primary' })}</div></form>${schedule ? end : ''}`
 }
 
 const stateWords = ({ whyPaused, isRunning, next }: ScheduleState): string => {
@@ -109,18 +109,23 @@ export const scheduleHtml = (
   mayAct: boolean,
   refused?: RefusedSchedule,
 ): Html => {
-  const { words, whyPaused, isRunning, last } = state
+  const { sentence, words, whyPaused, isRunning, last } = state
   const lacking = lackingLines(state)
   const sign = whyPaused ? glyph('attention') : isRunning ? glyph('working') : ''
   const more =
     lacking.length > MOST_LACKING ? html`<li>… and ${lacking.length - MOST_LACKING} more</li>` : ''
-  return html`<p>${shown(words)}</p>${state.schedule ? html`<p>${sign} <strong>${stateWords(state)}</strong></p>` : ''}${
+  const below = html`${state.schedule ? html`<p class="note">${sign} ${stateWords(state)}</p>` : ''}${
     lacking.length > 0
       ? html`<details><summary>Guests that do not take part (${lacking.length})</summary><ul>${lacking.slice(0, MOST_LACKING).map((line) => html`<li>${line}</li>`)}${more}</ul></details>`
       : ''
-  }${last ? html`<details><summary>${last.when}: ${shown(last.subject)}</summary><p class="report">${last.text}</p></details>` : ''}${
-    mayAct ? formOf(site, state, refused) : ''
-  }`
+  }${last ? html`<details><summary>${last.when}: ${shown(last.subject)}</summary><p class="report">${last.text}</p></details>` : ''}`
+  return scheduleLine({
+    // Without the form, the other bounds would be shown nowhere.
+    sentence: `${site ? `${site}: ` : ''}${mayAct ? sentence : words}`,
+    form: mayAct ? formOf(site, state, refused) : undefined,
+    isOpen: refused !== undefined,
+    below,
+  })
 }
 
 export const scheduleLines = (state: ScheduleState): string[] => [

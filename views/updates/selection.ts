@@ -17,6 +17,8 @@ export type Selection = {
   all?: { site: SiteId; form: Form } | undefined
 }
 
+export const anchorOf = (site: SiteId, form: Form): string => `all-${form}-${site ?? DEFAULT_SITE}`
+
 /** A page has as many guests as one update can take. */
 export const guestsOnPage = <Guest>(guests: readonly Guest[], { page }: Selection) =>
   pageOf(guests, page, MOST_UPDATED)
@@ -32,7 +34,10 @@ export const guestPager = (site: SiteId, guests: readonly unknown[], m: Selectio
   const before = (page - 1) * MOST_UPDATED
   const last = before + rows.length
   const link = (text: string, to: number) =>
-    linkButton({ text, href: paths.updatesAt({ site: site ?? DEFAULT_SITE, page: to }) })
+    linkButton({
+      text,
+      href: `${paths.updatesAt({ site: site ?? DEFAULT_SITE, page: to })}#${anchorOf(site, 'guests')}`,
+    })
   const previous = page > 1 ? link('Previous', page - 1) : ''
   const next = last < guests.length ? link('Next', page + 1) : ''
   return html`<div class="steps"><span>${before + 1} to ${last} of ${guests.length}</span>${previous}${next}</div>`
@@ -45,6 +50,6 @@ export const selectAll = (site: SiteId, form: Form, m: Selection): Html => {
   return linkButton({
     text: 'Select all',
     label: `Select all ${form}`,
-    href: paths.updatesAt({ all: form, cluster: site, site: chosenSite, page }),
+    href: `${paths.updatesAt({ all: form, cluster: site, site: chosenSite, page })}#${anchorOf(site, form)}`,
   })
 }

@@ -1,39 +1,31 @@
-/** `/updates`: the guests and nodes of each site with their waiting packages. */
+/** `/updates`: what waits in each site, and below it the forms for several guests or nodes. */
 
 import { html } from 'hono/html'
-import { age, DASH } from '../../lib/base/format.ts'
+import { count, DASH, someOf } from '../../lib/base/format.ts'
 import { refIn, type SiteId } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Kernel } from '../../lib/cluster/probes/commands/kernel.ts'
-import type { UpdateResult } from '../../lib/updates/results.ts'
-import { block } from '../account/block.ts'
+import type { Package } from '../../lib/updates/packages.ts'
 import { faultLine } from '../account/login.ts'
+import { clusterField } from '../backups/forms.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
 import { check } from '../components/field.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph } from '../components/icons.ts'
+import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { type Column, createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
-import {
-  applicationJson,
-  applicationLines,
-  applicationsHtml,
-  type GuestApplication,
-} from './applications.ts'
-import {
-  countOutdated,
-  type GuestImages,
-  imageLines,
-  imagesHtml,
-  imagesJson,
-  withDocker,
-} from './images.ts'
-import { type LeftOut, leftoverLines, leftoversHtml, leftoversJson } from './leftovers.ts'
-import { type ProbationRow, probationJson, probationLines, probationsHtml } from './probations.ts'
+import { applicationJson, applicationLines, type GuestApplication } from './applications.ts'
+import { entriesOf } from './entries.ts'
+import { countOutdated, type GuestImages, imageLines, imagesJson, withDocker } from './images.ts'
+import { type LastRun, lastRunHtml, lastRunWords } from './last-run.ts'
+import { type LeftOut, leftoverLines, leftoversJson } from './leftovers.ts'
+import { listHtml } from './list.ts'
+import { type ProbationRow, probationJson, probationLines, probationsPanel } from './probations.ts'
 import {
   type RefusedSchedule,
   type ScheduleState,
@@ -41,33 +33,25 @@ import {
   scheduleJson,
   scheduleLines,
 } from './schedule.ts'
-import { type Form, guestPager, guestsOnPage, type Selection, selectAll } from './selection.ts'
-
-/**
- * `unchanged`: there was nothing to install, but that does not prove the guest up to date.
- * `interrupted`: it ended after the installation had begun. `unfinished`: before that, or after it was verified.
- */
-export type LastRun = Pick<UpdateResult, 'job' | 'at' | 'text'> & {
-  outcome:
-    | UpdateResult['outcome']
-    | 'unchanged'
-    | 'rebooted'
-    | 'running'
-    | 'interrupted'
-    | 'unfinished'
-  /** Nothing is left to do about it, for example because it was rolled back since. */
-  isSettled?: boolean
-}
+import {
+  anchorOf,
+  type Form,
+  guestPager,
+  guestsOnPage,
+  type Selection,
+  selectAll,
+} from './selection.ts'
 
 /** `waiting` is undefined if it was not counted. */
 type Row = {
   name: string
   waiting: number | undefined
+  packages?: readonly Package[] | undefined
   last: LastRun | undefined
   left: LeftOut | undefined
 }
 /** `isVital`: Jarvis depends on it, and so refuses its update. `needsReboot` is a clause that says why. */
-type GuestRow = Row &
+export type GuestRow = Row &
   GuestApplication &
   GuestImages & {
     checks: number
@@ -75,7 +59,7 @@ type GuestRow = Row &
     needsReboot: string | undefined
   }
 type KernelState = Kernel & { needsReboot: boolean }
-type NodeRow = Row & { security: number | undefined; kernel: KernelState | undefined }
+export type NodeRow = Row & { security: number | undefined; kernel: KernelState | undefined }
 
 /** A form that was refused. `ticked` has `name=value` of its checkboxes. */
 export type Refused = { site: SiteId; form: Form; fault: string; ticked: string[] }
@@ -86,6 +70,8 @@ export type SiteUpdates = {
   running: { id: number; title: string } | undefined
   guests: GuestRow[]
   nodes: NodeRow[]
+  /** The guests that do not run, and the nodes that are not online. */
+  unseen: string[]
   schedule: ScheduleState
   probations: ProbationRow[]
 }
@@ -93,23 +79,13 @@ export type UpdatesPage = Selection & {
   now: number
   mayAct: boolean
   isCounting: boolean
+  /** The first row of the list. */
+  from?: number
+  /** What to try in demo mode. */
+  hint?: string | undefined
   sites: SiteUpdates[]
   refused?: Refused | undefined
   refusedSchedule?: (RefusedSchedule & { site: SiteId }) | undefined
-}
-
-const outcomes: Record<LastRun['outcome'], [State, string]> = {
-  updated: ['proven', 'Updated'],
-  rebooted: ['proven', 'Rebooted'],
-  current: ['proven', 'Up to date'],
-  unchanged: ['attention', 'Nothing installed'],
-  'rolled-back': ['attention', 'Rolled back'],
-  failed: ['failed', 'Update failed'],
-  passed: ['proven', 'Rehearsal passed'],
-  broke: ['failed', 'Rehearsal failed'],
-  running: ['working', 'Running'],
-  interrupted: ['failed', 'Interrupted'],
-  unfinished: ['attention', 'Did not finish'],
 }
 
 const figure = <R>(head: string, of: (row: R) => number | undefined): Column<R> => ({
@@ -117,37 +93,17 @@ const figure = <R>(head: string, of: (row: R) => number | undefined): Column<R> 
   text: (row) => String(of(row) ?? DASH),
 })
 
-const VITAL = 'Jarvis depends on it. Update its packages in a terminal.'
-const INTERRUPTED = 'Updates may have been installed, and the result was not checked. See the job.'
-
-const stateOf = ({ outcome, isSettled }: LastRun): State =>
-  isSettled ? 'off' : outcomes[outcome][0]
-
-const whyOf = ({ outcome, text, isSettled }: LastRun): string => {
-  if (outcome === 'interrupted') return isSettled ? '' : INTERRUPTED
-  return outcomes[outcome][0] === 'proven' || outcome === 'unchanged' ? '' : shown(text, '')
-}
-
-const lastColumn = <R extends Row & Partial<Pick<GuestRow, 'isVital' | 'needsReboot'>>>(
+const lastColumn = <R extends Row & Partial<Pick<GuestRow, 'needsReboot'>>>(
   now: number,
-): Column<R> => {
-  const said = ({ outcome, at }: LastRun) =>
-    `${outcomes[outcome][1]}${outcome === 'running' ? '' : `, ${age(at, now)} ago`}`
-  const note = (text: string) => text && html`<span class="note">${text}</span>`
-  return {
-    ...{ key: 'last', head: 'Last result', headClass: 'last' },
-    class: ({ last, isVital, needsReboot }) =>
-      last || isVital || needsReboot ? 'last' : 'last none',
-    text: ({ last, needsReboot }) =>
-      `${last ? said(last) : DASH}${needsReboot ? '; needs a reboot' : ''}`,
-    html: ({ last, isVital, needsReboot }) => {
-      const reboot = needsReboot ? `It needs a reboot, because ${shown(needsReboot)}.` : ''
-      const vital = note(isVital ? VITAL : reboot)
-      if (!last) return vital || DASH
-      return html`${glyph(stateOf(last))} <a href="${paths.job(last.job)}">${said(last)}</a>${note(whyOf(last))}${vital}`
-    },
-  }
-}
+): Column<R> => ({
+  key: 'last',
+  head: 'Last result',
+  headClass: 'last',
+  class: ({ last }) => (last ? 'last' : 'last none'),
+  text: ({ last, needsReboot }) =>
+    `${last ? lastRunWords(last, now) : DASH}${needsReboot ? '; needs a reboot' : ''}`,
+  html: ({ last }) => (last ? lastRunHtml(last, now) : DASH),
+})
 
 const kernelText = ({ kernel }: NodeRow): string => {
   if (!kernel) return DASH
@@ -219,62 +175,69 @@ const tablesOf = (m: UpdatesPage, one: SiteUpdates) => {
   }
 }
 
-const NOT_COUNTED = `Waiting packages are counted only in containers with apt; the others (${DASH}) can be updated too.`
-
-const guestNotes = (guests: readonly GuestRow[]): Html =>
-  html`${guests.some(({ waiting }) => waiting === undefined) ? html`<p class="note">${NOT_COUNTED}</p>` : ''}${
-    guests.some(({ checks }) => checks === 0)
-      ? html`<p class="note">Without a <a href="${paths.services()}">service check</a>, only a unit or container that fails causes a rollback.</p>`
-      : ''
-  }`
-
-const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
-  const { site, hasSsh, running, guests, nodes } = one
+const selectionForms = (m: UpdatesPage, one: SiteUpdates): Html => {
+  const { site, guests, nodes } = one
   const tables = tablesOf(m, one)
   const checkbox = checkboxIn(m, site)
-  const faultOf = (what: Refused['form']) =>
-    faultLine(m.refused?.site === site && m.refused?.form === what ? m.refused.fault : undefined)
-  const titled = (name: string, title: string, body: Html) =>
-    block(`updates-${name}${site ? `-${site}` : ''}`, refIn(site, title).replace(':', ': '), body)
   const onPage = guestsOnPage(guests, m).rows
-  const refusedSchedule = m.refusedSchedule?.site === site ? m.refusedSchedule : undefined
-  const hasDocker = withDocker(onPage).length > 0
-  const withLeft = [...onPage, ...nodes].filter(({ left }) => left)
-  const form = (what: Refused['form'], table: Html, controls: Html) =>
-    titled(
-      what,
-      what === 'guests' ? 'Running guests' : 'Nodes',
-      html`${faultOf(what)}${
-        canStart(m, one)
-          ? html`<form class="stack" method="post" action="${paths.updatesOf(what)}">${site ? html`<input type="hidden" name="cluster" value="${site}">` : ''}${table}${controls}</form>`
-          : table
-      }`,
-    )
-  return html`${hasSsh ? '' : html`<p class="note">Updates need SSH. <a href="${paths.sshSettings()}">Connect SSH</a></p>`}${
-    running
-      ? html`<p role="status">${glyph('working')} <a href="${paths.job(running.id)}">${shown(running.title)}</a> is running. The next can start after it.</p>`
-      : ''
-  }<div class="updates">${titled('schedule', 'Schedule', scheduleHtml(site, one.schedule, m.mayAct && hasSsh, refusedSchedule))}${one.probations.length > 0 ? titled('probations', 'Recent updates', probationsHtml(one.probations, m.now, m.mayAct)) : ''}${form(
+  const asked = m.refused ?? m.all ?? (m.page ? { site, form: 'guests' } : undefined)
+  const form = (what: Form, purpose: string, table: Html, controls: Html): Html =>
+    html`<details class="updates-${what}" id="${anchorOf(site, what)}"${asked?.site === site && asked?.form === what ? html` open` : ''}><summary>All ${what}${canStart(m, one) ? `: ${purpose}` : ''}</summary>${
+      canStart(m, one)
+        ? html`<form class="stack" method="post" action="${paths.updatesOf(what)}">${clusterField(site)}${table}${controls}</form>`
+        : table
+    }</details>`
+  const known = [...applicationLines(onPage), ...imageLines(onPage, m.now)]
+  const unchecked = onPage.some(({ checks }) => checks === 0)
+    ? html`<p class="note">Without a <a href="${paths.services()}">service check</a>, only a unit or container that fails causes a rollback.</p>`
+    : ''
+  return html`${form(
     'guests',
-    html`${guestPager(site, guests, m)}${tables.guests.html(onPage)}${guestNotes(onPage)}`,
+    'update several, or rehearse first',
+    html`${guestPager(site, guests, m)}${tables.guests.html(onPage)}${unchecked}`,
     html`${checkbox('keepSnapshot', 'yes', 'Keep the snapshot until the next update')}${checkbox('leaveOut', 'yes', 'Leave out guests that cannot be updated', m.all?.form === 'guests')}
-<div class="steps">${button({ text: 'Update…', kind: 'primary', name: 'verb', value: 'update', label: 'Update the selected guests' })}${hasDocker ? button({ text: 'Update images…', name: 'verb', value: 'images' }) : ''}${button({ text: 'Rehearse in a copy', name: 'verb', value: 'rehearse' })}${selectAll(site, 'guests', m)}</div>`,
-  )}${onPage.some(({ application }) => application) ? titled('applications', 'Applications', applicationsHtml(site, onPage, canStart(m, one))) : ''}${withLeft.length > 0 ? titled('left', 'Packages left out', leftoversHtml(withLeft, m.now)) : ''}${hasDocker ? titled('images', 'Docker images', imagesHtml(onPage, m.now)) : ''}${form(
+<div class="steps">${button({ text: 'Update…', kind: 'primary', name: 'verb', value: 'update', label: 'Update the selected guests' })}${withDocker(onPage).length > 0 ? button({ text: 'Update images…', name: 'verb', value: 'images' }) : ''}${button({ text: 'Rehearse in a copy', name: 'verb', value: 'rehearse' })}${selectAll(site, 'guests', m)}</div>`,
+  )}${form(
     'nodes',
+    'update several, or choose how to reboot',
     html`${tables.nodes.html(nodes)}<p class="note">Nothing undoes the update of a node.</p>`,
     html`${checkbox('noReboot', 'yes', 'Do not reboot for a new kernel')}${checkbox('migrate', 'yes', 'Migrate guests before a reboot')}
 <div class="steps">${button({ text: 'Update…', label: 'Update the selected nodes' })}${button({ text: 'Reboot…', name: 'verb', value: 'reboot', label: 'Reboot the selected nodes' })}${selectAll(site, 'nodes', m)}</div>`,
-  )}</div>`
+  )}${known.length > 0 ? html`<details><summary>All applications and Docker images</summary><p class="report">${known.join('\n')}</p></details>` : ''}`
 }
 
-const here = ({ chosenSite, page }: Selection): string =>
-  paths.updatesAt({ site: chosenSite, page })
+const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
+  const { site, hasSsh, running, unseen } = one
+  const { now, from = 0 } = m
+  const entries = entriesOf(one)
+  const waiting = entries.filter(({ state }) => state === 'waits' || state === 'manual')
+  const refusedSchedule = m.refusedSchedule?.site === site ? m.refusedSchedule : undefined
+  const recent = probationsPanel(one.probations, now, m.mayAct)
+  const isUrgent = one.probations.some(({ state }) => state === 'suspected')
+  const list = panel({
+    id: `updates-waiting-${site ?? ''}`,
+    title: site ? `${site}: Waiting` : 'Waiting',
+    count: waiting.length > 0 ? count(waiting.length, 'update') : undefined,
+    state: 'fresh',
+    now,
+    limit: Infinity,
+    body: html`${listHtml(entries, { site, now, from, canStart: canStart(m, one) })}${unseen.length > 0 ? html`<p class="note unlisted">Jarvis cannot ask what is off or unreachable: ${shown(someOf(unseen, 5))}.</p>` : ''}${selectionForms(m, one)}`,
+  })
+  return html`${faultLine(m.refused?.fault)}${hasSsh ? '' : html`<p class="note">Updates need SSH. <a href="${paths.sshSettings()}">Connect SSH</a></p>`}${
+    running
+      ? html`<p role="status">${glyph('working')} <a href="${paths.job(running.id)}">${shown(running.title)}</a> is running. The next can start after it.</p>`
+      : ''
+  }<div class="updates">${scheduleHtml(site, one.schedule, m.mayAct && hasSsh, refusedSchedule)}${isUrgent ? [recent, list] : [list, recent]}</div>`
+}
+
+const here = ({ chosenSite, page, from }: UpdatesPage): string =>
+  paths.updatesAt({ site: chosenSite, page, from: from || undefined })
 
 export const updatesPage = (m: UpdatesPage): PageBody => ({
   title: 'Updates',
-  assets: ['updates.css'],
-  body: html`${head([], { title: 'Updates', facts: ['You see the packages before you approve. A guest is rolled back if its update breaks a service.'] })}
-${m.isCounting ? html`<p role="status">${glyph('working')} Packages are still being counted. <a href="${here(m)}">Reload</a></p>` : ''}${m.sites.map((site) => siteBlocks(m, site))}
+  assets: ['backups.css', 'updates.css'],
+  body: html`${head([], { title: 'Updates', facts: ['A guest is rolled back if its update breaks a service.'] })}
+${m.hint ? html`<p class="demo-hint"><strong>Try it.</strong> ${m.hint}</p>` : ''}${m.isCounting ? html`<p role="status">${glyph('working')} Packages are still being counted. <a href="${here(m)}">Reload</a></p>` : ''}${m.sites.map((site) => siteBlocks(m, site))}
 ${!m.refused && !m.refusedSchedule && m.sites.some(({ running }) => running) ? updating('incidents', here(m)) : ''}${formLinks(
   [
     { text: 'text', href: `${paths.updates()}?as=text` },

@@ -23,15 +23,22 @@ const PACKAGES = { all: ['all package updates'], security: ['security updates'],
 
 const clockTime = (hour: number): string => `${String(hour % 24).padStart(2, '0')}:00`
 
-export const describeBounds = (bounds: Bounds | undefined): string => {
+/** Who gets what and when, in one sentence. */
+export const summariseBounds = (bounds: Bounds | undefined): string => {
   if (!bounds) return 'No guests are updated on a schedule.'
-  const { day, hour, tag, waitDays } = bounds
+  const { day, hour, tag } = bounds
   const when = day === 'daily' ? 'day' : `${day[0]!.toUpperCase()}${day.slice(1)}`
   const what = [...PACKAGES[bounds.packages], ...(bounds.images ? ['newer Docker images'] : [])]
   if (bounds.applications) what.push('newer applications from the community scripts')
   const who = tag === undefined ? 'all guests' : `the guests with the tag ${harmless(tag)}`
+  return `Every ${when} between ${clockTime(hour)} and ${clockTime(hour + bounds.hours)}, ${who} get ${what.join(' and ')}.`
+}
+
+export const describeBounds = (bounds: Bounds | undefined): string => {
+  if (!bounds) return summariseBounds(bounds)
+  const { waitDays } = bounds
   return [
-    `Every ${when} between ${clockTime(hour)} and ${clockTime(hour + bounds.hours)}, ${who} get ${what.join(' and ')}.`,
+    summariseBounds(bounds),
     ...(waitDays > 0 ? [`A version must have waited ${count(waitDays, 'day')}.`] : []),
     bounds.reboot
       ? 'A guest is rebooted if its update needs that.'

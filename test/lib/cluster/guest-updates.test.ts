@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days, minutes } from '../../../lib/base/clock.ts'
@@ -16,24 +17,25 @@ const open = (changes: Partial<GuestState> = {}) => {
     memory: { used: 0, total: GiB },
     ...changes,
   } as GuestState
-  const world = { now: days(1), code: 0 }
+  const world = { now: days(1), code: 0, stdout }
   const updates = createGuestUpdates({
     clock: { now: () => world.now },
     log: { debug() {} },
     snapshot: () => ({ guests: [guest] }),
-    ssh: { exec: async () => ({ stdout, code: world.code, lost: false, timedOut: false }) },
+    ssh: { exec: async () => ({ ...world, lost: false, timedOut: false }) },
   })
   const after = async (passed: number) => {
     world.now += minutes(passed)
     await updates.readDue()
     return updates.of(303)
   }
-  return { world, after }
+  return { world, after, updates }
 }
 
 waiting('are counted once an hour, and are unknown when apt fails', async () => {
-  const { world, after } = open()
+  const { world, after, updates } = open()
   assert.is(await after(0), 1)
+  assert.equal(updates.packagesOf(303), [{ name: 'curl', from: '8.13', to: '8.14' }])
   world.code = 127
   assert.is(await after(59), 1)
   assert.is(await after(2), undefined)
@@ -47,6 +49,19 @@ waiting('are not counted where running apt could fail or harm', async () => {
     { memory: { used: 0.9 * GiB, total: GiB } },
   ]
   for (const guest of cases) assert.is(await open(guest).after(0), undefined)
+})
+
+waiting('have the versions that a real apt has printed', async () => {
+  const { world, after, updates } = open()
+  world.stdout = readFileSync(
+    `${import.meta.dirname}/../../recordings/apt/security-update.txt`,
+    'utf8',
+  )
+  await after(0)
+  assert.equal(updates.packagesOf(303), [
+    { name: 'openssl', from: '3.5.9-1~deb13u1', to: '3.5.9-1~deb13u1+u1', isSecurity: true },
+    { name: 'tzdata', from: '2026f-0+deb13u1', to: '2026f-0+deb13u1+u1' },
+  ])
 })
 
 waiting.run()

@@ -1,0 +1,137 @@
+/** The rows of the list on `/updates`. Each stands for what one button installs. */
+import { count, someOf } from '../../lib/base/format.ts'
+import type { Image } from '../../lib/updates/images/types.ts'
+import type { UpdateKind } from '../../lib/updates/looks.ts'
+import type { Package } from '../../lib/updates/packages.ts'
+import { describeTagEdit, tagsOf, unaskedIn } from './images.ts'
+import { isOfNote, type LastRun } from './last-run.ts'
+import type { GuestRow, NodeRow, SiteUpdates } from './updates.ts'
+
+/** In the order of the list. `manual`: the owner has to do something first. */
+const STATES = ['waits', 'manual', 'unknown', 'current'] as const
+
+export type Entry = {
+  of: GuestRow | NodeRow
+  title: string
+  state: (typeof STATES)[number]
+  changes: readonly Package[]
+  notes: (string | false | undefined)[]
+  verb?: 'update' | 'images' | 'application' | 'reboot' | undefined
+  hasSecurity?: boolean
+  last?: LastRun | undefined
+}
+
+const VITAL = 'Jarvis depends on this guest, so update it in a terminal.'
+
+const lastOf = ({ last }: GuestRow, kind: UpdateKind): LastRun | undefined =>
+  last?.kind === kind && isOfNote(last) ? last : undefined
+
+const applicationOf = (guest: GuestRow): Entry | [] => {
+  if (!guest.application) return []
+  const { name, version, latest, fault } = guest.application
+  const state = !latest || !version ? 'unknown' : latest === version ? 'current' : 'waits'
+  return {
+    of: guest,
+    title: name,
+    state,
+    changes: [{ name: '', from: version ?? 'unknown version', to: latest }],
+    notes: [
+      !latest && (fault ?? 'Only its updater can tell whether there is a newer version.'),
+      guest.isVital && VITAL,
+    ],
+    verb: guest.isVital || state === 'current' ? undefined : 'application',
+    last: lastOf(guest, 'application'),
+  }
+}
+
+const TAG = /:([^:/]+)$/
+const tagIn = (image: string): string | undefined => TAG.exec(image)?.[1]
+const applicationIn = (image: string): string => image.replace(TAG, '').replace(/.*\//, '')
+
+/** A registry names only the digest of a newer image, not its version. */
+const changeOf = ({ name, replaces, version }: Image): Package =>
+  replaces
+    ? { name: name.replace(TAG, ''), from: tagIn(replaces), to: tagIn(name) }
+    : { name, from: version, to: 'newer image' }
+
+const imagesOf = (guest: GuestRow): Entry[] => {
+  const { waiting = [], left = [] } = guest.images?.found ?? {}
+  const unasked = unaskedIn(guest)
+  const pulled: Entry = {
+    of: guest,
+    title: someOf(waiting.map(({ name }) => applicationIn(name))) || 'Docker images',
+    state: waiting.length > 0 ? 'waits' : unasked.length > 0 ? 'unknown' : 'current',
+    changes: waiting.map(changeOf),
+    notes: unasked,
+    verb: 'images',
+    last: lastOf(guest, 'images'),
+  }
+  const manual = (change: Package, note: string, verb?: 'images'): Entry => ({
+    of: guest,
+    title: applicationIn(change.name),
+    state: 'manual',
+    changes: [change],
+    notes: [note],
+    verb,
+  })
+  const tagged = tagsOf(guest).flatMap((look) => {
+    const { image, newer, changes } = look
+    if (!newer) return []
+    const to = newer.minorTag ? `${newer.minorTag} or ${newer.tag}` : newer.tag
+    return manual(
+      { name: image.replace(TAG, ''), from: tagIn(image), to },
+      describeTagEdit(look, guest.isVital).trim(),
+      guest.isVital || changes.length === 0 ? undefined : 'images',
+    )
+  })
+  const outdated = left.filter(({ isOutdated }) => isOutdated)
+  return [pulled, ...tagged, ...outdated.map((one) => manual(changeOf(one), one.text))]
+}
+
+const packagesOf = (of: GuestRow | NodeRow): Entry => {
+  const { packages = [], left } = of
+  const waiting = of.packages?.length ?? of.waiting
+  return {
+    of,
+    title: waiting ? count(waiting, 'package') : 'Packages',
+    state: waiting ? 'waits' : waiting === undefined ? 'unknown' : left ? 'manual' : 'current',
+    changes: packages.toSorted((a, b) => Number(!a.isSecurity) - Number(!b.isSecurity)),
+    notes: [waiting === undefined && 'Jarvis has not counted them.', ...(left?.lines ?? [])],
+    verb: 'update',
+    hasSecurity: packages.some(({ isSecurity }) => isSecurity),
+  }
+}
+
+const systemOf = (guest: GuestRow): Entry[] => {
+  const packages: Entry = { ...packagesOf(guest), last: lastOf(guest, 'packages') }
+  if (guest.isVital) {
+    packages.notes.push(VITAL)
+    packages.verb = undefined
+  }
+  if (!guest.needsReboot) return [packages]
+  const notes = [`It needs a reboot, because ${guest.needsReboot}.`]
+  return [packages, { of: guest, title: 'Reboot', state: 'manual', changes: [], notes }]
+}
+
+const nodeOf = (node: NodeRow): Entry[] => {
+  const { kernel, security, last } = node
+  const packages = packagesOf(node)
+  if (last && isOfNote(last)) packages.last = last
+  if (security) Object.assign(packages, { state: 'waits', hasSecurity: true })
+  if (!kernel?.needsReboot) return [packages]
+  const changes = [{ name: '', from: kernel.running, to: kernel.next }]
+  const notes = ['It is installed, and runs after a reboot.']
+  return [packages, { of: node, title: 'Kernel', state: 'waits', changes, notes, verb: 'reboot' }]
+}
+
+const rankOf = ({ last, state }: Entry): number => (last ? -1 : STATES.indexOf(state))
+
+export const entriesOf = ({ guests, nodes }: Pick<SiteUpdates, 'guests' | 'nodes'>): Entry[] =>
+  [
+    ...guests.flatMap(applicationOf),
+    ...guests.flatMap(imagesOf),
+    ...guests.flatMap(systemOf),
+    ...nodes.flatMap(nodeOf),
+  ]
+    .filter(({ state, last }) => state !== 'current' || last)
+    .sort((a, b) => rankOf(a) - rankOf(b))

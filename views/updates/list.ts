@@ -1,0 +1,59 @@
+/** The list of what waits on `/updates`. */
+import { html } from 'hono/html'
+import { DEFAULT_SITE, refIn, type SiteId } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { Package } from '../../lib/updates/packages.ts'
+import { clusterField } from '../backups/forms.ts'
+import { tag } from '../components/badge.ts'
+import { button, linkButton } from '../components/button.ts'
+import { shown } from '../components/safe-text.ts'
+import type { Html } from '../layout.ts'
+import type { Entry } from './entries.ts'
+import { lastRunHtml } from './last-run.ts'
+
+const ROWS_ON_PAGE = 100
+const UNFOLDED = 3
+/** The approval names all. */
+const MOST_NAMED = 50
+
+const changeHtml = ({ name, from, to }: Package): Html =>
+  html`<p>${shown(name, '')} <span class="versions">${shown(from, '')}${to && to !== from ? html` → <b>${shown(to)}</b>` : ''}</span></p>`
+
+const changesHtml = (changes: readonly Package[]): Html => {
+  const lines = changes.slice(0, MOST_NAMED).map(changeHtml)
+  if (lines.length <= UNFOLDED + 1) return html`${lines}`
+  if (changes.length > MOST_NAMED) lines.push(html`<p>and ${changes.length - MOST_NAMED} more</p>`)
+  return html`${lines.slice(0, UNFOLDED)}<details><summary>${changes.length - UNFOLDED} more</summary>${lines.slice(UNFOLDED)}</details>`
+}
+
+type Options = { site: SiteId; now: number; canStart: boolean; from: number }
+
+const rowHtml = (entry: Entry, { site, now, canStart }: Options): Html => {
+  const { of, title, state, verb, last } = entry
+  const isGuest = 'vmid' in of
+  const where = `${isGuest ? of.vmid : 'Node'} ${shown(of.name, '')}`
+  const href = isGuest ? paths.guest(refIn(site, of.vmid)) : paths.node(refIn(site, of.name))
+  const text = verb === 'reboot' ? 'Reboot…' : 'Update…'
+  const press = button({
+    text,
+    label: `${text} ${shown(title)}, ${where}`,
+    name: isGuest ? 'vmid' : 'node',
+    value: isGuest ? String(of.vmid) : of.name,
+  })
+  const action = verb
+    ? html`<form method="post" action="${paths.updatesOf(isGuest ? 'guests' : 'nodes')}">${clusterField(site)}<input type="hidden" name="verb" value="${verb}">${press}</form>`
+    : linkButton({ text: 'View guest', href })
+  return html`<li data-is="${state}"><div><h3>${shown(title)} ${entry.hasSecurity ? tag({ text: 'security', waits: true }) : ''}</h3><p class="name"><a href="${href}">${where}</a></p></div>
+<div class="detail">${changesHtml(entry.changes)}${entry.notes.map((note) => note && html`<p class="note">${shown(note)}</p>`)}${last ? html`<p>${lastRunHtml(last, now)}</p>` : ''}</div>${canStart ? action : ''}</li>`
+}
+
+export const listHtml = (entries: readonly Entry[], options: Options): Html => {
+  if (entries.length === 0) return html`<p>Jarvis knows of no update that waits.</p>`
+  const from = options.from < entries.length ? options.from : 0
+  const next = from + ROWS_ON_PAGE
+  const more = linkButton({
+    text: `${entries.length - next} more`,
+    href: paths.updatesAt({ site: options.site ?? DEFAULT_SITE, from: next }),
+  })
+  return html`<ul class="update-list">${entries.slice(from, next).map((entry) => rowHtml(entry, options))}</ul>${next < entries.length ? html`<div class="steps">${more}</div>` : ''}`
+}
