@@ -1,4 +1,6 @@
 /** The rows of the list on `/updates`. Each stands for what one button installs. */
+
+import { days } from '../../lib/base/clock.ts'
 import { count, someOf } from '../../lib/base/format.ts'
 import type { Image } from '../../lib/updates/images/types.ts'
 import type { UpdateKind } from '../../lib/updates/looks.ts'
@@ -126,12 +128,12 @@ const nodeOf = (node: NodeRow): Entry[] => {
 
 const rankOf = ({ last, state }: Entry): number => (last ? -1 : STATES.indexOf(state))
 
-export const entriesOf = ({ guests, nodes }: Pick<SiteUpdates, 'guests' | 'nodes'>): Entry[] =>
+export const entriesOf = ({ guests, nodes }: SiteUpdates, now: number): Entry[] =>
   [
     ...guests.flatMap(applicationOf),
     ...guests.flatMap(imagesOf),
     ...guests.flatMap(systemOf),
     ...nodes.flatMap(nodeOf),
   ]
-    .filter(({ state, last }) => state !== 'current' || last)
+    .filter(({ state, last }) => state !== 'current' || (last && now - last.at < days(1)))
     .sort((a, b) => rankOf(a) - rankOf(b))

@@ -209,7 +209,7 @@ const selectionForms = (m: UpdatesPage, one: SiteUpdates): Html => {
 const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
   const { site, hasSsh, running, unseen } = one
   const { now, from = 0 } = m
-  const entries = entriesOf(one)
+  const entries = entriesOf(one, now)
   const waiting = entries.filter(({ state }) => state === 'waits' || state === 'manual')
   const refusedSchedule = m.refusedSchedule?.site === site ? m.refusedSchedule : undefined
   const recent = probationsPanel(one.probations, now, m.mayAct)

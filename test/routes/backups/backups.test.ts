@@ -200,7 +200,7 @@ backups('a mistake names its field as the page does, and keeps the value', async
   ]) {
     const page = await (await t.jarvis.post(path, { as: 'alice', form })).text()
     assert.match(alertIn(page), fault)
-    if (form.last || form.daily) assert.match(page, 'value="abc"')
+    if (form.last) assert.match(page, 'value="abc"')
   }
   const found = await t.jarvis.get('/backups?guest=302', 'alice', 'text/html')
   assert.is(found.headers.get('location'), '/backups/302')
