@@ -181,13 +181,12 @@ export const placesOf = ({
 
 /** The row of tabs of a page and those that belong to it; empty on pages further down. */
 export const tabsAt = (where: Whereabouts): Place[] => {
-  // Activity opens with its first list.
-  const here = where.here === paths.activity() ? paths.tasks() : where.here
+  const { here } = where
   const current = pageAt(here)
   if (!current || (current.href !== here && !current.at)) return []
   const first = current.parent ?? current.href
   const tabs = placesOf(where)
-    .filter(({ href, parent }) => (parent ?? href) === first && href !== paths.activity())
+    .filter(({ href, parent }) => (parent ?? href) === first)
     .map(({ text, href }) => ({ text, href, here: href === current.href }))
   return tabs.length > 1 ? tabs : []
 }

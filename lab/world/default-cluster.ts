@@ -117,7 +117,7 @@ const defaultNodes = (now: number): Node[] => [
       memory: 4 * GiB,
       rootUsed: 71 * GiB,
       up: days(41) + hours(6) + minutes(8),
-      load: { cpu: 0.67, mem: 0.8, in: 0.2e6, out: 0.1e6, celsius: 79 },
+      load: { cpu: 0.67, mem: 0.8, in: 0.2e6, out: 0.1e6, celsius: 68 },
     },
     now,
   ),

@@ -80,7 +80,6 @@ export type AlertsOptions = Pick<
   | 'isOnHold'
   | 'logLinesOf'
   | 'hidesLogs'
-  | 'triedFor'
 > & {
   db: Db
   clock: Clock
@@ -232,7 +231,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     onIncident('incident.escalated', (found, { failure, decision }) =>
       incidentAlerts.escalated(found, failure, decision),
     ),
-    onIncident('incident.repaired', (found, { after }) => incidentAlerts.repaired(found, after)),
+    onIncident('incident.repaired', (found, { seen = '' }) => incidentAlerts.repaired(found, seen)),
     onIncident('incident.ended', incidentAlerts.ended),
     incidentAlerts.close,
     ...listenForFullDisk({ ...options, link, send: sendPastOutbox }),

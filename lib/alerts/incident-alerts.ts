@@ -1,5 +1,6 @@
 /** What people hear of an incident, and when: one message for its cause, then one for the recovery. */
 
+import { hasEndedByItself } from '../base/account/facts.ts'
 import { type Clock, minutes, seconds } from '../base/clock.ts'
 import { paths } from '../base/urls.ts'
 import type { Db } from '../db/db.ts'
@@ -14,7 +15,6 @@ import type { Channel } from './channel-store.ts'
 import {
   alarmMessage,
   escalationMessage,
-  isEndedByAction,
   recoveryMessage,
   reminderMessage,
   victimMessage,
@@ -49,8 +49,6 @@ export type IncidentAlertsOptions = {
   notesAbout?: ((incident: Incident) => readonly KeptNote[]) | undefined
   logLinesOf?: ((incident: Incident) => readonly string[]) | undefined
   hidesLogs?: boolean | undefined
-  /** The actions of repairs since its problem last came. */
-  triedFor?: ((incident: Incident) => readonly string[]) | undefined
   /** The address of a page. */
   link(path: string): string | undefined
 }
@@ -80,7 +78,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
   const held = new Map<number, number>()
   /** Requests that may be those of a runbook, by the number of the approval. */
   const requests = new Map<number, { action: string; until: number }>()
-  /** What a runbook did about incidents that have not ended yet. */
+  /** Repaired incidents that have not ended yet, with what their actions have read back. */
   const repairs = new Map<number, string>()
   /** Incidents that were handed to people, who wait for the end. */
   const escalations = new Set<number>()
@@ -225,7 +223,8 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     const waiting = withdraw(id)
     const last = outbox.lastSent(id)
     const isAlarmed = (channel: Channel) => (last.get(channel.id) ?? 'over') !== 'over'
-    const isWorthTelling = repair || (severity === 'crit' && !options.isOnHold?.(incident))
+    const isWorthTelling =
+      repair !== undefined || (severity === 'crit' && !options.isOnHold?.(incident))
     const isTold = (channel: Channel) => {
       if (waiting.recovery.has(channel.id) || waiting.undelivered.has(channel.id)) return true
       // The recovery takes the place of an alarm that has not left.
@@ -235,10 +234,9 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       const isNews = isAlarmed(channel) || (isRepair && !last.has(channel.id))
       return isNews && channel.topics.includes('over')
     }
-    const tried = options.triedFor?.(incident) ?? []
     for (const channel of channels().filter(isTold)) {
       const lines = isAlarmed(channel) ? [] : (logLines.get(id) ?? [])
-      const recovery = recoveryMessage(toldOf(incident), { repair, tried, logLines: lines })
+      const recovery = recoveryMessage(toldOf(incident), { seen: repair, logLines: lines })
       const message = { ...recovery, url: link(paths.incident(id)) }
       // A channel that got the alarm at night gets the recovery at night too.
       const isUrgent = last.get(channel.id) === 'critical'
@@ -250,9 +248,10 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     if (repairs.has(incident.id)) return 0
     // The runbook is about to report what it did.
     if (statusOf(incident.id)?.is === 'repairing') return REPAIR_MS
-    if (incident.endedBy?.startsWith('Jarvis:')) return PAIRING_MS
+    const cause = incident.end?.cause
+    if (cause?.is === 'action' && cause.who === 'Jarvis') return PAIRING_MS
     if (escalations.has(incident.id)) return 0
-    return incident.times >= FLAPS_FROM && !isEndedByAction(incident) ? FLAP_MS : 0
+    return incident.times >= FLAPS_FROM && hasEndedByItself(incident) ? FLAP_MS : 0
   }
 
   return {

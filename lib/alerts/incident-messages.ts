@@ -1,5 +1,7 @@
 /** The texts of the messages about an incident. Pure. */
-import { BY_ITSELF, endText } from '../base/incident-ends.ts'
+
+import { withoutRequests } from '../base/account/actions.ts'
+import { recoverySentence } from '../base/account/incidents.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
 import type { Incident } from '../incidents/store.ts'
@@ -10,9 +12,11 @@ import type { Message } from './types.ts'
 const LONGEST_REASON = 600
 
 const causeOf = ({ name, says }: Incident): string => `${name} ${says}`
-const evidenceOf = ({ evidence }: Incident): string[] =>
-  evidence.map(({ label, value }) => `${label}: ${value}`)
-const linesOf = (...lines: (string | undefined)[]): string => lines.filter(Boolean).join('\n')
+const evidenceOf = ({ kind, evidence }: Incident): string[] =>
+  // The label of a sensor is its name in the kernel, and the subject has a better one.
+  evidence.map(({ label, value }) => `${kind === 'node.hot' ? 'Temperature' : label}: ${value}`)
+const linesOf = (...lines: (string | undefined)[]): string =>
+  withoutRequests(lines.filter(Boolean).join('\n'))
 
 const quoteOf = (logLines: readonly string[]): string[] =>
   logLines.length > 0 ? ['Last log lines:', ...logLines.map((line) => `| ${line}`)] : []
@@ -76,33 +80,22 @@ export const escalationMessage = (alarm: Message, why?: string, decision?: strin
   ),
 })
 
-/** `repair`: what a runbook did. `tried`: the actions of Jarvis that had not ended it. */
-export type Recovery = {
-  repair: string | undefined
-  tried: readonly string[]
-  logLines: readonly string[]
+/** `seen`: what the actions of a repair have read back. */
+export type Recovery = { seen: string | undefined; logLines: readonly string[] }
+
+/** Its subject names the problem: it may be the only message, and filters of owners match it. */
+export const recoveryMessage = (incident: Incident, recovery: Recovery): Message => {
+  const { end, evidence } = incident
+  return {
+    topic: 'over',
+    severity: 'info',
+    subject: `Resolved: ${causeOf(incident)}`,
+    text: linesOf(
+      end && harmless(recoverySentence(incident, end), LONGEST_REASON),
+      end?.isBack ? undefined : harmless(recovery.seen, LONGEST_REASON),
+      ...(evidence.length > 0 ? ['During the incident:'] : []),
+      ...evidenceOf(incident),
+      ...quoteOf(recovery.logLines),
+    ),
+  }
 }
-
-/** It names the cause too, because it may be the only message. */
-export const recoveryMessage = (incident: Incident, recovery: Recovery): Message => ({
-  topic: 'over',
-  severity: 'info',
-  subject: `Resolved: ${causeOf(incident)}`,
-  text: linesOf(
-    resolutionOf(incident, recovery),
-    ...(incident.evidence.length > 0 ? ['During the incident:'] : []),
-    ...evidenceOf(incident),
-    ...quoteOf(recovery.logLines),
-  ),
-})
-
-const resolutionOf = (incident: Incident, { repair, tried }: Recovery): string => {
-  const before = `Before that, Jarvis had tried: ${tried.map((action) => harmless(action)).join('; ')}.`
-  if (repair) return harmless(repair, LONGEST_REASON)
-  if (isEndedByAction(incident)) return `It was ${endText(incident.endedBy)}.`
-  return tried.length > 0
-    ? `It has recovered, but not right after a repair. ${before}`
-    : 'Jarvis made no repair.'
-}
-
-export const isEndedByAction = ({ endedBy = BY_ITSELF }: Incident): boolean => endedBy !== BY_ITSELF

@@ -25,7 +25,9 @@ export type OutcomeCode =
   | 'denied' // a person refused the approval
   | 'unanswered' // the approval has expired
   | 'held' // a job has reserved the target
-  | 'lapsed' // Jarvis was away from the job for too long, or its database was restored
+  | 'lapsed' // Jarvis was away from the job for too long
+  | 'restored' // the database of Jarvis was restored from a backup that was made during the job
+  | 'persists' // all steps of a repair have worked, and the problem is still there
   | 'plan-changed' // a new approval has taken the place of the one that was confirmed
   | 'port-in-use'
   | 'bad-backup' // it does not restore, or what it holds does not work

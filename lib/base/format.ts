@@ -140,3 +140,7 @@ export const someOf = (names: readonly string[], most = 3): string => {
 /** `21 GiB (88 % → 71 %)` */
 export const freeing = (size: number, { used, total }: { used: number; total: number }): string =>
   `${bytes(size)} (${percent(used / total)} → ${percent(Math.max(0, used - size) / total)})`
+
+export const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
+
+export const withStop = (text: string): string => (/[.!?…]$/.test(text) ? text : `${text}.`)

@@ -114,7 +114,7 @@ export const paths = {
   /** By its id: `Home/local`, or only the name for a shared one. */
   storage: (id: string, span?: string) =>
     spanned(`/storage/${id.split('/').map(part).join('/')}`, span),
-  activity: () => '/activity',
+  activity: (query?: Query) => asked('/activity', query),
   tasks: (query?: Query) => asked('/tasks', query),
   task: (upid: string, query?: Query) => asked(`/tasks/${part(upid)}`, query),
   eventLog: (query?: Query) => asked('/events', query),

@@ -68,6 +68,8 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     state: 'done' | 'warnings' | 'failed' | 'stopped' | 'unknown'
     text: string
     tookS: number
+    /** The job that it has started. */
+    job?: number | undefined
   }
   'job.started': By & { id: number; kind: string; target: string; title: string }
   'job.ended': By & {
@@ -77,6 +79,8 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     title: string
     state: 'done' | 'failed' | 'cancelled'
     text: string
+    /** Its result without details; unset in events of former versions. */
+    result?: string | undefined
   }
   'incident.opened': {
     incident: number
@@ -97,7 +101,14 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     victims?: string[]
   }
   /** A runbook has mended it by itself, and proven it. */
-  'incident.repaired': { incident: number; target: string; before: string; after: string }
+  'incident.repaired': {
+    incident: number
+    target: string
+    before: string
+    after: string
+    /** What its actions have read back. */
+    seen?: string | undefined
+  }
   /** Its runbook has given up, and the problem is still there. `text`: why. */
   'incident.escalated': {
     incident: number

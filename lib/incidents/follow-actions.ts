@@ -1,8 +1,9 @@
 /** Adds the start and the end of each action to the incidents that it works on. */
+
+import type { Progress } from '../base/account/facts.ts'
 import { actionName } from '../base/action-names.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { repeatsCommand } from '../base/hidden-commands.ts'
-import type { Progress } from '../base/incident-ends.ts'
 import { isKeyOf } from '../base/keys.ts'
 import { splitKey } from '../base/sites.ts'
 import type { Events } from '../events/types.ts'
@@ -13,13 +14,13 @@ import type { WatchedSite } from './site-watch.ts'
 
 type Options = {
   bus: Pick<Bus<Events>, 'on'>
-  recorder: Pick<Recorder, 'follow'>
+  recorder: Pick<Recorder, 'follow' | 'followJob'>
   watchOf(object: string): WatchedSite | undefined
   backupServers: (() => Scene['backupServers']) | undefined
 }
 
-/** How lib/tools/start-job.ts ends the result of an action. */
-const JOB_GOES_ON = / is running\. See \/jobs\/\d+\.$/
+const MOST_ENDED = 10
+const OUTCOMES = { done: 'done', failed: 'failed', cancelled: 'stopped' } as const
 
 /** Returns the functions that stop listening. */
 export const followActions = ({
@@ -28,32 +29,47 @@ export const followActions = ({
   watchOf,
   backupServers,
 }: Options): (() => void)[] => {
-  const follow = (action: Events['action.started'], state: Progress): void => {
+  const follow = (action: Events['action.started'], outcome: Progress, job?: number): void => {
     const { id, tool, target, label, by } = action
     const { site, key } = splitKey(target)
-    recorder.follow({ id, tool, target, name: publicName(tool, label), by, state }, (incident) => {
-      const watch = watchOf(incident.object)
-      // A backup server serves all sites.
-      if (!watch || (watch.id !== site && !isKeyOf('backup-server', target))) return false
-      const { key: object } = splitKey(incident.object)
-      const problem = incident.problem.replace(incident.object, object)
-      const scene = {
-        ...watch,
-        snapshot: watch.snapshot(),
-        backupServers: backupServers?.(),
-      }
-      return isRelated({ tool, target: key }, { problem, kind: incident.kind, object }, scene)
-    })
+    recorder.follow(
+      { id, tool, target, name: publicName(tool, label), by, outcome, job },
+      (incident) => {
+        const watch = watchOf(incident.object)
+        // A backup server serves all sites.
+        if (!watch || (watch.id !== site && !isKeyOf('backup-server', target))) return false
+        const { key: object } = splitKey(incident.object)
+        const problem = incident.problem.replace(incident.object, object)
+        const scene = {
+          ...watch,
+          snapshot: watch.snapshot(),
+          backupServers: backupServers?.(),
+        }
+        return isRelated({ tool, target: key }, { problem, kind: incident.kind, object }, scene)
+      },
+    )
   }
+
+  /** A short job ends before the action that has started it. */
+  let endedJobs: Events['job.ended'][] = []
+  const followJob = ({ id, state, result }: Events['job.ended']): void =>
+    recorder.followJob(id, OUTCOMES[state], result)
 
   return [
     bus.on('action.started', (action) => follow(action, 'running')),
-    bus.on('action.finished', (action) =>
-      follow(action, JOB_GOES_ON.test(action.text) ? 'begun' : action.state),
-    ),
+    bus.on('action.finished', (action) => {
+      const { job, state } = action
+      follow(action, job && state === 'done' ? 'begun' : state, job)
+      const early = endedJobs.findLast(({ id }) => id === job)
+      if (early) followJob(early)
+    }),
+    bus.on('job.ended', (job) => {
+      endedJobs = [...endedJobs.slice(-MOST_ENDED), job]
+      followJob(job)
+    }),
   ]
 }
 
 /** Every role reads incidents, and the label of a command is its line, which may hold a secret. */
-const publicName = (tool: string, label: string): string =>
+export const publicName = (tool: string, label: string): string =>
   repeatsCommand(tool) ? 'Run a command' : actionName({ tool, label })

@@ -17,6 +17,8 @@ export type Hold = {
   /** A maintenance window: the hold counts only in these hours. */
   repeats?: TimeWindow | undefined
   reason: string
+  /** The incident on whose page it was set. */
+  incident?: number | undefined
   madeBy: string
   madeAt: number
 }
@@ -37,10 +39,8 @@ export type Holds = {
   sweep(): void
 }
 
-/** The `reason` of a hold that was set on the page of an incident, followed by its number. */
-export const FOR_INCIDENT = 'incident '
-
-type Row = Omit<Hold, 'kind' | 'until' | 'repeats'> & {
+type Row = Omit<Hold, 'kind' | 'until' | 'repeats' | 'incident'> & {
+  incident: number | null
   repeats: string | null
   kind: ProblemKind | null
   until: number | null
@@ -52,12 +52,13 @@ export const createHolds = ({ db, clock, timeZone = 'UTC' }: Options): Holds => 
   const read = (): Hold[] =>
     db
       .all<Row>(
-        `select id, object, kind, until, repeats, reason, made_by as madeBy, made_at as madeAt
+        `select id, object, kind, until, repeats, reason, incident, made_by as madeBy, made_at as madeAt
          from incident_holds order by id`,
       )
       .map((row) => ({
         ...row,
         kind: row.kind ?? undefined,
+        incident: row.incident ?? undefined,
         until: row.until ?? undefined,
         repeats: row.repeats ? (JSON.parse(row.repeats) as TimeWindow) : undefined,
       }))
@@ -73,15 +74,15 @@ export const createHolds = ({ db, clock, timeZone = 'UTC' }: Options): Holds => 
 
   return {
     list,
-    add({ object, kind, until, repeats, reason, madeBy }) {
+    add({ object, kind, until, repeats, reason, incident, madeBy }) {
       const madeAt = clock.now()
       const { id } = db.run(
-        `insert into incident_holds (object, kind, until, repeats, reason, made_by, made_at)
-         values (?, ?, ?, ?, ?, ?, ?)`,
-        [object, kind, until, repeats && JSON.stringify(repeats), reason, madeBy, madeAt],
+        `insert into incident_holds (object, kind, until, repeats, reason, incident, made_by, made_at)
+         values (?, ?, ?, ?, ?, ?, ?, ?)`,
+        [object, kind, until, repeats && JSON.stringify(repeats), reason, incident, madeBy, madeAt],
       )
       reload()
-      return { id, object, kind, until, repeats, reason, madeBy, madeAt }
+      return { id, object, kind, until, repeats, reason, incident, madeBy, madeAt }
     },
     remove(id) {
       const { changes } = db.run('delete from incident_holds where id = ?', [id])
@@ -98,9 +99,7 @@ export const createHolds = ({ db, clock, timeZone = 'UTC' }: Options): Holds => 
     // The object of an incident can have the name of a check. Muting that incident must not end it.
     ofChecks: () =>
       list()
-        .filter(
-          ({ object, reason }) => isKeyOf('check', object) && !reason.startsWith(FOR_INCIDENT),
-        )
+        .filter(({ object, incident }) => isKeyOf('check', object) && incident === undefined)
         .map((hold) => ({ ...hold, isActive: isActive(hold) })),
     move(from, to) {
       db.run('update incident_holds set object = ? where object = ?', [to, from])

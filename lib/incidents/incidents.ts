@@ -3,10 +3,10 @@
  * it. Everything that says what is wrong reads from here.
  */
 
+import type { EndCause } from '../base/account/facts.ts'
 import { type Clock, days } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
-import { MERGED_INTO } from '../base/incident-ends.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
 import { keyIn, type SiteId, splitKey } from '../base/sites.ts'
@@ -19,6 +19,7 @@ import type { RecentUpdate } from '../problems/history.ts'
 import { lookForProblems, type NextStep, type Problem } from '../problems/problems.ts'
 import type { FailedJob, OwnFailure, Scene } from '../problems/types.ts'
 import { isOutageInMaintenance } from './check-maintenance.ts'
+import { isBack } from './ending.ts'
 import { followActions } from './follow-actions.ts'
 import { createHolds, type Holds } from './holds.ts'
 import { asItsSiteSees, problemIn } from './in-site.ts'
@@ -94,9 +95,9 @@ export type Incidents = {
   /** So is safety. The keys of protected objects decide the order of problems. */
   watchProtection(keys: () => readonly string[]): void
   /** Names what ends the incidents of an object, where no action on it tells. */
-  credit(object: string, by: string): void
+  credit(object: string, cause: EndCause): void
   /** The same for one incident. */
-  creditTo(id: number, by: string): void
+  creditTo(id: number, cause: EndCause): void
   thresholds: ThresholdSettings
   restartPolicies: RestartPolicies
   sweep(): void
@@ -135,7 +136,14 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const holds = createHolds(options)
   const thresholds = createThresholds({ db, clock })
   const restartPolicies = createRestartPolicies({ db, clock })
-  const recorder = createRecorder({ ...options, store })
+  const recorder = createRecorder({
+    ...options,
+    store,
+    isBack(incident) {
+      const watch = watchOf(incident.object)
+      return watch !== undefined && isBack(incident, watch)
+    },
+  })
   const { active, reload } = recorder
   const ownParts = [options.own]
   let stepSource: StepSource | undefined
@@ -149,7 +157,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const watches = sites.map((site) => createWatch(db, site))
   for (const [id, incident] of active())
     watchOf(incident.object)?.tracked.set(id, trackedOf(incident, clock.monotonic()))
-  recorder.endAll(({ object }) => !watchOf(object), 'its site was removed')
+  recorder.endAll(({ object }) => !watchOf(object), { is: 'moot', why: 'its site was removed' })
   let readProtected = (): readonly string[] => []
   /** Read at most once for each poll, because that builds the dependency graph. */
   let protectedKeys: Set<string> | undefined
@@ -234,7 +242,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     // A wake-up proves itself, and takes longer than its alert waits.
     if (!part || (part.state === 'acting' && part.kind !== 'node.lost')) return
     try {
-      recorder.endAll((one) => one === part, `${MERGED_INTO}${whole.id}`)
+      recorder.endAll((one) => one === part, { is: 'merged', into: whole.id })
       watch.tracked.delete(part.problem)
       index = undefined
     } catch (error) {
@@ -359,8 +367,8 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       const watch = watchOf(object)
       const { kind, ref } = parseKey(splitKey(object).key)
       if (kind !== 'guest' || !watch?.ends.all().has(Number(ref))) return false
-      store.log(id, { at: clock.now(), what: 'action', text: 'Leave it off: done', who: by })
-      recorder.credit(id, `${by}: Leave it off`)
+      store.logAction(id, clock.now(), by, { name: 'Leave it off', outcome: 'done' })
+      recorder.credit(id, { is: 'action', who: by, actions: ['Leave it off'] })
       watch.ends.accept(Number(ref), by)
       // Nothing is left to watch, so it ends at once.
       for (const down of ['guest.crashed', 'guest.stopped'])
@@ -377,7 +385,10 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       if (incident.kind === 'storage.disk-lost') watch.ownDisks.forget(parseKey(object).ref)
       const gone = [...active().values()].filter((one) => goesWith(one, incident))
       // Nothing has recovered, so nobody is told that it is resolved.
-      recorder.endAll((one) => gone.includes(one), `${by} said that it was removed on purpose`)
+      recorder.endAll((one) => gone.includes(one), {
+        is: 'moot',
+        why: `${by} said that it was removed on purpose`,
+      })
       for (const { problem } of gone) watch.tracked.delete(problem)
       checkSite(watch)
       return true
@@ -397,9 +408,9 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     watchProtection(keys) {
       readProtected = keys
     },
-    credit(object, by) {
+    credit(object, cause) {
       for (const incident of active().values())
-        if (incident.object === object) recorder.credit(incident.id, by)
+        if (incident.object === object) recorder.credit(incident.id, cause)
     },
     creditTo: recorder.credit,
     thresholds,

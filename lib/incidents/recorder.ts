@@ -3,29 +3,23 @@
  * example on a full disk, is stored the next time; pages show it meanwhile.
  */
 
+import type { EndCause, IncidentEnd, LoggedAction, Progress } from '../base/account/facts.ts'
 import { type Clock, isWithin, minutes } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
-import { BY_ITSELF, joinActions, type Progress } from '../base/incident-ends.ts'
 import type { Log } from '../base/log.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import { byUrgency, downToo, sentenceOf } from '../problems/problems.ts'
+import { kindInfo } from '../problems/registry.ts'
+import { causeOfEnd } from './ending.ts'
 import { canEnd } from './related-actions.ts'
 import type { Incident, IncidentStore } from './store.ts'
 import type { Tracked } from './track.ts'
 
 type Filter = (incident: Incident) => boolean
 
-/** `name`: `Start 303 web`. */
-type FollowedAction = {
-  id: number
-  tool: string
-  target: string
-  name: string
-  by: string
-  state: Progress
-}
+type FollowedAction = LoggedAction & { id: number; tool: string; target: string; by: string }
 
 export type Recorder = {
   /** Incidents that are not over, by the id of their problem. */
@@ -35,11 +29,13 @@ export type Recorder = {
   /** The same for the problem of one open incident. */
   recordOne(entry: Tracked): void
   /** Ends incidents that nobody looks at any more. No event tells that they are resolved. */
-  endAll(which: Filter, why: string): void
+  endAll(which: Filter, cause: EndCause): void
   /** Adds the start or the end of an action to the incidents of its target, and to related ones. */
   follow(action: FollowedAction, isRelated: Filter): void
+  /** The end of a job is the true end of the action that has started it. */
+  followJob(job: number, outcome: Progress, result: string | undefined): void
   /** Names who repaired it, where no action on its object tells. Before or after its end. */
-  credit(id: number, by: string): void
+  credit(id: number, cause: EndCause): void
   /** Reads an incident again after a change. */
   reload(id: number): void
 }
@@ -50,6 +46,7 @@ type Options = {
   log: Log
   bus: Pick<Bus<Events>, 'emit'>
   store: IncidentStore
+  isBack(incident: Incident): boolean
 }
 
 /** A problem that returns within this time is the same incident. */
@@ -70,19 +67,35 @@ type Changes = {
   ended: Incident[]
 }
 
-export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorder => {
+export const createRecorder = ({ db, clock, log, bus, store, isBack }: Options): Recorder => {
   const active = new Map(store.active().map((incident) => [incident.problem, incident]))
   const reload = (id: number) => {
     const incident = store.find(id)
     if (incident && incident.endedAt === undefined) active.set(incident.problem, incident)
   }
 
-  const credits = new Map<number, string>()
-  /** By running action: the incidents that have its start. They get its end, even after their own. */
-  const followers = new Map<number, number[]>()
+  const credits = new Map<number, EndCause>()
+  /** By running action: the incidents that have its start, and whether it can end them. They get its end, even after their own. */
+  const followers = new Map<number, Map<number, boolean>>()
 
-  /** By incident: the names of the actions that could end it. After a restart, only repairs are credited. */
-  const remedies = new Map<number, Set<string>>()
+  /** Open incidents whose problem has not been seen since the start, so it may have ended long ago. */
+  const unseen = new Set([...active.values()].map(({ id }) => id))
+
+  /** As of the moment at which its problem was first gone. */
+  const endOf = (incident: Incident): IncidentEnd => {
+    const { id, end, seenSince } = incident
+    if (end) return end
+    const entries = store.entries(id)
+    const returned = entries.findLastIndex(({ what }) => what === 'returned')
+    return {
+      cause: credits.get(id) ?? causeOfEnd(incident, entries.slice(returned + 1)),
+      lastedMs: unseen.has(id)
+        ? undefined
+        : Math.max(0, clock.now() - (entries[returned]?.at ?? seenSince)),
+      isBack: isBack(incident),
+      isOneOff: kindInfo(incident.kind).isOneOff,
+    }
+  }
 
   /** By incident: its victims at the last look. */
   const victimsOf = new Map<number, Set<string>>()
@@ -94,7 +107,10 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
   const rememberVictims = (tracked: ReadonlyMap<string, Tracked>): void => {
     for (const [problem, entry] of tracked) {
       const id = active.get(problem)?.id
-      if (id && entry.problem.victims) victimsOf.set(id, new Set(entry.problem.victims))
+      const { kind, victims, evidence } = entry.problem
+      // Two checks of one service are one victim. If one recovers first, the other is no news.
+      const checks = kind === 'check.down' ? evidence.map(({ label }) => label) : []
+      if (id && victims) victimsOf.set(id, new Set([...victims, ...checks]))
     }
   }
 
@@ -115,6 +131,9 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
         changes.opened.push(store.open(entry, now, now - RETURN_MS))
         continue
       }
+      if (entry.phase === 'present') unseen.delete(incident.id)
+      // It is back, so what was credited has not ended it.
+      if (entry.phase === 'present' && incident.end) credits.delete(incident.id)
       const faults = newFaults(incident, entry)
       const isWorse = byUrgency(entry.problem, incident) < 0 || faults.length > 0
       const victims = newVictims(incident, entry)
@@ -125,7 +144,8 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
           : hasOutlastedAction(incident, entry)
       const isNews = isWorse || victims.length > 0 || hasChanged(incident, entry)
       if (!isOpenAgain && !isNews && !hasOtherAdvice(incident, entry)) continue
-      store.update(incident.id, entry.problem, entry.phase)
+      const end = entry.phase === 'clearing' ? endOf(incident) : undefined
+      store.update(incident.id, entry.problem, entry.phase, end)
       if (isOpenAgain) store.setState(incident.id, 'open')
       if ((isOpenAgain && isWorse) || faults.length > 0)
         store.log(incident.id, {
@@ -139,9 +159,8 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
     }
     for (const [id, incident] of active) {
       if (tracked.has(id) || !isOwn(incident)) continue
-      const action = endedBy(store, incident, remedies.get(incident.id))
-      store.end(incident.id, now, action ?? credits.get(incident.id) ?? BY_ITSELF)
-      remedies.delete(incident.id)
+      store.end(incident.id, now, endOf(incident))
+      unseen.delete(incident.id)
       credits.delete(incident.id)
       victimsOf.delete(incident.id)
       changes.ended.push(incident)
@@ -179,39 +198,46 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
 
   return {
     active: () => active,
-    endAll(which, why) {
+    endAll(which, cause) {
       for (const { id, problem } of [...active.values()].filter(which)) {
-        store.end(id, clock.now(), why)
+        store.end(id, clock.now(), { cause })
         active.delete(problem)
-        remedies.delete(id)
       }
     },
     record,
     recordOne: (entry) => void record(new Map([[entry.problem.id, entry]]), () => false),
-    follow({ id: action, tool, target, name, by, state }, isRelated) {
+    follow({ target, by, ...logged }, isRelated) {
+      const { id: action, tool, outcome: state } = logged
       const open = [...active.values()].filter((i) => i.state !== 'dismissed')
       const onTarget = open.filter(({ object }) => object === target)
       // Beside a fault, an action is not meant for advice such as a missing backup.
       const faults = onTarget.filter(({ severity }) => severity !== 'info')
       const own = faults.length > 0 ? faults : onTarget
       const related = open.filter((one) => one.object !== target && isRelated(one))
-      const ids = [...own, ...related].map(({ id }) => id)
-      for (const { id } of [...own.filter(({ kind }) => canEnd(tool, kind)), ...related])
-        remedies.set(id, (remedies.get(id) ?? new Set<string>()).add(name))
-      const text = state === 'running' ? name : `${name}: ${state}`
-      for (const id of new Set([...ids, ...(followers.get(action) ?? [])]))
-        store.log(id, { at: clock.now(), what: 'action', text, who: by })
-      if (state === 'running') followers.set(action, ids)
+      const found = new Map(followers.get(action))
+      for (const { id, kind } of own) found.set(id, by === 'Jarvis' || canEnd(tool, kind))
+      for (const { id } of related) found.set(id, true)
+      for (const [id, isRemedy] of found) {
+        store.logAction(id, clock.now(), by, { ...logged, isRemedy })
+        if (isRemedy && state === 'running') credits.delete(id)
+      }
+      if (state === 'running') followers.set(action, found)
       else followers.delete(action)
       for (const { id, state: now } of own) {
         // The end of an action does not take an incident back from the person who has it now.
-        if (now !== 'escalated') store.setState(id, STATE_AFTER[state] ?? 'verifying')
+        if (now !== 'escalated')
+          store.setState(id, STATE_AFTER[state] ?? (found.get(id) ? 'verifying' : 'open'))
         reload(id)
       }
     },
-    credit(id, by) {
-      if (store.find(id)?.endedAt === undefined) credits.set(id, by)
-      else store.credit(id, by)
+    followJob(job, outcome, result) {
+      for (const [id, { who, action }] of store.entriesOfJob(job))
+        if (action) store.logAction(id, clock.now(), who, { ...action, outcome, result })
+    },
+    credit(id, cause) {
+      if (store.find(id)?.endedAt === undefined) credits.set(id, cause)
+      store.credit(id, cause)
+      reload(id)
     },
     reload,
   }
@@ -242,23 +268,3 @@ const about = ({ id, object, name, says }: Incident) => ({
   target: object,
   text: sentenceOf({ name, says }),
 })
-
-/** A poll may see the effect of an action before that has ended. */
-const MAY_HAVE_HELPED = new Set<Progress | undefined>(['running', 'begun', 'done', 'warnings'])
-
-/** The last repair or remedy that went well since the problem came, or nobody. */
-const endedBy = (
-  store: IncidentStore,
-  incident: Incident,
-  remedies: ReadonlySet<string> | undefined,
-): string | undefined => {
-  const entries = store.entries(incident.id)
-  const last = joinActions(
-    entries.slice(entries.findLastIndex(({ what }) => what === 'returned') + 1),
-  ).findLast(
-    ({ outcome, who, text }) =>
-      MAY_HAVE_HELPED.has(outcome) && (who === 'Jarvis' || remedies?.has(text)),
-  )
-  const isGivenUp = incident.state === 'escalated' && last?.who === 'Jarvis'
-  return last && !isGivenUp ? `${last.who}: ${last.text}` : undefined
-}

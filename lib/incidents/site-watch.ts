@@ -130,7 +130,17 @@ export const openIn = (watch: Watch, id: string): Tracked | undefined => {
 }
 
 export const trackedOf = (incident: Incident, phaseSince: number): Tracked => {
-  const { kind, object, name, says, severity, evidence, nextStep, phase, seenSince } = incident
+  const {
+    kind,
+    object,
+    name,
+    says,
+    severity,
+    evidence,
+    advice: nextStep,
+    phase,
+    seenSince,
+  } = incident
   return {
     problem: { id: incident.problem, kind, object, name, says, severity, evidence, nextStep },
     phase,

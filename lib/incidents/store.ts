@@ -1,8 +1,11 @@
 /** The tables of incidents and of what happened during them. */
-import { BY_ITSELF } from '../base/incident-ends.ts'
+
+import type { EndCause, IncidentEnd, LoggedAction } from '../base/account/facts.ts'
+import { endedByOf } from '../base/account/incidents.ts'
+import { formerEndCause, formerLoggedAction } from '../compat/former-rows.ts'
 import type { Db } from '../db/db.ts'
 import type { Problem } from '../problems/problems.ts'
-import type { ProblemKind } from '../problems/registry.ts'
+import { kindInfo, type ProblemKind } from '../problems/registry.ts'
 import type { Evidence, ProblemSeverity } from '../problems/types.ts'
 import type { Phase, Tracked } from './track.ts'
 
@@ -23,6 +26,8 @@ export type Incident = {
   severity: ProblemSeverity
   evidence: Evidence[]
   nextStep?: string | undefined
+  /** That of its rule, without what repairs have added. */
+  advice?: string | undefined
   state: IncidentState
   /** `uncertain`: its object cannot be seen now. */
   phase: Exclude<Phase, 'pending'>
@@ -30,7 +35,9 @@ export type Incident = {
   seenSince: number
   openedAt: number
   endedAt?: number | undefined
-  /** What ended it: `alice: Start`, `by itself`. */
+  /** Set as soon as its problem is gone. */
+  end?: IncidentEnd | undefined
+  /** What ended it, for JSON: `alice: Start`, `by itself`. */
   endedBy?: string | undefined
   /** How often it came back. */
   times: number
@@ -42,22 +49,51 @@ export type LogEntry = {
   what: 'opened' | 'returned' | 'worse' | 'state' | 'action' | 'note' | 'alert' | 'ended'
   text: string
   who?: string | undefined
+  action?: LoggedAction | undefined
+  cause?: EndCause | undefined
 }
 
-type Row = Omit<Incident, 'evidence' | 'nextStep' | 'endedAt' | 'endedBy'> & {
+type Row = Omit<Incident, 'evidence' | 'nextStep' | 'advice' | 'end' | 'endedAt' | 'endedBy'> & {
   evidence: string
   nextStep: string | null
+  advice: string | null
+  end: string | null
   endedAt: number | null
   endedBy: string | null
 }
 
 const COLUMNS = `id, problem, kind, object, name, says, severity, evidence, next_step as nextStep, state,
-  phase, seen_since as seenSince, opened_at as openedAt, ended_at as endedAt, ended_by as endedBy, times`
+  phase, seen_since as seenSince, opened_at as openedAt, ended_at as endedAt, ended_by as endedBy, times,
+  coalesce(advice, next_step) as advice, ending as "end"`
+
+const endOf = ({ kind, end, endedBy, endedAt, seenSince, times }: Row): IncidentEnd | undefined => {
+  if (end) return JSON.parse(end)
+  if (!endedBy || !endedAt) return undefined
+  const lastedMs = times > 1 ? undefined : endedAt - seenSince
+  return { cause: formerEndCause(endedBy), lastedMs, isOneOff: kindInfo(kind)?.isOneOff }
+}
+
+type LogRow = Pick<LogEntry, 'id' | 'at' | 'what' | 'text'> & {
+  who: string | null
+  facts: string | null
+}
+
+const entryOf = ({ id, at, what, text, who, facts }: LogRow): LogEntry => {
+  const entry: LogEntry = { id, at, what, text, who: who ?? undefined }
+  if (what === 'action') entry.action = facts ? JSON.parse(facts) : formerLoggedAction(text)
+  if (what === 'ended') entry.cause = facts ? JSON.parse(facts) : formerEndCause(text)
+  return entry
+}
+
+/** How far back the timelines are searched for the start of a job, in rows. */
+const RECENT_ENTRIES = 2000
 
 const incidentOf = (row: Row): Incident => ({
   ...row,
   evidence: JSON.parse(row.evidence) as Evidence[],
   nextStep: row.nextStep ?? undefined,
+  advice: row.advice || undefined,
+  end: endOf(row),
   endedAt: row.endedAt ?? undefined,
   endedBy: row.endedBy ?? undefined,
 })
@@ -79,17 +115,35 @@ export const createIncidentStore = (db: Db) => {
     return row && incidentOf(row)
   }
   const log = (incident: number, entry: Omit<LogEntry, 'id'>) =>
-    db.run('insert into incident_log (incident, at, what, text, who) values (?, ?, ?, ?, ?)', [
-      incident,
-      entry.at,
-      entry.what,
-      entry.text,
-      entry.who,
-    ])
+    db.run(
+      'insert into incident_log (incident, at, what, text, who, facts) values (?, ?, ?, ?, ?, ?)',
+      [
+        incident,
+        entry.at,
+        entry.what,
+        entry.text,
+        entry.who,
+        JSON.stringify(entry.action ?? entry.cause),
+      ],
+    )
 
   return {
     find,
     log,
+    logAction(incident: number, at: number, who: string | undefined, action: LoggedAction): void {
+      const { name, outcome } = action
+      const text = outcome === 'running' ? name : `${name}: ${outcome}`
+      log(incident, { at, what: 'action', text, who, action })
+    },
+    /** The newest entry on the action that has started a job, for each incident that has one. */
+    entriesOfJob: (job: number): [incident: number, entry: LogEntry][] =>
+      db
+        .all<LogRow & { incident: number }>(
+          `select max(id) as id, incident, at, what, text, who, facts from incident_log
+           where id > (select max(id) from incident_log) - ? and facts ->> 'job' = ? group by incident`,
+          [RECENT_ENTRIES, job],
+        )
+        .map((row) => [row.incident, entryOf(row)]),
     active: (): Incident[] =>
       db
         .all<Row>(`select ${COLUMNS} from incidents where ended_at is null order by id`)
@@ -113,11 +167,11 @@ export const createIncidentStore = (db: Db) => {
       ),
     entries: (incident: number): LogEntry[] =>
       db
-        .all<Omit<LogEntry, 'who'> & { who: string | null }>(
-          'select id, at, what, text, who from incident_log where incident = ? order by id',
+        .all<LogRow>(
+          'select id, at, what, text, who, facts from incident_log where incident = ? order by id',
           [incident],
         )
-        .map((entry) => ({ ...entry, who: entry.who ?? undefined })),
+        .map(entryOf),
     /** Opens an incident, or the last one of the same problem if it ended after `recent` (ms). */
     open(
       { problem, since }: Pick<Tracked, 'problem' | 'since'>,
@@ -136,31 +190,39 @@ export const createIncidentStore = (db: Db) => {
       })
       return find(id)!
     },
-    update(id: number, problem: Problem, phase: Incident['phase']) {
+    update(id: number, problem: Problem, phase: Incident['phase'], end?: IncidentEnd) {
       db.run(
         `update incidents set name = :name, says = :says, severity = :severity,
-           evidence = :evidence, next_step = :nextStep, phase = :phase where id = :id`,
-        { ...shownOf(problem), phase, id },
+           evidence = :evidence, next_step = :nextStep, advice = :advice, phase = :phase,
+           ending = :end where id = :id`,
+        { ...shownOf(problem), phase, id, end: JSON.stringify(end) },
       )
     },
     setState(id: number, state: Exclude<IncidentState, 'resolved'>) {
       db.run('update incidents set state = ? where id = ? and ended_at is null', [state, id])
     },
-    end(id: number, now: number, by: string) {
+    end(id: number, now: number, end: IncidentEnd) {
+      const text = endedByOf(end.cause)
       db.run(
-        `update incidents set state = 'resolved', ended_at = ?, ended_by = ?
+        `update incidents set state = 'resolved', ended_at = ?, ended_by = ?, ending = ?
          where id = ? and ended_at is null`,
-        [now, by, id],
+        [now, text, JSON.stringify(end), id],
       )
-      log(id, { at: now, what: 'ended', text: by })
+      log(id, { at: now, what: 'ended', text, cause: end.cause })
     },
-    /** Names who ended it, if that was not known at its end. */
-    credit(id: number, by: string) {
-      const sql = 'update incidents set ended_by = ? where id = ? and ended_by = ?'
-      if (db.run(sql, [by, id, BY_ITSELF]).changes === 0) return
+    /** Names what has ended its problem, where that becomes known afterwards. */
+    credit(id: number, cause: EndCause) {
+      const { end, endedAt } = find(id) ?? {}
+      if (!end || end.cause.is === 'merged' || end.cause.is === 'moot') return
+      db.run('update incidents set ending = ? where id = ?', [
+        JSON.stringify({ ...end, cause }),
+        id,
+      ])
+      if (endedAt === undefined) return
+      db.run('update incidents set ended_by = ? where id = ?', [endedByOf(cause), id])
       db.run(
-        "update incident_log set text = ? where id = (select max(id) from incident_log where incident = ? and what = 'ended')",
-        [by, id],
+        "update incident_log set text = ?, facts = ? where id = (select max(id) from incident_log where incident = ? and what = 'ended')",
+        [endedByOf(cause), JSON.stringify(cause), id],
       )
     },
     /** Deletes incidents that ended before `until` (ms), with their log. */
@@ -169,20 +231,21 @@ export const createIncidentStore = (db: Db) => {
   }
 }
 
-const shownOf = ({ name, says, severity, evidence, nextStep }: Problem) => ({
+const shownOf = ({ name, says, severity, evidence, nextStep, step }: Problem) => ({
   name,
   says,
   severity,
   evidence: JSON.stringify(evidence),
   nextStep,
+  advice: (step ? step.advice : nextStep) ?? '',
 })
 
 const insert = (db: Db, problem: Problem, since: number, now: number): number =>
   db.run(
     `insert into incidents (problem, kind, object, name, says, severity, evidence, next_step, state,
-       phase, seen_since, opened_at)
+       phase, seen_since, opened_at, advice)
      values (:problem, :kind, :object, :name, :says, :severity, :evidence, :nextStep, 'open',
-       'present', :since, :now)`,
+       'present', :since, :now, :advice)`,
     {
       ...shownOf(problem),
       problem: problem.id,
@@ -197,7 +260,7 @@ const reopen = (db: Db, id: number, problem: Problem): number => {
   db.run(
     `update incidents set state = 'open', phase = 'present', ended_at = null, ended_by = null,
        times = times + 1, name = :name, says = :says, severity = :severity, evidence = :evidence,
-       next_step = :nextStep where id = :id`,
+       next_step = :nextStep, advice = :advice, ending = null where id = :id`,
     { ...shownOf(problem), id },
   )
   return id

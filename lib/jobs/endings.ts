@@ -1,7 +1,10 @@
 /** Ends jobs. After a failure or a cancellation, their kind first puts things right and says what it left. */
+
+import { jobSentence } from '../base/account/jobs.ts'
 import { type Clock, minutes, seconds } from '../base/clock.ts'
-import { type AppError, errorText, messageOf, type OutcomeCode } from '../base/errors.ts'
+import { type AppError, errorText, messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import { withStop } from '../base/format.ts'
 import type { Log } from '../base/log.ts'
 import { byOf } from '../base/requester.ts'
 import type { Db } from '../db/db.ts'
@@ -12,7 +15,7 @@ import type { JobLogs } from './job-log.ts'
 import { patiently } from './patience.ts'
 import { ifPossible } from './steps.ts'
 import type { JobEnd, JobStore } from './store.ts'
-import type { JobKind, Left, WindUpContext } from './types.ts'
+import type { Job, JobKind, Left, WindUpContext } from './types.ts'
 
 export const RESTORED =
   'Jarvis was restored from a backup that was made during this job, so the job is not continued.'
@@ -59,27 +62,38 @@ export const createEndings = (
     }
   }
 
+  const resultsOf = ({ id, kind, input }: Job): Job['results'] => {
+    try {
+      return kinds.get(kind)?.results?.(input, { savedBy: (step) => store.saved(id, step) })
+    } catch {
+      // The input of another release may not fit, and its job must still end.
+      return undefined
+    }
+  }
+
   /** The work is over, so its end is stored as soon as the database takes it. */
-  const finish = (id: number, end: JobEnd, code?: OutcomeCode): void => {
+  const finish = (id: number, end: JobEnd): void => {
     if (closing.aborted) return
-    const { state, text } = end
+    const { state, text, code } = end
     logs.flush(id)
     try {
       const isNew = db.tx(() => {
-        if (state === 'done') attention.settleEarlier(store.find(id)!)
-        return store.end(id, end, clock.now())
+        const open = store.find(id)!
+        if (state === 'done') attention.settleEarlier(open)
+        return store.end(id, { ...end, results: resultsOf(open) }, clock.now())
       })
       if (!isNew) return
     } catch (error) {
       log.error('jobs: cannot record the end of a job', { job: id, reason: messageOf(error) })
-      clock.after(WRITE_RETRY_MS, () => finish(id, end, code))
+      clock.after(WRITE_RETRY_MS, () => finish(id, end))
       return
     } finally {
       attention.refresh()
     }
     const job = store.find(id)!
     const { kind, target, title } = job
-    bus.emit('job.ended', { id, kind, target, title, state, text, ...byOf(job.by) })
+    const result = jobSentence(job)
+    bus.emit('job.ended', { id, kind, target, title, state, text, result, ...byOf(job.by) })
     changed(id)
     try {
       kinds.get(kind)?.onEnd?.(job, code)
@@ -91,7 +105,7 @@ export const createEndings = (
   const endBadly = async (id: number, state: 'failed' | 'cancelled', error: AppError) => {
     // The text outlasts STOP, so it leaves out how to release that.
     const failure = error.kind === 'halted' ? error.message : errorText(error)
-    ifPossible(() => store.setFailure(id, failure))
+    ifPossible(() => store.setFailure(id, failure, error.code))
     const job = store.find(id)!
     const kind = kinds.get(job.kind)
     const context = {
@@ -100,13 +114,13 @@ export const createEndings = (
       error,
       isCancelled: state === 'cancelled',
       savedBy: (step: string) => store.saved(id, step),
-      mayAct: () => !stop.state().pressed && failure !== RESTORED,
+      mayAct: () => !stop.state().pressed && error.code !== 'restored',
     }
     const left = await windUp(kind, context)
-    const text = left?.text ? `${failure.replace(/[^.!?]$/, '$&.')} ${left.text}` : failure
+    const text = left?.text ? `${withStop(failure)} ${left.text}` : failure
     const isBad = state === 'failed' || (left !== undefined && !left.isAsBefore)
     const needsAttention = isBad && !kind?.reportsItself?.({ ...job, state, left }, error.code)
-    finish(id, { state, text, left, needsAttention }, error.code)
+    finish(id, { state, text, left, needsAttention, code: error.code })
   }
 
   return { finish, endBadly }

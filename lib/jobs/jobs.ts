@@ -39,6 +39,8 @@ export type Jobs = {
   open(): Job[]
   /** The refusal for a change that would get in the way of an open job. It names the job. `except`: a target whose job does not count. */
   whyHeld(wanted: Holds, except?: string): AppError | undefined
+  /** The keys of its target, and of what else it changes. */
+  objectsOf(job: Job): string[]
   /** Those that ended badly, until they are tried again, dismissed or made good. From memory. */
   needingAttention(): Job[]
   dismiss(id: number): void
@@ -153,7 +155,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
 
   const run = async (job: Job, signal: AbortSignal) => {
     try {
-      if (job.text !== undefined) throw new AppError('failed', job.text)
+      if (job.text !== undefined) throw new AppError('failed', job.text, { code: job.code })
       const last = await runSteps(job, signal)
       finish(job.id, { state: 'done', text: last ?? 'Done.' })
     } catch (thrown) {
@@ -201,7 +203,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
   }
 
   const whyNotContinued = (job: Job, by: JobRequester): string | undefined =>
-    job.text?.startsWith(RESTORED)
+    job.code === 'restored'
       ? 'It is from a restored backup of Jarvis. Start it anew.'
       : kinds.get(job.kind)?.whyNotContinued?.(job, by)
 
@@ -257,6 +259,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
     },
     open: () => store.open().map(withTitles),
     whyHeld,
+    objectsOf: (job) => [job.target, ...(heldBy(job)?.changes ?? [])],
     needingAttention: attention.list,
     dismiss: attention.dismiss,
     followUp: (job) => job.left?.followUp ?? kinds.get(job.kind)?.followUp?.(job),
@@ -303,7 +306,8 @@ export const createJobs = (options: JobsOptions): Jobs => {
       }
     },
     recover(database) {
-      if (database?.isRestored) for (const { id } of store.open()) store.setFailure(id, RESTORED)
+      if (database?.isRestored)
+        for (const { id } of store.open()) store.setFailure(id, RESTORED, 'restored')
       presence.returnToOpenJobs()
       for (const job of store.open()) launch(job)
     },

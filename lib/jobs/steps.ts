@@ -6,7 +6,7 @@ import type { JobLogs } from './job-log.ts'
 import { mayPass, patiently } from './patience.ts'
 import { runStep } from './run-step.ts'
 import type { JobStore } from './store.ts'
-import type { Job, JobKind, JobStep, StepContext } from './types.ts'
+import type { Job, JobKind, JobStep, StepContext, StepFacts } from './types.ts'
 
 /** After a restart, the cluster may not answer yet. */
 const RECOVER_MS = minutes(2)
@@ -103,8 +103,8 @@ export const createStepRunner = ({
     save: (data: unknown) => store.save(job.id, step, data),
     savedBy: (other: string) => store.saved(job.id, other),
     log: (text: string) => logs.add(job.id, text.endsWith('\n') ? text : `${text}\n`),
-    report(text: string) {
-      ifPossible(() => store.report(job.id, step, disarmed(text).slice(0, 500)))
+    report(text: string, facts?: StepFacts) {
+      ifPossible(() => store.report(job.id, step, disarmed(text).slice(0, 500), facts))
       changed(job.id)
     },
     whyLapsed: () => whyLapsed(job.id),

@@ -1,6 +1,9 @@
 /** The tables of jobs and their steps. */
+
+import type { JobFacts } from '../base/account/facts.ts'
+import { formerJobFacts, formerStepFacts } from '../compat/former-rows.ts'
 import type { Db } from '../db/db.ts'
-import type { Job, JobRequester, JobState, Left, StepRow, StepState } from './types.ts'
+import type { Job, JobRequester, JobState, Left, StepFacts, StepRow, StepState } from './types.ts'
 
 type JobData = {
   id: number
@@ -17,6 +20,7 @@ type JobData = {
   left_behind: string | null
   needs_attention: number
   lapsed: string | null
+  facts: string | null
 }
 type StepData = {
   name: string
@@ -26,6 +30,7 @@ type StepData = {
   log_start: number | null
   log_end: number | null
   saved: string | null
+  facts: string | null
   text: string | null
   started_at: number | null
   ended_at: number | null
@@ -46,7 +51,7 @@ export type JobQuery = {
   limit?: number | undefined
 }
 
-export type JobEnd = Pick<Job, 'left' | 'needsAttention'> & {
+export type JobEnd = Pick<Job, 'left' | 'needsAttention' | 'code' | 'results'> & {
   state: Exclude<JobState, 'running'>
   text: string
 }
@@ -114,7 +119,7 @@ export const createJobStore = (db: Db) => {
     reopen: (id: number): boolean =>
       db.run(
         `update jobs set state = 'running', ended_at = null, text = null, left_behind = null,
-           needs_attention = 0, lapsed = null
+           needs_attention = 0, lapsed = null, facts = null
          where id = :id and ended_at is not null and state <> 'done' and not exists
            (select 1 from jobs o where o.target = jobs.target and o.ended_at is null)`,
         { id },
@@ -122,12 +127,16 @@ export const createJobStore = (db: Db) => {
     setRequester: (id: number, by: JobRequester): void =>
       void db.run('update jobs set requester = ? where id = ?', [JSON.stringify(by), id]),
     /** An open job with a text has failed, and is being wound up. */
-    setFailure: (id: number, text: string): void =>
-      void db.run('update jobs set text = ? where id = ?', [text, id]),
+    setFailure: (id: number, text: string, code: Job['code']): void =>
+      void db.run('update jobs set text = ?, facts = ? where id = ?', [
+        text,
+        JSON.stringify({ code }),
+        id,
+      ]),
     /** Returns false if it had ended already. */
     end: (
       id: number,
-      { state, text, left, needsAttention = false }: JobEnd,
+      { state, text, left, needsAttention = false, code, results }: JobEnd,
       now: number,
     ): boolean =>
       db.tx(() => {
@@ -136,9 +145,17 @@ export const createJobStore = (db: Db) => {
           [now, id],
         )
         const { changes } = db.run(
-          `update jobs set state = ?, text = ?, left_behind = ?, needs_attention = ?, ended_at = ?
-           where id = ? and ended_at is null`,
-          [state, text, left && JSON.stringify(left), needsAttention, now, id],
+          `update jobs set state = ?, text = ?, left_behind = ?, needs_attention = ?, ended_at = ?,
+             facts = ? where id = ? and ended_at is null`,
+          [
+            state,
+            text,
+            left && JSON.stringify(left),
+            needsAttention,
+            now,
+            JSON.stringify({ code, results }),
+            id,
+          ],
         )
         return changes === 1
       }),
@@ -164,7 +181,8 @@ export const createJobStore = (db: Db) => {
     startStep: (job: number, name: string, now: number) =>
       void db.run(
         `update job_steps set state = 'running', attempt = attempt + 1, text = null, ended_at = null,
-           started_at = ?, log_start = ${LOG_SIZE}, log_end = null where job = ? and name = ?`,
+           started_at = ?, log_start = ${LOG_SIZE}, log_end = null, facts = '{}'
+         where job = ? and name = ?`,
         [now, job, name],
       ),
     endStep: (
@@ -180,13 +198,18 @@ export const createJobStore = (db: Db) => {
     /** The step and all after it run again. What they had saved is forgotten. */
     resetFrom: (job: number, name: string) =>
       void db.run(
-        `update job_steps set state = 'waiting', saved = null, text = null, ended_at = null
+        `update job_steps set state = 'waiting', saved = null, text = null, ended_at = null, facts = null
          where job = :job and position >=
            (select position from job_steps where job = :job and name = :name)`,
         { job, name },
       ),
-    report: (job: number, name: string, text: string) =>
-      void db.run('update job_steps set text = ? where job = ? and name = ?', [text, job, name]),
+    report: (job: number, name: string, text: string, facts: StepFacts = {}) =>
+      void db.run('update job_steps set text = ?, facts = ? where job = ? and name = ?', [
+        text,
+        JSON.stringify(facts),
+        job,
+        name,
+      ]),
     save: (job: number, name: string, data: unknown) =>
       void db.run('update job_steps set saved = ? where job = ? and name = ?', [
         JSON.stringify(data ?? null),
@@ -206,6 +229,12 @@ export const createJobStore = (db: Db) => {
   }
 }
 
+const factsOf = (row: JobData): JobFacts =>
+  row.facts ? JSON.parse(row.facts) : formerJobFacts(row)
+
+const stepFactsOf = ({ facts, text }: StepData): StepFacts =>
+  facts ? JSON.parse(facts) : formerStepFacts(text ?? '')
+
 const decodeJob = (row: JobData, steps: StepRow[]): Job => ({
   id: row.id,
   kind: row.kind,
@@ -222,6 +251,7 @@ const decodeJob = (row: JobData, steps: StepRow[]): Job => ({
   endedAt: row.ended_at ?? undefined,
   steps,
   logSize: row.log_size,
+  ...factsOf(row),
 })
 
 const decodeStep = (row: StepData): StepRow => ({
@@ -233,4 +263,5 @@ const decodeStep = (row: StepData): StepRow => ({
   text: row.text ?? undefined,
   startedAt: row.started_at ?? undefined,
   endedAt: row.ended_at ?? undefined,
+  ...stepFactsOf(row),
 })

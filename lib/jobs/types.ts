@@ -2,6 +2,8 @@
  * Jobs: work in named steps that survives a restart of the server. Runbooks, builds of environments
  * and runs of agents are jobs. Times in ms since 1970.
  */
+
+import type { JobFacts, JobResult } from '../base/account/facts.ts'
 import type { AppError, OutcomeCode } from '../base/errors.ts'
 import type { Requester } from '../tools/action-store.ts'
 import type { Holds } from './holds.ts'
@@ -15,7 +17,10 @@ export type JobRequester = Omit<Requester, 'session'> & {
   continuedBy?: Pick<Requester, 'kind' | 'name' | 'scope' | 'token'> | undefined
 }
 
-export type StepRow = {
+/** `approval`: the one that it waits for. `hasFailed`: it is done, but what it has tested does not work. */
+export type StepFacts = { approval?: number; hasFailed?: boolean }
+
+export type StepRow = StepFacts & {
   name: string
   /** Shown instead of the name. Not stored. */
   title?: string | undefined
@@ -45,7 +50,7 @@ export type Left = {
   followUp?: FollowUp | undefined
 }
 
-export type Job = {
+export type Job = JobFacts & {
   id: number
   kind: string
   /** Key of what it works on, such as `guest/303`. Only one job per target is open. */
@@ -84,7 +89,7 @@ export type StepContext<Input> = {
   /** Adds to the log. Control characters are removed. */
   log(text: string): void
   /** Says in a few words what the step does now. */
-  report(text: string): void
+  report(text: string, facts?: StepFacts): void
   /** Aborted on cancel, STOP, time-out and when the server stops. The step must end then. */
   signal: AbortSignal
   /** Why the approval of the job no longer holds, as a sentence. */
@@ -137,6 +142,8 @@ export type JobKind<Input = never> = {
   continuesAfterAbsence?: boolean | undefined
   /** After a failure or a cancellation, while the job still has its holds. It can be repeated. */
   windUp?(context: WindUpContext<Input>): Promise<Left | undefined>
+  /** What it has done to each of its objects. Asked at its end. */
+  results?(input: Input, steps: Pick<StepContext<Input>, 'savedBy'>): JobResult[]
   /** Used if `windUp` has named none. */
   followUp?(job: Job): FollowUp | undefined
   /** Whether another incident tells of this failure, so that the job needs no attention of its own. */

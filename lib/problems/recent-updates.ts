@@ -42,9 +42,9 @@ const mayBeItsFault = (problem: Problem, { now }: Scene): boolean => {
   })
 }
 
-const describe = ({ label, what, at, job, snapshot, backup }: RecentUpdate, timeZone = 'UTC') => {
+const describe = ({ label, what, at, snapshot, backup }: RecentUpdate, timeZone = 'UTC') => {
   const gone = snapshot || backup ? '' : '. It can no longer be rolled back'
-  return `${label} got ${what} on ${dateTime(at, timeZone)} (job ${job})${gone}`
+  return `${label} got ${what} on ${dateTime(at, timeZone)}${gone}`
 }
 
 export const rollbackOf = ({ vmid, snapshot, backup }: RecentUpdate): Step =>

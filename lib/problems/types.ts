@@ -97,6 +97,8 @@ export type FailedJob = Pick<Finding, 'says' | 'nextStep' | 'button'> & {
   id: number
   title: string
   endedAt: number | undefined
+  /** What it has done to its objects, if its kind tells. */
+  result?: string | undefined
   reason: string | undefined
   /** The state that it left, in sentences. */
   left: string | undefined

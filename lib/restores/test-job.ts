@@ -2,8 +2,7 @@
 import { hours } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { count, dateTime, duration } from '../base/format.ts'
-import { guestRef, refIn } from '../base/sites.ts'
-import { paths } from '../base/urls.ts'
+import { refIn } from '../base/sites.ts'
 import { backupsKey, holdsIn } from '../job-steps/holds.ts'
 import { followUpIn } from '../job-steps/power.ts'
 import { memoryOf, once, recall, repeatable } from '../job-steps/step.ts'
@@ -220,18 +219,18 @@ export const backupSearchJob = (services: JobServices): JobKind<SearchInput> => 
     }
     await removeCopyOf(services, step.job, backup.volid)
     const result = resultOf(services, step, backup)
+    step.report('tested', { hasFailed: result?.outcome === 'failed' })
     return `${result?.outcome}: ${result?.text}`
   }
   const conclude = async (step: StepContext<SearchInput>): Promise<string> => {
-    const { site, original, backups } = step.input
+    const { backups } = step.input
     const found = passed(step)
     if (!found)
       throw new AppError('failed', `None of the newest ${count(backups.length, 'backup')} works.`, {
         next: 'Test an older one, or leave out a check that needs the network.',
       })
     const lost = count(Math.ceil((services.clock.now() - found.at) / hours(1)), 'hour')
-    const page = paths.guestBackups(guestRef({ site, vmid: original.vmid }))
-    return `${works(services, found, resultOf(services, step, found))} A restore loses up to ${lost} of data. See ${page}`
+    return `${works(services, found, resultOf(services, step, found))} A restore loses up to ${lost} of data.`
   }
   return defineJob<SearchInput>({
     ...onCopy,

@@ -5,7 +5,7 @@ import type { Incident } from '../incidents/store.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Job } from '../jobs/types.ts'
 import type { ToolExecutor } from '../tools/types.ts'
-import { PERSISTS, RUNBOOK_JOB } from './job.ts'
+import { RUNBOOK_JOB } from './job.ts'
 import { actionOf, approvalOf, hasActed, wasHeld } from './tool-step.ts'
 import type { RunbookInput, RunbookPlan } from './types.ts'
 
@@ -24,7 +24,7 @@ export const isExhausted = (attempts: readonly Job[], now: number): boolean => {
 }
 
 /** All its steps have worked, and the problem is still there. */
-export const hasOnlyPersisted = (job: Job): boolean => job.text?.endsWith(PERSISTS) === true
+export const hasOnlyPersisted = (job: Job): boolean => job.code === 'persists'
 
 export const isOf = (job: Job, { runbook, steps }: RunbookPlan): boolean =>
   inputOf(job).runbook === runbook.name && isDeepStrictEqual(inputOf(job).steps, steps)

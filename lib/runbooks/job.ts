@@ -2,9 +2,10 @@
  * A runbook as a job: each step is a tool call on behalf of Jarvis, judged like any other. The job waits
  * for approvals, and is done when the problem is over.
  */
+
+import { isMerged } from '../base/account/facts.ts'
 import { hours, minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, type OutcomeCode } from '../base/errors.ts'
-import { isMerged } from '../base/incident-ends.ts'
 import { type SiteId, siteOfKey } from '../base/sites.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import { defineJob, type Job, type JobKind, type JobStep } from '../jobs/types.ts'
@@ -35,8 +36,6 @@ export type RunbookJobOptions = ToolStepOptions & {
   awaited: Map<number, number>
 }
 
-export const PERSISTS = 'The problem persists.'
-
 const REFRESH_EVERY_MS = seconds(5)
 /** How much longer a repair waits for a service that is starting. */
 const STARTING_MS = minutes(30)
@@ -61,14 +60,14 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
           return 'This cause is gone, but the problem has another one.'
         }
         if (clock.monotonic() >= until + (outcome === 'starting' ? STARTING_MS : 0))
-          throw new AppError('failed', PERSISTS)
+          throw new AppError('failed', 'The problem persists.', { code: 'persists' })
         if (clock.monotonic() >= next && clock.monotonic() < until) {
           await options.refresh(siteOfKey(input.object)).catch(() => undefined)
           next = clock.monotonic() + REFRESH_EVERY_MS
         }
         await sleep(clock, LOOK_EVERY_MS, signal)
       }
-      return isMerged(incidents.find(input.incident)?.endedBy)
+      return isMerged(incidents.find(input.incident))
         ? 'The problem goes on as part of another incident.'
         : 'The problem is resolved.'
     },

@@ -1,21 +1,25 @@
 /** What an incident and its receivers learn when a runbook has ended. */
+
+import { isMerged } from '../base/account/facts.ts'
 import type { Clock } from '../base/clock.ts'
 import type { OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
-import { isMerged } from '../base/incident-ends.ts'
 import type { Events } from '../events/types.ts'
+import { publicName } from '../incidents/follow-actions.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Job } from '../jobs/types.ts'
 import { kindInfo } from '../problems/registry.ts'
-import { doubtIn, stateAfter } from '../tools/outcome.ts'
+import type { Action } from '../tools/action-store.ts'
+import type { ToolExecutor } from '../tools/types.ts'
 import { type AttemptReader, hasOnlyPersisted, inputOf, isExhausted } from './attempts.ts'
 import { PROOF } from './job.ts'
-import { hasActed, RUNBOOK_CALLER } from './tool-step.ts'
+import { actionOf, RUNBOOK_CALLER } from './tool-step.ts'
 
 export type ReportOptions = {
   jobs: Jobs
+  tools: Pick<ToolExecutor, 'action'>
   incidents: Pick<Incidents, 'find' | 'setState' | 'note' | 'reviewStep' | 'creditTo'>
   bus: Pick<Bus<Events>, 'emit'>
   clock: Pick<Clock, 'now'>
@@ -36,8 +40,12 @@ type Ending = {
   isVeto?: boolean
 }
 
-const doubtOf = ({ steps }: Job): string | undefined =>
-  steps.map(({ text }) => doubtIn(text ?? '')).findLast(Boolean)
+const whyNotRepaired = (job: Job, last: Action | undefined): string => {
+  const { title, action = title } = inputOf(job)
+  if (hasOnlyPersisted(job)) return `"${action}" did not help.`
+  // The result of a failed action names it.
+  return last?.state === 'failed' ? `${job.text}` : `${title}: ${job.text}`
+}
 
 const isOver = ({ state }: Incident): boolean => state === 'resolved' || state === 'dismissed'
 
@@ -52,18 +60,25 @@ export const createReports = (options: ReportOptions, { attempts, isAtPerson }: 
     if (!isVeto) bus.emit('incident.escalated', { incident, target, text, failure, decision })
   }
 
+  const actionsOf = ({ id, steps }: Job): Action[] =>
+    steps.flatMap(({ name }) => options.tools.action(actionOf(jobs.saved(id, name)) ?? 0) ?? [])
+  const doubtOf = (job: Job): string | undefined =>
+    actionsOf(job).findLast(({ isInDoubt }) => isInDoubt)?.seen
+
   const reportRepair = (job: Job): void => {
-    const { incident, object, text, title, steps, action = title } = inputOf(job)
-    const changes = job.steps.filter((step) => hasActed(jobs.saved(job.id, step.name)))
+    const { incident, object, text, title, steps, action } = inputOf(job)
+    const changes = actionsOf(job)
+    const isDetached = steps.some((step) => step.isDetached)
     // The problem has ended, but not through this repair.
-    if (changes.length === 0 || doubtOf(job) || isMerged(incidents.find(incident)?.endedBy)) return
-    const verified = changes.filter((step) => !steps[job.steps.indexOf(step)]?.isDetached)
-    const states = verified.map((step) => stateAfter(step.text ?? ''))
-    const after = [`${job.by.name} ran "${action}".`, ...states].join(' ')
+    if (changes.length === 0 || (!isDetached && doubtOf(job))) return
+    if (isMerged(incidents.find(incident))) return
+    const seen = isDetached ? '' : changes.flatMap((one) => one.seen ?? []).join(' ')
+    const after = `${job.by.name} ran "${action ?? title}". ${seen}`.trim()
+    const actions = action ? [action] : changes.map(({ tool, label }) => publicName(tool, label))
     // The action of a repair may have another target than its incident: a service of the node.
-    incidents.creditTo(incident, `${job.by.name}: ${action}`)
+    incidents.creditTo(incident, { is: 'action', who: job.by.name, actions })
     if (job.by.kind === 'machine')
-      bus.emit('incident.repaired', { incident, target: object, before: text, after })
+      bus.emit('incident.repaired', { incident, target: object, before: text, after, seen })
   }
 
   /** A person has said no, so Jarvis does not try or ask again. */
@@ -72,11 +87,11 @@ export const createReports = (options: ReportOptions, { attempts, isAtPerson }: 
 
   /** The problem is still there: after a failure, or after a step that only prepares the next one. */
   const goOn = (job: Job, code?: OutcomeCode): void => {
-    const { incident: id, problem, object, title, runbook } = inputOf(job)
+    const { incident: id, problem, object, runbook } = inputOf(job)
     const incident = incidents.find(id)
     if (!incident || isOver(incident)) return
-    const result = job.state === 'done' ? job.steps.at(-1)?.text : job.text
-    const text = `${title}: ${result ?? job.state} (job ${job.id})`
+    const text =
+      job.state === 'done' ? (job.text ?? '') : whyNotRepaired(job, actionsOf(job).at(-1))
     incidents.note(id, text, RUNBOOK_CALLER.name)
     if (job.state === 'done' && !inputOf(job).isPreparation) {
       incidents.setState(id, 'open')
@@ -84,7 +99,7 @@ export const createReports = (options: ReportOptions, { attempts, isAtPerson }: 
     }
     const isVeto = isVetoed(job, code)
     const isError = job.state !== 'done' && !hasOnlyPersisted(job)
-    const failure = isError ? `${title}: ${result ?? job.state}` : doubtOf(job)
+    const failure = isError ? text : doubtOf(job)
     const own = attempts.on({ id: problem, object }, incident).of(runbook)
     if (
       isVeto ||
@@ -107,7 +122,7 @@ export const createReports = (options: ReportOptions, { attempts, isAtPerson }: 
     /** Its incident has the failure in its timeline, and sends the alerts. */
     reportsItself(job: Job, code?: OutcomeCode): boolean {
       const incident = incidents.find(inputOf(job).incident)
-      if (isMerged(incident?.endedBy)) return true
+      if (isMerged(incident)) return true
       // The problem is gone or accepted, but a half-done repair may have left another one.
       if (!incident || isOver(incident))
         return inputOf(job).isPreparation === true || !attempts.hasChangedAnything(job)

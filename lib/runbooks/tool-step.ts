@@ -13,7 +13,6 @@ import type { JobRequester, JobStep, StepContext } from '../jobs/types.ts'
 import type { Approval, Approvals } from '../safety/approvals.ts'
 import type { Requester } from '../tools/action-store.ts'
 import { toolNamed } from '../tools/registry.ts'
-import { jobStartedBy } from '../tools/start-job.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import type { RunbookInput, ToolStep } from './types.ts'
 
@@ -159,7 +158,7 @@ export const createToolSteps = (
       if (awaited.get(context.job) !== id) {
         awaited.set(context.job, id)
         incidents.reviewStep(context.input.incident)
-        context.report(`waits for approval #${id}`)
+        context.report(`waits for approval #${id}`, { approval: id })
       }
       if (approval?.action !== undefined) return approval.action
       const isPending = approval?.state === 'open' || approval?.state === 'approved'
@@ -218,7 +217,7 @@ export const createToolSteps = (
       context.save({ ...begun, action } satisfies Begun)
       if (step.isDetached) return 'started'
       const text = await follow(action, context.signal)
-      const job = context.input.startsJob ? jobStartedBy({ text }) : undefined
+      const job = context.input.startsJob ? tools.action(action)?.job : undefined
       return job === undefined ? text : followJob(job, context)
     },
   })

@@ -3,8 +3,10 @@
  * locks its target, so two actions on one guest cannot run at once.
  */
 import type { AuditLog } from '../audit/audit-log.ts'
+import type { ActionFacts } from '../base/account/facts.ts'
 import type { Clock } from '../base/clock.ts'
 import { days } from '../base/clock.ts'
+import { formerActionFacts } from '../compat/former-rows.ts'
 import type { Db } from '../db/db.ts'
 import type { Upid } from '../proxmox/types.ts'
 import type { Tier } from '../safety/tiers.ts'
@@ -34,7 +36,7 @@ export type Requester = {
   asked?: boolean | undefined
 }
 
-export type Action = {
+export type Action = ActionFacts & {
   id: number
   tool: string
   args: Record<string, unknown>
@@ -73,7 +75,7 @@ export type ActionStore = {
   begin(action: NewAction): Action | undefined
   setUpid(id: number, upid: Upid): void
   /** Closes row and audit entry. Does nothing if the row is closed already. */
-  end(id: number, state: ActionState, text: string): void
+  end(id: number, state: ActionState, text: string, facts?: ActionFacts): void
   find(id: number): Action | undefined
   /** The action that runs on a target. */
   runningOn(target: string): Action | undefined
@@ -105,6 +107,7 @@ type Row = {
   tier: string | null
   approval: number | null
   asked_by: string | null
+  facts: string | null
 }
 
 const RETENTION_MS = days(365)
@@ -162,13 +165,14 @@ export const createActionStore = (options: {
         return find(id)
       }),
     setUpid: (id, upid) => void db.run('update actions set upid = ? where id = ?', [upid, id]),
-    end: (id, state, text) =>
+    end: (id, state, text, facts = {}) =>
       db.tx(() => {
         const action = row(id)
         if (!action || action.ended_at !== null) return
-        db.run('update actions set state = ?, text = ?, ended_at = ? where id = ?', [
+        db.run('update actions set state = ?, text = ?, facts = ?, ended_at = ? where id = ?', [
           state,
           text,
+          JSON.stringify(facts),
           clock.now(),
           id,
         ])
@@ -214,6 +218,9 @@ export const auditEntry = (
   caller: Pick<Requester, 'name' | 'from' | 'kind'>,
 ) => ({ who: caller.name, from: caller.from, kind: caller.kind, what: tool, args, target })
 
+const factsOf = ({ facts, text }: Row): ActionFacts =>
+  facts ? JSON.parse(facts) : formerActionFacts(text ?? '')
+
 const decodeAction = (row: Row | undefined): Action | undefined =>
   row && {
     id: row.id,
@@ -231,4 +238,5 @@ const decodeAction = (row: Row | undefined): Action | undefined =>
     askedBy: row.asked_by ?? undefined,
     startedAt: row.started_at,
     endedAt: row.ended_at ?? undefined,
+    ...factsOf(row),
   }

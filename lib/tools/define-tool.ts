@@ -148,8 +148,8 @@ export type ReadBack = {
   /** The state now: `303 homeassistant is running.` */
   text: string
   data?: Record<string, unknown> | undefined
-  /** The work goes on as a job, so the action must not say "done". */
-  goesOn?: boolean | undefined
+  /** The work goes on in this job, so the action must not say "done". */
+  job?: number | undefined
 }
 
 /**

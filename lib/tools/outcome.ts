@@ -8,6 +8,7 @@ import type { ActionTool, ReadBack } from './define-tool.ts'
 export type Ending = {
   state: Exclude<ActionState, 'running'>
   text: string
+  isInDoubt?: boolean
   error?: AppError | undefined
 }
 
@@ -29,8 +30,6 @@ export const INTERRUPTED: Outcome = {
   text: 'The server stopped before the action ended.',
 }
 
-const DOUBT = 'The task succeeded, but:'
-
 export const describeEnding = (observed: Observed): Ending => {
   const { tool, action, back, stop, isUnwitnessed } = observed
   const isUnproved = isUnwitnessed && observed.outcome.result !== 'failed' && !back?.asExpected
@@ -43,18 +42,14 @@ export const describeEnding = (observed: Observed): Ending => {
   if (back?.asExpected)
     return {
       state: outcome.result === 'ok' ? 'done' : 'warnings',
-      text: `${back.goesOn ? '' : `${tool.words.noun} done: `}${state}${warnings}`,
+      text: `${back.job ? '' : `${tool.words.noun} done: `}${state}${warnings}`,
     }
   // The task succeeded but the target is not in the expected state: report both.
-  const doubt = back ? `${DOUBT} ${state}` : 'The state of the target could not be read.'
-  return { state: 'warnings', text: `${what}: ${doubt}${warnings}` }
+  const doubt = back
+    ? `The task succeeded, but: ${state}`
+    : 'The state of the target could not be read.'
+  return { state: 'warnings', text: `${what}: ${doubt}${warnings}`, isInDoubt: back !== undefined }
 }
-
-/** The text of a successful ending without its opening: `302 adguard is running.` */
-export const stateAfter = (text: string): string => text.replace(/^[\w -]+ done: /, '')
-
-/** What was read back, if a task has ended well without the expected effect. */
-export const doubtIn = (text: string): string | undefined => text.split(`: ${DOUBT} `)[1]
 
 /** A proof that holds after a failure is not the work of the action, and would read as its success. */
 const failureText = (what: string, reason: string, back: ReadBack | undefined): string =>

@@ -84,13 +84,15 @@ export const createRunner = (options: Options) => {
     action: Action,
     tool: ActionTool,
     ending: Ending,
-    data: ReadBack['data'],
+    back: ReadBack | undefined,
   ): Result => {
-    const { state, error: appError } = ending
+    const { state, isInDoubt, error: appError } = ending
+    const { job, data } = back ?? {}
+    const seen = job ? undefined : back?.text
     const text = textIn(siteOfArgs(action.args), ending.text)
     const took = (clock.now() - action.startedAt) / 1000
     if (!closing.signal.aborted) {
-      writeWithRetry(action.id, () => actions.end(action.id, state, text))
+      writeWithRetry(action.id, () => actions.end(action.id, state, text, { job, seen, isInDoubt }))
       options.onEnd(action.id, state)
       const { id, target, label, who: by } = action
       bus.emit('action.finished', {
@@ -102,6 +104,7 @@ export const createRunner = (options: Options) => {
         state,
         text,
         tookS: took,
+        job,
       })
     }
     const resultState = state === 'done' || state === 'warnings' ? state : 'failed'
@@ -130,7 +133,7 @@ export const createRunner = (options: Options) => {
       action,
       tool,
       describeEnding({ tool, action, outcome, back, stop: signal, isUnwitnessed }),
-      back?.data,
+      back,
     )
   }
 
@@ -145,7 +148,7 @@ export const createRunner = (options: Options) => {
       const { write, failed } = await start(action, prepared, signal)
       if (write) return await followToEnd(tool, action, prepared, write, signal)
       const back = await prepared.readBack(action.startedAt, false)
-      return finishAction(action, tool, describeFailedStart(tool, action, failed, back), back.data)
+      return finishAction(action, tool, describeFailedStart(tool, action, failed, back), back)
     } catch (thrown) {
       return finishAction(action, tool, internalError(tool, action, toAppError(thrown)), undefined)
     } finally {

@@ -26,12 +26,6 @@ export const clusterJobsOf = ({
   throw refusal('state', 'conflict', 'This server runs no jobs.')
 }
 
-/** The job that an action of `startsJob` has started. Its result is stored as a text, which ends with it. */
-export const jobStartedBy = ({ text = '' }: { text?: string | undefined }): number | undefined => {
-  const id = / See \/jobs\/(\d+)\.$/.exec(text)?.[1]
-  return id === undefined ? undefined : Number(id)
-}
-
 /** `whyNot` names a job that works on the same target. The result has `job` and `url`. */
 export const startsJob = <Name extends KindName>(
   context: ToolContext,
@@ -62,7 +56,7 @@ export const startsJob = <Name extends KindName>(
       const { id, title, state } = job
       return {
         asExpected: state === 'running' || state === 'done',
-        goesOn: true,
+        job: id,
         text: `${title} ${STATES[state]}. See ${paths.job(id)}.`,
         data: { job: id, state, url: paths.job(id) },
       }

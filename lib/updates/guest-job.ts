@@ -27,7 +27,7 @@ import {
   saveStage,
   stepName,
 } from './guest-notes.ts'
-import { conclude } from './guest-result.ts'
+import { conclude, resultsOfUpdate } from './guest-result.ts'
 import { windUpUpdate } from './guest-wind-up.ts'
 import { describeHealth, readHealth } from './health.ts'
 import { pullImages, recreate, recreateOld } from './images/images.ts'
@@ -274,6 +274,7 @@ export const guestUpdateJob = (services: UpdateServices): JobKind<GuestsInput> =
     isPatient: true,
     continuesAfterAbsence: true,
     whyNotContinued: whyNotResumed(services),
+    results: resultsOfUpdate,
     reportsItself: isToldBySchedule,
     windUp: (context) => windUpUpdate(services.siteOf(context.input.site), context),
     onEnd({ input, state }) {

@@ -1,5 +1,8 @@
 /** The end of the update of one guest: clears up what is no longer needed, and says how it went. */
+
+import type { JobResult } from '../base/account/facts.ts'
 import { dateTime } from '../base/format.ts'
+import { refIn } from '../base/sites.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import { requireNotReplaced } from '../restores/overwrite.ts'
 import { judgeApplication } from './application/run.ts'
@@ -19,7 +22,7 @@ import type { Image } from './images/types.ts'
 import { sayLeftovers, sayNothingToInstall } from './leftovers.ts'
 import { dropInstalled, keepLeftovers } from './looks.ts'
 import { clearUp } from './probation/clear-up.ts'
-import type { UpdateResult } from './results.ts'
+import { resultIn, resultStep, type UpdateResult } from './results.ts'
 import type { UpdateServices } from './services.ts'
 import { nameOfWay } from './way-back.ts'
 
@@ -103,3 +106,15 @@ export const conclude = async (
     ),
   }
 }
+
+export const resultsOfUpdate = (input: GuestsInput, steps: Pick<Step, 'savedBy'>): JobResult[] =>
+  input.guests.flatMap((guest): JobResult | [] => {
+    const subject = refIn(input.site, guest.label)
+    const { outcome } = resultIn(steps.savedBy(resultStep(guest.ref.vmid))) ?? {}
+    if (!outcome) return []
+    if (outcome === 'updated' || outcome === 'current') return { subject, outcome }
+    if (outcome !== 'rolled-back') return { subject, outcome: 'not-updated' }
+    const { stillBroken, failure } = notesOf(steps, guest)
+    if (stillBroken) return { subject, outcome: 'still-broken' }
+    return { subject, outcome: failure ? 'install-rolled-back' : 'rolled-back' }
+  })

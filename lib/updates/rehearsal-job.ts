@@ -1,7 +1,9 @@
 /** Tries the update of a container in a copy. The copy has no network, so the original downloads. */
+
+import type { JobResult } from '../base/account/facts.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
-import { textIn } from '../base/sites.ts'
+import { refIn, textIn } from '../base/sites.ts'
 import { deleteOwnBackup } from '../job-steps/destroy.ts'
 import { guestKey, holdsIn } from '../job-steps/holds.ts'
 import { followUpIn, taskType } from '../job-steps/power.ts'
@@ -230,6 +232,14 @@ export const rehearsalJob = (services: UpdateServices): JobKind<RehearsalInput> 
     },
     isPatient: true,
     windUp,
+    results: ({ site, guests }, { savedBy }) =>
+      guests.flatMap(({ ref, label }): JobResult | [] => {
+        const subject = refIn(site, label)
+        const { outcome } = resultIn(savedBy(resultStep(ref.vmid))) ?? {}
+        if (outcome === 'passed' || outcome === 'broke')
+          return { subject, outcome: `rehearsal-${outcome}` }
+        return outcome === 'current' ? { subject, outcome } : []
+      }),
     reportsItself: isToldBySchedule,
     whyNotContinued: startAnew,
     steps: (input) => [

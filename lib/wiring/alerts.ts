@@ -1,13 +1,11 @@
 import { type Alerts, type AlertsOptions, createAlerts } from '../alerts/alerts.ts'
 import { removeDevicesWithAccount } from '../alerts/devices-of-removed.ts'
 import type { OnStop } from '../base/cleanup.ts'
-import { joinActions } from '../base/incident-ends.ts'
 import { parseKey } from '../base/keys.ts'
 import { splitKey } from '../base/sites.ts'
 import { examinedIn } from '../diagnosis/target.ts'
 import type { Incident } from '../incidents/store.ts'
 import { failedServiceOf } from '../problems/failed-service.ts'
-import { RUNBOOK_CALLER } from '../runbooks/tool-step.ts'
 import type { Needs } from './services.ts'
 
 type ForAlerts = Needs<'config' | 'clock' | 'log' | 'db' | 'bus' | 'schedule'> &
@@ -22,14 +20,6 @@ const logLinesOf = (
   const inside = sites.find(site)?.insides?.of(Number(parseKey(key).ref))
   const { log = [] } = examinedIn(inside, problem && failedServiceOf(problem)) ?? {}
   return log.slice(Math.max(0, log.length - config.repairs.logLinesInAlerts))
-}
-
-const triedFor = ({ incidents }: ForAlerts, incident: Incident): string[] => {
-  const began = incidents.beganAt(incident)
-  const actions = joinActions(incidents.entries(incident.id)).filter(
-    ({ what, who, at }) => what === 'action' && who === RUNBOOK_CALLER.name && at >= began,
-  )
-  return [...new Set(actions.map(({ text }) => text))]
 }
 
 /** Messages to people outside of the pages. */
@@ -52,7 +42,6 @@ export const openAlerts = (
     notesAbout: incidents.keptNotes.about,
     logLinesOf: (incident) => logLinesOf(needs, incident),
     hidesLogs: config.repairs.logLinesInAlerts === 0,
-    triedFor: (incident) => triedFor(needs, incident),
     isOnHold: incidents.isOnHold,
     secret: (name, usedBy) => secrets.read(name, { usedBy, isUrgent: true }),
     storeSecret: secrets.set,

@@ -1,4 +1,7 @@
 /** Makes an incident of each job that needs attention, and ends it when nothing is left to do. */
+
+import type { EndCause } from '../base/account/facts.ts'
+import { jobSentence } from '../base/account/jobs.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { isWithin, seconds } from '../base/clock.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
@@ -21,20 +24,27 @@ const OF_THE_CLUSTER = ['guest', 'node', 'updates']
 const LIST_LAG_MS = seconds(30)
 
 const describe = ({ jobs, claude }: Watched, job: Job): FailedJob => {
-  const { id, title, state, endedAt, text = '', left } = job
+  const { id, title, state, endedAt, text = '', left, results = [] } = job
+  const isUndone = results.length === 1 && results[0]!.outcome.endsWith('rolled-back')
   const button = buttonOf(jobs, job)
   const failed: FailedJob = {
     id,
     title,
-    says: state === 'cancelled' ? 'was cancelled halfway' : 'failed',
+    says:
+      state === 'cancelled'
+        ? 'was cancelled halfway'
+        : isUndone
+          ? 'failed and was rolled back'
+          : 'failed',
+    result: results.length > 0 ? jobSentence(job) : undefined,
     endedAt,
     reason: left?.text ? text.slice(0, -left.text.length) : text,
     left: left?.text,
     isHarmless:
       !left || left.isAsBefore === true || !OF_THE_CLUSTER.includes(parseKey(job.target).kind),
     nextStep: button.isPage
-      ? `Job ${id} shows what happened. Dismiss this incident once you have dealt with it.`
-      : `Choose "${button.text}", or read the log of job ${id} first.`,
+      ? 'The log of the job shows what happened. Dismiss this incident once you have dealt with it.'
+      : `Choose "${button.text}", or read the log of the job first.`,
     button,
   }
   if (job.kind === 'investigation')
@@ -83,13 +93,15 @@ const whyMoot = (watched: Watched, job: Job): string | undefined => {
   return guest?.condition === 'running' ? 'its guest runs again' : undefined
 }
 
+const byButton = (who = '', button = ''): EndCause => ({ is: 'action', who, actions: [button] })
+
 export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
   const { bus, jobs, incidents } = watched
   incidents.watchJobs(() => jobs.needingAttention().map((job) => describe(watched, job)))
   let known = jobs.needingAttention()
 
   /** `why`: what has ended the jobs that no longer need attention. */
-  const catchUp = (why: (job: Job) => string) => {
+  const catchUp = (why: (job: Job) => EndCause) => {
     const before = known
     known = jobs.needingAttention()
     const over = before.filter(({ id }) => !known.some((job) => job.id === id))
@@ -97,15 +109,15 @@ export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
     for (const job of over) incidents.credit(keyOf('job', job.id), why(job))
     incidents.check()
   }
-  const settle = (job: Job, why: string) => {
+  const settle = (job: Job, why: EndCause) => {
     jobs.dismiss(job.id)
     catchUp(() => why)
   }
-  const whyOver = ({ id }: Job): string => {
+  const whyOver = ({ id }: Job): EndCause => {
     const job = jobs.find(id)
     return job?.state === 'running'
-      ? `${job.by.continuedBy?.name}: Try again`
-      : 'a later job has succeeded'
+      ? byButton(job.by.continuedBy?.name, 'Try again')
+      : { is: 'moot', why: 'a later job has succeeded' }
   }
 
   onStop(jobs.onChange(() => catchUp(whyOver)))
@@ -115,7 +127,7 @@ export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
       for (const job of jobs.needingAttention()) {
         const followUp = followUpOf(watched, job)
         if (followUp.tool === tool && followUp.key === target)
-          settle(job, `${by}: ${jobs.followUp(job)?.text}`)
+          settle(job, byButton(by, jobs.followUp(job)?.text))
       }
     }),
   )
@@ -123,14 +135,14 @@ export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
     bus.on('incident.changed', ({ incident, target }) => {
       const job = jobs.needingAttention().find(({ id }) => keyOf('job', id) === target)
       if (job && incidents.find(incident)?.state === 'dismissed')
-        settle(job, `${incidents.entries(incident).at(-1)?.who}: Dismiss`)
+        settle(job, byButton(incidents.entries(incident).at(-1)?.who, 'Dismiss'))
     }),
   )
   onStop(
     bus.on('cluster.polled', () => {
       for (const job of jobs.needingAttention()) {
         const why = whyMoot(watched, job)
-        if (why) settle(job, why)
+        if (why) settle(job, { is: 'moot', why })
       }
     }),
   )

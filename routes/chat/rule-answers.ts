@@ -10,8 +10,9 @@ import { listProjects } from '../../lib/chat/lookups/projects.ts'
 import { asTable, type IntentContext } from '../../lib/chat/lookups/saying.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import { brief, briefText } from '../../views/cluster/brief.ts'
-import { wordsOf } from '../../views/panels/event-sentences.ts'
+import { historyOf } from '../../views/panels/history.ts'
 import { shownPanels } from '../../views/panels/index.ts'
+import { readHistory } from '../cluster/history.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import type { RouteServices } from '../context.ts'
 import { briefSafety } from '../safety/status.ts'
@@ -29,7 +30,7 @@ const tainting: ReadonlySet<string> = new Set(['tasks', 'memory'])
 const MOST_EVENTS = 1000
 
 export const createRules = (app: RulesContext): Rules => {
-  const { cluster, clock, config, events, memory } = app
+  const { cluster, clock, config, memory } = app
   const intents = lazy(() => createIntents(lookupsOf(app), pagesOf(config.mode)))
   const panel = (scope: Scope, name: keyof typeof shownPanels, q = '') => {
     const extra = { ...extraOf(app, name === 'events', { scope }), asked: { q, sort: '' } }
@@ -60,9 +61,13 @@ export const createRules = (app: RulesContext): Rules => {
     thresholds: app.incidents.thresholds.of,
     problems: app.incidents.problems(),
     events: (wanted) =>
-      events
-        .query({ ...wanted, limit: MOST_EVENTS, openOnly: reader.caller.scope === 'view' })
-        .map(({ at, subject, kind, payload }) => ({ at, subject, text: wordsOf(kind, payload) })),
+      historyOf(
+        readHistory(app, {
+          ...wanted,
+          limit: MOST_EVENTS,
+          openOnly: reader.caller.scope === 'view',
+        }),
+      ).map(({ at, text, events }) => ({ at, text, subject: events.at(-1)?.subject ?? '' })),
     addressOf: ({ site, vmid }) => app.sites.find(site)?.guestAddresses.of(vmid),
     timeZone: config.timeZone,
     environments: () => environmentChoice(app),

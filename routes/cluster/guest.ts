@@ -40,6 +40,7 @@ import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
 import { editOf } from './guest-edit.ts'
 import { insideOf } from './guest-inside-data.ts'
+import { readHistory } from './history.ts'
 import { createReader, notAsked, type Read } from './live-reads.ts'
 import { extraOf } from './panel-data.ts'
 
@@ -119,7 +120,7 @@ export const showGuest = route(
         (one) => one.vmid === guest.vmid && isOpen(one),
       ),
       problems: problemsOf(c, app, subject),
-      events: app.events.query({
+      events: readHistory(app, {
         subject,
         since: now - ranges[range].ms,
         limit: SHOWN_EVENTS,

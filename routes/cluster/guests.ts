@@ -21,6 +21,7 @@ import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import type { Share } from '../live/refetch-cache.ts'
 import { pastOf } from './graph-data.ts'
+import { readHistory } from './history.ts'
 import { lastHourOf } from './load-history.ts'
 import { readVersions } from './node-versions.ts'
 import { askedOf, extraOf, lastUpdate } from './panel-data.ts'
@@ -165,7 +166,7 @@ const paneOf = (app: AppContext, row: GuestRow, { scope, session }: Caller) => {
     problem: app.incidents.active().find(({ object }) => object === subject),
     // Events hold free text, and this route does not taint the token that reads it.
     events: session
-      ? app.events.query({ subject, limit: PANE_EVENTS, openOnly: scope === 'view' })
+      ? readHistory(app, { subject, limit: PANE_EVENTS, openOnly: scope === 'view' })
       : [],
     mayAct: scope !== 'view',
     mayOpenConsole: scope === 'admin' && !row.source.template,

@@ -19,6 +19,7 @@ import { undescribed } from '../http/schemas.ts'
 import { problemsOf } from '../incidents/objects.ts'
 import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
+import { readHistory } from './history.ts'
 import { createReader, notAsked } from './live-reads.ts'
 
 const SHOWN_EVENTS = 12
@@ -65,7 +66,7 @@ export const showNode = route(
       protectedObject: protectedObjectOf(app, { kind: 'node', id: node.name }),
       problems: problemsOf(c, app, subject),
       actions: { whyNot: whyNotDown(c, app, node) },
-      events: app.events.query({
+      events: readHistory(app, {
         subject,
         since: now - ranges[range].ms,
         limit: SHOWN_EVENTS,

@@ -29,11 +29,11 @@ import { siteIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { repairOffers } from '../incidents/fixes.ts'
 import { safetyNow } from '../safety/status.ts'
+import { copiesIn, readFeed } from './history.ts'
 import { curvesOf } from './load-history.ts'
 import { versionOf } from './node-versions.ts'
 import { midnightOf, todayOf } from './today.ts'
 
-const SHOWN_EVENTS = 50
 const SHOWN_ENDED = 5
 const SHOWN_RUNS = 2
 
@@ -56,6 +56,8 @@ export type PanelContext = Pick<
   | 'environments'
   | 'runbooks'
   | 'checks'
+  | 'jobs'
+  | 'records'
 >
 
 /** What panels show besides the cluster snapshot; `viewer` decides which events and commands. */
@@ -64,7 +66,7 @@ export const extraOf = (
   withEvents: boolean,
   viewer?: Pick<Caller, 'scope'>,
 ): PanelData => {
-  const { clock, config, events, cluster, tools, safety, stop } = app
+  const { clock, config, cluster, tools, safety, stop } = app
   const now = clock.now()
   const openOnly = viewer?.scope === 'view'
   const snapshot = cluster.snapshot()
@@ -72,7 +74,7 @@ export const extraOf = (
   return {
     now,
     timeZone: config.timeZone,
-    events: withEvents ? events.latest(SHOWN_EVENTS, { openOnly }) : [],
+    events: withEvents ? readFeed(app, openOnly) : [],
     thresholds: app.incidents.thresholds.of,
     problems: app.incidents.problems(),
     incidents: {
@@ -97,6 +99,7 @@ export const extraOf = (
     safety: safetyNow(app),
     whyProtected: whyProtected(safety),
     isEnvironment: ({ tags }) => tags.includes(OWN_TAG),
+    isCopy: copiesIn(app),
     addressOf: ({ site, vmid }) => app.sites.find(site)?.guestAddresses.of(vmid),
     updatesOf: ({ site, vmid }) => app.sites.find(site)?.guestUpdates?.of(vmid),
     softwareOf(node) {

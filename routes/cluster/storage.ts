@@ -27,6 +27,7 @@ import { undescribed } from '../http/schemas.ts'
 import { problemsOf } from '../incidents/objects.ts'
 import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
+import { readHistory } from './history.ts'
 import { createReader, notAsked, type Read } from './live-reads.ts'
 
 const SHOWN_EVENTS = 12
@@ -112,7 +113,7 @@ const pageOf = async (
       isNow: storage.condition === 'available' && isFresh(snapshot.parts.resources, now),
     }),
     ...asked,
-    events: app.events.query({ subject, since: now - ranges[range].ms, limit: SHOWN_EVENTS }),
+    events: readHistory(app, { subject, since: now - ranges[range].ms, limit: SHOWN_EVENTS }),
   }
 }
 

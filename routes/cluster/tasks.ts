@@ -2,7 +2,7 @@
 
 import * as z from 'zod'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
-import { parseRef, refIn } from '../../lib/base/sites.ts'
+import { guestRef, parseRef, refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { outcomeOf } from '../../lib/cluster/state/tasks.ts'
 import type { ClusterSnapshot, TaskState } from '../../lib/cluster/state/types.ts'
@@ -31,6 +31,7 @@ import { nodeIn } from '../http/find-or-404.ts'
 import { formIn } from '../http/page-formats.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { undescribed } from '../http/schemas.ts'
+import { copiesIn } from './history.ts'
 import { createReader, notAsked, type Read } from './live-reads.ts'
 import * as schemas from './schemas.ts'
 
@@ -91,6 +92,8 @@ export const tasksOf = async (
     at: part.at,
     request,
     tasks: all.filter((t) => fits(t, request)),
+    guestNames: new Map(snapshot.guests.map((guest) => [guestRef(guest), guest.name])),
+    isCopy: copiesIn(app),
     nodes: snapshot.nodes.map((n) => n.name).filter(isPlain),
     types: [...new Set(all.map((t) => t.type))].filter(isPlain).sort(),
     failure: failureOf(older) ?? part.failure?.text,

@@ -1,12 +1,8 @@
 /** The events of the current day in the configured time zone, for the panel of Jarvis. */
 import { hours } from '../../lib/base/clock.ts'
 import { dateTime } from '../../lib/base/format.ts'
-import { isOpenEvent } from '../../lib/events/open-events.ts'
 import type { Today } from '../../views/panels/types.ts'
 import type { AppContext } from '../context.ts'
-
-/** Most events that are read. Events below the severity `good` are left out. */
-const MOST_EVENTS = 60
 
 export const todayOf = (
   { events, config }: Pick<AppContext, 'events' | 'config'>,
@@ -19,7 +15,6 @@ export const todayOf = (
     actions: events.count({ since: midnight, severity: 'good', kinds: ['action.finished'] }),
     warnings: openOnly ? openWarnings : events.count({ since: midnight, severity: 'warn' }),
     openWarnings,
-    events: events.query({ since: midnight, severity: 'good', openOnly, limit: MOST_EVENTS }),
   }
 }
 
@@ -27,7 +22,6 @@ export const todayOf = (
 export const todayForEverybody = (today: Today): Today => ({
   ...today,
   warnings: today.openWarnings,
-  events: today.events.filter(isOpenEvent),
 })
 
 /** The last midnight. On days with a clock change, it is off by an hour. */

@@ -5,7 +5,6 @@ import { covers } from '../../lib/auth/auth.ts'
 import { days, hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { FOR_INCIDENT } from '../../lib/incidents/holds.ts'
 import { mayBeRemoved } from '../../lib/incidents/removal.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { kindInfo } from '../../lib/problems/registry.ts'
@@ -26,7 +25,6 @@ import { text, wholeIn } from '../http/fields.ts'
 import { idFrom, isPerson, siteIn } from '../http/request.ts'
 import { type Ctx, formOf } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
-import { runbookRow } from '../runbooks/runbooks.ts'
 import { awaitedApproval } from './awaited-approval.ts'
 import { changesBefore } from './changes.ts'
 import { closerLookAt } from './closer-look.ts'
@@ -57,7 +55,7 @@ export const list = route(
 export const mayAct = (c: Ctx) => covers(c.get('caller')?.scope ?? 'view', 'operate')
 
 export const listOf = (c: Ctx, app: AppContext): IncidentsPage => {
-  const { incidents, runbooks, clock, config } = app
+  const { incidents, clock, config } = app
   const open = incidents.active()
   const ended = incidents.ended({ endedSince: clock.now() - days(7), limit: 100 })
   return {
@@ -67,11 +65,8 @@ export const listOf = (c: Ctx, app: AppContext): IncidentsPage => {
     open,
     clearing: incidents.clearing(),
     ended,
-    log: incidents.entries,
     approval: (incident) => awaitedApproval(c, app, incident),
     repairOf: repairOffers(app),
-    readings: (incident) => readingsFor(app, incident),
-    runbooks: runbooks.all().map((runbook) => runbookRow(runbook, [...open, ...ended])),
     holds: incidents.holds.list(),
     mayAct: mayAct(c),
   }
@@ -278,7 +273,8 @@ export const hold = route(
       app.incidents.holds.add({
         object,
         until,
-        reason: `${FOR_INCIDENT}${incident}`,
+        reason: `incident ${incident}`,
+        incident,
         madeBy: nameOf(c),
       })
     return done(...changed(c, app, params.id))

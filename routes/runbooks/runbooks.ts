@@ -4,6 +4,7 @@ import * as z from 'zod'
 import type { Caller } from '../../lib/auth/auth.ts'
 import { days } from '../../lib/base/clock.ts'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
+import { rulesOf } from '../../lib/base/tools/declared.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { whyNoObject } from '../../lib/runbooks/names.ts'
@@ -11,7 +12,7 @@ import type { OwnRunbook } from '../../lib/runbooks/own-runbooks.ts'
 import { RUNBOOK_CALLER } from '../../lib/runbooks/tool-step.ts'
 import type { Runbook, ToolStep } from '../../lib/runbooks/types.ts'
 import { levels } from '../../lib/safety/levels.ts'
-import { rankOf, tiers } from '../../lib/safety/tiers.ts'
+import { rankOf } from '../../lib/safety/tiers.ts'
 import {
   ownRunbookJson,
   ownRunbookPage,
@@ -131,10 +132,10 @@ const pageOf = (app: AppContext): RunbooksPage => {
 }
 
 /** `week`: the incidents of the last seven days. */
-export const runbookRow = (runbook: Runbook, week: readonly Incident[]): RunbookRow => ({
+const runbookRow = (runbook: Runbook, week: readonly Incident[]): RunbookRow => ({
   ...runbook,
   tier: runbook.tools
-    .map((tool) => tiers[tool]?.tier ?? 'RED')
+    .map((tool) => rulesOf(tool)?.tier.lowest ?? 'RED')
     .reduce((a, b) => (rankOf(a) >= rankOf(b) ? a : b)),
   lastWeek: week.filter((i) => runbook.kinds.includes(i.kind)).length,
 })

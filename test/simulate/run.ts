@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { buildTests } from '../support/build.ts'
 import { outputOf } from '../support/programs.ts'
+import { nonsense, stepsIn } from './nonsense.ts'
 import { summaryOf } from './outages/summary.ts'
 
 const USAGE = `Usage: npm run simulate -- [options]
@@ -18,6 +19,7 @@ const USAGE = `Usage: npm run simulate -- [options]
   --zfs           all guests are on ZFS, where other tools take and hold snapshots
   --limit N       seconds after which a history counts as endless (60; 60 for each week)
   --trace         print all that happens; of a failure, in its shortest history
+  --nonsense      play each again with nonsense for all wording, and compare what Jarvis does
   --processes N   how many run at once (one for each core)
   --shrink N      seconds to shorten the first failure of each rule (30)
   --reasons       also count the reasons of refusals and failed jobs`
@@ -45,6 +47,7 @@ const readOptions = () => {
     zfs: { type: 'boolean' },
     seed: { type: 'string' },
     weeks: { type: 'string' },
+    nonsense: { type: 'boolean' },
     trace: { type: 'boolean' },
     reasons: { type: 'boolean' },
   } as const
@@ -75,16 +78,16 @@ if ([weeks, options.outages, options.zfs].filter(Boolean).length > 1)
 const isPlayedAsDrawn = options.outages || options.zfs
 
 /** A bundle starts and runs faster than the sources, and does not change while they are edited. */
-const buildWorker = async (): Promise<string> => {
+const buildWorker = async (plugins = []): Promise<string> => {
   const [root, source] = [join(import.meta.dirname, '..', '..'), 'test/simulate/worker.ts']
   mkdirSync(join(root, 'dist-test'), { recursive: true })
   const folder = mkdtempSync(join(root, 'dist-test', 'simulate-'))
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1))
-  await buildTests(root, [source], folder)
+  await buildTests(root, [source], folder, plugins)
   return join(folder, outputOf(source))
 }
-const program = await buildWorker()
+let program = await buildWorker()
 
 const crashOf = (rule: string, text: string) => ({
   violation: { property: 'crash', rule, text },
@@ -104,7 +107,11 @@ const startWorker = async () => {
   // A worker in an endless loop runs no timer, so the limit is kept here.
   const play = (task) => {
     const timer = setTimeout(() => child.kill('SIGKILL'), limitMs + (task.shrinkMs ?? 0))
-    child.send({ ...task, hasTrace: options.trace })
+    child.send({
+      ...task,
+      hasTrace: options.trace || options.nonsense,
+      isJudged: !options.nonsense,
+    })
     return answer().finally(() => clearTimeout(timer))
   }
   return { child, play, played: 0 }
@@ -133,24 +140,41 @@ const printHistory = ({ seed, violation, lines, trace }) => {
   )
 }
 
+const tasks = seeds.map((seed) => ({ seed, weeks, isOutage: options.outages, isZfs: options.zfs }))
+
+const compareWithNonsense = async (): Promise<number> => {
+  const expected = new Map<number, string[]>()
+  await runAll(tasks, ({ seed, trace }) => expected.set(seed, stepsIn(trace)))
+  program = await buildWorker([nonsense])
+  let different = 0
+  await runAll(tasks, ({ seed, trace, violation }) => {
+    const [before, now] = [expected.get(seed), stepsIn(trace)]
+    const at = [...before, undefined].findIndex((step, i) => step !== now[i])
+    if (at < 0 && !violation) return
+    different += 1
+    console.log(`Seed ${seed}: "${before[at]}" became "${now[at]}". ${violation?.text ?? ''}`)
+  })
+  const steps = [...expected.values()].flat().length
+  console.log(`${seeds.length} histories with ${steps} steps and alerts, ${different} different.`)
+  return different > 0 ? 1 : 0
+}
+if (options.nonsense) process.exit(await compareWithNonsense())
+
 const began = performance.now()
 const totals = new Map<string, number>()
 const failures = []
 let ended = 0
-await runAll(
-  seeds.map((seed) => ({ seed, weeks, isOutage: options.outages, isZfs: options.zfs })),
-  (result) => {
-    for (const [name, count] of Object.entries(result.counts ?? {}))
-      totals.set(name, (totals.get(name) ?? 0) + count)
-    if (result.violation) {
-      failures.push(result)
-      console.log(`Seed ${result.seed} fails: ${result.violation.text}`)
-      if (options.trace && isPlayedAsDrawn) printHistory(result)
-    } else if (options.trace) printHistory(result)
-    ended += 1
-    if (ended % 100 === 0) console.log(`${ended} histories, ${failures.length} with a violation`)
-  },
-)
+await runAll(tasks, (result) => {
+  for (const [name, count] of Object.entries(result.counts ?? {}))
+    totals.set(name, (totals.get(name) ?? 0) + count)
+  if (result.violation) {
+    failures.push(result)
+    console.log(`Seed ${result.seed} fails: ${result.violation.text}`)
+    if (options.trace && isPlayedAsDrawn) printHistory(result)
+  } else if (options.trace) printHistory(result)
+  ended += 1
+  if (ended % 100 === 0) console.log(`${ended} histories, ${failures.length} with a violation`)
+})
 const took = Math.round((performance.now() - began) / 1000)
 
 console.log('\nCoverage')

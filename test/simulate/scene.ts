@@ -5,6 +5,8 @@ import { simulateCheck } from '../../lab/checks.ts'
 import { runImage } from '../../lab/world/images.ts'
 import { hours } from '../../lib/base/clock.ts'
 import { silentLog } from '../../lib/base/log.ts'
+import { readFeed } from '../../routes/cluster/history.ts'
+import { historyOf } from '../../views/panels/history.ts'
 import { addPast, castWith, IMAGE, openCluster, START } from './cluster.ts'
 import type { Trait } from './history.ts'
 import { openNetwork } from './network.ts'
@@ -17,6 +19,9 @@ export type Violation = {
   text: string
 }
 export type Scene = ReturnType<typeof createScene>
+
+/** The judges read sentences, so they are off while those are nonsense. */
+export const mode = { isJudged: true, notesActivity: false }
 
 /** `stage`: other guests than the usual ones, and what follows them after every step of the clock. */
 export const createScene = (
@@ -46,6 +51,7 @@ export const createScene = (
     counts[name] = (counts[name] ?? 0) + 1
   }
   const violate = (property: Violation['property'], rule: string, text: string) => {
+    if (!mode.isJudged && property !== 'crash') return
     note(`VIOLATION ${text}`)
     violations.push({ property, rule, text })
   }
@@ -77,12 +83,25 @@ export const createScene = (
       scene.server?.process.isAlive && note(`  log: ${text} ${JSON.stringify(more)}`),
   }
 
+  const rows = new Map<string, string>()
+  let feed: unknown
+  const noteActivity = () => {
+    const events = readFeed(scene.jarvis, false)
+    if (events === feed) return
+    feed = events
+    for (const { key, text } of historyOf(events).reverse()) {
+      if (rows.get(key) !== text) note(`  activity: ${text}`)
+      rows.set(key, text)
+    }
+  }
+
   /** Lets `ms` pass timer by timer, or less if the condition holds earlier. Returns whether it holds. */
   const pass = async (ms: number, isReached = () => false): Promise<boolean> => {
     const end = clock.now() + ms
     for (;;) {
       await nextTurn()
       scene.tracker.follow()
+      if (mode.notesActivity && scene.jarvis && !machine.isFull) noteActivity()
       if (isReached()) return true
       if (clock.now() >= end) return false
       clock.advance(Math.min(end - clock.now(), clock.untilNext()))

@@ -107,7 +107,7 @@ export const createServer = ({ cluster, network, machine, clock, log }: Options)
     process,
     /** `prepare` gets the services before any of them works. */
     async start(prepare: (services) => void) {
-      const options = { config: configOf(machine), log, version: '', clock: process.clock }
+      const options = { config: configOf(machine), log, version: '0.0.0', clock: process.clock }
       const storage = await openStorage(options, onStop)
       interceptDatabase(storage.db, {
         isAlive: () => process.isAlive,

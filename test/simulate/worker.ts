@@ -4,6 +4,7 @@ import { historyOf } from './history.ts'
 import { describeOutages, outageHistoryOf } from './outages/history.ts'
 import { playOutages } from './outages/play.ts'
 import { play } from './play.ts'
+import { mode } from './scene.ts'
 import { shrink } from './shrink.ts'
 import { playYear } from './year.ts'
 import { zfsHistoryOf } from './zfs.ts'
@@ -24,6 +25,8 @@ const shrinkSeed = async ({ seed, violation: found, shrinkMs }) => {
 }
 
 process.on('message', async (task) => {
+  mode.isJudged = task.isJudged
+  mode.notesActivity = task.hasTrace && task.isJudged
   const { trace, ...result } = await (task.violation ? shrinkSeed(task) : playSeed(task))
   process.send({ ...result, trace: task.hasTrace ? trace : [] })
 })

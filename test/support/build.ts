@@ -12,7 +12,12 @@ import { build, type Plugin, transform } from 'esbuild'
  * Bundles `files` (paths from `root`) into `folder`, which must lie below `root`, where Node finds the
  * packages. The output of `test/a.test.ts` is `test/a.test.js` in `folder`.
  */
-export const buildTests = async (root: string, files: string[], folder: string): Promise<void> => {
+export const buildTests = async (
+  root: string,
+  files: string[],
+  folder: string,
+  plugins: Plugin[] = [],
+): Promise<void> => {
   await build({
     absWorkingDir: root,
     entryPoints: files,
@@ -30,7 +35,7 @@ export const buildTests = async (root: string, files: string[], folder: string):
     sourcemap: true,
     sourcesContent: false,
     logLevel: 'warning',
-    plugins: [sourceLocation, tellingHooks, otherPackages],
+    plugins: [...plugins, sourceLocation, tellingHooks, otherPackages],
   })
 }
 

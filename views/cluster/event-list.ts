@@ -7,7 +7,7 @@ import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { taskTypeWords } from '../components/task-types.ts'
 import type { Html } from '../layout.ts'
-import { wordsOf } from '../panels/event-sentences.ts'
+import { historyOf } from '../panels/history.ts'
 import type { EventLine } from '../panels/types.ts'
 import type { Mark } from './graphs.ts'
 import { dayOf } from './time-range.ts'
@@ -18,6 +18,7 @@ const icons: Record<string, Icon> = {
   guest: 'box',
   node: 'rack',
   task: 'clock',
+  job: 'clock',
   action: 'hand',
   storage: 'box',
   backup: 'box',
@@ -34,6 +35,7 @@ const icons: Record<string, Icon> = {
 export const signOf = (severity: Severity, kind: string): Html => {
   if (severity === 'crit') return glyph('failed', 'critical')
   if (severity === 'warn') return glyph('attention', 'warning')
+  if (severity === 'good') return glyph('well', 'good')
   return icon(icons[kind.slice(0, kind.indexOf('.'))] ?? 'grid')
 }
 
@@ -42,17 +44,17 @@ const when = (at: number, { now, timeZone }: Moment) =>
   now - at < 86_400_000 ? timeOfDay(at, timeZone) : dayOf(at, timeZone)
 
 export const feedOf = (events: readonly EventLine[], m: Moment): Html =>
-  html`<ol class="feed">${events.map(
+  html`<ol class="feed">${historyOf(events).map(
     (e) =>
       html`<li data-severity="${e.severity}"><time
-  datetime="${iso(e.at)}">${when(e.at, m)}</time>${signOf(e.severity, e.kind)}<p>${wordsOf(e.kind, e.payload)}</p></li>
+  datetime="${iso(e.at)}">${when(e.at, m)}</time>${signOf(e.severity, e.kind)}<p>${e.href ? html`<a href="${e.href}">${e.text}</a>` : e.text}</p></li>
 `,
   )}</ol>`
 
 export const feedLines = (events: readonly EventLine[], m: Moment): string[] =>
   events.length === 0
     ? ['  Nothing.']
-    : events.map((e) => `  ${when(e.at, m).padEnd(6)}  ${wordsOf(e.kind, e.payload)}`)
+    : historyOf(events).map((e) => `  ${when(e.at, m).padEnd(6)}  ${e.text}`)
 
 type Short = { [K in keyof Events]?: (payload: Events[K]) => string | undefined }
 

@@ -36,6 +36,9 @@ export type TasksPage = {
   at: number | undefined
   request: TaskRequest
   tasks: TaskState[]
+  /** By ref. */
+  guestNames: ReadonlyMap<string, string>
+  isCopy(ref: string): boolean
   /** The choices of the filters. */
   nodes: string[]
   types: string[]
@@ -150,7 +153,7 @@ const tableOf = (m: TasksPage) =>
         key: 'about',
         head: 'About',
         text: (t) => (t.object ? shown(t.object) : ''),
-        html: objectOf,
+        html: (t) => objectOf(t, m),
       },
       {
         key: 'node',
@@ -190,12 +193,13 @@ const tableOf = (m: TasksPage) =>
     ],
   })
 
-const objectOf = ({ object }: TaskState): Html | string =>
-  /^[1-9]\d{2,8}$/.test(object)
-    ? html`<a href="${paths.guest(object)}">${object}</a>`
-    : object
-      ? named(shown(object))
-      : ''
+/** A guest that is gone has no page. */
+const objectOf = ({ object }: TaskState, { guestNames, isCopy }: TasksPage): Html | string => {
+  if (isCopy(object)) return html`<span title="${shown(object)}">test copy</span>`
+  const name = guestNames.get(object)
+  if (name === undefined) return object && named(shown(object))
+  return html`<a href="${paths.guest(object)}">${named(shown(`${object} ${name}`))}</a>`
+}
 
 export const tasksText = (m: TasksPage): string =>
   [

@@ -42,8 +42,6 @@ const SHOWN_BY: Partial<Record<ProblemKind, CurveId>> = {
   'storage.filling': 'used',
 }
 
-export const isShownByCurve = ({ kind }: Incident): boolean => kind in SHOWN_BY
-
 /** The curves that have readings; the one that shows the problem comes first. */
 export const curvesFor = ({ kind }: Incident, { past, capacity, disk }: Readings): Curve[] => {
   const curve = (id: CurveId, title: string, unit: Curve['kind'], words: string): Curve => ({

@@ -1,8 +1,8 @@
 /** One incident: what is wrong, how it is known, what was done, and what one can do. */
 
 import { html } from 'hono/html'
+import { isMerged } from '../../lib/base/account/facts.ts'
 import { duration } from '../../lib/base/format.ts'
-import { isMerged } from '../../lib/base/incident-ends.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Cause } from '../../lib/diagnosis/reasons.ts'
 import type { Hold } from '../../lib/incidents/holds.ts'
@@ -113,13 +113,13 @@ const timelinePanel = (m: IncidentPage): Html =>
     title: 'Timeline',
     now: m.now,
     count: lastedWords(m),
-    body: html`${steps(timelineOf(m.log), m)}${m.job ? html`<p>Repair log: <a href="${paths.job(m.job.id)}">job ${m.job.id}</a></p>` : ''}`,
+    body: html`${steps(timelineOf(m.log), m)}${m.job ? html`<p><a href="${paths.job(m.job.id)}">Repair log</a></p>` : ''}`,
   })
 
-const lastedWords = ({ incident: { seenSince, endedAt, endedBy }, now }: IncidentPage): string =>
+const lastedWords = ({ incident: { seenSince, endedAt, end }, now }: IncidentPage): string =>
   endedAt === undefined
     ? `for ${duration((now - seenSince) / 1000)}`
-    : `${isMerged(endedBy) ? 'merged' : 'resolved'} after ${duration((endedAt - seenSince) / 1000)}`
+    : `${isMerged({ end }) ? 'merged' : 'resolved'} after ${duration((end?.lastedMs ?? endedAt - seenSince) / 1000)}`
 
 const evidencePanel = ({ incident: i, now, readings }: IncidentPage): Html => {
   const object = objectPage(i.object)
@@ -154,7 +154,7 @@ const nextPanel = (m: IncidentPage): Html => {
     : i.nextStep && html`<p class="next-step">${shown(i.nextStep)}</p>`
   return panel({
     ...frame,
-    title: 'Next step',
+    title: 'What to do',
     body: html`${lead}${m.mayAct ? answersTo(m) : html`<p class="note">You have read-only access.</p>`}`,
   })
 }

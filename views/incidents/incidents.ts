@@ -1,15 +1,16 @@
-/** `/incidents`: what is wrong with its evidence and buttons, what was, and the week in figures. */
+/** `/incidents`: what is wrong with one button each, what was, and the week in figures. */
 import { html } from 'hono/html'
+import { isMerged } from '../../lib/base/account/facts.ts'
+import { incidentSentence } from '../../lib/base/account/incidents.ts'
 import { count, dateTime, duration } from '../../lib/base/format.ts'
-import { isMerged } from '../../lib/base/incident-ends.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Hold } from '../../lib/incidents/holds.ts'
-import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
 import { formLinks } from '../cluster/filters.ts'
-import { curveBody } from '../cluster/graphs.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
+import { linkButton } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
@@ -18,18 +19,9 @@ import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 import { CLEARING, incidentJson, signOf, stateOf } from '../panels/incidents.ts'
-import type { RunbookRow } from '../runbooks/runbooks.ts'
-import { curvesFor, incidentAssets, isShownByCurve, marksFor, type Readings } from './curves.ts'
+import { incidentAssets } from './curves.ts'
 import { windowText } from './maintenance.ts'
-import { offForm } from './object-problems.ts'
-import {
-  type AwaitedApproval,
-  approvalForm,
-  objectPage,
-  type RepairOffers,
-  remedyFor,
-} from './remedy.ts'
-import { steps, storyLine, timelineOf } from './story.ts'
+import { type AwaitedApproval, objectPage, type RepairOffers, remedyFor } from './remedy.ts'
 import { weekPanel } from './week.ts'
 
 export type IncidentsPage = {
@@ -43,12 +35,8 @@ export type IncidentsPage = {
   clearing: readonly Incident[]
   /** Of the last seven days, the newest first. */
   ended: readonly Incident[]
-  /** What happened during an incident. */
-  log(incident: number): readonly LogEntry[]
   approval(incident: number): AwaitedApproval | undefined
   repairOf?: RepairOffers | undefined
-  readings(incident: Incident): Readings | undefined
-  runbooks: readonly RunbookRow[]
   /** Objects about which nothing is said now. */
   holds: readonly Hold[]
   /** The viewer may act. */
@@ -58,7 +46,7 @@ export type IncidentsPage = {
 /** The problem of a merged incident goes on in another one, so it does not count as resolved. */
 const withoutMerged = (m: IncidentsPage): IncidentsPage => ({
   ...m,
-  ended: m.ended.filter(({ endedBy }) => !isMerged(endedBy)),
+  ended: m.ended.filter((one) => !isMerged(one)),
 })
 
 export const incidentsPage = (all: IncidentsPage): PageBody => {
@@ -68,9 +56,9 @@ export const incidentsPage = (all: IncidentsPage): PageBody => {
   return {
     title: 'Incidents',
     assets: incidentAssets,
-    body: html`${head([{ text: 'Incidents' }], { title: 'Incidents', facts: [factsOf(m)] })}
+    body: html`${head([{ text: 'Incidents' }], { title: 'Incidents', facts: [factsOf(m), html`<a href="${paths.runbooks()}">What Jarvis can repair</a>`] })}
 <div class="columns aside"><div>${openPanel(urgent, m)}${clearingPanel(m)}${notes.length > 0 ? notesPanel(notes, m) : ''}${endedPanel(m)}</div>
-<div>${weekPanel(m)}${quietPanel(m)}${runbooksPanel(m)}</div></div>
+<div>${weekPanel(m)}${quietPanel(m)}</div></div>
 ${updating('incidents', paths.incidents({ site: m.site }))}
 ${formLinks([
   { text: 'text', href: `${paths.incidents()}?as=text` },
@@ -97,7 +85,7 @@ const openPanel = (open: readonly Incident[], m: IncidentsPage): Html =>
     body:
       open.length === 0
         ? nothing('No open incidents.')
-        : html`<ul class="problems">${open.map((i, place) => openIncident(i, m, place < MOST_CURVES ? evidenceCurve(i, m) : ''))}</ul>`,
+        : html`<ul class="problems">${open.map((i) => openIncident(i, m))}</ul>`,
   })
 
 const clearingPanel = ({ clearing, now }: IncidentsPage): Html | '' =>
@@ -109,7 +97,7 @@ const clearingPanel = ({ clearing, now }: IncidentsPage): Html | '' =>
         title: 'Recovered, monitoring',
         now,
         state: 'fresh',
-        body: html`<ul class="problems">${clearing.map((i) => html`<li id="incident-${i.id}">${glyph(...signOf(i))}<div><h3><a href="${paths.incident(i.id)}">${shown(i.name)} ${shown(i.says)}</a></h3><p class="note">${CLEARING}</p></div></li>`)}</ul>`,
+        body: html`<ul class="problems">${clearing.map((i) => html`<li id="incident-${i.id}">${glyph(...signOf(i))}<div><h3><a href="${paths.incident(i.id)}">${shown(incidentSentence(i))}</a></h3><p class="note">${CLEARING}</p></div></li>`)}</ul>`,
       })
 
 /** A large cluster has hundreds of them, such as one for each guest without a backup. */
@@ -131,57 +119,29 @@ const notesPanel = (notes: readonly Incident[], m: IncidentsPage): Html =>
     body: html`<ul class="problems">${notes.slice(0, MOST_NOTES).map((i) => openIncident(i, m))}</ul>${restOf(notes)}`,
   })
 
-/** An outage can open hundreds of incidents; only the most urgent get a graph. */
-const MOST_CURVES = 5
-
-const evidenceCurve = (i: Incident, m: IncidentsPage): Html | '' => {
-  const readings = isShownByCurve(i) && m.readings(i)
-  if (!readings) return ''
-  const [curve] = curvesFor(i, readings)
-  return curve
-    ? html`<div class="evidence-curve">${curveBody(readings.past, curve, marksFor(i, m.log(i.id)), m)}</div>`
-    : ''
+const buttonOf = (i: Incident, m: IncidentsPage): Html | '' => {
+  const awaited = m.approval(i.id)
+  if (!awaited) return remedyFor(i, paths.incident(i.id), m.repairOf?.(i.id, i.object))
+  const label = `Review the fix: ${shown(i.name)}`
+  return linkButton({ text: 'Review', kind: 'primary', label, href: paths.approval(awaited.id) })
 }
 
-const openIncident = (i: Incident, m: IncidentsPage, curve: Html | '' = ''): Html => {
-  const [state, label] = i.severity === 'info' ? (['off', 'recommendation'] as const) : signOf(i)
+/** The state that a failed job has left stands beside its button: nobody should press that unaware. */
+const noteOf = (i: Incident, m: IncidentsPage): string => {
   const awaited = m.approval(i.id)
-  const about = [stateOf(i), ...i.evidence.map((e) => `${shown(e.label)}: ${shown(e.value)}`)]
+  if (awaited) return `. Approval required: ${awaited.action}`
+  if (i.kind === 'job.failed') return `. ${shown(i.nextStep)}`
+  return stateOf(i) && `, ${stateOf(i)}`
+}
+
+const openIncident = (i: Incident, m: IncidentsPage): Html => {
+  const [state, label] = i.severity === 'info' ? (['off', 'recommendation'] as const) : signOf(i)
   return html`<li id="incident-${i.id}" data-severity="${i.severity}">${glyph(state, label)}
 <div><h3><a href="${paths.incident(i.id)}">${shown(i.name)} ${shown(i.says)}</a></h3>
-<p class="note">Since <time datetime="${iso(i.seenSince)}">${whenOf(i.seenSince, m)}</time>. ${about.filter(Boolean).join(' · ')}</p>
-${i.nextStep ? html`<p>${shown(i.nextStep)}</p>` : ''}${awaited ? approvalForm(awaited, paths.incidents(), m.mayAct) : ''}${doneSoFar(i, m)}</div>
-${m.mayAct && !awaited ? html`<div class="steps">${remedyFor(i, paths.incident(i.id), m.repairOf?.(i.id, i.object))}${offForm(i)}</div>` : ''}${curve}</li>
+<p class="note">Since <time datetime="${iso(i.seenSince)}">${whenOf(i.seenSince, m)}</time>${noteOf(i, m)}</p></div>
+${m.mayAct ? html`<div class="steps">${buttonOf(i, m)}</div>` : ''}</li>
 `
 }
-
-const MOST_STEPS = 4
-
-/** What happened since it was seen; nothing for what is only worth knowing. */
-const doneSoFar = (i: Incident, m: IncidentsPage): Html | '' => {
-  const log = i.severity === 'info' ? [] : m.log(i.id).filter(({ what }) => what !== 'opened')
-  return log.length === 0 ? '' : steps(timelineOf(log).slice(-MOST_STEPS), m)
-}
-
-const MOST_RUNBOOKS = 6
-
-/** Those that fit the most incidents of the week come first. */
-const runbooksPanel = ({ runbooks, now }: IncidentsPage): Html =>
-  panel({
-    ...own,
-    id: 'runbooks',
-    title: 'Repairs',
-    now,
-    state: 'fresh',
-    action: html`<a href="${paths.runbooks()}">all ${runbooks.length}</a>`,
-    body: html`<ul class="report">${runbooks
-      .toSorted((a, b) => b.lastWeek - a.lastWeek)
-      .slice(0, MOST_RUNBOOKS)
-      .map(
-        ({ title, when, tier }) =>
-          html`<li><strong>${shown(title)}</strong> <span class="note">${tier === 'RED' ? 'needs approval' : 'per automation level'}</span><p class="note">${shown(when)}</p></li>`,
-      )}</ul>`,
-  })
 
 const quietPanel = (m: IncidentsPage): Html | '' =>
   m.holds.length === 0
@@ -217,7 +177,7 @@ const endedPanel = (m: IncidentsPage): Html =>
         : endedTable(m).html(m.ended),
   })
 
-const lastedOf = (i: Incident) => duration(((i.endedAt ?? i.seenSince) - i.seenSince) / 1000)
+const lastedOf = (i: Incident) => duration((i.end?.lastedMs ?? i.endedAt! - i.seenSince) / 1000)
 
 const endedTable = (m: IncidentsPage) =>
   createTable<Incident>({
@@ -231,17 +191,11 @@ const endedTable = (m: IncidentsPage) =>
         isRowHead: true,
         text: (i) => `${shown(i.name)} ${shown(i.says)}`,
         most: 80,
-        html: (i) => html`<a href="${paths.incident(i.id)}">${shown(i.name)} ${shown(i.says)}</a>`,
+        class: 'what',
+        html: (i) => html`<a href="${paths.incident(i.id)}">${shown(incidentSentence(i))}</a>`,
       },
-      {
-        key: 'track',
-        head: 'Timeline',
-        class: 'track',
-        headClass: 'track',
-        html: (i) => storyLine(i, m.log(i.id), m, true),
-      },
-      { key: 'by', head: 'Resolution', text: stateOf, most: 50 },
-      { key: 'lasted', head: 'Duration', align: 'right', text: lastedOf },
+      { key: 'by', head: 'Resolution', text: stateOf, most: 50, html: false },
+      { key: 'lasted', head: 'Duration', align: 'right', text: lastedOf, html: false },
       {
         key: 'when',
         head: 'When',

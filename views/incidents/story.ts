@@ -1,20 +1,21 @@
 /** What happened during an incident: as steps with their times, and as a line from down to proven. */
 import { html } from 'hono/html'
-import { inTense } from '../../lib/base/action-names.ts'
-import { duration } from '../../lib/base/format.ts'
+import { actionSentence, withoutRequests } from '../../lib/base/account/actions.ts'
 import {
-  endText,
   isMerged,
-  type Joined,
   joinActions,
+  type LoggedAction,
   type Progress,
-} from '../../lib/base/incident-ends.ts'
+} from '../../lib/base/account/facts.ts'
+import { endText } from '../../lib/base/account/incidents.ts'
+import { capitalised, duration, withStop } from '../../lib/base/format.ts'
+import { withoutFormerPointers } from '../../lib/compat/former-rows.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
 import { cut, shown } from '../components/safe-text.ts'
-import { type Moment, timeline } from '../components/timeline.ts'
+import type { Moment } from '../components/timeline.ts'
 import type { Html } from '../layout.ts'
 
 type Now = { now: number; timeZone: string }
@@ -22,54 +23,16 @@ type Now = { now: number; timeZone: string }
 /** One thing that happened. `author`: of a note, whose text does not name them. */
 export type TimelineRow = { at: number; text: string; sign: State; author?: string | undefined }
 
-const withStop = (text: string): string => (/[.!?…]$/.test(text) ? text : `${text}.`)
-const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
-
-/** `Resolved after alice started 303 web.` */
-export const endSentence = (endedBy: string | undefined): string =>
-  withStop(capitalised(shown(endText(endedBy))))
-
-const actionText = ({ who = 'Somebody', text, outcome = 'done' }: Joined<LogEntry>): string => {
-  const [plain, past] = [inTense(text, 'plain'), inTense(text, 'past')]
-  if (!plain) return `${text} (${who}): ${outcome}.`
-  return {
-    running: `${who} is ${inTense(text, 'progressive')}.`,
-    begun: `${who} began to ${plain}.`,
-    done: `${who} ${past}.`,
-    warnings: `${who} ${past}, with warnings.`,
-    failed: `${who} could not ${plain}.`,
-    stopped: `${who} began to ${plain}, but that was stopped.`,
-    unknown: `${who} tried to ${plain}. The outcome is unknown.`,
-  }[outcome]
-}
-
-/** Earlier releases noted this after a repair. */
-const REPAIRED = /^Repaired\. [\w -]+ done: (.+)/
-/** What lib/runbooks/reports.ts notes when the problem is still there. */
-const NOT_REPAIRED = /^[^:]+: (.+ \(job \d+\))$/
-
-/** The row of an action, with what a note says of its result. Undefined for any other note. */
-const withResult = (action: Joined<LogEntry>, { text, who }: LogEntry): string | undefined => {
-  const failure = who === 'Jarvis' && NOT_REPAIRED.exec(text)?.[1]
-  if (failure) return `${actionText(action)} ${failure}`
-  const proof = who === action.who && REPAIRED.exec(text)?.[1]
-  if (!proof) return undefined
-  const result = proof.replace(/^.+?(?= (?:is|has) )/, (subject) =>
-    action.text.endsWith(` ${subject}`) ? 'it' : subject,
-  )
-  return `${actionText(action).slice(0, -1)}: ${result}`
-}
-
 /** `isExplained`: a row before the end names the action that brought it. */
-const textOf = (entry: Joined<LogEntry>, isExplained: boolean): string => {
-  const { what, text, who } = entry
+const textOf = ({ what, text, who, action, cause }: LogEntry, isExplained: boolean): string => {
   if (what === 'opened') return withStop(`Detected: ${text}`)
   if (what === 'returned') return withStop(`Reopened: ${text}`)
   if (what === 'worse') return withStop(`Worse: ${text}`)
-  if (what === 'state' && text === 'dismissed') return `${who} acknowledged the incident.`
-  if (what === 'action') return actionText(entry)
-  if (what === 'ended') return isExplained ? 'Resolved.' : endSentence(text)
-  return text.replace(REPAIRED, 'Repaired: $1')
+  if (what === 'state') return `${who} acknowledged the incident.`
+  if (what === 'ended') return isExplained ? 'Resolved.' : `${capitalised(endText(cause))}.`
+  if (!action) return who === 'Jarvis' ? withoutRequests(withoutFormerPointers(text)) : text
+  const { name, outcome, result } = action
+  return `${actionSentence(who ?? 'Somebody', name, result ? 'begun' : outcome)} ${result ?? ''}`.trim()
 }
 
 const signs: { [key in LogEntry['what'] | Progress]?: State } = {
@@ -84,22 +47,13 @@ const signs: { [key in LogEntry['what'] | Progress]?: State } = {
 /** The log as people read it, with one row for each action. */
 export const timelineOf = (log: readonly LogEntry[]): TimelineRow[] => {
   const rows: TimelineRow[] = []
-  let last: { action: Joined<LogEntry>; row: TimelineRow; hasResult?: true } | undefined
+  let actor: string | undefined
   for (const entry of joinActions(log)) {
-    const { at, what, text, who, outcome } = entry
-    const result = what === 'note' && last && !last.hasResult && withResult(last.action, entry)
-    if (last && result) {
-      last.row.text = shown(result)
-      last.hasResult = true
-      continue
-    }
-    const isExplained = last !== undefined && text.startsWith(`${last.action.who}: `)
+    const { at, what, who, action, cause } = entry
+    const text = shown(textOf(entry, cause?.is === 'action' && cause.who === actor))
     const author = what === 'note' && who && who !== 'Jarvis' ? shown(who) : undefined
-    const sign = signs[outcome ?? what] ?? 'off'
-    const row = { at, text: shown(textOf(entry, isExplained)), sign, author }
-    rows.push(row)
-    if (outcome) last = { action: entry, row }
-    else if (what === 'returned') last = undefined
+    rows.push({ at, text, sign: signs[action?.outcome ?? what] ?? 'off', author })
+    if (action || what === 'returned') actor = who
   }
   return rows
 }
@@ -123,8 +77,10 @@ const LEAST_GAP = 0.18
 type Point = { at: number; text: string; way: Moment['way']; proven?: boolean }
 
 /** `Start` for `Start 303 homeassistant`, and `done` for its end. */
-const shortened = (action: string, { name }: Incident): string =>
-  shown(/: (\w+)$/.exec(action)?.[1] ?? action.replace(` ${name}`, '').replace(/ \d{3,} .*/, ''))
+const shortened = ({ name, outcome }: LoggedAction, incident: Incident): string =>
+  outcome === 'running'
+    ? shown(name.replace(` ${incident.name}`, '').replace(/ \d{3,} .*/, ''))
+    : outcome
 
 /** The first sight, the newest events, and the end or now. */
 const pointsOf = (i: Incident, log: readonly LogEntry[], now: number): Point[] => {
@@ -135,16 +91,16 @@ const pointsOf = (i: Incident, log: readonly LogEntry[], now: number): Point[] =
       ? { at: now, text: 'now', way: hasActed(now) ? 'back' : 'down' }
       : {
           at: i.endedAt,
-          text: isMerged(i.endedBy) ? 'merged' : 'resolved',
+          text: isMerged(i) ? 'merged' : 'resolved',
           way: hasActed(i.endedAt) ? 'back' : 'down',
-          proven: !isMerged(i.endedBy),
+          proven: !isMerged(i),
         }
   return [
     { at: i.seenSince, text: 'detected', way: 'down' },
     ...told.slice(-(MOST_MOMENTS - 2)).map(
-      ({ at, what, text }): Point => ({
+      ({ at, what, action }): Point => ({
         at,
-        text: what === 'returned' ? 'reopened' : cut(shortened(text, i), 12),
+        text: action ? cut(shortened(action, i), 12) : 'reopened',
         way: what === 'action' && hasActed(at) ? 'back' : 'down',
       }),
     ),
@@ -153,12 +109,6 @@ const pointsOf = (i: Incident, log: readonly LogEntry[], now: number): Point[] =
 }
 
 export type Story = { moments: Moment[]; label: string }
-
-/** `isSmall`: without words, for a row. */
-export const storyLine = (i: Incident, log: readonly LogEntry[], m: Now, isSmall = false): Html => {
-  const { moments, label } = storyOf(i, log, m)
-  return timeline(isSmall ? moments.map((one) => ({ ...one, text: undefined })) : moments, label)
-}
 
 /** The first moment has the time of day, the others the time since then. */
 export const storyOf = (i: Incident, log: readonly LogEntry[], m: Now): Story => {

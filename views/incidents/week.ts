@@ -1,9 +1,9 @@
 /** The incidents of a week: who ended them, and at which hours they began. */
 
 import { html } from 'hono/html'
+import { hasEndedByItself } from '../../lib/base/account/facts.ts'
 import { days } from '../../lib/base/clock.ts'
 import { timeOfDay } from '../../lib/base/format.ts'
-import { BY_ITSELF } from '../../lib/base/incident-ends.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { shares } from '../components/meter.ts'
 import { panel } from '../components/panel.ts'
@@ -18,7 +18,7 @@ type Week = {
 
 export const weekPanel = (m: Week): Html => {
   const open = m.open.filter((i) => i.severity !== 'info')
-  const alone = m.ended.filter((i) => (i.endedBy ?? BY_ITSELF) === BY_ITSELF).length
+  const alone = m.ended.filter(hasEndedByItself).length
   const rows: [string, number][] = [
     ['still open', open.length],
     ['resolved by themselves', alone],

@@ -101,17 +101,12 @@ const phaseList = (steps: readonly StepRow[], m: JobView): Html => {
   }<ol class="job-steps">${steps.map((step) => stepItem(step, m))}</ol>`
 }
 
-/** A step that tests something is done even if the test fails. Its text starts with the outcome. */
-const signOfStep = ({ state, text }: StepRow) =>
-  stepSigns[text?.startsWith('failed:') ? 'failed' : state]
+const signOfStep = ({ state, hasFailed }: StepRow) => stepSigns[hasFailed ? 'failed' : state]
 
-/** A step that waits for an approval links to it. */
-const stepText = ({ state, text }: StepRow): Html | string => {
-  const [, approval] = /\bapproval #(\d+)/.exec(text ?? '') ?? []
-  return approval && state === 'running'
-    ? html`<a href="${paths.approval(Number(approval))}">${shown(text)}</a>`
+const stepText = ({ state, text, approval }: StepRow): Html | string =>
+  approval && state === 'running'
+    ? html`<a href="${paths.approval(approval)}">${shown(text)}</a>`
     : shown(text)
-}
 
 const stepItem = (step: StepRow, { job, now, href = '' }: JobView): Html => {
   const name = html`<strong>${shown(stepTitle(step))}</strong>`

@@ -1,10 +1,12 @@
 /** One sentence for each kind of event. The record is complete, so it is also the list of kinds. */
 
+import { actionSentence, withoutRequests } from '../../lib/base/account/actions.ts'
 import { actionName } from '../../lib/base/action-names.ts'
 import { bytes, dollars, duration } from '../../lib/base/format.ts'
 import { HIDDEN_LABEL } from '../../lib/base/hidden-commands.ts'
 import { type SiteId, textIn } from '../../lib/base/sites.ts'
 import { wordingOf } from '../../lib/base/tools/declared.ts'
+import { withoutFormerPointers } from '../../lib/compat/former-rows.ts'
 import type { EventKind, Events } from '../../lib/events/types.ts'
 import { shown } from '../components/safe-text.ts'
 import { taskTypeWords } from '../components/task-types.ts'
@@ -30,9 +32,11 @@ const endings = { failed: 'failed', stopped: 'was stopped', warnings: 'done with
 const proofWords = (proof: string | undefined) =>
   proof === undefined || proof === 'password' ? '' : ` (${shown(proof)})`
 
+const detail = (text = ''): string => shown(withoutRequests(withoutFormerPointers(text)))
+
 export const eventWords: Words = {
   'cluster.polled': (e) => `Reading ${e.version}.`,
-  'cluster.stale': (e) => `The cluster is not responding: ${shown(e.text)}`,
+  'cluster.stale': (e) => `The cluster is not responding${e.text ? `: ${detail(e.text)}` : '.'}`,
   'cluster.back': (e) => `The cluster is responding again after ${duration(e.afterMs / 1000)}.`,
   'quorum.lost': (e) => `Quorum lost: ${e.online} of ${e.total} votes.`,
   'quorum.back': (e) => `Quorum restored: ${e.online} of ${e.total} votes.`,
@@ -59,16 +63,18 @@ export const eventWords: Words = {
       : `${task(e)} ${endings[e.outcome]} after ${duration(e.tookS)}: ${shown(e.text)}`,
   'job.started': (e) => `${shown(e.title)}: started by ${shown(e.by)}.`,
   'job.ended': (e) =>
-    `${shown(e.title)}: ${e.state}.${e.state === 'done' ? '' : ` ${shown(e.text)}`}`,
+    `${shown(e.result ?? `${e.title}: ${e.state}.`)}${e.state === 'done' ? '' : ` ${detail(e.text)}`}`,
   'action.started': (e) => `${shown(e.by)} asked for the ${actionWords(e)}.`,
   'action.finished': (e) =>
-    `${shown(e.text)} Requested by ${shown(e.by)}, ended after ${duration(e.tookS)}.`,
+    e.job && e.state === 'done'
+      ? shown(actionSentence(e.by, actionName(e), 'begun'))
+      : `${detail(e.text)} Requested by ${shown(e.by)}, ended after ${duration(e.tookS)}.`,
   'incident.opened': (e) => shown(e.text),
   'incident.repaired': (e) => `Repaired: ${shown(e.before)} ${shown(e.after)}`,
   'incident.escalated': (e) =>
     e.decision && !e.failure
       ? `A decision is needed: ${shown(e.decision)}.`
-      : `Repair failed: ${shown(e.text)}`,
+      : `Not repaired: ${detail(e.text)}`,
   'incident.changed': (e) => `Ongoing: ${shown(e.text)}`,
   'incident.ended': (e) => `Resolved: ${shown(e.text)}`,
   'approval.requested': (e) => `${shown(e.by)} requests the ${actionWords(e)}: approval required.`,
@@ -115,7 +121,8 @@ export const eventWords: Words = {
   'order.missed': (e) => `Not carried out: "${shown(e.order)}". ${shown(e.why)}`,
   'disk.full': (e) => shown(e.text),
   'disk.back': () => 'The disk is writable again.',
-  'server.started': (e) => `Jarvis ${shown(e.version)} started (${shown(e.mode)}).`,
+  'server.started': (e) =>
+    `Jarvis ${shown(e.version)} started${e.mode === 'lab' ? ' in demo mode' : ''}.`,
   'server.stopping': (e) => `Jarvis stops (${shown(e.signal)}).`,
 }
 

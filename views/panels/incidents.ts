@@ -1,7 +1,8 @@
 /** What is wrong now, and what ended today. */
 
 import { html } from 'hono/html'
-import { endText, isMerged } from '../../lib/base/incident-ends.ts'
+import { isMerged } from '../../lib/base/account/facts.ts'
+import { endText } from '../../lib/base/account/incidents.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
@@ -118,8 +119,8 @@ export const isClearing = ({ phase, endedAt }: Pick<Incident, 'phase' | 'endedAt
 export const CLEARING = 'No action needed. The incident resolves if the problem does not return.'
 
 /** The sign of an incident and its meaning. */
-export const signOf = ({ severity, endedAt, endedBy, state, phase }: Incident): [State, string] => {
-  if (endedAt !== undefined) return isMerged(endedBy) ? ['off', 'merged'] : ['proven', 'resolved']
+export const signOf = ({ severity, endedAt, end, state, phase }: Incident): [State, string] => {
+  if (endedAt !== undefined) return isMerged({ end }) ? ['off', 'merged'] : ['proven', 'resolved']
   if (isClearing({ phase, endedAt })) return ['working', 'recovered, monitoring']
   if (state === 'dismissed') return ['off', 'acknowledged']
   if (phase === 'uncertain') return ['unknown', 'no data']
@@ -136,8 +137,8 @@ const states: Record<Incident['state'], string> = {
 }
 
 /** `resolved by itself`, `being repaired`, `no data`. */
-export const stateOf = ({ state, phase, endedBy, times }: Incident): string => {
-  if (state === 'resolved') return shown(endText(endedBy))
+export const stateOf = ({ state, phase, end, times }: Incident): string => {
+  if (state === 'resolved') return shown(endText(end?.cause))
   if (phase === 'clearing') return 'recovered, monitoring'
   const again = times > 1 ? `for the ${ordinal(times)} time` : ''
   const seen = phase === 'uncertain' ? 'no data' : ''

@@ -1,15 +1,15 @@
 /** What Jarvis is doing: its level, its actions and its costs. */
 import { html } from 'hono/html'
-import { count, dollars, percent, timeOfDay } from '../../lib/base/format.ts'
+import { count, dollars, percent } from '../../lib/base/format.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import type { Events } from '../../lib/events/types.ts'
 import { levelWords, type Safety } from '../components/automation-badge.ts'
+import { moment } from '../components/labels.ts'
 import { jsonOf, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
 import { shown } from '../components/safe-text.ts'
 import type { TextColumn } from '../components/text-table.ts'
 import type { Html } from '../layout.ts'
-import { isKind } from './event-sentences.ts'
+import { historyOf } from './history.ts'
 import type { Curve, Model, Panel, PanelData, Today } from './types.ts'
 
 export type JarvisRow = { id: string; what: string; is: string }
@@ -62,7 +62,7 @@ const rowsOf = (extra: PanelData, day: Curve): JarvisRow[] => {
       safety?.waiting ? `${count(safety.waiting, 'approval')}` : undefined,
     ),
     ...row('actions', 'Actions', today && `${today.actions || 'none'} today`),
-    ...row('last', 'Last action', today && lastAction(today, extra)),
+    ...row('last', 'Last action', lastAction(extra)),
     ...row('loud', 'Warnings', today && notedOf(today)),
     ...row('load', 'Load', loadOf(day)),
     ...row('spent', 'Models', costs?.month.calls ? `${dollars(costs.today.usd)} today` : undefined),
@@ -73,21 +73,12 @@ const rowsOf = (extra: PanelData, day: Curve): JarvisRow[] => {
 const levelTitle = (safety: Safety): string =>
   levelWords(safety.title ? { ...safety, name: `(${safety.title.toLowerCase()})` } : safety)
 
-const lastAction = ({ events }: Today, { timeZone }: PanelData): string | undefined => {
-  const last = events.find((e) => e.kind === 'action.finished')
-  if (!last || !isKind(last.kind)) return undefined
-  const { label, state, tool } = last.payload as Events['action.finished']
-  const verb = shown(tool)
-    .replace(/^guest_|_node$/g, '')
-    .replaceAll('_', ' ')
-  return `${verb} of ${shown(label)} ${stateWords[state] ?? shown(state)}, ${timeOfDay(last.at, timeZone)}`
-}
-
-/** The end of an action, after its name: `reboot of 303 cancelled`. */
-const stateWords: Partial<Record<Events['action.finished']['state'], string>> = {
-  stopped: 'cancelled',
-  warnings: 'done with warnings',
-  unknown: 'with unknown outcome',
+const lastAction = (extra: PanelData): string | undefined => {
+  const last = extra.events.find(({ kind }) => kind === 'action.finished')
+  // The row of an incident that goes on would not say what was done.
+  const isOwnRow = !last?.episode?.incident || last.episode.incident.end
+  const [row] = last ? historyOf([isOwnRow ? last : { ...last, episode: undefined }]) : []
+  return row && `${moment(row.at, extra)} ${row.text}`
 }
 
 const notedOf = ({ warnings }: Today): string =>

@@ -8,7 +8,7 @@ import type { ClusterSnapshot, TaskState } from '../../lib/cluster/state/types.t
 import { glyph, type State } from '../components/icons.ts'
 import { moment } from '../components/labels.ts'
 import { further, iso, isoOr, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
-import { frameOf, type Moment } from '../components/panel-state.ts'
+import { frameOf } from '../components/panel-state.ts'
 import { cut, domId, shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import { taskTypeName } from '../components/task-types.ts'
@@ -54,7 +54,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<TaskRow> => {
   }
 }
 
-const rowOf = (t: TaskState, m: Moment, names: ReadonlyMap<string, string>): TaskRow => ({
+const rowOf = (t: TaskState, m: PanelData, names: ReadonlyMap<string, string>): TaskRow => ({
   id: domId('task', t.upid),
   at: moment(t.start, m),
   iso: iso(t.start),
@@ -67,7 +67,7 @@ const rowOf = (t: TaskState, m: Moment, names: ReadonlyMap<string, string>): Tas
   took: duration(((t.end ?? m.now) - t.start) / 1000),
   said: t.text && shown(t.text),
   source: t,
-  subject: subjectOf(t, names),
+  subject: m.isCopy?.(t.object) ? 'test copy' : subjectOf(t, names),
   who: shown(t.user.replace(/@[^!]*/, '')),
 })
 

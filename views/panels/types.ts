@@ -5,6 +5,7 @@ import type { PanelTopic } from '../../lib/base/topic-words.ts'
 import type { PanelName } from '../../lib/base/urls.ts'
 import type { Run } from '../../lib/claude/types.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
+import type { Episode } from '../../lib/events/episodes.ts'
 import type { EventKind, Severity } from '../../lib/events/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
@@ -22,6 +23,7 @@ import type { Html } from '../layout.ts'
 
 /** One stored event as the panel needs it. */
 export type EventLine = {
+  episode?: Episode | undefined
   id: number
   at: number
   kind: EventKind | (string & {})
@@ -106,6 +108,8 @@ export type PanelData = Moment & {
   whyProtected?: ((key: string) => string | undefined) | undefined
   /** Whether a guest has the tag of environments. */
   isEnvironment?: ((guest: GuestState) => boolean) | undefined
+  /** Whether a ref is that of a temporary copy. */
+  isCopy?: ((ref: string) => boolean) | undefined
   /** The IP address of a guest. */
   addressOf?: ((guest: GuestState) => string | undefined) | undefined
   /** How many packages of a guest wait for an upgrade. */
@@ -141,7 +145,6 @@ export type Today = {
   /** Warnings and critical events, and those of them that everybody may see. */
   warnings: number
   openWarnings: number
-  events: readonly EventLine[]
 }
 
 /**

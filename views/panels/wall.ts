@@ -164,7 +164,7 @@ const checkRow = ({ is, name, status, uptime, response }: CheckRow): WallRow => 
 })
 
 /** Log-ins and tokens are private: a wall hangs where visitors read it. */
-const isForHalls = ({ source }: EventRow) => !/^(session|token)\./.test(source.kind)
+const isForHalls = ({ kind }: EventRow) => !/^(session|token)\./.test(kind)
 
 export type WallPanel = { frame: Frame; rows: WallRow[] }
 type Draw = (snapshot: ClusterSnapshot, extra: PanelData) => WallPanel

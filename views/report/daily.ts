@@ -3,8 +3,9 @@
  * lines before the figures.
  */
 
+import { incidentSentence } from '../../lib/base/account/incidents.ts'
 import { isFresh } from '../../lib/base/clock.ts'
-import { count, dollars, duration, percent } from '../../lib/base/format.ts'
+import { count, dollars, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { hasSeveralSites } from '../../lib/base/site-rows.ts'
 import { guestRef } from '../../lib/base/sites.ts'
@@ -15,7 +16,6 @@ import type { ProjectChange } from '../../lib/projects/types.ts'
 import { part } from '../components/labels.ts'
 import { shown } from '../components/safe-text.ts'
 import { columns, type TextColumn } from '../components/text-table.ts'
-import { endSentence } from '../incidents/story.ts'
 import { projectLines } from './projects.ts'
 
 export type ReportInput = {
@@ -176,15 +176,9 @@ const figuresOf = (snapshot: ClusterSnapshot, ended: readonly Incident[]): Repor
   ]
 }
 
-/** `303 web crashed. It lasted 5 min. Resolved after alice started 303 web.` */
-export const endedLine = ({
-  name,
-  says,
-  seenSince,
-  endedAt = seenSince,
-  endedBy,
-}: Incident): string =>
-  `${sentenceOf({ name, says })} It lasted ${duration((endedAt - seenSince) / 1000)}. ${endSentence(endedBy)}`
+/** `303 web crashed. 303 web is back after 5 min. alice started it.` */
+export const endedLine = (incident: Incident): string =>
+  shown(`${incident.end?.isBack ? sentenceOf(incident) : ''} ${incidentSentence(incident)}`.trim())
 
 const jarvisLine = ({ actions, waiting, spent }: ReportInput): string =>
   [

@@ -68,7 +68,7 @@ const table = createTable<RunbookRow>({
     {
       key: 'asks',
       head: 'Approval',
-      text: ({ tier }) => (tier === 'RED' ? 'always required' : 'per automation level'),
+      text: ({ tier }) => (tier === 'RED' ? 'always required' : 'depends on level and target'),
     },
     {
       key: 'week',

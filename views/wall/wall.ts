@@ -22,9 +22,9 @@ import type {
   WallSign,
 } from '../components/wall-screen.ts'
 import { letterOf } from '../components/wall-screen.ts'
-import { wordsOf } from '../panels/event-sentences.ts'
+import { type HistoryRow, historyOf } from '../panels/history.ts'
 import { type Signs, signFor, signsOf } from '../panels/problem-signs.ts'
-import type { EventLine, PanelData } from '../panels/types.ts'
+import type { PanelData } from '../panels/types.ts'
 import { railsOf } from './repair.ts'
 import { isSilent, tilesOf } from './tiles.ts'
 
@@ -189,9 +189,12 @@ const newsOf = (snapshot: ClusterSnapshot, extra: PanelData, band: Band): string
   return band === 'well' ? ['Nothing to report.'] : []
 }
 
-const runningWords = ({ tasks, guests }: ClusterSnapshot, { timeZone }: PanelData): string[] =>
+const runningWords = (
+  { tasks, guests }: ClusterSnapshot,
+  { timeZone, isCopy }: PanelData,
+): string[] =>
   tasks
-    .filter((t) => t.outcome === 'running')
+    .filter((t) => t.outcome === 'running' && !isCopy?.(t.object))
     .map((t) => {
       const guest = guests.find((g) => guestRef(g) === t.object)
       const of = guest ? shown(guest.name, t.object) : t.object ? shown(t.object) : shown(t.node)
@@ -199,14 +202,14 @@ const runningWords = ({ tasks, guests }: ClusterSnapshot, { timeZone }: PanelDat
     })
 
 /** Log-ins and tokens are private: a wall hangs where visitors read it. */
-const isForHalls = ({ kind, severity }: EventLine) =>
+const isForHalls = ({ kind, severity }: HistoryRow) =>
   severity !== 'info' && !/^(session|token)\./.test(kind)
 
 const eventLines = (extra: PanelData): string[] =>
-  extra.events
+  historyOf(extra.events)
     .filter(isForHalls)
     .slice(0, 2)
-    .map((e) => `${moment(e.at, extra)} ${wordsOf(e.kind, e.payload)}`)
+    .map((e) => `${moment(e.at, extra)} ${e.text}`)
 
 /** The same for a terminal; ends with a newline. */
 export const wallText = (w: Wall): string => {

@@ -41,9 +41,11 @@ export const emitEvents = (
 const connection = ({ memory, snapshot, emit }: Comparison) => {
   const { resources, status } = snapshot.parts
   const isStale = !isFresh(resources, snapshot.now) && !isFresh(status, snapshot.now)
+  const failure = resources.failure ?? status.failure
+  // The first answer is still on its way.
+  if (isStale && !failure && resources.at === undefined && status.at === undefined) return
   if (isStale && memory.staleSince === undefined) {
     memory.staleSince = snapshot.now
-    const failure = resources.failure ?? status.failure
     emit('cluster.stale', { kind: failure?.kind ?? 'unreachable', text: failure?.text ?? '' })
   } else if (!isStale && memory.staleSince !== undefined) {
     emit('cluster.back', { afterMs: snapshot.now - memory.staleSince })

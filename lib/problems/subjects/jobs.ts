@@ -1,27 +1,34 @@
 /** Jobs that ended badly. */
+
+import { withoutRequests } from '../../base/account/actions.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { failure, ONE_OFF, subject } from '../define.ts'
 import type { Reasoned } from '../manual.ts'
-import type { Rule } from '../types.ts'
+import type { Evidence, Rule } from '../types.ts'
 import { DOCTOR, JARVIS_HOST } from './access.ts'
 
 const LONGEST_TEXT = 800
 
+const lineOf = (label: string, text: string | undefined): Evidence[] =>
+  text ? [{ label, value: harmless(withoutRequests(text), LONGEST_TEXT) }] : []
+
 const endedBadly: Rule = {
   reads: 'poll',
   find: ({ failedJobs = [] }) =>
-    failedJobs.map(({ id, title, says, endedAt, reason, left, isHarmless, nextStep, button }) => ({
-      object: keyOf('job', id),
-      name: harmless(title),
-      says,
-      severity: isHarmless ? 'warn' : 'crit',
-      since: endedAt,
-      evidence: reason ? [{ label: 'Reason', value: harmless(reason, LONGEST_TEXT) }] : [],
-      // Beside the button, also on the dashboard: nobody should press it without knowing the state.
-      nextStep: `${harmless(left, LONGEST_TEXT)} ${nextStep}`.trim(),
-      button,
-    })),
+    failedJobs.map(
+      ({ id, title, says, endedAt, result, reason, left, isHarmless, nextStep, button }) => ({
+        object: keyOf('job', id),
+        name: harmless(title),
+        says,
+        severity: isHarmless ? 'warn' : 'crit',
+        since: endedAt,
+        evidence: [...lineOf('Result', result), ...lineOf('Reason', reason)],
+        // Beside the button, also on the dashboard: nobody should press it without knowing the state.
+        nextStep: `${harmless(left, LONGEST_TEXT)} ${nextStep}`.trim(),
+        button,
+      }),
+    ),
   sees: () => true,
 }
 

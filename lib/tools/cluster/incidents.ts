@@ -1,7 +1,7 @@
 import * as z from 'zod'
+import { endText } from '../../base/account/incidents.ts'
 import { days } from '../../base/clock.ts'
 import { age, count } from '../../base/format.ts'
-import { endText } from '../../base/incident-ends.ts'
 import type { Incident } from '../../incidents/store.ts'
 import { sentenceOf } from '../../problems/problems.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
@@ -39,7 +39,7 @@ export const incidentList = defineReadOnlyTool({
         ...open.slice(0, MAX_SHOWN).map((i) => openLine(i, now)),
         ended.length > 0 && `Resolved within ${count(back, 'day')}:`,
         ...ended.map(
-          (i) => `- ${sentenceOf(i)} Ended ${age(i.endedAt, now)} ago: ${endText(i.endedBy)}.`,
+          (i) => `- ${sentenceOf(i)} Ended ${age(i.endedAt, now)} ago: ${endText(i.end?.cause)}.`,
         ),
       ]),
       data: { open: open.slice(0, MAX_SHOWN).map(dataOf), ended: ended.map(dataOf) },

@@ -97,6 +97,7 @@ const describeJob = ({ id, title, state, text, steps }: Job, name: string): Read
   return {
     asExpected: state === 'running' || state === 'done',
     text: `${title} ${now}${state === 'done' || !text ? '' : `: ${text}`}. See ${paths.job(id)}.`,
+    job: id,
     data: { name, job: id, state, url: paths.job(id) },
   }
 }

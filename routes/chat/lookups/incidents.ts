@@ -1,7 +1,7 @@
 /** Incidents, and the repairs that Jarvis made. */
 
+import { endText, recoverySentence } from '../../../lib/base/account/incidents.ts'
 import { age } from '../../../lib/base/format.ts'
-import { endText } from '../../../lib/base/incident-ends.ts'
 import { keyOf } from '../../../lib/base/keys.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
@@ -31,15 +31,15 @@ const WEEK_HOURS = 168
 
 export const incidentLookups = (app: Pick<RouteServices, 'incidents' | 'jobs'>): Lookup[] => {
   const describe = (incident: Incident, now: number): string => {
-    const { name, says, evidence, seenSince, endedAt, endedBy, nextStep } = incident
+    const { name, says, evidence, seenSince, endedAt, end, nextStep } = incident
     return [
       `${age(seenSince, now)} ago: ${plainText(name)} ${plainText(says)}.`,
       ...evidence.slice(0, 3).map(({ label, value }) => sentence(`${label}: ${value}`)),
-      endedAt === undefined
+      endedAt === undefined || !end
         ? isClearing(incident)
           ? 'Recovered; I am monitoring it.'
           : `Open.${nextStep ? ` ${sentence(nextStep)}` : ''}`
-        : `Ended ${age(endedAt, now)} ago: ${sentence(endText(endedBy))}`,
+        : `Ended ${age(endedAt, now)} ago: ${sentence(end.isOneOff ? endText(end.cause) : recoverySentence(incident, end))}`,
       ...timelineOf(app.incidents.entries(incident.id).filter(({ what }) => what === 'action'))
         .filter(() => endedAt === undefined)
         .slice(-1)

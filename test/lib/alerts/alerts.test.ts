@@ -133,7 +133,7 @@ const begin = ({ store, bus, clock }: World, n: number, severity?: Problem['seve
   return id
 }
 const end = ({ store, bus, clock }: World, id: number) => {
-  store.end(id, clock.now(), 'by itself')
+  store.end(id, clock.now(), { cause: { is: 'itself' } })
   bus.emit('incident.ended', { incident: id, target: '', text: '', by: 'by itself' })
 }
 /** Lets time pass in steps, and the real requests of each step end. */

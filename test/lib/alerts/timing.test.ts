@@ -91,11 +91,12 @@ const openWorld = async () => {
       return id
     },
     turn(id: number, phase: Incident['phase']) {
-      store.update(id, crash(), phase)
+      store.update(id, crash(), phase, phase === 'clearing' ? BACK : undefined)
       bus.emit('incident.changed', about(id))
     },
     repair(id: number) {
       statuses.delete(id)
+      store.credit(id, { is: 'action', who: 'Jarvis', actions: ['Start 303 web'] })
       bus.emit('incident.repaired', {
         ...about(id),
         before: '',
@@ -103,7 +104,7 @@ const openWorld = async () => {
       })
     },
     end(id: number) {
-      store.end(id, clock.now(), 'by itself')
+      store.end(id, clock.now(), { cause: { is: 'itself' } })
       bus.emit('incident.ended', { ...about(id), by: 'by itself' })
     },
     /** Returns all messages so far as `second subject`. */
@@ -132,6 +133,7 @@ const timing = suite<Awaited<ReturnType<typeof openWorld>>>('the timing of alert
 timing.before.each(async (t) => void Object.assign(t, await openWorld()))
 timing.after.each((t) => t.close())
 
+const BACK = { cause: { is: 'itself' }, isBack: true, lastedMs: 12_000 }
 const REPAIRING = { is: 'repairing' } as const
 const request = { id: 7, tool: 'guest_reset', target: 'guest/303', label: '303 web', by: 'Jarvis' }
 
@@ -166,7 +168,7 @@ timing('a quick repair is one message with cause and repair', async (t) => {
   assert.equal(await t.pass(hours(1)), ['12 Resolved: 303 web crashed'])
   assert.is(
     t.got[0]!.text,
-    'Jarvis ran "Start guest". 303 web is running.\nDuring the incident:\nCause: out of memory',
+    '303 web is back after 12\u2009s. Jarvis started it.\nDuring the incident:\nCause: out of memory',
   )
 })
 
@@ -179,7 +181,7 @@ timing(
     await t.pass(seconds(1))
     t.repair(id)
     assert.equal(await t.pass(hours(1)), ['28 303 web crashed', '51 Resolved: 303 web crashed'])
-    assert.match(t.got[1]!.text, 'Jarvis ran "Start guest"')
+    assert.match(t.got[1]!.text, 'Jarvis started it.')
   },
 )
 

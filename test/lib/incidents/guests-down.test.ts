@@ -3,7 +3,6 @@ import * as assert from 'uvu/assert'
 import { changesIn } from '../../../cli/drills/judge.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
-import { BY_ITSELF } from '../../../lib/base/incident-ends.ts'
 import { saysOrSaid } from '../../../lib/compat/former-sentences.ts'
 import type { Stage } from '../../support/stage.ts'
 import { stageSuite } from '../../support/stage.ts'
@@ -56,7 +55,7 @@ test('a repair that was given up gets no credit for a later recovery', async () 
   stage.incidents.setState(incident, 'escalated')
   stage.world.become(stage.world.guest(303)!, 'running')
   await waitFor(stage, () => stage.incidents.find(incident)!.endedAt)
-  assert.is(stage.incidents.find(incident)!.endedBy, BY_ITSELF)
+  assert.is(stage.incidents.find(incident)!.endedBy, 'by itself')
 })
 
 test('a journal that is slow to answer is waited for, but not for ever', async () => {

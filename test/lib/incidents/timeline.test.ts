@@ -1,8 +1,8 @@
 /** What the timeline of an incident tells, and whom its end is credited to. */
 import * as assert from 'uvu/assert'
+import { endText } from '../../../lib/base/account/incidents.ts'
 import { inTense } from '../../../lib/base/action-names.ts'
 import { minutes } from '../../../lib/base/clock.ts'
-import { endText } from '../../../lib/base/incident-ends.ts'
 import { canEnd, isRelated } from '../../../lib/incidents/related-actions.ts'
 import { storageKey } from '../../../lib/problems/scene.ts'
 import { tools } from '../../../lib/tools/registry.ts'
@@ -14,8 +14,6 @@ import { incidentOf, stageSuite } from '../../support/stage.ts'
 const { test, open } = stageSuite('the timeline of an incident')
 
 const textsOf = (entries) => timelineOf(entries).map(({ text }) => text)
-const told = (...entries: [what: string, text: string, who?: string][]) =>
-  textsOf(entries.map(([what, text, who], id) => ({ id, at: id, what, text, who })))
 
 test('the start of a crashed guest is one row', async () => {
   const stage = await open()
@@ -59,21 +57,30 @@ test('an action that cannot have helped gets no credit', async () => {
   }
   stage.scenarios.off('guest-crashed')
   await stage.pass(minutes(3), () => stage.incidents.find(id)?.endedAt !== undefined)
-  assert.is(endText(stage.incidents.find(id)!.endedBy), 'resolved by itself')
+  assert.is(endText(stage.incidents.find(id)!.end.cause), 'resolved by itself')
   assert.not.ok(canEnd('guest_update', 'guest.filesystem'))
   assert.not.ok(canEnd('guest_reboot', 'guest.disk'))
 })
 
-test('an action that starts a job has only begun', async () => {
+test('an action that starts a job has only begun, and ends with that job', async () => {
   const stage = await open({ isIdle: true })
   stage.scenarios.on('guest-crashed', '303')
   await stage.pass(minutes(2), () => incidentOf(stage, 'guest.crashed') !== undefined)
   const { id } = incidentOf(stage, 'guest.crashed')!
   const action = { id: 9, tool: 'guest_update', target: 'guest/303', label: '303 ha', by: 'alice' }
-  const text = 'Update 303 ha is running. See /jobs/4.'
   stage.bus.emit('action.started', action)
-  stage.bus.emit('action.finished', { ...action, state: 'done', text, tookS: 1 })
+  stage.bus.emit('action.finished', { ...action, state: 'done', text: '', job: 4, tookS: 1 })
   assert.equal(textsOf(stage.incidents.entries(id)).slice(1), ['alice began to update 303 ha.'])
+  stage.bus.emit('job.ended', {
+    id: 4,
+    target: 'updates/default',
+    state: 'failed',
+    result: 'It failed.',
+  })
+  assert.equal(textsOf(stage.incidents.entries(id)).slice(1), [
+    'alice began to update 303 ha. It failed.',
+  ])
+  assert.is(stage.incidents.find(id).state, 'open')
 })
 
 test('an action on another target counts only for the problem that it works on', () => {
@@ -99,48 +106,6 @@ test('an action on another target counts only for the problem that it works on',
       `${target} ${problem}`,
     )
   }
-})
-
-test('a failed action has its reason, and the note of a person is unchanged', () => {
-  assert.equal(
-    told(
-      ['action', 'Start 303 ha', 'Jarvis'],
-      ['action', 'Start 303 ha: failed', 'Jarvis'],
-      ['note', 'Start guest: The disk is full. (job 4)', 'Jarvis'],
-      ['note', 'Repaired. I hope', 'alice'],
-      ['state', 'dismissed', 'alice'],
-      ['action', 'Shut down 303 ha', 'alice'],
-    ),
-    [
-      'Jarvis could not start 303 ha. The disk is full. (job 4)',
-      'Repaired. I hope',
-      'alice acknowledged the incident.',
-      'alice is shutting down 303 ha.',
-    ],
-  )
-})
-
-test('the note of an earlier release joins its action', () => {
-  assert.equal(
-    told(
-      ['action', 'Start 303 ha', 'Jarvis'],
-      ['action', 'Start 303 ha: done', 'Jarvis'],
-      ['note', 'Repaired. Start done: 303 ha is running.', 'Jarvis'],
-    ),
-    ['Jarvis started 303 ha: it is running.'],
-  )
-})
-
-test('each stored end is a sentence', () => {
-  assert.equal(
-    ['by itself', 'alice: Dismiss', 'its site was removed', 'bob: My own fix'].map(endText),
-    [
-      'resolved by itself',
-      'resolved after alice dismissed it',
-      'resolved because its site was removed',
-      'resolved by bob: My own fix',
-    ],
-  )
 })
 
 test('the verb of every action has its tenses in lib/base/action-names.ts', () => {

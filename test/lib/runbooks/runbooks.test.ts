@@ -77,14 +77,15 @@ repairs('the pages of an incident show its approval, and then that it recovers',
   const { id } = jarvis.safety.approvals.waiting()[0]!
   const incident = `/incidents/${jarvis.incidents.problems().find(isOn303)!.incident}`
   const textOf = async (path: string) => (await jarvis.get(path, 'alice', 'text/html')).text()
-  for (const path of [incident, '/incidents', '/guests/303'])
+  assert.match(await textOf('/incidents'), `href="/approvals/${id}"`)
+  for (const path of [incident, '/guests/303'])
     assert.match(await textOf(path), `class="awaited" method="post" action="/approvals/${id}/open"`)
   assert.is((await textOf(incident)).match(/class="btn primary"/g)?.length, 1)
   await allow(jarvis, id)
   await polled(jarvis, () => jarvis.incidents.clearing().length > 0)
   const page = await textOf(incident)
   assert.match(page, 'Recovered, monitoring')
-  assert.not.match(page, /Next step|class="btn primary"/)
+  assert.not.match(page, /What to do|class="btn primary"/)
 })
 
 repairs('at level 1 nothing starts', async (t) => {

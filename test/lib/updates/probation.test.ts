@@ -52,7 +52,7 @@ test('a late failure names the update, keeps its way back, and holds the version
   await t.addCheck('photos', 303)
   await t.update('2+late10')
   await t.until(() => t.scene.alerts.length > 0)
-  assert.match(t.scene.alerts[0].text, /Recent update: 302 wiki got app on .*\(job 1\)/)
+  assert.match(t.scene.alerts[0].text, /Recent update: 302 wiki got app on \d/)
   assert.match(t.scene.alerts[0].text, /Roll back the update \(loses \d+ min\)/)
   await later(t, hours(30))
   assert.is(offerOf(t.problem('check.down')), 'Roll back the update (loses 31 h)')

@@ -265,20 +265,11 @@ pages('tasks can be filtered by node, kind, outcome and object', async ({ jarvis
 pages(
   'an action is one line in the feed, and all its steps in the event log',
   async ({ jarvis }) => {
-    const since = new Date(scenario.clock.now()).toISOString()
     assert.is((await jarvis.post('/guests/100/start', { as: 'alice', form: {} })).status, 303)
     await jarvis.cluster.refresh()
-    const { rows } = JSON.parse((await read(jarvis, '/f/events.json')).text) as {
-      rows: { at: string; kind: string; words: string }[]
-    }
-    const about = rows.filter(
-      ({ at, kind, words }) =>
-        at >= since && /^(action|task|guest)/.test(kind) && /100/.test(words),
-    )
-    assert.equal(
-      about.map(({ kind }) => kind),
-      ['action.finished'],
-    )
+    const [row] = JSON.parse((await read(jarvis, '/activity?as=json')).text).history
+    assert.equal([row.text, row.events.length], ['alice started 100 Ubuntu-Desktop.', 4])
+    assert.match((await read(jarvis, '/f/events.txt')).text, row.text)
     assert.match((await read(jarvis, '/events?as=json')).text, 'action.started')
   },
 )

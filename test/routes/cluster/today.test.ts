@@ -65,7 +65,7 @@ today('resolved incidents are counted since midnight, beyond the rows shown', as
   const midnight = midnightOf(site.clock.now(), 'UTC')
   for (let n = -1; n < 8; n++) {
     const problem = { ...incidentOf('303 homeassistant'), id: `problem ${n}` }
-    store.end(store.open({ problem, since: 0 }, 0, 0).id, midnight + n, 'by itself')
+    store.end(store.open({ problem, since: 0 }, 0, 0).id, midnight + n, { cause: { is: 'itself' } })
   }
   assert.is(extraOf(site.needs, false).resolvedToday(), 8)
   await site.close()

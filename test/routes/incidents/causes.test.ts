@@ -144,7 +144,7 @@ test('a restart that did not help is not repeated within a day, and the recovery
     return offered
   }
   await stall()
-  assert.match(alerts().at(-1).text, /Jarvis had tried: Restart service/)
+  assert.match(alerts().at(-1).text, /Jarvis had tried to restart a service/)
   assert.match((await stall()).text, 'does not repeat it by itself within a day')
   assert.equal(actions(), ['guest_unit_restart'])
 })

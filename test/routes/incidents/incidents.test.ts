@@ -47,10 +47,11 @@ pages('the dashboard leads to the incident, the page offers what helps', async (
   )
 })
 
-pages('open incidents have the curve that shows them', async ({ jarvis, id }) => {
-  const page = await textOf(jarvis.get('/incidents', 'view', 'text/html'))
+pages('an open incident has one line and one button', async ({ jarvis, id }) => {
+  const page = await textOf(jarvis.get('/incidents', 'alice', 'text/html'))
   const items = page.split('<li id="incident-').slice(1)
-  assert.match(items.find((item) => item.startsWith(`${id}"`))!, 'CPU over the last hour')
+  const [item] = items.find((one) => one.startsWith(`${id}"`)).split('</li>')
+  assert.equal([item.match(/<p /g).length, item.match(/class="btn/g).length], [1, 1])
 })
 
 pages('the mail says how often it has happened in two weeks', ({ jarvis, id }) => {
@@ -63,7 +64,7 @@ pages('the mail says how often it has happened in two weeks', ({ jarvis, id }) =
     )
   assert.not.match(mail(), 'Not the first time')
   for (const since of [scenario.clock.now() - days(20), scenario.clock.now() - days(10)])
-    store.end(store.open({ problem, since }, since, since).id, since, 'by itself')
+    store.end(store.open({ problem, since }, since, since).id, since, { cause: { is: 'itself' } })
   assert.match(mail(), 'This happened 2 times in 14 days.')
 })
 
@@ -77,7 +78,7 @@ const pastIncident = (jarvis: TestJarvis, id: number, differences: Partial<Probl
     since,
     since,
   )
-  store.end(past.id, since, 'by itself')
+  store.end(past.id, since, { cause: { is: 'itself' } })
   return past.id
 }
 const keep = (jarvis: TestJarvis, id: number, text: string) =>
@@ -251,7 +252,7 @@ pages('an incident stays on the list between its repair and its end', async ({ j
     return !jarvis.incidents.active().some((incident) => incident.id === id)
   })
   const page = await textOf(jarvis.get('/incidents', 'view', 'text/html'))
-  assert.match(page, new RegExp(`id="incident-${id}".*agent is offline.*No action needed`))
+  assert.match(page, new RegExp(`id="incident-${id}".*agent is back after.*No action needed`))
 })
 
 pages.run()

@@ -1,0 +1,90 @@
+/**
+ * What is stored about the ends of actions, jobs and incidents. Code branches on these fields. The
+ * other files of this folder word them, for every page and message. Their results are not cleaned.
+ */
+import type { OutcomeCode } from '../errors.ts'
+
+/** The state of an action; `begun`: it has started a job, which goes on. */
+export type Progress = 'running' | 'begun' | 'done' | 'warnings' | 'failed' | 'stopped' | 'unknown'
+
+export type ActionFacts = {
+  /** The job that it has started. */
+  job?: number | undefined
+  /** What was read back: `302 adguard is running.` */
+  seen?: string | undefined
+  /** Its task ended well, but the target is not as expected. */
+  isInDoubt?: boolean | undefined
+}
+
+/** An action in the timeline of an incident. Earlier releases stored only its name and outcome. */
+export type LoggedAction = {
+  /** `Start 303 web` */
+  name: string
+  outcome: Progress
+  id?: number | undefined
+  tool?: string | undefined
+  job?: number | undefined
+  /** It is of a kind that can end the problem. */
+  isRemedy?: boolean | undefined
+  /** What its job has achieved, in sentences. */
+  result?: string | undefined
+}
+
+/** What a job has done to one object. */
+export type JobResult = {
+  subject: string
+  outcome:
+    | 'updated'
+    | 'current'
+    | 'not-updated'
+    | 'rolled-back'
+    | 'install-rolled-back'
+    | 'still-broken'
+    | 'rehearsal-passed'
+    | 'rehearsal-broke'
+}
+
+export type JobFacts = { code?: OutcomeCode | undefined; results?: JobResult[] | undefined }
+
+/** What has ended an incident. `actions` and `tried` are names such as `Start 303 web`. */
+export type EndCause =
+  | { is: 'itself'; tried?: string[] }
+  | { is: 'action'; who: string; actions: string[] }
+  | { is: 'merged'; into: number }
+  | { is: 'moot'; why: string }
+
+export type IncidentEnd = {
+  cause: EndCause
+  /** From when the problem last came. Unknown if it ended while Jarvis was off. */
+  lastedMs?: number | undefined
+  /** Its object was seen to work. A problem also ends when its object is deleted. */
+  isBack?: boolean | undefined
+  /** It told of a past event, from which nothing recovers. */
+  isOneOff?: boolean | undefined
+}
+
+type Ended = { end?: IncidentEnd | undefined }
+
+export const isMerged = (incident: Ended | undefined): boolean =>
+  incident?.end?.cause.is === 'merged'
+
+export const hasEndedByItself = ({ end }: Ended): boolean => !end || end.cause.is === 'itself'
+
+/** The timeline has the start and the end of an action. This makes them one entry, at the time of the start. */
+export const joinActions = <Entry extends { action?: LoggedAction | undefined }>(
+  log: readonly Entry[],
+): Entry[] => {
+  const joined: Entry[] = []
+  for (const entry of log) {
+    const { action } = entry
+    const start = action && joined.findLast((one) => one.action && isStartOf(action, one.action))
+    if (start) start.action = action
+    else joined.push({ ...entry })
+  }
+  return joined
+}
+
+const isStartOf = (end: LoggedAction, earlier: LoggedAction): boolean =>
+  earlier.id === undefined
+    ? earlier.outcome === 'running' && end.outcome !== 'running' && earlier.name === end.name
+    : earlier.id === end.id

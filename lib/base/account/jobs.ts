@@ -1,0 +1,39 @@
+import type { Job } from '../../jobs/types.ts'
+import { someOf } from '../format.ts'
+import type { JobResult } from './facts.ts'
+
+/** The worst first. `all`: the subjects that share the outcome. */
+const RESULTS: Record<JobResult['outcome'], (all: string) => string> = {
+  'still-broken': (all) => `Jarvis rolled back the update of ${all}, but it still does not work.`,
+  'rolled-back': (all) => `The update broke ${all}, so Jarvis rolled it back. It works again.`,
+  'install-rolled-back': (all) => `The update of ${all} failed, so Jarvis rolled it back.`,
+  'not-updated': (all) => `The update of ${all} failed.`,
+  'rehearsal-broke': (all) => `The update failed on a copy of ${all}. The original is not updated.`,
+  updated: (all) => `Jarvis updated ${all}.`,
+  'rehearsal-passed': (all) => `The update worked on a copy of ${all}.`,
+  current: (all) => `Jarvis found nothing to install in ${all}.`,
+}
+
+const GOOD: readonly JobResult['outcome'][] = ['updated', 'rehearsal-passed', 'current']
+
+const stateOf = ({ kind, title, state, text, code }: Job): string => {
+  if (state === 'running') return `${title} is running.`
+  if (state === 'cancelled') return `${title} was cancelled.`
+  if (kind === 'restore-test' && state === 'done') return `${title} passed.`
+  if (kind === 'restore-test' && code !== 'bad-backup') return `${title} could not be completed.`
+  if (state === 'failed') return `${title} failed.`
+  if (kind === 'backup-search') return `${title} found one.`
+  // Its last step has measured what is free.
+  return kind === 'space-free' && text ? text : `${title} is complete.`
+}
+
+/** The result of a job, in words that every role may read. Its `text` has the details. */
+export const jobSentence = (job: Job): string => {
+  const { state, results = [] } = job
+  const sentences = Object.entries(RESULTS).flatMap(([outcome, words]) => {
+    const subjects = results.filter((one) => one.outcome === outcome).map((one) => one.subject)
+    return subjects.length > 0 ? words(someOf(subjects)) : []
+  })
+  const isExplained = results.some(({ outcome }) => state === 'done' || !GOOD.includes(outcome))
+  return (isExplained ? sentences : [stateOf(job), ...sentences]).join(' ')
+}

@@ -1,0 +1,138 @@
+/** Which job, incident or action each event belongs to, so that one cause makes one row. */
+import type { LoggedAction } from '../base/account/facts.ts'
+import { seconds } from '../base/clock.ts'
+import { parseKey } from '../base/keys.ts'
+import type { Incident } from '../incidents/store.ts'
+import type { Job } from '../jobs/types.ts'
+import type { Action } from '../tools/action-store.ts'
+import type { EventRow } from './events.ts'
+import type { Events } from './types.ts'
+
+/** Without one of the three, it is a request or a task of Proxmox. `key`: `job/3`. */
+export type Episode = { key: string; incident?: Incident; job?: Job; action?: Action }
+
+export type EpisodeSources = {
+  incident(id: number): Incident | undefined
+  actionsIn(incident: number): LoggedAction[]
+  job(id: number): Job | undefined
+  /** The keys of what a job changes. */
+  objectsOf(job: Job): readonly string[]
+  action(id: number): Action | undefined
+}
+
+/** What polls see of an object during this time belongs to the episode, if it is of these kinds. */
+type Span = { episode: Episode; object: string; from: number; to: number; kinds: RegExp }
+
+/** A poll sees an effect late, and a rule may wait for the next poll. */
+const LAG_MS = seconds(45)
+
+const EFFECTS = /^(?:guest|node|task|approval)\./
+/** By kind of problem: the events that show the same thing. */
+const SYMPTOMS: [problems: RegExp, events: RegExp][] = [
+  [/^guest\.(?:crash|stopped|io-error|panicked|ha-error)/, /^guest\.condition/],
+  [/^node\.(?:lost|down|restarted)/, /^node\.(?:lost|back)/],
+  [/^storage\.(?:away|disk-lost)/, /^storage\.(?:lost|back)/],
+  [/^storage\.(?:full|filling)/, /^storage\.filling/],
+  [/^quorum\.lost/, /^quorum\./],
+  [/^cluster\.unreachable/, /^cluster\./],
+]
+
+const payloadOf = <Kind extends keyof Events>(event: EventRow, ...kinds: Kind[]) =>
+  kinds.some((kind) => kind === event.kind) ? (event.payload as Events[Kind]) : undefined
+
+/** `events`: the newest first. An event without an episode stands alone. */
+export const withEpisodes = (
+  events: readonly EventRow[],
+  sources: EpisodeSources,
+): (EventRow & { episode: Episode | undefined })[] => {
+  const known = new Map<string, Episode | undefined>()
+  const spans: Span[] = []
+  /** By action: the outage in whose timeline it stands. */
+  const repairs = new Map<number | undefined, Episode>()
+
+  const once = (key: string, find: (key: string) => Episode | undefined): Episode | undefined => {
+    if (known.has(key)) return known.get(key)
+    // Two incidents may have been merged into each other.
+    known.set(key, undefined)
+    return known.set(key, find(key)).get(key)
+  }
+  const addSpan = (
+    episode: Episode,
+    object: string,
+    { startedAt, endedAt = Infinity }: Job | Action,
+  ) => spans.push({ episode, object, from: startedAt, to: endedAt + LAG_MS, kinds: EFFECTS })
+
+  const wholeOf = ({ kind, object, end }: Incident): Episode | undefined => {
+    if (kind === 'job.failed') return ofJob(Number(parseKey(object).ref))
+    return end?.cause.is === 'merged' ? ofIncident(end.cause.into) : undefined
+  }
+  const ofIncident = (id: number): Episode | undefined =>
+    once(`incident/${id}`, (key) => {
+      const incident = sources.incident(id)
+      if (!incident) return undefined
+      const { kind, object, severity, seenSince, endedAt = Infinity } = incident
+      const episode = wholeOf(incident) ?? { key, incident }
+      const kinds = SYMPTOMS.find(([problems]) => problems.test(kind))?.[1]
+      if (kinds) spans.push({ episode, object, from: seenSince - LAG_MS, to: endedAt, kinds })
+      if (severity !== 'info')
+        for (const action of sources.actionsIn(id))
+          if (action.isRemedy) repairs.set(action.id, episode)
+      return episode
+    })
+  const ofJob = (id: number): Episode | undefined =>
+    once(`job/${id}`, (key) => {
+      const job = sources.job(id)
+      if (!job) return undefined
+      const repair = job.kind === 'runbook' && (job.input as { incident: number; object: string })
+      const episode = (repair && ofIncident(repair.incident)) || { key, job }
+      for (const object of repair ? [repair.object] : sources.objectsOf(job))
+        addSpan(episode, object, job)
+      return episode
+    })
+  const ofAction = (id: number): Episode | undefined =>
+    once(`action/${id}`, (key) => {
+      const action = sources.action(id)
+      if (!action) return undefined
+      const episode = (action.job ? ofJob(action.job) : repairs.get(id)) ?? { key, action }
+      if (action.approval) known.set(`approval/${action.approval}`, episode)
+      if (action.upid) known.set(`task/${action.upid}`, episode)
+      addSpan(episode, action.target, action)
+      return episode
+    })
+
+  const during = ({ at, kind, subject }: EventRow): Episode | undefined =>
+    spans
+      .filter(
+        ({ object, from, to, kinds }) =>
+          object === subject && at >= from && at <= to && kinds.test(kind),
+      )
+      .sort((a, b) => b.from - a.from)[0]?.episode
+
+  const named = (event: EventRow): Episode | undefined => {
+    if ('incident' in event.payload) return ofIncident(event.payload.incident)
+    const job = payloadOf(event, 'job.started', 'job.ended')
+    const action = payloadOf(event, 'action.started', 'action.finished')
+    return job ? ofJob(job.id) : action && ofAction(action.id)
+  }
+  const observed = (event: EventRow): Episode | undefined => {
+    const request = payloadOf(event, 'approval.requested', 'approval.ended')
+    if (request)
+      return once(
+        `approval/${request.id}`,
+        (key) => (request.by === 'Jarvis' && during(event)) || { key },
+      )
+    const task = payloadOf(event, 'task.started', 'task.finished')
+    if (!task) return during(event)
+    // Jarvis acts with a token (`user@realm!name` in the UPID), so a person's task is never a step.
+    return once(`task/${task.upid}`, (key) => (task.upid.includes('!') && during(event)) || { key })
+  }
+
+  // Incidents claim their actions, and both claim what was observed, so the order matters.
+  for (const event of events)
+    if ('incident' in event.payload || event.kind.startsWith('job.')) named(event)
+  for (const event of events) named(event)
+  return events
+    .toReversed()
+    .map((event) => ({ episode: named(event) ?? observed(event), ...event }))
+    .reverse()
+}

@@ -1,0 +1,45 @@
+/** What has ended a problem, and whether its object works again. Pure. */
+import { type EndCause, joinActions, type Progress } from '../base/account/facts.ts'
+import { parseKey } from '../base/keys.ts'
+import { splitKey } from '../base/sites.ts'
+import type { WatchedSite } from './site-watch.ts'
+import type { Incident, LogEntry } from './store.ts'
+
+/** A poll may see the effect of an action before that has ended. */
+const MAY_HAVE_HELPED: readonly Progress[] = ['running', 'begun', 'done', 'warnings']
+/** They change nothing that a problem could depend on. */
+const ONLY_LOOK = ['backup_find_working', 'guest_update_rehearse']
+
+/** The last repair or remedy that went well, or nobody. `entries`: those since the problem came. */
+export const causeOfEnd = ({ state }: Incident, entries: readonly LogEntry[]): EndCause => {
+  const actions = joinActions(entries)
+    .flatMap(({ who = '', action }) => (action ? { who, ...action } : []))
+    .filter(({ tool = '' }) => !ONLY_LOOK.includes(tool))
+  const helpful = actions.filter(
+    ({ who, outcome, isRemedy }) =>
+      MAY_HAVE_HELPED.includes(outcome) && (who === 'Jarvis' || isRemedy),
+  )
+  const namesOf = (some: typeof actions): string[] => [...new Set(some.map(({ name }) => name))]
+  const last = helpful.at(-1)
+  const isInVain = last?.who === 'Jarvis' && state === 'escalated'
+  if (!last || isInVain)
+    return { is: 'itself', tried: namesOf(actions.filter(({ who }) => who === 'Jarvis')) }
+  const alike = helpful.filter(({ who, tool }) => who === last.who && tool === last.tool)
+  return { is: 'action', who: last.who, actions: namesOf(alike) }
+}
+
+/** For outages: whether what was down is seen to be up. */
+export const isBack = ({ kind, object, evidence }: Incident, site: WatchedSite): boolean => {
+  const { cluster, nodes, guests } = site.snapshot()
+  const { ref } = parseKey(splitKey(object).key)
+  if (kind === 'quorum.lost') return cluster.quorate === true
+  if (kind === 'node.lost' || kind === 'node.down')
+    return nodes.some(({ name, reach }) => name === ref && reach === 'online')
+  if (kind === 'guest.crashed' || kind === 'guest.stopped')
+    return guests.some(({ vmid, condition }) => `${vmid}` === ref && condition === 'running')
+  if (kind !== 'check.down') return false
+  const failed = site
+    .checks?.()
+    ?.filter(({ check }) => evidence.some((e) => e.label === check.name))
+  return failed !== undefined && failed.length > 0 && failed.every(({ status }) => status === 'up')
+}
