@@ -3,6 +3,7 @@
  * conversation are marked for the cache. The SDK does not retry; the router chooses another model
  * instead.
  */
+import { createHash } from 'node:crypto'
 import type Anthropic from '@anthropic-ai/sdk'
 import { seconds } from '../../base/clock.ts'
 import { estimateTokens, limitLength, readAnswer, THINKING_TOKENS } from '../answer.ts'
@@ -32,8 +33,9 @@ const MAX_KEPT_ANSWERS = 50
 
 export const createClaude = ({ clock, config, facts, patience }: ClaudeOptions): ModelProvider => {
   /**
-   * Answers with thoughts and tool calls, by model and first call. The API wants them back unchanged.
-   * After a restart they are missing, which it accepts.
+   * Answers with thoughts and tool calls, by the digest of what preceded them and their first call. The API
+   * takes them back only unchanged, and behind the same system prompt, tools and messages
+   * (platform.claude.com/docs/build-with-claude/preserved-thinking). It accepts that they are missing.
    */
   const kept: KeptAnswers = new Map()
   let client: { key: string; sdk: Promise<Anthropic> } | undefined
@@ -63,25 +65,27 @@ export const createClaude = ({ clock, config, facts, patience }: ClaudeOptions):
     const { window, thinking } = facts(model)
     const prompt = { ...request, ...request.fit?.({ provider: 'claude', model, window }) }
     const { messages } = await connect(key)
-    const { data, response } = await messages
-      .create(
-        {
-          ...bodyOf(prompt, (call) => kept.get(`${model} ${call}`)),
-          ...(!thinking && { max_tokens: request.maxTokens + THINKING_TOKENS }),
-          model,
-          stream: true,
-          ...(thinking && { thinking: { type: thinking } }),
-        },
-        { signal: watch.signal },
-      )
-      .withResponse()
+    const send = async (): Promise<{ data: Events; response: Response; prefix: string }> => {
+      const { body, prefix, used } = bodyOf(prompt, model, kept)
+      if (thinking) body.thinking = { type: thinking }
+      else body.max_tokens += THINKING_TOKENS
+      try {
+        return { ...(await messages.create(body, { signal: watch.signal }).withResponse()), prefix }
+      } catch (error) {
+        // A block is also bound to its account, and a proxy may rewrite what precedes it.
+        if (used.length === 0 || (error as { status?: number }).status !== 400) throw error
+        for (const id of used) kept.delete(id)
+        return send()
+      }
+    }
+    const { data, response, prefix } = await send()
     watch.onActivity('answered')
     if (!/text\/event-stream/.test(response.headers.get('content-type') ?? ''))
       throw new ModelError('garbled', 'did not answer with an event stream. Check the address.')
     // From here on the prompt has been read and costs money.
     yield { type: 'usage', usage: { ...NO_USAGE, in: estimateTokens(prompt) } }
     yield* partsOf(data, prompt, watch, (call, content) => {
-      kept.set(`${model} ${call}`, content)
+      kept.set(`${prefix} ${call}`, content)
       if (kept.size > MAX_KEPT_ANSWERS) kept.delete([...kept.keys()][0]!)
     })
   }
@@ -211,26 +215,35 @@ const stopOf = (reason: Anthropic.StopReason | null): Stop => {
   return reason === 'max_tokens' || reason === 'model_context_window_exceeded' ? 'length' : 'end'
 }
 
-type Body = Omit<Anthropic.MessageCreateParamsStreaming, 'model' | 'stream'>
+type Body = Anthropic.MessageCreateParamsStreaming
 const cached = { cache_control: { type: 'ephemeral' as const } }
 
-/** Two cache marks: after tools and persona, and within a turn after the tool results. */
+/** Two cache marks: after tools and persona, and within a turn after the tool results. `used`: keys of `kept`. */
 const bodyOf = (
   request: Prompt & { maxTokens: number },
-  keptAnswer: (firstCall: string) => Anthropic.ContentBlockParam[] | undefined,
-): Body => {
+  model: string,
+  kept: KeptAnswers,
+): { body: Body; prefix: string; used: string[] } => {
   const { system, tools, maxTokens } = request
-  const messages = withCurrentData(request).map((message): Anthropic.MessageParam => {
+  const digest = createHash('sha256').update(JSON.stringify([model, system.stable, tools]))
+  const messages: Anthropic.MessageParam[] = []
+  const used: string[] = []
+  for (const message of withCurrentData(request)) {
     const call = message.role === 'assistant' ? message.calls?.[0]?.id : undefined
-    const content = call === undefined ? undefined : keptAnswer(call)
-    return content ? { role: 'assistant', content } : messageOf(message)
-  })
+    const id = `${digest.copy().digest('hex')} ${call}`
+    const content = kept.get(id)
+    if (content) used.push(id)
+    messages.push(content ? { role: 'assistant', content } : messageOf(message))
+    digest.update(JSON.stringify(messages.at(-1)))
+  }
   const last = messages.at(-1)
   if (last && request.messages.at(-1)?.role === 'results')
     last.content = (last.content as Anthropic.ContentBlockParam[]).map((block, i, all) =>
       i === all.length - 1 ? ({ ...block, ...cached } as Anthropic.ContentBlockParam) : block,
     )
-  return {
+  const body: Body = {
+    model,
+    stream: true,
     max_tokens: maxTokens,
     messages,
     ...(system.stable.trim() && {
@@ -244,6 +257,7 @@ const bodyOf = (
       })),
     }),
   }
+  return { body, prefix: digest.digest('hex'), used }
 }
 
 const messageOf = (message: Message): Anthropic.MessageParam => {

@@ -319,4 +319,51 @@ claude('the prompt is cut to fit the chosen model', async (t) => {
   assert.match(JSON.stringify(t.lab.asked[0]!.body.messages), /claude claude-haiku-5-5 1000000/)
 })
 
+const afterCalls = (ids: string[], more: Partial<LlmRequest> = {}): LlmRequest => {
+  const request = question('Why?', more)
+  for (const id of ids)
+    request.messages.push(
+      { role: 'assistant', text: '', calls: [{ id, name: 'look', args: {} }] },
+      { role: 'results', results: [{ id, name: 'look', text: 'Fine.' }] },
+    )
+  return request
+}
+const thinks = (id: string): Reply => ({ thinking: id, calls: [{ id, name: 'look', args: {} }] })
+const thoughtsSent = ({ asked }: LlmLab): string[] =>
+  asked.at(-1)!.body.messages.flatMap(({ content }) => content.flatMap((b) => b.thinking ?? []))
+
+claude('a thinking block goes back only behind what preceded it', async (t) => {
+  const tools = [guestStart]
+  await ask(t, thinks('a'), afterCalls([]))
+  await ask(t, thinks('b'), afterCalls(['a']))
+  await ask(t, { text: 'So.' }, afterCalls(['a', 'b']))
+  assert.equal(thoughtsSent(t.lab), ['a', 'b'])
+  const { system } = question()
+  const changes = [
+    { system: { ...system, stable: 'Other.' } },
+    { system: { ...system, fresh: 'Later.' } },
+    { tools },
+  ]
+  for (const change of changes) {
+    await ask(t, thinks('c'), afterCalls(['a', 'b'], change))
+    assert.equal(thoughtsSent(t.lab), [])
+  }
+  await ask(t, { text: 'So.' }, afterCalls(['a', 'b', 'c'], { tools }))
+  assert.equal(thoughtsSent(t.lab), ['c'])
+})
+
+claude(
+  'a request with thinking blocks that is refused is repeated once, without them',
+  async (t) => {
+    await ask(t, thinks('a'), afterCalls([]))
+    t.lab.play({ claude: [{ status: 400 }, thinks('b')] })
+    assert.is((await heard(t.source.stream(afterCalls(['a']), MODEL))).stop, 'tools')
+    assert.equal(thoughtsSent(t.lab), [])
+    await ask(t, { text: 'So.' }, afterCalls(['a', 'b']))
+    assert.equal(thoughtsSent(t.lab), ['b'])
+    t.lab.play({ claude: [{ status: 400 }, { status: 400 }, { text: 'So.' }] })
+    assert.ok((await heard(t.source.stream(afterCalls(['a', 'b']), MODEL))).failed)
+  },
+)
+
 claude.run()
