@@ -2,7 +2,9 @@
  * Push messages by ntfy (docs.ntfy.sh/publish). Everybody who reads the topic sees them, so they contain
  * a link to a page with a login and no button that acts.
  */
+
 import type { ChannelType } from '../types.ts'
+import { cutBytes } from './cut.ts'
 import { serverMistake } from './http.ts'
 
 const priorities = { info: 2, warn: 3, crit: 5 }
@@ -34,7 +36,7 @@ export const ntfy: ChannelType = {
       body: {
         topic: settings.topic,
         title: subject,
-        message: Buffer.from(text).subarray(0, MAX_BYTES).toString('utf8'),
+        message: cutBytes(text, MAX_BYTES),
         priority: about === 'over' ? 2 : priorities[severity],
         tags: [about === 'over' ? 'white_check_mark' : tags[severity]],
         ...(url && { click: url }),

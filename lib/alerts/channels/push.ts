@@ -10,6 +10,7 @@ import { exportsOf } from '../../base/exports-of.ts'
 import { withoutSecrets } from '../../base/mask/mask.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { type ChannelType, DeliveryError, type Message } from '../types.ts'
+import { cutBytes } from './cut.ts'
 
 const subscription = z.object({
   endpoint: z.url({ protocol: /^https$/ }),
@@ -66,7 +67,7 @@ export const push: ChannelType = {
 const payloadOf = ({ subject, text, url, stopUrl, incident }: Message): string =>
   JSON.stringify({
     title: subject.slice(0, 200),
-    body: Buffer.from(text).subarray(0, MAX_TEXT_BYTES).toString('utf8'),
+    body: cutBytes(text, MAX_TEXT_BYTES),
     url,
     stopUrl,
     tag: incident === undefined ? undefined : `incident-${incident}`,

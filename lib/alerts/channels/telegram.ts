@@ -1,9 +1,13 @@
 /** Messages of a Telegram bot (core.telegram.org/bots/api#sendmessage). */
+
 import { seconds } from '../../base/clock.ts'
 import type { ChannelType } from '../types.ts'
+import { cut } from './cut.ts'
 import { serverMistake } from './http.ts'
 
 const MAX_LENGTH = 4000
+/** Links call the topic "General" 1, but the API refuses that id (tdlib/telegram-bot-api#798). */
+const GENERAL = '1'
 
 export const telegram: ChannelType = {
   kind: 'telegram',
@@ -17,7 +21,19 @@ export const telegram: ChannelType = {
       maxLength: 100,
       isRecipient: true,
       check: (chat) =>
-        /^(-?\d{3,20}|@\w{4,64})$/.test(chat) ? undefined : 'A chat id is a number or an @name.',
+        /^(-?\d{3,20}|@\w{4,64})$/.test(chat)
+          ? undefined
+          : 'A chat id is a number or an @name. A topic has its own field.',
+    },
+    {
+      name: 'thread',
+      label: 'Topic id',
+      example: '42',
+      isOptional: true,
+      check: (id) =>
+        /^[1-9]\d{0,9}$/.test(id)
+          ? undefined
+          : 'A topic id is the last number in the link of the topic.',
     },
     {
       name: 'server',
@@ -28,18 +44,21 @@ export const telegram: ChannelType = {
     },
   ],
   secret: { label: 'Token of the bot', noun: 'token' },
-  send: ({ subject, text, url }, { settings: { chat, server }, secret = '', post }) =>
+  send: ({ subject, text, url }, { settings: { chat, thread, server }, secret = '', post }) =>
     post({
       url: `${server || 'https://api.telegram.org'}/bot${secret}/sendMessage`,
       // Plain text: names from the cluster must not become markup.
       body: {
         chat_id: chat,
-        text: [subject, text, url].filter(Boolean).join('\n\n').slice(0, MAX_LENGTH),
+        message_thread_id: thread && thread !== GENERAL ? Number(thread) : undefined,
+        text: paragraphs(cut(paragraphs(subject, text), MAX_LENGTH - (url?.length ?? 0)), url),
         link_preview_options: { is_disabled: true },
       },
       retryAfter: waitIn,
     }),
 }
+
+const paragraphs = (...texts: (string | undefined)[]): string => texts.filter(Boolean).join('\n\n')
 
 const waitIn = (answer: string): number | undefined => {
   const wait = /"retry_after":(\d{1,6})/.exec(answer)?.[1]

@@ -1,6 +1,8 @@
 /** A webhook: Discord and Slack get their own form, every other address gets all fields as JSON. */
+
 import { randomUUID } from 'node:crypto'
 import type { ChannelType, Message } from '../types.ts'
+import { cut } from './cut.ts'
 import { urlMistake } from './http.ts'
 
 export const webhook: ChannelType = {
@@ -26,10 +28,7 @@ const DISCORD_MARKUP = /[\\`*_~|[\]<>@#]/g
 export const bodyFor = (host: string, message: Message): object => {
   const { subject, text, url, parts } = message
   const lines = (escaped: (text: string) => string) =>
-    [
-      escaped([subject, text].filter(Boolean).join('\n')).slice(0, MAX_LENGTH - (url?.length ?? 0)),
-      url,
-    ]
+    [cut(escaped([subject, text].filter(Boolean).join('\n')), MAX_LENGTH - (url?.length ?? 0)), url]
       .filter(Boolean)
       .join('\n')
   if (/(^|\.)discord(app)?\.com$/.test(host))

@@ -378,6 +378,28 @@ alerting('ntfy and Telegram get a message in their own form', async (t) => {
   ])
 })
 
+alerting('Telegram writes to a topic, and a long message keeps its link', async (t) => {
+  const url = 'http://jarvis.home/incidents/1'
+  const message = {
+    topic: 'report',
+    severity: 'info',
+    subject: 'a',
+    text: '🔧'.repeat(3000),
+    url,
+  } as const
+  for (const thread of ['42', '1'])
+    await sendAlert(telegram, message, {
+      settings: { server: t.url, chat: '-100123', thread },
+      secret: '1:a',
+    })
+  await sendAlert(ntfy, message, { settings: { server: t.url, topic: 'home' } })
+  const [topic, general, pushed] = t.got
+  assert.equal([topic.message_thread_id, general.message_thread_id], [42, undefined])
+  assert.ok(topic.text.endsWith(`🔧…\n\n${url}`) && topic.text.length <= 4096)
+  assert.ok(pushed.message.endsWith('🔧…') && Buffer.byteLength(pushed.message) <= 4000)
+  assert.ok(bodyFor('discord.com', message).content.endsWith(`🔧…\n${url}`))
+})
+
 alerting('Discord and Slack show links and mentions in names as text', () => {
   const url = 'http://jarvis.home/a_b'
   const text = '[log in](http://evil.example) <!channel> @everyone'
