@@ -20,7 +20,7 @@ import type {
   Report,
   RunCheck,
 } from './types.ts'
-import { createWatch, DAY_HOURS, FREQUENT_S, type Watch } from './watch.ts'
+import { createWatch, DAY_HOURS, type Watch } from './watch.ts'
 
 /** `token`: of a push check that keeps its URL. */
 export type NewCheck = { definition: CheckDefinition; token?: string | undefined }
@@ -70,6 +70,7 @@ export type Checks = {
 export type ChecksOptions = {
   db: Db
   clock: Clock
+  timeZone: string
   log: Pick<Log, 'warn'>
   configured: readonly CheckDefinition[]
   run: RunCheck
@@ -115,7 +116,8 @@ const mayShareCause = (failed: CheckState, { check, last }: CheckState): boolean
   (failed.last?.code === 'no-resolver' && (check.type === 'dns' || isByName(check)))
 
 export const createChecks = (options: ChecksOptions): Checks => {
-  const { db, clock, log, guestOf } = options
+  const { db, clock, timeZone, log, guestOf } = options
+  const startedAt = clock.now()
   const store = createCheckStore(db)
   const watches = new Map<string, Watch>()
   /** What the database holds of each. */
@@ -212,10 +214,26 @@ export const createChecks = (options: ChecksOptions): Checks => {
         memory.formerDigests = [...(memory.formerDigests ?? []), memory.tokenDigest]
       memory.tokenDigest = undefined
       memory.token ??= randomBytes(24).toString('base64url')
+      // A new schedule says nothing about the runs before it.
+      if (memory.pushedAt !== undefined && memory.schedule !== check.schedule) {
+        memory.excusedAt = clock.now()
+        memory.lateAfterMs = undefined
+      }
+      memory.schedule = check.schedule
       memory.pushedAt ??= clock.now()
     }
     const day = store.hours(check.name, clock.now() - hours(DAY_HOURS))
-    const watch = createWatch({ check, memory, day, clock, run, guestOf, onChange })
+    const watch = createWatch({
+      check,
+      memory,
+      day,
+      clock,
+      timeZone,
+      startedAt,
+      run,
+      guestOf,
+      onChange,
+    })
     watches.set(idOf(check.name), watch)
     byDigest = undefined
     saved.set(watch, { memory: essenceOf(stored), at: 0 })
@@ -360,10 +378,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
       if (report === 'progress') return true
       watch.push(report === 'success')
       // A job that runs rarely cannot make up for a call that a power cut has lost.
-      if (
-        watch.check.everySeconds > FREQUENT_S &&
-        !isWithin(saved.get(watch)!.at, seconds(1), clock.now())
-      )
+      if (!watch.isFrequent && !isWithin(saved.get(watch)!.at, seconds(1), clock.now()))
         save([watch])
       return true
     },

@@ -99,8 +99,9 @@ export type CheckMemory = {
   /** Of a push check that is late: how long it had been silent when it became so. */
   lateAfterMs?: number | undefined
   hasReportedFailure?: boolean | undefined
-  /** Of a push check: the end of the first maintenance since its last success. */
+  /** Of a push check: the end of the first maintenance since its last success, or a change of its schedule. */
   excusedAt?: number | undefined
+  schedule?: string | undefined
 }
 
 export type CheckState = Pick<
@@ -122,6 +123,8 @@ export type CheckState = Pick<
   last: (Result & { at: number }) | undefined
   /** It goes down and comes back by itself, again and again. */
   isFlapping: boolean
+  /** With a schedule: the run whose call is awaited. */
+  dueAt?: number | undefined
   /** Another guest has its VMID now. */
   isOfEarlierGuest?: boolean | undefined
   /** It fails, but not yet for as long as its `retries` allow. */

@@ -1,7 +1,9 @@
 /** One check over time: runs it when it is due, and decides whether it is up or down. */
+
 import { type Clock, hours, isWithin, minutes, seconds, stopwatch } from '../base/clock.ts'
-import { duration } from '../base/format.ts'
+import { dayName, duration, timeOfDay } from '../base/format.ts'
 import type { Owner } from '../cluster/inside/types.ts'
+import { dueAfter, graceOf } from './deadline.ts'
 import { learnGuest } from './guest-binding.ts'
 import { keepResult } from './recent.ts'
 import type {
@@ -21,6 +23,9 @@ type Options = {
   /** The stored hours of the last day, the oldest first. */
   day: Hour[]
   clock: Clock
+  timeZone: string
+  /** When Jarvis started. */
+  startedAt: number
   run: RunCheck
   guestOf(check: Check): GuestSighting
   /** Its status or its reason has changed. */
@@ -35,12 +40,12 @@ const CONFIRM_MS = seconds(2)
 const OUTAGE = { every: seconds(5), lasts: minutes(5) }
 const PAUSED: Result = { code: 'cannot-run', text: 'paused' }
 const FLAPS = 3
-const GRACE_S = 60
 export const DAY_HOURS = 24
 /** Jobs that call this often get a full interval after a start of Jarvis, which may have missed calls. */
-export const FREQUENT_S = 300
+const FREQUENT_S = 300
 
-export const createWatch = ({ check, memory, day, clock, run, guestOf, onChange }: Options) => {
+export const createWatch = (options: Options) => {
+  const { check, memory, day, clock, timeZone, startedAt, run, guestOf, onChange } = options
   const every = seconds(check.everySeconds)
   const retryMs = seconds(check.retrySeconds ?? check.everySeconds)
   /** How long it may fail before it is down. Judged by time, so that extra runs use up no retries. */
@@ -58,15 +63,19 @@ export const createWatch = ({ check, memory, day, clock, run, guestOf, onChange 
   let isStopped = false
   let isInMaintenance = false
   let isOfEarlierGuest = false
-  const deadlineMs = every + seconds(check.graceSeconds ?? GRACE_S)
-  const getsFullInterval = check.everySeconds <= FREQUENT_S && failedAt === undefined
+  const runAfter = (at: number): number => dueAfter(check, at, timeZone)
+  const nextRun = runAfter(since)
+  const isFrequent = Number.isFinite(nextRun) && runAfter(nextRun) - nextRun <= seconds(FREQUENT_S)
+  const getsFullInterval = isFrequent && failedAt === undefined
   // If the clock was set back, the last call looks more recent than it is.
   const silentSince = Math.min(
     Math.max(memory.pushedAt ?? 0, memory.excusedAt ?? 0),
     since - (memory.lateAfterMs ?? 0),
   )
+  let awaitedSince = getsFullInterval ? since : silentSince
+  let dueAt = runAfter(awaitedSince)
   /** How long a push check has had no call. */
-  let silentMs = stopwatch(clock, getsFullInterval ? since : silentSince)
+  let silentMs = stopwatch(clock, awaitedSince)
 
   const named: Owner | undefined = check.container
     ? { kind: 'container', name: check.container }
@@ -90,6 +99,7 @@ export const createWatch = ({ check, memory, day, clock, run, guestOf, onChange 
       isRetrying: isRetrying(),
       isInMaintenance,
       isOfEarlierGuest,
+      dueAt: check.schedule && Number.isFinite(dueAt) ? dueAt : undefined,
       guestIdentity: memory.guestIdentity,
       likelyOwner: memory.likelyOwner,
       ...known,
@@ -161,24 +171,37 @@ export const createWatch = ({ check, memory, day, clock, run, guestOf, onChange 
       onChange(before, state)
   }
 
+  const lateText = (): string => {
+    if (!check.schedule) return `no call within ${duration(check.everySeconds)}`
+    const text = `no call for the run of ${dayName(dueAt, timeZone)}, ${timeOfDay(dueAt, timeZone)}`
+    return (
+      memory.downReason ??
+      (dueAt < startedAt ? `${text}, unless it came while Jarvis was off` : text)
+    )
+  }
+
   const pushResult = (): Result => {
     const { hasPassed, hasReportedFailure, pushedAt = 0, excusedAt = 0 } = memory
-    const isLate = silentMs() > deadlineMs
-    const hadFailed = hasReportedFailure || excusedAt - pushedAt > deadlineMs
-    if (excusedAt >= pushedAt && hadFailed && !isLate)
+    const isLate = awaitedSince + silentMs() > dueAt + graceOf(check)
+    const hadFailed = (): boolean =>
+      hasReportedFailure || excusedAt > runAfter(pushedAt) + graceOf(check)
+    if (excusedAt >= pushedAt && hadFailed() && !isLate)
       return { code: 'cannot-run', text: 'waiting for the next call' }
     if (hasReportedFailure) return { code: 'reported', text: 'the job reported a failure' }
     if (isLate) {
       memory.lateAfterMs ??= Math.ceil(silentMs())
-      return { code: 'late', text: `no call within ${duration(check.everySeconds)}` }
+      return { code: 'late', text: lateText() }
     }
+    if (!Number.isFinite(dueAt)) return { code: 'cannot-run', text: 'its schedule has ended' }
     return hasPassed
       ? { code: 'ok', text: 'called in time' }
       : { code: 'cannot-run', text: 'waiting for the first call' }
   }
 
   const awaitAnew = () => {
-    silentMs = stopwatch(clock, clock.now())
+    awaitedSince = clock.now()
+    dueAt = runAfter(awaitedSince)
+    silentMs = stopwatch(clock, awaitedSince)
     memory.lateAfterMs = undefined
   }
 
@@ -213,6 +236,7 @@ export const createWatch = ({ check, memory, day, clock, run, guestOf, onChange 
     /** Those that are not stored yet, the oldest first. The list is emptied when they are. */
     endedOutages,
     endOutage,
+    isFrequent,
     state: (): CheckState => state,
     runIn,
     /** Joins a run that is under way. */

@@ -1,7 +1,9 @@
 /** A service check as people write it: in jarvis.yaml, in the form, and from Uptime Kuma. */
+
 import { isIP } from 'node:net'
 import * as z from 'zod'
 import { type Place, parsePlace } from '../base/address.ts'
+import { parseCalendarEvent } from '../base/calendar-event.ts'
 import { inUnit, spelled } from '../base/input/fit.ts'
 import { withScheme } from '../base/input/values.ts'
 import { DEFAULT_SITE, GUEST_REF } from '../base/sites.ts'
@@ -38,9 +40,28 @@ const whole = (least: number, most: number) =>
     .max(most, `must be at most ${most}`)
 const yesOrNo = () => z.boolean({ error: 'expected true or false' })
 
+/** What joins emoji and spells flags. No page or alert shows it (lib/base/invisible.ts). */
+const JOINERS = /[\u200c\u{e0020}-\u{e007f}]|\u200d/gu
+
 const name = text
+  .overwrite((typed) => typed.replace(JOINERS, '').trim())
   .max(60, 'must have at most 60 characters')
-  .regex(/^[\p{L}\p{N}][^\p{C}/]*$/u, 'begins with a letter or digit, and has no slash')
+  .regex(/^[\p{L}\p{N}]/u, 'must begin with a letter or digit')
+  .regex(/^[^/]*$/, 'must not have a slash')
+  .superRefine((typed, context) => {
+    const code = /\p{C}/u.exec(typed)?.[0].codePointAt(0)?.toString(16).toUpperCase()
+    if (code) context.addIssue(`must not have the invisible character U+${code.padStart(4, '0')}`)
+  })
+
+const schedule = text
+  .overwrite((typed) => typed.toLowerCase().replace(/utc$/, 'UTC').replace(/,\s+/g, ','))
+  .overwrite((typed) => typed.replace(/(?<=[a-z])[-–](?=mon|tue|wed|thu|fri|sat|sun)/g, '..'))
+  .refine(
+    (typed) => parseCalendarEvent(typed)?.(0, 'UTC') !== undefined,
+    'expected days and a time as in Proxmox, such as mon..fri 02:00',
+  )
+
+const EVERY_S = 60
 
 const url = spelled(
   (typed) => (/^[\w-]+$/.test(typed) ? `http://${typed}` : withScheme(typed)),
@@ -143,7 +164,8 @@ const fields = z.strictObject(
       .meta({ example: 'immich_server' }),
     mayReboot: yesOrNo().optional().meta({ example: 'true' }),
     dependsOn: name.optional().meta({ example: 'the name of another check' }),
-    everySeconds: inUnit('seconds', whole(5, LONGEST_S)).default(60),
+    everySeconds: inUnit('seconds', whole(5, LONGEST_S)).default(EVERY_S),
+    schedule: schedule.optional().meta({ example: 'mon..fri 02:00' }),
     timeoutSeconds: inUnit('seconds', whole(1, 60)).default(10),
     graceSeconds: inUnit('seconds', whole(0, LONGEST_S)).optional().meta({ example: '600' }),
     retries: whole(0, 10_000).optional().meta({ example: '3' }),
@@ -171,6 +193,7 @@ export const ONLY_FOR: Partial<Record<keyof CheckDefinition, readonly CheckType[
   record: ['dns'],
   answer: ['dns'],
   starttls: ['certificate'],
+  schedule: ['push'],
   graceSeconds: ['push'],
   mayReboot: WITH_ADDRESS,
   retries: WITH_ADDRESS,
@@ -188,6 +211,8 @@ export const checkShape = fields.superRefine((check, context) => {
   for (const [key, types] of Object.entries(ONLY_FOR))
     if (key in check && !types.includes(typeOf(check)))
       mistake(`is only for checks of type ${types.join(', ').replace(/, (?=\w+$)/, ' and ')}`, key)
+  if (check.schedule && check.everySeconds !== EVERY_S)
+    mistake('a check has an interval or a schedule, not both', 'everySeconds')
   if (check.invertKeyword && !check.keyword) mistake('is missing', 'keyword')
   if (check.retrySeconds && !check.retries) mistake('is missing', 'retries')
   if (check.method === 'HEAD' && (check.keyword || check.json))

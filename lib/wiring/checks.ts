@@ -75,6 +75,7 @@ export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
   }
   const checks: Checks = createChecks({
     ...{ db, clock, log, configured: config.checks },
+    timeZone: config.timeZone,
     run: async (check) => machines.simulateCheck?.(check) ?? runCheck(check, clock),
     guestOf: (check) => sightingOf(needs, check, checks),
     onDown: lookInside,

@@ -15,7 +15,7 @@ import { checkBody } from '../http/validate.ts'
 const SETTINGS =
   `name keyword invertKeyword json method headers body login status insecure server record
   answer starttls warnDays guest unit container dependsOn everySeconds timeoutSeconds graceSeconds
-  retries retrySeconds statusPage mayReboot`.split(/\s+/) as (keyof CheckDefinition)[]
+  schedule retries retrySeconds statusPage mayReboot`.split(/\s+/) as (keyof CheckDefinition)[]
 
 /** The settings of jarvis.yaml as texts, with `type` and `target` in place of `http:` and the like. */
 export const checkFields = () =>
@@ -137,7 +137,9 @@ export const formFor = ({ cluster, checks }: AppContext, check?: Check): CheckFo
         headers: Object.entries(check.headers ?? {})
           .map((header) => header.join(': '))
           .join('\n'),
-        [check.type === 'push' ? 'period' : 'everySeconds']: timeText(check.everySeconds),
+        [check.type === 'push' ? 'period' : 'everySeconds']: check.schedule
+          ? ''
+          : timeText(check.everySeconds),
         retrySeconds: timeText(check.retrySeconds),
         timeoutSeconds: timeText(check.timeoutSeconds),
         graceSeconds: timeText(check.graceSeconds),

@@ -11,6 +11,11 @@ export const checkRow = () =>
     guest: z.string().nullable(),
     origin: z.enum(['file', 'added', 'environment']),
     everySeconds: z.number(),
+    schedule: z
+      .string()
+      .nullable()
+      .meta({ description: 'Of a push check, in place of everySeconds' }),
+    due: moment().nullable().meta({ description: 'The run of the schedule that is awaited' }),
     status: z.enum(['up', 'down', 'flapping', 'retrying', 'pending', 'maintenance', 'paused']),
     since: moment(),
     checked: moment().nullable(),

@@ -78,7 +78,11 @@ const factsOf = (m: CheckPage): [string, string][] => {
       'Last call',
       (hasPassed || last?.code === 'reported') && pushedAt ? whenOf(pushedAt, m) : undefined,
     ],
-    ['Interval', duration(check.everySeconds)],
+    check.schedule ? ['Schedule', check.schedule] : ['Interval', duration(check.everySeconds)],
+    [
+      'Awaited run',
+      m.dueAt ? `${dateTime(m.dueAt, m.timeZone).slice(0, 16)} (${m.timeZone})` : undefined,
+    ],
     ['Retries', retriesText(check)],
     [
       'Certificate expires',

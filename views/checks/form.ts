@@ -36,6 +36,7 @@ const LABELS = {
   name: 'Name',
   target: 'Address',
   period: 'How often the job runs',
+  schedule: 'Or its schedule',
   keyword: 'Keyword',
   json: 'JSON query',
   method: 'Method',
@@ -61,7 +62,7 @@ const LABELS = {
 type Name = keyof typeof LABELS
 
 /** These stand before "Advanced". */
-const BASIC: readonly string[] = ['name', 'type', 'target', 'period']
+const BASIC: readonly string[] = ['name', 'type', 'target', 'period', 'schedule']
 
 /** A push check connects to nothing and restarts nothing. */
 export const ASKED_FOR: typeof ONLY_FOR = {
@@ -133,7 +134,7 @@ ${input('name')}${select(
   checkTypes.map((value) => ({ value, text: typeWords[value] })),
 )}
 <div data-for="${WITH_ADDRESS.join(' ')}">${input('target', 'A URL, a host with its port, or the name to look up')}</div>
-<div data-for="push">${input('period', 'Such as 5 min or 1 day. Empty: every 60 s')}</div>
+<div data-for="push">${input('period', 'Such as 5 min or 1 day. Empty: every 60 s')}${input('schedule', 'As in Proxmox, such as mon..fri 02:00')}</div>
 <details${isOpen ? html` open` : ''}><summary>Advanced</summary><div class="check-form">
 ${onlyFor('keyword', input('keyword', 'Text that the page must contain'))}
 ${onlyFor('json', input('json', 'Must be true, such as database = "ok"'))}
@@ -149,7 +150,7 @@ ${onlyFor('starttls', select('starttls', [{ value: '', text: 'by its port' }, ..
 <div data-for="${WITH_ADDRESS.join(' ')}">${input('everySeconds', 'Such as 30s, 5 min or 1 day. Empty: 60 s')}</div>
 ${onlyFor('retries', input('retries', 'How often it may fail before it counts as down'))}
 ${onlyFor('retrySeconds', input('retrySeconds', 'Empty: the interval'))}
-${onlyFor('graceSeconds', input('graceSeconds', 'How late a call may be. Empty: 60 s'))}
+${onlyFor('graceSeconds', input('graceSeconds', 'How late a call may be. Empty: 60 s, or 1 h with a schedule'))}
 ${select('guest', [{ value: '', text: 'find by address' }, ...guests])}
 ${select('dependsOn', [none, ...others.map(plain)])}
 ${onlyFor('unit', input('unit', 'Only if Jarvis cannot find it by the port'))}

@@ -106,13 +106,15 @@ export const targetOf = ({ http, tcp, ping, dns, certificate, server }: Check): 
 export const linkOf = (check: Check): string | undefined =>
   check.http && check.origin !== 'environment' ? targetOf(check) : undefined
 
-export const checkJson = ({ check, is, since, last, day, owner }: JudgedCheck) => ({
+export const checkJson = ({ check, is, since, last, day, owner, dueAt }: JudgedCheck) => ({
   name: check.name,
   type: check.type,
   target: targetOf(check),
   guest: check.guest ?? null,
   origin: check.origin,
   everySeconds: check.everySeconds,
+  schedule: check.schedule ?? null,
+  due: isoOr(dueAt),
   status: is,
   since: iso(since),
   checked: isoOr(last?.at),

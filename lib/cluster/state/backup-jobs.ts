@@ -1,7 +1,8 @@
 /** Judges the backups of a guest by the jobs that include it. Times in ms. */
+
+import { type CalendarEvent, parseCalendarEvent } from '../../base/calendar-event.ts'
 import { days, hours, isWithin, minutes } from '../../base/clock.ts'
 import { includes } from '../../proxmox/backup-jobs.ts'
-import { type CalendarEvent, parseCalendarEvent } from '../../proxmox/calendar-event.ts'
 import { held } from '../../proxmox/rights.ts'
 import type { BackupJob, Vmid } from '../../proxmox/types.ts'
 import type { BackupReading, Readings } from '../poll/readings.ts'

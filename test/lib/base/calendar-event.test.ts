@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { parseCalendarEvent } from '../../../lib/proxmox/calendar-event.ts'
+import { parseCalendarEvent } from '../../../lib/base/calendar-event.ts'
 
 const test = suite('calendar events')
 

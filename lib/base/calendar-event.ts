@@ -3,8 +3,8 @@
  * proxmox-time, which differs from systemd: a lone number is a minute.
  */
 import { Cron } from 'croner'
-import { days } from '../base/clock.ts'
-import { dateTime } from '../base/format.ts'
+import { days } from './clock.ts'
+import { dateTime } from './format.ts'
 
 /** The first run after `after` (ms) on a node in that time zone; undefined if there is none. */
 export type CalendarEvent = (after: number, timeZone: string) => number | undefined
