@@ -38,6 +38,7 @@ export type LiveName =
   | PanelName
   | HudBlock
   | 'guests-revision'
+  | 'services-revision'
   | 'conversation'
   | `conversation-${number}`
   | `job-${number}`
@@ -168,6 +169,7 @@ export const paths = {
   backupSchedule: () => '/backups/schedule',
   newCheck: (query?: Query) => asked('/services/new', query),
   checkProposals: () => '/services/proposals',
+  statusPageChecks: () => '/services/status-page',
   checkImport: () => '/services/import',
   check: (name: string) => `/checks/${part(name)}`,
   checkAction: (name: string, action: 'run' | 'pause' | 'delete') =>

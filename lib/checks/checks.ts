@@ -46,6 +46,8 @@ export type Checks = {
   remove(name: string): void
   /** Throws `not-found`. The pause survives a restart. */
   setPaused(name: string, isPaused: boolean): void
+  /** Puts these on the status page, and no others. Throws `not-found`. */
+  setListed(names: readonly string[]): void
   /** From now on, a check is in maintenance while it has a hold. */
   followHolds(holds: CheckHolds): void
   /** Replaces the checks of environments. */
@@ -332,7 +334,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
       })
       drop(watch)
       maintenance.rename(watch.check.name, check.name)
-      const changed = open(check)
+      const changed = open(check, { isListed: definition.statusPage ?? watch.state().isListed })
       save([changed])
       begin([changed])
     },
@@ -347,6 +349,11 @@ export const createChecks = (options: ChecksOptions): Checks => {
       watch.setPaused(isPaused)
       save([watch])
       options.onChange()
+    },
+    setListed(names) {
+      const listed = new Set(names.map(watchOf))
+      for (const watch of all()) watch.setListed(listed.has(watch))
+      save(all())
     },
     followHolds: maintenance.follow,
     provide(checks) {

@@ -85,6 +85,8 @@ export type CheckMemory = {
   wasDown?: boolean | undefined
   /** By an admin. It does not run, and is `pending`. */
   isPaused?: boolean | undefined
+  /** On the status page. A tick on the page outranks `statusPage`, except that of jarvis.yaml. */
+  isListed?: boolean | undefined
   /** What listened on its port when the guest was last looked into. */
   owner?: Owner | undefined
   /** For a check that goes through a proxy: the only service of its guest, or the only one that fails with it. */
@@ -108,6 +110,7 @@ export type CheckState = Pick<
   CheckMemory,
   | 'guestIdentity'
   | 'hasPassed'
+  | 'isListed'
   | 'isPaused'
   | 'owner'
   | 'likelyOwner'

@@ -83,6 +83,8 @@ export const createWatch = (options: Options) => {
       ? undefined
       : { kind: 'unit', name: check.unit.replace(/(\.service)?$/, '.service') }
 
+  const listedByFile = check.origin === 'file' ? check.statusPage : undefined
+
   const isRetrying = (): boolean =>
     toleratedMs > 0 && failedAt !== undefined && memory.downSince === undefined
 
@@ -99,6 +101,7 @@ export const createWatch = (options: Options) => {
       isRetrying: isRetrying(),
       isInMaintenance,
       isOfEarlierGuest,
+      isListed: listedByFile ?? memory.isListed ?? check.statusPage,
       dueAt: check.schedule && Number.isFinite(dueAt) ? dueAt : undefined,
       guestIdentity: memory.guestIdentity,
       likelyOwner: memory.likelyOwner,
@@ -247,6 +250,10 @@ export const createWatch = (options: Options) => {
       if (isUp) memory.excusedAt = undefined
       awaitAnew()
       record(pushResult(), true)
+    },
+    setListed(isListed: boolean): void {
+      memory.isListed = isListed
+      state = stateNow()
     },
     /** A job gets a full interval after the pause. */
     setPaused(isPaused: boolean): void {

@@ -10,6 +10,7 @@ export const routes = (): Route[] => [
   changes.add,
   changes.accept,
   changes.importKuma,
+  changes.chooseListed,
   checks.show,
   changes.save,
   checks.run,

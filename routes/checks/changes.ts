@@ -1,8 +1,10 @@
 /** Adds, changes, imports and deletes checks. Jarvis connects to their addresses, so only an admin does. */
+
 import * as z from 'zod'
 import { minutes } from '../../lib/base/clock.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
 import { limits } from '../../lib/base/limits.ts'
+import { percentDecoded } from '../../lib/base/mask/forms.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { NewCheck } from '../../lib/checks/checks.ts'
 import { checksOf } from '../../lib/checks/kuma/import.ts'
@@ -122,6 +124,24 @@ export const pause = route(
     audit(c, app, paused ? 'pause' : 'resume', name)
     await tryOut(app, [name])
     return done(paths.check(name), { json: () => ({ names: [name] }) })
+  },
+)
+
+export const chooseListed = route(
+  {
+    ...change,
+    person: 'Only a person decides what the household sees.',
+    path: paths.statusPageChecks(),
+    summary:
+      'Lists these checks on the status page, and no others. Their names are percent-encoded.',
+    body: () => z.strictObject({ name: z.array(z.string().max(1000)).default([]) }),
+    outcomes: { 404: 'There is no such check.' },
+  },
+  ({ c, body, done }, app) => {
+    const names = body.name.map(percentDecoded)
+    app.checks.setListed(names)
+    record(c, app, 'check.status-page', 'done', { names: names.join(', ') })
+    return done(`${paths.services()}#status-page`, { json: () => ({ names }) })
   },
 )
 

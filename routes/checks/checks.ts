@@ -1,4 +1,5 @@
 /** `/services` and `/checks/:name`: the pages of service checks. */
+import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -6,7 +7,9 @@ import { idOf } from '../../lib/checks/define.ts'
 import { type Proposal, proposalsFor } from '../../lib/checks/proposals.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import { type CheckPage, checkPage, checkPageJson, checkText } from '../../views/checks/check.ts'
-import { servicesPage } from '../../views/checks/services.ts'
+import { containerJson } from '../../views/checks/containers.ts'
+import { serviceList, servicesText } from '../../views/checks/list.ts'
+import { type ServicesAdmin, servicesPage } from '../../views/checks/services.ts'
 import { judged } from '../../views/checks/state.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import { askedOf, extraOf } from '../cluster/panel-data.ts'
@@ -15,9 +18,10 @@ import type { AppContext } from '../context.ts'
 import { noFields } from '../http/fields.ts'
 import { baseForOtherDevices, baseOf } from '../http/public-url.ts'
 import { callerIn } from '../http/request.ts'
-import type { Ctx } from '../http/respond.ts'
+import { type Ctx, sendHtml } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { mayAct } from '../incidents/incidents.ts'
+import { containersOf } from './containers.ts'
 import { addressOf, formFor } from './form.ts'
 import { maintenanceOf } from './maintenance.ts'
 import { briefly } from './patience.ts'
@@ -41,34 +45,44 @@ export const proposalsOf = (
   return proposalsFor(guests, checks)
 }
 
+const adminPartOf = (app: AppContext): ServicesAdmin => {
+  const taken = new Set(app.auth.wallKeys.list().map(({ name }) => name))
+  let number = 1
+  while (taken.has(`status page ${number}`)) number += 1
+  return { proposals: proposalsOf(app).slice(0, MOST_PROPOSALS), keyName: `status page ${number}` }
+}
+
 export const list = route(
   {
     method: 'get',
     path: paths.services(),
     bySite: true,
     scope: 'view',
-    summary: 'All service checks with their status, uptime and response time.',
-    response: () => panelShapes().checks,
+    summary:
+      'All service checks with their status, uptime and response time, and all Docker containers.',
+    query: schemas.listQuery,
+    response: () => panelShapes().checks.extend({ containers: z.array(schemas.container()) }),
     types: pageTypes,
   },
-  async ({ c, caller, send }, app) => {
+  async ({ c, caller, query, send }, app) => {
     // Guests with DHCP are asked for their address only once somebody needs it.
-    if (isAdmin(c))
+    if (isAdmin(c) && !query.part)
       await briefly(
         app.clock,
         app.sites.all.map((site) => site.guestAddresses.watch()),
       )
     const snapshot = app.cluster.snapshot()
     const extra = { ...extraOf(app, false, caller), asked: askedOf(c) }
+    const containers = containersOf(app, snapshot)
+    const list = { snapshot, extra, containers, query: { ...extra.asked, page: query.page } }
+    if (query.part) return sendHtml(c, serviceList(list))
     return send({
-      html: () =>
-        servicesPage(
-          snapshot,
-          extra,
-          isAdmin(c) ? proposalsOf(app).slice(0, MOST_PROPOSALS) : undefined,
-        ),
-      text: () => shownPanels.checks.text(snapshot, extra),
-      json: () => shownPanels.checks.json(snapshot, extra),
+      html: () => servicesPage(list, isAdmin(c) ? adminPartOf(app) : undefined),
+      text: () => servicesText(list),
+      json: () => ({
+        ...shownPanels.checks.json(snapshot, extra),
+        containers: containers.found.map(containerJson),
+      }),
     })
   },
 )

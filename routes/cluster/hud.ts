@@ -75,7 +75,7 @@ export const showHome = route(
       { terminal: stripFor(c, app), conversation, missing: missingFor(caller, app) },
     )
     const live = conversation ? [...blocks, 'conversation' as const] : blocks
-    const assets = isNarrowed(asked) ? ['found-guests.js'] : []
+    const assets = isNarrowed(asked) ? ['refetch.js'] : []
     const page = {
       title: 'Jarvis',
       body,

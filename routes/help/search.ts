@@ -1,7 +1,9 @@
 /** `/search` only lists actions; each one runs through its own route. */
+
 import * as z from 'zod'
 import { type Caller, covers } from '../../lib/auth/auth.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { taintOfNames } from '../../lib/safety/instruction-names.ts'
 import { MAX_QUERY } from '../../views/help/palette.ts'
 import { searchPage, searchText } from '../../views/help/search.ts'
 import {
@@ -11,7 +13,9 @@ import {
   entryKinds,
   findEntries,
   pageEntries,
+  serviceEntries,
 } from '../../views/help/search-entries.ts'
+import { containersOf } from '../checks/containers.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import type { AppContext } from '../context.ts'
 import { mayOpen } from '../http/guard.ts'
@@ -49,8 +53,12 @@ export const createSearch = (site: AllRoutes): Route =>
       method: 'get',
       path: paths.search(),
       scope: 'view',
-      taints: 'names',
-      summary: 'Finds pages, guests, nodes, storages and actions.',
+      // A guest chooses the names of its containers.
+      taints: (c, app) =>
+        findsContainer(app, c.req.query('q')?.trim())
+          ? c.req.path
+          : taintOfNames(app.cluster.snapshot()),
+      summary: 'Finds pages, guests, nodes, storages, checks, Docker containers and actions.',
       query: searchQuery,
       response: searchResults,
       types: pageTypes,
@@ -70,12 +78,22 @@ export const createSearch = (site: AllRoutes): Route =>
 const pagesFor = (caller: Caller, { config }: AppContext, site: readonly Route[]) =>
   pageEntries(config.mode).filter(({ href }) => mayOpen(caller, href, site))
 
+const servicesIn = (app: AppContext): Entry[] => {
+  const snapshot = app.cluster.snapshot()
+  return serviceEntries(snapshot, extraOf(app, false), containersOf(app, snapshot).found)
+}
+
+const findsContainer = (app: AppContext, q = ''): boolean =>
+  q !== '' && findEntries(servicesIn(app), q).some(({ kind }) => kind === 'container')
+
 const objectsFor = (caller: Caller, app: AppContext) => {
   const snapshot = app.cluster.snapshot()
   const consoles = covers(caller.scope, 'admin') ? consoleEntries(snapshot) : []
-  return [...clusterEntries(snapshot, extraOf(app, false, caller)), ...consoles].filter(
-    ({ action }) => !action || covers(caller.scope, 'operate'),
-  )
+  return [
+    ...clusterEntries(snapshot, extraOf(app, false, caller)),
+    ...servicesIn(app),
+    ...consoles,
+  ].filter(({ action }) => !action || covers(caller.scope, 'operate'))
 }
 
 const entryJson = ({ kind, title, detail, href, action }: Entry) => ({

@@ -17,6 +17,7 @@ export type Action =
   | 'check.change'
   | 'check.remove'
   | 'check.pause'
+  | 'check.status-page'
   | 'check.resume'
   | 'database.restore'
   | 'https.authority'

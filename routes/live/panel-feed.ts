@@ -10,6 +10,7 @@ import type { HudBlock, PanelName } from '../../lib/base/urls.ts'
 import { isOpenEvent } from '../../lib/events/open-events.ts'
 import { isAboutCopy } from '../../lib/events/severity.ts'
 import { createHub, type Hub } from '../../lib/live/hub.ts'
+import { servicesRevision } from '../../views/checks/list.ts'
 import { checksSummary } from '../../views/checks/summary.ts'
 import { listRevision } from '../../views/cluster/guest-list.ts'
 import { headlineOf, sentenceOf } from '../../views/cluster/headline.ts'
@@ -84,7 +85,7 @@ const forEverybody = (name: PanelName, { look, ...source }: LiveSource): LiveSou
 })
 
 const sourcesOf = (): Record<
-  PanelName | HudBlock | 'sentence' | 'guests-revision' | `open-${string}`,
+  PanelName | HudBlock | 'sentence' | `${'guests' | 'services'}-revision` | `open-${string}`,
   LiveSource
 > => ({
   'open-events': forEverybody('events', livePanel(events)),
@@ -102,6 +103,7 @@ const sourcesOf = (): Record<
   'hud-checks': liveWords('hud-checks', checksSummary),
   'hud-guests': livePanel(withFiguresInTurn(hudGuests)),
   'guests-revision': liveWords('guests-revision', listRevision),
+  'services-revision': liveWords('services-revision', servicesRevision),
   nodes: livePanel(nodes),
   guests: livePanel(guests),
   storage: livePanel(storage),

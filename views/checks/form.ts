@@ -160,7 +160,6 @@ ${onlyFor('warnDays', input('warnDays', 'Empty: 14; 0: never'))}
 ${onlyFor('invertKeyword', box('invertKeyword', 'The keyword must be absent'))}
 ${onlyFor('insecure', box('insecure', 'Accept any certificate, and old TLS'))}
 ${onlyFor('mayReboot', box('mayReboot', 'Jarvis may reboot its guest without asking'))}
-${box('statusPage', 'Show it on the status page')}
 </div></details>
 <div class="steps">${button({ text, kind: 'primary' })}</div></form>`
 }

@@ -1,44 +1,77 @@
-/** `/services`: all checks, and those that Jarvis proposes. */
+/** `/services`: checks and containers, the checks that Jarvis proposes, and those of the status page. */
+
 import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
+import { guestByRef } from '../../lib/base/site-rows.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Proposal } from '../../lib/checks/proposals.ts'
-import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import type { CheckState } from '../../lib/checks/types.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
-import { linkButton } from '../components/button.ts'
+import { button, linkButton } from '../components/button.ts'
+import { check } from '../components/field.ts'
 import { panel } from '../components/panel.ts'
+import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { shownPanels } from '../panels/index.ts'
-import type { PanelData } from '../panels/types.ts'
+import { searchForm } from '../panels/guests-search.ts'
+import { storedPanel } from './form.ts'
+import { type ServiceList, serviceList, servicesRevision } from './list.ts'
 import { proposalsForm } from './proposals.ts'
 
-/** `proposals` is undefined for those who may not add checks. */
-export const servicesPage = (
-  snapshot: ClusterSnapshot,
-  extra: PanelData,
-  proposals: readonly Proposal[] | undefined,
-): PageBody => ({
+/** What only an admin gets. `keyName` is free for a new link to the status page. */
+export type ServicesAdmin = { proposals: readonly Proposal[]; keyName: string }
+
+export const servicesPage = (list: ServiceList, admin: ServicesAdmin | undefined): PageBody => ({
   title: 'Services',
-  assets: ['checks.css'],
-  live: ['checks'],
+  assets: ['checks.css', 'refetch.js'],
+  live: ['services-revision'],
   body: html`${head([{ text: 'Services' }], {
     title: 'Services',
-    right: html`${linkButton({ text: 'Status page', href: paths.statusPage() })}${
-      proposals
+    right: html`${searchForm(list.query, 'services', 'Name, guest, address')}${linkButton({ text: 'Status page', href: admin ? '#status-page' : paths.statusPage() })}${
+      admin
         ? linkButton({ text: 'Add or import checks', icon: 'plus', href: paths.newCheck() })
         : ''
     }`,
   })}
-${shownPanels.checks.html(snapshot, extra)}${proposals?.length ? proposalsPanel(proposals, extra.now) : ''}
+${serviceList(list)}${servicesRevision(list.snapshot, list.extra).html}
+${admin?.proposals.length ? proposalsPanel(admin.proposals, list) : ''}
+${admin ? storedPanel('status-page', 'Status page', statusPageForm(list.extra.checks?.() ?? [], admin.keyName)) : ''}
 ${formLinks([
-  { text: 'text', href: paths.panel('checks', 'txt') },
-  { text: 'JSON', href: paths.panel('checks', 'json') },
+  { text: 'text', href: `${paths.services()}?as=text` },
+  { text: 'JSON', href: `${paths.services()}?as=json` },
   { text: 'wall', href: `${paths.wall()}/checks` },
 ])}`,
 })
 
-const proposalsPanel = (proposals: readonly Proposal[], now: number): Html =>
+/** The value is encoded, because pages lose the invisible parts of emoji. */
+const listedBox = (
+  { check: { name, origin, statusPage }, isListed }: CheckState,
+  i: number,
+): Html =>
+  origin === 'file' && statusPage !== undefined
+    ? html`<label class="check"><input type="checkbox" disabled${isListed ? ' checked' : ''}>${shown(name)} (set in jarvis.yaml)</label>`
+    : check({
+        id: `listed-${i}`,
+        name: 'name',
+        value: encodeURIComponent(name),
+        label: shown(name),
+        checked: isListed === true,
+      })
+
+const statusPageForm = (all: readonly CheckState[], keyName: string): Html => {
+  if (all.length === 0)
+    return html`<p class="note">Add a check first. Then you can show its state to your household.</p>`
+  const sharing = html`${linkButton({ text: 'View page', href: paths.statusPage() })}<button class="btn" form="status-link">Create a link to share</button>`
+  return html`<form method="post" action="${paths.statusPageChecks()}"><p class="note">Tick the services that your household may see. A shared link needs no login, and shows only their names and states.</p>
+<div class="listed">${all.map(listedBox)}</div>
+<div class="steps">${button({ text: 'Save', kind: 'primary' })}${all.some(({ isListed }) => isListed) ? sharing : ''}</div></form>
+<form id="status-link" method="post" action="${paths.wallKeys()}"><input type="hidden" name="name" value="${keyName}"><input type="hidden" name="expires" value="never"><input type="hidden" name="statusOnly" value="true"></form>`
+}
+
+const proposalsPanel = (
+  proposals: readonly Proposal[],
+  { snapshot, extra: { now } }: ServiceList,
+): Html =>
   panel({
     id: 'proposals',
     title: 'Proposed checks',
@@ -46,5 +79,11 @@ const proposalsPanel = (proposals: readonly Proposal[], now: number): Html =>
     state: 'fresh',
     now,
     limit: Number.POSITIVE_INFINITY,
-    body: proposalsForm(proposals, paths.services()),
+    body: proposalsForm(
+      proposals.map((one) => ({
+        ...one,
+        guest: guestByRef(snapshot, one.guest)?.name ?? one.guest,
+      })),
+      paths.services(),
+    ),
   })

@@ -12,14 +12,15 @@ export type StatusPage = { headline: string; band: Band; services: Service[] }
 
 export const statusPageOf = (checks: readonly JudgedCheck[]): StatusPage => {
   const services = checks
-    .filter(({ check }) => check.statusPage)
+    .filter(({ isListed }) => isListed)
     .map(({ check, is }) => ({ name: shown(check.name), status: is }))
   const [band, headline] = headOf(services)
   return { headline, band, services }
 }
 
 const headOf = (services: readonly Service[]): [Band, string] => {
-  if (services.length === 0) return ['grey', 'No services are listed here yet.']
+  if (services.length === 0)
+    return ['grey', 'No services are listed here yet. An admin can choose them under Services.']
   const cases: [Band, Status[], string][] = [
     ['red', ['down'], 'down'],
     ['amber', ['flapping', 'retrying'], 'unstable'],

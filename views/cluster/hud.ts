@@ -38,7 +38,7 @@ export const hudBlocks = [
   'hud-checks',
 ] as const satisfies LiveName[]
 
-/** The same with searched guests, which static/found-guests.js fetches. */
+/** The same with searched guests, which static/refetch.js fetches. */
 export const narrowedBlocks = [
   ...hudPanels,
   'guests-revision',

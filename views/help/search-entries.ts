@@ -1,15 +1,26 @@
 /** What the search can find, and which of it matches a query. */
+
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import { tabs } from '../account/settings.ts'
+import { type Container, containerRow } from '../checks/containers.ts'
 import { shown } from '../components/safe-text.ts'
+import { checks } from '../panels/checks.ts'
 import { verbLabels } from '../panels/guest-menu.ts'
 import { createRows, type GuestRow, tagsOf } from '../panels/guest-row.ts'
 import type { PanelData } from '../panels/types.ts'
 import { type MenuPage, placesOf, type Whereabouts } from '../places.ts'
 
-export const entryKinds = ['page', 'guest', 'node', 'storage', 'action'] as const
+export const entryKinds = [
+  'page',
+  'guest',
+  'node',
+  'storage',
+  'action',
+  'check',
+  'container',
+] as const
 
 export type Entry = {
   kind: (typeof entryKinds)[number]
@@ -51,6 +62,21 @@ export const clusterEntries = (snapshot: ClusterSnapshot, extra: PanelData): Ent
     ({ id }): Entry => ({ kind: 'storage', title: shown(id), detail: '', href: paths.storage(id) }),
   ),
 ]
+
+export const serviceEntries = (
+  snapshot: ClusterSnapshot,
+  extra: PanelData,
+  containers: readonly Container[],
+): Entry[] =>
+  [...checks.model(snapshot, extra).rows, ...containers.map((one) => containerRow(one, extra))].map(
+    ({ source, name, host, status, href, target }) => ({
+      kind: source ? 'check' : 'container',
+      title: name,
+      detail: host ? `on ${host}, ${status}` : status,
+      href,
+      keywords: `${target} ${source ? (source.owner?.name ?? '') : 'docker'}`,
+    }),
+  )
 
 const guestEntries = (row: GuestRow): Entry[] => {
   const guest: Entry = {

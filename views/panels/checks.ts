@@ -1,4 +1,5 @@
 /** The service checks: status, uptime of the last day, and response time. */
+
 import { html } from 'hono/html'
 import { hours } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -23,6 +24,7 @@ import {
   uptimeOf,
   uptimeText,
 } from '../checks/uptime.ts'
+import { whenOf } from '../cluster/time-range.ts'
 import { glyph } from '../components/icons.ts'
 import { jsonOf, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
@@ -30,25 +32,28 @@ import { domId, shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Model, Panel, PanelData } from './types.ts'
 
-export type CheckRow = {
+/** A check, or a Docker container, which is not measured. */
+export type ServiceRow = {
   id: string
   name: string
   href: string
   is: Status
   status: string
   target: string
-  link: string | undefined
+  /** Of one that is down. */
+  since: string | undefined
+  link?: string | undefined
   guest: string
-  bars: string
-  uptime: string
-  response: string
-  source: JudgedCheck
-}
+  /** The name of its guest. */
+  host: string
+} & Partial<Measured>
+type Measured = { bars: string; uptime: string; response: string; source: JudgedCheck }
+export type CheckRow = ServiceRow & Measured
 
 const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<CheckRow> => {
   const all = judged(snapshot, extra)
   return {
-    rows: all.map((one) => rowOf(one, extra.now)),
+    rows: all.map((one) => rowOf(one, extra)),
     frame: frameOf({
       name: 'checks',
       title: 'Services',
@@ -62,9 +67,9 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<CheckRow> => 
   }
 }
 
-const rowOf = (source: JudgedCheck, now: number): CheckRow => {
+const rowOf = (source: JudgedCheck, extra: PanelData): CheckRow => {
   const { check, is, day, last } = source
-  const spans = spansOf(day, now, hours(1), 24)
+  const spans = spansOf(day, extra.now, hours(1), 24)
   const type = typeWords[check.type]
   return {
     id: domId('check', check.name),
@@ -72,9 +77,15 @@ const rowOf = (source: JudgedCheck, now: number): CheckRow => {
     href: paths.check(check.name),
     is,
     status: statusText(source),
-    target: shown(check.type === 'http' ? targetOf(check) : `${type} ${targetOf(check)}`.trim()),
+    target: shown(
+      check.type === 'http'
+        ? targetOf(check)
+        : `${type} ${check.schedule ?? targetOf(check)}`.trim(),
+    ),
     link: linkOf(check),
     guest: check.guest ?? '',
+    host: shown(source.guest?.name ?? check.guest, ''),
+    since: is === 'down' ? whenOf(source.since, extra) : undefined,
     bars: lettersOf(spans),
     uptime: uptimeText(uptimeOf(spans.flat())),
     response: responseText(last?.ms),
@@ -82,7 +93,9 @@ const rowOf = (source: JudgedCheck, now: number): CheckRow => {
   }
 }
 
-const table = createTable<CheckRow>({
+const URGENCY = ['failed', 'attention', 'unknown', 'well', 'off']
+
+export const table = createTable<ServiceRow>({
   class: 'plain checks',
   is: (r) => r.is,
   columns: [
@@ -91,7 +104,7 @@ const table = createTable<CheckRow>({
       head: 'State',
       isHeadHidden: true,
       class: 'sign',
-      html: (r) => glyph(signs[r.is], r.is),
+      html: (r) => glyph(signs[r.is], r.bars ? r.is : r.status),
     },
     {
       key: 'name',
@@ -99,9 +112,19 @@ const table = createTable<CheckRow>({
       isRowHead: true,
       text: (r) => r.name,
       most: 40,
-      html: (r) => html`<a href="${r.href}">${r.name}</a>`,
+      html: (r) =>
+        html`<a href="${r.href}">${r.name}</a>${r.bars ? '' : html` <span class="tag">Docker</span>`}`,
+      sort: (r) => r.name.toLowerCase(),
     },
-    { key: 'status', head: 'Status', class: 'status', text: (r) => r.status, most: 50 },
+    {
+      key: 'status',
+      head: 'Status',
+      class: 'status',
+      text: (r) => r.status,
+      most: 50,
+      html: (r) => (r.since ? html`${r.status} <small>since ${r.since}</small>` : r.status),
+      sort: (r) => URGENCY.indexOf(signs[r.is]),
+    },
     {
       key: 'target',
       head: 'Address',
@@ -117,26 +140,34 @@ const table = createTable<CheckRow>({
     {
       key: 'guest',
       head: 'Guest',
-      class: 'wide',
-      headClass: 'wide',
-      text: (r) => r.guest,
-      html: (r) => r.guest && html`<a href="${paths.guest(r.guest)}">${r.guest}</a>`,
+      class: 'host',
+      text: (r) => (r.guest === r.host ? r.guest : `${r.guest} ${r.host}`.trim()),
+      html: (r) => (r.guest ? html`<a href="${paths.guest(r.guest)}">${r.host}</a>` : r.host),
+      sort: (r) => r.host.toLowerCase(),
     },
     {
       key: 'bars',
       head: 'Last 24 h',
       class: 'bars',
       headClass: 'bars',
-      html: (r) => uptimeBars(r.bars, `Uptime ${r.uptime}`),
+      html: (r) => (r.bars ? uptimeBars(r.bars, `Uptime ${r.uptime}`) : ''),
     },
-    { key: 'uptime', head: 'Uptime', align: 'right', text: (r) => r.uptime },
+    {
+      key: 'uptime',
+      head: 'Uptime',
+      align: 'right',
+      text: (r) => r.uptime ?? '',
+      sort: (r) => uptimeOf(r.source?.day ?? []) ?? Number.POSITIVE_INFINITY,
+    },
     {
       key: 'response',
       head: 'Response',
       align: 'right',
       class: 'n time',
       headClass: 'n time',
-      text: (r) => r.response,
+      text: (r) => r.response ?? '',
+      sort: (r) => -(r.source?.last?.ms ?? -1),
+      isDescending: true,
     },
   ],
 })

@@ -4,7 +4,9 @@ import type { Html } from '../layout.ts'
 import type { GuestRow } from './guest-row.ts'
 import type { GuestQuery } from './types.ts'
 
-const filters: { name: string; text: string; has(row: GuestRow): boolean }[] = [
+export type Chip<Row> = { name: string; text: string; has(row: Row): boolean }
+
+const filters: Chip<GuestRow>[] = [
   { name: 'all', text: 'All', has: () => true },
   {
     name: 'problems',
@@ -33,9 +35,17 @@ export const filtered = (rows: GuestRow[], only: string | undefined): GuestRow[]
 const hrefOf = ({ q, sort, site }: GuestQuery, only: string): string =>
   `?${new URLSearchParams({ ...(q && { q }), ...(sort && { sort }), ...(site && { site }), only })}`
 
-/** Links with their counts among `all` guests. A chip without guests is hidden, unless it is chosen. */
 export const filterChips = (all: GuestRow[], query: GuestQuery): Html =>
-  html`<nav id="list-filters" class="guest-filters" aria-label="Filter guests">${filters.map(
+  chipLinks('guests', filters, all, query)
+
+/** Links with their counts among `all` rows. A chip without rows is hidden, unless it is chosen. */
+export const chipLinks = <Row>(
+  what: string,
+  chips: Chip<Row>[],
+  all: Row[],
+  query: GuestQuery,
+): Html =>
+  html`<nav id="list-filters" class="guest-filters" aria-label="Filter ${what}">${chips.map(
     ({ name, text, has }) => {
       const { length } = all.filter(has)
       const isChosen = name === (query.only ?? 'all')

@@ -11,26 +11,33 @@ export const MANY = 40
 const SEARCHED = 8
 
 /** The guests whose number, name, node, address, kind, state or tags contain every word. */
-export const chosen = (rows: GuestRow[], q: string): GuestRow[] => {
+export const chosen = (rows: GuestRow[], q: string): GuestRow[] =>
+  withWords(
+    rows,
+    q,
+    (r) =>
+      `${r.vmid} ${r.name} ${r.node} ${r.address} ${r.kind} ${r.state} ${r.source.tags.join(' ')}`,
+  )
+
+export const withWords = <Row>(rows: Row[], q: string, textOf: (row: Row) => string): Row[] => {
   const wanted = q.toLowerCase().split(/\s+/).filter(Boolean)
-  if (wanted.length === 0) return rows
-  return rows.filter((r) => {
-    const text =
-      `${r.vmid} ${r.name} ${r.node} ${r.address} ${r.kind} ${r.state} ${r.source.tags.join(' ')}`.toLowerCase()
-    return wanted.every((word) => text.includes(word))
-  })
+  return rows.filter((row) => wanted.every((word) => textOf(row).toLowerCase().includes(word)))
 }
 
 export const guestTools = (query: GuestQuery, total: number): Html | undefined =>
   total < SEARCHED && !query.q ? undefined : searchForm(query)
 
-export const searchForm = ({ q, sort, only, site }: GuestQuery): Html =>
-  html`<form class="find" method="get" role="search" data-find="guests">${
+export const searchForm = (
+  { q, sort, only, site }: GuestQuery,
+  what = 'guests',
+  hint = 'Name, ID, address, tag',
+): Html =>
+  html`<form class="find" method="get" role="search" data-find="${what}">${
     sort ? html`<input type="hidden" name="sort" value="${sort}">` : ''
-  }${only ? html`<input type="hidden" name="only" value="${only}">` : ''}${siteInput(site)}${searchField(q)}</form>`
+  }${only ? html`<input type="hidden" name="only" value="${only}">` : ''}${siteInput(site)}${searchField(q, what, hint)}</form>`
 
-const searchField = (q: string): Html =>
-  html`<input class="input" name="q" type="search" value="${q}" aria-label="Find guests" placeholder="Name, ID, address, tag" autocomplete="off" spellcheck="false">`
+const searchField = (q: string, what: string, hint: string): Html =>
+  html`<input class="input" name="q" type="search" value="${q}" aria-label="Find ${what}" placeholder="${hint}" autocomplete="off" spellcheck="false">`
 
 /** The rows of the page that exists and is nearest to `wanted`. */
 export const pageOf = <Row>(all: readonly Row[], wanted: number | undefined, size: number) => {

@@ -71,6 +71,42 @@ routes(
   },
 )
 
+routes(
+  'Services and the search list checks and containers, and ticks fill the status page',
+  async () => {
+    const { checks, sites } = jarvis.services
+    const heart = 'Zoo 100% ❤\ufe0f'
+    await sites.home.insides.look(103)
+    for (const name of ['Attic', heart])
+      await send('/services', { name, type: 'push', guest: '303', schedule: 'sat 02:00' })
+    checks.push(checks.tokenOf(heart), 'failure')
+    const page = (query = '') => read(`/services${query}`, 'alice', 'text/html')
+    const rows = async (query) =>
+      [...(await page(query)).matchAll(/<th scope="row"><a [^>]+>(\w+)/g)].map(([, name]) => name)
+    assert.equal(await rows('?only=checks'), ['Zoo', 'Attic'])
+    assert.equal(await rows('?only=checks&q=HOMEassistant&sort=name&page=9'), ['Attic', 'Zoo'])
+    assert.equal(await rows('?q=grafana&part=services'), ['monitoring'])
+    assert.match(await page(), /failure <small>since \d\d:\d\d/)
+    assert.match(await read('/services?as=text'), /prometheus-1 +running/)
+    assert.match(
+      await read('/search?q=grafana'),
+      'container monitoring-grafana-1  /guests/103#docker',
+    )
+    assert.match(await read('/search?q=attic'), '/checks/Attic')
+
+    const listed = async () =>
+      JSON.parse(await read('/wall/status', 'view', 'application/json')).services.length
+    const name = /value="(Zoo[^"]+)"/.exec(await page())[1]
+    assert.is((await send('/services/status-page', { name })).status, 303)
+    assert.is((await send('/services/status-page', { name: 'gone' })).status, 404)
+    await send(`/checks/${name}`, { name: 'Zoo', type: 'tcp', target: place })
+    assert.is(await listed(), 1)
+    await send('/services/status-page', {})
+    assert.is(await listed(), 0)
+    for (const one of names()) checks.remove(one)
+  },
+)
+
 routes('no token sets an address', async () => {
   for (const as of ['view', 'operate', 'admin'])
     assert.is((await send('/services', { name: 'a', type: 'tcp', target: place }, as)).status, 403)

@@ -1,0 +1,55 @@
+/** Docker containers as rows of the list of services. */
+
+import { someOf } from '../../lib/base/format.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { GuestContainer } from '../../lib/cluster/inside/types.ts'
+import { containerWords } from '../cluster/guest-inside.ts'
+import { whenOf } from '../cluster/time-range.ts'
+import type { Moment } from '../components/panel-state.ts'
+import { domId, shown } from '../components/safe-text.ts'
+import type { ServiceRow } from '../panels/checks.ts'
+import type { Status } from './state.ts'
+
+/** `host`: the name of its guest, or a host of jarvis.yaml. `isMissed`: it has failed, and should run. */
+export type Container = GuestContainer & {
+  host: string
+  guest?: string
+  ports: number[]
+  isMissed: boolean
+}
+/** `unseen`: the names of guests that may run more. */
+export type Containers = { found: Container[]; unseen: string[] }
+
+const statusOf = ({ state, health, isLooping, isMissed }: Container): Status => {
+  if (isLooping || isMissed) return 'down'
+  if (state !== 'running') return 'paused'
+  return health === 'unhealthy' ? 'retrying' : 'up'
+}
+
+export const containerRow = (one: Container, moment: Moment): ServiceRow => ({
+  id: domId('container', `${one.guest ?? one.host}/${one.name}`),
+  name: shown(one.name),
+  href: one.guest
+    ? `${paths.guest(one.guest)}#docker`
+    : `${paths.services()}?q=${encodeURIComponent(one.host)}`,
+  is: statusOf(one),
+  status:
+    one.state === 'exited' && statusOf(one) === 'paused' && !one.exitCode
+      ? 'stopped'
+      : containerWords(one),
+  since: one.end?.at ? whenOf(one.end.at, moment) : undefined,
+  target: one.ports.length > 0 ? `port ${someOf(one.ports.map(String))}` : '',
+  guest: one.guest ?? '',
+  host: shown(one.host),
+})
+
+export const containerJson = ({ name, host, guest, state, health }: Container) => ({
+  name,
+  host,
+  guest: guest ?? null,
+  state,
+  health: health ?? null,
+})
+
+export const unseenNote = ({ unseen }: Containers): string =>
+  `Docker containers are from the last look into each running guest.${unseen.length > 0 ? ` Jarvis does not know those of ${shown(someOf(unseen))}.` : ''}`

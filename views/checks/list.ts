@@ -1,0 +1,77 @@
+/** Checks and Docker containers in one list, which the server searches, sorts and cuts into pages. */
+import { html } from 'hono/html'
+import { seconds } from '../../lib/base/clock.ts'
+import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import { panel } from '../components/panel.ts'
+import type { Html } from '../layout.ts'
+import { checks, type ServiceRow, table } from '../panels/checks.ts'
+import { type Chip, chipLinks } from '../panels/guest-filters.ts'
+import { pageOf, pager, withWords } from '../panels/guests-search.ts'
+import type { GuestQuery, PanelData } from '../panels/types.ts'
+import { type Containers, containerRow, unseenNote } from './containers.ts'
+import { judged, signs, summaryOf } from './state.ts'
+
+export type ServiceList = {
+  snapshot: ClusterSnapshot
+  extra: PanelData
+  query: GuestQuery
+  containers: Containers
+}
+
+const PAGE_SIZE = 100
+/** Response times and containers follow at this pace; the status of a check follows at once. */
+const REFRESH_MS = seconds(15)
+
+const chips: Chip<ServiceRow>[] = [
+  { name: 'all', text: 'All', has: () => true },
+  { name: 'problems', text: 'Problems', has: ({ is }) => is !== 'up' && signs[is] !== 'off' },
+  { name: 'checks', text: 'Checks', has: ({ source }) => source !== undefined },
+  { name: 'docker', text: 'Docker', has: ({ source }) => source === undefined },
+]
+
+/** All that the live stream sends for this list. When it changes, static/refetch.js fetches its page. */
+export const servicesRevision = (
+  snapshot: ClusterSnapshot,
+  extra: PanelData,
+): { text: string; html: Html } => {
+  const text = `${summaryOf(judged(snapshot, extra))} ${extra.problems?.length} ${Math.floor(extra.now / REFRESH_MS)}`
+  return { text, html: html`<span id="services-revision" hidden>${text}</span>` }
+}
+
+export const serviceList = ({ snapshot, extra, query, containers }: ServiceList): Html => {
+  const { rows: checked, frame } = checks.model(snapshot, extra)
+  const docker = table.sorted(
+    containers.found.map((one) => containerRow(one, extra)),
+    'name',
+  )
+  const all = [...checked, ...docker]
+  const { has } = chips.find(({ name }) => name === query.only) ?? chips[0]!
+  const found = withWords(
+    all.filter(has),
+    query.q,
+    (r) => `${r.name} ${r.status} ${r.target} ${r.guest} ${r.host}`,
+  )
+  const sort = query.sort || 'status'
+  const { page, rows } = pageOf(table.sorted(found, sort), query.page, PAGE_SIZE)
+  const list =
+    rows.length > 0
+      ? html`<table class="plain checks"><thead>${table.head({ ...query, sort })}</thead><tbody>
+${rows.map((row) => table.row(row))}</tbody></table>${pager({ ...query, page }, found.length, PAGE_SIZE)}`
+      : all.length > 0 && html`<p class="empty">No service matches.</p>`
+  const running = containers.found.filter(({ state }) => state === 'running').length
+  return html`<div id="panel-services">${chipLinks('services', chips, all, query)}${panel({
+    id: 'panel-checks',
+    title: 'Services',
+    count: `${frame.count || 'no checks yet'}${docker.length > 0 ? `; Docker: ${running} of ${docker.length} running` : ''}`,
+    state: 'fresh',
+    now: extra.now,
+    limit: frame.limit,
+    body: html`${list}<p class="note">${frame.empty} ${unseenNote(containers)}</p>`,
+  })}</div>`
+}
+
+export const servicesText = ({ snapshot, extra, containers }: ServiceList): string => {
+  const lines = table.text(containers.found.map((one) => containerRow(one, extra)))
+  const docker = containers.found.length > 0 ? `\nDOCKER CONTAINERS\n${lines.join('\n')}\n` : ''
+  return `${checks.text(checks.model(snapshot, extra))}${docker}${unseenNote(containers)}\n`
+}
