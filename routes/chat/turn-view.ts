@@ -6,6 +6,7 @@ import type { Step } from '../../lib/chat/store.ts'
 import { extrasOf } from '../../lib/chat/text.ts'
 import { riskOf } from '../../lib/safety/risk.ts'
 import { tiers } from '../../lib/safety/tiers.ts'
+import { withoutWarning } from '../../lib/tools/text-table.ts'
 import type { CallView, TurnView } from '../../views/components/chat-turn.ts'
 import type { AppContext } from '../context.ts'
 import { type ApprovalContext, factsOf } from '../safety/approval-facts.ts'
@@ -45,7 +46,7 @@ const callView = (app: ConversationContext, step: Step): CallView => {
     target: targetOf(args),
     args,
     // The state is shown in front of the text already.
-    result: step.text.replace(/^\[[\w-]+\] /, ''),
+    result: withoutWarning(step.text).replace(/^\[[\w-]+\] /, ''),
     state: step.state,
     tier: approval?.tier ?? action?.tier ?? tierOf(tool),
     risk: approval && riskOf(approval),

@@ -135,9 +135,8 @@ const askedOf = (question: Question, world: IntentContext, subject?: Subject): A
   const isDocker = covered(words, 'docker unhealthy exited image').length > 0
   const kind =
     isVm === isContainer || isDocker || (subject && !node) ? undefined : isVm ? 'qemu' : 'lxc'
-  const guests = whole.guests.filter(
-    (g) => (!kind || g.kind === kind) && (!node || g.node === node.name),
-  )
+  const here = whole.guests.filter((g) => !node || g.node === node.name)
+  const guests = here.filter((g) => !kind || g.kind === kind)
   const isInSite = (key: string) => !site || siteOfKey(key) === site.id
   return {
     ...world,
@@ -149,7 +148,14 @@ const askedOf = (question: Question, world: IntentContext, subject?: Subject): A
     span: question.span ? spanOf(question.span, whole.now, world.timeZone) : undefined,
     node,
     kind,
+    leftOut: here.filter((g) => kind && g.kind !== kind && !g.template),
   }
+}
+
+/** Owners often say "VM" for any guest. */
+const withLeftOut = ({ kind, leftOut }: Asked, said: Said): Said => {
+  const note = `${kind === 'qemu' ? 'Containers' : 'VMs'} are not included.`
+  return leftOut.length > 0 ? together([said, note], (texts) => texts.join('\n\n')) : said
 }
 
 const ofService = (lookup: Lookup, asked: Asked, service: Service): Said => {
@@ -167,10 +173,14 @@ export const answerOf = (lookup: Lookup, question: Question, world: IntentContex
   const asked = askedOf(question, world)
   if (span && (!asked.span || (!lookup.knowsPast && !/today|morning/.test(span)))) return undefined
   const ofAll = (all: Asked): Said => {
-    if (lookup.all) return lookup.all(all)
+    if (lookup.all) return lookup.isByKind ? withLeftOut(all, lookup.all(all)) : lookup.all(all)
     if (lookup.node && !all.has('guest', 'vm', 'ct'))
       return forEach(all.snapshot.nodes, (node) => lookup.node!(all, node))
-    if (lookup.guest) return forEach(realGuests(all), (guest) => lookup.guest!(all, guest))
+    if (lookup.guest)
+      return withLeftOut(
+        all,
+        forEach(realGuests(all), (guest) => lookup.guest!(all, guest)),
+      )
     return lookup.store?.(all, all.snapshot.storages)
   }
   if (subjects.length === 0) return ofAll(asked)

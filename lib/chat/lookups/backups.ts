@@ -50,7 +50,18 @@ const ofGuest = (asked: Asked, guest: GuestState): string => {
   return `${labelOf(backup)} was last backed up ${age(last.at, now)} ago, on ${plainText(last.storage)} (${size}${count} kept)${ownerCaveat(backup)}. ${job}`
 }
 
-const ofAll = (asked: Asked): string => {
+/** Owners often say "VM" for any guest. */
+const ofOtherKind = ({ snapshot, kind, leftOut }: Asked): string => {
+  if (leftOut.length === 0) return ''
+  const saved = new Set(snapshot.backups.filter(({ last }) => last).map(guestRef))
+  const none = leftOut.filter((guest) => !saved.has(guestRef(guest))).map(guestLabel)
+  const but = none.length > 0 ? ` Among them, I find no backup of ${joinNames(none)}.` : ''
+  return ` ${kind === 'qemu' ? 'Containers' : 'VMs'} are not included.${but}`
+}
+
+const ofAll = (asked: Asked): string => ofMeant(asked) + ofOtherKind(asked)
+
+const ofMeant = (asked: Asked): string => {
   const { guests, now } = asked.snapshot
   const meant = new Set(guests.map(guestRef))
   const backups = asked.snapshot.backups.filter((b) => meant.has(guestRef(b)))
@@ -100,7 +111,7 @@ const runsOf = (asked: Asked, guest?: GuestState): string => {
     return running.length > 0 ? `Running: ${said(running)}. ` : 'No backup is running now. '
   if (failed.length > 0) return `Failed: ${said(failed)}. `
   if (runs.length === 0) return 'I know of no backup task in that time. '
-  return `No backup task has failed. ${said(runs)}. `
+  return `No backup task that I know of has failed. ${said(runs)}. `
 }
 
 export const backupLookups: Lookup[] = [

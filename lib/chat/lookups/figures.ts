@@ -74,6 +74,7 @@ const lookupOf = (figure: Figure): Lookup => {
     `${name}: ${figure.value(machine, asked) === undefined ? `${figure.title} not known` : figure.long(machine)}`
   return {
     ...figure,
+    isByKind: true,
     page: paths.hud(),
     all: (asked) => ofAll(figure, asked),
     node: (asked, n) =>

@@ -75,7 +75,8 @@ const listGuests = (asked: Asked): string => {
 const fact = (
   say: (guest: GuestState, asked: Asked) => string | undefined,
   none: string,
-): Pick<Lookup, 'page' | 'guest' | 'all'> => ({
+): Pick<Lookup, 'page' | 'guest' | 'all' | 'isByKind'> => ({
+  isByKind: true,
   page: paths.guests(),
   guest: (asked, g) => withGuestAge(asked, `${guestLabel(g)}: ${say(g, asked) ?? none}.`),
   all(asked) {
@@ -100,6 +101,7 @@ export const guestLookups: Lookup[] = [
     weak: 'guest vm container machine running up down stopped paused inside',
     beside: 'status ok all what doing',
     isGeneral: true,
+    isByKind: true,
     page: paths.guests(),
     all: (asked) =>
       asked.has('node') && !asked.has('guest', 'vm', 'ct')

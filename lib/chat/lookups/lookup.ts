@@ -15,6 +15,8 @@ export type Asked = IntentContext & {
   /** It is about the guests of this node. */
   node?: NodeState | undefined
   kind?: GuestState['kind'] | undefined
+  /** The guests of the other kind. */
+  leftOut: readonly GuestState[]
   span?: Span | undefined
 }
 
@@ -28,6 +30,8 @@ export type Lookup = TopicWords & {
   isOnlyOnPage?: true
   /** Its words stand in many questions, so it gives way to a topic that knows another word. */
   isGeneral?: true
+  /** Its `all` goes by the guests of the snapshot, so a question about VMs leaves the containers out. */
+  isByKind?: true
   /** It reads `span`. Other look-ups know only the present. */
   knowsPast?: true
   /** The answer has text written by others, such as errors of tasks. */

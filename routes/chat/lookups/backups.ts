@@ -31,6 +31,7 @@ export const backupLookups = (app: JudgeContext): Lookup[] => {
       beside:
         'backup test last failed pass passed result work ok schedule scheduled often automatically next_backup',
       knowsPast: true,
+      isByKind: true,
       page: paths.backups(),
       all({ snapshot, says }) {
         if (says('next schedule scheduled often automatically'))

@@ -10,7 +10,7 @@ import { type JudgedCheck, judged, statusText, summaryOf } from '../../../views/
 import { responseText, uptimeOf, uptimeText } from '../../../views/checks/uptime.ts'
 import { extraOf, type PanelContext } from '../../cluster/panel-data.ts'
 import type { RouteServices } from '../../context.ts'
-import { describeOwner, faultsIn, listInside } from './inside.ts'
+import { describeOwner, faultsIn, listInside, unseenIn } from './inside.ts'
 
 export type ServiceContext = PanelContext & Pick<RouteServices, 'sites'>
 
@@ -103,7 +103,7 @@ export const withChecks = (app: ServiceContext, ofNodes: Lookup): Lookup => {
       const nodes = forEach(asked.snapshot.nodes, (node) => ofNodes.node?.(asked, node))
       const faults = asked.snapshot.guests.flatMap((guest) => faultsIn(app, guest))
       return asked.says('service') && !asked.has('node')
-        ? together([list, ...faults, nodes], (texts) => texts.join('\n\n'))
+        ? together([list, ...faults, ...unseenIn(app, asked), nodes], (texts) => texts.join('\n\n'))
         : nodes
     },
     guest(asked, guest) {

@@ -1,20 +1,37 @@
 /** Look-ups for the panels and read-only tools that declare the words which ask for them. */
+
 import { DEFAULT_SITE, parseRef, type SiteId } from '../../../lib/base/sites.ts'
 import type { ToolTopic } from '../../../lib/base/topic-words.ts'
 import { panels, paths } from '../../../lib/base/urls.ts'
 import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
 import { type Asked, forEach, type Lookup, type Said } from '../../../lib/chat/lookups/lookup.ts'
-import { asTable, plainText } from '../../../lib/chat/lookups/saying.ts'
+import { asLines, asTable, plainText } from '../../../lib/chat/lookups/saying.ts'
 import { tools } from '../../../lib/tools/registry.ts'
+import { withoutWarning } from '../../../lib/tools/text-table.ts'
 import { shownPanels } from '../../../views/panels/index.ts'
 import { extraOf, type PanelContext } from '../../cluster/panel-data.ts'
+
+/** An incident that no repair works on waits for a person too. */
+const undecided = ({ incidents }: PanelContext): string => {
+  const lines = incidents
+    .active()
+    .filter(
+      ({ state, severity }) => state === 'escalated' || (state === 'open' && severity !== 'info'),
+    )
+    .sort((a, b) => Number(b.severity === 'crit') - Number(a.severity === 'crit'))
+    .map(({ name, says }) => `${plainText(name)} ${plainText(says)}.`)
+  return lines.length > 0
+    ? `\n\n${asLines('Open incidents that may need your decision', lines)}`
+    : ''
+}
 
 export const panelLookups = (app: PanelContext): Lookup[] =>
   panels.flatMap((name) => {
     const { title, topic, text } = shownPanels[name]
     if (!topic) return []
     const all = ({ snapshot, reader }: Asked) =>
-      asTable(text(snapshot, extraOf(app, true, reader?.caller)))
+      asTable(text(snapshot, extraOf(app, true, reader?.caller))) +
+      (name === 'approvals' ? undecided(app) : '')
     const lookup = {
       title,
       ...topic,
@@ -40,7 +57,7 @@ export const toolLookups = (app: Pick<PanelContext, 'tools'>): Lookup[] => {
         if (state !== 'done') return `${label}${plainText(text)}`
         return topic.field
           ? `${label}${topic.title}: ${plainText(String(data?.[topic.field] ?? 'not known'))}.`
-          : asTable(text)
+          : asTable(withoutWarning(text))
       }
     const has = (kind: ToolTopic['of'][number]) => topic.of.includes(kind)
     const each: Pick<Lookup, 'node' | 'guest' | 'all'> = {

@@ -1,7 +1,7 @@
 /** Incidents, and the repairs that Jarvis made. */
 
 import { endText, recoverySentence } from '../../../lib/base/account/incidents.ts'
-import { age } from '../../../lib/base/format.ts'
+import { age, count } from '../../../lib/base/format.ts'
 import { keyOf } from '../../../lib/base/keys.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
@@ -9,6 +9,7 @@ import { isIn, lastHours } from '../../../lib/chat/intents/spans.ts'
 import { describeGuest, guestLabel } from '../../../lib/chat/lookups/guests.ts'
 import type { Asked, Lookup } from '../../../lib/chat/lookups/lookup.ts'
 import { asLines, plainText, sentence } from '../../../lib/chat/lookups/saying.ts'
+import type { Outage } from '../../../lib/checks/types.ts'
 import type { Incident } from '../../../lib/incidents/store.ts'
 import type { ProblemKind } from '../../../lib/problems/registry.ts'
 import { whenOf } from '../../../views/cluster/time-range.ts'
@@ -20,16 +21,25 @@ const OUTAGE =
   'outage downtime crash crashed crashing go_down went_down gone_down going_down died die out_of_memory oom fall_over fell_over fallen'
 const INCIDENT = `incident alert alarm warning firing ${OUTAGE}`
 const FAULT = 'down out stopped stop restart restarted reboot rebooted failed not_running not_up'
+const NODE_OUTAGES: readonly ProblemKind[] = ['node.lost', 'node.down', 'node.restarted']
 const OUTAGES: readonly ProblemKind[] = [
   ...(['guest.crashed', 'guest.crash-loop', 'guest.stopped', 'guest.panicked'] as const),
   ...(['guest.io-error', 'guest.ha-error', 'guest.orphaned', 'cluster.unreachable'] as const),
-  ...(['node.lost', 'node.down', 'node.restarted', 'node.out-of-memory'] as const),
+  ...NODE_OUTAGES,
+  'node.out-of-memory',
   'quorum.lost',
   'check.down',
 ]
 const WEEK_HOURS = 168
+/** Rows that are read before they are filtered by kind and time. */
+const MOST_READ = 1000
 
-export const incidentLookups = (app: Pick<RouteServices, 'incidents' | 'jobs'>): Lookup[] => {
+const outageText = (name: string, { from, until, reason }: Outage, now: number): string =>
+  `${age(from, now)} ago: ${plainText(name)} ${until ? `was down for ${age(from, until)}` : 'failed, and is still down'} (${plainText(reason)}).`
+
+export const incidentLookups = (
+  app: Pick<RouteServices, 'incidents' | 'jobs' | 'checks'>,
+): Lookup[] => {
   const describe = (incident: Incident, now: number): string => {
     const { name, says, evidence, seenSince, endedAt, end, nextStep } = incident
     return [
@@ -48,30 +58,78 @@ export const incidentLookups = (app: Pick<RouteServices, 'incidents' | 'jobs'>):
   }
   const isClearing = ({ id }: Incident) => app.incidents.clearing().some((one) => one.id === id)
 
-  const incidentsOf = (asked: Asked, object?: string, label?: string): string | undefined => {
+  /** A short outage opens no incident, and a long one may be filed under its cause. */
+  const checkOutages = (asked: Asked, object: string | undefined): (Outage & { text: string })[] =>
+    app.checks
+      .list()
+      .filter(({ check: { name, guest = '' } }) =>
+        object
+          ? [keyOf('check', name), keyOf('guest', guest)].includes(object)
+          : asked.isInSite(keyOf('guest', guest)),
+      )
+      .flatMap(({ check: { name } }) =>
+        app.checks
+          .outages(name)
+          .map((one) => ({ ...one, text: outageText(name, one, asked.snapshot.now) })),
+      )
+      .sort((a, b) => b.from - a.from)
+
+  /** `node`: the one that the object runs on, whose outages are its own too. */
+  const incidentsOf = (
+    asked: Asked,
+    object?: string,
+    label?: string,
+    node?: string,
+  ): string | undefined => {
     // "is adguard down" asks for its status.
     if (!asked.says(INCIDENT) && !asked.has('past') && !asked.span) return undefined
     if (asked.has('why') && !asked.says(`${INCIDENT} ${FAULT}`)) return undefined
     const { now } = asked.snapshot
     const span = asked.span ?? lastHours(WEEK_HOURS, now)
     const isOnlyOpen = asked.says('open active current firing unresolved')
-    const some = [
-      ...app.incidents.active(),
-      ...app.incidents.clearing(),
-      ...(isOnlyOpen ? [] : app.incidents.ended({ object, endedSince: span.from })),
-    ].filter((one) => (!object || one.object === object) && asked.isInSite(one.object))
+    const about = (key?: string): Incident[] =>
+      [
+        ...app.incidents.active(),
+        ...app.incidents.clearing(),
+        ...(isOnlyOpen
+          ? []
+          : app.incidents.ended({ object: key, endedSince: span.from, limit: MOST_READ })),
+      ].filter((one) => (!key || one.object === key) && asked.isInSite(one.object))
+    const ofNode = node ? about(keyOf('node', node)) : []
+    const some = [...about(object), ...ofNode.filter(({ kind }) => NODE_OUTAGES.includes(kind))]
     const isAboutOutage = asked.says(`${OUTAGE} ${FAULT}`) && !asked.says('failed')
     const meant = some.filter(({ kind }) => !isAboutOutage || OUTAGES.includes(kind))
     const newest = [...new Map(meant.map((one) => [one.id, one])).values()].sort(
       (a, b) => b.seenSince - a.seenSince,
     )
-    if (newest.length > 0)
-      return asLines(
-        'Incidents',
-        newest.map((one) => describe(one, now)),
-        6,
-      )
-    if (isAboutOutage) return `${span.name}, I recorded no outage${label ? ` of ${label}` : ''}.`
+    const outages = checkOutages(asked, object)
+    const recent = outages.filter(({ until }) => !until || (!isOnlyOpen && until >= span.from))
+    const heading = newest.some((one) => ofNode.includes(one))
+      ? 'Incidents, with those of its present node'
+      : 'Incidents'
+    const lists = [
+      newest.length > 0 &&
+        asLines(
+          heading,
+          newest.map((one) => describe(one, now)),
+          6,
+        ),
+      recent.length > 0 &&
+        asLines(
+          'Outages of checks',
+          recent.map(({ text }) => text),
+          6,
+        ),
+    ].filter(Boolean)
+    if (lists.length > 0) return lists.join('\n\n')
+    if (isAboutOutage) {
+      const others =
+        some.length > 0
+          ? `, but ${count(new Set(some.map(({ id }) => id)).size, 'other incident')}`
+          : ''
+      const before = outages[0] ? ` The last outage of a check began ${outages[0].text}` : ''
+      return `${isOnlyOpen ? 'I see' : `${span.name}, I recorded`} no outage${label ? ` of ${label}` : ''}${others}.${before}`
+    }
     return `${label ?? 'There'} ${label ? 'has' : 'is'} no open incident.${isOnlyOpen ? '' : ` ${span.name}, none was resolved.`}`
   }
 
@@ -91,7 +149,7 @@ export const incidentLookups = (app: Pick<RouteServices, 'incidents' | 'jobs'>):
       ...byKey(incidentsOf),
       service(asked, service) {
         const said = service.checks.map((name) =>
-          incidentsOf(asked, keyOf('check', name), plainText(name)),
+          incidentsOf(asked, keyOf('check', name), plainText(name), service.guest?.node),
         )
         const isAsked =
           said.length > 0 ? !said.includes(undefined) : asked.has('past') || asked.says(INCIDENT)
@@ -104,7 +162,12 @@ export const incidentLookups = (app: Pick<RouteServices, 'incidents' | 'jobs'>):
           : undefined
       },
       guest(asked, guest) {
-        const said = incidentsOf(asked, keyOf('guest', guestRef(guest)), guestLabel(guest))
+        const said = incidentsOf(
+          asked,
+          keyOf('guest', guestRef(guest)),
+          guestLabel(guest),
+          guest.node,
+        )
         return said && `${describeGuest(guest, asked.snapshot.now)}\n\n${said}`
       },
     },
@@ -120,7 +183,7 @@ export const incidentLookups = (app: Pick<RouteServices, 'incidents' | 'jobs'>):
       tainted: true,
       all(asked) {
         const lines = app.jobs
-          .list({ kind: 'runbook', limit: 10 })
+          .list({ kind: 'runbook', limit: MOST_READ })
           .filter(({ startedAt }) => isIn(asked.span, startedAt))
           .map(
             (job) =>

@@ -1,4 +1,5 @@
 /** What runs inside guests: Docker containers and units, and their logs. */
+
 import { count } from '../../../lib/base/format.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { siteArgument } from '../../../lib/chat/intents/site-names.ts'
@@ -20,7 +21,9 @@ import {
 import { downUnitsOf } from '../../../lib/cluster/inside/faults.ts'
 import type { GuestContainer, Owner } from '../../../lib/cluster/inside/types.ts'
 import type { GuestState } from '../../../lib/cluster/state/types.ts'
+import { withoutWarning } from '../../../lib/tools/text-table.ts'
 import { targetOf } from '../../../views/checks/state.ts'
+import { containersOf } from '../../checks/containers.ts'
 import type { RouteServices } from '../../context.ts'
 import { insideOf } from '../services.ts'
 
@@ -105,6 +108,11 @@ export const listInside = (app: App, guest: GuestState): string[] => {
   ]
 }
 
+export const unseenIn = (app: App, { snapshot }: Asked): string[] => {
+  const names = containersOf(app, snapshot).unseen.map(plainText)
+  return names.length > 0 ? [`I cannot see all that runs in ${joinNames(names, 8)}.`] : []
+}
+
 const LOG_LINES = 30
 
 export const insideLookups = (
@@ -114,7 +122,7 @@ export const insideLookups = (
     ({ reader }: Asked, tool: string, args: object) =>
     async () => {
       const { state, text } = await app.tools.call({ ...reader!, tool, args: { ...args } })
-      return state === 'done' ? asTable(text) : plainText(text)
+      return state === 'done' ? asTable(withoutWarning(text)) : plainText(text)
     }
   const logOf = (asked: Asked, { site, vmid }: GuestState, owner?: Owner): Said => {
     const args = { vmid, lines: LOG_LINES, ...siteArgument(asked.snapshot, site) }
@@ -168,7 +176,11 @@ export const insideLookups = (
             ? sites.map((id) => call(asked, 'docker_list', siteArgument(asked.snapshot, id)))
             : []
         return together(
-          [lists.length > 0 ? forEach(lists, (list) => list) : none, ...ofHosts],
+          [
+            lists.length > 0 ? forEach(lists, (list) => list) : none,
+            ...unseenIn(app, asked),
+            ...ofHosts,
+          ],
           (texts) => texts.join('\n\n'),
         )
       },

@@ -30,7 +30,8 @@ export const safetyLookups = (app: App): Lookup[] => {
           until === undefined ? 'until somebody ends it' : `until ${dateTime(until, timeZone)}`
         return `${labelOfKey(snapshot, object)}: ${repeats ? 'in its maintenance window' : end}, by ${plainText(madeBy)}`
       })
-    return lines.length > 0 ? asLines('Muted', lines) : 'Nothing is muted.'
+    const none = keys.length > 0 ? 'It is not muted.' : 'Nothing is muted.'
+    return lines.length > 0 ? asLines('Muted', lines) : none
   }
   return [
     {

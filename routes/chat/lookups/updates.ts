@@ -97,6 +97,7 @@ export const updateLookups = (app: UpdatesContext & Pick<RouteServices, 'stop'>)
     {
       ...common,
       title: 'Waiting updates',
+      isByKind: true,
       words: `${UPDATES} security_update security_patch security_fix new_image newer_image new_version newer_version`,
       claims:
         /\b(new|newer|old|stale|outdated|latest)\b.*\bimages?\b|\bimages?\b.*\b(old|stale|outdated|current|behind)\b|\b(newer|latest) version\b/,
@@ -121,6 +122,7 @@ export const updateLookups = (app: UpdatesContext & Pick<RouteServices, 'stop'>)
     {
       ...common,
       title: 'Needed reboots',
+      isByKind: true,
       words: 'need_reboot need_restart reboot_required reboot_needed pending_reboot reboot_pending',
       claims:
         /^(?!i |we ).*\b(needs?|needing|requires?|wants?|waiting (for|on)|due( for)?|pending) (a |to be |to )?(reboot|restart)\w*\b(?<=^(do|does|is|are|any|wh|which)\w* .*)|\b(reboots?|restarts?) (required|needed|pending|due)\b|\b(new|newer|pending) kernel/,
@@ -132,7 +134,7 @@ export const updateLookups = (app: UpdatesContext & Pick<RouteServices, 'stop'>)
         const none =
           rows().length === 1
             ? `As far as I know, ${rows()[0]!.label} needs no reboot.`
-            : 'I know of no node or guest that needs a reboot.'
+            : `I know of no ${[...new Set(rows().map(({ vmid }) => (vmid ? 'guest' : 'node')))].reverse().join(' or ') || 'machine'} that needs a reboot. ${ONLY_RUNNING}`
         const lines = rows().flatMap(rebootOf)
         return `${lines.length > 0 ? asLines('Needed reboots', lines, MOST) : none}${unread.length > 0 ? `\n\nThe kernel is not known of: ${joinNames(unread)}.` : ''}`
       }),
@@ -149,6 +151,7 @@ export const updateLookups = (app: UpdatesContext & Pick<RouteServices, 'stop'>)
     {
       ...common,
       title: 'Last updates',
+      isByKind: true,
       words: 'last_update last_upgrade last_updated last_patched update_run rehearsal',
       claims:
         /^(?=.*\b(update|upgrade|patch|rehears))(?!.*\b(back ?up|need))(?=(so |and )?(when (was|were|did)|how did|how'?d|did|was|what (got|was)|why did)\b|.*\b(last|failed) (\w+ )?(update|upgrade|patch))/,

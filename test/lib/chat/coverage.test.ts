@@ -1,4 +1,5 @@
 /** The chat without a model knows every page and tool, and the services of the demo. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { orderedTools } from '../../../lib/chat/intents/order-calls.ts'
@@ -10,6 +11,7 @@ import { createRules } from '../../../routes/chat/rule-answers.ts'
 import { pageEntries } from '../../../views/help/search-entries.ts'
 import { converse, desk, said } from '../../support/chat.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const test = suite<{ jarvis: TestJarvis }>('chat coverage')
 test.before(async (t) => {
@@ -35,6 +37,43 @@ test('a question about any page gets a summary or its link', ({ jarvis }) => {
   assert.equal(unknown, [])
 })
 
+test('an answer names what it leaves out', async ({ jarvis: { services } }) => {
+  const ask = async (question: string) => said(await converse(services, question))
+  await until(() => services.cluster.snapshot().parts.backups.at !== undefined)
+  assert.match(
+    await ask('is any vm missing a backup'),
+    /Containers are not included.*no backup of 303/,
+  )
+  for (const question of [
+    'are all vms running',
+    'which vm uses the most ram',
+    'do my vms autostart',
+  ])
+    assert.match(await ask(question), 'Containers are not included.', question)
+  assert.not.match(await ask('are all guests running'), 'not included')
+  assert.match(await ask('log of grafana'), /\n\| /)
+  assert.not.match(await ask('log of grafana'), 'instructions')
+
+  const { checks } = services
+  checks.add(
+    [
+      {
+        definition: {
+          name: 'sync',
+          push: true,
+          guest: '303',
+          everySeconds: 3600,
+          timeoutSeconds: 10,
+        },
+      },
+    ],
+    'alice',
+  )
+  for (const report of ['failure', 'success'] as const) checks.push(checks.tokenOf('sync')!, report)
+  assert.match(await ask('did homeassistant have an outage today'), 'sync was down for')
+  checks.remove('sync')
+})
+
 /** Tools that the rules leave out, by the reason. */
 const WITHOUT_WORDS = {
   'only a model needs them': /^(find_tools|send_mail|task_log)$/,
@@ -42,7 +81,7 @@ const WITHOUT_WORDS = {
   'their page shows a plan or a list to choose from':
     /^(environment_|backup_prune|backup_server_run|cancel_task|forget|publish_context|storage_scan|tmux_install)/,
   'a form sets the schedule, which then calls them': /_(schedule|due|lists)$/,
-  'they are for the Docker hosts of jarvis.yaml, which no page shows':
+  'they are for the Docker hosts of jarvis.yaml, which the chat does not name':
     /^(docker_(start|stop|restart)|compose_up)$/,
 }
 /** Their orders have a reader of their own. */

@@ -218,6 +218,14 @@ topics('"why did it go down" tells the crash and its repair', async () => {
       /^303 homeassistant is running.*Incidents:\n- .*303 homeassistant crashed/s,
     )
     assert.not.match(answer, 'backed up')
+    const { node, name } = stage.world.guest(103)!
+    stage.scenarios.on('node-down', node)
+    await stage.pass(minutes(2))
+    assert.match(said(await lastTurn(stage, 'is something waiting for me')), 'Open incidents that')
+    assert.match(
+      said(await lastTurn(stage, `did ${name} have an outage today`)),
+      new RegExp(`its present node:\\n.*${node}`),
+    )
   } finally {
     await stage.close()
   }

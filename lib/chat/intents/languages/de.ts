@@ -157,6 +157,8 @@ export const de: Language = {
   },
   ago: 'vor {0}',
   texts: {
+    'Containers are not included': 'Container sind nicht berücksichtigt',
+    'VMs are not included': 'VMs sind nicht berücksichtigt',
     'Stale, last updated': 'Veraltet, Stand:',
     'At that time:': 'Damals:',
     'I cannot see it.': 'Ich sehe es nicht.',

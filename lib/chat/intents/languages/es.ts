@@ -138,6 +138,8 @@ export const es: Language = {
   },
   ago: 'hace {0}',
   texts: {
+    'Containers are not included': 'No se incluyen los contenedores',
+    'VMs are not included': 'No se incluyen las VM',
     'Stale, last updated': 'Desactualizado, dato de',
     'At that time:': 'En ese momento:',
     'I cannot see it.': 'No puedo verlo.',

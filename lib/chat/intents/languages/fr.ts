@@ -141,6 +141,8 @@ export const fr: Language = {
   },
   ago: 'il y a {0}',
   texts: {
+    'Containers are not included': 'Les conteneurs ne sont pas inclus',
+    'VMs are not included': 'Les VM ne sont pas incluses',
     'Stale, last updated': "Périmé, donnée datant d'",
     'At that time:': 'À ce moment-là :',
     'I cannot see it.': 'Je ne le vois pas.',
