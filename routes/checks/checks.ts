@@ -1,5 +1,3 @@
-/** `/services` and `/checks/:name`: the pages of service checks. */
-import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -7,8 +5,7 @@ import { idOf } from '../../lib/checks/define.ts'
 import { type Proposal, proposalsFor } from '../../lib/checks/proposals.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import { type CheckPage, checkPage, checkPageJson, checkText } from '../../views/checks/check.ts'
-import { containerJson } from '../../views/checks/containers.ts'
-import { serviceList, servicesText } from '../../views/checks/list.ts'
+import { serviceList } from '../../views/checks/list.ts'
 import { type ServicesAdmin, servicesPage } from '../../views/checks/services.ts'
 import { judged } from '../../views/checks/state.ts'
 import { shownPanels } from '../../views/panels/index.ts'
@@ -58,10 +55,9 @@ export const list = route(
     path: paths.services(),
     bySite: true,
     scope: 'view',
-    summary:
-      'All service checks with their status, uptime and response time, and all Docker containers.',
+    summary: 'All service checks with their status, uptime and response time.',
     query: schemas.listQuery,
-    response: () => panelShapes().checks.extend({ containers: z.array(schemas.container()) }),
+    response: () => panelShapes().checks,
     types: pageTypes,
   },
   async ({ c, caller, query, send }, app) => {
@@ -78,11 +74,8 @@ export const list = route(
     if (query.part) return sendHtml(c, serviceList(list))
     return send({
       html: () => servicesPage(list, isAdmin(c) ? adminPartOf(app) : undefined),
-      text: () => servicesText(list),
-      json: () => ({
-        ...shownPanels.checks.json(snapshot, extra),
-        containers: containers.found.map(containerJson),
-      }),
+      text: () => shownPanels.checks.text(snapshot, extra),
+      json: () => shownPanels.checks.json(snapshot, extra),
     })
   },
 )

@@ -27,15 +27,6 @@ export const checkRow = () =>
     runBy: z.strictObject({ kind: z.enum(['unit', 'container']), name: z.string() }).nullable(),
   })
 
-export const container = () =>
-  z.strictObject({
-    name: z.string(),
-    host: z.string().meta({ description: 'The name of its guest, or a host of jarvis.yaml' }),
-    guest: z.string().nullable(),
-    state: z.string().meta({ description: 'As Docker names it' }),
-    health: z.string().nullable(),
-  })
-
 export const listQuery = () =>
   z.object({
     page: z.coerce.number().int().min(1).optional().meta({ description: 'For HTML only.' }),

@@ -3,7 +3,6 @@
 import { someOf } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { GuestContainer } from '../../lib/cluster/inside/types.ts'
-import { containerWords } from '../cluster/guest-inside.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import type { Moment } from '../components/panel-state.ts'
 import { domId, shown } from '../components/safe-text.ts'
@@ -26,6 +25,12 @@ const statusOf = ({ state, health, isLooping, isMissed }: Container): Status => 
   return health === 'unhealthy' ? 'retrying' : 'up'
 }
 
+const wordsOf = ({ state, health, isLooping, exitCode }: Container): string => {
+  if (isLooping) return 'restart loop'
+  if (state === 'exited') return exitCode ? `stopped with exit code ${exitCode}` : 'stopped'
+  return health ? `${state}, ${health}` : state
+}
+
 export const containerRow = (one: Container, moment: Moment): ServiceRow => ({
   id: domId('container', `${one.guest ?? one.host}/${one.name}`),
   name: shown(one.name),
@@ -33,22 +38,11 @@ export const containerRow = (one: Container, moment: Moment): ServiceRow => ({
     ? `${paths.guest(one.guest)}#docker`
     : `${paths.services()}?q=${encodeURIComponent(one.host)}`,
   is: statusOf(one),
-  status:
-    one.state === 'exited' && statusOf(one) === 'paused' && !one.exitCode
-      ? 'stopped'
-      : containerWords(one),
+  status: wordsOf(one),
   since: one.end?.at ? whenOf(one.end.at, moment) : undefined,
   target: one.ports.length > 0 ? `port ${someOf(one.ports.map(String))}` : '',
   guest: one.guest ?? '',
   host: shown(one.host),
-})
-
-export const containerJson = ({ name, host, guest, state, health }: Container) => ({
-  name,
-  host,
-  guest: guest ?? null,
-  state,
-  health: health ?? null,
 })
 
 export const unseenNote = ({ unseen }: Containers): string =>

@@ -69,9 +69,3 @@ ${rows.map((row) => table.row(row))}</tbody></table>${pager({ ...query, page }, 
     body: html`${list}<p class="note">${frame.empty} ${unseenNote(containers)}</p>`,
   })}</div>`
 }
-
-export const servicesText = ({ snapshot, extra, containers }: ServiceList): string => {
-  const lines = table.text(containers.found.map((one) => containerRow(one, extra)))
-  const docker = containers.found.length > 0 ? `\nDOCKER CONTAINERS\n${lines.join('\n')}\n` : ''
-  return `${checks.text(checks.model(snapshot, extra))}${docker}${unseenNote(containers)}\n`
-}

@@ -37,8 +37,8 @@ ${serviceList(list)}${servicesRevision(list.snapshot, list.extra).html}
 ${admin?.proposals.length ? proposalsPanel(admin.proposals, list) : ''}
 ${admin ? storedPanel('status-page', 'Status page', statusPageForm(list.extra.checks?.() ?? [], admin.keyName)) : ''}
 ${formLinks([
-  { text: 'text', href: `${paths.services()}?as=text` },
-  { text: 'JSON', href: `${paths.services()}?as=json` },
+  { text: 'text', href: paths.panel('checks', 'txt') },
+  { text: 'JSON', href: paths.panel('checks', 'json') },
   { text: 'wall', href: `${paths.wall()}/checks` },
 ])}`,
 })

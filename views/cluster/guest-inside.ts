@@ -118,7 +118,7 @@ const unitRow = (unit: GuestUnit, { guest, mayAct }: InsideView) =>
       : '',
   )
 
-export const containerWords = ({ state, exitCode, health, isLooping }: GuestContainer): string =>
+const containerWords = ({ state, exitCode, health, isLooping }: GuestContainer): string =>
   [isLooping ? 'restart loop' : state, exitCode === undefined ? health : `exit code ${exitCode}`]
     .filter(Boolean)
     .join(', ')

@@ -87,7 +87,7 @@ routes(
     assert.equal(await rows('?only=checks&q=HOMEassistant&sort=name&page=9'), ['Attic', 'Zoo'])
     assert.equal(await rows('?q=grafana&part=services'), ['monitoring'])
     assert.match(await page(), /failure <small>since \d\d:\d\d/)
-    assert.match(await read('/services?as=text'), /prometheus-1 +running/)
+
     assert.match(
       await read('/search?q=grafana'),
       'container monitoring-grafana-1  /guests/103#docker',
