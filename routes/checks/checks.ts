@@ -1,3 +1,4 @@
+/** `/services` and `/checks/:name`: the pages of service checks. */
 import { covers } from '../../lib/auth/auth.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'

@@ -207,7 +207,10 @@ walls('the status page polls, and says when it is out of date', async (t) => {
   assert.match((await text(t.page, 'says'))!, 'I have not heard from Jarvis')
   assert.match((await t.page.getAttribute('#wall', 'class'))!, /^grey/)
   await t.server.back()
-  await runsUntil(t.page, 'No services are listed here yet.')
+  await runsUntil(
+    t.page,
+    'No services are listed here yet. An admin can choose them under Services.',
+  )
 })
 
 walls('when its key is revoked the screen says how to get a new one', async (t) => {

@@ -134,7 +134,7 @@ export const updateLookups = (app: UpdatesContext & Pick<RouteServices, 'stop'>)
         const none =
           rows().length === 1
             ? `As far as I know, ${rows()[0]!.label} needs no reboot.`
-            : `I know of no ${[...new Set(rows().map(({ vmid }) => (vmid ? 'guest' : 'node')))].reverse().join(' or ') || 'machine'} that needs a reboot. ${ONLY_RUNNING}`
+            : `Of the ${count(rows().length, 'machine')} that you ask about, I know of none that needs a reboot. ${ONLY_RUNNING}`
         const lines = rows().flatMap(rebootOf)
         return `${lines.length > 0 ? asLines('Needed reboots', lines, MOST) : none}${unread.length > 0 ? `\n\nThe kernel is not known of: ${joinNames(unread)}.` : ''}`
       }),
