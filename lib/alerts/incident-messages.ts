@@ -1,6 +1,6 @@
 /** The texts of the messages about an incident. Pure. */
 
-import { withoutRequests } from '../base/account/actions.ts'
+import { withoutPaths } from '../base/account/actions.ts'
 import { recoverySentence } from '../base/account/incidents.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
@@ -16,7 +16,7 @@ const evidenceOf = ({ kind, evidence }: Incident): string[] =>
   // The label of a sensor is its name in the kernel, and the subject has a better one.
   evidence.map(({ label, value }) => `${kind === 'node.hot' ? 'Temperature' : label}: ${value}`)
 const linesOf = (...lines: (string | undefined)[]): string =>
-  withoutRequests(lines.filter(Boolean).join('\n'))
+  withoutPaths(lines.filter(Boolean).join('\n'))
 
 const quoteOf = (logLines: readonly string[]): string[] =>
   logLines.length > 0 ? ['Last log lines:', ...logLines.map((line) => `| ${line}`)] : []

@@ -12,7 +12,7 @@ const words: Record<string, string> = {
   hastart: 'HA start',
   hastop: 'HA stop',
   imgcopy: 'Disk copy',
-  imgdel: 'Disk deletion',
+  imgdel: 'Volume deletion',
   migrateall: 'Migration of all guests',
   move_volume: 'Disk move',
   qmclone: 'Clone',

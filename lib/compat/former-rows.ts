@@ -40,9 +40,3 @@ export const formerEndCause = (endedBy: string): EndCause => {
   const [, who, action] = /^(.+?): (.+)$/.exec(endedBy) ?? []
   return who && action ? { is: 'action', who, actions: [action] } : { is: 'moot', why: endedBy }
 }
-
-/** Notes and results named paths and the numbers of jobs. */
-export const withoutFormerPointers = (text: string): string =>
-  text
-    .replace(/ See \/(?:jobs|backups)\/\S+| \(job \d+\)$/g, '')
-    .replace(/^Repaired\. [\w -]+ done: /, 'Repaired: ')

@@ -1,7 +1,8 @@
 /** Which job, incident or action each event belongs to, so that one cause makes one row. */
 import type { LoggedAction } from '../base/account/facts.ts'
 import { seconds } from '../base/clock.ts'
-import { parseKey } from '../base/keys.ts'
+import { keyOf, parseKey } from '../base/keys.ts'
+import { keyIn } from '../base/sites.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { Job } from '../jobs/types.ts'
 import type { Action } from '../tools/action-store.ts'
@@ -33,6 +34,7 @@ const SYMPTOMS: [problems: RegExp, events: RegExp][] = [
   [/^node\.(?:lost|down|restarted)/, /^node\.(?:lost|back)/],
   [/^storage\.(?:away|disk-lost)/, /^storage\.(?:lost|back)/],
   [/^storage\.(?:full|filling)/, /^storage\.filling/],
+  [/^(?:task|backup)\.failed/, /^task\.finished/],
   [/^quorum\.lost/, /^quorum\./],
   [/^cluster\.unreachable/, /^cluster\./],
 ]
@@ -89,18 +91,30 @@ export const withEpisodes = (
         addSpan(episode, object, job)
       return episode
     })
+  /** An action names its job only at its end, which a restart may have prevented. */
+  const jobOf = ({ job, target, startedAt }: Action): Episode | undefined =>
+    job
+      ? ofJob(job)
+      : spans.find(
+          ({ episode, object, from }) =>
+            episode.job && object === target && from >= startedAt && from < startedAt + seconds(1),
+        )?.episode
   const ofAction = (id: number): Episode | undefined =>
     once(`action/${id}`, (key) => {
       const action = sources.action(id)
       if (!action) return undefined
-      const episode = (action.job ? ofJob(action.job) : repairs.get(id)) ?? { key, action }
+      const episode = jobOf(action) ?? repairs.get(id) ?? { key, action }
       if (action.approval) known.set(`approval/${action.approval}`, episode)
       if (action.upid) known.set(`task/${action.upid}`, episode)
       addSpan(episode, action.target, action)
       return episode
     })
 
-  const during = ({ at, kind, subject }: EventRow): Episode | undefined =>
+  const during = ({
+    at,
+    kind,
+    subject,
+  }: Pick<EventRow, 'at' | 'kind' | 'subject'>): Episode | undefined =>
     spans
       .filter(
         ({ object, from, to, kinds }) =>
@@ -123,16 +137,23 @@ export const withEpisodes = (
       )
     const task = payloadOf(event, 'task.started', 'task.finished')
     if (!task) return during(event)
-    // Jarvis acts with a token (`user@realm!name` in the UPID), so a person's task is never a step.
-    return once(`task/${task.upid}`, (key) => (task.upid.includes('!') && during(event)) || { key })
+    const { upid, object, site } = task
+    // Its end may be seen much later, and the object of a volume's task is `303@local`.
+    const at = Number.parseInt(upid.split(':')[4] ?? '', 16) * 1000 + seconds(2)
+    const vmid = Number.parseInt(object, 10)
+    const subject = vmid ? keyIn(site, keyOf('guest', vmid)) : event.subject
+    // Jarvis acts with a token (`user@realm!name`), so a person's task is never one of its steps.
+    const own = upid.includes('!') && during({ kind: 'task.started', at, subject })
+    const cause = event.severity === 'warn' && during(event)
+    const key = `task/${upid}`
+    if (!own && cause && cause.incident) known.set(key, cause)
+    return once(key, () => own || { key })
   }
 
   // Incidents claim their actions, and both claim what was observed, so the order matters.
   for (const event of events)
     if ('incident' in event.payload || event.kind.startsWith('job.')) named(event)
   for (const event of events) named(event)
-  return events
-    .toReversed()
-    .map((event) => ({ episode: named(event) ?? observed(event), ...event }))
-    .reverse()
+  for (const event of events.toReversed()) observed(event)
+  return events.map((event) => ({ episode: named(event) ?? observed(event), ...event }))
 }

@@ -9,6 +9,16 @@ import type { Upid, Vmid } from '../proxmox/types.ts'
 
 export type Severity = 'info' | 'good' | 'warn' | 'crit'
 
+/** `name`: that of its guest. */
+type Task = {
+  upid: Upid
+  node: string
+  type: string
+  object: string
+  user: string
+  name?: string | undefined
+}
+
 /** What a site reports, in its own names. Its bus adds `site`. */
 type SiteEvents = {
   'cluster.polled': { version: number }
@@ -35,13 +45,8 @@ type SiteEvents = {
   'storage.filling': { id: string; used: number; total: number }
   'storage.lost': { id: string }
   'storage.back': { id: string }
-  'task.started': { upid: Upid; node: string; type: string; object: string; user: string }
-  'task.finished': {
-    upid: Upid
-    node: string
-    type: string
-    object: string
-    user: string
+  'task.started': Task
+  'task.finished': Task & {
     outcome: 'ok' | 'warnings' | 'stopped' | 'failed'
     text?: string | undefined
     tookS: number

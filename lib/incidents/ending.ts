@@ -17,11 +17,13 @@ export const causeOfEnd = ({ state }: Incident, entries: readonly LogEntry[]): E
     .filter(({ tool = '' }) => !ONLY_LOOK.includes(tool))
   const helpful = actions.filter(
     ({ who, outcome, isRemedy }) =>
-      MAY_HAVE_HELPED.includes(outcome) && (who === 'Jarvis' || isRemedy),
+      MAY_HAVE_HELPED.includes(outcome) && (isRemedy ?? who === 'Jarvis'),
   )
   const namesOf = (some: typeof actions): string[] => [...new Set(some.map(({ name }) => name))]
   const last = helpful.at(-1)
-  const isInVain = last?.who === 'Jarvis' && state === 'escalated'
+  // A repair leaves a note only if the problem has outlasted it.
+  const isOutlasted = entries.findLast(({ who }) => who === 'Jarvis')?.what === 'note'
+  const isInVain = last?.who === 'Jarvis' && (state === 'escalated' || isOutlasted)
   if (!last || isInVain)
     return { is: 'itself', tried: namesOf(actions.filter(({ who }) => who === 'Jarvis')) }
   const alike = helpful.filter(({ who, tool }) => who === last.who && tool === last.tool)

@@ -215,7 +215,7 @@ export const createRecorder = ({ db, clock, log, bus, store, isBack }: Options):
       const own = faults.length > 0 ? faults : onTarget
       const related = open.filter((one) => one.object !== target && isRelated(one))
       const found = new Map(followers.get(action))
-      for (const { id, kind } of own) found.set(id, by === 'Jarvis' || canEnd(tool, kind))
+      for (const { id, kind } of own) found.set(id, canEnd(tool, kind))
       for (const { id } of related) found.set(id, true)
       for (const [id, isRemedy] of found) {
         store.logAction(id, clock.now(), by, { ...logged, isRemedy })
@@ -226,7 +226,10 @@ export const createRecorder = ({ db, clock, log, bus, store, isBack }: Options):
       for (const { id, state: now } of own) {
         // The end of an action does not take an incident back from the person who has it now.
         if (now !== 'escalated')
-          store.setState(id, STATE_AFTER[state] ?? (found.get(id) ? 'verifying' : 'open'))
+          store.setState(
+            id,
+            STATE_AFTER[state] ?? (by === 'Jarvis' || found.get(id) ? 'verifying' : 'open'),
+          )
         reload(id)
       }
     },

@@ -61,14 +61,15 @@ const FAR_REACHING = [
 /** Tools that start or end what runs on their target. */
 const POWER = /_(?:start|restart|stop|shutdown|reboot|reset|resume)$|^(?:wake_node|compose_up)$/
 /** Problems of stored data and of hardware, which outlast a restart. */
-const LASTING = /^(?:backups?|restore|updates|disk|raid|storage|pool)[.-]|\.(?:disk|filesystem)$/
+const LASTING =
+  /^(?:backups?|restore|updates|disk|raid|storage|pool)[.-]|[.-](?:disk|filesystem|backup)$/
 
 /** Whether an action on the object of a problem can be what ends it. A backup starts no guest. */
 export const canEnd = (tool: string, kind: ProblemKind): boolean => {
   const { repair, sequence = [] } = kindInfo(kind)
   if ([repair, ...sequence].some((one) => one?.tools.some((name) => name === tool))) return true
   if (tool === 'space_free') return FULL.test(kind)
-  if (tool.includes('backup')) return kind.startsWith('backup')
+  if (tool.includes('backup')) return kind.includes('backup')
   if (tool.endsWith('_update')) return kind.startsWith('updates.')
   return FAR_REACHING.includes(tool) || (POWER.test(tool) && !LASTING.test(kind))
 }

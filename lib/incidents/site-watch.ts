@@ -105,9 +105,15 @@ export const recheck = (watch: Watch, monotonic: number): void => {
       kindInfo(problem.kind).isRechecked &&
       monotonic - phaseSince >= RECHECK_MS,
   )
-  for (const { problem } of due)
-    if (!watch.rechecked.has(problem.id))
-      watch.probeAgain?.(parseKey(splitKey(problem.object).key).ref)
+  for (const { problem } of due) {
+    if (watch.rechecked.has(problem.id)) continue
+    // Only the other nodes can tell whether it is the clock of Jarvis that has jumped.
+    const nodes =
+      problem.kind === 'clock.wrong'
+        ? watch.snapshot().nodes.map(({ name }) => name)
+        : [parseKey(splitKey(problem.object).key).ref]
+    for (const node of nodes) watch.probeAgain?.(node)
+  }
   watch.rechecked = new Set(due.map(({ problem }) => problem.id))
 }
 

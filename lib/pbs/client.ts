@@ -66,9 +66,13 @@ const errorOfFault = (who: string, call: string, { what, sent, text }: Fault): A
     })
   if (what === 'too-large') return new AppError('failed', `${call} on ${who}: ${text}`)
   if (what === 'timeout' && sent) return new AppError('timeout', `${call} on ${who}: ${text}.`)
-  return new AppError('unreachable', `${who} does not answer: ${harmless(text)}.`, {
-    next: 'Check that it is on, and that this machine can reach its port.',
-  })
+  return new AppError(
+    'unreachable',
+    `${who} does not answer: ${harmless(text.replace('socket hang up', 'it closed the connection'))}.`,
+    {
+      next: 'Check that it is on, and that this machine can reach its port.',
+    },
+  )
 }
 
 const KINDS: Record<number, AppErrorKind> = {

@@ -30,7 +30,7 @@ try {
     await page.screenshot({ path: join(import.meta.dirname, `../../docs/screens/${name}.png`) })
   }
 
-  await openWith(paths.services(), /Uptime Kuma: .*port/)
+  await openWith(paths.services(), /Home Assistant.*grafana|grafana.*Home Assistant/s)
   await take('services')
   await openWith(paths.backups(), /services work/)
   await take('backups')

@@ -35,10 +35,10 @@ const play = async (name: string, title: string) => {
   console.log(
     `\nFAULT ${name} (${demo.scenarios.list().find((s) => s.name === name).target}): ${title}`,
   )
-  await watch(minutes(6))
+  await watch(minutes(4))
   demo.scenarios.off(name)
   note('TRUE: the fault is switched off, if it was still there')
-  await watch(minutes(3))
+  await watch(minutes(1.5))
   await demo.close()
 }
 

@@ -3,7 +3,7 @@
  * the second line. Pure: the same data at the same time gives the same headline.
  */
 import { isFresh } from '../../lib/base/clock.ts'
-import { age, count, timeOfDay } from '../../lib/base/format.ts'
+import { age, capitalised, count, timeOfDay, withStop } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState, Part } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
@@ -121,13 +121,16 @@ const unseenOf = (snapshot: ClusterSnapshot, m: Besides): Sentence | undefined =
     return resources.failure
       ? unseen(
           'No data from the cluster yet.',
-          `${ended(shown(resources.failure.text))} Since ${moment(resources.failure.since, m)}.`,
+          `${withStop(shown(resources.failure.text))} Since ${moment(resources.failure.since, m)}.`,
         )
       : unseen('Connecting to the cluster.')
   if (!isFresh(resources, m.now)) return silent(resources, m)
   if (snapshot.nodes.length > 0) return undefined
   return guests.failure?.kind === 'forbidden'
-    ? unseen('No permission to read the cluster.', ended(capital(shown(guests.failure.text))))
+    ? unseen(
+        'No permission to read the cluster.',
+        withStop(capitalised(shown(guests.failure.text))),
+      )
     : unseen('No nodes found.')
 }
 
@@ -135,7 +138,7 @@ const silent = ({ at, failure }: Part, { now }: Besides): Sentence => {
   const isRefused = failure?.kind === 'unauthorized' || failure?.kind === 'forbidden'
   return {
     first: isRefused ? 'Proxmox rejects the API token.' : 'The cluster is not responding.',
-    rest: `${isRefused ? `${ended(shown(failure.text))} ` : ''}Updated ${age(at, now)} ago. This is the last known state.`,
+    rest: `${isRefused ? `${withStop(shown(failure.text))} ` : ''}Updated ${age(at, now)} ago. This is the last known state.`,
     tone: 'unseen',
   }
 }
@@ -177,7 +180,3 @@ const words = [
 ]
 /** As a word up to twelve, for the beginning of a sentence. */
 const numberWord = (n: number): string => words[n] ?? String(n)
-
-const ended = (text: string) => (/[.!?…]$/.test(text) ? text : `${text}.`)
-
-const capital = (text: string) => text.charAt(0).toUpperCase() + text.slice(1)

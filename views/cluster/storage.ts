@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import { reasonWords } from '../../lib/base/display-names.ts'
-import { age, bytes, count, percent } from '../../lib/base/format.ts'
+import { age, bytes, capitalised, count, percent } from '../../lib/base/format.ts'
 import { refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { StorageState } from '../../lib/cluster/state/types.ts'
@@ -196,7 +196,7 @@ const contentPanel = (m: StoragePage) =>
   })
 
 const groupOf = ({ kind, rows, size }: Group, m: StoragePage): Html =>
-  html`<details class="group"${rows.length <= 20 ? html` open` : ''}><summary>${capital(kinds[kind] ?? shown(kind))}: ${rows.length}, ${bytes(size)}</summary>
+  html`<details class="group"${rows.length <= 20 ? html` open` : ''}><summary>${capitalised(kinds[kind] ?? shown(kind))}: ${rows.length}, ${bytes(size)}</summary>
 <table class="plain"><thead class="unseen"><tr><th scope="col">Volume</th><th scope="col">Guest</th><th scope="col">Created</th>
 <th scope="col">Size</th></tr></thead><tbody>
 ${rows.slice(0, MOST_ROWS).map(
@@ -207,8 +207,6 @@ ${rows.slice(0, MOST_ROWS).map(
 <td class="n">${bytes(r.size)}</td></tr>
 `,
 )}</tbody></table>${rows.length > MOST_ROWS ? html`<p class="note">and ${rows.length - MOST_ROWS} more</p>` : ''}</details>`
-
-const capital = (text: string) => text.charAt(0).toUpperCase() + text.slice(1)
 
 /** `local:backup/vzdump-lxc-303.tar.zst` without the storage, which is the page's title. */
 const nameOf = ({ volid }: StorageContent) => volid.replace(/^[^:]+:([a-z]+\/)?/, '')

@@ -3,7 +3,7 @@
  * permission or error, with its explanation. Without a good reading no figure is shown.
  */
 import { isFresh } from '../../lib/base/clock.ts'
-import { age, timeOfDay } from '../../lib/base/format.ts'
+import { age, timeOfDay, withStop } from '../../lib/base/format.ts'
 import type { PanelName } from '../../lib/base/urls.ts'
 import type { Failure, Part } from '../../lib/cluster/state/types.ts'
 import { shown } from './safe-text.ts'
@@ -87,14 +87,12 @@ const stateOf = ({ at, failure, limit }: Part, now: number, rows: number): Frame
 }
 
 const errorText = (failure: Failure, state: FrameState, timeZone: string) => {
-  const text = sentence(shown(failure.text))
+  const text = withStop(shown(failure.text))
   if (failure.kind === 'forbidden')
     return state === 'fresh' ? `Partial data: ${text}` : `Permission denied: ${text}`
   const since = `Since ${timeOfDay(failure.since, timeZone)}.`
   return state === 'unknown' ? `No data. ${text} ${since}` : `${text} ${since}`
 }
-
-const sentence = (text: string) => (/[.!?…]$/.test(text) ? text : `${text}.`)
 
 const heard = (at: number | undefined, now: number) =>
   at === undefined

@@ -1,6 +1,6 @@
 /** What happened during an incident: as steps with their times, and as a line from down to proven. */
 import { html } from 'hono/html'
-import { actionSentence, withoutRequests } from '../../lib/base/account/actions.ts'
+import { actionSentence, withoutPaths } from '../../lib/base/account/actions.ts'
 import {
   isMerged,
   joinActions,
@@ -9,7 +9,6 @@ import {
 } from '../../lib/base/account/facts.ts'
 import { endText } from '../../lib/base/account/incidents.ts'
 import { capitalised, duration, withStop } from '../../lib/base/format.ts'
-import { withoutFormerPointers } from '../../lib/compat/former-rows.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { glyph, type State } from '../components/icons.ts'
@@ -30,7 +29,7 @@ const textOf = ({ what, text, who, action, cause }: LogEntry, isExplained: boole
   if (what === 'worse') return withStop(`Worse: ${text}`)
   if (what === 'state') return `${who} acknowledged the incident.`
   if (what === 'ended') return isExplained ? 'Resolved.' : `${capitalised(endText(cause))}.`
-  if (!action) return who === 'Jarvis' ? withoutRequests(withoutFormerPointers(text)) : text
+  if (!action) return who === 'Jarvis' ? withoutPaths(text) : text
   const { name, outcome, result } = action
   return `${actionSentence(who ?? 'Somebody', name, result ? 'begun' : outcome)} ${result ?? ''}`.trim()
 }

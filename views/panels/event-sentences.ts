@@ -1,12 +1,11 @@
 /** One sentence for each kind of event. The record is complete, so it is also the list of kinds. */
 
-import { actionSentence, withoutRequests } from '../../lib/base/account/actions.ts'
+import { actionSentence, withoutPaths } from '../../lib/base/account/actions.ts'
 import { actionName } from '../../lib/base/action-names.ts'
 import { bytes, dollars, duration } from '../../lib/base/format.ts'
 import { HIDDEN_LABEL } from '../../lib/base/hidden-commands.ts'
 import { type SiteId, textIn } from '../../lib/base/sites.ts'
 import { wordingOf } from '../../lib/base/tools/declared.ts'
-import { withoutFormerPointers } from '../../lib/compat/former-rows.ts'
 import type { EventKind, Events } from '../../lib/events/types.ts'
 import { shown } from '../components/safe-text.ts'
 import { taskTypeWords } from '../components/task-types.ts'
@@ -16,8 +15,8 @@ type Words = { [K in EventKind]: (payload: Events[K]) => string }
 /** Until Proxmox reports the name of a new guest, it has its VMID as name. */
 const guest = ({ vmid, name }: { vmid: number; name: string }) =>
   name === String(vmid) ? name : `${vmid} ${shown(name, '')}`.trim()
-const task = (t: { type: string; object: string; node: string }) =>
-  `${taskTypeWords(t.type)}${t.object ? ` of ${shown(t.object)}` : ''} on ${shown(t.node)}`
+const task = ({ type, object, name = '', node, user }: Events['task.started']) =>
+  `${taskTypeWords(type)}${object ? ` of ${shown(`${object} ${name}`.trim())}` : ''} on ${shown(node)} by ${shown(user)}`
 
 /** `reboot of 303 homeassistant` */
 export const actionWords = (d: { tool: string; label: string }): string => {
@@ -26,13 +25,13 @@ export const actionWords = (d: { tool: string; label: string }): string => {
   return event ? `${event} ${shown(d.label)}` : `action “${shown(actionName(d))}”`
 }
 const conditionWords = (is: string) => (is === 'other' ? 'in an unusual state' : is)
-const endings = { failed: 'failed', stopped: 'was stopped', warnings: 'done with warnings' }
+const endings = { failed: 'failed', stopped: 'was stopped', warnings: 'finished with warnings' }
 
 /** What was proven, unless it was only the password. */
 const proofWords = (proof: string | undefined) =>
   proof === undefined || proof === 'password' ? '' : ` (${shown(proof)})`
 
-const detail = (text = ''): string => shown(withoutRequests(withoutFormerPointers(text)))
+const detail = (text = ''): string => shown(withoutPaths(text))
 
 export const eventWords: Words = {
   'cluster.polled': (e) => `Reading ${e.version}.`,
@@ -53,13 +52,14 @@ export const eventWords: Words = {
   'guest.renamed': (e) => `${e.vmid} was renamed from ${shown(e.from)} to ${shown(e.to)}.`,
   'guest.appeared': (e) => `${guest(e)} is new on ${shown(e.node)}.`,
   'guest.vanished': (e) => `${guest(e)} is gone from ${shown(e.node)}.`,
-  'storage.filling': (e) => `${shown(e.id)} is filling up: ${bytes(e.used)} of ${bytes(e.total)}.`,
-  'storage.lost': (e) => `${shown(e.id)} is not available.`,
-  'storage.back': (e) => `${shown(e.id)} is available again.`,
-  'task.started': (e) => `${task(e)} started by ${shown(e.user)}.`,
+  'storage.filling': (e) =>
+    `Storage ${shown(e.id)} is filling up: ${bytes(e.used)} of ${bytes(e.total)}.`,
+  'storage.lost': (e) => `Storage ${shown(e.id)} is not available.`,
+  'storage.back': (e) => `Storage ${shown(e.id)} is available again.`,
+  'task.started': (e) => `${task(e)} has begun.`,
   'task.finished': (e) =>
     e.outcome === 'ok'
-      ? `${task(e)} done after ${duration(e.tookS)}.`
+      ? `${task(e)} finished after ${duration(e.tookS)}.`
       : `${task(e)} ${endings[e.outcome]} after ${duration(e.tookS)}: ${shown(e.text)}`,
   'job.started': (e) => `${shown(e.title)}: started by ${shown(e.by)}.`,
   'job.ended': (e) =>
@@ -77,9 +77,10 @@ export const eventWords: Words = {
       : `Not repaired: ${detail(e.text)}`,
   'incident.changed': (e) => `Ongoing: ${shown(e.text)}`,
   'incident.ended': (e) => `Resolved: ${shown(e.text)}`,
-  'approval.requested': (e) => `${shown(e.by)} requests the ${actionWords(e)}: approval required.`,
+  'approval.requested': (e) =>
+    `The ${actionWords(e)} needs approval (requested by ${shown(e.by)}).`,
   'approval.ended': (e) =>
-    `The request for the ${actionWords(e)} is ${e.state === 'void' ? 'closed' : shown(e.state)} (${shown(e.by)}).`,
+    `The request for the ${actionWords(e)} ${e.state === 'expired' ? 'has expired' : `was ${e.state === 'void' ? 'withdrawn' : shown(e.state)} by ${shown(e.by)}`}.`,
   'safety.tripped': (e) => `Circuit breaker tripped, automation is read-only: ${shown(e.text)}.`,
   'safety.changed': (e) => `${shown(e.by)} changed the automation settings (${shown(e.key)}).`,
   'safety.elsewhere': (e) =>
@@ -119,8 +120,8 @@ export const eventWords: Words = {
   'account.invited': (e) => `${shown(e.by)} invited somebody (${shown(e.role)}).`,
   'audit.broken': (e) => `The audit log is broken at row ${e.row}: the row was changed or removed.`,
   'order.missed': (e) => `Not carried out: "${shown(e.order)}". ${shown(e.why)}`,
-  'disk.full': (e) => shown(e.text),
-  'disk.back': () => 'The disk is writable again.',
+  'disk.full': (e) => `Jarvis cannot write to its database. ${shown(e.text)}`,
+  'disk.back': () => 'Jarvis can write to its database again.',
   'server.started': (e) =>
     `Jarvis ${shown(e.version)} started${e.mode === 'lab' ? ' in demo mode' : ''}.`,
   'server.stopping': (e) => `Jarvis stops (${shown(e.signal)}).`,

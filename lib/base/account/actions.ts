@@ -1,8 +1,10 @@
 import { inTense } from '../action-names.ts'
+import { UPDATE_SCHEDULE } from '../requester.ts'
 import type { Progress } from './facts.ts'
 
 /** `alice started 303 web.` for the name `Start 303 web`. */
-export const actionSentence = (who: string, name: string, outcome: Progress): string => {
+export const actionSentence = (by: string, name: string, outcome: Progress): string => {
+  const who = by === UPDATE_SCHEDULE ? 'The update schedule' : by
   const action = inTense(name, 'plain') ? name : `Run "${name}"`
   const [plain, past] = [inTense(action, 'plain'), inTense(action, 'past')]
   return {
@@ -16,6 +18,9 @@ export const actionSentence = (who: string, name: string, outcome: Progress): st
   }[outcome]
 }
 
-/** An error of Proxmox names its request, which helps in a log and not in a sentence. */
-export const withoutRequests = (text: string): string =>
-  text.replace(/\b(?:GET|POST|PUT|DELETE) \/\S* on \S+(?: \(\S+\))?: (?:\d{3} )?/g, '')
+const REQUEST =
+  /\b(?:GET|POST|PUT|DELETE) \/\S* (?:on|asked through) \S+(?: \(\S+\))?: (?:\d{3} )?/g
+const POINTER = / See \/(?:jobs|backups)\/\S+| \(job \d+\)$/g
+
+/** Errors and results name requests and pages. That helps a script, and not the reader of an alert or a row. */
+export const withoutPaths = (text: string): string => text.replace(REQUEST, '').replace(POINTER, '')

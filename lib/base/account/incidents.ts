@@ -21,15 +21,6 @@ export const endText = (cause: EndCause = { is: 'itself' }): string => {
   return cause.is === 'merged' ? endedByOf(cause) : 'resolved by itself'
 }
 
-const after = ({ lastedMs }: IncidentEnd): string =>
-  lastedMs === undefined ? '' : ` after ${duration(lastedMs / 1000)}`
-
-/** The name of a failed check may list several services, which "came back" also fits. */
-const BACK: Record<string, string> = {
-  'quorum.lost': 'has its quorum again',
-  'check.down': 'came back',
-}
-
 const causeOf = (name: string, cause: EndCause): string => {
   const ofIt = (action: string): string =>
     action.slice(action.indexOf(' ') + 1) === name ? `${action.slice(0, -name.length)}it` : action
@@ -43,8 +34,18 @@ const causeOf = (name: string, cause: EndCause): string => {
   return `Earlier, Jarvis had tried to ${someOf(tried)}, which did not help at the time.`
 }
 
-const backText = ({ kind, name }: Told, end: IncidentEnd): string =>
-  `${name} ${BACK[kind] ?? 'is back'}${after(end)}`
+/** Polls see a node or a guest fail at once. Other problems may be minutes old when they are noticed. */
+const resultOf = (
+  { kind, name }: Told,
+  { isBack, lastedMs = 0 }: IncidentEnd,
+  problem: string,
+): string => {
+  const time = lastedMs >= 1000 && duration(lastedMs / 1000)
+  if (!isBack) return `${problem} ${time ? `ended ${time} after it was noticed` : 'has ended'}`
+  if (kind === 'check.down')
+    return `${name} came back${time ? ` ${time} after the outage was noticed` : ''}`
+  return `${name} ${kind === 'quorum.lost' ? 'has its quorum again' : 'is back'}${time ? ` after ${time}` : ''}`
+}
 
 /** `pve is back after 55 s. Jarvis woke it.` `problem`: what to call it, if nothing was down. */
 export const recoverySentence = (
@@ -52,7 +53,7 @@ export const recoverySentence = (
   end: IncidentEnd,
   problem = 'The problem',
 ): string => {
-  const result = end.isBack ? backText(incident, end) : `${problem} ended${after(end)}`
+  const result = resultOf(incident, end, problem)
   return `${result}. ${causeOf(incident.name, end.cause)}`.trim()
 }
 

@@ -164,17 +164,20 @@ const tasks = (comparison: Comparison) => {
   memory.tasksRead = true
 }
 
-const taskEvents = ({ memory, emit }: Comparison, task: TaskState) => {
+const taskEvents = ({ memory, snapshot, emit }: Comparison, task: TaskState) => {
   const { upid, node, type, object, user, outcome } = task
   const known = memory.tasks.get(upid)
-  const details = { upid, node, type, object, user }
+  if (known === 'ended') return
+  const name = snapshot.guests.find(({ vmid }) => `${vmid}` === object)?.name
+  const details = name
+    ? { upid, node, type, object, user, name }
+    : { upid, node, type, object, user }
   if (outcome === 'running') {
     if (known) return
     rememberTask(memory, upid, 'running')
     if (memory.tasksUntil || memory.tasksRead) emit('task.started', details)
     return
   }
-  if (known === 'ended') return
   rememberTask(memory, upid, 'ended')
   if (!known && isOld(memory, task)) return
   const tookS = Math.max(0, ((task.end ?? task.start) - task.start) / 1000)

@@ -37,7 +37,9 @@ const causeIs = (value: string) => [{ label: 'Cause', value }]
 const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd, { probes }: Scene): Words => {
   const evidence = probes.node('crashEvidence', node)
   const hasEvidence = evidence.isKnown && evidence.value === 'on'
-  const result = [{ label: 'Result', value: sign ?? '' }]
+  const result = [
+    { label: 'Result', value: sign === 'oom-kill' ? 'killed for lack of memory' : 'killed' },
+  ]
   switch (sign) {
     case 'oom-kill':
       return {

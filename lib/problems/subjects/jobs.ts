@@ -1,6 +1,6 @@
 /** Jobs that ended badly. */
 
-import { withoutRequests } from '../../base/account/actions.ts'
+import { withoutPaths } from '../../base/account/actions.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { failure, ONE_OFF, subject } from '../define.ts'
@@ -11,7 +11,7 @@ import { DOCTOR, JARVIS_HOST } from './access.ts'
 const LONGEST_TEXT = 800
 
 const lineOf = (label: string, text: string | undefined): Evidence[] =>
-  text ? [{ label, value: harmless(withoutRequests(text), LONGEST_TEXT) }] : []
+  text ? [{ label, value: harmless(withoutPaths(text), LONGEST_TEXT) }] : []
 
 const endedBadly: Rule = {
   reads: 'poll',

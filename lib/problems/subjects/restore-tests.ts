@@ -31,7 +31,7 @@ const ruleFor = (outcome: RestoreTest['outcome'], says: string, nextStep: string
           ...(backup
             ? [{ label: 'Backup', value: `${harmless(backup, 200)}, ${age(backupAt, now)} old` }]
             : []),
-          ...(job ? [{ label: 'Job', value: paths.job(job) }] : []),
+          ...(job ? [{ label: 'Job', value: `#${job}` }] : []),
         ],
       }
     }),

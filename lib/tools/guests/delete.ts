@@ -1,5 +1,6 @@
 import * as z from 'zod'
 import { toAppError } from '../../base/errors.ts'
+import { capitalised } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { readZfs } from '../../job-steps/zfs.ts'
@@ -98,11 +99,11 @@ export const guestDelete = defineActionTool({
         before: `${label} is ${state} on ${ref.node}.`,
         calls: [`DELETE /nodes/${ref.node}/${ref.kind}/${vmid} purge=1`],
         expected: `Guest ${vmid} no longer exists.`,
-        summary: `It is deleted. ${capitalise(backup)}.`,
+        summary: `It is deleted. ${capitalised(backup)}.`,
         undo: describeRestore(backups),
         goes: `It loses ${describeVolumes(volumes, disks.missing)}; ${describeSnapshots(names)}; its configuration and its entries in backup jobs${onZfs.join('')}`,
         stays: whatStays(backups, passedThrough),
-        checked: [capitalise(backup), capitalise(describeSnapshots(names))],
+        checked: [capitalised(backup), capitalised(describeSnapshots(names))],
       },
       whyNot:
         whyNot('destroy', guest) ??
@@ -135,8 +136,6 @@ const whatStays = ({ found }: Backups, passedThrough: string[]): string => {
   const backups = found.length > 0 ? `its backups (${found.length})` : 'nothing'
   return passedThrough.length > 0 ? `${backups}; ${passedThrough.join(', ')} of the node` : backups
 }
-
-const capitalise = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 
 type Deleted = {
   target: GuestTarget

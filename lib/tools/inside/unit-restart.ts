@@ -160,7 +160,8 @@ export const guestUnitRestart = defineActionTool({
     const name = unit.endsWith('.service') ? unit : `${unit}.service`
     const before = await readUnit(guest, name)
     const isUpAgain = ifDown && !isDown(before)
-    const describe = ({ ActiveState }: Unit) => `${name} in ${label} is ${ActiveState}.`
+    const describe = ({ ActiveState }: Unit) =>
+      `${name} in ${label} ${ActiveState === 'failed' ? 'has' : 'is'} ${ActiveState}.`
     let hasRun = false
     return {
       label,

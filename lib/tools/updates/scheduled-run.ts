@@ -102,7 +102,8 @@ export const createScheduledUpdates = (
     if (nodes.length === 0) return undefined
     const { approval, text, error } = await call('node_update', { nodes })
     if (!approval)
-      return error?.code === 'nothing-to-mend'
+      // Without an error, an earlier request for the same update has been approved.
+      return !error || error.code === 'nothing-to-mend'
         ? undefined
         : `Jarvis could not prepare the update of the nodes. ${text}`
     const path = paths.approval(approval.id)

@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert'
 import { days } from '../../../lib/base/clock.ts'
 import type { NodeFacts } from '../../../lib/cluster/probes/topics.ts'
 import type { ClusterSnapshot } from '../../../lib/cluster/state/types.ts'
+import { recheck } from '../../../lib/incidents/site-watch.ts'
 import { lookForProblems, sentenceOf } from '../../../lib/problems/problems.ts'
 import { kindInfo } from '../../../lib/problems/registry.ts'
 import type { Scene } from '../../../lib/problems/types.ts'
@@ -118,6 +119,22 @@ facts('clocks: if all nodes agree on another time, the clock of Jarvis is wrong'
   ])
   const one = problemsIn(calmEvening(), only('pve', { clockAhead: -30_000 }))
   assert.ok(one.map(sentenceOf).includes('pve has a clock that is 30 s behind.'))
+})
+
+facts('before the clock of one node counts as wrong, all nodes are asked again', () => {
+  const asked = []
+  const problem = { id: 'clock.wrong node/pve', kind: 'clock.wrong', object: 'node/pve' }
+  const tracked = new Map([[problem.id, { problem, phase: 'pending', phaseSince: 0 }]])
+  recheck(
+    {
+      tracked,
+      rechecked: new Set(),
+      snapshot: calmEvening,
+      probeAgain: (node) => asked.push(node),
+    },
+    10_000,
+  )
+  assert.equal(asked, ['Home', 'pve', 'agent1', 'agent'])
 })
 
 facts('services: without SSH the API tells of some', () => {

@@ -31,8 +31,11 @@ test('incidents, jobs and actions have their facts', async () => {
       ended_by,
     })
   for (const [endedBy, sentence] of [
-    ['Jarvis: Wake pve', 'The problem “pve is offline” ended after 55\u2009s. Jarvis woke it.'],
-    ['by itself', 'The problem “pve is offline” ended after 55\u2009s.'],
+    [
+      'Jarvis: Wake pve',
+      'The problem “pve is offline” ended 55\u2009s after it was noticed. Jarvis woke it.',
+    ],
+    ['by itself', 'The problem “pve is offline” ended 55\u2009s after it was noticed.'],
     ['merged into incident #7', 'pve is offline. It continues in incident #7.'],
     [
       'its site was removed',

@@ -60,6 +60,8 @@ test('an action that cannot have helped gets no credit', async () => {
   assert.is(endText(stage.incidents.find(id)!.end.cause), 'resolved by itself')
   assert.not.ok(canEnd('guest_update', 'guest.filesystem'))
   assert.not.ok(canEnd('guest_reboot', 'guest.disk'))
+  assert.not.ok(canEnd('guest_shutdown', 'guest.old-backup'))
+  assert.ok(canEnd('guest_backup', 'guest.old-backup'))
 })
 
 test('an action that starts a job has only begun, and ends with that job', async () => {

@@ -26,7 +26,7 @@ test('a recovery says how long it took and what Jarvis did, and is no new failur
     demo.scenarios.off('service-corrupt')
     await demo.pass(minutes(2))
     assert.is(demo.received.length, 1)
-    assert.match(demo.received[0].text, /^AdGuard Home.* came back after \d/)
+    assert.match(demo.received[0].text, /^AdGuard Home.* came back \d/)
     assert.match(demo.received[0].text, 'Jarvis had tried to restart a service')
   } finally {
     await demo.close()
