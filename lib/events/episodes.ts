@@ -1,6 +1,7 @@
 /** Which job, incident or action each event belongs to, so that one cause makes one row. */
 import type { LoggedAction } from '../base/account/facts.ts'
 import { seconds } from '../base/clock.ts'
+import { repeatsCommand } from '../base/hidden-commands.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import { keyIn } from '../base/sites.ts'
 import type { Incident } from '../incidents/store.ts'
@@ -24,6 +25,8 @@ export type EpisodeSources = {
 /** What polls see of an object during this time belongs to the episode, if it is of these kinds. */
 type Span = { episode: Episode; object: string; from: number; to: number; kinds: RegExp }
 
+type Sight = Pick<EventRow, 'at' | 'kind' | 'subject'>
+
 /** A poll sees an effect late, and a rule may wait for the next poll. */
 const LAG_MS = seconds(45)
 
@@ -39,6 +42,16 @@ const SYMPTOMS: [problems: RegExp, events: RegExp][] = [
   [/^cluster\.unreachable/, /^cluster\./],
 ]
 
+const isBad = ({ severity }: EventRow): boolean => severity === 'warn' || severity === 'crit'
+
+const during = (spans: readonly Span[], { at, kind, subject }: Sight): Episode | undefined =>
+  spans
+    .filter(
+      ({ object, from, to, kinds }) =>
+        object === subject && at >= from && at <= to && kinds.test(kind),
+    )
+    .sort((a, b) => b.from - a.from)[0]?.episode
+
 const payloadOf = <Kind extends keyof Events>(event: EventRow, ...kinds: Kind[]) =>
   kinds.some((kind) => kind === event.kind) ? (event.payload as Events[Kind]) : undefined
 
@@ -49,6 +62,8 @@ export const withEpisodes = (
 ): (EventRow & { episode: Episode | undefined })[] => {
   const known = new Map<string, Episode | undefined>()
   const spans: Span[] = []
+  const ownTasks = new Map<string, Episode>()
+  const symptoms: Span[] = []
   /** By action: the outage in whose timeline it stands. */
   const repairs = new Map<number | undefined, Episode>()
 
@@ -75,7 +90,7 @@ export const withEpisodes = (
       const { kind, object, severity, seenSince, endedAt = Infinity } = incident
       const episode = wholeOf(incident) ?? { key, incident }
       const kinds = SYMPTOMS.find(([problems]) => problems.test(kind))?.[1]
-      if (kinds) spans.push({ episode, object, from: seenSince - LAG_MS, to: endedAt, kinds })
+      if (kinds) symptoms.push({ episode, object, from: seenSince - LAG_MS, to: endedAt, kinds })
       if (severity !== 'info')
         for (const action of sources.actionsIn(id))
           if (action.isRemedy) repairs.set(action.id, episode)
@@ -99,28 +114,26 @@ export const withEpisodes = (
           ({ episode, object, from }) =>
             episode.job && object === target && from >= startedAt && from < startedAt + seconds(1),
         )?.episode
+  /** What a person does keeps its own row, unless it has ended the incident. */
+  const repairOf = ({ id, who, state }: Action): Episode | undefined => {
+    const cause = repairs.get(id)?.incident?.end?.cause
+    const hasEnded = state === 'done' && cause?.is === 'action' && cause.who === who
+    return who === 'Jarvis' || hasEnded ? repairs.get(id) : undefined
+  }
   const ofAction = (id: number): Episode | undefined =>
     once(`action/${id}`, (key) => {
       const action = sources.action(id)
       if (!action) return undefined
-      const episode = jobOf(action) ?? repairs.get(id) ?? { key, action }
+      const episode = jobOf(action) ?? repairOf(action) ?? { key, action }
       if (action.approval) known.set(`approval/${action.approval}`, episode)
-      if (action.upid) known.set(`task/${action.upid}`, episode)
-      addSpan(episode, action.target, action)
+      if (action.upid) ownTasks.set(action.upid, episode)
+      // Everybody may see what polls observe, and the row of a command repeats its line.
+      if (!repeatsCommand(action.tool)) addSpan(episode, action.target, action)
       return episode
     })
 
-  const during = ({
-    at,
-    kind,
-    subject,
-  }: Pick<EventRow, 'at' | 'kind' | 'subject'>): Episode | undefined =>
-    spans
-      .filter(
-        ({ object, from, to, kinds }) =>
-          object === subject && at >= from && at <= to && kinds.test(kind),
-      )
-      .sort((a, b) => b.from - a.from)[0]?.episode
+  const asSymptom = (sight: Sight) => during(symptoms, sight)
+  const asEffect = (sight: Sight) => during(spans, sight)
 
   const named = (event: EventRow): Episode | undefined => {
     if ('incident' in event.payload) return ofIncident(event.payload.incident)
@@ -133,21 +146,22 @@ export const withEpisodes = (
     if (request)
       return once(
         `approval/${request.id}`,
-        (key) => (request.by === 'Jarvis' && during(event)) || { key },
+        (key) => (request.by === 'Jarvis' && asEffect(event)) || { key },
       )
     const task = payloadOf(event, 'task.started', 'task.finished')
-    if (!task) return during(event)
+    if (!task) return asSymptom(event) ?? (isBad(event) ? undefined : asEffect(event))
     const { upid, object, site } = task
     // Its end may be seen much later, and the object of a volume's task is `303@local`.
     const at = Number.parseInt(upid.split(':')[4] ?? '', 16) * 1000 + seconds(2)
     const vmid = Number.parseInt(object, 10)
     const subject = vmid ? keyIn(site, keyOf('guest', vmid)) : event.subject
-    // Jarvis acts with a token (`user@realm!name`), so a person's task is never one of its steps.
-    const own = upid.includes('!') && during({ kind: 'task.started', at, subject })
-    const cause = event.severity === 'warn' && during(event)
+    const work = asEffect({ kind: event.kind, at, subject })
+    // Jarvis acts with a token (`user@realm!name`), but it may restore as root.
+    const isOwn = upid.includes('!') || (work?.job !== undefined && task.type.endsWith('restore'))
     const key = `task/${upid}`
-    if (!own && cause && cause.incident) known.set(key, cause)
-    return once(key, () => own || { key })
+    if (isBad(event) && !ownTasks.has(upid) && !(isOwn && work?.job?.state === 'failed'))
+      known.set(key, asSymptom(event) ?? { key })
+    return once(key, () => ownTasks.get(upid) ?? ((isOwn && work) || { key }))
   }
 
   // Incidents claim their actions, and both claim what was observed, so the order matters.

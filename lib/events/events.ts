@@ -34,6 +34,8 @@ export type EventQuery = {
   before?: number | undefined
   /** Only those that everybody may see; see open-events.ts. */
   openOnly?: boolean | undefined
+  /** Leaves out new recommendations, of which a large cluster has hundreds. */
+  newsOnly?: boolean | undefined
   limit: number
 }
 
@@ -158,10 +160,11 @@ const select = (db: Db, wanted: EventQuery): Stored[] => {
   const to = before ?? Number.MAX_SAFE_INTEGER
   const least = severityOrder.indexOf(severity)
   const { inSite, patterns } = siteCondition(wanted.of)
+  const isNews = wanted.newsOnly ? " and (severity > 0 or kind <> 'incident.opened')" : ''
   const search = (where: string, params: (string | number)[]) =>
     db.all<Stored>(
       `select id, at, kind, severity, subject, payload from events
-       where ${where}${inSite} and id >= ? and id < ? order by id desc limit ?`,
+       where ${where}${isNews}${inSite} and id >= ? and id < ? order by id desc limit ?`,
       [...params, ...patterns, from, to, limit],
     )
   if (subject !== undefined) {

@@ -6,7 +6,9 @@ import type { WatchedSite } from './site-watch.ts'
 import type { Incident, LogEntry } from './store.ts'
 
 /** A poll may see the effect of an action before that has ended. */
-const MAY_HAVE_HELPED: readonly Progress[] = ['running', 'begun', 'done', 'warnings']
+export const mayHaveHelped = ({ outcome }: { outcome: Progress }): boolean =>
+  ['running', 'begun', 'done', 'warnings'].includes(outcome)
+
 /** They change nothing that a problem could depend on. */
 const ONLY_LOOK = ['backup_find_working', 'guest_update_rehearse']
 
@@ -16,8 +18,7 @@ export const causeOfEnd = ({ state }: Incident, entries: readonly LogEntry[]): E
     .flatMap(({ who = '', action }) => (action ? { who, ...action } : []))
     .filter(({ tool = '' }) => !ONLY_LOOK.includes(tool))
   const helpful = actions.filter(
-    ({ who, outcome, isRemedy }) =>
-      MAY_HAVE_HELPED.includes(outcome) && (isRemedy ?? who === 'Jarvis'),
+    ({ who, outcome, isRemedy }) => mayHaveHelped({ outcome }) && (isRemedy ?? who === 'Jarvis'),
   )
   const namesOf = (some: typeof actions): string[] => [...new Set(some.map(({ name }) => name))]
   const last = helpful.at(-1)

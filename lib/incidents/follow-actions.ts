@@ -52,8 +52,7 @@ export const followActions = ({
 
   /** A short job ends before the action that has started it. */
   let endedJobs: Events['job.ended'][] = []
-  const followJob = ({ id, state, result }: Events['job.ended']): void =>
-    recorder.followJob(id, OUTCOMES[state], result)
+  const followJob = (job: Events['job.ended']): void => recorder.followJob(job, OUTCOMES[job.state])
 
   return [
     bus.on('action.started', (action) => follow(action, 'running')),

@@ -12,9 +12,9 @@ import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import { byUrgency, downToo, sentenceOf } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
-import { causeOfEnd } from './ending.ts'
+import { causeOfEnd, mayHaveHelped } from './ending.ts'
 import { canEnd } from './related-actions.ts'
-import type { Incident, IncidentStore } from './store.ts'
+import type { Incident, IncidentStore, LogEntry } from './store.ts'
 import type { Tracked } from './track.ts'
 
 type Filter = (incident: Incident) => boolean
@@ -33,7 +33,7 @@ export type Recorder = {
   /** Adds the start or the end of an action to the incidents of its target, and to related ones. */
   follow(action: FollowedAction, isRelated: Filter): void
   /** The end of a job is the true end of the action that has started it. */
-  followJob(job: number, outcome: Progress, result: string | undefined): void
+  followJob(job: Events['job.ended'], outcome: Progress): void
   /** Names who repaired it, where no action on its object tells. Before or after its end. */
   credit(id: number, cause: EndCause): void
   /** Reads an incident again after a change. */
@@ -75,23 +75,51 @@ export const createRecorder = ({ db, clock, log, bus, store, isBack }: Options):
   }
 
   const credits = new Map<number, EndCause>()
-  /** By running action: the incidents that have its start, and whether it can end them. They get its end, even after their own. */
+  /** By running action: the incidents that get its end, even after their own, and whether it can end them. */
   const followers = new Map<number, Map<number, boolean>>()
 
   /** Open incidents whose problem has not been seen since the start, so it may have ended long ago. */
   const unseen = new Set([...active.values()].map(({ id }) => id))
 
+  /** The timeline since its problem last came. */
+  const entriesOf = (id: number): LogEntry[] => {
+    const all = store.entries(id)
+    return all.slice(
+      Math.max(
+        0,
+        all.findLastIndex(({ what }) => what === 'returned'),
+      ),
+    )
+  }
+  /** An action may have been credited while it was still running. */
+  const logAction = (id: number, who: string | undefined, action: LoggedAction): void => {
+    store.logAction(id, clock.now(), who, action)
+    const incident = store.find(id)
+    const cause = incident?.end?.cause
+    if (!incident || cause?.is !== 'action' || !cause.actions.includes(action.name)) return
+    if (mayHaveHelped(action)) return
+    store.credit(id, causeOfEnd(incident, entriesOf(id)))
+    reload(id)
+  }
+  const credit: Recorder['credit'] = (id, cause) => {
+    const { end, endedAt } = store.find(id) ?? {}
+    // A person who has acted after the repair keeps the credit.
+    const known = end?.cause.is === 'action' ? end.cause.who : 'Jarvis'
+    if (cause.is === 'action' && known !== 'Jarvis' && known !== cause.who) return
+    if (endedAt === undefined) credits.set(id, cause)
+    store.credit(id, cause)
+    reload(id)
+  }
+
   /** As of the moment at which its problem was first gone. */
   const endOf = (incident: Incident): IncidentEnd => {
     const { id, end, seenSince } = incident
     if (end) return end
-    const entries = store.entries(id)
-    const returned = entries.findLastIndex(({ what }) => what === 'returned')
+    const entries = entriesOf(id)
+    const beganAt = entries[0]?.what === 'returned' ? entries[0].at : seenSince
     return {
-      cause: credits.get(id) ?? causeOfEnd(incident, entries.slice(returned + 1)),
-      lastedMs: unseen.has(id)
-        ? undefined
-        : Math.max(0, clock.now() - (entries[returned]?.at ?? seenSince)),
+      cause: credits.get(id) ?? causeOfEnd(incident, entries),
+      lastedMs: unseen.has(id) ? undefined : Math.max(0, clock.now() - beganAt),
       isBack: isBack(incident),
       isOneOff: kindInfo(incident.kind).isOneOff,
     }
@@ -218,7 +246,7 @@ export const createRecorder = ({ db, clock, log, bus, store, isBack }: Options):
       for (const { id, kind } of own) found.set(id, canEnd(tool, kind))
       for (const { id } of related) found.set(id, true)
       for (const [id, isRemedy] of found) {
-        store.logAction(id, clock.now(), by, { ...logged, isRemedy })
+        logAction(id, by, { ...logged, isRemedy })
         if (isRemedy && state === 'running') credits.delete(id)
       }
       if (state === 'running') followers.set(action, found)
@@ -233,15 +261,15 @@ export const createRecorder = ({ db, clock, log, bus, store, isBack }: Options):
         reload(id)
       }
     },
-    followJob(job, outcome, result) {
+    followJob({ id: job, kind, target, result }, outcome) {
       for (const [id, { who, action }] of store.entriesOfJob(job))
-        if (action) store.logAction(id, clock.now(), who, { ...action, outcome, result })
+        if (action) logAction(id, who, { ...action, outcome, result })
+      // A job that is older than an incident may have ended it, so "no repair" would be a guess.
+      for (const { id, object } of kind === 'runbook' ? [] : active.values())
+        if (object === target && !entriesOf(id).some(({ action }) => action))
+          credit(id, { is: 'itself' })
     },
-    credit(id, cause) {
-      if (store.find(id)?.endedAt === undefined) credits.set(id, cause)
-      store.credit(id, cause)
-      reload(id)
-    },
+    credit,
     reload,
   }
 }

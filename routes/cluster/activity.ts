@@ -58,7 +58,12 @@ const show = route(
   },
   async ({ c, caller, query, send }, app) => {
     const openOnly = caller.scope === 'view'
-    const events = readHistory(app, { before: query.before, openOnly, limit: PAGE_EVENTS })
+    const events = readHistory(app, {
+      before: query.before,
+      openOnly,
+      newsOnly: true,
+      limit: PAGE_EVENTS,
+    })
     const page: ActivityPage = {
       now: app.clock.now(),
       timeZone: app.config.timeZone,

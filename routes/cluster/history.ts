@@ -35,7 +35,10 @@ export const readFeed = (app: Sources, openOnly: boolean): EventLine[] => {
     ...open.map((i) => i.name + i.says + i.severity),
   ].join()
   if (feeds.get(events)?.version !== version)
-    feeds.set(events, { version, events: readHistory(app, { openOnly, limit: FEED_EVENTS }) })
+    feeds.set(events, {
+      version,
+      events: readHistory(app, { openOnly, newsOnly: true, limit: FEED_EVENTS }),
+    })
   return feeds.get(events)!.events
 }
 

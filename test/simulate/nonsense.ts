@@ -52,5 +52,12 @@ export const nonsense: Plugin = {
 export const stepsIn = (trace: string[]): string[] =>
   trace.flatMap((line) => {
     const found = /^(\S+ \S+) +(?:(→ \S+ \S+)|(alert \(.*?\))|(job \d+) ".*?" (\w+):)/.exec(line)
-    return found ? found.slice(1).filter(Boolean).join(' ') : []
+    // The snapshot of an update has a random name.
+    return found
+      ? found
+          .slice(1)
+          .filter(Boolean)
+          .join(' ')
+          .replace(/-[\da-f]{16}/, '')
+      : []
   })

@@ -27,7 +27,11 @@ const time = (at: number, m: ActivityPage): Html =>
 const rowOf = ({ at, severity, kind, text, href, events }: HistoryRow, m: ActivityPage): Html => {
   const steps = events
     .toReversed()
-    .map((event) => html`<li>${time(event.at, m)} ${wordsOf(event.kind, event.payload)}</li>`)
+    // Their ends say the same, with the result.
+    .filter((event, i) => i === events.length - 1 || !event.kind.endsWith('.started'))
+    .map((event) => ({ at: event.at, words: wordsOf(event.kind, event.payload) }))
+    .filter(({ words }, i, all) => words !== all[i - 1]?.words)
+    .map((step) => html`<li>${time(step.at, m)} ${step.words}</li>`)
   const body =
     steps.length > 1 || href
       ? html`<details><summary>${text}</summary><ol>${steps}</ol>${href ? html`<a href="${href}">View details</a>` : ''}</details>`

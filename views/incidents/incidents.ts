@@ -56,7 +56,7 @@ export const incidentsPage = (all: IncidentsPage): PageBody => {
   return {
     title: 'Incidents',
     assets: incidentAssets,
-    body: html`${head([{ text: 'Incidents' }], { title: 'Incidents', facts: [factsOf(m), html`<a href="${paths.runbooks()}">What Jarvis can repair</a>`] })}
+    body: html`${head([{ text: 'Incidents' }], { title: 'Incidents', facts: [factsOf(m)] })}
 <div class="columns aside"><div>${openPanel(urgent, m)}${clearingPanel(m)}${notes.length > 0 ? notesPanel(notes, m) : ''}${endedPanel(m)}</div>
 <div>${weekPanel(m)}${quietPanel(m)}</div></div>
 ${updating('incidents', paths.incidents({ site: m.site }))}

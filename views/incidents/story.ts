@@ -75,11 +75,9 @@ const LEAST_GAP = 0.18
 
 type Point = { at: number; text: string; way: Moment['way']; proven?: boolean }
 
-/** `Start` for `Start 303 homeassistant`, and `done` for its end. */
-const shortened = ({ name, outcome }: LoggedAction, incident: Incident): string =>
-  outcome === 'running'
-    ? shown(name.replace(` ${incident.name}`, '').replace(/ \d{3,} .*/, ''))
-    : outcome
+/** `Start` for `Start 303 homeassistant`, and `done` for its end. More would run into its neighbours. */
+const shortened = ({ name, outcome }: LoggedAction): string =>
+  outcome === 'running' ? shown(name.split(' ')[0]) : outcome
 
 /** The first sight, the newest events, and the end or now. */
 const pointsOf = (i: Incident, log: readonly LogEntry[], now: number): Point[] => {
@@ -99,7 +97,7 @@ const pointsOf = (i: Incident, log: readonly LogEntry[], now: number): Point[] =
     ...told.slice(-(MOST_MOMENTS - 2)).map(
       ({ at, what, action }): Point => ({
         at,
-        text: action ? cut(shortened(action, i), 12) : 'reopened',
+        text: action ? cut(shortened(action), 12) : 'reopened',
         way: what === 'action' && hasActed(at) ? 'back' : 'down',
       }),
     ),

@@ -12,7 +12,7 @@ import { domId } from '../components/safe-text.ts'
 import type { TextColumn } from '../components/text-table.ts'
 import type { Html } from '../layout.ts'
 import { wordsOf } from './event-sentences.ts'
-import { historyOf } from './history.ts'
+import { historyOf, isNews } from './history.ts'
 import type { Drawn, EventLine, Model, Panel, PanelData } from './types.ts'
 
 export type EventRow = {
@@ -52,7 +52,7 @@ const model = (_: ClusterSnapshot, extra: PanelData): EventsModel => ({
     // Stored by Jarvis and read when it is shown, so it is never stale.
     part: { at: extra.now, limit: Number.POSITIVE_INFINITY },
     moment: extra,
-    rows: extra.events.length,
+    rows: extra.events.filter(isNews).length,
     count: '',
     empty: 'No events.',
   }),

@@ -1,5 +1,5 @@
 /** One row for each job, incident or action, with its result first and its events as steps. */
-import { actionSentence } from '../../lib/base/account/actions.ts'
+import { actionSentence, withoutPaths } from '../../lib/base/account/actions.ts'
 import { incidentSentence } from '../../lib/base/account/incidents.ts'
 import { jobSentence } from '../../lib/base/account/jobs.ts'
 import { actionName } from '../../lib/base/action-names.ts'
@@ -49,17 +49,22 @@ const headlineOf = ({ episode, kind, payload, severity }: EventLine): Headline =
   // Its job may have been deleted by now, and a doubt is no success.
   const outcome = action.isInDoubt ? 'unknown' : action.job && state === 'done' ? 'begun' : state
   return {
-    text: shown(actionSentence(who, name, outcome)),
+    text: shown(
+      `${actionSentence(who, name, outcome)} ${outcome === 'unknown' ? withoutPaths(action.seen ?? '') : ''}`.trim(),
+    ),
     severity: severityOf(state),
     at: endedAt,
   }
 }
 
-/** `events`: the newest first, and so are the rows. Recommendations are no news. */
+/** Recommendations are no news. */
+export const isNews = ({ kind, episode }: EventLine): boolean =>
+  !kind.startsWith('incident.') || episode?.incident?.severity !== 'info'
+
+/** `events`: the newest first, and so are the rows. */
 export const historyOf = (events: readonly EventLine[]): HistoryRow[] => {
   const rows = new Map<string, HistoryRow>()
-  for (const event of events) {
-    if (event.episode?.incident?.severity === 'info' && event.kind.startsWith('incident.')) continue
+  for (const event of events.filter(isNews)) {
     const key = event.episode?.key ?? `${event.id}`
     if (!rows.has(key)) {
       const headline = headlineOf(event)

@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import { isMerged } from '../../lib/base/account/facts.ts'
 import { endText } from '../../lib/base/account/incidents.ts'
+import { capitalised } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
@@ -162,7 +163,7 @@ const sentenceCell = ({
   const advice = fix?.repair
     ? nextStep.replace(`Next step: ${fix.repair.text}.`, '').trim()
     : nextStep
-  const note = story ? [state, advice].filter(Boolean).join('. ') : advice
+  const note = advice || (story && state && `${capitalised(state)}.`)
   return html`<a href="${paths.incident(incident)}"><strong>${name}</strong> ${cut(says, 90)}</a>${note ? html`<p class="note advice">${note}</p>` : ''}`
 }
 

@@ -1,7 +1,11 @@
 /** What Jarvis is doing: its level, its actions and its costs. */
 import { html } from 'hono/html'
+import { actionSentence } from '../../lib/base/account/actions.ts'
+import { jobSentence } from '../../lib/base/account/jobs.ts'
+import { actionName } from '../../lib/base/action-names.ts'
 import { count, dollars, percent } from '../../lib/base/format.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import type { Events } from '../../lib/events/types.ts'
 import { levelWords, type Safety } from '../components/automation-badge.ts'
 import { moment } from '../components/labels.ts'
 import { jsonOf, section, textOf } from '../components/panel-frame.ts'
@@ -9,7 +13,6 @@ import { frameOf } from '../components/panel-state.ts'
 import { shown } from '../components/safe-text.ts'
 import type { TextColumn } from '../components/text-table.ts'
 import type { Html } from '../layout.ts'
-import { historyOf } from './history.ts'
 import type { Curve, Model, Panel, PanelData, Today } from './types.ts'
 
 export type JarvisRow = { id: string; what: string; is: string }
@@ -75,10 +78,12 @@ const levelTitle = (safety: Safety): string =>
 
 const lastAction = (extra: PanelData): string | undefined => {
   const last = extra.events.find(({ kind }) => kind === 'action.finished')
-  // The row of an incident that goes on would not say what was done.
-  const isOwnRow = !last?.episode?.incident || last.episode.incident.end
-  const [row] = last ? historyOf([isOwnRow ? last : { ...last, episode: undefined }]) : []
-  return row && `${moment(row.at, extra)} ${row.text}`
+  if (!last) return undefined
+  const action = last.payload as Events['action.finished']
+  const job = last.episode?.job
+  const outcome = action.job && action.state === 'done' ? 'begun' : action.state
+  const text = job ? jobSentence(job) : actionSentence(action.by, actionName(action), outcome)
+  return `${moment(job?.endedAt ?? last.at, extra)} ${shown(text)}`
 }
 
 const notedOf = ({ warnings }: Today): string =>

@@ -45,6 +45,21 @@ test('an action that is still running when the problem ends gets the credit', as
   ])
 })
 
+test('an action that fails afterwards loses the credit, and a repair takes none from a person', async () => {
+  const stage = await open({ isIdle: true })
+  stage.scenarios.on('guest-crashed', '303')
+  await stage.pass(minutes(2), () => incidentOf(stage, 'guest.crashed') !== undefined)
+  const { id } = incidentOf(stage, 'guest.crashed')!
+  const action = { id: 9, tool: 'guest_start', target: 'guest/303', label: '303 ha', by: 'alice' }
+  stage.bus.emit('action.started', action)
+  stage.scenarios.off('guest-crashed')
+  await stage.pass(minutes(3), () => stage.incidents.find(id).end)
+  stage.incidents.creditTo(id, { is: 'action', who: 'Jarvis', actions: ['Unlock 303 ha'] })
+  assert.is(stage.incidents.find(id).end.cause.who, 'alice')
+  stage.bus.emit('action.finished', { ...action, state: 'failed', text: '', tookS: 1 })
+  assert.is(stage.incidents.find(id).end.cause.is, 'itself')
+})
+
 test('an action that cannot have helped gets no credit', async () => {
   const stage = await open({ isIdle: true })
   stage.scenarios.on('guest-crashed', '303')
