@@ -17,7 +17,7 @@ export type Cause = (typeof causes)[number]
 
 type Meaning = {
   cause: Cause
-  /** A sentence without its full stop. `{service}` is "Its service", `{detail}` that of the diagnosis. */
+  /** A sentence without its full stop. `{service}` is "Its service", `{check}` "The check", `{detail}` that of the diagnosis. */
   says: string
   /** For the owner, where no repair is offered. */
   advice: string
@@ -86,11 +86,11 @@ const meanings = {
   deadlocked: hangs('{service} hangs: it answers nothing inside its guest, and does no work'),
 
   starting: atWork('starting', '{service} is starting'),
-  'just-started': atWork('starting', '{service} was started lately, and is not ready yet'),
-  'just-updated': atWork(
+  'just-started': atWork(
     'starting',
-    'The guest was updated lately, and the service is not ready yet',
+    '{service} was started recently, and has not passed its check since',
   ),
+  'just-updated': atWork('starting', 'The guest was updated recently'),
   installing: { cause: 'starting', says: 'The guest is installing packages', advice: WAIT },
   working: atWork('busy', '{service} is busy'),
   slow: atWork('busy', '{service} answers, but too slowly'),
@@ -116,7 +116,7 @@ const meanings = {
 
   'works-inside': {
     cause: 'blocked',
-    says: 'The check passes inside the guest, so the way there is broken',
+    says: '{service} runs, but cannot be reached over the network',
     advice: 'Check what lies between Jarvis and the service: a proxy, a firewall or a bridge.',
   },
   'local-only': {
@@ -155,12 +155,12 @@ const meanings = {
   'needs-failed': {
     cause: 'dependency',
     says: '{service} needs {detail}, which is not available',
-    advice: 'Bring that back first.',
+    advice: 'Bring {detail} back first.',
   },
   'neighbour-failed': {
     cause: 'dependency',
     says: 'In the guest, {detail} has failed at the same time',
-    advice: 'Bring that back first.',
+    advice: 'Bring {detail} back first.',
   },
   'waits-for': {
     cause: 'dependency',
@@ -182,7 +182,7 @@ const meanings = {
 
   'never-passed': {
     cause: 'wrong-check',
-    says: 'The check has never passed',
+    says: '{check} has never passed',
     advice: 'Compare its address and port with those of the service.',
   },
   'no-such-unit': {
@@ -192,7 +192,7 @@ const meanings = {
   },
   'earlier-guest': {
     cause: 'wrong-check',
-    says: 'The check belongs to an earlier guest with the VMID {detail}',
+    says: '{check} belongs to an earlier guest with the VMID {detail}',
     advice: 'Delete the check, or give it its new guest.',
   },
   'guest-gone': {
@@ -217,10 +217,12 @@ const meanings = {
   },
   recovering: {
     cause: 'unknown',
-    says: 'The service answers inside its guest',
+    says: '{service} seems to be recovering',
     advice: 'Wait for the next run of the check.',
   },
-  'fails-inside': unexplained('{service} runs, but fails inside its guest too'),
+  'fails-inside': unexplained(
+    '{service} runs, but does not answer properly, even from inside the guest',
+  ),
   unproven: {
     cause: 'unknown',
     says: '{service} runs, but Jarvis could not find out whether it works',
@@ -240,10 +242,10 @@ export const meaningOf = (reason: Reason): Meaning => meanings[reason]
 export const CAUSE_WORDS: Record<Cause, string> = {
   crashed: 'It has crashed',
   hangs: 'It hangs',
-  starting: 'It is starting',
+  starting: 'It seems to be starting',
   busy: 'It is busy',
   stopped: 'It has been stopped',
-  blocked: 'The way to it is broken',
+  blocked: 'It cannot be reached over the network',
   dependency: 'Something that it needs has failed',
   'wrong-check': 'The check seems to be wrong',
   unknown: 'Unknown',

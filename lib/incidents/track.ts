@@ -21,6 +21,8 @@ export type Tracked = {
   since: number
   /** Since when it has been in this phase (monotonic ms). */
   phaseSince: number
+  /** While services come back: the problem as it was before. The incident ends with its words. */
+  outage?: Problem | undefined
 }
 
 export type Progress = {
@@ -77,7 +79,24 @@ const whenSeen = (
   const counts =
     problem.isCertain || hasLasted(pendingSince, kindInfo(problem.kind).opensAfter, monotonic)
   const phase = isOpen || (counts && !problem.isWaiting) ? 'present' : 'pending'
-  return { problem, phase, since, phaseSince: before?.phase === phase ? pendingSince : monotonic }
+  const phaseSince = before?.phase === phase ? pendingSince : monotonic
+  const next: Tracked = { problem, phase, since, phaseSince }
+  const outage = before?.outage ?? before?.problem
+  if (isOpen && outage && isReceding(outage, problem)) next.outage = outage
+  return next
+}
+
+/** Some of its checks pass again, or its service is on its way back, and nothing else has failed. */
+const isReceding = (outage: Problem, { checks, diagnoses, stillWorking }: Problem): boolean => {
+  const [was, is] = [outage.diagnoses?.[0], diagnoses?.[0]]
+  if (!was || !is || !checks?.every((name) => outage.checks?.includes(name))) return false
+  const gone = outage.checks?.filter((name) => !checks.includes(name)) ?? []
+  // A check that was paused, or that another incident lists now, has not come back.
+  if (!gone.every((name) => stillWorking?.includes(name))) return false
+  const isOnItsWay =
+    is.cause === 'starting' || ['recovering', 'watching', 'unseen'].includes(is.reason)
+  if (gone.length === 0) return isOnItsWay && was.cause !== 'unknown'
+  return isOnItsWay || outage.diagnoses?.some(({ reason }) => reason === is.reason) === true
 }
 
 const whenMissing = (before: Tracked, isOver: boolean, now: number): Tracked | undefined => {
@@ -86,7 +105,9 @@ const whenMissing = (before: Tracked, isOver: boolean, now: number): Tracked | u
   const phaseSince = before.phase === phase && before.phaseSince <= now ? before.phaseSince : now
   const wait = kindInfo(before.problem.kind).closesAfter
   if (isOver && hasLasted(phaseSince, wait, now)) return undefined
-  return { ...before, phase, phaseSince }
+  if (!isOver || !before.outage) return { ...before, phase, phaseSince }
+  const { name, says, evidence } = before.outage
+  return { ...before, problem: { ...before.problem, name, says, evidence }, phase, phaseSince }
 }
 
 /** The problems that count now, the one that hurts most first. `isProtected` takes the key of a guest. */

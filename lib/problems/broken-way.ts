@@ -5,7 +5,7 @@ import { harmless } from '../base/sanitize.ts'
 import type { CheckState } from '../checks/types.ts'
 import { CAUSE_WORDS, meaningOf, type Reason } from '../diagnosis/reasons.ts'
 import { diagnosisOf } from './evidence.ts'
-import { applicationsIn, namesOf, resultsOf, WAIT_FOR_CAUSE_MS } from './outages.ts'
+import { namesOf, resultsOf, WAIT_FOR_CAUSE_MS } from './outages.ts'
 import { asPartOf } from './part-of.ts'
 import type { Problem } from './problems.ts'
 import { vmidOf } from './repair.ts'
@@ -54,15 +54,12 @@ const problemOf = (
   const { says, advice } = meaningOf(
     isAlike && first?.cause === 'blocked' ? first.reason : 'works-inside',
   )
-  const isOne = applicationsIn(states).length === 1
   const how =
     isAlike && first?.reason === 'proxy-dead'
       ? says.replace('{detail}', () => first.detail ?? '')
       : undefined
   const isProved = parts.length === 0 || parts.some(isShared)
-  const broken = isProved
-    ? `The way to ${isOne ? 'it' : 'them'} is broken`
-    : 'They fell silent together'
+  const broken = isProved ? ' over the network' : '. They fell silent together'
   const since = Math.min(...states.map((state) => state.since))
   const inside = states.filter(
     (state) => scene.examinationOf?.(state.check.name)?.samples.at(-1)?.answer?.is === 'passes',
@@ -73,7 +70,7 @@ const problemOf = (
     object: 'jarvis',
     detail: 'way',
     name: namesOf(states, 3),
-    says: `cannot be reached. ${how ?? broken}`,
+    says: `cannot be reached${how ? `. ${how}` : broken}`,
     severity: 'crit',
     since,
     evidence: [
@@ -84,6 +81,7 @@ const problemOf = (
     nextStep: advice,
     command: parts[0]?.command,
     diagnoses,
+    checks: states.map(({ check }) => harmless(check.name)),
     victims: states.map(({ check }) => harmless(check.name)),
     services: parts.reduce((sum, { services = 0 }) => sum + services, 0),
     isCertain: scene.now - since >= WAIT_FOR_CAUSE_MS,

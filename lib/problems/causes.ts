@@ -3,6 +3,7 @@
  * check that another problem explains is listed there, and has no problem of its own. Pure.
  */
 import { keyOf } from '../base/keys.ts'
+import { harmless } from '../base/sanitize.ts'
 import type { CheckState, ResultCode } from '../checks/types.ts'
 import type { GuestState } from '../cluster/state/types.ts'
 import { parentIn, serviceOf } from '../diagnosis/target.ts'
@@ -80,7 +81,27 @@ export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
   })
   const problemBehind = (state: CheckState): Problem | undefined =>
     causeOf(state) ?? judged.find(({ id }) => id === `check.down ${ownObjectOf(state)}`)
-  return outages.size === 0 ? judged : withOneBrokenWay(judged, unexplained, scene, problemBehind)
+  if (outages.size === 0) return judged
+  const doubtful = doubtfulIn(scene).map(({ check }) => harmless(check.name))
+  return withOneBrokenWay(judged, unexplained, scene, problemBehind).map((problem) =>
+    problem.checks?.every((name) => doubtful.includes(name)) && !problem.mayRepair
+      ? { ...problem, isWaiting: true }
+      : problem,
+  )
+}
+
+/**
+ * Checks whose silence may be that of Jarvis' own network: the cluster has just fallen silent too, or
+ * they have not run since the first answers came back.
+ */
+const doubtfulIn = ({ checks = [], snapshot, now, sinceOf }: Scene): CheckState[] => {
+  const { failure, limit } = snapshot.parts.resources
+  const silent = checks.filter(isSilent)
+  if (failure?.kind === 'unreachable' && now - failure.since < limit) return silent
+  if (sinceOf?.('cluster.unreachable cluster') === undefined) return []
+  return silent.filter(({ last }) =>
+    checks.some(({ status, since }) => status === 'up' && since > (last?.at ?? now)),
+  )
 }
 
 /** The problems of units and containers that a check reports and repairs, with a better proof. */

@@ -1,6 +1,6 @@
 /** What the incident of failed checks says about their cause, and what it allows. Pure. */
 import { minutes } from '../base/clock.ts'
-import { duration } from '../base/format.ts'
+import { timeOfDay } from '../base/format.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
 import { paths } from '../base/urls.ts'
 import type { CheckState } from '../checks/types.ts'
@@ -10,7 +10,7 @@ import { CAUSE_WORDS, meaningOf } from '../diagnosis/reasons.ts'
 import { examinedIn, isSameService } from '../diagnosis/target.ts'
 import type { Answer, Diagnosis, Evidence as Facts } from '../diagnosis/types.ts'
 import { checksOf, diagnosisOf, evidenceFor } from './evidence.ts'
-import { applicationsIn } from './outages.ts'
+import { applicationsIn, namesOf } from './outages.ts'
 import { guestKey, guestName } from './scene.ts'
 import type { Assessment, Evidence, Scene } from './types.ts'
 
@@ -65,8 +65,11 @@ const sentenceOf = (
   const isShared = all.every(({ diagnosis }) => isSameService(diagnosis.service, service))
   const own = `${applicationsIn(all.map(({ state }) => state)).length > 1 ? 'Their' : 'Its'} ${noun}`
   const named = `The ${noun} ${nameOf(service?.name.replace(/\.service$/, ''))}`
+  const alike = all.filter(({ diagnosis }) => diagnosis.reason === reason).map(({ state }) => state)
+  const check = alike.length < all.length ? `The check of ${namesOf(alike, 3)}` : 'The check'
   return meaningOf(reason)
     .says.replace('{service}', () => (isShared || !service ? own : named))
+    .replace('{check}', () => check)
     .replace('{detail}', () => detail)
 }
 
@@ -84,14 +87,14 @@ const factsOf = ({ service }: Diagnosis, facts: Facts, scene: Scene): Evidence[]
   const { guest, inside, examination, diskFaults, now } = facts
   if (!guest) return []
   const { answer } = examination?.samples.at(-1) ?? {}
-  const ago = (at: number | undefined) =>
-    at && now - at < minutes(120) ? `${duration((now - at) / 1000)} ago` : undefined
+  const recent = (at: number | undefined) =>
+    at && now - at < minutes(120) ? timeOfDay(at, scene.timeZone ?? 'UTC') : undefined
   const rows = {
     'Runs as': service && `${nameOf(service.name)} in ${guestName(guest)}`,
     'Asked inside the guest':
       answer && `${ANSWER_WORDS[answer.is]}${answer.status ? ` (HTTP ${answer.status})` : ''}`,
-    'Last start': ago(examinedIn(inside, service)?.startedAt),
-    'Last update of the guest': ago(inside?.examined?.updatedAt),
+    'Last start': recent(examinedIn(inside, service)?.startedAt),
+    'Last update of the guest': recent(inside?.examined?.updatedAt),
     'File systems': diskFaults
       .map(({ text }) => text)
       .slice(0, 3)
@@ -161,7 +164,8 @@ export const explain = (
     isCertain: meaning.isCertain,
     keepsWords: isExcused,
   }
-  if (meaning.advice) explanation.nextStep = meaning.advice
+  if (meaning.advice)
+    explanation.nextStep = meaning.advice.replace('{detail}', () => diagnosis.detail ?? '')
   if (diagnosis.cause === 'wrong-check')
     explanation.button = {
       text: 'Edit the check',

@@ -71,6 +71,8 @@ export type Finding = {
   hasDiskFault?: boolean | undefined
   /** The updates on probation that may have caused it, the newest first. */
   suspectUpdates?: readonly RecentUpdate[] | undefined
+  /** Its own failed checks, by name. */
+  checks?: readonly string[] | undefined
   /** The checks of its guest that pass, by name. */
   stillWorking?: readonly string[] | undefined
   /** The services that are down, by name. Each new one is worth a message. */

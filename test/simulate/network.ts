@@ -105,8 +105,9 @@ export const openNetwork = ({ cluster, clock, sender, onWrite, onAnswer, onAlert
     async (host, command, { timeoutMs = seconds(30), signal } = {}) => {
       if (!from.isAlive) return never
       const node = world.node(host)
-      if (!node || !isUp(node) || faults.isCutOff)
-        throw new AppError('unreachable', `${host} refuses the connection.`)
+      if (faults.isCutOff)
+        throw new AppError('unreachable', `${host} cannot be reached: no route to the host.`)
+      if (!node || !isUp(node)) throw new AppError('unreachable', `${host} refuses the connection.`)
       const words = typeof command === 'string' ? ['sh', '-c', command] : [...command]
       const script = WRITING_SCRIPT.exec(words[2] ?? '')?.[0].slice(9, -1)
       const write =

@@ -79,13 +79,13 @@ export const causeDrills: LiveDrill[] = [
     const target = `http://${address}:8081/cgi-bin/app`
     await addCheck(t, 'shop', { type: 'http', target, unit, timeoutSeconds: '10' })
     await t.cause(inside(t, recover(unit)))
-    await t.noticed('check.down', { says: /is starting|was started lately/ })
+    await t.noticed('check.down', { says: /is starting|was started recently/ })
     await leftToOwner(t, inside(t, `rm ${ARCHIVE_IS_SLOW}`), minutes(4))
   }),
 
   drill('firewall-rule', 1, async (t) => {
     await t.cause(inside(t, firewall('iifname eth0')), 'end')
-    await t.noticed('check.down', { says: /the way there is broken/ })
+    await t.noticed('check.down', { says: /cannot be reached over the network/ })
     await leftToOwner(t, inside(t, NO_FIREWALL), minutes(3))
   }),
   drill('firewall-rule-on-loopback', 1, async (t) => {

@@ -20,7 +20,9 @@ export const actionSentence = (by: string, name: string, outcome: Progress): str
 
 const REQUEST =
   /\b(?:GET|POST|PUT|DELETE) \/\S* (?:on|asked through) \S+(?: \(\S+\))?: (?:\d{3} )?/g
+const UNANSWERED = /(?<= answers?) (?:GET|POST|PUT|DELETE) \/\S*(?=: )/g
 const POINTER = / See \/(?:jobs|backups)\/\S+| \(job \d+\)$/g
 
 /** Errors and results name requests and pages. That helps a script, and not the reader of an alert or a row. */
-export const withoutPaths = (text: string): string => text.replace(REQUEST, '').replace(POINTER, '')
+export const withoutPaths = (text: string): string =>
+  text.replace(REQUEST, '').replace(UNANSWERED, '').replace(POINTER, '')

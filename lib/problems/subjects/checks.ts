@@ -115,6 +115,7 @@ export const findingOf = (object: string, states: CheckState[], scene: Scene): F
       ...common,
       name: isInParts ? application : namesOf(states, 3),
       evidence: [...common.evidence, ...facts],
+      checks: states.map(({ check }) => harmless(check.name)),
       victims: victimsIn(states),
       says: isFlapping ? how('flapping between up and down') : `${how('down')}${reason}`,
       nextStep: NEXT_STEPS[code] ?? 'Check the service and its host.',

@@ -62,7 +62,7 @@ test('services behind a firewall are one incident, and nothing is interrupted', 
   await stage.pass(minutes(8))
   assert.equal(
     alerts().map(({ subject }) => subject),
-    ['adguard, home and metrics cannot be reached. The way to them is broken'],
+    ['adguard, home and metrics cannot be reached over the network'],
   )
   assert.equal([outages().length, actions(), step().button], [1, [], undefined])
   for (const inside of insides) inside.firewall = undefined

@@ -5,10 +5,10 @@ import type { Truth } from './truth.ts'
 const CAUSE_OF_WORDS = {
   'It has crashed': 'crashed',
   'It hangs': 'hangs',
-  'It is starting': 'starting',
+  'It seems to be starting': 'starting',
   'It is busy': 'busy',
   'It has been stopped': 'stopped',
-  'The way to it is broken': 'blocked',
+  'It cannot be reached over the network': 'blocked',
   'Something that it needs has failed': 'dependency',
   'The check seems to be wrong': 'wrong-check',
   Unknown: 'unknown',
