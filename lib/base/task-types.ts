@@ -77,3 +77,6 @@ const CONSOLES = new Set(['vncproxy', 'termproxy', 'spiceproxy', 'vncshell', 'sp
 export const isConsoleTask = ({ type }: { type: string }): boolean => CONSOLES.has(type)
 
 export const isStartTask = ({ type }: { type: string }): boolean => /^(?:vz|qm)start$/.test(type)
+
+export const isDeletionTask = ({ type }: { type: string }): boolean =>
+  /^(?:vz|qm)destroy$/.test(type)

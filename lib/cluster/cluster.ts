@@ -3,7 +3,7 @@
  * for the network; a failed poll is recorded in it.
  */
 
-import { type Clock, isWithin } from '../base/clock.ts'
+import { type Clock, isFresh, isWithin } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { parseKey } from '../base/keys.ts'
@@ -139,6 +139,14 @@ export const createCluster = (options: ClusterOptions): Cluster => {
   let storageLimit: StorageLimit = () => Number.POSITIVE_INFINITY
   let backupServers = (): readonly BackupServerState[] => []
   const findAsleep = createSleepWatch()
+  /** On the monotonic clock. Undefined if the last poll has failed. */
+  let answeredAt: number | undefined
+
+  const snapshotAt = (now: number): ClusterSnapshot => {
+    const { resources } = current.parts
+    const isRecent = isFresh({ at: answeredAt, limit: resources.limit }, clock.monotonic())
+    return { ...current, now, hasClockJumped: isRecent && !isFresh(resources, now) }
+  }
 
   /** Builds a new snapshot from the readings and emits what changed. */
   const updateSnapshot = () => {
@@ -155,7 +163,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
       })
     noteBackupStarts(readings, clock.now())
     current = readSnapshot(current, readings, clock.now())
-    emitEvents(memory, current, bus.emit, storageLimit)
+    emitEvents(memory, snapshotAt(current.now), bus.emit, storageLimit)
     rememberJobs(memory, current.backups, current.now)
     try {
       saveMemory(memory)
@@ -264,6 +272,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
   const pollOnce = async (): Promise<PollResult> => {
     const { verdict, rows } = await readLists()
     if (stopped) return verdict
+    answeredAt = rows ? clock.monotonic() : undefined
     readings.fullInDays = history.forecasts()
     updateSnapshot()
     if (rows) {
@@ -311,7 +320,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
       hints.close()
       history.stop()
     },
-    snapshot: () => ({ ...current, now: clock.now() }),
+    snapshot: () => snapshotAt(clock.now()),
     refresh: (why) => {
       if (why) log.debug('cluster: polling now', { why })
       return pollTimer.now()

@@ -18,6 +18,8 @@ const FORMER: Readonly<Record<string, string>> = {
   'has high swap usage': 'has used up its swap, so everything on it gets slow',
   'has high IO delay': 'waits for its disks most of the time',
   'has repeated NIC hangs': 'has a network card that hangs again and again',
+  'its temporary copy of a guest': 'the copy of a restore test',
+  'was cancelled': 'was cancelled halfway',
   'is offline': 'is lost',
   'has a failed service': 'has a service that failed',
   'has Samba errors': 'has errors of Samba',

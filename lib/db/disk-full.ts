@@ -66,7 +66,7 @@ export const isDiskFull = (thrown: unknown): boolean => {
 
 /** `where`: a file or folder on that disk. */
 export const diskFullError = (where: string, cause: unknown): AppError =>
-  new AppError('broken', 'The disk is full, so nothing can be stored.', {
+  new AppError('broken', "Jarvis' own disk is full, so nothing can be stored.", {
     cause,
     next: `Free some space on the disk of ${where}.`,
     details: { disk: 'full' },

@@ -95,5 +95,7 @@ export const runTask = async (
     memory.set({ before: [...before, upid] })
     throw new AppError('busy', `Something else had locked ${vmid}.`)
   }
-  requireSuccess(outcome, said)
+  // The job names the guest. This VMID may be that of a temporary copy, which nobody knows.
+  const text = outcome.text.replace(/^unable to restore (?:CT|VM) \d+ - /, '')
+  requireSuccess({ ...outcome, text }, said)
 }

@@ -22,8 +22,8 @@ export type Presence = {
 
 const awayFor = (ms: number): string =>
   ms < 0
-    ? 'The clock was set back while Jarvis was away.'
-    : `Jarvis was away for ${duration(ms / 1000)}.`
+    ? 'The clock was set back while Jarvis was not running.'
+    : `Jarvis was not running for ${duration(ms / 1000)}.`
 
 type Options = { store: JobStore; clock: Clock; running(): number[] }
 

@@ -50,10 +50,7 @@ export const createStepRunner = ({
       beforeStep(job)
       signal.throwIfAborted()
       const lapsed = !kind.continuesAfterAbsence && whyLapsed(job.id)
-      if (lapsed)
-        throw new AppError('conflict', `${lapsed} The job is not continued unasked.`, {
-          code: 'lapsed',
-        })
+      if (lapsed) throw new AppError('conflict', `${lapsed} ${START_AGAIN}`, { code: 'lapsed' })
       text = (await perform(job, step, signal, kind.isPatient ? PATIENCE_MS : 0)) ?? text
     }
     return text
@@ -112,6 +109,8 @@ export const createStepRunner = ({
 
   return runSteps
 }
+
+const START_AGAIN = 'The job does not go on by itself. Start it again if you still need it.'
 
 /** For notes that must not end the work when the disk is full. */
 export const ifPossible = (write: () => void): void => {

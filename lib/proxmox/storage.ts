@@ -258,3 +258,6 @@ const appliances = (data: unknown): Appliance[] =>
     })),
     (a) => a.template,
   )
+
+/** In the notes of such a backup. */
+export const FOR_REHEARSAL = 'for the rehearsal of an update by Jarvis'

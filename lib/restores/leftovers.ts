@@ -1,6 +1,6 @@
 /** Finishes what approved jobs have left: deletes their copies, and lifts the protection of their backups. */
 import type { AuditLog } from '../audit/audit-log.ts'
-import { days, minutes } from '../base/clock.ts'
+import { days, minutes, stopwatch } from '../base/clock.ts'
 import { errorText, toAppError } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import { textIn } from '../base/sites.ts'
@@ -26,7 +26,7 @@ export type LeftoverOptions = {
   log: Pick<Log, 'warn'>
 }
 
-/** A copy counts as stuck after this time even if no attempt is known, as after a restart. */
+/** A copy counts as stuck after this time even if no attempt is known, as during STOP. */
 const DELETED_MS = minutes(5)
 /** By then its storage or site is most likely gone. */
 const GIVE_UP_MS = days(30)
@@ -40,6 +40,7 @@ export const createLeftovers = (
   const { copies, protections, clock } = services
   const { jobs, stop, auditLog, log } = options
   const reasons = new Map<string, string>()
+  const sinceStart = stopwatch(clock, clock.now())
 
   const deleteCopy = async (copy: Copy): Promise<void> => {
     if (stop.state().pressed || jobs.find(copy.job)?.state === 'running') return
@@ -85,7 +86,8 @@ export const createLeftovers = (
   const isStuck = ({ job: id, marker }: Copy): boolean => {
     const job = jobs.find(id)
     if (job?.state === 'running') return false
-    return reasons.has(marker) || clock.now() - (job?.endedAt ?? 0) > DELETED_MS
+    const waitedMs = Math.min(sinceStart(), clock.now() - (job?.endedAt ?? 0))
+    return reasons.has(marker) || waitedMs > DELETED_MS
   }
 
   let removing = Promise.resolve()

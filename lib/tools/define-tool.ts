@@ -130,6 +130,8 @@ export type Plan = {
   /** What remains and what was checked, for the details of the card. */
   stays?: string | undefined
   checked?: string[] | undefined
+  /** It has read the backups itself, so the card adds nothing from the last poll. */
+  namesBackups?: boolean | undefined
   /** The calls hold a command or a text of the requester, which has to be read before it is approved. */
   showsCalls?: boolean | undefined
   /**

@@ -21,6 +21,7 @@ import {
   type WindUpContext,
 } from '../jobs/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
+import { FOR_REHEARSAL } from '../proxmox/storage.ts'
 import { backUp, needsProtection } from '../restores/back-up.ts'
 import { makeCopy, removeCopyOf, requireCopy, startCopy } from '../restores/copies/copies.ts'
 import { insideChecks, tryOut } from '../restores/copies/try-out.ts'
@@ -152,7 +153,7 @@ const stepsOf = (
       const isProtected = await record.once(step, 'is protected', () =>
         needsProtection(site(), ref, saveTo, { isWayBack: false }),
       )
-      const purpose = 'for the rehearsal of an update by Jarvis'
+      const purpose = FOR_REHEARSAL
       const request = { storage: saveTo, purpose, protectMs: isProtected ? 0 : undefined }
       record.set(step, 'backup', await backUp(services, site(), step, ref, request))
       return `to ${saveTo}`

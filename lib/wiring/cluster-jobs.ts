@@ -3,6 +3,7 @@ import { days, seconds } from '../base/clock.ts'
 import { isKeyOf, keyOf } from '../base/keys.ts'
 import { ownerOf } from '../base/ownership.ts'
 import { guestRef, type SiteId, textIn } from '../base/sites.ts'
+import { isDeletionTask } from '../base/task-types.ts'
 import { paths } from '../base/urls.ts'
 import type { CheckState } from '../checks/types.ts'
 import { tokenFor } from '../config/cluster.ts'
@@ -99,6 +100,13 @@ export const openClusterJobs = (needs: ForClusterJobs, onStop: OnStop): ClusterJ
   onStop(bus.on('stop.released', () => void clusterJobs.removeLeftovers()))
   onStop(bus.on('guest.vanished', ({ site, vmid }) => records.tests.forget(site, vmid)))
   onStop(bus.on('guest.vanished', clusterJobs.looks.forget))
+  // A guest that is deleted and made anew between two polls never vanishes.
+  onStop(
+    bus.on('task.finished', (task) => {
+      if (isDeletionTask(task) && task.outcome === 'ok')
+        clusterJobs.looks.forget({ site: task.site, vmid: Number(task.object) })
+    }),
+  )
   onStop(
     bus.on('guest.vanished', ({ site, vmid }) => {
       for (const { run } of needs.probations.of(site, vmid)) needs.probations.remove(run)

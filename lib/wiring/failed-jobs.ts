@@ -31,11 +31,7 @@ const describe = ({ jobs, claude }: Watched, job: Job): FailedJob => {
     id,
     title,
     says:
-      state === 'cancelled'
-        ? 'was cancelled halfway'
-        : isUndone
-          ? 'failed and was rolled back'
-          : 'failed',
+      state === 'cancelled' ? 'was cancelled' : isUndone ? 'failed and was rolled back' : 'failed',
     result: results.length > 0 ? jobSentence(job) : undefined,
     endedAt,
     reason: left?.text ? text.slice(0, -left.text.length) : text,

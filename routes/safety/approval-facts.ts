@@ -24,6 +24,8 @@ export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
   // What a plan does not say is not promised.
   const goes = said(plan.goes) ?? ''
   const stays = said(plan.stays) ?? ''
+  const leaning = isForSeveral(a) || a.rule === 'protection' ? [] : leaningOn(app.safety, a)
+  const isRisky = a.tier === 'RED' && !plan.isHarmless
   return {
     id: a.id,
     risk: riskOf(a),
@@ -33,13 +35,13 @@ export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
     why: whyAsked(a),
     showsWhy: a.rule !== 'tier' || !goes,
     summary: said(plan.summary ?? plan.expected) ?? '',
-    warnings: (plan.warnings ?? []).map((warning) => shown(warning)),
+    warnings: (plan.warnings ?? []).map((warning) => shown(warning)).concat(isRisky ? leaning : []),
     goes,
     stays,
     checked: [
       ...(plan.checked ?? [plan.before ?? '']).map((line) => shown(line, '')).filter(Boolean),
-      ...(isForSeveral(a) || a.rule === 'protection' ? [] : leaningOn(app.safety, a)),
-      ...lastBackup(app, a, `${goes} ${stays} ${plan.checked?.join(' ') ?? ''}`),
+      ...(isRisky ? [] : leaning),
+      ...(plan.namesBackups || isForSeveral(a) ? [] : lastBackup(app, a)),
     ].map((line) => line.replace(/\.$/, '')),
     exact: `${a.tool} ${oneLine(a.args)}`,
     calls: (plan.calls ?? []).map((call) => shown(call)),
@@ -91,16 +93,15 @@ const leaningOn = (safety: Pick<Safety, 'protectionIn'>, { target }: Approval): 
   // The graph has no files, so it does not know those that extend this one. Nor has it schedules.
   if (kind === 'environment-file' || id === 'schedule') return []
   const protection = safety.protectionIn(site)
-  if (!protection) return ['its dependants are not known now']
+  if (!protection) return ['Its dependants are not known now']
   const protectedObject = protection.of({ kind: kind as 'guest', id })
   if (!protectedObject) return []
-  return [`protected: ${shown(protectedObject.why[0])}`]
+  return [`${shown(protectedObject.label)} is protected: ${shown(protectedObject.why[0])}`]
 }
 
-/** The last backup of a guest, unless the plan mentions backups. */
-const lastBackup = (app: ApprovalContext, { target }: Approval, planned: string): string[] => {
+const lastBackup = (app: ApprovalContext, { target }: Approval): string[] => {
   const [kind, id] = kindAndId(target)
-  if (kind !== 'guest' || /backup/i.test(planned)) return []
+  if (kind !== 'guest') return []
   const snapshot: ClusterSnapshot = onlySite(app.cluster.snapshot(), siteOfKey(target))
   const now = app.clock.now()
   const known = snapshot.backups.find((b) => guestRef(b) === id)

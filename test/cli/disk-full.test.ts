@@ -59,7 +59,7 @@ full('a full disk: a banner appears, reads work, writes are refused, and it reco
       fill(join(folder, 'ballast'))
       const refused = await run(['token', 'create', '--name', 'late', '--scope', 'view'], { env })
       assert.is(refused.code, 1)
-      assert.match(refused.err, 'The disk is full')
+      assert.match(refused.err, 'own disk is full')
 
       await until(async () => {
         const page = await get('/f/guests', 'text/html')
@@ -155,7 +155,7 @@ full('on a full disk people log in, alerts leave, refusals name it, and a backup
     ] as const) {
       const refused = await send(path, form)
       assert.is(refused.status, status, path)
-      assert.match(await refused.text(), 'The disk is full')
+      assert.match(await refused.text(), 'own disk is full')
     }
     await until(() => subjects.length >= 2, 'two alerts', minutes(2))
     assert.is(subjects[0], 'Jarvis cannot save anything')
@@ -173,7 +173,7 @@ full('on a full disk people log in, alerts leave, refusals name it, and a backup
     fill(join(folder, 'more ballast'))
     const again = launch(['serve'], env)
     await again.ended
-    assert.match(again.err(), 'The disk is full', again.err())
+    assert.match(again.err(), 'own disk is full', again.err())
     assert.not.match(again.err(), 'chown')
     hook.close()
   }),

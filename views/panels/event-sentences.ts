@@ -15,8 +15,12 @@ type Words = { [K in EventKind]: (payload: Events[K]) => string }
 /** Until Proxmox reports the name of a new guest, it has its VMID as name. */
 const guest = ({ vmid, name }: { vmid: number; name: string }) =>
   name === String(vmid) ? name : `${vmid} ${shown(name, '')}`.trim()
-const task = ({ type, object, name = '', node, user }: Events['task.started']) =>
-  `${taskTypeWords(type)}${object ? ` of ${shown(`${object} ${name}`.trim())}` : ''} on ${shown(node)} by ${shown(user)}`
+const task = ({ type, object, name = '', node, user }: Events['task.started']) => {
+  const where = `on ${shown(node)} by ${shown(user)}`
+  const [vmid, storage] = type === 'imgdel' ? object.split('@') : []
+  if (storage) return `Deletion of a backup or disk of ${shown(`${vmid} from ${storage}`)} ${where}`
+  return `${taskTypeWords(type)}${object ? ` of ${shown(`${object} ${name}`.trim())}` : ''} ${where}`
+}
 
 /** `reboot of 303 homeassistant` */
 export const actionWords = (d: { tool: string; label: string }): string => {
@@ -49,7 +53,7 @@ export const eventWords: Words = {
   'guest.condition': (e) =>
     `${guest(e)} is ${conditionWords(e.to)}. It was ${conditionWords(e.from)}.`,
   'guest.moved': (e) => `${guest(e)} moved from ${shown(e.from)} to ${shown(e.to)}.`,
-  'guest.renamed': (e) => `${e.vmid} was renamed from ${shown(e.from)} to ${shown(e.to)}.`,
+  'guest.renamed': (e) => `Guest ${e.vmid} is now ${shown(e.to)}, no longer ${shown(e.from)}.`,
   'guest.appeared': (e) => `${guest(e)} is new on ${shown(e.node)}.`,
   'guest.vanished': (e) => `${guest(e)} is gone from ${shown(e.node)}.`,
   'storage.filling': (e) =>

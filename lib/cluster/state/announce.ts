@@ -6,7 +6,7 @@
 
 import { isFresh } from '../../base/clock.ts'
 import type { Bus } from '../../base/event-bus.ts'
-import { isConsoleTask } from '../../base/task-types.ts'
+import { isConsoleTask, isDeletionTask } from '../../base/task-types.ts'
 import type { Events } from '../../events/types.ts'
 import { type LastKnown, rememberTask } from './last-known.ts'
 import type { ClusterSnapshot, GuestState, StorageState, TaskState } from './types.ts'
@@ -39,6 +39,7 @@ export const emitEvents = (
 }
 
 const connection = ({ memory, snapshot, emit }: Comparison) => {
+  if (snapshot.hasClockJumped) return
   const { resources, status } = snapshot.parts
   const isStale = !isFresh(resources, snapshot.now) && !isFresh(status, snapshot.now)
   const failure = resources.failure ?? status.failure
@@ -169,9 +170,11 @@ const taskEvents = ({ memory, snapshot, emit }: Comparison, task: TaskState) => 
   const known = memory.tasks.get(upid)
   if (known === 'ended') return
   const name = snapshot.guests.find(({ vmid }) => `${vmid}` === object)?.name
-  const details = name
-    ? { upid, node, type, object, user, name }
-    : { upid, node, type, object, user }
+  // After a deletion, the guest with this VMID is another one.
+  const details =
+    name && !isDeletionTask(task)
+      ? { upid, node, type, object, user, name }
+      : { upid, node, type, object, user }
   if (outcome === 'running') {
     if (known) return
     rememberTask(memory, upid, 'running')

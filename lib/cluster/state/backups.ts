@@ -1,7 +1,7 @@
 /** The backups of each guest. */
 
 import type { Owner } from '../../base/ownership.ts'
-import { isSavedState, isUnfinished } from '../../proxmox/storage.ts'
+import { FOR_REHEARSAL, isSavedState, isUnfinished } from '../../proxmox/storage.ts'
 import type { StorageContent, Vmid } from '../../proxmox/types.ts'
 import type { BackupOwners } from '../backup-owners.ts'
 import type { Readings } from '../poll/readings.ts'
@@ -124,6 +124,7 @@ const summarise = (listed: Listed[], whose: (row: StorageContent) => Owner): Gue
     const isByJarvis = row.notes?.includes('by Jarvis') === true
     const point: RestorePoint = { volid: row.volid, storage, at, isCorrupt, isByJarvis }
     if (owner === 'unknown') point.isOwnerUnknown = true
+    if (row.notes?.includes(FOR_REHEARSAL)) point.isForRehearsal = true
     own.points.push(point)
     if (isCorrupt) continue
     own.count += 1

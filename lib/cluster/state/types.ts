@@ -25,6 +25,8 @@ export type Failure = {
 }
 
 export type ClusterSnapshot = {
+  /** The last poll only looks stale, because the clock of Jarvis was set since. */
+  hasClockJumped?: boolean
   /** Increases with every reading. */
   version: number
   now: number
@@ -228,6 +230,7 @@ export type RestorePoint = {
   /** It has failed its verification. */
   isCorrupt: boolean
   isByJarvis: boolean
+  isForRehearsal?: boolean
   isOwnerUnknown?: true
 }
 

@@ -171,7 +171,7 @@ const corrupt = storeRule(
         severity: bad.some(({ newest }) => newest?.verification === 'failed') ? 'crit' : 'warn',
         evidence: bad.slice(0, MOST_NAMED).map(({ name, failed, complete }) => ({
           label: name,
-          value: `${failed.length} of ${complete}, the newest of ${dateTime(failed[0]!, timeZone)}`,
+          value: `${failed.length} of ${count(complete, 'backup')} failed, most recently that of ${dateTime(failed[0]!, timeZone)}`,
         })),
         nextStep:
           'Check the disks of the server, and back these guests up again. That can replace damaged chunks, so verify again before you delete anything.',

@@ -6,7 +6,7 @@ import {
   hasMissedRun,
   USUAL_BACKUP_DAYS,
 } from '../../base/backups/condition.ts'
-import { days, isFresh } from '../../base/clock.ts'
+import { days, isFresh, minutes } from '../../base/clock.ts'
 import { isLasting, type Reason } from '../../base/failures/reasons.ts'
 import { age, dateTime } from '../../base/format.ts'
 import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
@@ -104,7 +104,7 @@ const old: Rule<'backupDays'> = {
         says: missed ? 'has missed a scheduled backup' : 'has no recent backup',
         severity: 'warn',
         evidence,
-        nextStep: 'Check its backup job, or back it up now.',
+        nextStep: `${missed ? 'No backup of that run is listed: none was made, or it was deleted. ' : ''}Check its backup job, or back it up now.`,
       }
     })
   },
@@ -191,8 +191,11 @@ const lastResults = (scene: Scene): Map<Vmid | string, Result> | undefined => {
   return last
 }
 
-const hasBackupSince = ({ snapshot }: Scene, vmid: Vmid, since: number): boolean =>
-  (snapshot.backups.find((backup) => backup.vmid === vmid)?.last?.at ?? 0) > since
+/** That of a rehearsal does not count, because a schedule deletes it within minutes. */
+const hasBackupSince = ({ snapshot }: Scene, vmid: Vmid, since: number): boolean => {
+  const { points = [] } = snapshot.backups.find((backup) => backup.vmid === vmid) ?? {}
+  return points.some((one) => one.at > since && !one.isCorrupt && !one.isForRehearsal)
+}
 
 /** A later backup that works ends the problem. */
 const backupFailed: Rule = {
@@ -218,9 +221,14 @@ const backupFailed: Rule = {
     // A failure that has only dropped out of the list of tasks is not over.
     const vmid = Number(parseKey(object).ref)
     const since = scene.sinceOf?.(`backup.failed ${object}`) ?? 0
-    const endedAt = results.get(vmid)?.run.endedAt ?? 0
+    const { endedAt = 0, upid, hasFailed } = results.get(vmid)?.run ?? {}
+    // The task of a token may be a rehearsal, so its backup must be listed. Clocks differ a little.
+    const needsProof = !hasFailed && upid?.includes('!') && !scene.snapshot.parts.backups.failure
+    const counts = !needsProof || hasBackupSince(scene, vmid, since - minutes(1))
     return (
-      endedAt >= since || hasBackupSince(scene, vmid, since) || !findGuest(scene.snapshot, vmid)
+      (counts && endedAt >= since) ||
+      hasBackupSince(scene, vmid, since) ||
+      !findGuest(scene.snapshot, vmid)
     )
   },
 }

@@ -18,7 +18,8 @@ const named = ({ name }: ClusterState) => (name ? `Cluster ${nameOf(name)}` : 'T
 /** Stale data: nothing else can be judged then. */
 const unreachable: Rule = {
   reads: 'poll',
-  find({ snapshot: { parts, cluster, nodes }, now }) {
+  find({ snapshot: { parts, cluster, nodes, hasClockJumped }, now }) {
+    if (hasClockJumped) return []
     const { resources } = parts
     if (isFresh(resources, now) || (resources.at === undefined && !resources.failure)) return []
     if (nodes.length > 0 && nodes.every(({ planned }) => planned)) return []

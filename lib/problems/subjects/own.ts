@@ -29,7 +29,7 @@ const says = {
   rule: 'cannot check everything',
   backup: 'cannot write its nightly backup',
   heartbeat: 'cannot send its heartbeat',
-  copy: 'cannot delete the copy of a restore test',
+  copy: 'cannot delete its temporary copy of a guest',
   updates: 'cannot go on with its schedule of updates',
 }
 

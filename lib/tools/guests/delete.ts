@@ -103,6 +103,7 @@ export const guestDelete = defineActionTool({
         undo: describeRestore(backups),
         goes: `It loses ${describeVolumes(volumes, disks.missing)}; ${describeSnapshots(names)}; its configuration and its entries in backup jobs${onZfs.join('')}`,
         stays: whatStays(backups, passedThrough),
+        namesBackups: true,
         checked: [capitalised(backup), capitalised(describeSnapshots(names))],
       },
       whyNot:

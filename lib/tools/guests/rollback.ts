@@ -131,6 +131,7 @@ export const guestRollback = defineActionTool({
           ...describeNewer(zfs, foreign),
         ].join('. '),
         stays: `The snapshot ${name} and the backups`,
+        namesBackups: true,
         checked: [describeOrder(label, newer, zfs, foreign), describeBackups(backups, clock.now())],
       },
       whyNot: snapshot.isIncomplete

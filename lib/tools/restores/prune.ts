@@ -95,6 +95,7 @@ export const backupPrune = defineActionTool({
         expected: `${count(backups.length - going.length, 'backup')} left. A backup server frees the space with its next garbage collection.`,
         undo: 'none',
         goes: `It loses ${count(going.length, 'backup')} for good (${freed})${until}`,
+        namesBackups: true,
         stays: 'Its last good backup, and protected ones',
         listings: [{ title: `Backups on ${storage}`, isDiff: true, isDetail: true, lines }],
       },

@@ -168,6 +168,7 @@ export const guestRestoreOver = defineActionTool({
         stays: saveTo
           ? `The present state, as a backup on ${saveTo} that is protected for 7 days; ${untouched}`
           : 'Its backups',
+        namesBackups: true,
         checked: save
           ? [`${saveTo} has ${bytes(save.store.avail)} free`, 'the backup is of this guest']
           : [],

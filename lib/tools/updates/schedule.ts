@@ -6,7 +6,7 @@ import { keyOf } from '../../base/keys.ts'
 import { describePauses, pauseWarnings } from '../../schedules/approval.ts'
 import { dayAndTime, WEEKDAYS, windowsAround } from '../../schedules/window.ts'
 import { USUAL_HOURS } from '../../updates/probation/store.ts'
-import { describeBounds, kindsOf } from '../../updates/schedule/bounds.ts'
+import { describeBounds, kindsOf, sentencesOf } from '../../updates/schedule/bounds.ts'
 import { coveredBy, labelOf, lackOf, readWayBack } from '../../updates/schedule/standing.ts'
 import type { Bounds } from '../../updates/schedule/store.ts'
 import { defineActionTool, type Plan, refusal, type ToolContext } from '../define-tool.ts'
@@ -58,7 +58,7 @@ const planOf = async (
   const { last, next } = windowsAround(bounds, timeZone, now)
   const { taking, lacking, warnings } = await listParticipants(context, bounds)
   const hasPackages = bounds.packages !== 'none'
-  const sentences = describeBounds(bounds).split(/(?<=\.) /)
+  const sentences = sentencesOf(bounds)
   const listings = [
     { title: 'The schedule', lines: sentences },
     { title: 'These take part today', lines: taking },

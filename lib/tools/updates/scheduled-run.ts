@@ -145,7 +145,8 @@ export const createScheduledUpdates = (
       !isStopped && schedule && schedule.packages !== 'none' && !clusterJobs.whyPaused(schedule)
     const nodes = mayAsk ? await prepareNodes() : undefined
     if (isClosed) return
-    const summary = summaryOf(progress, isStopped ? 'STOP is pressed.' : progress.whyOver, nodes)
+    const whyOver = isStopped ? 'STOP is pressed.' : progress.whyOver
+    const summary = summaryOf(progress, whyOver, nodes, run.bounds.probationHours !== 0)
     report(run, summary, nodes ? ['approval'] : [])
   }
 

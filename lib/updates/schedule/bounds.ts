@@ -34,8 +34,10 @@ export const summariseBounds = (bounds: Bounds | undefined): string => {
   return `Every ${when} between ${clockTime(hour)} and ${clockTime(hour + bounds.hours)}, ${who} get ${what.join(' and ')}.`
 }
 
-export const describeBounds = (bounds: Bounds | undefined): string => {
-  if (!bounds) return summariseBounds(bounds)
+export const describeBounds = (bounds: Bounds | undefined): string =>
+  bounds ? sentencesOf(bounds).join(' ') : summariseBounds(bounds)
+
+export const sentencesOf = (bounds: Bounds): string[] => {
   const { waitDays } = bounds
   return [
     summariseBounds(bounds),
@@ -44,5 +46,5 @@ export const describeBounds = (bounds: Bounds | undefined): string => {
       ? 'A guest is rebooted if its update needs that.'
       : 'No guest is rebooted for its update.',
     `The probation lasts ${count(bounds.probationHours ?? USUAL_HOURS, 'hour')}.`,
-  ].join(' ')
+  ]
 }

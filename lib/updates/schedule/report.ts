@@ -20,6 +20,11 @@ const textOf = ({ job, result }: Attempt): string =>
     job.state === 'failed' || job.state === 'cancelled' ? `${job.text}` : (result?.text ?? ''),
   )
 
+const withTitle = (one: Attempt): string => `${one.job.title}: ${textOf(one)}`
+
+const PROBATION =
+  'During a probation, Jarvis keeps the way back and offers a rollback if something fails.'
+
 const isUpdated = (attempt: Attempt): boolean => attempt.result?.outcome === 'updated'
 
 /** Guests with the same reason share a line. */
@@ -41,6 +46,7 @@ export const summaryOf = (
   { attempts, items }: Progress,
   whyOver: string | undefined,
   nodes: string | undefined,
+  hasProbation: boolean,
 ): Summary => {
   const updated = attempts.filter(isUpdated)
   const failed = attempts.filter(isFailure)
@@ -56,7 +62,6 @@ export const summaryOf = (
   const open = items.filter(({ is }) => is !== 'settled')
   const settled = items.filter(({ is }) => is === 'settled')
   const skipped = [
-    ...unchanged.map((one) => `${one.job.title}: ${textOf(one)}`),
     ...attempts.filter((one) => !one.isRehearsal && one.result?.outcome === 'current').map(textOf),
     ...linesOf(settled, ({ reasons }) => reasons),
   ]
@@ -75,11 +80,10 @@ export const summaryOf = (
   ]
   const paragraphs = [
     ...section(`${ending}:`, failed.map(textOf)),
+    ...section('Failed before anything was changed:', unchanged.map(withTitle)),
     ...section('Updated:', updated.map(textOf)),
-    ...section(
-      'Updated without a rehearsal, which could not run:',
-      unrehearsed.map((one) => `${one.job.title}: ${textOf(one)}`),
-    ),
+    ...(hasProbation && updated.length > 0 ? [PROBATION] : []),
+    ...section('Updated without a rehearsal, which could not run:', unrehearsed.map(withTitle)),
     ...section(`${whyOver ?? ''} Left for the next run:`.trim(), left),
     ...section('Skipped:', skipped),
     ...(nodes ? [nodes] : []),

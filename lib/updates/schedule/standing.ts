@@ -64,6 +64,8 @@ export const lackOf = (
   if (lock) return { text: `it is locked (${harmless(lock, 40)})`, mayPass: true }
   if (condition === 'unknown') return { text: 'its state is unknown', mayPass: true }
   if (condition !== 'running') return { text: 'it is not running' }
+  if (checks.every(({ last }) => !last))
+    return { text: 'its checks have no result yet', mayPass: true }
   const passes = checks.some(({ last }) => last?.code === 'ok')
   return passes ? undefined : { text: 'none of its checks passes', mayPass: true }
 }

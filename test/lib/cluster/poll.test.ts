@@ -495,4 +495,15 @@ poll('a snapshot does not change when the cluster does', async () => {
   await s.end()
 })
 
+poll('a clock that is set is no outage', async () => {
+  const s = await stage()
+  for (const ms of [-3_600_000, 7_200_000]) {
+    s.clock.jump(ms)
+    s.cluster.lookAgain()
+    assert.not.ok(problemsIn(s.cluster.snapshot()).some((p) => p.kind === 'cluster.unreachable'))
+    await s.clock.advance(5000)
+  }
+  assert.equal(s.told('cluster.stale'), [])
+})
+
 poll.run()

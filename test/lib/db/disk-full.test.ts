@@ -26,7 +26,7 @@ refusals('a full disk is told as one, once, and so is its end', () => {
   const { room: it, kinds, lines } = room()
   assert.is(it.failure(), undefined)
   for (let i = 0; i < 3; i++) it.refused(refusal('SQLITE_FULL', 'database or disk is full'))
-  assert.match(it.failure() ?? '', /^The disk is full, .* The pages are up to date/)
+  assert.match(it.failure() ?? '', /^Jarvis' own disk is full, .* The pages are up to date/)
   assert.equal(kinds, ['disk.full'])
   assert.is(lines.length, 1)
   it.stored()
@@ -55,7 +55,7 @@ refusals('a disk that fills up while something else is wrong is told all the sam
   it.refused(refusal('SQLITE_BUSY', 'database is locked'))
   it.refused(refusal('SQLITE_FULL', 'database or disk is full'))
   assert.equal(kinds, ['disk.full'])
-  assert.match(it.failure() ?? '', 'The disk is full')
+  assert.match(it.failure() ?? '', 'own disk is full')
 })
 
 refusals.run()

@@ -4,6 +4,7 @@ import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { hasStaleLock } from '../../../lib/cluster/state/locks.ts'
 import { outcomeOf } from '../../../lib/cluster/state/tasks.ts'
 import { OWN_TAG } from '../../../lib/environments/build/ownership.ts'
+import { FOR_REHEARSAL } from '../../../lib/proxmox/storage.ts'
 import type { Stage } from '../../support/stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 
@@ -13,9 +14,9 @@ const said = ({ incidents }: Stage, kind: string) =>
   incidents.problems().flatMap((p) => (p.kind === kind ? `${p.name} ${p.says}` : []))
 
 /** One job for several guests of pve, as the scheduler of Proxmox runs it. */
-const runJob = async (stage: Stage, vmid: string) => {
+const runJob = async (stage: Stage, vmid: string, notes = 'nightly') => {
   const guest = { node: 'pve', kind: 'lxc', vmid } as never
-  const task = await stage.proxmox.guests.backup(guest, { storage: 'cluster-backup' })
+  const task = await stage.proxmox.guests.backup(guest, { storage: 'cluster-backup', notes })
   await task.outcome
   await stage.pass(seconds(10))
 }
@@ -44,6 +45,9 @@ test('a job names the guest that failed, until that guest is saved', async () =>
   await runJob(stage, '300,103')
   await stage.skip(hours(2))
   assert.equal(said(stage, 'backup.failed'), failed, 'another job proves nothing about it')
+  await runJob(stage, '302', FOR_REHEARSAL)
+  await stage.pass(seconds(30))
+  assert.equal(said(stage, 'backup.failed'), failed, 'nor does the backup of a rehearsal')
   await runJob(stage, '300,302')
   assert.equal(said(stage, 'backup.failed'), [])
 })

@@ -107,7 +107,7 @@ test('a job that STOP cancels counts if it has left something', async () => {
   })
   stage.clock.after(1000, () => stage.stop.press({ by: 'alice', from: 'desk', kind: 'person' }))
   await start()
-  assert.is(problem().says, 'was cancelled halfway')
+  assert.is(problem().says, 'was cancelled')
 })
 
 test('a runbook that fails is told by its own incident alone', async () => {

@@ -39,7 +39,7 @@ test('after a long absence it asks again, and starts the guest that it shut down
   const { text, left } = await refusedAfter(s, undefined, days(3))
   assert.match(
     text,
-    /away for 3.d.*new approval.*disks are untouched\. Jarvis has started it again/,
+    /not running for 3.d.*new approval.*disks are untouched\. Jarvis has started it again/,
   )
   assert.equal([s.statusOf(), left.followUp.tool], ['running', 'guest_restore_over'])
 })
@@ -48,7 +48,7 @@ test('a machine that slept for days counts as away', async () => {
   const s = await open()
   const id = await s.runUntil(TRIAL, ...OVER)
   s.scene.machine.clockOffMs += days(2)
-  assert.match((await s.ended(id)).text, /away for 2.d.*has not changed 302/)
+  assert.match((await s.ended(id)).text, /not running for 2.d.*has not changed 302/)
   assert.equal(s.tasksOn(), [])
 })
 
@@ -256,7 +256,7 @@ test('a job that only makes a copy ends after an absence, and its copy goes', as
   const s = await open()
   const id = await s.runUntil('Start it', 'backup_test', { vmid: 302 })
   await s.away(hours(2))
-  assert.match((await s.ended(id)).text, 'is not continued unasked')
+  assert.match((await s.ended(id)).text, 'does not go on by itself')
   await s.scene.pass(minutes(1))
   assert.not.ok(s.world.guest(980_000))
 })

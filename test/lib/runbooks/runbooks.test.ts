@@ -154,7 +154,7 @@ repairs(
     jobs.recover()
     assert.is((await jobs.ended(id)).state, 'failed')
     assert.is(safety.approvals.find(request).state, 'void')
-    assert.match(JSON.stringify(incidents.entries(input.incident)), 'not continued unasked')
+    assert.match(JSON.stringify(incidents.entries(input.incident)), 'does not go on by itself')
     assert.equal(jobs.needingAttention(), [])
     await polled(t.jarvis, () => safety.approvals.waiting().length === 1)
     assert.is(safety.approvals.waiting().length, 1)

@@ -22,7 +22,7 @@ test('a day after its snapshot it installs nothing, and cannot be tried again', 
   await s.untilTask('vzsnapshot', 302)
   await s.away(days(1))
   const job = await s.ended(id)
-  assert.match(job.text, /away for 24.h.*Nothing was installed in 302/)
+  assert.match(job.text, /not running for 24.h.*Nothing was installed in 302/)
   assert.not.ok(s.world.guest(302).data?.isUpdated)
   assert.equal([s.scene.jarvis.jobs.canRetry(job), job.left.followUp.tool], [false, 'guest_update'])
 })
@@ -40,7 +40,7 @@ test('after an absence, a broken update is not rolled back unasked, and one butt
   const id = await s.runUntil('Check after', ...UPDATE)
   await s.away(hours(2))
   const { text, left } = await s.ended(id)
-  assert.match(text, /away for 2.h.*is not rolled back, although .*has failed/)
+  assert.match(text, /not running for 2.h.*is not rolled back, although .*has failed/)
   assert.not.ok(s.tasksOn().includes('vzrollback'))
   assert.is((await s.call(left.followUp.tool, left.followUp.args)).state, 'done')
   assert.not.ok(s.world.guest(302).data?.isServiceBroken)
@@ -151,7 +151,7 @@ test('a node is not updated or rebooted days after its approval', async () => {
     setAilment(s.world.node('pve'), 'updates-waiting', true)
     const id = await s.killAt(step, 'node_update', { nodes: ['pve'] })
     await s.away(days(3))
-    assert.match((await s.ended(id)).text, new RegExp(`away for 3.d.*${left}`))
+    assert.match((await s.ended(id)).text, new RegExp(`not running for 3.d.*${left}`))
   }
 })
 
