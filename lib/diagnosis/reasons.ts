@@ -138,7 +138,7 @@ const meanings = {
   },
   'proxy-dead': {
     cause: 'blocked',
-    says: 'The proxy {detail} does not answer',
+    says: 'The proxy {detail} does not pass requests on',
     advice: 'Check the proxy.',
   },
   'no-name': {

@@ -19,6 +19,8 @@ import type { Job, JobKind, Left, WindUpContext } from './types.ts'
 
 export const RESTORED =
   'Jarvis was restored from a backup that was made during this job, so the job is not continued.'
+const UNRECORDED =
+  'It may have gone on after that backup. Check its result before you start it again.'
 const WRITE_RETRY_MS = seconds(5)
 /** The alert waits for it. */
 const WIND_UP_MS = minutes(2)
@@ -116,7 +118,10 @@ export const createEndings = (
       savedBy: (step: string) => store.saved(id, step),
       mayAct: () => !stop.state().pressed && error.code !== 'restored',
     }
-    const left = await windUp(kind, context)
+    const found = await windUp(kind, context)
+    // That nothing was done is known only up to the backup, so no button invites a repeat.
+    const left: Left | undefined =
+      error.code === 'restored' && found?.isAsBefore ? { key: found.key, text: UNRECORDED } : found
     const text = left?.text ? `${withStop(failure)} ${left.text}` : failure
     const isBad = state === 'failed' || (left !== undefined && !left.isAsBefore)
     const needsAttention = isBad && !kind?.reportsItself?.({ ...job, state, left }, error.code)

@@ -23,15 +23,20 @@ const OF_THE_CLUSTER = ['guest', 'node', 'updates']
 /** The list of guests is up to 10 s old, and polled every few seconds. */
 const LIST_LAG_MS = seconds(30)
 
-const describe = ({ jobs, claude }: Watched, job: Job): FailedJob => {
-  const { id, title, state, endedAt, text = '', left, results = [] } = job
+const saysOf = ({ state, code, results = [] }: Job): string => {
+  if (state === 'cancelled') return 'was cancelled'
+  if (code === 'restored') return 'may have failed'
   const isUndone = results.length === 1 && results[0]!.outcome.endsWith('rolled-back')
+  return isUndone ? 'failed and was rolled back' : 'failed'
+}
+
+const describe = ({ jobs, claude }: Watched, job: Job): FailedJob => {
+  const { id, title, endedAt, text = '', left, results = [] } = job
   const button = buttonOf(jobs, job)
   const failed: FailedJob = {
     id,
     title,
-    says:
-      state === 'cancelled' ? 'was cancelled' : isUndone ? 'failed and was rolled back' : 'failed',
+    says: saysOf(job),
     result: results.length > 0 ? jobSentence(job) : undefined,
     endedAt,
     reason: left?.text ? text.slice(0, -left.text.length) : text,

@@ -1,4 +1,6 @@
 /** Plays the seeds that its parent sends, one at a time. */
+
+import { seeded } from '../../lab/world/random.ts'
 import { describeHistory } from './describe.ts'
 import { historyOf } from './history.ts'
 import { describeOutages, outageHistoryOf } from './outages/history.ts'
@@ -25,6 +27,8 @@ const shrinkSeed = async ({ seed, violation: found, shrinkMs }) => {
 }
 
 process.on('message', async (task) => {
+  // Polls that fail are repeated after a random pause.
+  Math.random = seeded(task.seed)
   mode.isJudged = task.isJudged
   mode.notesActivity = task.hasTrace && task.isJudged
   const { trace, ...result } = await (task.violation ? shrinkSeed(task) : playSeed(task))

@@ -19,7 +19,7 @@ const task = ({ type, object, name = '', node, user }: Events['task.started']) =
   const where = `on ${shown(node)} by ${shown(user)}`
   const [vmid, storage] = type === 'imgdel' ? object.split('@') : []
   if (storage) return `Deletion of a backup or disk of ${shown(`${vmid} from ${storage}`)} ${where}`
-  return `${taskTypeWords(type)}${object ? ` of ${shown(`${object} ${name}`.trim())}` : ''} ${where}`
+  return `${taskTypeWords(type)}${object ? ` of ${shown(name === object ? name : `${object} ${name}`.trim())}` : ''} ${where}`
 }
 
 /** `reboot of 303 homeassistant` */

@@ -50,7 +50,7 @@ const headlineOf = ({ episode, kind, payload, severity }: EventLine): Headline =
   const outcome = action.isInDoubt ? 'unknown' : action.job && state === 'done' ? 'begun' : state
   return {
     text: shown(
-      `${actionSentence(who, name, outcome)} ${outcome === 'unknown' ? withoutPaths(action.seen ?? '') : ''}`.trim(),
+      `${actionSentence(who, name, outcome)} ${action.isInDoubt ? withoutPaths(action.seen ?? '') : ''}`.trim(),
     ),
     severity: severityOf(state),
     at: endedAt,

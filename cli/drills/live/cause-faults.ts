@@ -56,7 +56,7 @@ const throughProxy = async (proxy: Trial): Promise<void> => {
   await t.pause(minutes(1))
 
   await t.cause(inside(proxy, 'systemctl stop nginx'))
-  await t.noticed('check.down', { says: /The proxy .* does not answer/ })
+  await t.noticed('check.down', { says: /The proxy .* does not pass/ })
   await leftToOwner(t, inside(proxy, 'systemctl start nginx'), minutes(3))
   await t.pause(seconds(30))
 

@@ -18,6 +18,7 @@ const GOOD: readonly JobResult['outcome'][] = ['updated', 'rehearsal-passed', 'c
 
 const stateOf = ({ kind, title, state, text, code }: Job): string => {
   if (state === 'running') return `${title} is running.`
+  if (code === 'restored') return `${title} has an unknown result.`
   if (state === 'cancelled') return `${title} was cancelled.`
   if (kind === 'restore-test' && state === 'done') return `${title} passed.`
   if (kind === 'restore-test' && code !== 'bad-backup') return `${title} could not be completed.`

@@ -221,11 +221,13 @@ const readBack = (
     const state = stateOf({ ...status, nodeOnline: true })
     const isOnSnapshot = config.all.parent === name && hasRolledBack(task, target)
     updateGuestStatus({ vmid: ref.vmid, status: status.status, qmp: status.qmp })
+    // A later snapshot becomes the parent, so after a restart of Jarvis a rollback may be past proving.
+    const mayBeBack = hasRolledBack(task, target)
     return {
       asExpected: isOnSnapshot && state === after,
       text: isOnSnapshot
         ? `${label} is back at the snapshot ${name} and is ${state}.`
-        : `${label} is ${state}${status.lock ? ' and locked' : ''}, and is not rolled back to ${name}.`,
+        : `${label} is ${state}${status.lock ? ' and locked' : ''}, and ${mayBeBack ? 'may or may not be' : 'is not'} rolled back to ${name}.`,
       data: { vmid: ref.vmid, snapshot: name, state },
     }
   })

@@ -630,7 +630,7 @@ outages('a job gets a full interval after a window, but not after each one', asy
 outages('muting the incident of a job leaves its check down', async () => {
   const w = await open([{ name: 'job', push: true }])
   w.checks.push(w.checks.tokenOf('job'), 'failure')
-  w.holds.add({ object: 'check/job', reason: 'incident 7', madeBy: 'alice' })
+  w.holds.add({ object: 'check/job', reason: '', incident: 7, madeBy: 'alice' })
   await w.pass(minutes(1))
   assert.is(w.checks.find('job').status, 'down')
 })

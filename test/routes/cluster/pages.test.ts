@@ -267,7 +267,8 @@ pages(
   async ({ jarvis }) => {
     assert.is((await jarvis.post('/guests/100/start', { as: 'alice', form: {} })).status, 303)
     await jarvis.cluster.refresh()
-    const [row] = JSON.parse((await read(jarvis, '/activity?as=json')).text).history
+    const { history } = JSON.parse((await read(jarvis, '/activity?as=json')).text)
+    const row = history.find(({ text }) => text.includes('100'))
     assert.equal([row.text, row.events.length], ['alice started 100 Ubuntu-Desktop.', 4])
     assert.match((await read(jarvis, '/f/events.txt')).text, row.text)
     assert.match((await read(jarvis, '/events?as=json')).text, 'action.started')

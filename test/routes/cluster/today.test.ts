@@ -36,12 +36,8 @@ today('events before midnight are left out', async () => {
   const site = await openSite()
   site.bus.emit('node.lost', { node: 'agent1' })
   await site.clock.advance(13 * 3_600_000)
-  site.bus.emit('node.back', { node: 'agent1' })
-  const { events } = todayOf(site.needs, site.clock.now())
-  assert.equal(
-    events.map((e) => e.kind),
-    ['node.back'],
-  )
+  site.bus.emit('node.lost', { node: 'agent' })
+  assert.is(todayOf(site.needs, site.clock.now()).warnings, 1)
   await site.close()
 })
 today(

@@ -44,7 +44,7 @@ menu('a page outside the menu is a tab of its parent', async ({ jarvis }) => {
 })
 
 menu('Activity has the audit log for operators and admins only', async ({ jarvis }) => {
-  const open = ['/tasks', '/jobs', '/events']
+  const open = ['/activity', '/tasks', '/jobs', '/events']
   assert.equal(tabsIn(await read(jarvis, '/activity', 'view'), 'related'), open)
   const json = async (scope: 'view' | 'admin') =>
     JSON.parse(await read(jarvis, '/activity', scope, 'application/json'))

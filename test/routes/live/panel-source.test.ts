@@ -41,6 +41,7 @@ const extra: PanelData = {
       target: 'guest/100',
       label: '100 Ubuntu-Desktop',
       tier: 'RED',
+      risk: 'RED',
       by: 'butler',
       kind: 'machine',
       since: NOON,
