@@ -38,7 +38,11 @@ export const showLab = route(
     varies(c)
     if (formOf(c) !== 'html') return sendJson(c, { scenarios: lab.list() })
     const names = new Map(app.cluster.snapshot().guests.map(({ vmid, name }) => [`${vmid}`, name]))
-    return sendPage(c, app, { title: 'Demo mode', body: labPage(lab.list(), names) })
+    return sendPage(c, app, {
+      title: 'Demo mode',
+      assets: ['demo.css'],
+      body: labPage(lab.list(), names),
+    })
   },
 )
 

@@ -12,6 +12,7 @@ pages('without JavaScript time spans, filters and tabs are links and forms', asy
   assert.match(page.url(), 'span=week')
   await page.click('.places summary')
   await page.click('.places >> text="Activity"')
+  await page.click('main a[href="/tasks"]')
   await page.selectOption('#filter-type', 'vzdump')
   await page.click('text="Show"')
   assert.match(page.url(), 'type=vzdump')
