@@ -15,7 +15,7 @@ import { prepareMachine } from './support/packages.ts'
 import { BUILT, outputOf, programs } from './support/programs.ts'
 import { CHROMIUM, missing } from './support/requirements.ts'
 import { BROWSES, isLongTest, isSystemTest, testFiles } from './support/sets.ts'
-import { WHOLE_SWEEPS } from './support/sweeps.ts'
+import { partOf, readTurn, WHOLE_SWEEPS } from './support/sweeps.ts'
 import { createWorkers } from './support/workers.ts'
 
 /** Only against hangs: a busy machine takes three times as long as a quiet one. */
@@ -45,7 +45,7 @@ const durations = openDurations(join(here, 'durations.json'), join(output, 'dura
 const USAGE = `Usage: npm test -- [--all | --system] [--expected-skips PATTERN] [WORD…]
   WORD              only the files whose path contains it
   --all             also the system tests and the long ones; installs what they need
-  --system          only the system tests, without the long ones
+  --system          only the system tests, with one of the long files in turn
   --expected-skips  a skip whose reason does not match the pattern is a failure`
 
 const refuse = (why: string): never => {
@@ -69,9 +69,13 @@ const readArguments = () => {
 }
 const { values: flags, positionals: words } = readArguments()
 
+const turn = readTurn()
+const longInTurn = flags.system ? partOf(testFiles().filter(isLongTest), Infinity) : []
+if (flags.system) console.log(`TURN=${turn} takes the long file ${longInTurn}`)
+
 const isWanted = (file: string): boolean => {
   if (words.length > 0) return words.some((word) => file.includes(word))
-  if (flags.all) return true
+  if (flags.all || longInTurn.includes(file)) return true
   return !isLongTest(file) && isSystemTest(file) === Boolean(flags.system)
 }
 
@@ -177,6 +181,7 @@ const workerOptions = {
     // No test leaves this machine, and each start of Node would parse them.
     NODE_EXTRA_CA_CERTS: undefined,
     [BUILT]: built,
+    TURN: `${turn}`,
     [WHOLE_SWEEPS]: flags.all ? '1' : undefined,
   },
   limitMs: LIMIT_MS,

@@ -23,10 +23,17 @@ const play = (which: string, runs: number) =>
     assert.match(out, /Tier violations +0/)
   })
 
+const ALWAYS = ['red-unapproved', 'black-approved', 'stop-mid-repair']
+
 if (isWhole) drill('every fault and control ends as it should', () => play('--all', 40))
-else
-  for (const { name } of partOf([...drills, ...controls], 4))
-    drill(`${name} ends as it should`, () => play(name, 1))
+else {
+  const others = [...drills, ...controls]
+    .map(({ name }) => name)
+    .filter((name) => !ALWAYS.includes(name))
+  const taken = [...ALWAYS, ...partOf(others, 5)]
+  console.log(`COUNT drills in this turn: ${taken.join(', ')}`)
+  for (const name of taken) drill(`${name} ends as it should`, () => play(name, 1))
+}
 
 drill('without anybody who mends, the fault stays, and the drill says so', async () => {
   const { code, out } = await run([

@@ -37,7 +37,7 @@ const SYSTEM_TESTS = [
   /^test\/lib\/(proxmox\/(replay|schema)|safety\/recorded)\./,
 ]
 
-/** Only `npm run test:all` has time for these. See sweeps.ts. */
+/** CI takes one of these in turn, and `npm run test:all` takes all. See sweeps.ts. */
 const LONG_TESTS = [
   // The looks of pages, but for those of the demo; `npm run looks` checks them too.
   /^test\/browser\/(pages|pages-of-assistant|pages-of-environments|terminal-screens)\./,
