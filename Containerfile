@@ -24,7 +24,8 @@ COPY --from=build /src/node_modules/detect-libc ./node_modules/detect-libc
 COPY --from=build /src/dist ./dist
 COPY --from=build /src/static ./static
 COPY --from=build /src/migrations ./migrations
-COPY --from=build /src/package.json /src/jarvis ./
+COPY --from=build /src/docs ./docs
+COPY --from=build /src/package.json /src/jarvis /src/jarvis.example.yaml /src/CHANGELOG.md ./
 ENV NODE_ENV=production JARVIS_CONTAINER=1 JARVIS_DATA=/data JARVIS_CONFIG=/data/jarvis.yaml
 RUN mkdir -p /data && chown 1000:1000 /data && chmod 700 /data
 USER 1000:1000

@@ -6,6 +6,7 @@ import { paths } from '../lib/base/urls.ts'
 import { linkButton } from './components/button.ts'
 import { glyph, type State } from './components/icons.ts'
 import { shown } from './components/safe-text.ts'
+import { withManualLinks } from './help/manual-links.ts'
 import type { Html } from './layout.ts'
 
 export type NearLink = { title: string; href: string }
@@ -54,7 +55,7 @@ export const failurePage = (
 <p class="code">${glyph(signs[p.kind] ?? 'failed')}<span class="fig">${code}</span></p>
 <h1>${title}</h1>
 <p class="lead">${shown(message)}</p>
-${next ? html`<p class="lead">${shown(next)}</p>` : ''}
+${next ? html`<p class="lead">${withManualLinks(next)}</p>` : ''}
 ${details.length === 0 ? '' : html`<dl class="pairs">${details.map(([k, v]) => html`<div><dt>${shown(k)}</dt><dd>${shown(v)}</dd></div>`)}</dl>`}
 ${near.length === 0 ? '' : html`<p>Did you mean:</p>\n<ul class="near">${near.map((l) => html`<li><a href="${l.href}">${l.title}</a></li>`)}</ul>`}
 <p>${linkButton({ text: back === paths.hud() ? 'Go to the dashboard' : 'Go back', kind: 'primary', href: back })}</p>

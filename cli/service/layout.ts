@@ -26,7 +26,7 @@ export const run = (program: string, ...args: string[]): string => {
 export const requireRootOnSystemd = (command: string): void => {
   if (!existsSync('/run/systemd/system'))
     throw new AppError('conflict', 'This machine does not run systemd.', {
-      next: 'docs/install.md has the other ways to install and update Jarvis.',
+      next: 'docs/install.md in the folder of the program has the other ways to install and update Jarvis.',
     })
   if (process.getuid?.() !== 0)
     throw new AppError('forbidden', 'Only root can do this.', {

@@ -6,6 +6,7 @@ import { existsSync, readFileSync, realpathSync, renameSync, rmSync } from 'node
 import { join } from 'node:path'
 import { type Clock, seconds, sleep } from '../../lib/base/clock.ts'
 import { AppError, messageOf } from '../../lib/base/errors.ts'
+import { paths } from '../../lib/base/urls.ts'
 import { readMigrations } from '../../lib/db/migrate.ts'
 import { passingChecks, startAndCheck } from './health.ts'
 import { COMMAND, CURRENT, DATA, link, PREVIOUS, replaceFile, run, VERSIONS } from './layout.ts'
@@ -46,7 +47,7 @@ export const beginUpdate = async (source: string): Promise<Update> => {
     const message = `Jarvis ${versionIn(to)} cannot read the data of ${versionIn(from)}, which is newer.`
     removeUnused()
     throw new AppError('conflict', message, {
-      next: 'docs/install.md tells how to go back with a backup.',
+      next: `To go back with a backup, open ${paths.manual('install', 'go-back-to-an-older-version')} in Jarvis.`,
     })
   }
   const update: Update = { from, to, expected: await passingChecks(), step: 'backup' }

@@ -231,6 +231,8 @@ export const paths = {
   powerStatus: (as: 'txt' | 'json') => `/power/status.${as}`,
   search: (q?: string) => asked('/search', { q }),
   help: () => '/help',
+  /** `page`: `install` for docs/install.md, `reference-zfs` for docs/reference/zfs.md. */
+  manual: (page: string, section?: string) => `/help/${page}${section ? `#${section}` : ''}`,
   more: () => '/more',
   tour: (step = 1, page = '/') => asked(page, { tour: step }),
   costs: () => '/costs',

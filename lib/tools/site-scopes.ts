@@ -13,6 +13,7 @@ import {
   textIn,
   unknownSite,
 } from '../base/sites.ts'
+import { paths } from '../base/urls.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import type { ActionStore, Requester } from './action-store.ts'
 import {
@@ -108,7 +109,7 @@ const noHome = (): AppError =>
     'site',
     'conflict',
     'Environments are built in the site without an id, and there is none.',
-    'See docs/guests.md.',
+    `See ${paths.manual('guests', 'sites')}.`,
   )
 
 const errorIn = (site: SiteId, error: AppError, next: string | undefined): AppError => {

@@ -1,4 +1,5 @@
 import { showLegend } from '../help/legend.ts'
+import { showManual } from '../help/manual.ts'
 import { createMore } from '../help/more.ts'
 import { createSearch } from '../help/search.ts'
 import type { AllRoutes, Route } from '../http/route.ts'
@@ -8,4 +9,5 @@ export const routes = (site: AllRoutes): Route[] => [
   createSearch(site),
   createMore(site),
   showLegend,
+  showManual,
 ]

@@ -9,7 +9,7 @@ export const showLegend = route(
     path: paths.help(),
     scope: 'view',
     taints: false,
-    summary: 'What signs, risk tiers and keys mean.',
+    summary: 'The contents of the manual, and what signs, risk tiers and keys mean.',
     types: ['text/html'],
   },
   ({ c }, app) => sendPage(c, app, legendPage()),

@@ -20,8 +20,10 @@ import { extraOf } from '../cluster/panel-data.ts'
 import type { AppContext } from '../context.ts'
 import { mayOpen } from '../http/guard.ts'
 import { type AllRoutes, pageTypes, type Route, route } from '../http/route.ts'
+import { manualEntries } from './manual-files.ts'
 
 const MAX_RESULTS = 40
+const MAX_SECTIONS = 8
 
 const searchQuery = () =>
   z.object({
@@ -58,14 +60,16 @@ export const createSearch = (site: AllRoutes): Route =>
         findsContainer(app, c.req.query('q')?.trim())
           ? c.req.path
           : taintOfNames(app.cluster.snapshot()),
-      summary: 'Finds pages, guests, nodes, storages, checks, Docker containers and actions.',
+      summary:
+        'Finds pages, guests, nodes, storages, checks, Docker containers, actions and sections of the manual.',
       query: searchQuery,
       response: searchResults,
       types: pageTypes,
     },
     async ({ caller, query: { q }, send }, app) => {
       const pages = pagesFor(caller, app, await site())
-      const matches = q ? findEntries([...pages, ...objectsFor(caller, app)], q) : pages
+      const found = q ? findEntries([...pages, ...objectsFor(caller, app)], q) : pages
+      const matches = [...found, ...sectionsFor(app, q, found.length > 0)]
       const search = { query: q, results: matches.slice(0, MAX_RESULTS), total: matches.length }
       return send({
         html: () => searchPage(search),
@@ -77,6 +81,14 @@ export const createSearch = (site: AllRoutes): Route =>
 
 const pagesFor = (caller: Caller, { config }: AppContext, site: readonly Route[]) =>
   pageEntries(config.mode).filter(({ href }) => mayOpen(caller, href, site))
+
+/** The examples of the manual name common guests, so beside other results only its headings count. */
+const sectionsFor = ({ config }: AppContext, q: string, hasOthers: boolean): Entry[] => {
+  if (!/\p{L}{3}/u.test(q)) return []
+  const all = manualEntries(config.root)
+  const wanted = hasOthers ? all.map((one) => ({ ...one, keywords: '' })) : all
+  return findEntries(wanted, q).slice(0, MAX_SECTIONS)
+}
 
 const servicesIn = (app: AppContext): Entry[] => {
   const snapshot = app.cluster.snapshot()

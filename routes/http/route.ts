@@ -20,6 +20,8 @@ export type MediaType =
   | 'text/html'
   | 'text/plain'
   | 'text/csv'
+  | 'image/png'
+  | 'image/webp'
   | 'text/css'
   | 'text/markdown'
   | 'text/x-diff'

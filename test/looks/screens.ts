@@ -61,6 +61,7 @@ const cluster: Screen[] = [
   screen('storage-shared', '/storage/:storage', '/storage/cluster-backup'),
   screen('storage-local', '/storage/:node/:storage', '/storage/Home/local?span=week'),
   screen('task', '/tasks/:upid', steps('/tasks', follow('/tasks/UPID'))),
+  screen('manual', '/help/:page', '/help/checks'),
   screen('search', '/search', '/search?q=home'),
   screen(
     'console-vm',

@@ -5,6 +5,7 @@ import { notEncrypted } from '../certificates/needs-https.ts'
 import { button } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
 import { loginScreen } from '../components/navigation.ts'
+import { withManualLinks } from '../help/manual-links.ts'
 import type { Html } from '../layout.ts'
 import { passkeyForm } from './factors/passkey-form.ts'
 
@@ -71,7 +72,7 @@ ${
 ${button({ text: 'Log in', kind: 'primary' })}
 </form>
 ${otherWays(m)}`,
-  note: html`${m.noPasskeys ? html`${m.noPasskeys} ` : ''}After five failed attempts, each further one has to wait. ${notEncrypted()}`,
+  note: html`${m.noPasskeys ? html`${withManualLinks(m.noPasskeys)} ` : ''}After five failed attempts, each further one has to wait. ${notEncrypted()}`,
 })
 
 const otherWays = ({ hasPasskeys, provider, next, scripts }: LoginPage) => {

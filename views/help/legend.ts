@@ -7,6 +7,7 @@ import { type TierName, tag, tierBadge } from '../components/badge.ts'
 import { linkButton } from '../components/button.ts'
 import { glyph, type State } from '../components/icons.ts'
 import type { Html } from '../layout.ts'
+import { manualContents } from './manual.ts'
 import { helpStyles } from './palette.ts'
 
 type Row = [sign: Html | string, meaning: Html | string]
@@ -62,7 +63,7 @@ export const legendPage = (): PageBody => {
   return {
     title: 'Help',
     body: html`${helpStyles()}${head([{ text: 'Help' }], { title: 'Help', right: tour })}
-<div class="help-topics">${block('help-signs', 'Signs', list(signRows))}${block('help-marks', 'Marks and words', list(marks))}
+<div class="help-topics">${block('help-manual', 'Manual', manualContents())}${block('help-signs', 'Signs', list(signRows))}${block('help-marks', 'Marks and words', list(marks))}
 ${block('help-tiers', 'Risk tiers', list(tierRows))}${block('help-keys', 'Keys', list(keys))}</div>`,
   }
 }

@@ -20,6 +20,7 @@ export const entryKinds = [
   'action',
   'check',
   'container',
+  'manual',
 ] as const
 
 export type Entry = {

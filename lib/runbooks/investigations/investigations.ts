@@ -3,6 +3,7 @@ import { type Clock, days, isWithin, minutes } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import type { Bus } from '../../base/event-bus.ts'
 import { siteOfKey } from '../../base/sites.ts'
+import { paths } from '../../base/urls.ts'
 import type { Events } from '../../events/types.ts'
 import type { Incidents, PresentProblem } from '../../incidents/incidents.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
@@ -97,7 +98,9 @@ export const createInvestigations = (options: Options): Investigations => {
     const incident = incidents.find(id)
     if (!incident) throw new AppError('not-found', `There is no incident ${id}.`)
     if (!hasModel())
-      throw new AppError('conflict', 'No model is connected.', { next: 'See docs/assistant.md.' })
+      throw new AppError('conflict', 'No model is connected.', {
+        next: `See ${paths.manual('assistant', 'connect-a-model')}.`,
+      })
     const evidence = incident.evidence.map(({ label, value }) => `${label}: ${value}`)
     return jobs.start(kind, { incident: id, text: sentenceOf(incident), evidence }, by)
   }

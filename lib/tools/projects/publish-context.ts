@@ -1,6 +1,7 @@
 /** Writes the configured context files. A caller can choose neither a place nor a word of them. */
 import * as z from 'zod'
 import { count } from '../../base/format.ts'
+import { paths } from '../../base/urls.ts'
 import type { CheckedFile } from '../../projects/context/context-files.ts'
 import type { Outcome } from '../../proxmox/types.ts'
 import { defineActionTool, type Plan, type PreparedAction, refusal } from '../define-tool.ts'
@@ -34,7 +35,7 @@ export const publishContext = defineActionTool({
     event: 'update',
     noun: 'Update',
     doing: 'being written',
-    afterFailure: 'See docs/reference/projects.md.',
+    afterFailure: `See ${paths.manual('reference-projects', 'context-files')}.`,
   },
   tasks: [],
   input: () => z.strictObject({}),

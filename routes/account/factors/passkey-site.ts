@@ -2,6 +2,7 @@
 import { isIP } from 'node:net'
 import type { PasskeySite } from '../../../lib/auth/factors/web-authn.ts'
 import { AppError } from '../../../lib/base/errors.ts'
+import { paths } from '../../../lib/base/urls.ts'
 import type { AppContext } from '../../context.ts'
 import type { Ctx } from '../../http/respond.ts'
 import { assetsOf } from '../../http/static-files.ts'
@@ -22,7 +23,7 @@ export const passkeySite = (c: Ctx, app: App): PasskeySite | { why: string } => 
   const better = isLoopback(hostname) ? `http://localhost:${port || 80}` : outer?.origin
   const isBetter = better !== undefined && better !== origin
   return {
-    why: `Passkeys need ${what}. ${isBetter ? `Open ${better} for them.` : 'See “TLS and proxies” in docs/install.md.'}`,
+    why: `Passkeys need ${what}. ${isBetter ? `Open ${better} for them.` : `See ${paths.manual('install', 'tls-and-proxies')}.`}`,
   }
 }
 

@@ -22,7 +22,8 @@ const urls = async (t: World, query: string, token?: string) => {
   const response = await ask(t, query, 'application/json', token)
   return searchResults()
     .parse(await response.json())
-    .results.map(({ url }) => url)
+    .results.filter(({ kind }) => kind !== 'manual')
+    .map(({ url }) => url)
 }
 
 search('a whole name comes before a part of one, and pages have synonyms', async (t) => {

@@ -2,6 +2,7 @@
 import { html } from 'hono/html'
 import { paths } from '../../../lib/base/urls.ts'
 import { button } from '../../components/button.ts'
+import { withManualLinks } from '../../help/manual-links.ts'
 import type { Html } from '../../layout.ts'
 import { faultLine, type Hour, type LoginBody, loginCard } from '../login.ts'
 import { passkeyForm } from './passkey-form.ts'
@@ -26,7 +27,7 @@ export const secondStepPage = (m: SecondStepPage): LoginBody => ({
 ${m.hasApp && m.hasPasskeys ? html`<p class="or">or</p>` : ''}
 ${m.hasPasskeys ? passkey(m) : ''}
 ${recoveryForm(m)}`,
-    note: html`${m.noPasskeys ? html`${m.noPasskeys} ` : ''}<a href="${paths.login()}">Start over</a>`,
+    note: html`${m.noPasskeys ? html`${withManualLinks(m.noPasskeys)} ` : ''}<a href="${paths.login()}">Start over</a>`,
   }),
 })
 

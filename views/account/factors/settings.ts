@@ -5,6 +5,7 @@ import { paths } from '../../../lib/base/urls.ts'
 import type { PageBody } from '../../cluster/page-header.ts'
 import { button } from '../../components/button.ts'
 import { shown } from '../../components/safe-text.ts'
+import { withManualLinks } from '../../help/manual-links.ts'
 import type { Html } from '../../layout.ts'
 import { block, ending, faultOf, moment } from '../block.ts'
 import { settingsTop } from '../settings.ts'
@@ -137,7 +138,7 @@ const passkeysBlock = (m: LoginSettingsPage) =>
     html`${faultOf(m, 'passkeys')}
 <p class="note">A passkey logs you in with a fingerprint, your face or a PIN, without the password.</p>
 ${m.passkeys.length === 0 ? html`<p class="empty">No passkeys.</p>` : passkeyTable(m)}
-${m.noPasskeys ? html`<p class="note">${m.noPasskeys}</p>` : m.isUnlocked ? newPasskey(m) : ''}`,
+${m.noPasskeys ? html`<p class="note">${withManualLinks(m.noPasskeys)}</p>` : m.isUnlocked ? newPasskey(m) : ''}`,
   )
 
 const passkeyTable = (m: LoginSettingsPage) => html`<table class="plain long">
