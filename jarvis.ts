@@ -11,6 +11,7 @@ import { type Clock, sleep, systemClock } from './lib/base/clock.ts'
 import { AppError, messageOf } from './lib/base/errors.ts'
 import { lazy } from './lib/base/lazy.ts'
 import type { Log } from './lib/base/log.ts'
+import { versionWithCommit } from './lib/config/build.ts'
 import type { Config } from './lib/config/config.ts'
 import { lockFolder } from './lib/db/lock.ts'
 import { createEnvironmentFiles } from './lib/environments/files/environment-files.ts'
@@ -274,6 +275,7 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
   scheduleProjects(services, onStop)
   services.schedule.start()
   onStop(() => services.schedule.stop())
+  log.info('serve: started', { version: versionWithCommit(services.version, config.root) })
   bus.emit('server.started', { version: services.version, mode: config.mode })
   return { url: address(), port: server.port, fetch: site.fetch }
 }

@@ -15,8 +15,9 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { build } from 'esbuild'
 import { COMMON_PASSWORDS } from '../lib/auth/password.ts'
+import { COMMIT_FILE, readCommit } from '../lib/config/build.ts'
 import { BROWSER_FOLDER, filesOfPackages } from '../routes/http/static-files.ts'
-import { collectLicences } from './licences.ts'
+import { collectLicences, packagesOf, writeLockFile } from './bundled.ts'
 
 const SHIPPED = 'lib/environments/files/shipped'
 /** Files that modules expect beside themselves. */
@@ -87,10 +88,14 @@ writeFileSync(inFolder('chunks.txt'), chunks.map(({ path }) => basename(path)).j
 for (const path of DATA) cpSync(join(root, path), inFolder(basename(path)), { recursive: true })
 for (const file of forBrowsers)
   cpSync(join(root, 'node_modules', file), join(folder, BROWSER_FOLDER, file))
-writeFileSync(
-  inFolder('LICENCES.txt'),
-  collectLicences(root, [...inputs, ...DATA, ...forBrowsers.map((file) => `node_modules/${file}`)]),
-)
+const packages = packagesOf([
+  ...inputs,
+  ...DATA,
+  ...forBrowsers.map((file) => `node_modules/${file}`),
+])
+writeFileSync(inFolder('LICENCES.txt'), collectLicences(root, packages))
+writeLockFile(root, packages, inFolder('bundled'))
+writeFileSync(inFolder(COMMIT_FILE), readCommit(root))
 const sources = [
   ...['package-lock.json', ...DATA],
   ...readdirSync(join(root, SHIPPED)).map((name) => `${SHIPPED}/${name}`),

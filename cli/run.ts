@@ -1,6 +1,7 @@
 /** Picks the command, parses its arguments and turns errors into a message and an exit code. */
 import { type AppError, errorText, toAppError } from '../lib/base/errors.ts'
 import { nearest } from '../lib/base/suggest.ts'
+import { versionWithCommit } from '../lib/config/build.ts'
 import { helpOf, readArgs } from './command.ts'
 import { commands } from './commands.ts'
 import { exit, type Io } from './io.ts'
@@ -21,7 +22,7 @@ export const runCommand = async (argv: string[], io: Io): Promise<number> => {
 
 const dispatch = async (argv: string[], io: Io): Promise<number> => {
   const named = argv[0] !== undefined && !argv[0].startsWith('-')
-  if (!named && argv.includes('--version')) return print(io, io.version)
+  if (!named && argv.includes('--version')) return print(io, versionWithCommit(io.version, io.root))
   if (!named && (argv.includes('--help') || argv.includes('-h'))) return print(io, overview(io))
   const name = named ? argv[0]! : 'serve'
   if (name === 'help') return print(io, overview(io))

@@ -63,6 +63,14 @@ packaged('it holds no tests and no sources, and unpacks to less than 80 MB', asy
   )
   assert.match(await sh('package/install.sh --help'), 'install.sh PACKAGE')
   assert.ok(Number.parseInt(await sh('du -sm package'), 10) < 80)
+  assert.is(
+    await sh('package/jarvis --version'),
+    `${version}+${await sh('git --git-dir repo.git rev-parse --short=8 HEAD')}`,
+  )
+  assert.match(
+    await sh('npm ls --package-lock-only --prefix package/dist/bundled'),
+    /hono@.*libsql@.*ssh2@/s,
+  )
   assert.match(await sh('grep -A3 "==== hono" package/dist/LICENCES.txt'), 'MIT')
 })
 
@@ -72,7 +80,7 @@ if (isWhole)
     // Another prefix would hide the settings of this machine, such as its registry.
     const settings = `--globalconfig "$(npm config get globalconfig)" --prefix ${folder}/from-git`
     await sh(
-      `npm install -g --prefer-offline --no-audit --no-fund ${settings} git+file://${folder}/repo.git`,
+      `npm install -g --allow-git=all --prefer-offline --no-audit --no-fund ${settings} git+file://${folder}/repo.git`,
     )
     assert.match(await sh('from-git/bin/jarvis --version'), version)
     assert.equal(await sh('ls from-git/lib/node_modules/jarvis'), await sh('ls package'))
@@ -119,6 +127,8 @@ packaged(
         '/',
         '/environments',
         '/api/tools',
+        '/help/install',
+        '/help/screens-backups.png',
         ...files.map((name) => `/static/${name}`),
       ])
         await get(path)

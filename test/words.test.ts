@@ -53,7 +53,7 @@ const allowed: Use[] = [
     file: /^lib\/(terminals|mcp)\/|^static\/terminal\.js$/,
     reason: 'a log level of MCP, a message of the terminal protocol',
   },
-  { word: 'notice', file: /^cli\/licences\.ts$/, reason: 'a file of the Apache licence' },
+  { word: 'notice', file: /^cli\/bundled\.ts$/, reason: 'a file of the Apache licence' },
   {
     word: '',
     file: /^lib\/compat\/|^test\/releases\/|^docs\/upgrading\.md$/,

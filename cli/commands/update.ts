@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { AppError } from '../../lib/base/errors.ts'
+import { versionWithCommit } from '../../lib/config/build.ts'
 import { isPackage } from '../../lib/config/locate.ts'
 import type { Command } from '../command.ts'
 import { exit } from '../io.ts'
@@ -26,7 +27,9 @@ export const command: Command = {
     if (!source) return finishUpdate(io.clock, io.err).then(() => exit.ok)
     const begun = await beginUpdate(/^https?:\/\//.test(source) ? source : resolve(io.cwd, source))
     const [from, to] = [versionIn(begun.from), versionIn(begun.to)]
-    io.err(`Updating from ${from} to ${to}. It continues if this terminal is closed.`)
+    io.err(
+      `Updating from ${versionWithCommit(from, begun.from)} to ${versionWithCommit(to, begun.to)}. It continues if this terminal is closed.`,
+    )
     const { step, why } = await outcomeOfUpdate(io.clock)
     if (step !== 'updated')
       throw new AppError('failed', `Not updated to ${to}. ${why}`, {

@@ -1,5 +1,5 @@
 /**
- * Loads ssh2 1.17.0 on first use: it costs 90 ms and 12 MB (Node 20.20), which a server without
+ * Loads ssh2 on first use: it costs 90 ms and 12 MB (Node 20.20), which a server without
  * hosts does not need. Without its optional native addon it uses the ciphers of node:crypto.
  */
 import type Ssh2 from 'ssh2'

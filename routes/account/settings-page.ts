@@ -3,6 +3,7 @@ import { getCookie } from 'hono/cookie'
 import { MIN_LENGTH } from '../../lib/auth/password.ts'
 import { errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { versionWithCommit } from '../../lib/config/build.ts'
 import {
   type Section,
   type SettingsPage,
@@ -63,7 +64,7 @@ export const showSettings = (
 }
 
 /** People who are no admins see their own sessions, and no keys. */
-const settingsOf = (c: Ctx, { auth, clock, config }: AppContext): SettingsPage => {
+const settingsOf = (c: Ctx, { auth, clock, config, version }: AppContext): SettingsPage => {
   const account = accountIn(c)
   const isAdmin = c.get('caller')?.scope === 'admin'
   const own = account && auth.accounts.find(account)?.id
@@ -85,5 +86,6 @@ const settingsOf = (c: Ctx, { auth, clock, config }: AppContext): SettingsPage =
       address: account && auth.accounts.address(account),
     },
     minLength: MIN_LENGTH,
+    version: versionWithCommit(version, config.root),
   }
 }

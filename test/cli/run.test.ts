@@ -8,8 +8,9 @@ import { root, run, withFolder } from './driver.ts'
 
 const cli = suite('command line')
 
-cli('--version prints only the version', async () => {
-  assert.equal(await run(['--version']), { code: 0, out: '9.8.7', err: '' })
+cli('--version prints only the version with its commit', async () => {
+  const { code, out, err } = await run(['--version'])
+  assert.equal([code, out.replace(/\+[\da-f]{8,}$/, ''), err], [0, '9.8.7', ''])
 })
 
 cli('--help lists every command, the exit codes and the environment', async () => {

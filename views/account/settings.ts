@@ -42,6 +42,7 @@ export type SettingsPage = {
   /** After a new password: keys that the account made and that still work. */
   leftKeys?: readonly KeyRow[] | undefined
   minLength: number
+  version: string
 }
 
 /** The tabs of this page, and those that are separate pages. */
@@ -132,7 +133,7 @@ const tabOf = (m: SettingsPage): Html => {
   if (m.tab === 'tokens' || m.tab === 'wall-keys') return keysTab(m, m.tab)
   return html`<div class="columns stacked">
 <div>${sessions(m)}</div>
-<div>${m.account === undefined ? '' : password(m)}${leave(m)}</div>
+<div>${m.account === undefined ? '' : password(m)}${leave(m)}${about(m)}</div>
 </div>`
 }
 
@@ -199,6 +200,13 @@ const password = (m: SettingsPage) =>
   autocomplete="new-password" minlength="${m.minLength}" required></div>
 <div class="steps">${button({ text: 'Change password' })}<span class="reason">This logs out all other sessions.</span></div>
 </form>`,
+  )
+
+const about = ({ version }: SettingsPage): Html =>
+  block(
+    'about',
+    'Version',
+    html`<p>This is Jarvis ${version}. Read <a href="${paths.manual('changelog')}">what is new</a>.</p>`,
   )
 
 const leave = ({ account }: SettingsPage) =>

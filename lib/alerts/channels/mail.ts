@@ -63,7 +63,8 @@ export const mail: ChannelType = {
     try {
       const { rejected } = await transport.sendMail({
         from: { name: 'Jarvis', address: parseMailAddress(settings.from!)! },
-        to: recipientsOf(settings.to!),
+        // nodemailer refuses some names that the form has always accepted.
+        to: recipientsOf(settings.to!).flatMap((one) => parseMailAddress(one) ?? []),
         subject: message.subject,
         text: textOf(message),
         html: message.html ?? mailHtml(message),
