@@ -32,7 +32,7 @@ export type BackfillOptions = {
   snapshot(): ClusterSnapshot
   /** Whether the subject has enough gaps to justify a request. */
   hasGaps(subject: string, timeframe: Timeframe): boolean
-  store(subject: string, samples: Sample[]): void
+  store(subject: string, samples: Sample[], timeframe: Timeframe): void
   /** How many sites read their history at once. Together they take the time of one. */
   sites?: number | undefined
   signal: AbortSignal
@@ -79,7 +79,7 @@ export const readGaps = (
   if (!read) return undefined
   const readAndStore = async () => {
     const samples = await read(timeframe)
-    if (!signal.aborted) store(subject, samples)
+    if (!signal.aborted) store(subject, samples, timeframe)
     return samples.reduce((sum, sample) => sum + Object.keys(sample).length, 0)
   }
   return readAndStore().catch((error) => {

@@ -99,7 +99,7 @@ export const addHourToDay = (hour: Block, day: Block): void => {
 }
 
 /** Average without gaps; undefined if there are only gaps. */
-export const meanOf = (values: Iterable<number>): number | undefined => {
+const meanOf = (values: Iterable<number>): number | undefined => {
   let sum = 0
   let count = 0
   for (const value of values) {

@@ -18,7 +18,6 @@ import {
   type Block,
   indexOf,
   MINUTE,
-  meanOf,
   QUARTER,
   type Step,
   slotOf,
@@ -103,8 +102,11 @@ export const createHistory = ({ db, clock, log, source, site, sites }: HistoryOp
     const { values } = series(subject, metricsOf(subject)[0]!, { from, to, step })
     return values.filter((v) => v === null).length > values.length / 20
   }
-  const store = (subject: string, rows: Sample[]) => {
-    fillGaps({ db, samples, now: clock.now() }, subject, rows)
+  const store = (subject: string, rows: Sample[], timeframe: Timeframe) => {
+    const blocks = fillGaps(samples, subject, rows, clock.now())
+    // A page asks for the hour of each guest, and asks again if a crash has lost it.
+    if (timeframe === 'hour') samples.storeLater(blocks)
+    else storeBlocks(db, blocks)
     fillCount += 1
     // With old data a forecast may be possible now.
     if (isKeyOf('storage', subject)) forecastAt = 0
@@ -210,7 +212,8 @@ const seriesOf = (samples: Samples, subject: string, metric: Metric, span: Span)
   const base: Step = step >= QUARTER * 1000 ? QUARTER : MINUTE
   const from = span.from - (span.from % step)
   const count = Math.min(MAX_STEPS, Math.max(0, Math.ceil((span.to - from) / step)))
-  const times = Array.from({ length: count }, (_, i) => from + i * step)
+  const times: number[] = []
+  for (let i = 0; i < count; i++) times.push(from + i * step)
   const index = metricsOf(subject).indexOf(metric)
   if (index < 0) return { times, values: times.map(() => null) }
   if (base === QUARTER) samples.updateDay(subject)
@@ -222,12 +225,16 @@ const seriesOf = (samples: Samples, subject: string, metric: Metric, span: Span)
 const reader = (block: (at: number) => Block, base: Step, metric: number) => {
   let current: Block | undefined
   return (from: number, to: number): number | undefined => {
-    const values: number[] = []
+    let sum = 0
+    let count = 0
     for (let at = from; at < to; at += base * 1000) {
       if (current?.start !== startOf(base, at)) current = block(at)
-      values.push(current.data[indexOf(base, metric, slotOf(base, at))]!)
+      const value = current.data[indexOf(base, metric, slotOf(base, at))]!
+      if (Number.isNaN(value)) continue
+      sum += value
+      count += 1
     }
-    return meanOf(values)
+    return count > 0 ? sum / count : undefined
   }
 }
 
@@ -245,12 +252,8 @@ const computeForecasts = (totals: Map<string, number>, series: History['series']
   return found
 }
 
-/** Stores RRD samples where we have none. */
-const fillGaps = (
-  { db, samples, now }: { db: Db; samples: Samples; now: number },
-  subject: string,
-  rows: Sample[],
-) => {
+/** Adds RRD samples where we have none, and returns the blocks to store. */
+const fillGaps = (samples: Samples, subject: string, rows: Sample[], now: number): Block[] => {
   samples.updateDay(subject)
   const blocks = new Map<string, Block>()
   let last: Block | undefined
@@ -263,8 +266,5 @@ const fillGaps = (
     return last
   }
   fillFromRrd(subject, rows, blockFor)
-  storeBlocks(
-    db,
-    [...blocks.values()].filter((b) => b.dirty),
-  )
+  return [...blocks.values()].filter((b) => b.dirty)
 }

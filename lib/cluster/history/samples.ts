@@ -54,6 +54,8 @@ export type Samples = {
   block(subject: string, step: Step, at: number): Block
   /** Updates the quarters of the current day from its minutes. */
   updateDay(subject: string): void
+  /** Keeps changed blocks in memory until the hour ends, or until `flush`. */
+  storeLater(blocks: Block[]): void
   /** Writes the minutes since the last call as one row. After a failure the next call has them too. */
   saveRecent(): void
   /** Writes all changed blocks, with the minutes of `saveRecent`. A failure is logged. */
@@ -66,6 +68,7 @@ type Options = { db: Db; clock: Clock; log: Log; site?: SiteId }
 
 export const createSamples = ({ db, clock, log, site }: Options): Samples => {
   const open = new Map<string, OpenBlocks>()
+  const waiting = new Map<string, Block>()
   let hourNow = 0
   let unsaved: Minutes | undefined
   let hasFailed = false
@@ -77,16 +80,23 @@ export const createSamples = ({ db, clock, log, site }: Options): Samples => {
     if (inMemory?.start === start) return inMemory
     const metrics = metricsOf(subject).length
     const key = keyIn(site, subject)
-    return loadBlock(db, key, step, start, metrics) ?? emptyBlock(key, step, start, metrics)
+    return (
+      waiting.get(idOf(key, step, start)) ??
+      loadBlock(db, key, step, start, metrics) ??
+      emptyBlock(key, step, start, metrics)
+    )
+  }
+  /** Those that wait get one attempt, so that a full disk does not fill the memory. */
+  const storeWithWaiting = (blocks: Block[]): void => {
+    const changed = [...new Set([...blocks, ...waiting.values()])].filter((b) => b.dirty)
+    waiting.clear()
+    // Hours and days expire at different times, so they should not share pages.
+    changed.sort((a, b) => a.step - b.step)
+    storeBlocks(db, changed)
   }
   const store = (all: HourAndDay[]) => {
     all.forEach(updateDay)
-    // Hours and days expire at different times, so they should not share pages.
-    const blocks = [...all.map(({ hour }) => hour), ...all.map(({ day }) => day)]
-    storeBlocks(
-      db,
-      blocks.filter((b) => b.dirty),
-    )
+    storeWithWaiting(all.flatMap(({ hour, day }) => [hour, day]))
   }
   const logFailure = (write: () => void) => () => {
     try {
@@ -122,10 +132,7 @@ export const createSamples = ({ db, clock, log, site }: Options): Samples => {
   const storeHours = logFailure(() => {
     const all = [...open.values()]
     all.forEach(updateDay)
-    storeBlocks(
-      db,
-      all.map(({ hour }) => hour).filter((b) => b.dirty),
-    )
+    storeWithWaiting(all.map(({ hour }) => hour))
     unsaved = undefined
   })
   /** All subjects change to the next hour together, in one transaction. */
@@ -165,6 +172,9 @@ export const createSamples = ({ db, clock, log, site }: Options): Samples => {
     block,
     flush,
     saveRecent,
+    storeLater(blocks) {
+      for (const one of blocks) waiting.set(idOf(one.subject, one.step, one.start), one)
+    },
     updateDay(subject) {
       const existing = open.get(subject)
       if (existing) updateDay(existing)
@@ -194,6 +204,8 @@ export const createSamples = ({ db, clock, log, site }: Options): Samples => {
     },
   }
 }
+
+const idOf = (subject: string, step: Step, start: number): string => `${subject} ${step} ${start}`
 
 const updateDay = ({ hour, day }: HourAndDay) => {
   if (hour.dirty) addHourToDay(hour, day)

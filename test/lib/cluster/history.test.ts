@@ -204,6 +204,23 @@ history('sparklines fill one after the other, however often they are drawn', asy
   await s.end()
 })
 
+history(
+  'the hours that sparklines have read are written together, when the hour ends',
+  async () => {
+    const s = await crowded(3)
+    const stored = () =>
+      s.db.all("select 1 from samples where subject like 'guest/%' and step = 60 and start < ?", [
+        NOON,
+      ])
+    curvesOf(s.cluster, s.cluster.snapshot(), s.clock.now(), 'UTC')
+    await s.clock.advance(10_000)
+    assert.equal([guestReads(s.w).length, stored().length], [3, 0])
+    s.cluster.history.record(s.cluster.snapshot(), new Map(), NOON + HOUR)
+    assert.is(stored().length, 3)
+    await s.end()
+  },
+)
+
 history('any guest is loaded on demand: once for all who ask, five guests a minute', async () => {
   const s = await crowded(300)
   const { load, series } = s.cluster.history
