@@ -84,9 +84,10 @@ export const createJobStore = (db: Db) => {
     list: ({ kind, target, before, since = 0, limit = 50 }: JobQuery = {}): Job[] =>
       db
         .all<JobData>(
+          // With an `or` on the target, SQLite would read all jobs. Runbooks ask at each poll.
           `select * from jobs where (:kind is null or kind = :kind)
-             and (:target is null or target = :target) and (:before is null or id < :before)
-             and started_at >= :since
+             and ${target === undefined ? ':target is null' : 'target = :target'}
+             and (:before is null or id < :before) and started_at >= :since
            order by id desc limit :limit`,
           { kind, target, before, since, limit },
         )

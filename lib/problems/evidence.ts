@@ -85,7 +85,8 @@ const proxyOf = (state: CheckState, scene: Scene): ReverseProxy | undefined => {
   const isOwn = check.guest && scene.addressOf?.(Number(check.guest)) === addressOf(state)
   if (!gate || isOwn || check.type === 'dns') return undefined
   const peers = checksThrough(state, scene)
-  const isShared = peers.some((peer) => ownObjectOf(peer) !== ownObjectOf(state))
+  const object = ownObjectOf(state)
+  const isShared = peers.some((peer) => ownObjectOf(peer) !== object)
   const guest = proxyGuestOf(state, scene)
   if (!isShared && !(guest && check.guest)) return undefined
   // A proxy that works is silent too, while it waits for one application.

@@ -151,7 +151,13 @@ export const explain = (
   if (isExcused && !isOpen) return undefined
   if (!diagnosis || !meaning) return { keepsWords: isExcused }
 
-  const sentences = new Set(all.map((one) => sentenceOf(one.diagnosis, all)).filter(Boolean))
+  // Each sentence reads all checks, and hundreds may fail alike.
+  const distinct = new Map(
+    all.map(({ diagnosis: one }) => [JSON.stringify([one.reason, one.service, one.detail]), one]),
+  )
+  const sentences = new Set(
+    [...distinct.values()].map((one) => sentenceOf(one, all)).filter(Boolean),
+  )
   const [sentence, ...others] = sentences
   const explanation: Explanation = {
     diagnoses: all.map((one) => one.diagnosis),

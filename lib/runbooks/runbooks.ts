@@ -52,6 +52,8 @@ export type Runbooks = {
   jobOf(incident: number): Job | undefined
   /** What runbooks do about an incident now; undefined = nothing. */
   statusOf(incident: number): RepairStatus | undefined
+  /** The approval that its repair waits for. Cheaper than `statusOf`. */
+  approvalOf(incident: number): number | undefined
   /** A person has had it checked again: what has failed is offered again, and what waits is tried. */
   reconsider(incident: number): void
   close(): void
@@ -366,6 +368,10 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
       return incident && attempts.newestOf(incident)
     },
     statusOf,
+    approvalOf(id) {
+      const status = awaited.size > 0 ? statusOf(id) : undefined
+      return status?.is === 'approval' ? status.approval : undefined
+    },
     reconsider(incident) {
       checkedAt.set(incident, clock.now())
       preconditions.hurry(incident)

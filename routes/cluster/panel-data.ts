@@ -118,8 +118,7 @@ export const extraOf = (
     ),
     repairOf: repairOffers(app),
     approvalOf(incident) {
-      const status = app.runbooks.statusOf(incident)
-      const id = status?.is === 'approval' ? status.approval : undefined
+      const id = app.runbooks.approvalOf(incident)
       const approval = id === undefined ? undefined : safety.approvals.current(id)
       return approval?.state === 'open' ? approval.id : undefined
     },

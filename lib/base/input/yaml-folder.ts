@@ -1,5 +1,5 @@
 /** The YAML files that people put into a folder. One that cannot be read is a mistake of that file alone. */
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { type Limit, limits, limitText } from '../limits.ts'
 import { decodeText } from './text.ts'
 
@@ -9,7 +9,8 @@ const YAML_FILE = /^[^.].*\.ya?ml(?:\.txt)?$/i
 /** The names of the files, sorted; empty if there is no such folder. */
 export const filesIn = (folder: string): string[] => {
   try {
-    return readdirSync(folder).sort()
+    // Each poll asks for a folder that is mostly missing, and an error is costly.
+    return existsSync(folder) ? readdirSync(folder).sort() : []
   } catch {
     return []
   }

@@ -24,11 +24,10 @@ type Entry = { value?: unknown; at?: number; validMs: number; failure?: Failure 
 const MISSES = 3
 
 export const createProbeResults = (clock: Pick<Clock, 'now'>) => {
-  const entries = new Map<string, Entry>()
-  const keyOf = (topic: string, node: string) => `${topic} ${node}`
+  const topics = new Map<string, Map<string, Entry>>()
 
   const find = (topic: string, node: string): Probed<unknown> => {
-    const { value, at, validMs = 0, failure } = entries.get(keyOf(topic, node)) ?? {}
+    const { value, at, validMs = 0, failure } = topics.get(topic)?.get(node) ?? {}
     return at !== undefined && isWithin(at, validMs, clock.now())
       ? { isKnown: true, value, at, failure }
       : { isKnown: false, failure, at }
@@ -38,13 +37,14 @@ export const createProbeResults = (clock: Pick<Clock, 'now'>) => {
     results: { node: find, cluster: (topic) => find(topic, '') } as ProbeResults,
     /** Waits for a read and stores its result; `every`: its interval in ms. Rejects like the read. */
     async store(topic: string, node: string, every: number, reading: Promise<unknown>) {
-      const key = keyOf(topic, node)
+      const entries = topics.get(topic) ?? new Map<string, Entry>()
+      topics.set(topic, entries)
       try {
-        entries.set(key, { value: await reading, at: clock.now(), validMs: every * MISSES })
+        entries.set(node, { value: await reading, at: clock.now(), validMs: every * MISSES })
       } catch (error) {
-        const before = entries.get(key) ?? { validMs: 0 }
+        const before = entries.get(node) ?? { validMs: 0 }
         const failure = failureOf(error, before.failure?.since ?? clock.now())
-        entries.set(key, { ...before, failure })
+        entries.set(node, { ...before, failure })
         throw error
       }
     },

@@ -162,6 +162,8 @@ type Run = BackupRun & { node: NodeState; status?: string | undefined }
 /** `reason` undefined: it succeeded. */
 type Result = { run: Run; reason: Reason | undefined }
 
+const NO_REPORT = reportOf([])
+
 /**
  * The last result of each guest, and of the job on each node if that failed before it reached a guest. A
  * job for several guests names them only in its log. Undefined while logs are being read.
@@ -181,7 +183,7 @@ const lastResults = (scene: Scene): Map<Vmid | string, Result> | undefined => {
   for (const run of runs) {
     const { upid, guest, node, hasFailed } = run
     const needsLog = hasFailed || (guest === undefined && failing.size > 0)
-    const report = needsLog && upid ? taskReport(scene, upid, run.status) : reportOf([])
+    const report = needsLog && upid ? taskReport(scene, upid, run.status) : NO_REPORT
     if (!report) return undefined
     const own = hasFailed ? report.reason : undefined
     for (const [vmid, reason] of report.guests) if (guest === undefined) note(vmid, run, reason)

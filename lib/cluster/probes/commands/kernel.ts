@@ -1,4 +1,5 @@
 /** Which kernel a node runs, and which it boots next. */
+import { lazy } from '../../../base/lazy.ts'
 import { matches, probeCommand, unreadable } from '../command.ts'
 
 export type Kernel = {
@@ -11,7 +12,8 @@ export type Kernel = {
 
 const LEFTOVER = /\.(?:old|sig|dpkg-\w+)$/
 
-const compare = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true })
+const collator = lazy(() => new Intl.Collator('en', { numeric: true }))
+const compare = (a: string, b: string): number => collator().compare(a, b)
 
 /** `proxmox-boot-tool kernel pin` writes the two files; the pin for the next boot counts first. */
 export const kernel = probeCommand<Kernel>({
