@@ -22,7 +22,11 @@ export const createScenarioClock = (start: number): ScenarioClock => {
       timers.add(timer)
       return () => void timers.delete(timer)
     },
-    untilNext: () => Math.max(0, Math.min(...[...timers].map(({ dueAt }) => dueAt - passed))),
+    untilNext() {
+      let next = Infinity
+      for (const { dueAt } of timers) next = Math.min(next, dueAt)
+      return Math.max(0, next - passed)
+    },
     jump(ms) {
       passed += ms
     },

@@ -3,6 +3,7 @@
  * current state of the simulated cluster.
  */
 
+import { lazy } from '../../lib/base/lazy.ts'
 import { DOCKER_IN } from '../world/insides.ts'
 import {
   type Answer,
@@ -93,10 +94,14 @@ const apt: Command = (words, place) => {
   )
 }
 
+const onNodes = lazy(() => ({ ...common, ...pveCommands(guestAnswer), ...cureCommands }))
+const inGuests = { ...common, apt }
+const withDocker = lazy(() => ({ ...inGuests, ...dockerCommands }))
+
 /** Docker runs in the management VM, Proxmox's tools on the nodes. */
 const commandsOf = ({ guest }: Place): Record<string, Command> => {
-  if (!guest) return { ...common, ...pveCommands(guestAnswer), ...cureCommands }
-  return { ...common, apt, ...(guest.vmid === DOCKER_IN && dockerCommands) }
+  if (!guest) return onNodes()
+  return guest.vmid === DOCKER_IN ? withDocker() : inGuests
 }
 
 /** Runs one simple command; the caller handles `sleep` and `exit`. */

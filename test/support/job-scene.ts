@@ -17,7 +17,12 @@ import { approveCall } from './run-job.ts'
 const openJobScene = async (data, traits) => {
   const scene = createScene(data, traits)
   const { world } = scene
-  await scene.start(({ checks }) => {
+  const start = async (prepare = (_services) => {}) => {
+    await scene.start(prepare)
+    // Most timers would be looks at the STOP file. Each action still looks at it.
+    scene.jarvis.stop.close()
+  }
+  await start(({ checks }) => {
     const definition = { name: 'wiki', http: `http://${world.guest(302).net.ip}/`, guest: '302' }
     checks.add([{ definition: { ...definition, everySeconds: 60, timeoutSeconds: 10 } }], 'test')
   })
@@ -67,7 +72,16 @@ const openJobScene = async (data, traits) => {
       assert.ok(await scene.pass(hours(1), hasBegun))
     },
     async ended(id) {
-      assert.ok(await scene.pass(hours(2), () => jobOf(id).state !== 'running'))
+      let { state } = jobOf(id)
+      const stopListening = scene.jarvis.jobs.onChange(() => {
+        state = undefined
+      })
+      const hasEnded = () => {
+        state ??= jobOf(id).state
+        return state !== 'running'
+      }
+      assert.ok(await scene.pass(hours(2), hasEnded))
+      stopListening()
       return jobOf(id)
     },
     /** Kills Jarvis, and starts it again after `ms` and the work. */
@@ -75,7 +89,7 @@ const openJobScene = async (data, traits) => {
       await kill()
       await scene.pass(ms)
       await meanwhile()
-      await scene.start(() => {})
+      await start()
     },
     owner: (does, vmid = 302, choice = 0) => actAsOwner(scene, { does, vmid, choice }),
     asRoot: (verb, path, values = {}) =>

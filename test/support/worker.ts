@@ -3,13 +3,14 @@
  * process of its own would end: with nothing left to wait for. A failure ends the worker too.
  */
 import { once } from 'node:events'
+import { availableParallelism, totalmem } from 'node:os'
 import { pathToFileURL } from 'node:url'
 import { clues } from './failures.ts'
 import { scenario } from './scenario.ts'
 import { READY } from './workers.ts'
 
-/** Bytes. Node never unloads a module, nor what its suites hold. */
-const MAX_RSS = 700e6
+/** Bytes. Node never unloads a module, nor what its suites hold, but each new worker compiles anew. */
+const MAX_RSS = Math.min(Math.max(700e6, totalmem() / availableParallelism() / 4), 1500e6)
 
 /** @hono/node-server replaces both when a server starts. */
 const { Request, Response } = globalThis

@@ -242,7 +242,7 @@ test('the message names a registry that limits, wants a login or finds no room',
     const t = await open()
     publishImage(t.world, 302, IMAGE)
     setRegistryFault(t.world, 302, fault)
-    await t.away(1000)
+    await t.away(minutes(45))
     await t.schedule({ packages: 'none', images: true })
     assert.match((await t.report()).text, said)
     assert.equal([t.tasksOn(), t.scene.alerts.length], [[], 1])
@@ -269,7 +269,8 @@ test('registries are asked once a day without a schedule', async () => {
 
 test('nothing starts while a backup runs on the node, or after the window', async () => {
   const t = await open()
-  const run = ({ take }) => take(minutes(70))
+  await t.away(minutes(45))
+  const run = ({ take }) => take(minutes(25))
   t.scene.cluster.tasks.start({ node: 'pve', type: 'vzdump', id: '', authid: 'root@pam', run })
   await t.scene.pass(minutes(1))
   await t.schedule()
@@ -283,8 +284,9 @@ test('nothing starts while a backup runs on the node, or after the window', asyn
 
 test('an update that has not begun to install by the end of the window is given up', async () => {
   const t = await open('folder')
+  await t.away(minutes(49))
+  await t.scene.pass(minutes(1))
   await t.addCheck(101)
-  await t.scene.pass(minutes(50))
   await t.killAt('Snapshot 101', 'guest_update_schedule', NOW)
   await t.away(minutes(20))
   assert.match(
@@ -339,6 +341,8 @@ test('nothing runs once the approver is no admin, at level 2, or against an exce
   ] as const
   for (const [change, said] of changes) {
     const t = await open()
+    await t.away(minutes(57))
+    await t.scene.pass(minutes(1))
     t.scene.jarvis.db.run(
       "insert into accounts (name, password, created_at, password_at) values ('alice', '', 0, 0)",
     )
