@@ -60,7 +60,13 @@ export const openStage = async (options: Options = {}) => {
     return { ...connected, ssh: { ...connected.ssh, exec } }
   }
   const config = configOf(data, models, isIdle ? ['all'] : off)
-  const rarely = { ...config.poll, seconds: 30, fastSeconds: 10, storageSeconds: 120 }
+  const rarely = {
+    ...config.poll,
+    seconds: 30,
+    fastSeconds: 10,
+    storageSeconds: 120,
+    insideMinutes: 5,
+  }
   const { services, website, stop } = await startTestJarvis({
     config: options.pollsRarely ? { ...config, poll: rarely } : config,
     clock,
@@ -76,6 +82,8 @@ export const openStage = async (options: Options = {}) => {
     adapt,
   })
   const { cluster, ssh } = services
+  // Most timers would be looks at the STOP file. Each action still looks at it.
+  if (options.pollsRarely) services.stop.close()
   cluster.start()
   // Nobody looks at graphs here, and loading their past is a third of the work.
   cluster.history.stop()

@@ -108,7 +108,7 @@ test('a job that is switched off is one warning', async () => {
 test('a storage on a server that sleeps is unknown, and broken only while the server is on', async () => {
   const stage = await openWith(
     (world) => Object.assign(world.nightlySettings, { storage: 'pbs' }),
-    { isDemo: true, sleeps: true },
+    { isDemo: true, sleeps: true, pollsRarely: true },
   )
   stage.backupServers.start()
   const pbs = () => stage.cluster.snapshot().storages.find(({ id }) => id === 'pbs')!
@@ -124,7 +124,7 @@ test('a storage on a server that sleeps is unknown, and broken only while the se
 })
 
 test('a backup that fails because its server sleeps is reported', async () => {
-  const stage = await open({ isIdle: true, isDemo: true, sleeps: true })
+  const stage = await open({ isIdle: true, isDemo: true, sleeps: true, pollsRarely: true })
   stage.backupServers.start()
   stage.world.storage('pbs')!.unpluggedAt = stage.clock.now()
   stage.scenarios.on('pbs-down')

@@ -384,7 +384,8 @@ const press = async (stage: Stage, { post }: Browser, path: string, fields = {})
   const { status } = await post(path, fields)
   assert.ok(status < 400, `${path} answers ${status}`)
   const isIdle = () =>
-    jobs.open().length + safety.approvals.waiting().length === 0 &&
+    jobs.open().length === 0 &&
+    safety.approvals.waiting().length === 0 &&
     actions().every(({ state }) => state !== 'running')
   await stage.pass(seconds(1))
   assert.ok(await stage.pass(minutes(15), isIdle), `${path} does not end`)
@@ -441,9 +442,16 @@ const play = async (stage: Stage, browser: Browser, one: Case) => {
     await calls([persist!], paths.incidentFix(incident), { state })
 }
 
+/** Their waits are too short for rare polls. */
+const AT_USUAL_PACE = ['updates without SSH', 'storages and backups']
+
 for (const [name, cases] of Object.entries(groups))
   test(`every button works: ${name}`, async () => {
-    const stage = await open({ isDemo: true, isIdle: true })
+    const stage = await open({
+      isDemo: true,
+      isIdle: true,
+      pollsRarely: !AT_USUAL_PACE.includes(name),
+    })
     const browser = await browserOf(stage, stage.website().site)
     stage.bus.on('approval.requested', ({ id }) => void approveIn(stage, browser, id))
     if (name === 'backup servers') stage.backupServers.start()
