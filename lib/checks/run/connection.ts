@@ -83,10 +83,11 @@ const handshake = async (attempt: Attempt, secure: TLSSocket): Promise<TLSSocket
   await once(secure, 'secureConnect').catch((error: Error) => {
     throw coded(OUTDATED.test(error.message) ? 'OUTDATED_TLS' : 'NO_TLS')
   })
-  const peer = secure.getPeerX509Certificate()
+  // On Node 20, `getPeerX509Certificate` takes more than twice as long.
+  const peer = secure.getPeerCertificate()
   // After a redirect to another host, the first one stays: that is the one of the check.
-  if (peer)
-    attempt.certificate ??= { from: Date.parse(peer.validFrom), until: Date.parse(peer.validTo) }
+  if (peer?.valid_to)
+    attempt.certificate ??= { from: Date.parse(peer.valid_from), until: Date.parse(peer.valid_to) }
   if (secure.authorized || attempt.check.insecure) return secure
   const reason = String(secure.authorizationError)
   throw coded(TOLD_APART.test(reason) ? reason : 'UNTRUSTED')
