@@ -122,7 +122,9 @@ const sourceOf = (file: string): string => readFileSync(join(root, file), 'utf8'
 const needsOwnProcess = (file: string): boolean =>
   /process\.(env\.\w+ = |memoryUsage|getActiveResourcesInfo)/.test(sourceOf(file)) ||
   file.startsWith('test/simulate/') ||
-  /from '.*\/(?:simulate\/[\w-]+|(?:job|update)-scene)\.ts'/.test(sourceOf(file))
+  /from '.*\/simulate\/[\w-]+\.ts'/.test(sourceOf(file))
+
+const hasJobScene = (file: string): boolean => /(?:job|update)-scene\.ts'/.test(sourceOf(file))
 
 /**
  * Real containers and cables add addresses to this machine. Every Chromium on it then aborts waiting
@@ -138,9 +140,9 @@ const unexpectedSkips = (text: string, skipped: number): string[] => {
 }
 
 const runFile = async (file: string): Promise<Outcome> => {
-  const isAlone = needsOwnProcess(file)
+  const isAlone = !hasJobScene(file) && needsOwnProcess(file)
   const started = performance.now()
-  const pool = BROWSES.test(file) ? browserWorkers : workers
+  const pool = BROWSES.test(file) ? browserWorkers : hasJobScene(file) ? sceneWorkers : workers
   let { text, code, isLate } = await pool.run(join(built, outputOf(file)), { isAlone })
   const total = count(text, 'Total')
   const passed = count(text, 'Passed')
@@ -189,6 +191,8 @@ const workerOptions = {
 const workers = createWorkers(workerOptions)
 /** Playwright switches on the promise hooks of its process, which slow down every later file. */
 const browserWorkers = createWorkers(workerOptions)
+/** Scenes of jobs all replace `fetch` in the same way, so they can share warm code. */
+const sceneWorkers = createWorkers(workerOptions)
 const outcomes: Outcome[] = []
 const runAndReport = async (file: string) => {
   const outcome = await runFile(file)
@@ -207,6 +211,7 @@ await inLanes(
 await networkSettled
 await workers.close()
 await browserWorkers.close()
+await sceneWorkers.close()
 durations.save(Object.fromEntries(outcomes.map((o) => [o.file, Math.round(o.ms / 100) / 10])))
 
 const sum = (pick: (o: Outcome) => number) => outcomes.reduce((n, o) => n + pick(o), 0)

@@ -46,4 +46,4 @@ export const containerRow = (one: Container, moment: Moment): ServiceRow => ({
 })
 
 export const unseenNote = ({ unseen }: Containers): string =>
-  `Docker containers are from the last look into each running guest.${unseen.length > 0 ? ` Jarvis does not know those of ${shown(someOf(unseen))}.` : ''}`
+  `Docker containers are from the last reading of each running guest.${unseen.length > 0 ? ` Jarvis does not know those of ${shown(someOf(unseen))}.` : ''}`
