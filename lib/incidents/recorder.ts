@@ -240,7 +240,10 @@ export const createRecorder = ({ db, clock, log, bus, store, isBack }: Options):
       const onTarget = open.filter(({ object }) => object === target)
       // Beside a fault, an action is not meant for advice such as a missing backup.
       const faults = onTarget.filter(({ severity }) => severity !== 'info')
-      const own = faults.length > 0 ? faults : onTarget
+      const own =
+        faults.length > 0
+          ? faults
+          : onTarget.filter(({ kind }) => by === 'Jarvis' || canEnd(tool, kind))
       const related = open.filter((one) => one.object !== target && isRelated(one))
       const found = new Map(followers.get(action))
       for (const { id, kind } of own) found.set(id, canEnd(tool, kind))

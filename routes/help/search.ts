@@ -69,7 +69,14 @@ export const createSearch = (site: AllRoutes): Route =>
     async ({ caller, query: { q }, send }, app) => {
       const pages = pagesFor(caller, app, await site())
       const found = q ? findEntries([...pages, ...objectsFor(caller, app)], q) : pages
-      const matches = [...found, ...sectionsFor(app, q, found.length > 0)]
+      const matches = [
+        ...found,
+        ...sectionsFor(
+          app,
+          q,
+          found.some(({ kind }) => kind !== 'page'),
+        ),
+      ]
       const search = { query: q, results: matches.slice(0, MAX_RESULTS), total: matches.length }
       return send({
         html: () => searchPage(search),
@@ -82,11 +89,11 @@ export const createSearch = (site: AllRoutes): Route =>
 const pagesFor = (caller: Caller, { config }: AppContext, site: readonly Route[]) =>
   pageEntries(config.mode).filter(({ href }) => mayOpen(caller, href, site))
 
-/** The examples of the manual name common guests, so beside other results only its headings count. */
-const sectionsFor = ({ config }: AppContext, q: string, hasOthers: boolean): Entry[] => {
+/** The examples of the manual name common guests, so beside objects of the cluster only its headings count. */
+const sectionsFor = ({ config }: AppContext, q: string, hasObjects: boolean): Entry[] => {
   if (!/\p{L}{3}/u.test(q)) return []
   const all = manualEntries(config.root)
-  const wanted = hasOthers ? all.map((one) => ({ ...one, keywords: '' })) : all
+  const wanted = hasObjects ? all.map((one) => ({ ...one, keywords: '' })) : all
   return findEntries(wanted, q).slice(0, MAX_SECTIONS)
 }
 

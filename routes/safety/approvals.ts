@@ -4,12 +4,14 @@
  */
 
 import * as z from 'zod'
+import { jobSentence } from '../../lib/base/account/jobs.ts'
 import { seconds } from '../../lib/base/clock.ts'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { dateTime } from '../../lib/base/format.ts'
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Approval, OpenedCard } from '../../lib/safety/approvals.ts'
+import type { Action } from '../../lib/tools/action-store.ts'
 import { whyNotApprove } from '../../lib/tools/approvers.ts'
 import type { Result } from '../../lib/tools/types.ts'
 import { actionWords } from '../../views/components/action-labels.ts'
@@ -35,6 +37,7 @@ import { actionDone } from '../cluster/schemas.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
+import { formIn } from '../http/page-formats.ts'
 import { approverIn, backTo, callerIn, idFrom, isPerson } from '../http/request.ts'
 import { type Ctx, formOf, sendJson, sendPage, sendText } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
@@ -123,9 +126,14 @@ const listOf = (c: Ctx, app: AppContext, wantedPage = 1): ApprovalsPage => {
   }
 }
 
-const actionOf = (c: Ctx, { tools }: AppContext, approval: Approval) => {
+/** A page tells how the job of an action went. Scripts follow that job themselves. */
+const actionOf = (c: Ctx, { tools, jobs }: AppContext, approval: Approval): Action | undefined => {
   const action = approval.action === undefined ? undefined : tools.action(approval.action)
-  return action && visibleTo(callerIn(c), action)
+  if (!action) return undefined
+  const job = action.job && action.state === 'done' && formIn(c) === 'html' && jobs.find(action.job)
+  if (!job) return visibleTo(callerIn(c), action)
+  const state = job.state === 'cancelled' ? 'stopped' : job.state
+  return visibleTo(callerIn(c), { ...action, state, text: jobSentence(job) })
 }
 
 const id = { id: 'The number of the approval.' }
@@ -353,8 +361,7 @@ const notConfirmed = (
 /** The job that the approved action has started, or else the job that has waited for it. */
 const jobOf = ({ tools }: AppContext, { action, plan }: Approval): number | undefined => {
   if (action === undefined) return undefined
-  const [, started] = /\/jobs\/(\d+)\.$/.exec(tools.action(action)?.text ?? '') ?? []
-  return Number(started ?? plan.job) || undefined
+  return Number(tools.action(action)?.job ?? plan.job) || undefined
 }
 
 const landingOf = (app: AppContext, id: number): string => {

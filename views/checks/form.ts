@@ -36,7 +36,7 @@ const LABELS = {
   name: 'Name',
   target: 'Address',
   period: 'How often the job runs',
-  schedule: 'Or its schedule',
+  schedule: 'Schedule, instead of an interval',
   keyword: 'Keyword',
   json: 'JSON query',
   method: 'Method',

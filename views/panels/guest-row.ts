@@ -123,7 +123,7 @@ const rowOf = (
   return {
     id: domId('guest', guestRef(g)),
     vmid: guestRef(g),
-    name: shown(g.name, guestRef(g)),
+    name: `${extra.isCopy?.(guestRef(g)) ? 'test copy of ' : ''}${shown(g.name, guestRef(g))}`,
     kind: kindWords[g.kind],
     node: shown(g.node),
     address: extra.addressOf?.(g) ?? DASH,

@@ -46,9 +46,10 @@ const model = (_: ClusterSnapshot, extra: PanelData): JarvisModel => {
   }
 }
 
-const nowWords = ({ stopped, underWay = [] }: PanelData) => {
+const nowWords = ({ stopped, underWay = [], events }: PanelData) => {
   if (stopped) return 'stopped'
-  return underWay.length > 0 ? 'acting' : 'watching, no action running'
+  const hasJob = events.some(({ episode }) => episode?.job?.state === 'running')
+  return underWay.length > 0 || hasJob ? 'acting' : 'watching, no action running'
 }
 
 const rowsOf = (extra: PanelData, day: Curve): JarvisRow[] => {

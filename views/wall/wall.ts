@@ -132,7 +132,7 @@ const byImportance = (all: readonly GuestState[], extra: PanelData): GuestState[
     return extra.whyProtected?.(keyOf('guest', guestRef(g))) ? 0 : 1
   }
   return all
-    .filter((g) => !g.template)
+    .filter((g) => !g.template && !extra.isCopy?.(guestRef(g)))
     .map((guest) => ({ guest, at: rank(guest) }))
     .sort((a, b) => a.at - b.at)
     .map(({ guest }) => guest)

@@ -4,6 +4,7 @@ import { minutes } from '../../../lib/base/clock.ts'
 import { readFeed } from '../../../routes/cluster/history.ts'
 import { historyOf } from '../../../views/panels/history.ts'
 import { openCheckedDemo } from '../../support/checked-demo.ts'
+import { approveCall } from '../../support/run-job.ts'
 
 const test = suite('recoveries')
 
@@ -28,6 +29,20 @@ test('a recovery says how long it took and what Jarvis did, and is no new failur
     assert.is(demo.received.length, 1)
     assert.match(demo.received[0].text, /^AdGuard Home.* came back \d/)
     assert.match(demo.received[0].text, 'Jarvis had tried to restart a service')
+  } finally {
+    await demo.close()
+  }
+})
+
+test('the card of an update that was rolled back does not call it done', async () => {
+  const demo = await openCheckedDemo()
+  try {
+    demo.scenarios.on('update-breaks', '303')
+    const { data } = await approveCall(demo, 'guest_update', { vmids: [303] })
+    await demo.jobs.ended(data.job)
+    const headers = { accept: 'text/html', cookie: `jv_session=${demo.session()}` }
+    const page = await demo.website().site.request('http://localhost/approvals/1', { headers })
+    assert.match(await page.text(), /Failed.*The update broke 303/s)
   } finally {
     await demo.close()
   }
