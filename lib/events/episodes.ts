@@ -115,10 +115,18 @@ export const withEpisodes = (
             episode.job && object === target && from >= startedAt && from < startedAt + seconds(1),
         )?.episode
   /** What a person does keeps its own row, unless it has ended the incident. */
-  const repairOf = ({ id, who, state }: Action): Episode | undefined => {
+  const repairOf = ({ id, who, state, target, startedAt }: Action): Episode | undefined => {
+    if (who === 'Jarvis')
+      return (
+        repairs.get(id) ??
+        spans.find(
+          ({ episode, object, from, to }) =>
+            episode.incident && object === target && startedAt >= from && startedAt <= to,
+        )?.episode
+      )
     const cause = repairs.get(id)?.incident?.end?.cause
     const hasEnded = state === 'done' && cause?.is === 'action' && cause.who === who
-    return who === 'Jarvis' || hasEnded ? repairs.get(id) : undefined
+    return hasEnded ? repairs.get(id) : undefined
   }
   const ofAction = (id: number): Episode | undefined =>
     once(`action/${id}`, (key) => {

@@ -47,7 +47,7 @@ const headlineOf = ({ episode, kind, payload, severity }: EventLine): Headline =
   const { tool, label, who, state, endedAt } = action
   const name = actionName({ tool, label, args: hideCommand(action).args })
   // Its job may have been deleted by now, and a doubt is no success.
-  const outcome = action.isInDoubt ? 'unknown' : action.job && state === 'done' ? 'begun' : state
+  const outcome = action.isInDoubt ? 'tried' : action.job && state === 'done' ? 'begun' : state
   return {
     text: shown(
       `${actionSentence(who, name, outcome)} ${action.isInDoubt ? withoutPaths(action.seen ?? '') : ''}`.trim(),

@@ -3,7 +3,7 @@ import { UPDATE_SCHEDULE } from '../requester.ts'
 import type { Progress } from './facts.ts'
 
 /** `alice started 303 web.` for the name `Start 303 web`. */
-export const actionSentence = (by: string, name: string, outcome: Progress): string => {
+export const actionSentence = (by: string, name: string, outcome: Progress | 'tried'): string => {
   const who = by === UPDATE_SCHEDULE ? 'The update schedule' : by
   const action = inTense(name, 'plain') ? name : `Run "${name}"`
   const [plain, past] = [inTense(action, 'plain'), inTense(action, 'past')]
@@ -14,6 +14,7 @@ export const actionSentence = (by: string, name: string, outcome: Progress): str
     warnings: `${who} ${past}, with warnings.`,
     failed: `${who} could not ${plain}.`,
     stopped: `${who} began to ${plain}, but that was stopped.`,
+    tried: `${who} tried to ${plain}.`,
     unknown: `${who} tried to ${plain}. The outcome is unknown.`,
   }[outcome]
 }
