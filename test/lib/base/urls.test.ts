@@ -78,7 +78,7 @@ links('undefined parameters are left out of the URL', () => {
 links('every address is a path of this site, and no two links lead to the same place', () => {
   const seen = new Map<string, string>()
   for (const [name, path] of all()) {
-    assert.match(path, /^\/[\w\-./%:!?=&,]*$/, name)
+    assert.match(path, /^\/[\w\-./%:!?=&,]*(#[\w-]+)?$/, name)
     assert.not.ok(seen.has(path), `${name} is ${seen.get(path)} too`)
     seen.set(path, name)
   }

@@ -66,6 +66,7 @@ const reads: Record<string, (px: Proxmox) => Promise<unknown>> = {
   'cluster.haStatus': (px) => px.cluster.haStatus(),
   'nodes.list': (px) => px.nodes.list(),
   'nodes.status': (px) => px.nodes.status('pve1'),
+  'nodes.updates': (px) => px.nodes.updates('pve1'),
   'nodes.timeZone': (px) => px.nodes.timeZone('pve1'),
   'nodes.config': (px) => px.nodes.config('pve1'),
   'nodes.rrd': (px) => px.nodes.rrd('pve1', 'day'),
