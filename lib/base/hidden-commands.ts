@@ -15,6 +15,7 @@ const HIDDEN = {
   plan: {},
   reason: undefined,
   text: undefined,
+  seen: undefined,
   endedWhy: undefined,
 }
 

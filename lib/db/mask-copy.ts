@@ -10,7 +10,7 @@ import { schemaVersion } from './migrate.ts'
  * work after a restore, and the audit log to keep its chain.
  */
 const HISTORY: Record<string, readonly string[]> = {
-  actions: ['args', 'label', 'text'],
+  actions: ['args', 'label', 'text', 'facts'],
   alert_channels: ['error'],
   alerts: ['subject', 'text', 'html', 'error'],
   approvals: ['args', 'label', 'plan', 'reason', 'ended_why'],
@@ -23,7 +23,7 @@ const HISTORY: Record<string, readonly string[]> = {
   deeds: ['args', 'label', 'text'],
   talk_words: ['text'],
   events: ['payload'],
-  incident_log: ['text'],
+  incident_log: ['text', 'facts'],
   incidents: ['evidence'],
   job_log: ['text'],
   job_steps: ['text'],
