@@ -154,6 +154,15 @@ test('a restored database resumes no job, and changes nothing', async () => {
   assert.equal(s.tasksOn(), ['vzshutdown', 'vzdump'])
 })
 
+test('a restored database does not claim that nothing was done, and offers no second restore', async () => {
+  const s = await open()
+  const id = await s.killAt(TRIAL, ...OVER)
+  await s.away(1000, async () => markRestored(join(s.scene.machine.data, 'jarvis.db')))
+  const job = await s.ended(id)
+  assert.match(job.text, 'It may have gone on after that backup.')
+  assert.is(s.scene.jarvis.jobs.followUp(job), undefined)
+})
+
 test('the job holds its guest, its backups and its node, also after a restart', async () => {
   const s = await open()
   const id = await s.runUntil(TRIAL, ...OVER)
