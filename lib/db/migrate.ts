@@ -1,5 +1,5 @@
 /**
- * Applies migrations: numbered SQL files, one transaction each, or one for all in a new database.
+ * Applies migrations: numbered SQL files, all in one transaction.
  * Copies the database before the first change.
  */
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
@@ -48,21 +48,17 @@ export const migrate = (db: Db, migrations: Migration[]): number[] => {
   const missing = migrations.filter((m) => m.version > current)
   if (missing.length === 0) return []
   if (current > 0 && db.file !== ':memory:') copyBefore(db, current)
-  const applyAll = (): void => {
+  // A database that stopped halfway would be too new for the previous program, and so would its next copy.
+  db.tx(() => {
     for (const m of missing) apply(db, m, current)
-  }
-  // A new database has nothing to keep, and each commit waits for the disk.
-  if (current === 0) db.tx(applyAll)
-  else applyAll()
+  })
   return missing.map((m) => m.version)
 }
 
 const apply = (db: Db, m: Migration, before: number) => {
   try {
-    db.tx(() => {
-      db.exec(m.sql)
-      db.exec(`pragma user_version = ${m.version}`)
-    })
+    db.exec(m.sql)
+    db.exec(`pragma user_version = ${m.version}`)
   } catch (cause) {
     throw new AppError(
       'broken',

@@ -64,6 +64,12 @@ growing('a migration that fails leaves nothing behind', async ({ db }) => {
   assert.is(schemaVersion(db), 1)
   assert.is(db.first("select 1 from sqlite_master where name = 'b'"), undefined)
 })
+growing('an update that ends halfway leaves the database to the older program', async ({ db }) => {
+  migrate(db, [first])
+  await refused(() => migrate(db, [first, second, { ...broken, version: 3 }]))
+  assert.is(schemaVersion(db), 1)
+  assert.equal(migrate(db, [first]), [])
+})
 growing('a database newer than the program is refused', async ({ db }) => {
   migrate(db, [first, second])
   const error = await refused(() => migrate(db, [first]))
