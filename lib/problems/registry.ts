@@ -88,6 +88,12 @@ export const kinds = Object.keys(problemKinds) as [ProblemKind, ...ProblemKind[]
 
 export const kindInfo = (kind: ProblemKind): Definition => problemKinds[kind]
 
+/** The name of the reading by which a problem is found. */
+export const topicOf = (kind: ProblemKind): string => {
+  const { reads } = kindInfo(kind).rule
+  return typeof reads === 'string' ? reads : reads.name
+}
+
 export const thresholds: Readonly<Record<ThresholdName, Threshold>> = Object.assign(
   {},
   sharedThresholds,

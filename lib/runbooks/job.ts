@@ -8,6 +8,7 @@ import { hours, minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, type OutcomeCode } from '../base/errors.ts'
 import { type SiteId, siteOfKey } from '../base/sites.ts'
 import type { Incidents } from '../incidents/incidents.ts'
+import type { Incident } from '../incidents/store.ts'
 import { defineJob, type Job, type JobKind, type JobStep } from '../jobs/types.ts'
 import type { Outcome } from '../problems/repair.ts'
 import {
@@ -28,6 +29,8 @@ export type RunbookJobOptions = ToolStepOptions & {
   incidents: Pick<Incidents, 'active' | 'find'>
   /** Reads a site again now. */
   refresh(site: SiteId): Promise<void>
+  /** Repeats the reading behind an incident, which may not be due for hours. Never rejects. */
+  readAgain(incident: Incident): Promise<void>
   stillFits: StillFits
   outcomeOf(input: RunbookInput): Outcome
   onEnd(job: Job, code?: OutcomeCode): void
@@ -59,8 +62,12 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
           save(outcome)
           return 'This cause is gone, but the problem has another one.'
         }
-        if (clock.monotonic() >= until + (outcome === 'starting' ? STARTING_MS : 0))
+        if (clock.monotonic() >= until + (outcome === 'starting' ? STARTING_MS : 0)) {
+          const incident = incidents.find(input.incident)
+          if (incident) await options.readAgain(incident)
+          if (isOver(input.problem)) break
           throw new AppError('failed', 'The problem persists.', { code: 'persists' })
+        }
         if (clock.monotonic() >= next && clock.monotonic() < until) {
           await options.refresh(siteOfKey(input.object)).catch(() => undefined)
           next = clock.monotonic() + REFRESH_EVERY_MS

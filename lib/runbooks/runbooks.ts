@@ -73,6 +73,7 @@ export type RunbooksOptions = ToolStepOptions &
     /** The node of a guest that has just ended is not ready to start it; a poll follows when it is. */
     isCleaningUp(site: SiteId, vmid: number): boolean
     refresh(site: SiteId): Promise<void>
+    readAgain(incident: Incident): Promise<void>
     /** The level that holds now; 1 while the circuit breaker is open. */
     level(): Level
     /** Without the operate token Jarvis changes nothing. */

@@ -1,5 +1,8 @@
 import { join } from 'node:path'
 import type { OnStop } from '../base/cleanup.ts'
+import { parseKey } from '../base/keys.ts'
+import { splitKey } from '../base/sites.ts'
+import { topicOf } from '../problems/registry.ts'
 import { addCrashEvidence } from '../problems/subjects/nodes.ts'
 import { createInvestigations } from '../runbooks/investigations/investigations.ts'
 import { switchedOff } from '../runbooks/names.ts'
@@ -26,6 +29,12 @@ export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
     nodeOf: (id, vmid) => sites.find(id)?.cluster.guest(vmid)?.node,
     isCleaningUp: (id, vmid) => sites.find(id)?.cluster.isCleaningUp(vmid) ?? false,
     refresh: async (id) => sites.find(id)?.cluster.refresh(),
+    async readAgain({ kind, object }) {
+      const { site, key } = splitKey(object)
+      const of = parseKey(key)
+      const node = of.kind === 'node' ? of.ref : undefined
+      await sites.find(site)?.cluster.readNow(topicOf(kind), node)
+    },
     canOperate: (id) => sites.find(id)?.proxmox.tokenId('operate') !== undefined,
     macOf: services.macOf,
     guestFacts: guestFactsOf(services),

@@ -4,7 +4,7 @@ import { AppError } from '../../lib/base/errors.ts'
 import { parseKey } from '../../lib/base/keys.ts'
 import { splitKey } from '../../lib/base/sites.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { kindInfo } from '../../lib/problems/registry.ts'
+import { topicOf } from '../../lib/problems/registry.ts'
 import type { AppContext } from '../context.ts'
 import { route } from '../http/route.ts'
 import { change, changed, find, nameOf } from './incidents.ts'
@@ -14,8 +14,7 @@ const PATIENCE_MS = seconds(10)
 
 const readAgain = async (app: AppContext, { kind, object }: Incident): Promise<void> => {
   const { checks, backupServers, sites } = app
-  const { reads } = kindInfo(kind).rule
-  const topic = typeof reads === 'string' ? reads : reads.name
+  const topic = topicOf(kind)
   const { site: id, key } = splitKey(object)
   const site = sites.find(id) ?? sites.home
   const of = parseKey(key)

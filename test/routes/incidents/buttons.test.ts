@@ -10,7 +10,7 @@ import { days, minutes, seconds } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { checkShape } from '../../../lib/config/checks.ts'
 import type { PresentProblem } from '../../../lib/incidents/incidents.ts'
-import { kindInfo, kinds, type ProblemKind } from '../../../lib/problems/registry.ts'
+import { kindInfo, kinds, type ProblemKind, topicOf } from '../../../lib/problems/registry.ts'
 import { inputOf } from '../../../lib/runbooks/attempts.ts'
 import { runbooks } from '../../../lib/runbooks/registry.ts'
 import { runDueTests } from '../../../lib/tools/restores/scheduled.ts'
@@ -315,10 +315,12 @@ const groups: Record<string, Case[]> = {
   'updates without SSH': [
     offers('updates.waiting', all(ails('updates-waiting'), withoutSsh), 'page'),
   ],
-  'storages and backups': [
+  'a storage that is read less often than its repair waits': [
     runs('storage.away', fault('storage-unplugged'), 'scan-storage', ['storage_scan'], {
       byHand: undo('storage-unplugged'),
     }),
+  ],
+  'storages and backups': [
     runs('storage.full', ails('pool-untrimmed', 'pve'), 'trim-thin-pools', ['thin_trim'], {
       of: 'local-lvm',
     }),
@@ -399,8 +401,7 @@ const play = async (stage: Stage, browser: Browser, one: Case) => {
     incidents.problems().find((p) => p.kind === kind && p.object.endsWith(of))
   await cause(stage)
   // Hours until a probe is due would be half of the work.
-  const { reads } = kindInfo(kind).rule
-  await stage.cluster.readNow(typeof reads === 'string' ? reads : reads.name, undefined)
+  await stage.cluster.readNow(topicOf(kind))
   assert.ok(await waitFor(stage, find), 'the rules do not find it')
   const { incident } = find()!
   await byHand?.(stage)
