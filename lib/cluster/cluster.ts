@@ -120,6 +120,8 @@ export type Cluster = {
   knowBackupServers(list: () => readonly BackupServerState[]): void
 }
 
+/** What a poll may take before it counts as late. */
+const POLL_MS = 1000
 const PROBE_OF: Record<string, string> = { backupLists: 'backups', storageStates: 'storage' }
 
 export const createCluster = (options: ClusterOptions): Cluster => {
@@ -298,7 +300,9 @@ export const createCluster = (options: ClusterOptions): Cluster => {
   /** Keeps the ages in the snapshot current while a poll hangs or the interval is long. */
   const refreshAges = () => {
     stopRefresh = clock.after(poll.seconds * 1000, () => {
-      if (!isWithin(current.now, poll.seconds * 1000, clock.now())) readAgain()
+      const isOnTime =
+        answeredAt !== undefined && clock.monotonic() - answeredAt < poll.seconds * 1000 + POLL_MS
+      if (!isOnTime && !isWithin(current.now, poll.seconds * 1000, clock.now())) readAgain()
       probes.readDue({ hasApi: false })
       refreshAges()
     })

@@ -28,6 +28,8 @@ export type Probe = {
   sooner?: (node: string) => number | undefined
   /** Called after every read, whether it succeeded or not. */
   onRead?: () => void
+  /** `onRead` follows only the first read. The next poll takes up the others, and runs all rules once. */
+  waitsForPoll?: boolean
 }
 
 export type Scheduler = {
@@ -126,7 +128,9 @@ export const createScheduler = ({
         if (probe.needsApi && !hasApi) continue
         for (const node of probe.nodes?.() ?? ['']) {
           const run = runOf(probe, node)
-          if (isDue(probe, run)) void read(probe, node, run).then(probe.onRead)
+          if (!isDue(probe, run)) continue
+          const canWait = probe.waitsForPoll && run.startedAt !== undefined
+          void read(probe, node, run).then(canWait ? undefined : probe.onRead)
         }
       }
     },

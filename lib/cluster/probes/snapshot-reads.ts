@@ -54,7 +54,7 @@ export const snapshotReads = (options: SnapshotReadsOptions): Probe[] => {
       },
       ...shared,
     },
-    { name: 'rates', every: minutes(1), read: rates, ...shared },
+    { name: 'rates', every: minutes(1), read: rates, waitsForPoll: true, ...shared },
     { name: 'votes', every: minutes(5), read: votes, ...shared },
   ]
 }

@@ -22,7 +22,7 @@ export type TemperatureOptions = {
   readings: Readings
   /** Names of the nodes that can be reached now. */
   nodes(): string[]
-  /** Called after every read. */
+  /** Called after the first read of each node. */
   onRead(): void
 }
 
@@ -57,6 +57,7 @@ export const temperatureProbe = (options: TemperatureOptions): Probe => {
     needsApi: false,
     nodes,
     onRead,
+    waitsForPoll: true,
     async read(name) {
       try {
         const value = withNode(name, await read(name))

@@ -19,6 +19,15 @@ poll('polls every five seconds, all three lists together', async () => {
   await s.end()
 })
 
+poll('has the rules run once for each poll, and once for each reading of storages', async () => {
+  const s = await stage()
+  await s.clock.advance(120_000)
+  const before = s.told('cluster.polled').length
+  await s.clock.advance(60_000)
+  assert.is(s.told('cluster.polled').length - before, 12 + 2)
+  await s.end()
+})
+
 poll('is faster while an action runs and steady again afterwards', async () => {
   const s = await stage()
   const calm = s.cluster.pollFast()
