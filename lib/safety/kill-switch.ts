@@ -161,10 +161,9 @@ const readRow = (db: Db): Pressed | undefined => {
 /** Any object with this name counts, even a folder or an unreadable file. */
 const exists = (file: string): boolean => {
   try {
-    statSync(file)
+    return statSync(file, { throwIfNoEntry: false }) !== undefined
+  } catch {
     return true
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== 'ENOENT'
   }
 }
 
