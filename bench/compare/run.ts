@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { messageOf } from '../../lib/base/errors.ts'
+import { missing, WHOLE_CHROMIUM } from '../../test/support/requirements.ts'
 import { root } from '../frame.ts'
 import { isolate } from './isolate.ts'
 import { readOptions, USAGE } from './options.ts'
@@ -16,6 +17,8 @@ const main = async (): Promise<boolean> => {
   }
   const { quick, windows, sizes, rounds, json, programs } = options
   const folder = await isolate()
+  const lack = missing(WHOLE_CHROMIUM)
+  if (lack) throw new Error(`The comparison needs a browser, but ${lack}.`)
   // Playwright takes seconds to load, and the outer process never needs it.
   const { measureTogether } = await import('./measure.ts')
   execFileSync(process.execPath, ['--import', 'tsx', 'cli/build.ts'], { cwd: root, stdio: 'pipe' })
