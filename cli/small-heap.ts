@@ -13,6 +13,9 @@ export const keepHeapSmall = (): void => {
   if (process.versions.bun || process.versions.deno) return
   setFlagsFromString('--heap-growing-percent=30')
   setFlagsFromString('--semi-space-growth-factor=1')
+  // V8 then optimises only code that runs 30 times as much as it usually demands. Its compiler takes
+  // 5 MB, and a fifth of the CPU time of the first minutes. Later versions of V8 lack this flag.
+  if (process.version.startsWith('v20.')) setFlagsFromString('--interrupt-budget=2000000')
   if (Math.min(totalmem(), process.constrainedMemory() || Infinity) <= SMALL_BYTES)
     setFlagsFromString('--optimize-for-size')
 }
