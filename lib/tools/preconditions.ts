@@ -51,7 +51,7 @@ const ERROR_KINDS: Record<string, AppErrorKind> = {
   black: 'forbidden',
   stop: 'halted',
   rate: 'busy',
-  'blast-radius': 'busy',
+  'blast-radius': 'invalid',
   arguments: 'invalid',
   shape: 'invalid',
 }

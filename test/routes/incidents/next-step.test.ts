@@ -173,6 +173,13 @@ test('"Check again" reads a slow probe now, and answers for an incident that is 
   assert.equal([await check(id), await check(9999)], [409, 404])
 })
 
+test('a machine that names two guests is not told to try again later', async () => {
+  const stage = await open({ isDemo: true, isIdle: true, safety: { level: 4 } })
+  const args = { vmids: [302, 303] }
+  const { error } = await stage.tools.call({ tool: 'guest_update', args, caller: butler })
+  assert.equal([error.details.rule, error.kind], ['blast-radius', 'invalid'], error.message)
+})
+
 test('"Check again" offers a failed repair once more', async () => {
   const { stage, alice } = await openDemo({}, { isIdle: true })
   stage.scenarios.on('storage-unplugged')
