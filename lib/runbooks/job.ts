@@ -56,6 +56,8 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
     isDone: ({ input }) => isOver(input.problem),
     async run({ input, signal, save }) {
       const until = clock.monotonic() + (input.overWithinMs ?? 0)
+      let hasAsked = false
+      let isRead = false
       for (let next = 0; !isOver(input.problem); ) {
         const outcome = options.outcomeOf(input)
         if (outcome === 'other-cause') {
@@ -64,9 +66,14 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
         }
         if (clock.monotonic() >= until + (outcome === 'starting' ? STARTING_MS : 0)) {
           const incident = incidents.find(input.incident)
-          if (incident) await options.readAgain(incident)
-          if (isOver(input.problem)) break
-          throw new AppError('failed', 'The problem persists.', { code: 'persists' })
+          if (isRead || !incident)
+            throw new AppError('failed', 'The problem persists.', { code: 'persists' })
+          // Not awaited, so that STOP need not wait for a reading that hangs.
+          if (!hasAsked)
+            void options.readAgain(incident).then(() => {
+              isRead = true
+            })
+          hasAsked = true
         }
         if (clock.monotonic() >= next && clock.monotonic() < until) {
           await options.refresh(siteOfKey(input.object)).catch(() => undefined)

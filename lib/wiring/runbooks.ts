@@ -1,8 +1,5 @@
 import { join } from 'node:path'
 import type { OnStop } from '../base/cleanup.ts'
-import { parseKey } from '../base/keys.ts'
-import { splitKey } from '../base/sites.ts'
-import { topicOf } from '../problems/registry.ts'
 import { addCrashEvidence } from '../problems/subjects/nodes.ts'
 import { createInvestigations } from '../runbooks/investigations/investigations.ts'
 import { switchedOff } from '../runbooks/names.ts'
@@ -10,9 +7,11 @@ import { createOwnRunbooks } from '../runbooks/own-runbooks.ts'
 import { createRunbooks } from '../runbooks/runbooks.ts'
 import { guestFactsOf } from './guest-facts.ts'
 import { warnOfNames } from './names.ts'
+import { readAgain } from './read-again.ts'
 import type { Needs } from './services.ts'
 
-type ForRunbooks = Needs<'config' | 'clock' | 'log' | 'bus' | 'sites' | 'macOf'> &
+type ForRunbooks = Needs<'checks' | 'backupServers'> &
+  Needs<'config' | 'clock' | 'log' | 'bus' | 'sites' | 'macOf'> &
   Needs<'incidents' | 'stop' | 'safety' | 'llm' | 'jobs' | 'tools' | 'records'>
 
 /** Runbooks, built in and from the data folder, and investigations; bound by level and STOP. */
@@ -29,12 +28,7 @@ export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
     nodeOf: (id, vmid) => sites.find(id)?.cluster.guest(vmid)?.node,
     isCleaningUp: (id, vmid) => sites.find(id)?.cluster.isCleaningUp(vmid) ?? false,
     refresh: async (id) => sites.find(id)?.cluster.refresh(),
-    async readAgain({ kind, object }) {
-      const { site, key } = splitKey(object)
-      const of = parseKey(key)
-      const node = of.kind === 'node' ? of.ref : undefined
-      await sites.find(site)?.cluster.readNow(topicOf(kind), node)
-    },
+    readAgain: (incident) => readAgain(services, incident),
     canOperate: (id) => sites.find(id)?.proxmox.tokenId('operate') !== undefined,
     macOf: services.macOf,
     guestFacts: guestFactsOf(services),

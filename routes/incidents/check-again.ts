@@ -1,36 +1,13 @@
 /** "Check again": repeats the reading behind an incident now, however seldom it is due. */
 import { seconds, sleep } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
-import { parseKey } from '../../lib/base/keys.ts'
-import { splitKey } from '../../lib/base/sites.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { topicOf } from '../../lib/problems/registry.ts'
-import type { AppContext } from '../context.ts'
+import { readAgain } from '../../lib/wiring/read-again.ts'
 import { route } from '../http/route.ts'
 import { change, changed, find, nameOf } from './incidents.ts'
 
 /** A reading that takes longer arrives on the page by itself. */
 const PATIENCE_MS = seconds(10)
-
-const readAgain = async (app: AppContext, { kind, object }: Incident): Promise<void> => {
-  const { checks, backupServers, sites } = app
-  const topic = topicOf(kind)
-  const { site: id, key } = splitKey(object)
-  const site = sites.find(id) ?? sites.home
-  const of = parseKey(key)
-  const readings: Promise<unknown>[] = [site.cluster.refresh('check again')]
-  if (topic === 'checks')
-    for (const { check, status, last } of checks.list()) {
-      if (status === 'down' || (kind === 'check.certificate' && last?.certificate))
-        readings.push(checks.runNow(check.name))
-    }
-  else if (topic === 'backupServers')
-    for (const { name } of backupServers.list()) readings.push(backupServers.find(name).refresh())
-  else readings.push(site.cluster.readNow(topic, of.kind === 'node' ? of.ref : undefined))
-  if (of.kind === 'guest' && site.insides && (topic === 'inside' || topic === 'checks'))
-    readings.push(site.insides.look(Number(of.ref)))
-  await Promise.allSettled(readings)
-}
 
 const resultOf = ({ phase, endedAt }: Incident, isRead: boolean): string => {
   if (endedAt !== undefined || phase === 'clearing') return 'the problem is gone'

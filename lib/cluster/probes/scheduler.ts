@@ -39,7 +39,7 @@ export type Scheduler = {
   expire(node: string, ...slowOnes: string[]): void
   /** The same for one probe, on a node that may be overloaded. */
   expireOne(name: string, node: string): void
-  /** Reads a probe now, unless it is being read: on `node`, or on all that it is for. Never rejects. */
+  /** Reads a probe now, or waits for the read that is under way: on `node`, or on all that it is for. Never rejects. */
   readNow(name: string, node?: string): Promise<void>
   /** One row per probe: its latest start, slowest node and first failure. */
   list(): ScheduledTaskState[]
@@ -49,6 +49,8 @@ type Run = {
   node: string
   startedAt?: number
   isBusy: boolean
+  /** The end of the latest read. */
+  done?: Promise<void>
   /** Why the last read failed. */
   failure?: string | undefined
   /** Duration of the last read in ms. */
@@ -130,7 +132,8 @@ export const createScheduler = ({
           const run = runOf(probe, node)
           if (!isDue(probe, run)) continue
           const canWait = probe.waitsForPoll && run.startedAt !== undefined
-          void read(probe, node, run).then(canWait ? undefined : probe.onRead)
+          run.done = read(probe, node, run)
+          if (!canWait) void run.done.then(probe.onRead)
         }
       }
     },
@@ -144,8 +147,9 @@ export const createScheduler = ({
       const probe = probes.find((p) => p.name === name)
       if (!probe) return
       const places = probe.nodes?.().filter((one) => (node ?? one) === one) ?? ['']
-      const idle = places.filter((place) => !runOf(probe, place).isBusy)
-      await Promise.all(idle.map((place) => read(probe, place, runOf(probe, place))))
+      const asked = places.map((place) => runOf(probe, place))
+      for (const run of asked) if (!run.isBusy) run.done = read(probe, run.node, run)
+      await Promise.all(asked.map(({ done }) => done))
     },
   }
 }

@@ -193,6 +193,16 @@ probing('four nodes cost few requests and commands a minute beside the poll', as
   assert.ok(perMinute[1]! < 8, `${perMinute[1]} commands a minute`)
 })
 
+probing('whoever asks for a reading that is under way waits for its end', async () => {
+  const order = []
+  const read = () => new Promise((resolve) => clock.after(seconds(8), resolve))
+  const { clock, scheduler, run } = scene([{ read: () => read().then(() => order.push('read')) }])
+  await run(seconds(5))
+  void scheduler.readNow('p0').then(() => order.push('answered'))
+  await run(seconds(20))
+  assert.equal(order, ['read', 'answered'])
+})
+
 probing('an API that answers again is noticed within a minute', async () => {
   const clock = fakeClock()
   const { store, results } = createProbeResults(clock)

@@ -1,0 +1,35 @@
+import { parseKey } from '../base/keys.ts'
+import { splitKey } from '../base/sites.ts'
+import type { Incident } from '../incidents/store.ts'
+import { topicOf } from '../problems/registry.ts'
+import type { Site, Sites } from '../sites/types.ts'
+import type { Needs } from './services.ts'
+
+type Readers = Needs<'checks' | 'backupServers'> & {
+  sites: Sites<Pick<Site, 'id' | 'name' | 'cluster' | 'insides'>>
+}
+
+/** Repeats the reading behind an incident now, however seldom it is due. Never rejects. */
+export const readAgain = async (
+  { checks, backupServers, sites }: Readers,
+  { kind, object }: Incident,
+): Promise<void> => {
+  const topic = topicOf(kind)
+  const { site: id, key } = splitKey(object)
+  const site = sites.find(id) ?? sites.home
+  const of = parseKey(key)
+  const readings: Promise<unknown>[] = [site.cluster.refresh('check again')]
+  if (topic === 'checks')
+    for (const { check, status, last } of checks.list()) {
+      if (status === 'down' || (kind === 'check.certificate' && last?.certificate))
+        readings.push(checks.runNow(check.name))
+    }
+  else if (topic === 'backupServers')
+    for (const { name } of backupServers.list()) readings.push(backupServers.find(name).refresh())
+  else readings.push(site.cluster.readNow(topic, of.kind === 'node' ? of.ref : undefined))
+  if (of.kind === 'guest' && site.insides && (topic === 'inside' || topic === 'checks'))
+    readings.push(site.insides.look(Number(of.ref)))
+  await Promise.allSettled(readings)
+  // Checks collect their changes before they have the rules run.
+  site.cluster.lookAgain()
+}
