@@ -38,7 +38,7 @@ done`)
         if (current !== IMAGES) throw new Error(`Only ${current} images are current.`)
         costs.push(scripts() + (await daemons()) - before)
       }
-      const what = `CPU time in a guest for the daily look at ${IMAGES} current images`
+      const what = `CPU time in a guest for the daily check of ${IMAGES} current images`
       return [atMost(5, { id: '39', what, value: median(costs), unit: 's' })]
     } finally {
       await docker.close()
