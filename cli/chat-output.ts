@@ -113,7 +113,7 @@ const describeCall = ({ tool, state, text, tookS, approval, action }: Call): str
     return [
       `· ${name} needs your approval: ${firstLineOf(text)}`,
       `  Review at ${approval.url}`,
-      `  or: ./jarvis approvals approve ${approval.id} (deny ${approval.id})`,
+      `  or: jarvis approvals approve ${approval.id} (deny ${approval.id})`,
     ].join('\n')
   if (state === 'waiting')
     return `· ${name} is still running${action ? ` as action ${action}` : ''}.`

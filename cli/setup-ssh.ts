@@ -161,7 +161,7 @@ const confirmHostKey = async (
 ): Promise<HostKey | undefined> => {
   const name = clean(refIn(site, node))
   if (!key) {
-    io.err(`  ${name}: ${failure} Later: ./jarvis doctor --accept-host-key ${name}`)
+    io.err(`  ${name}: ${failure} Later: jarvis doctor --accept-host-key ${name}`)
     return undefined
   }
   const named = expected.get(refIn(site, node)) ?? expected.get(node)

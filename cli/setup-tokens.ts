@@ -139,7 +139,7 @@ export const addRole = async (
   const present = tokenFor(cluster, role)
   if (present && (present.id !== tokenIdOf(role, name) || textOf(args, 'token-id')))
     throw new AppError('conflict', `The token ${present.id} has the role ${role} already.`, {
-      next: `./jarvis doctor names what it lacks. For a new token, remove the role from ${file} first.`,
+      next: `jarvis doctor names what it lacks. For a new token, remove the role from ${file} first.`,
     })
   demandWritable(file)
   const options = await findAnsweringNode(cluster, io.clock)

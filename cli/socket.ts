@@ -138,7 +138,7 @@ const connectionError = (data: string, cause: unknown) => {
   if (['ENOENT', 'ECONNREFUSED', 'ENOTDIR', 'ENOTSOCK'].includes(code))
     return new AppError('unreachable', `No server is running on the data folder ${data}.`, {
       cause,
-      next: 'Start one with ./jarvis serve, or set JARVIS_DATA to the folder of the running one.',
+      next: 'Start one with jarvis serve, or set JARVIS_DATA to the folder of the running one.',
     })
   return new AppError('failed', `The connection to the server broke (${code}).`, {
     cause,

@@ -142,7 +142,7 @@ export const pages: readonly MenuPage[] = [
     group: 'Jarvis',
     href: paths.help(),
     tile: { icon: 'record' },
-    keywords: 'legend signs tour shortcuts',
+    keywords: 'manual docs legend signs tour shortcuts',
   },
   { text: 'Search', group: 'Jarvis', href: paths.search() },
 ]

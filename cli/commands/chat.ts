@@ -248,12 +248,12 @@ const reportUnfinished = async (result: ChatResult, wasInterrupted: boolean, io:
   result.state = 'waiting'
   if (result.conversation !== undefined)
     io.err(
-      `The request stays open. See the result later: ./jarvis chat --conversation ${result.conversation}`,
+      `The request stays open. See the result later: jarvis chat --conversation ${result.conversation}`,
     )
 }
 
 const serverGone = ({ conversation }: ChatResult, cause: unknown) =>
   new AppError('failed', 'The server stopped in the middle of the answer.', {
     cause,
-    next: `The answer continues after a restart: ./jarvis chat --conversation ${conversation}`,
+    next: `The answer continues after a restart: jarvis chat --conversation ${conversation}`,
   })

@@ -25,7 +25,7 @@ export const command: Command = {
   words: 0,
   notes: [
     'The token comes from --token-file, JARVIS_TOKEN_FILE or JARVIS_TOKEN. Create one with',
-    './jarvis token create --name NAME --scope view|operate',
+    'jarvis token create --name NAME --scope view|operate',
   ].join('\n'),
   async run(args, io) {
     const token = tokenFor(args, io)
@@ -211,7 +211,7 @@ const errorOf = (thrown: unknown): AppError => {
       code === 401 ? 'unauthorized' : 'forbidden',
       sentence(serverMessage) ?? text,
       {
-        next: 'Create a token: ./jarvis token create --name NAME --scope view|operate',
+        next: 'Create a token: jarvis token create --name NAME --scope view|operate',
       },
     )
   return toAppError(thrown).kind === 'broken'

@@ -51,7 +51,7 @@ export const createWelcome = (options: Options): Welcome => {
         'conflict',
         'There is already an account, so this link is no longer valid.',
         {
-          next: 'Log in. If you forgot the password, run this on the host: ./jarvis user password NAME',
+          next: 'Log in. If you forgot the password, run this on the host: jarvis user password NAME',
         },
       )
   }

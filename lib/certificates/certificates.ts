@@ -177,7 +177,7 @@ const configuredSource = (options: CertificateOptions, folder: string): Source |
   const provider = dnsProvider(dns, (name) => {
     const token = secret(name)
     if (token) return token
-    throw new AppError('conflict', `There is no ${name}.`, { next: `./jarvis secret set ${name}` })
+    throw new AppError('conflict', `There is no ${name}.`, { next: `jarvis secret set ${name}` })
   })
   return acmeSource(createAcmeCertificate({ folder, clock, settings, dns: provider }))
 }

@@ -48,7 +48,7 @@ const chooseMode = (env: Environment, file: string): { mode: Config['mode']; fil
   if (exists(file)) return { mode: 'real', file }
   if (env.JARVIS_CONFIG || inContainer(env))
     throw new AppError('invalid', `There is no configuration at ${file}.`, {
-      next: 'Create one with ./jarvis setup, or in the browser with JARVIS_SETUP=1. To try a simulated cluster first, use JARVIS_LAB=1.',
+      next: 'Create one with jarvis setup, or in the browser with JARVIS_SETUP=1. To try a simulated cluster first, use JARVIS_LAB=1.',
     })
   return { mode: 'lab' }
 }

@@ -116,7 +116,7 @@ const cluster = z
     },
     { error: 'expected the cluster: its nodes and tokens' },
   )
-  .meta({ example: 'see jarvis.example.yaml, or let ./jarvis setup write it' })
+  .meta({ example: 'see jarvis.example.yaml, or let jarvis setup write it' })
 
 /** Trusting a larger network would let nearly everybody choose the address that Jarvis records. */
 const LARGEST_NETWORK = 8

@@ -23,7 +23,7 @@ type Named = { setting: string; file?: string | undefined; value?: string | unde
 
 const namedBy = ({ file, clusters, backupServers, ssh, server }: Config): Named[] => {
   const { shape } = readConfigFile(file!)
-  if (!shape) throw new Error(`${file} has mistakes, which ./jarvis doctor shows`)
+  if (!shape) throw new Error(`${file} has mistakes, which jarvis doctor shows`)
   const at = (name: string | undefined) =>
     name && !name.includes('BEGIN CERTIFICATE') ? resolve(dirname(file!), name) : undefined
   return [

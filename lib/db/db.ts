@@ -66,7 +66,7 @@ export const openDb = async (file: string, options: DbOptions = {}): Promise<Db>
   // SQLite would take it for a new database, and delete the log beside it.
   if (statSync(file, { throwIfNoEntry: false })?.size === 0)
     throw new AppError('broken', `The database ${file} is empty: its content is lost.`, {
-      next: 'Restore a backup: ./jarvis restore FILE. To start anew instead, delete the file.',
+      next: 'Restore a backup: jarvis restore FILE. To start anew instead, delete the file.',
     })
   const { default: Driver } = (await import('libsql')) as { default: typeof Database }
   try {
@@ -177,7 +177,7 @@ export const toDbError = (cause: unknown, file: string): AppError => {
   if (/NOTADB|CORRUPT/.test(code) || /not a database|malformed/.test(text))
     return new AppError('broken', `The file ${file} is not a valid database.`, {
       cause,
-      next: 'Restore a backup: ./jarvis restore FILE.',
+      next: 'Restore a backup: jarvis restore FILE.',
     })
   return new AppError('broken', `The database reported an error: ${text}`, { cause })
 }

@@ -14,7 +14,7 @@ import type { Token } from '../proxmox/types.ts'
 const TIMEOUT_MS = 15_000
 
 export const SHOW_FINGERPRINT = 'proxmox-backup-manager cert info'
-export const SET_UP = './jarvis setup --add backup-server'
+export const SET_UP = 'jarvis setup --add backup-server'
 
 export type Target = Pick<BackupServerConfig, 'name' | 'place' | 'ca' | 'fingerprint'>
 
@@ -87,7 +87,7 @@ const errorOfAnswer = (who: string, call: string, answer: Answer): AppError => {
   const said = harmless(messageIn(answer.text ? { ...answer, reason: '' } : answer), 300)
   const next = {
     401: `The token is wrong, expired, disabled or deleted. Create a new one: ${SET_UP}`,
-    403: './jarvis doctor names the roles that the token lacks.',
+    403: 'jarvis doctor names the roles that the token lacks.',
   }[status]
   return new AppError(KINDS[status] ?? 'failed', `${call} on ${who}: ${status} ${said}`, {
     ...(next && { next }),

@@ -67,7 +67,7 @@ export const untrusted = async (
     'untrusted',
     `${at} shows a certificate that ${trust.ca ? `the CA ${details.expected} did not sign` : 'no known CA has signed'}: got ${shownText}.`,
     {
-      next: 'Compare with pvenode cert info on the node. With a certificate of your own or after a new cluster CA, run ./jarvis setup again; if nothing was changed, another machine may be answering in its place.',
+      next: 'Compare with pvenode cert info on the node. With a certificate of your own or after a new cluster CA, run jarvis setup again; if nothing was changed, another machine may be answering in its place.',
       details,
     },
   )

@@ -11,7 +11,7 @@ export const authorization = (
 ): Record<string, string> => {
   if (!token)
     throw new AppError('forbidden', `No token is configured for the role ${role}.`, {
-      next: `Create one with ./jarvis setup --add ${role}, or add the role ${role} to an existing token in jarvis.yaml.`,
+      next: `Create one with jarvis setup --add ${role}, or add the role ${role} to an existing token in jarvis.yaml.`,
     })
   if (!isTokenId(token.id) || !/^[!-~]+$/.test(token.secret))
     throw new AppError('invalid', `The token for the role ${role} has the wrong format.`, {

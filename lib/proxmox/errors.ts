@@ -171,7 +171,7 @@ const unauthorized = (call: Call, answer: Answer) => {
     `Proxmox does not accept ${who}: ${describeCall(call)}: 401 ${sentence(messageIn(answer) || 'Authentication failed')}`,
     {
       next: user
-        ? `It is wrong, expired, disabled or deleted; Proxmox does not say which. See pveum user token list ${clean(user)} on a node, then ./jarvis setup.`
+        ? `It is wrong, expired, disabled or deleted; Proxmox does not say which. See pveum user token list ${clean(user)} on a node, then jarvis setup.`
         : 'Check the name with its realm (root@pam) and the password.',
       details: { status: '401' },
     },

@@ -155,7 +155,7 @@ const wrongPin = (node: NodeAddress, place: Place, pin: string, shown: string | 
     'untrusted',
     `${node.name} (${formatPlace(place)}) shows another certificate than the accepted one: expected ${pin || 'an unreadable pin'}, got ${shown ?? 'none'}.`,
     {
-      next: 'If the node renewed its certificate, compare the fingerprint on the node (pvenode cert info) and store the new one with ./jarvis setup. If not, another machine may be answering in its place.',
+      next: 'If the node renewed its certificate, compare the fingerprint on the node (pvenode cert info) and store the new one with jarvis setup. If not, another machine may be answering in its place.',
       details: { expected: pin, got: shown ?? '' },
     },
   )

@@ -224,7 +224,7 @@ const noAccess = (reason: string | false | undefined): AppError =>
         next: 'Connect SSH at /settings/ssh.',
       })
     : new AppError('conflict', 'A restore needs SSH, or an API token with the role restore.', {
-        next: 'Connect SSH at /settings/ssh, or create the token: ./jarvis setup --add restore',
+        next: 'Connect SSH at /settings/ssh, or create the token: jarvis setup --add restore',
       })
 
 /** For approval cards and dry runs. */

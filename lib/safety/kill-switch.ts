@@ -141,13 +141,13 @@ export const createKillSwitch = ({ db, clock, log, bus, file, alsoObey }: Option
 /** The error for everything that STOP cancels or refuses. */
 export const stopError = ({ by, reason }: Pressed): AppError =>
   new AppError('halted', `${clean(by)} pressed STOP${reason ? `: ${clean(reason)}` : ''}.`, {
-    next: 'Nothing can be changed until a person releases STOP, in the browser or with ./jarvis resume.',
+    next: 'Nothing can be changed until a person releases STOP, in the browser or with jarvis resume.',
     details: { rule: 'stop' },
   })
 
 const onlyPeople = () =>
   new AppError('forbidden', 'Only a person can release STOP.', {
-    next: 'Use the button in the browser, or ./jarvis resume in a terminal on the server.',
+    next: 'Use the button in the browser, or jarvis resume in a terminal on the server.',
     details: { rule: 'stop' },
   })
 

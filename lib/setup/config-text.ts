@@ -35,7 +35,7 @@ export type Draft = {
 export const draftConfig = (draft: Draft): string => {
   const { port, timeZone, ssh } = draft
   const parts = [
-    '# Written by ./jarvis setup. jarvis.example.yaml shows every setting.',
+    '# Written by jarvis setup. jarvis.example.yaml shows every setting.',
     '# This file holds secrets: only Jarvis may read it (mode 0600).',
     section({ server: { port: port ?? 4000 } }),
     ...(timeZone ? [section({ timeZone })] : []),

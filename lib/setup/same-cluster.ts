@@ -40,7 +40,7 @@ export const demandNotConnected = (
       'conflict',
       `This cluster is already connected as the site ${name}: it has the same ${sign}.`,
       {
-        next: `One site covers all nodes of a cluster. To renew it: ./jarvis setup --site ${name}.${twins}`,
+        next: `One site covers all nodes of a cluster. To renew it: jarvis setup --site ${name}.${twins}`,
       },
     )
   }

@@ -87,7 +87,7 @@ export const demandChangeable = (file: string): void => {
     throw new AppError('conflict', `${file} ${isGone ? 'is missing' : `is read-only (${code})`}.`, {
       cause,
       next: isGone
-        ? 'Put it back, or create it with ./jarvis setup.'
+        ? 'Put it back, or create it with jarvis setup.'
         : 'Make it and its folder writable, or edit clusters: in it yourself and restart Jarvis.',
     })
   }

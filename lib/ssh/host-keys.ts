@@ -48,7 +48,7 @@ export const hostKeyOf = (blob: Buffer): HostKey => ({
 
 /** Compares the shown key with the accepted one. Throws `untrusted` with both fingerprints. */
 export const checkHostKey = (host: string, shown: HostKey, pinned: HostKey | undefined): void => {
-  const next = `Compare it with the output of ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub on ${host}, then accept it: ./jarvis doctor --accept-host-key ${host}`
+  const next = `Compare it with the output of ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub on ${host}, then accept it: jarvis doctor --accept-host-key ${host}`
   if (!pinned)
     throw new AppError(
       'untrusted',

@@ -34,7 +34,7 @@ export const requireScope = (tool: Tool, caller: Requester): void => {
       ? `${clean(caller.name)} has read-only access; ${tool.name} changes something.`
       : `${clean(caller.name)} may not use ${tool.name}.`,
     limitAdvice(caller) ||
-      `Create a token with the scope for it: ./jarvis token create --name NAME --scope ${scopeFor(tool)}`,
+      `Create a token with the scope for it: jarvis token create --name NAME --scope ${scopeFor(tool)}`,
   )
 }
 

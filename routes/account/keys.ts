@@ -112,7 +112,7 @@ const makeKey = (kind: Kind) =>
 
 const onlyPeople = () =>
   new AppError('forbidden', 'Only a person makes a token with the scope admin.', {
-    next: 'Log in with a browser, or run on the host: ./jarvis token create --name NAME --scope admin',
+    next: 'Log in with a browser, or run on the host: jarvis token create --name NAME --scope admin',
   })
 
 /** What a token makes shares its taint and its limits; see lib/auth/tokens.ts. */

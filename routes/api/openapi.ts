@@ -30,7 +30,7 @@ export const describeSite = (version: string, routes: readonly Route[]) => {
       title: 'Jarvis',
       version,
       description:
-        'Reads the cluster and its events. A token: ./jarvis token create --name NAME --scope view',
+        'Reads the cluster and its events. A token: jarvis token create --name NAME --scope view',
     },
     paths,
     components: {

@@ -70,7 +70,7 @@ export const createMcpEndpoint = (
           'unauthorized',
           'MCP takes a token; a session of a browser will not do.',
           {
-            next: 'Make one: ./jarvis token create --name NAME --scope view|operate, then send Authorization: Bearer jv_….',
+            next: 'Make one: jarvis token create --name NAME --scope view|operate, then send Authorization: Bearer jv_….',
           },
         )
       if (isRunToken(caller.token) && !app.claude.mayUseMcp(caller.token.id))

@@ -36,7 +36,7 @@ const access = {
 const consolesOf = ({ consoles }: AppContext, guest: string): Consoles => {
   if (consoles.isConfigured(parseRef(guest).site)) return consoles
   throw new AppError('forbidden', 'Consoles need a Proxmox token with the role manage.', {
-    next: 'Run ./jarvis setup --add manage, then restart the server.',
+    next: 'Run jarvis setup --add manage, then restart the server.',
   })
 }
 

@@ -23,10 +23,10 @@ export const listManual = (root: string): ManualFile[] => {
 
 let entries: Entry[] | undefined
 
-/** One entry of the search for each section of the guides and the reference. */
+/** One entry of the search for each section of the guides, the reference and the changelog. */
 export const manualEntries = (root: string): Entry[] => {
   entries ??= listManual(root)
-    .filter(({ path }) => /^docs\/(?:reference\/)?[^/]+\.md$/.test(path))
+    .filter(({ path }) => /^(?:docs\/(?:reference\/)?)?[^/]+\.md$/.test(path))
     .flatMap(({ path, name }) => {
       const sections = sectionsOf(readFileSync(join(root, path), 'utf8'))
       return sections.map(

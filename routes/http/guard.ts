@@ -149,7 +149,7 @@ const tooFewRights = (caller: Caller, needed: Scope): AppError => {
     : new AppError('forbidden', `${has}; this needs the scope "${needed}".`, {
         next:
           limitAdvice(caller) ||
-          `A token for it: ./jarvis token create --name NAME --scope ${needed}`,
+          `A token for it: jarvis token create --name NAME --scope ${needed}`,
       })
 }
 
@@ -176,18 +176,18 @@ const rivalSessions = () =>
     'forbidden',
     'This browser sent the logins of two accounts. Another site in this domain has set one.',
     {
-      next: 'Load the page again. If this stays, delete the cookies of this domain and run ./jarvis doctor.',
+      next: 'Load the page again. If this stays, delete the cookies of this domain and run jarvis doctor.',
     },
   )
 
 const badToken = () =>
   new AppError('unauthorized', 'That token is unknown, revoked or expired.', {
-    next: 'Make a new one: ./jarvis token create --name NAME --scope view',
+    next: 'Make a new one: jarvis token create --name NAME --scope view',
   })
 
 const unknownCaller = () =>
   new AppError('unauthorized', 'Who is asking?', {
-    next: 'Log in at /login, or send a token: curl -H "Authorization: Bearer jv_…". ./jarvis token create --name NAME --scope view makes one.',
+    next: 'Log in at /login, or send a token: curl -H "Authorization: Bearer jv_…". jarvis token create --name NAME --scope view makes one.',
   })
 
 /** Counts the received bytes, because Content-Length may be wrong. */

@@ -160,7 +160,7 @@ export const reopen = route(
 /** Tokens and the command line count as machines, whatever their scope. */
 const person = {
   message: 'Only a person decides about requests, not a token.',
-  next: 'Log in with a browser to approve it. On the host: ./jarvis approvals approve ID, which asks for the password.',
+  next: 'Log in with a browser to approve it. On the host: jarvis approvals approve ID, which asks for the password.',
 }
 
 export const open = route(

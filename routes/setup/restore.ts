@@ -52,7 +52,7 @@ export const restoreBackup = route(
     method: 'post',
     person: {
       message: 'Only a person who has logged in with a browser can restore a backup.',
-      next: 'On the host there is ./jarvis restore FILE.',
+      next: 'On the host there is jarvis restore FILE.',
     },
     limits: { body: limits.upload, ms: minutes(2) },
     summary: 'Replaces all data by an uploaded backup (multipart/form-data), and restarts.',

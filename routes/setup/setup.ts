@@ -74,7 +74,7 @@ export const takeStep = route(
     duringSetup: true,
     person: {
       message: 'Only a person who has logged in with a browser can use the set-up.',
-      next: 'On the host there is ./jarvis setup.',
+      next: 'On the host there is jarvis setup.',
     },
     summary: 'Submits one step of the set-up. The fields are those of its page.',
     params: stage,

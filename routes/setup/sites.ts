@@ -31,7 +31,7 @@ export const demandIdle = ({ tools }: Pick<AppContext, 'tools'>): void => {
 const whyLocked = ({ config: { mode, file } }: AppContext): AppError | undefined => {
   if (mode === 'lab')
     return new AppError('conflict', 'Sites cannot be added or removed in demo mode.', {
-      next: 'Connect your own cluster first, with ./jarvis setup.',
+      next: 'Connect your own cluster first, with jarvis setup.',
     })
   if (!file) return new AppError('conflict', 'This server has no configuration file.')
   try {

@@ -142,7 +142,7 @@ chat('piped text is untrusted and shortened, and every change needs an approval'
   const told = await requester
   assert.is(told.code, 0, 'a no was heard and answered')
   assert.match(told.err, `Review at http://jarvis.home:4000/approvals/${waiting!.id}`)
-  assert.match(told.err, `./jarvis approvals approve ${waiting!.id}`)
+  assert.match(told.err, `jarvis approvals approve ${waiting!.id}`)
   assert.match(told.err, 'Waiting for the decision')
   assert.match(told.err, /guest_start: .*alice denied the request/)
   assert.is(jarvis.safety.taint.taintedBy(`conversation/1`), 'piped input')
@@ -228,7 +228,7 @@ chat('Ctrl-C stops the turn; while an approval is pending it only stops waiting'
   assert.match(two.screen(), 'Changed: nothing. Waiting for approval: guest_shutdown 302.')
   assert.match(
     two.screen(),
-    'The request stays open. See the result later: ./jarvis chat --conversation 2',
+    'The request stays open. See the result later: jarvis chat --conversation 2',
   )
   assert.is(jarvis.chat.turn(2)!.state, 'waiting')
 

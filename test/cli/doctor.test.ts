@@ -116,7 +116,7 @@ doctor('a key that is needed and missing, and a damaged secret store, are named'
   withFolder(async (folder) => {
     const env = jarvis(folder, t.single, (yaml) => `${yaml}\nllm: { claude: {} }\n`)
     const [missing] = (await examine(env)).of('secrets')
-    assert.equal([missing!.state, missing!.mend], ['warn', './jarvis secret set claude-key'])
+    assert.equal([missing!.state, missing!.mend], ['warn', 'jarvis secret set claude-key'])
     mkdirSync(env.JARVIS_DATA, { recursive: true })
     writeFileSync(join(env.JARVIS_DATA, 'secrets.json'), '{ "planted')
     const [damaged] = (await examine(env)).of('secrets')
@@ -156,7 +156,7 @@ doctor('a missing configuration is a warning, a broken one an error that lists e
   withFolder(async (folder) => {
     const lab = await examine({ JARVIS_LAB: '1', JARVIS_DATA: folder, JARVIS_PORT: '0' })
     assert.is(lab.code, 0)
-    assert.is(lab.of('configuration')[0]!.mend, './jarvis setup')
+    assert.is(lab.of('configuration')[0]!.mend, 'jarvis setup')
     const file = join(folder, 'broken.yaml')
     writeFileSync(file, 'server: { port: no }\ncluster: 5\n')
     const broken = await examine({ JARVIS_CONFIG: file, JARVIS_DATA: folder })

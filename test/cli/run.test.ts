@@ -66,7 +66,7 @@ cli('status without a server exits with 3 and says how to start one', async () =
   await withFolder(async (folder) => {
     const { code, err } = await run(['status'], { env: { JARVIS_DATA: folder } })
     assert.is(code, 3)
-    assert.match(err, './jarvis serve')
+    assert.match(err, 'jarvis serve')
   })
 })
 

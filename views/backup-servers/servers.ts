@@ -42,7 +42,7 @@ export type ServersPage = {
 /** JSON has all of them. */
 const MOST_GROUPS = 500
 const FRESH_MS = 300_000
-const SET_UP = './jarvis setup --add backup-server'
+const SET_UP = 'jarvis setup --add backup-server'
 
 const signColumn = <Row>(stateOf: (row: Row) => [State, string]): Column<Row> => ({
   ...{ key: 'sign', head: 'State', isHeadHidden: true },

@@ -48,7 +48,7 @@ ${block(
   'compare',
   'Verify the fingerprint',
   html`<p>Somebody in your network could offer a forged certificate. Before you install it, compare the fingerprint with the output of
-<code>./jarvis doctor</code> on the server.</p>
+<code>jarvis doctor</code> on the server.</p>
 <p class="secret"><code>${authority.fingerprint}</code></p>
 ${pairs([
   ['Valid only for', `${authority.domains.join(', ')} and private addresses`],

@@ -123,7 +123,7 @@ ${
   c.may
     ? deciding(f, c.fault?.typed)
     : html`<p
-  class="note">Only a person can approve it: logged in with the browser, or on the host with <code>./jarvis approvals approve ${f.id}</code>.</p>`
+  class="note">Only a person can approve it: logged in with the browser, or on the host with <code>jarvis approvals approve ${f.id}</code>.</p>`
 }
 ${footOf(f, `. Expires ${c.until}.`)}
 </section>`

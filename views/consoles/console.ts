@@ -57,7 +57,7 @@ const missingRole = (m: ConsolePage) =>
     says({
       first: 'Jarvis may not open consoles yet.',
       rest: 'This command creates a Proxmox token with the privilege VM.Console. Restart Jarvis afterwards.',
-      step: html`<p><code>./jarvis setup --add manage</code></p>`,
+      step: html`<p><code>jarvis setup --add manage</code></p>`,
     }),
   )
 

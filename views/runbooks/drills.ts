@@ -101,7 +101,7 @@ const rowsOf = (report: DrillReport): Row[] => {
   return names.map((name) => ({ name, runs: own.filter((run) => run.name === name) }))
 }
 
-const COMMAND = './jarvis drill --all --compare'
+const COMMAND = 'jarvis drill --all --compare'
 
 const factsOf = ({ report, timeZone }: DrillsPage): string =>
   report

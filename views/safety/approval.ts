@@ -125,7 +125,7 @@ export const approvalText = (m: ApprovalPage): string =>
     ...cardLines(m.facts),
     m.outcome
       ? `${m.outcome.text}${m.ended?.by ? ` ${decidedBy(m)}` : ''}${m.outcome.next ? ` ${m.outcome.next}` : ''}`
-      : `Expires ${m.until}. To approve it: ./jarvis approvals approve ${m.facts.id}`,
+      : `Expires ${m.until}. To approve it: jarvis approvals approve ${m.facts.id}`,
     ...m.others.map((o) => `Requested together with ${o.id}: ${o.action}`),
   ].join('\n')
 

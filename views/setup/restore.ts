@@ -22,7 +22,7 @@ ${fault ? html`<div class="fault" id="fault" role="alert"><p>${lines(fault)}</p>
 Nightly backups are in <code>${shown(folder)}</code>.</p>
 <form method="post" action="${paths.setup('restore')}" enctype="multipart/form-data">
 <p><label for="backup">Backup</label> <input id="backup" name="backup" type="file" required aria-describedby="backup-hint"></p>
-<p class="hint" id="backup-hint">At most ${bytes(limits.upload.most)}. For a larger one, stop Jarvis and run <code>./jarvis restore FILE</code>.</p>
+<p class="hint" id="backup-hint">At most ${bytes(limits.upload.most)}. For a larger one, stop Jarvis and run <code>jarvis restore FILE</code>.</p>
 <p><label><input type="checkbox" name="overwriteConfig" value="yes"> Also replace a jarvis.yaml, tokens and keys that differ from those in the backup.</label></p>
 <p><label for="password">Confirm with your Jarvis password</label> <input id="password" name="password" type="password" autocomplete="current-password" required></p>
 <p>${button({ text: 'Restore and restart', kind: 'primary' })}</p>

@@ -77,7 +77,7 @@ const outcomeOf = ({ state, node, failure }: SshCheck): [State, string] => {
   if (state === 'works') return ['proven', 'The login works.']
   if (state === 'unconfirmed') return ['unknown', 'Confirm its host key, then test again.']
   if (state !== 'changed') return ['attention', shown(failure)]
-  const command = `./jarvis doctor --accept-host-key ${shown(node)}`
+  const command = `jarvis doctor --accept-host-key ${shown(node)}`
   return ['failed', `Its host key has changed. If you reinstalled the node, run ${command}`]
 }
 

@@ -75,7 +75,7 @@ const nodeKey = (
     key.fingerprint
   }</code> (${shown(key.algorithm)})</label></li>
 `
-    : html`<li><span class="note">${shown(failure)} Its key can be accepted later: <code>./jarvis doctor --accept-host-key ${shown(refIn(site, node))}</code></span></li>
+    : html`<li><span class="note">${shown(failure)} Its key can be accepted later: <code>jarvis doctor --accept-host-key ${shown(refIn(site, node))}</code></span></li>
 `
 
 /** The result of the log-ins, before the file is written. */

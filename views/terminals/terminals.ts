@@ -74,7 +74,7 @@ const places = ({ targets, may, at }: TerminalsPage): Html => {
   if (targets.length === 0)
     return says({
       first: 'No targets.',
-      rest: 'A terminal needs an SSH key and an accepted host key: ./jarvis doctor shows what is missing.',
+      rest: 'A terminal needs an SSH key and an accepted host key: jarvis doctor shows what is missing.',
     })
   const first = targets.filter((t) => t.key === at)
   const rest = targets.filter((t) => t.key !== at)

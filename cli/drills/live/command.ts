@@ -75,7 +75,7 @@ const realConfig = (args: Args, io: Io): RealConfig => {
   throw new AppError(
     'invalid',
     'Live drills need a real Proxmox node: a jarvis.yaml with an operate token and an SSH key for root, and its data folder with the accepted host keys.',
-    { next: 'Run ./jarvis setup, or name them with JARVIS_CONFIG (or --config) and JARVIS_DATA.' },
+    { next: 'Run jarvis setup, or name them with JARVIS_CONFIG (or --config) and JARVIS_DATA.' },
   )
 }
 

@@ -150,7 +150,7 @@ const tryDownload = async (
   if (!roomy[0])
     return {
       reason: 'no storage for templates that Jarvis can read has 1 GiB free',
-      next: 'Make room. For a storage that is new: ./jarvis setup --add environments',
+      next: 'Make room. For a storage that is new: jarvis setup --add environments',
     }
   return {
     reason: 'Jarvis may not download it',
@@ -175,6 +175,6 @@ export const poolIn = (rights: Permissions): string | undefined => {
   )
   if (pool) return pool.slice('/pool/'.length)
   throw new AppError('forbidden', 'The API token for environments may not create containers.', {
-    next: 'Add the role environments with a pool: ./jarvis setup --add environments',
+    next: 'Add the role environments with a pool: jarvis setup --add environments',
   })
 }

@@ -16,7 +16,7 @@ export const checkCertificate = (config: Config, now: number): Finding[] => {
   if (!stored) return [withoutHttps(config)]
   if (!stored.cert)
     return [
-      warn('https', 'There is no certificate yet; the running server gets one.', './jarvis serve'),
+      warn('https', 'There is no certificate yet; the running server gets one.', 'jarvis serve'),
     ]
   return [
     certificate(stored.cert, stored.kind, config, now),

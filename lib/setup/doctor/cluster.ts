@@ -25,7 +25,7 @@ const SKEW_BAD_S = 60
 export const checkClusters = async ({ clusters }: Config, clock: Clock): Promise<Finding[]> => {
   const all = clusters.map(async (site) => {
     const forSite = (text: string) =>
-      site.id ? text.replaceAll('./jarvis setup', `$& --site ${site.id}`) : text
+      site.id ? text.replaceAll('jarvis setup', `$& --site ${site.id}`) : text
     return (await checkCluster(site, clock)).map((finding) => ({
       ...finding,
       text: forSite(finding.text),
@@ -38,7 +38,7 @@ export const checkClusters = async ({ clusters }: Config, clock: Clock): Promise
 
 const checkCluster = async (cluster: ClusterConfig, clock: Clock): Promise<Finding[]> => {
   const audit = tokenFor(cluster, 'audit')
-  if (!audit) return [bad('cluster', 'No token has the role audit.', './jarvis setup')]
+  if (!audit) return [bad('cluster', 'No token has the role audit.', 'jarvis setup')]
   const nodes = await Promise.all(
     cluster.nodes.map(async (node) => {
       const options = optionsFor(cluster, node, clock)

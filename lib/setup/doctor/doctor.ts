@@ -87,7 +87,7 @@ const configuration = ({ mode, file }: Config): Finding =>
         mode === 'lab'
           ? 'There is no configuration: Jarvis runs in demo mode with a simulated cluster.'
           : 'There is no configuration yet: Jarvis only serves the set-up.',
-        './jarvis setup',
+        'jarvis setup',
       )
 
 /** The JavaScript runtime of this process. */

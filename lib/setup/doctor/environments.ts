@@ -10,7 +10,7 @@ import { flagsOf } from '../verify-token.ts'
 import { type Finding, ok, warn } from './finding.ts'
 
 const NAME = 'environments'
-const ADD = './jarvis setup --add environments'
+const ADD = 'jarvis setup --add environments'
 const DOWNLOAD =
   'On a node: pveam update && pveam available | grep debian-13, then pveam download local FILE'
 

@@ -113,7 +113,7 @@ const integrity = async (file: string, newest: number): Promise<Finding> => {
   try {
     const verdict = db.first<{ quick_check: string }>('pragma quick_check')?.quick_check
     if (verdict !== 'ok')
-      return bad('database', `${file} is damaged: ${verdict}`, './jarvis restore FILE')
+      return bad('database', `${file} is damaged: ${verdict}`, 'jarvis restore FILE')
     const version = schemaVersion(db)
     if (version > newest)
       return bad(
@@ -144,7 +144,7 @@ const isOld = async (file: string, newest: number): Promise<boolean> => {
 
 const lastBackup = async (file: string, options: DoctorOptions): Promise<Finding> => {
   const at = await options.lastBackup(file)
-  const mend = './jarvis backup FILE'
+  const mend = 'jarvis backup FILE'
   if (at === undefined) return warn('backup', 'The database was never backed up.', mend)
   const days = (options.clock.now() - at) / 86_400_000
   const text = `The last backup of the database is ${age(at, options.clock.now())} old.`

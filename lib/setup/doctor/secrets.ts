@@ -23,7 +23,7 @@ export const checkSecrets = async ({ data, secrets }: Config): Promise<Finding[]
         warn(
           'secrets',
           `The configuration needs ${name}, which is not set.`,
-          `./jarvis secret set ${name}`,
+          `jarvis secret set ${name}`,
         ),
       ),
     ...channels.map((text) => bad('secrets', text, 'Open Settings, Alerts.')),

@@ -20,6 +20,6 @@ export const checkTasks = (db: Db, { backups }: Config): Finding[] => {
       ),
     )
   if (heartbeat !== 'ok')
-    findings.push(warn('heartbeat', heartbeat, './jarvis secret set heartbeat-url'))
+    findings.push(warn('heartbeat', heartbeat, 'jarvis secret set heartbeat-url'))
   return findings
 }

@@ -84,7 +84,7 @@ export const acceptHostKey = async (
 ): Promise<HostKeyChange & { stored: boolean }> => {
   if (!existsSync(databaseFile(config)))
     throw new AppError('conflict', 'There is no database yet to store the key in.', {
-      next: 'Start Jarvis once: ./jarvis',
+      next: 'Start Jarvis once: jarvis serve',
     })
   return withSsh(config, clock, async (ssh) => {
     const { name: host } = ssh.host(name)
@@ -116,7 +116,7 @@ export const withSsh = async <T>(
   try {
     if (!db.first("select 1 from sqlite_master where name = 'ssh_host_keys'"))
       throw new AppError('conflict', 'The database has an older schema than this program.', {
-        next: 'Start Jarvis once: ./jarvis',
+        next: 'Start Jarvis once: jarvis serve',
       })
     return await work(ssh)
   } finally {

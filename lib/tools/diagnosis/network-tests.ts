@@ -29,7 +29,7 @@ export const createNetworkTests = (ssh: Pick<Ssh, 'exec'>, host: string) => {
     const result = await ssh.exec(host, sandboxed(steps), { timeoutMs: TIMEOUT_MS })
     if (result.lost || result.code === NOT_FOUND || sandboxError(steps, result))
       throw new AppError('failed', `${words[0]} could not run on ${nameOf(host)}.`, {
-        next: 'To see what is missing: ./jarvis doctor',
+        next: 'To see what is missing: jarvis doctor',
       })
     return result
   }

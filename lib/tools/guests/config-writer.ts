@@ -46,8 +46,8 @@ export const configWriter = async (
     'conflict',
     `Changing ${target.label} needs SSH, or an API token with the role manage and ${privileges.join(', ')}. ${hasToken ? 'The token lacks that.' : 'Jarvis has neither.'}`,
     hasToken
-      ? `Connect SSH at /settings/ssh, or extend the role: ./jarvis setup --add manage. If you made the token yourself, run on a node, as root: ${grant}`
-      : 'Connect SSH at /settings/ssh, or create the token: ./jarvis setup --add manage',
+      ? `Connect SSH at /settings/ssh, or extend the role: jarvis setup --add manage. If you made the token yourself, run on a node, as root: ${grant}`
+      : 'Connect SSH at /settings/ssh, or create the token: jarvis setup --add manage',
   )
 }
 

@@ -129,7 +129,7 @@ const requireDestroyRole = ({ hasRole }: ToolContext): void => {
     'role',
     'forbidden',
     'Jarvis has no API token that may delete guests. This is the default.',
-    'Delete the guest in Proxmox, or add a token for the role destroy: ./jarvis setup',
+    'Delete the guest in Proxmox, or add a token for the role destroy: jarvis setup',
   )
 }
 

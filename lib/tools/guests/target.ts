@@ -67,7 +67,7 @@ export const requireOperateRole = ({ hasRole }: Pick<ToolContext, 'hasRole'>): v
     'role',
     'forbidden',
     'This needs an API token with the role operate, and Jarvis has none.',
-    'Create one: ./jarvis setup --add operate',
+    'Create one: jarvis setup --add operate',
   )
 }
 

@@ -155,7 +155,7 @@ const readOnlyResult = async (
   if (stopped.aborted) throw new AppError('halted', `${label} was cancelled by STOP.`)
   if (finished.notIsolated !== undefined)
     throw new AppError('failed', `${label}: ${describeEnd(finished)}`, {
-      next: 'To see what is missing: ./jarvis doctor',
+      next: 'To see what is missing: jarvis doctor',
     })
   return {
     text: [`${label}: ${describeEnd(finished)}`, ...quoteOutput(finished)].join('\n'),

@@ -68,7 +68,7 @@ export const backupJobAdd = defineActionTool({
         'role',
         'conflict',
         'Changing a backup job needs SSH, or an API token with the role backups.',
-        'Connect SSH at /settings/ssh, or create the token: ./jarvis setup --add backups',
+        'Connect SSH at /settings/ssh, or create the token: jarvis setup --add backups',
       )
     const [name, at, params] = [nameOf(job.id), path`/cluster/backup/${job.id}`, adding(job, vmid)]
     const isIn = includes(job, row)

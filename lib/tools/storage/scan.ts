@@ -179,7 +179,7 @@ const canListDisks = async (context: ToolContext, storage: string): Promise<bool
 
 /** The privilege also allows to remove disks, so only the role `destroy` has it. */
 const DISKS_HIDDEN =
-  'Not all disks are listed, because no API token of Jarvis may see them (VM.Config.Disk on /vms). To find disks without a guest, add a token for the role destroy: ./jarvis setup'
+  'Not all disks are listed, because no API token of Jarvis may see them (VM.Config.Disk on /vms). To find disks without a guest, add a token for the role destroy: jarvis setup'
 
 type Ownerless = {
   /** The guest does not exist. */

@@ -127,7 +127,7 @@ onServer('another host key is refused with both fingerprints until it is accepte
   const p = await errorOf(ssh.exec('pve', ['true']))
   assert.is(p.kind, 'untrusted')
   assert.ok(p.message.includes(first.fingerprint) && p.message.includes(second.fingerprint))
-  assert.match(p.next!, /\.\/jarvis doctor --accept-host-key pve/)
+  assert.match(p.next!, /jarvis doctor --accept-host-key pve/)
   assert.not.match(second.log(), /Accepted|Failed/, 'no login was tried')
   const { shown, accepted } = await ssh.readHostKey('pve')
   assert.is(accepted?.fingerprint, first.fingerprint)

@@ -223,7 +223,7 @@ actions('without a token for deleting, a delete is refused with the reason', asy
   for (const as of [undefined, person]) {
     const { state, error } = await call(jarvis, 'guest_delete', { vmid: 100 }, { as: as! })
     assert.equal([state, error?.details?.rule], ['refused', 'role'])
-    assert.match(error?.next ?? '', /role destroy: \.\/jarvis setup/)
+    assert.match(error?.next ?? '', /role destroy: jarvis setup/)
   }
   assert.equal([jarvis.writes, waiting(jarvis)], [[], []])
 })

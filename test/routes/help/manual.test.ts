@@ -63,6 +63,13 @@ test('the search finds a section by its heading or its text, and curl gets Markd
   const urlsFor = async (q) =>
     (await (await get(`/search?q=${q}`, 'application/json')).json()).results.map(({ url }) => url)
   assert.ok((await urlsFor('heartbeat')).includes('/help/install#heartbeat'))
+  for (const [q, url] of [
+    ['changelog', '/help/changelog'],
+    ['uninstall', '/help/install#remove'],
+    ['reset password', '/help/safety#forgotten-password'],
+    ['manual', '/help'],
+  ])
+    assert.ok((await urlsFor(q)).includes(url), q)
   assert.match((await urlsFor('telegram')).join(), '/help/alerts')
   assert.match((await urlsFor('syncoid')).join(), '/help/reference-zfs')
   assert.match(await (await get('/help/install?as=text')).text(), /^# Install/)

@@ -259,7 +259,7 @@ approvals('tokens and the control socket can read approvals, but not decide', as
       const r = await jarvis.post(`/approvals/${id}/${action}`, { as, form: {} })
       assert.is(r.status, 403, action)
       const { next } = failure().parse(await r.json()).error
-      assert.match(next ?? '', './jarvis approvals approve ID')
+      assert.match(next ?? '', 'jarvis approvals approve ID')
     }
   const socket = await jarvis.app.request(
     `http://localhost/approvals/${id}/open`,

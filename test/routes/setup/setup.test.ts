@@ -407,7 +407,7 @@ setup('an existing file is replaced only after consent, and is backed up', (t) =
 setup('in the lab the page explains how to connect a cluster', async () => {
   const site = await openSite()
   const page = await site.ask('/setup', { as: 'admin', headers: { accept: 'text/html' } })
-  assert.match(await page.text(), './jarvis setup')
+  assert.match(await page.text(), 'jarvis setup')
   assert.is((await site.ask('/setup', { as: 'view' })).status, 403)
   await site.close()
 })
