@@ -193,7 +193,7 @@ probing('four nodes cost few requests and commands a minute beside the poll', as
   assert.ok(perMinute[1]! < 8, `${perMinute[1]} commands a minute`)
 })
 
-probing('whoever asks for a reading that is under way waits for its end', async () => {
+probing('a request for a reading that is under way waits for its end', async () => {
   const order = []
   const read = () => new Promise((resolve) => clock.after(seconds(8), resolve))
   const { clock, scheduler, run } = scene([{ read: () => read().then(() => order.push('read')) }])
