@@ -63,7 +63,7 @@ type Target = { key: Key; factor: number; peers: string[]; guests?: number }
 const BOTH = ['Pulse', 'PegaProx']
 const TARGETS: Target[] = [
   { key: 'trafficViewer', factor: 0.5, peers: ['PegaProx'] },
-  { key: 'cpuViewer', factor: 0.35, peers: BOTH },
+  { key: 'cpuViewer', factor: 0.3, peers: BOTH },
   { key: 'cpuIdle', factor: 0.25, peers: ['Pulse'] },
   { key: 'crash', factor: 0.5, peers: BOTH },
   { key: 'lostNode', factor: 0.5, peers: BOTH },
