@@ -29,7 +29,7 @@ export type RunbookJobOptions = ToolStepOptions & {
   incidents: Pick<Incidents, 'active' | 'find'>
   /** Reads a site again now. */
   refresh(site: SiteId): Promise<void>
-  /** Repeats the reading behind an incident, which may not be due for hours. Never rejects. */
+  /** Repeats the reading behind an incident, which may not be due for hours. */
   readAgain(incident: Incident): Promise<void>
   stillFits: StillFits
   outcomeOf(input: RunbookInput): Outcome
@@ -70,9 +70,12 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
             throw new AppError('failed', 'The problem persists.', { code: 'persists' })
           // Not awaited, so that STOP need not wait for a reading that hangs.
           if (!hasAsked)
-            void options.readAgain(incident).then(() => {
-              isRead = true
-            })
+            void options
+              .readAgain(incident)
+              .catch(() => undefined)
+              .then(() => {
+                isRead = true
+              })
           hasAsked = true
         }
         if (clock.monotonic() >= next && clock.monotonic() < until) {

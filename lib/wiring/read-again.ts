@@ -9,7 +9,7 @@ type Readers = Needs<'checks' | 'backupServers'> & {
   sites: Sites<Pick<Site, 'id' | 'name' | 'cluster' | 'insides'>>
 }
 
-/** Repeats the reading behind an incident now, however seldom it is due. Never rejects. */
+/** Repeats the reading behind an incident now, however seldom it is due. */
 export const readAgain = async (
   { checks, backupServers, sites }: Readers,
   { kind, object }: Incident,
