@@ -50,7 +50,7 @@ export const withDetails = (containers: readonly GuestContainer[], output: strin
 }
 
 /** `needsMs`: it may take this long to pass. */
-export type ContainerFault = { text: string; needsMs?: number | undefined }
+export type ContainerFault = { text: string; needsMs?: number | undefined; isStopped?: true }
 
 /** An application often ends once or twice before its database answers. */
 const SETTLES_MS = minutes(1)
@@ -72,6 +72,8 @@ export const watchContainers = (names: readonly string[], before: readonly Inspe
   const judge = (now: Inspected | undefined, at: number): ContainerFault | undefined => {
     if (!now) return { text: 'is gone' }
     if (now.state === 'restarting') return { text: 'keeps restarting' }
+    if (now.state === 'exited' && now.end?.isByHand)
+      return { text: 'does not run', isStopped: true }
     if (now.state !== 'running')
       return now.exitCode === 0 && !now.hasPolicy ? undefined : { text: 'does not run' }
     if (hasJustRestarted(now, at)) return { text: 'keeps restarting' }

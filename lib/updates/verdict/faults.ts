@@ -15,6 +15,8 @@ const KINDS = [
   // A service says that it is starting, or is at work. Others may fail until it is ready.
   'starting',
   'broken',
+  // A service has ended cleanly, as it does when a person or a script stops it.
+  'stopped',
   // The owner of a check allows it to fail for this long.
   'retrying',
   // It runs and does not answer yet, which excuses no other service.
@@ -50,6 +52,7 @@ const BY_REASON: Partial<Record<Reason, FaultKind>> = {
   'waits-for': 'unready',
   'disk-failed': 'elsewhere',
   'local-only': 'broken',
+  stopped: 'stopped',
 }
 
 /** RFC 9110, 15.6, and RFC 6585, 4. */
@@ -100,10 +103,20 @@ export const faultsOfChecks = (
   return faults
 }
 
-const isAlive = (owner: Owner | undefined, { units = [], containers = [] }: Inside): boolean =>
-  owner?.kind === 'container'
-    ? containers.some(({ name, state }) => name === owner.name && state === 'running')
-    : units.some(({ name, state }) => name === owner?.name && state !== 'failed')
+const judgeClosedPort = (owner: Owner | undefined, inside: Inside): FaultKind => {
+  const { units, containers, incomplete } = inside
+  if (!containers && incomplete?.includes('containers')) return 'unready'
+  if (owner?.kind === 'container') {
+    const container = containers?.find(({ name }) => name === owner.name)
+    if (container?.state === 'running') return 'unready'
+    return container?.end?.isByHand ? 'stopped' : 'broken'
+  }
+  if (!owner || !units) return 'broken'
+  // The list of units leaves out the inactive ones.
+  const unit = units.find(({ name }) => name === owner.name)
+  if (!unit || unit.end?.result === 'stopped') return 'stopped'
+  return unit.state === 'failed' ? 'broken' : 'unready'
+}
 
 /** A unit that is merely inactive may wait for its socket. `restarted`: lately, by systemd. */
 export const faultsInside = (
@@ -115,9 +128,10 @@ export const faultsInside = (
   const faults: Fault[] = []
   const add = (kind: FaultKind, text: string): void => void faults.push({ kind, text })
   for (const name of stoppedUnits)
-    if (before.units.includes(name)) add('broken', `${nameOf(name)} does not run`)
+    if (before.units.includes(name)) add('stopped', `${nameOf(name)} does not run`)
   for (const { name, state, end } of units.filter((unit) => before.units.includes(unit.name))) {
-    if (state === 'failed') add('final', `${nameOf(name)} has failed`)
+    if (end?.result === 'stopped') add('stopped', `${nameOf(name)} does not run`)
+    else if (state === 'failed') add('final', `${nameOf(name)} has failed`)
     else if (restarted.includes(name) || (state === 'activating' && end))
       add('broken', `${nameOf(name)} keeps restarting`)
     else if (state === 'activating') add('starting', `${nameOf(name)} is still starting`)
@@ -125,10 +139,8 @@ export const faultsInside = (
   const isDockerUnseen = !containers && incomplete?.includes('containers')
   if (!containers && before.containers.length > 0)
     add(isDockerUnseen ? 'unseen' : 'broken', 'Docker does not answer')
-  for (const port of before.ports.filter((one) => !portsIn(inside).includes(one))) {
-    const mayCome = isDockerUnseen || isAlive(before.owners?.[port], inside)
-    add(mayCome ? 'unready' : 'broken', `port ${port} is closed`)
-  }
+  for (const port of before.ports.filter((one) => !portsIn(inside).includes(one)))
+    add(judgeClosedPort(before.owners?.[port], inside), `port ${port} is closed`)
   for (const path of badMountsIn(inside))
     if (before.badMounts?.includes(path) === false) add('elsewhere', `the mount ${path} has failed`)
   return faults

@@ -18,6 +18,7 @@ const PATIENCE_MS: Record<FaultKind, number> = {
   final: seconds(4),
   starting: minutes(30),
   broken: minutes(2),
+  stopped: minutes(10),
   retrying: hours(6),
   unready: minutes(30),
   outside: minutes(5),
@@ -52,8 +53,9 @@ const watchFaults = (site: JobSite, step: Pick<Step, 'signal'>, ref: GuestRef, b
     const inspected = inside.containers && (await inspect(site, step, ref, inside))
     const at = site.clock.monotonic()
     const faults = faultsInside(inside, before, judgeRestarts(restarts, at))
-    for (const { text, needsMs } of inspected ? judgeContainers(inspected, at) : []) {
-      const kind = needsMs ? 'starting' : 'broken'
+    for (const { text, needsMs, isStopped } of inspected ? judgeContainers(inspected, at) : []) {
+      const ofEnded = isStopped ? 'stopped' : 'broken'
+      const kind = needsMs ? 'starting' : ofEnded
       faults.push({ text, kind: inside.incomplete?.includes('containers') ? 'unseen' : kind })
     }
     faults.push(...ofChecks)
@@ -105,6 +107,7 @@ const STILL_STARTING = 'It may still be starting.'
 export const DOUBTS: Partial<Record<FaultKind, string>> = {
   elsewhere: 'Something that it needs has failed at the same time.',
   starting: STILL_STARTING,
+  stopped: 'It worked after the update, so somebody may have stopped it on purpose.',
   retrying: STILL_STARTING,
   unready: STILL_STARTING,
   outside: 'Nothing is seen to fail inside it.',
@@ -131,6 +134,7 @@ export const findBroken = async (
   /** What has failed during a slow start gets its whole time after that. */
   let startedAt = began
   let wellSince: number | undefined
+  let hasWorked = false
   let hasStarted = !hasBooted && !hasNewDocker
 
   const isTimeUp = (kind: FaultKind, waitedMs: number): boolean => {
@@ -154,7 +158,9 @@ export const findBroken = async (
   while (true) {
     if (!hasStarted) hasStarted = await startByHand(site, step, ref, before)
     const faults = await findFaults()
-    const [kind, at] = [decidingKind(faults), clock.monotonic()]
+    const [seen, at] = [decidingKind(faults), clock.monotonic()]
+    // A service that has not run since the installation was stopped by the update itself.
+    const kind = seen === 'stopped' && !hasWorked ? 'broken' : seen
     if (kind) {
       wellSince = undefined
       spentMs.set(kind, (spentMs.get(kind) ?? 0) + at - lookedAt)
@@ -164,6 +170,7 @@ export const findBroken = async (
       const since = kind === 'broken' && at - began < PATIENCE_MS.starting ? startedAt : began
       if (isTimeUp(kind, at - since)) return verdictOn(kind, text)
     } else {
+      hasWorked = true
       wellSince ??= at
       if (at - wellSince >= holdsMs) return undefined
     }

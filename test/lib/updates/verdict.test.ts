@@ -52,6 +52,28 @@ test('a service that only answers with errors is rolled back, unless its retries
   assert.is((await t.ended(id)).state, 'done')
 })
 
+test('a service that a script stops after a good update causes no rollback', async () => {
+  const t = await open({ probes: 'all' })
+  for (const [version, stopMinutes, says] of [
+    ['2', 4, '302 wiki is updated'],
+    ['3', 15, 'somebody may have stopped it on purpose'],
+  ]) {
+    const id = await t.install(version)
+    await t.scene.pass(seconds(10))
+    t.unit().state = 'inactive'
+    await t.scene.pass(minutes(stopMinutes))
+    t.unit().state = 'active'
+    assert.match((await t.ended(id)).text, says)
+  }
+  assert.not.ok(hasRolledBack(t))
+})
+
+test('an update that leaves its service stopped is rolled back', async () => {
+  const t = await open({ probes: 'all' })
+  const job = await t.update('2', {}, () => Object.assign(t.unit(), { state: 'inactive' }))
+  assert.match(job.text, 'is rolled back')
+})
+
 test('a unit that has failed together with its database is not rolled back', async () => {
   const t = await open({ probes: 'all' })
   await t.addCheck('db', 303)
