@@ -1,7 +1,7 @@
 /** Frees the items of a card one after the other, and measures what that has gained. */
 import { minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
-import { bytes, percent } from '../base/format.ts'
+import { bytes, percent, someOf } from '../base/format.ts'
 import { harmless } from '../base/sanitize.ts'
 import { keyIn, textIn } from '../base/sites.ts'
 import type { Use } from '../cluster/state/types.ts'
@@ -15,6 +15,7 @@ import { defineJob, type JobKind, type JobStep } from '../jobs/types.ts'
 import { deleteListed } from '../restores/prune-job.ts'
 import type { UpdateServices } from '../updates/services.ts'
 import { deleteSnapshots } from '../updates/way-back.ts'
+import { purgeKernel, trimGuest } from './commands.ts'
 import { readUse, runAt, sshOf } from './disk.ts'
 import { offerFiles, offerKernels } from './offer-files.ts'
 import { isExpired } from './offer-volumes.ts'
@@ -30,7 +31,7 @@ export type FreeInput = InSite & {
   before: Use
 }
 
-const record = defineRecord<{ failure: string }>()
+const record = defineRecord<{ failure: string; spared: string[] }>()
 
 const COMMAND_MS = minutes(15)
 /** ZFS and btrfs count freed blocks only with a later transaction. */
@@ -80,11 +81,8 @@ const remove = async (
   const { disk, guest } = input
   requireApproval(step)
   if (item.kind === 'trim') {
-    const { kind, vmid, node } = item.guest.ref
     await requireSame(site, step, item.guest)
-    const words =
-      kind === 'lxc' ? ['pct', 'fstrim', `${vmid}`] : ['qm', 'guest', 'cmd', `${vmid}`, 'fstrim']
-    return runToItsEnd(site, node, words)
+    return runToItsEnd(site, item.guest.ref.node, trimGuest(item.guest.ref))
   }
   if (item.kind === 'snapshot') {
     const { ref, label } = item.guest
@@ -101,12 +99,17 @@ const remove = async (
   if (item.kind === 'kernels') {
     for (const name of await stillOffered(site, disk, item)) {
       step.signal.throwIfAborted()
-      await runToItsEnd(site, disk.node, ['dpkg', '--purge', name])
+      await runToItsEnd(site, disk.node, purgeKernel(name))
     }
     return
   }
   let ids = 'ids' in item ? item.ids : []
-  if (item.kind === 'images') ids = await stillOffered(site, disk, item)
+  if (item.kind === 'images') {
+    ids = await stillOffered(site, disk, item)
+    // A repeated step no longer finds the images that its first attempt has removed.
+    const spared = item.names.filter((_, i) => !ids.includes(item.ids[i] ?? ''))
+    await record.once(step, 'spared', async () => spared)
+  }
   if (guest) await requireSame(site, step, guest)
   const limits = { timeoutMs: COMMAND_MS, signal: step.signal }
   await runAt(site, disk, FREE, [disk.mount ?? '/', item.kind, ...ids], limits)
@@ -148,20 +151,26 @@ const verify = async (
   site: JobSite,
   step: Step,
   input: FreeInput,
-  failures: string[],
+  { failures, spared }: { failures: string[]; spared: string[] },
 ): Promise<string> => {
   const { disk, before, items } = input
   const promised = sizeOf(items)
   const isShort = ({ used }: Use): boolean => promised > 0 && before.used - used < promised * ENOUGH
   const until = site.clock.monotonic() + SETTLES_MS
   let after = await readUse(site, disk)
-  while (isShort(after) && failures.length === 0 && site.clock.monotonic() < until) {
+  while (
+    isShort(after) &&
+    failures.length + spared.length === 0 &&
+    site.clock.monotonic() < until
+  ) {
     await sleep(site.clock, seconds(3), step.signal)
     after = await readUse(site, disk)
   }
   if (disk.guest) await site.lookAgain(disk.guest.vmid)
   if (failures.length > 0)
     throw new AppError('failed', `Not everything could be freed. ${failures.slice(0, 3).join(' ')}`)
+  if (spared.length > 0)
+    return `${describeGain(input, after)} It has left ${someOf(spared)} alone, because that has come into use or is gone.`
   if (!isShort(after)) return describeGain(input, after)
   const shortfall = `The card expected ${bytes(promised)}. A snapshot may hold the rest, or something keeps writing.`
   if (after.used >= before.used) throw new AppError('failed', shortfall)
@@ -191,7 +200,8 @@ export const freeJob = (services: UpdateServices): JobKind<FreeInput> =>
       const steps = input.items.flatMap((item) => stepsOf(services, input, item))
       const measure = repeatable<FreeInput>('Measure the space', (step) => {
         const failures = steps.flatMap(({ name }) => record.of(step, name).failure ?? [])
-        return verify(services.siteOf(input.site), step, input, failures)
+        const spared = steps.flatMap(({ name }) => record.of(step, name).spared ?? [])
+        return verify(services.siteOf(input.site), step, input, { failures, spared })
       })
       return [...steps, measure]
     },

@@ -72,15 +72,18 @@ export const isPinned = ({ Id, RepoDigests }: Image, pins: ReadonlySet<string>):
 const nameOf = ({ Id, RepoTags: [tag], RepoDigests: [digest] }: Image): string =>
   harmless(tag ?? `${digest ? repositoryOf(digest) : 'unnamed'} ${Id.slice(7, 19)}`)
 
-const itemOf = (id: string, title: string, images: Image[], caution?: string): Item => ({
-  kind: 'images',
-  id,
-  title,
-  caution,
-  size: sizeOf(images.map(({ Size, SharedSize }) => ({ size: Size - Math.max(0, SharedSize) }))),
-  ids: images.map(({ Id }) => Id),
-  names: images.map(nameOf).sort(),
-})
+const itemOf = (id: string, title: string, images: Image[], caution?: string): Item => {
+  const byName = images.toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
+  return {
+    kind: 'images',
+    id,
+    title,
+    caution,
+    size: sizeOf(images.map(({ Size, SharedSize }) => ({ size: Size - Math.max(0, SharedSize) }))),
+    ids: byName.map(({ Id }) => Id),
+    names: byName.map(nameOf),
+  }
+}
 
 /** `unneeded` are those of `unused` that are ticked. It is undefined if the search for pins has failed. */
 export const imageItems = (unused: Image[], unneeded: Image[] | undefined): Item[] => {

@@ -1,8 +1,10 @@
 /** The fixed scripts for a file system, whose mount point is `$1`. None needs room on it. */
 import { guestScript } from '../cluster/inside/run.ts'
 import { END } from '../cluster/probes/command.ts'
+import { CLEAN_PACKAGES, JOURNAL_KEPT_MIB } from './commands.ts'
 
 const DONE = `echo '${END.trim()}'`
+const JOURNAL_KEPT_KIB = JOURNAL_KEPT_MIB * 1024
 /** A page must be ready within 30 s. */
 export const COUNTS_S = 18
 /** The search for pins follows the offer, within the same 30 s. */
@@ -48,7 +50,7 @@ journals() {
   here /var/log/journal && cd /var/log/journal || return 0
   find . -xdev -maxdepth 2 -type f -name '*@*.journal*' ! -path '*[!a-z0-9@~./-]*' -exec stat -c '%Y %b %n' {} + |
     grep -E ' [.]/[0-9a-f]{32}/(system|user-[0-9]+)@[0-9a-f-]+[.]journal~?$' | sort -k1,1nr -k3r |
-    awk -v kept=$((share < 512000 ? share : 512000)) '(sum += $2 / 2) > kept { print $2, "/var/log/journal/" $3 }'
+    awk -v kept=$((share < ${JOURNAL_KEPT_KIB} ? share : ${JOURNAL_KEPT_KIB})) '(sum += $2 / 2) > kept { print $2, "/var/log/journal/" $3 }'
 }
 docker_root() { pidof dockerd >/dev/null && timeout -s KILL 4 docker info -f '{{.DockerRootDir}}' 2>/dev/null | grep ^/ || echo /var/lib/docker; }
 name_of() { grep -so '"Name":"/[^"]*' "$root/containers/$1/config.v2.json" | tail -n 1 | cut -d / -f 2; }
@@ -124,7 +126,7 @@ export const FREE = guestScript(
   `${FILES}
 kind=$2; shift 2
 case $kind in
-  packages) here /var/cache/apt/archives && apt-get clean ;;
+  packages) here /var/cache/apt/archives && ${CLEAN_PACKAGES.join(' ')} ;;
   journals) journals | while read -r _ file; do rm -f "$file" || exit; done ;;
   logs|open-logs) root=$(docker_root)
     if ! oversized "$1"; then :

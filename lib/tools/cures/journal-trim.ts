@@ -1,12 +1,11 @@
 import * as z from 'zod'
 import { bytes } from '../../base/format.ts'
 import { journal } from '../../cluster/probes/commands/journal.ts'
+import { VACUUM_JOURNAL } from '../../space/commands.ts'
 import { nodeInput } from '../find-target.ts'
 import { CURE_RULES, nodeCure } from './node-cure.ts'
 import { readProbe } from './reading.ts'
 
-/** Enough for weeks of a calm node. */
-const KEEP = 500 * 1024 ** 2
 /** journald keeps the file it writes to, so a little more may remain. */
 const ENOUGH = 600 * 1024 ** 2
 
@@ -35,8 +34,5 @@ export const journalTrim = nodeCure({
     const { size } = await readProbe(read, journal)
     return { isWell: size <= ENOUGH, says: `The log of ${node} takes up ${bytes(size)}.` }
   },
-  commands: () => [
-    { words: ['journalctl', '--rotate'] },
-    { words: ['journalctl', `--vacuum-size=${KEEP / 1024 ** 2}M`] },
-  ],
+  commands: () => VACUUM_JOURNAL.map((words) => ({ words })),
 })

@@ -2,6 +2,7 @@
 import * as z from 'zod'
 import { minutes } from '../../base/clock.ts'
 import { bytes, count } from '../../base/format.ts'
+import { CLEAN_PACKAGES, purgeKernel } from '../../space/commands.ts'
 import { kernels, objectionOfApt, oldKernels } from '../../space/kernels.ts'
 import { nodeInput } from '../find-target.ts'
 import { CURE_RULES, nodeCure, type Reading } from './node-cure.ts'
@@ -33,7 +34,7 @@ export const packageCacheClean = nodeCure({
     const size = Number(kib) * 1024
     return { isWell: size < EMPTY, says: `The package cache of ${node} takes up ${bytes(size)}.` }
   },
-  commands: () => [{ words: ['apt-get', 'clean'] }],
+  commands: () => [{ words: CLEAN_PACKAGES }],
 })
 
 export const kernelsRemove = nodeCure<{ node: string }, Reading & { names: string[] }>({
@@ -72,7 +73,6 @@ export const kernelsRemove = nodeCure<{ node: string }, Reading & { names: strin
       names,
     }
   },
-  // Unlike apt, dpkg never removes more than it is given.
   commands: (_, { names }) =>
-    names.map((name) => ({ words: ['dpkg', '--purge', name], mustFinishWithinMs: minutes(10) })),
+    names.map((name) => ({ words: purgeKernel(name), mustFinishWithinMs: minutes(10) })),
 })

@@ -3,6 +3,7 @@ import * as z from 'zod'
 import { minutes } from '../../base/clock.ts'
 import { bytes, count } from '../../base/format.ts'
 import { matches, probeCommand } from '../../cluster/probes/command.ts'
+import { trimGuest } from '../../space/commands.ts'
 import { nodeInput } from '../find-target.ts'
 import { CURE_RULES, nodeCure, type Reading } from './node-cure.ts'
 import { readProbe } from './reading.ts'
@@ -72,7 +73,7 @@ export const thinTrim = nodeCure<{ node: string }, Reading & ThinPools>({
   // One guest that does not answer must not keep the others from it. A killed `pct fstrim` leaves its lock.
   commands: (_, { containers, machines }) =>
     [
-      ...containers.map((vmid) => ['pct', 'fstrim', vmid]),
-      ...machines.map((vmid) => ['qm', 'guest', 'cmd', vmid, 'fstrim']),
+      ...containers.map((vmid) => trimGuest({ kind: 'lxc', vmid: Number(vmid) })),
+      ...machines.map((vmid) => trimGuest({ kind: 'qemu', vmid: Number(vmid) })),
     ].map((words) => ({ words, mayFail: true, mustFinishWithinMs: minutes(15) })),
 })

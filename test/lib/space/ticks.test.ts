@@ -105,19 +105,22 @@ test('an image is not offered if another is built on it, or its containers were 
 })
 
 /** Runs the step of an approved item while Docker lists these images, and returns what it removes. */
-const free = async (id: string, ids: string[], Images: object[]): Promise<string[]> => {
+const free = async (id: string, ids: string[], Images: object[], saved = {}): Promise<string[]> => {
   const removed: string[] = []
   const site = siteWith(`classic store\ndocker ${JSON.stringify({ Images })}`, END, removed)
-  const item: Item = { kind: 'images', id, ids, title: '', size: 100, names: [] }
+  const item: Item = { kind: 'images', id, ids, title: '', size: 100, names: ids }
   const input: FreeInput = { disk: DISK, items: [item], before: { used: 1, total: 1 } }
   const [step] = freeJob({ siteOf: () => site } as unknown as UpdateServices).steps(input)
-  await step!.run({ whyLapsed: () => undefined } as Step & { input: FreeInput })
+  const save = (value) => Object.assign(saved, value)
+  await step!.run({ whyLapsed: () => undefined, save } as Step & { input: FreeInput })
   return removed
 }
 
 test('the job removes no image that its card has not named, or that has got a tag since', async () => {
   const now = [image(1), image(2, { RepoTags: ['app:known-good'] }), image(3), RUNNING]
-  assert.equal(await free('images', [hashOf(1), hashOf(2)], now), [hashOf(1)])
+  const saved = {}
+  assert.equal(await free('images', [hashOf(1), hashOf(2)], now, saved), [hashOf(1)])
+  assert.equal(saved, { spared: [hashOf(2)] })
 })
 
 test('an image that was approved with a caution goes also if it needs none by now', async () => {
