@@ -50,7 +50,7 @@ export type ChangesOptions = {
   inventory: Pick<Inventory, 'onRead'>
   /** Without it, no package logs are read. */
   ssh: Pick<Ssh, 'exec'> | undefined
-  snapshot(): Pick<ClusterSnapshot, 'guests' | 'nodes'>
+  snapshot(): Pick<ClusterSnapshot, 'guests' | 'nodes' | 'tasks'>
 }
 
 const BEFORE_MS = days(7)
@@ -81,9 +81,27 @@ export const createChanges = (options: ChangesOptions): Changes => {
     readTimes.clear()
     savedAt = clock.now()
   }
+  /** The next guest with this number is another guest. */
+  const forget = (vmid: number): void => {
+    const object = keyOf('guest', vmid)
+    hashes.delete(keyIn(site, object))
+    readTimes.delete(keyIn(site, object))
+    unread.delete(object)
+    tryToStore(() => store.forget(keyIn(site, object)))
+  }
+  /** A guest that is deleted and created between two polls never vanishes from the list. */
+  const isMadeAnew = (vmid: number, readAt = Infinity): boolean =>
+    snapshot().tasks.some(
+      ({ type, object, end = 0, outcome }) =>
+        /^(?:qm|vz)destroy$/.test(type) &&
+        object === `${vmid}` &&
+        outcome !== 'failed' &&
+        end > readAt,
+    )
   const recordConfig = ({ vmid, config, askedAt }: ConfigReading) => {
     if (UNFINISHED.includes(config.lock ?? '')) return
     const object = keyIn(site, keyOf('guest', vmid))
+    if (isMadeAnew(vmid, readTimes.get(object) ?? store.settingsOf(object)?.readAt)) forget(vmid)
     const [last, now] = [store.settingsOf(object), readingOf(config)]
     const items = last ? changedSettings({ ...last, hashes: hashes.get(object) }, now) : []
     if (last && items.length === 0 && isDeepStrictEqual(last.settings, now.settings)) {
@@ -113,14 +131,7 @@ export const createChanges = (options: ChangesOptions): Changes => {
       // Advice, such as a missing backup, comes for hundreds of guests at once.
       if (severity !== 'info') packages?.readFor(target)
     }),
-    // The next guest with this number is another one.
-    bus.on('guest.vanished', ({ vmid }) => {
-      const object = keyOf('guest', vmid)
-      hashes.delete(keyIn(site, object))
-      readTimes.delete(keyIn(site, object))
-      unread.delete(object)
-      tryToStore(() => store.forget(keyIn(site, object)))
-    }),
+    bus.on('guest.vanished', ({ vmid }) => forget(vmid)),
   ]
 
   const configChanges = (vmid: number) =>

@@ -23,17 +23,18 @@ const NET = 'name=eth0,bridge=vmbr0,hwaddr=BC:24:11:5E:BF:B7,ip=10.77.0.150/24,t
 const start = (t: { db: Db; now: number }, site?: string) => {
   const bus = createBus<Events>(() => {})
   const readers: ((reading: ConfigReading) => void)[] = []
+  const tasks = []
   const changes = createChanges({
     ...{ site, db: t.db, bus, log: silentLog, ssh: undefined },
     clock: { now: () => t.now },
     inventory: { onRead: (reader) => void readers.push(reader) },
-    snapshot: () => ({ guests: [], nodes: [] }),
+    snapshot: () => ({ guests: [], nodes: [], tasks }),
   })
   const read = (answer: object, after = hours(1)) => {
     t.now += after
     readers[0]!({ vmid: 303, config: guestConfig(answer), askedAt: t.now })
   }
-  return { changes, bus, read, all: () => changes.of('guest/303') }
+  return { changes, bus, read, tasks, all: () => changes.of('guest/303') }
 }
 
 history('a change lies between the last two readings, also across a restart', (t) => {
@@ -46,6 +47,16 @@ history('a change lies between the last two readings, also across a restart', (t
     all().map(({ earliest, latest, items }) => [earliest, latest, items]),
     [[t.now - hours(1), t.now, [{ key: 'net0', before: NET, after: `${NET},link_down=1` }]]],
   )
+})
+
+history('a guest that was made anew between two readings has no change to revert', (t) => {
+  const { read, all, tasks } = start(t)
+  read({ net0: NET })
+  tasks.push({ type: 'vzdestroy', object: '303', outcome: 'ok', end: t.now + 1000 })
+  read({ net0: NET.replace('BF:B7', '00:01') })
+  assert.equal(all(), [])
+  read({ net0: NET.replace('BF:B7', '00:01'), cores: 2 })
+  assert.is(all().length, 1)
 })
 
 history('readings without a change are not written one by one, but their time counts', (t) => {
