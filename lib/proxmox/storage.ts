@@ -261,3 +261,4 @@ const appliances = (data: unknown): Appliance[] =>
 
 /** In the notes of such a backup. */
 export const FOR_REHEARSAL = 'for the rehearsal of an update by Jarvis'
+export const BEFORE_UPDATE = 'before an update by Jarvis'

@@ -2,7 +2,13 @@
 import { AppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
 import { refIn } from '../base/sites.ts'
-import { REFUSALS, rollBack, shutDown, whyNotStarted } from '../job-steps/destroy.ts'
+import {
+  deleteUpdateSnapshot,
+  REFUSALS,
+  rollBack,
+  shutDown,
+  whyNotStarted,
+} from '../job-steps/destroy.ts'
 import { type Claim, guard, type Room } from '../job-steps/guard.ts'
 import {
   type ApprovedGuest,
@@ -41,10 +47,13 @@ export type RollbackInput = InSite & {
   wasRunning: boolean
   /** The Docker containers that ran before. Jobs of earlier releases lack them. */
   containers?: string[]
+  /** The snapshots of later updates that are in the way on ZFS. */
+  ofLaterUpdates?: string[]
 }
 
 const SHUT_DOWN = 'Shut down the guest'
 const SAVE = 'Save the present state'
+const CLEAR = 'Delete the snapshots of later updates'
 const ROLL_BACK = 'Roll it back'
 
 const findSavedState = (step: Pick<Step, 'savedBy'>): string | undefined =>
@@ -56,7 +65,7 @@ const describeSavedState = (step: Pick<Step, 'savedBy'>): string => {
 }
 
 const listSteps = (services: JobServices, input: RollbackInput): JobStep<RollbackInput>[] => {
-  const { label, ref, mark, snapshot, saveTo, saveRoom, wasRunning } = input
+  const { label, ref, mark, snapshot, saveTo, saveRoom, wasRunning, ofLaterUpdates = [] } = input
   const guest: ApprovedGuest = { label, ref, mark, coversZfs: true }
   const begin = ({ job }: Step): JobSite => {
     services.work.begin(job, input.site, ref.vmid)
@@ -69,6 +78,16 @@ const listSteps = (services: JobServices, input: RollbackInput): JobStep<Rollbac
     wayBack: { snapshot, backups },
     room,
   })
+  const deleteLater = async (step: Step): Promise<void> => {
+    const site = begin(step)
+    await once(step, 'is proven', async () => {
+      await guard(site, step, claim([findSavedState(step)!], []))
+      return true
+    })
+    for (const name of ofLaterUpdates) await deleteUpdateSnapshot(site, step, ref, name)
+  }
+  const staying = Object.entries(mark.snapshots).filter(([name]) => !ofLaterUpdates.includes(name))
+  const withoutLater = { ...guest, mark: { ...mark, snapshots: Object.fromEntries(staying) } }
   return [
     repeatable(SHUT_DOWN, (step) => shutDown(begin(step), step, claim([], saveRoom))),
     repeatable(SAVE, async (step) => {
@@ -80,9 +99,11 @@ const listSteps = (services: JobServices, input: RollbackInput): JobStep<Rollbac
       const request = { storage: saveTo, purpose: SAVED_STATE_NOTE, protectMs: SAVED_STATE_MS }
       return harmless((await backUp(services, site, step, ref, request)).volid, 200)
     }),
-    repeatable(ROLL_BACK, (step) =>
-      rollBack(begin(step), step, claim([findSavedState(step)!], []), { snapshot, start: false }),
-    ),
+    ...(ofLaterUpdates.length > 0 ? [repeatable<RollbackInput>(CLEAR, deleteLater)] : []),
+    repeatable(ROLL_BACK, (step) => {
+      const cleared = { ...claim([findSavedState(step)!], []), guest: withoutLater }
+      return rollBack(begin(step), step, cleared, { snapshot, start: false })
+    }),
     repeatable('Start it', async (step) => {
       const site = begin(step)
       await awaitIdle(site, ref)

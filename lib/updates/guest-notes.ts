@@ -35,6 +35,8 @@ export type GuestUpdate = ApprovedGuest & {
   hasJarvis?: boolean | undefined
   /** Its card has said that a rollback costs all services of the guest their writes. */
   coversOthers?: boolean | undefined
+  /** Its card has said that a good update deletes the backups of earlier updates. */
+  coversBackups?: boolean | undefined
   /** Only in the jobs of earlier releases, which restarted no services after apk. */
   isApk?: boolean | undefined
 }

@@ -15,6 +15,7 @@ import type { JobSite, Step } from '../job-steps/types.ts'
 import { requireDeletable, seeZfs } from '../job-steps/zfs-guard.ts'
 import { obstacleIn, snapshotsNamed } from '../job-steps/zfs-losses.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
+import { BEFORE_UPDATE } from '../proxmox/storage.ts'
 import { backUp } from '../restores/back-up.ts'
 import { makeCopy, removeCopyOf } from '../restores/copies/copies.ts'
 import { restoreOver } from '../restores/overwrite.ts'
@@ -79,7 +80,7 @@ export const takeBackup = async (
 ): Promise<WayBack> => {
   const slot = `${ref.vmid}`
   const restore = await record.once(step, 'proven', async () => {
-    const request = { storage, purpose: 'before an update by Jarvis', protectMs }
+    const request = { storage, purpose: BEFORE_UPDATE, protectMs }
     const backup = await backUp(services, site, step, ref, request)
     const wanted = { node: ref.node, backup }
     const settings = await readBackup(site, ref.node, backup.volid)

@@ -3,7 +3,7 @@ import { age, dateTime, someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { nearest } from '../../base/suggest.ts'
-import { deleteZfsSnapshots } from '../../job-steps/destroy.ts'
+import { deleteZfsSnapshots, UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
 import { taskType } from '../../job-steps/power.ts'
 import { listWantedContainers, startContainers } from '../../job-steps/start-containers.ts'
 import { readZfs, type Zfs, type ZfsSnapshot } from '../../job-steps/zfs.ts'
@@ -21,6 +21,7 @@ import {
 import { finishOnZfs } from '../../job-steps/zfs-rollback.ts'
 import { stateOf, whyNot } from '../../proxmox/guest-actions.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
+import { requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
 import type { Outcome, Snapshot, TaskRow } from '../../proxmox/types.ts'
 import { describePackage } from '../../updates/packages.ts'
 import {
@@ -115,8 +116,14 @@ export const guestRollback = defineActionTool({
     let started = ''
     const packages = update?.packages ?? []
     const undone = packages.map((one) => clean(one.name))
+    // ZFS goes back only to its newest snapshot, so the snapshots of later updates have to go.
+    const ofLaterUpdates =
+      update && isOnZfs(zfs) ? newer.filter((one) => UPDATE_SNAPSHOT.test(one)) : []
+    const isStaying = (one: string): boolean => !ofLaterUpdates.includes(one)
     const obstacle =
-      zfs.whyUnseen && newer.length > 0 ? newerAreInTheWay(newer) : whyNoRollback(zfs, name, listed)
+      zfs.whyUnseen && newer.some(isStaying)
+        ? newerAreInTheWay(newer.filter(isStaying))
+        : whyNoRollback(zfs, name, listed.filter(isStaying))
     const listings = [...settings.listings]
     if (undone.length > 0)
       listings.push({ title: 'The update', lines: packages.map(describePackage), isDetail: true })
@@ -153,6 +160,7 @@ export const guestRollback = defineActionTool({
                 `It is switched off, and then ${snapshot.vmstate ? 'resumed from the snapshot' : 'booted'}`,
               ]
             : []),
+          ...ofLaterUpdates.map((one) => `The snapshot ${one} of a later update is deleted`),
           ...describeNewer(zfs, foreign),
         ].join('. '),
         stays: `The snapshot ${name} and the backups`,
@@ -164,6 +172,11 @@ export const guestRollback = defineActionTool({
         : (whyNot('rollback', guest) ?? obstacle?.message),
       async run(signals) {
         const { stopped, closing } = signals
+        for (const one of ofLaterUpdates) {
+          stopped.throwIfAborted()
+          const write = await proxmox.guests.deleteSnapshot(ref, one, { signal: closing })
+          requireSuccess(await write.outcome)
+        }
         if (context.ssh)
           await deleteZfsSnapshots(context.ssh, ref.node, foreign, () => stopped.throwIfAborted())
         const begin = () => proxmox.guests.rollback(ref, name, { start: runs, signal: closing })
@@ -193,7 +206,15 @@ export const guestRollback = defineActionTool({
     if (!save) return prepared
     if ('whyNot' in save) return withoutBackup(prepared, save.whyNot)
     const wasRunning = after === 'running'
-    const input = { ...save.input, label, ref, snapshot: name, wasRunning, containers }
+    const input = {
+      ...save.input,
+      label,
+      ref,
+      snapshot: name,
+      wasRunning,
+      containers,
+      ofLaterUpdates,
+    }
     return withBackup(prepared, save, startsJob(context, 'rollback', input, onBehalfOf))
   },
 })

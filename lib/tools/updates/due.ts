@@ -108,7 +108,7 @@ export const guestUpdateDue = defineActionTool({
       throw refuse(
         `${guest.label} has no complete way back: its backup leaves out ${way.leftOut.join(', ')}.`,
       )
-    const { coversZfs = false, coversOthers = false, probationHours = USUAL_HOURS } = run.bounds
+    const { coversZfs, probationHours = USUAL_HOURS } = run.bounds
     if (!coversZfs && foreignOf(way.zfs, Object.keys(guest.mark.snapshots)).length > 0)
       throw refuse(
         `Another tool takes ZFS snapshots of ${guest.label}, and a rollback would have to delete the newest. Save and approve the schedule again to allow that.`,
@@ -121,7 +121,7 @@ export const guestUpdateDue = defineActionTool({
     const copy = saveTo && { label, ref, saveTo, run: newRunName(), wanted: item.due }
     const wanted = item.rehearsed ?? item.due
     const update = {
-      ...updateOf({ ...guest, ...way }, wanted, { coversZfs, coversOthers }),
+      ...updateOf({ ...guest, ...way }, wanted, run.bounds),
       isSubset: !item.rehearsed,
     }
     const options = {

@@ -91,6 +91,9 @@ const lossesOf = ({ label, leftOut, outside, saveTo, settings, mark }: Planned):
     ...leftOut.map((files) => `In ${label} it also deletes what no backup holds: ${files}`),
   ]
   if (!saveTo) return losses
+  losses.push(
+    `A good update deletes the backups of earlier updates of ${label}, unless on probation`,
+  )
   const unsaved = disksIn(settings).filter((disk) => !disk.isCdrom && !disk.isBackedUp)
   if (unsaved.length > 0)
     losses.push(
@@ -219,8 +222,8 @@ export const cardOf = (
     goes: [...lossesIn(planned), ...lossesOnZfs(rolledBack, timeZone)].join('. '),
     warnings: [...warnings, ...warnOfOwnGuest(context)],
     stays: keepSnapshot
-      ? 'The snapshot, until the next update of its guest; backups'
-      : `Backups. ${describeProbation(probationHours)}. Without a check it stays until the next update`,
+      ? 'The snapshot, until the next update of its guest; your backups'
+      : `Your backups. ${describeProbation(probationHours)}. Without a check it stays until the next update`,
     checked: [
       ...omitted,
       ...planned.flatMap((guest) => factsOf(context, guest)),

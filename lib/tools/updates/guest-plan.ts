@@ -131,7 +131,11 @@ const describeBinds = ({ settings }: Guest): string[] => {
 export const updateOf = (
   planned: Guest & WayPlan & Special & { outside?: string[] },
   wanted: Package[] | undefined,
-  { coversZfs, coversOthers }: { coversZfs: boolean; coversOthers: boolean },
+  {
+    coversZfs,
+    coversOthers,
+    coversBackups,
+  }: Pick<GuestUpdate, 'coversZfs' | 'coversOthers' | 'coversBackups'>,
 ): GuestUpdate => {
   const { label, ref, mark, saveTo, room, leftOut, updater, hasJarvis } = planned
   const outside = [...describeBinds(planned), ...(planned.outside ?? [])]
@@ -145,6 +149,7 @@ export const updateOf = (
     outside,
     coversZfs,
     coversOthers,
+    coversBackups,
     wanted,
     updater,
     hasJarvis,

@@ -119,7 +119,7 @@ export const guestUpdate = defineActionTool({
       return { ...found, ...(await planWayBack(context, found, saveTo)) }
     })
     const label = labelFor(kindIn({ images, application }), labelOf(planned))
-    const named = { coversZfs: true, coversOthers: true }
+    const named = { coversZfs: true, coversOthers: true, coversBackups: true }
     const guests = planned.map((guest) => updateOf(guest, guest.wanted, named))
     const broke = planned.find(({ rehearsal }) => rehearsal?.outcome === 'broke')
     const input: GuestsInput = { label, guests, keepSnapshot, images, application, probationHours }

@@ -89,7 +89,7 @@ const planOf = async (
       'send one message with the result',
     ],
     undo: 'end the schedule on the page Updates',
-    goes: `${bounds.applications ? `Containers from the community scripts run their updaters, which are scripts from the internet, as root. ${UPDATERS_REACH}. ` : ''}${bounds.reboot ? 'Guests may reboot' : 'Services restart'}. A rollback loses what any service of the guest wrote after the snapshot${AND_ON_ZFS}. Earlier update snapshots are deleted`,
+    goes: `${bounds.applications ? `Containers from the community scripts run their updaters, which are scripts from the internet, as root. ${UPDATERS_REACH}. ` : ''}${bounds.reboot ? 'Guests may reboot' : 'Services restart'}. A rollback loses what any service of the guest wrote after the snapshot${AND_ON_ZFS}. The snapshots and backups of earlier updates are deleted`,
     summary: `${sentences[0]}${lacking.length > 0 && taking.length > 0 ? ` ${lacking.length} ${lacking.length === 1 ? 'is' : 'are'} left out today.` : ''}`,
     warnings: [
       ...pauseWarnings(whyPaused),
@@ -215,6 +215,7 @@ export const guestUpdateSchedule = defineActionTool({
           coversZfs: true,
           coversCompose: true,
           coversOthers: true,
+          coversBackups: true,
         }
         clusterJobs.schedules.set(site.id, wanted && { ...wanted, ...approved })
         return { outcome: Promise.resolve({ result: 'ok' }) }

@@ -64,7 +64,7 @@ echo end`,
 
 /** Updaters install here. An application that writes here too only makes its guest count as changed. */
 const PROGRAMS =
-  '/opt /srv /var/www /usr/local/bin /usr/local/lib /usr/lib/node_modules /etc/systemd/system /var/lib/dpkg/status /lib/apk/db/installed "$HOME/.local"'
+  '/opt /srv /var/www /usr/local/bin /usr/local/lib /usr/lib/node_modules /var/lib/dpkg/status /lib/apk/db/installed "$HOME/.local"'
 
 const MOST_LOG_BYTES = 5_000_000
 
@@ -72,7 +72,8 @@ const MOST_LOG_BYTES = 5_000_000
  * `$2`: the URL on the card. PHS_SILENT is the updaters' switch for a run without questions, and one that
  * asks all the same has neither input nor a terminal. They end with 75, 113 and 114 before they change
  * anything (tools/pve/update-apps.sh), and often with 0 after an error, which they mark with a cross.
- * The guest is untouched if the same processes run, and no program is newer than the start of the run.
+ * The guest is untouched if the same processes run, and no program or setting is newer than the start of the run.
+ * The engine writes the address of the guest into /etc/motd at each run.
  */
 const WORK = guestScript(
   'application-work',
@@ -96,7 +97,8 @@ done
 wait $!; code=$?
 tr '\\r' '\\n' <"$dir/log" | grep -am 1 "$(printf '\\342\\234\\226')" | sed "s/$(printf '\\033')[[][0-9;?]*[A-Za-z]//g; s/^[^A-Za-z]*//" | cut -c -300 >"$dir/error"
 said=$(grep -a . "$dir/error" || echo "The updater has ended with code $code.")
-[ "$(running)" != "$before" ] || [ -n "$(find ${PROGRAMS} -xdev -newer "$dir/pid" 2>/dev/null | head -n 1)" ] || : >"$dir/untouched"
+changed() { find ${PROGRAMS} -xdev -newer "$dir/pid"; find /etc -xdev ! -type d ! -name motd -newer "$dir/pid"; } 2>/dev/null
+[ "$(running)" != "$before" ] || [ -n "$(changed | head -n 1)" ] || : >"$dir/untouched"
 [ $code != 0 ] || finish 0
 case $code in 75|113|114) : >"$dir/untouched"; esac
 if [ -e "$dir/untouched" ]; then finish ${UNCHANGED} "$said"; else finish 1 "$said"; fi`,

@@ -7,7 +7,8 @@ import { type GuestsInput, type GuestUpdate, notesOf } from '../guest-notes.ts'
 import type { UpdateServices } from '../services.ts'
 import { deleteSnapshots, nameOfWay } from '../way-back.ts'
 import { keepsSnapshot } from './begin.ts'
-import { endOf, keepsOldImages } from './store.ts'
+import { deleteEarlierBackups } from './earlier-backups.ts'
+import { endOf, isOpen, keepsOldImages } from './store.ts'
 
 /** Sentences: `left` says where its state from before is, `staying` what could not be deleted. */
 export type Cleared = { left: string; staying: string[] }
@@ -35,20 +36,27 @@ export const clearUp = async (
   const hasLapsed = step.whyLapsed() !== undefined
   const own = 'snapshot' in way && !isKept && !probation && !hasLapsed ? [way.snapshot] : []
 
+  const replacesEarlier = !fault && !hasLapsed && !isUnproven
   const earlier: string[] = []
-  for (const name of Object.keys(fault || hasLapsed || isUnproven ? {} : (mark?.snapshots ?? {}))) {
+  for (const name of Object.keys(replacesEarlier ? (mark?.snapshots ?? {}) : {})) {
     const its = all.find(({ snapshot, isRolledBack }) => snapshot === name && !isRolledBack)
     // What has failed since that update was not checked by this one.
     if (its && (its.isHeld || clock.now() < endOf(its)))
       probations.change(its.run, { isKept: false })
     else if (UPDATE_SNAPSHOT.test(name)) earlier.push(name)
   }
-  const staying = await deleteSnapshots(siteOf(input.site), step, ref, [...own, ...earlier])
+  const site = siteOf(input.site)
+  const staying = await deleteSnapshots(site, step, ref, [...own, ...earlier])
 
   const deleted = staying.length === 0 ? [...own, ...earlier] : []
   for (const one of all)
     if (!one.isHeld && !keepsOldImages(one) && deleted.includes(one.snapshot ?? ''))
       probations.remove(one.run)
+  if (replacesEarlier && guest.coversBackups && 'restore' in way) {
+    const needed = all.filter(isOpen).flatMap(({ backup }) => backup ?? [])
+    const newest = way.restore.backup
+    staying.push(...(await deleteEarlierBackups(site, step, ref, { newest, needed })))
+  }
   if (isUnproven) probations.change(run, { isKept })
   if (fault && !needsUndo) probations.remove(run)
   else if (!stillBroken)

@@ -59,6 +59,7 @@ export const summaryOf = (
       one.job.state === 'failed' &&
       updated.some(({ vmid, kind }) => vmid === one.vmid && kind === one.kind),
   )
+  const unverified = attempts.filter(({ result }) => result?.outcome === 'unverified')
   const open = items.filter(({ is }) => is !== 'settled')
   const settled = items.filter(({ is }) => is === 'settled')
   const skipped = [
@@ -83,6 +84,7 @@ export const summaryOf = (
     ...section('Failed before anything was changed:', unchanged.map(withTitle)),
     ...section('Updated:', updated.map(textOf)),
     ...(hasProbation && updated.length > 0 ? [PROBATION] : []),
+    ...section('Not verified:', unverified.map(textOf)),
     ...section('Updated without a rehearsal, which could not run:', unrehearsed.map(withTitle)),
     ...section(`${whyOver ?? ''} Left for the next run:`.trim(), left),
     ...section('Skipped:', skipped),

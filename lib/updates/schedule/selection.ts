@@ -88,7 +88,8 @@ export const selectionOf = (
       held.push(`${namesOf([update])} has no complete way back. ${outside.join(' ')}`)
     else if (triedIn !== null) tried.push(update)
     else if (holder) suspects.set(holder, [...(suspects.get(holder) ?? []), update])
-    else if (clock.now() - seenAt < days(bounds.waitDays) - LATE_MS) young.push(update)
+    else if (bounds.waitDays > 0 && clock.now() - seenAt < days(bounds.waitDays) - LATE_MS)
+      young.push(update)
     else due.push(update)
   }
   if (tried.length > 0)

@@ -21,6 +21,8 @@ export type Bounds = Times & {
   coversCompose?: boolean
   /** Likewise for the writes that a rollback costs the other services of a guest. */
   coversOthers?: boolean
+  /** Its card has said that the backups of earlier updates are deleted. */
+  coversBackups?: boolean
 }
 export type UpdateSchedule = Bounds & Approved
 

@@ -226,6 +226,41 @@ test('a second update keeps the first snapshot, and both can be undone on ZFS', 
   assert.is(t.version(), '1.0')
 })
 
+test('on ZFS, the older of two updates can be rolled back at once', async () => {
+  for (const backUp of [true, false]) {
+    const t = await open('zfs')
+    await t.update('2')
+    await t.update('3')
+    const [older, newer] = t.snapshots()
+    const args = { vmid: 302, snapshot: older, backUp }
+    assert.match((await t.plan('guest_rollback', args)).plan.goes, newer)
+    await t.call('guest_rollback', args)
+    await t.until(() => t.scene.jarvis.probations.all().every((one) => one.isRolledBack))
+    assert.equal([t.version(), t.snapshots()], ['1.0', [older]])
+  }
+})
+
+test('the backups of earlier updates do not pile up, and the backups of the owner stay', async () => {
+  const t = await open('folder')
+  await t.addCheck('photos', 303)
+  const ofUpdates = () => t.backups(303).filter((one) => /an update/.test(one.notes))
+  const others = t.backups(303).length
+  const update = async (version, probationHours) => {
+    t.publish(version, 303)
+    await t.ended(await t.runUntil('Install', 'guest_update', { vmids: [303], probationHours }))
+    await t.scene.pass(minutes(2))
+  }
+  await update('2', 0)
+  ofUpdates()[0].protected = true
+  await update('3', 24)
+  for (const version of ['4', '5', '6']) await update(version, 0)
+  assert.equal(
+    ofUpdates().map(({ saved }) => saved.data?.installed?.app),
+    ['5', '2', undefined],
+  )
+  assert.is(t.backups(303).length, others + 3)
+})
+
 test('a guest without snapshots keeps its backup protected, and goes back to that', async () => {
   const t = await open('folder')
   await t.addCheck('photos', 303)
