@@ -1,12 +1,12 @@
 /** Lists the packages that apt could upgrade in each guest, from the guest's own lists. */
 import { type Clock, days, hours, isWithin, seconds } from '../base/clock.ts'
-import { messageOf } from '../base/errors.ts'
+import { errorText, toAppError } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import { enterContainer } from '../proxmox/enter-guest.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import { runInside } from './inside/run.ts'
-import { runOnNode } from './probes/command.ts'
+import { runOnNode, unreadable } from './probes/command.ts'
 import type { ClusterSnapshot, GuestState } from './state/types.ts'
 
 type Newer = { name: string; from: string | undefined; to: string; isSecurity?: true }
@@ -39,12 +39,20 @@ const PER_ROUND = 3
 const LEAST_FREE_BYTES = 200 * 2 ** 20
 
 /** The words in the brackets are in the language of the container. */
-const LINE = /^([^\s/]{1,200})\/(\S+) (\S{1,200})(?: \S+ \[[^\d\n]*(\d[\w.+:~-]{0,199}))?/gm
+const LINE = /^([^\s/]{1,200})\/(\S+) (\S{1,200})(?: \S+ \[[^\d\n]*(\d[\w.+:~-]{0,199}))?/
 
-const parseList = (output: string): Newer[] =>
-  [...output.matchAll(LINE)].map(([, name = '', suites = '', to = '', from]) =>
-    /-security(?:,|$)/.test(suites) ? { name, from, to, isSecurity: true } : { name, from, to },
-  )
+/** The first line is a heading such as "Listing...". Throws rather than take an unknown list for an empty one. */
+const parseList = (output: string): Newer[] => {
+  const [heading = '', ...rows] = output.split('\n').filter((line) => /^(?![NW]: ).*\S/.test(line))
+  if (!/\.\.\.|…/.test(heading)) throw unreadable('apt', heading)
+  return rows.map((row): Newer => {
+    const [, name, suites = '', to = '', from] = LINE.exec(row) ?? []
+    if (!name) throw unreadable('apt', row)
+    return /-security(?:,|$)/.test(suites)
+      ? { name, from, to, isSecurity: true }
+      : { name, from, to }
+  })
+}
 
 const hasRoom = ({ memory }: GuestState): boolean =>
   !!memory && memory.total - memory.used >= LEAST_FREE_BYTES
@@ -80,7 +88,7 @@ export const createGuestUpdates = (options: Options): GuestUpdates => {
       counts.set(vmid, { at, waiting: parseList(output) })
     } catch (error) {
       counts.set(vmid, { at })
-      log.debug('updates: a guest did not answer', { vmid, reason: messageOf(error) })
+      log.debug('updates: a guest did not answer', { vmid, reason: errorText(toAppError(error)) })
     }
   }
   const askDue = async (most: number) => {

@@ -65,6 +65,11 @@ const unitWords = ({ state, end }: GuestUnit): string => {
   return end?.result === 'stopped' ? 'stopped' : 'failed'
 }
 
+const describeGap = ({ strangeRow }: Inside): string =>
+  strangeRow
+    ? `Jarvis does not understand a part of this list. ${strangeRow}`
+    : 'The guest did not give the whole list.'
+
 export const insidePanels = (
   view: InsideView | undefined,
   { diskWarn }: Thresholds,
@@ -85,7 +90,7 @@ export const insidePanels = (
           state: isCut ? 'unknown' : 'fresh',
           count: rows.length > 0 ? String(rows.length) : undefined,
           body: html`${rows.length > 0 ? html`<ul class="inside">${rows}</ul>` : ''}${
-            isCut ? html`<p class="note">The guest did not give the whole list.</p>` : ''
+            isCut ? html`<p class="note">${describeGap(look)}</p>` : ''
           }`,
         })
   const { containers = [], fileSystems = [], incomplete = [] } = look
@@ -153,7 +158,7 @@ const fileSystemRow = (fileSystem: FileSystem, limit: number) => {
 }
 
 export const insideBlocks = (view: InsideView | undefined): string[] => {
-  const why = view && obstacleWords(view)
+  const why = view && (view.look?.strangeRow ? describeGap(view.look) : obstacleWords(view))
   const note = why ? [block('Inside', { value: why }, (text) => [text])] : []
   if (!view?.look) return note
   const { containers = [], fileSystems = [] } = view.look

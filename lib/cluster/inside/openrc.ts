@@ -18,6 +18,12 @@ const servicesIn = (text: string): Service[] =>
 const FAILED = ['crashed', 'failed', 'unsupervised']
 const CHANGING = ['starting', 'stopping', 'inactive', 'scheduled']
 
+export const findStrangeService = (text: string): string | undefined => {
+  const known = ['started', 'stopped', ...FAILED, ...CHANGING]
+  const strange = servicesIn(text).find(({ state }) => !known.includes(state))
+  return strange && `${strange.name} = ${strange.state}`
+}
+
 export const parseOpenRcUnits = (text: string): GuestUnit[] =>
   servicesIn(text).flatMap(({ name, state, isDefault }): GuestUnit | [] => {
     if (state === 'started') return { name, state: 'active' }

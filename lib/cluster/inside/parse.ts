@@ -1,6 +1,7 @@
-/** Reduces what a guest prints to numbers, states and names. Lines in any other format are dropped. */
+/** Reduces what a guest prints to numbers, states and names. A row in an unknown form makes its list incomplete. */
+import { quoteForReport } from '../../base/not-understood.ts'
 import { END, unreadable } from '../probes/command.ts'
-import { parseOpenRcUnits, parseStoppedUnits } from './openrc.ts'
+import { findStrangeService, parseOpenRcUnits, parseStoppedUnits } from './openrc.ts'
 import { parseEnded } from './parse-ended.ts'
 import { parseConnections, parseMembers } from './parse-needs.ts'
 import { parseServices } from './parse-services.ts'
@@ -41,16 +42,35 @@ const partsOf = (output: string): Map<string, string> =>
 
 const isComplete = (part: string): boolean => part.trimEnd().endsWith('\nok')
 
+const findStrangeContainer = (text: string): string | undefined =>
+  text.match(/^[0-9a-f]{64}\|.*$/gm)?.find((row) => !stateIn(row.split('|')[2] ?? ''))
+
+/** `maintenance` is the state of an inactive unit whose files are being cleaned (man systemctl). */
+const findStrangeUnit = (text: string): string | undefined =>
+  text.match(/^\S+\.service(?: \S*){2}$/gm)?.find((row) => {
+    const word = row.split(' ')[2] ?? ''
+    return !Object.hasOwn(UNIT_STATES, word) && word !== 'inactive' && word !== 'maintenance'
+  })
+
+/** If such a row were merely dropped, its service would count as stopped or removed. */
+const STRANGE_ROWS: Partial<Record<InsidePart, (text: string) => string | undefined>> = {
+  containers: findStrangeContainer,
+  units: (text) => findStrangeUnit(text) ?? findStrangeService(text),
+}
+
 /** Throws `failed` unless the script ran to its end. */
 export const parseLook = (output: string, at: number): Inside => {
   const parts = partsOf(output)
   if (!output.endsWith(`\n${END}`) || !parts.has('links')) throw unreadable('the guest')
   const incomplete: InsidePart[] = []
+  let strangeRow: string | undefined
   const read = <Row>(name: InsidePart, parse: (text: string) => Row[]): Row[] | undefined => {
     const text = parts.get(name)
     if (text === undefined) return undefined
     const rows = parse(text)
-    const isWhole = isComplete(text) && rows.length <= MAX[name]
+    const row = STRANGE_ROWS[name]?.(text)
+    if (row) strangeRow ??= quoteForReport(row)
+    const isWhole = isComplete(text) && rows.length <= MAX[name] && !row
     if (!isWhole) incomplete.push(name)
     return isWhole || rows.length > 0 ? rows.slice(0, MAX[name]) : undefined
   }
@@ -87,6 +107,7 @@ export const parseLook = (output: string, at: number): Inside => {
     fileSystems: read('fileSystems', parseFileSystems),
     hasLink: /^carrier 1$/m.test(parts.get('links')!),
     incomplete,
+    strangeRow,
     examined: services === undefined ? undefined : parseServices(services, at, isOwnPort),
   }
 }
@@ -94,7 +115,8 @@ export const parseLook = (output: string, at: number): Inside => {
 /** The part `containers` alone. Throws `failed` if it is incomplete. */
 export const parseContainerPart = (output: string): GuestContainer[] => {
   const part = partsOf(output).get('containers') ?? ''
-  if (!isComplete(part)) throw unreadable('docker ps')
+  const strange = findStrangeContainer(part)
+  if (!isComplete(part) || strange) throw unreadable('docker ps', strange)
   return parseContainers(part).slice(0, MAX.containers)
 }
 

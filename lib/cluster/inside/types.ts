@@ -143,6 +143,8 @@ export type Inside = {
   fileSystems?: readonly FileSystem[] | undefined
   /** Parts that did not answer or were too long: what they lack may still exist. */
   incomplete?: readonly InsidePart[] | undefined
+  /** A sentence with the first row that Jarvis has not understood. */
+  strangeRow?: string | undefined
   /** Whether a network card of the guest itself, not a bridge or tunnel, is up and has a carrier. */
   hasLink?: boolean | undefined
   /** Only while services of the guest fail. `updatedAt`: when its packages last changed. */

@@ -1,8 +1,9 @@
 /**
  * Commands that probes run on nodes. Each is a fixed text, changes nothing, and its output is reduced to
- * numbers, states and names: what a guest or a stranger wrote never gets further.
+ * numbers, states and names. Only a line that is not understood gets further, for a bug report.
  */
 import { AppError } from '../../base/errors.ts'
+import { quoteForReport } from '../../base/not-understood.ts'
 
 export type ProbeCommand<T> = {
   /** A script for `sh`. Ends with an error if the answer would be incomplete. */
@@ -14,8 +15,13 @@ export type ProbeCommand<T> = {
 /** The last line of every probe. Without it, no output and "nothing is wrong" would look the same. */
 export const END = '== end\n'
 
-export const unreadable = (program: string): AppError =>
-  new AppError('failed', `Could not read the output of ${program}.`)
+export const unreadable = (program: string, line?: string): AppError =>
+  new AppError('failed', `Jarvis does not understand the output of ${program}.`, {
+    next:
+      line === undefined
+        ? 'Please report that, with the version of the program.'
+        : quoteForReport(line),
+  })
 
 /** Ends a script with an error that `runOnNode` explains. */
 export const giveUp = (how: 'missing' | 'failed', program: string): string =>
@@ -51,8 +57,8 @@ export const probeCommand = <T>({
   parse(output) {
     if (!`\n${output}`.endsWith(`\n${END}`)) throw unreadable(program)
     const body = output.slice(0, -END.length)
-    if (lines && !body.split('\n').every((line) => line === '' || lines.test(line)))
-      throw unreadable(program)
+    const strange = lines && body.split('\n').find((line) => line !== '' && !lines.test(line))
+    if (strange) throw unreadable(program, strange)
     return parse(body)
   },
 })

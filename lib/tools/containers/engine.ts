@@ -139,9 +139,13 @@ export const containersOn = async (
 }
 
 export const throwUnreadable = (host: string): never => {
-  throw new AppError('failed', `Could not read the output of the container engine on ${host}.`, {
-    next: `Try it on ${host}: docker ps`,
-  })
+  throw new AppError(
+    'failed',
+    `Jarvis does not understand the output of the container engine on ${host}.`,
+    {
+      next: `Try it on ${host}: docker ps`,
+    },
+  )
 }
 
 /** Finds a container by name. Throws `not-found` with a similar name. */

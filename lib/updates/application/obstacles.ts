@@ -1,5 +1,5 @@
 /** Why an updater would not update its application, known before it runs. Pure. */
-import { withoutSecrets } from '../../base/mask/mask.ts'
+import { quoteForReport } from '../../base/not-understood.ts'
 import { harmless } from '../../base/sanitize.ts'
 
 const IN_A_TERMINAL = 'Run "update" in the terminal of the guest.'
@@ -47,4 +47,4 @@ export const findWrongSystem = (
 }
 
 export const describeStrange = (line: string): string =>
-  `Jarvis does not understand its /usr/bin/update. ${IN_A_TERMINAL} For a bug report: ${harmless(withoutSecrets(line), 200) || 'the file has no command'}`
+  `Jarvis does not understand its /usr/bin/update. ${IN_A_TERMINAL} ${quoteForReport(line || 'the file has no command')}`

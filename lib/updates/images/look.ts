@@ -46,7 +46,10 @@ export const list = async ({ site, ref, label }: Target): Promise<Inventory | un
     throw unreadable(label, stderr.trim() ? causeIn(stderr) : 'Docker has not answered in time.')
   const inventory = stdout.endsWith('end\n') && parseInventory(stdout)
   if (inventory) return inventory
-  throw unreadable(label, 'Docker has answered in an unknown format.')
+  throw unreadable(
+    label,
+    'Jarvis does not understand the answer of Docker. Please report that, with the version of Docker.',
+  )
 }
 
 const hasVersionTag = (one: Container): boolean =>

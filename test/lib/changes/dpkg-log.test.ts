@@ -74,7 +74,7 @@ dpkg('skips lines that dpkg would not write, and refuses output that is cut off'
     parseDpkg(output, Date.now()).flatMap(({ items }) => items.map(({ name }) => name)),
     ['libsystemd0', 'libudev1'],
   )
-  assert.throws(() => parseDpkg(output.slice(0, 100), Date.now()), /Could not read/)
+  assert.throws(() => parseDpkg(output.slice(0, 100), Date.now()), /does not understand/)
   assert.equal(parseDpkg(outputFor({}), Date.now()), [])
 })
 

@@ -42,6 +42,14 @@ waiting('are counted once an hour, and are unknown when apt fails', async () => 
   assert.is(await after(2), undefined)
 })
 
+waiting('are unknown, and not none, if apt answers in another form', async () => {
+  for (const other of ['', 'Package Version\ncurl 8.14\n', 'Listing...\ncurl 8.13 -> 8.14\n']) {
+    const { world, after } = open()
+    world.stdout = other
+    assert.is(await after(0), undefined)
+  }
+})
+
 waiting('are not counted where running apt could fail or harm', async () => {
   const cases: Partial<GuestState>[] = [
     { kind: 'qemu' },
@@ -54,10 +62,11 @@ waiting('are not counted where running apt could fail or harm', async () => {
 
 waiting('have the versions that a real apt has printed', async () => {
   const { world, after, updates } = open()
-  world.stdout = readFileSync(
+  const probed = readFileSync(
     `${import.meta.dirname}/../../recordings/apt/security-update.txt`,
     'utf8',
   )
+  world.stdout = probed.replace('== end\n', '')
   await after(0)
   assert.equal(updates.packagesOf(303), [
     { name: 'openssl', from: '3.5.9-1~deb13u1', to: '3.5.9-1~deb13u1+u1', isSecurity: true },

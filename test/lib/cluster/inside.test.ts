@@ -66,7 +66,7 @@ looks('a Docker that hangs is unknown, and does not own the ports of its contain
 looks('output that is cut off is no look', () => {
   const whole = recorded('inside/busybox')
   for (let length = 0; length < whole.length; length++)
-    assert.throws(() => parseLook(whole.slice(0, length), 0), /Could not read/)
+    assert.throws(() => parseLook(whole.slice(0, length), 0), /does not understand/)
 })
 
 looks('a unit with an escape in its name is seen, with how it ended', () => {
@@ -75,6 +75,18 @@ looks('a unit with an escape in its name is seen, with how it ended', () => {
   const output = `== units\n${name} loaded failed\n${shown}\nok\n== links\nok\n== end\n`
   const [unit] = parseLook(output, 0).units
   assert.equal([unit?.name, unit?.end?.status], [name, 1])
+})
+
+looks('a row in an unknown form is reported, and its service does not count as stopped', () => {
+  for (const [part, row, quoted = row] of [
+    ['units', 'nginx.service loaded dormant'],
+    ['units', 'openrc\n[default]\nnginx = dormant', 'nginx.service = dormant'],
+    ['containers', `${'a'.repeat(64)}|app|Sleeping since 2 days|`, 'Sleeping since'],
+  ]) {
+    const look = parseLook(`== ${part}\n${row}\nok\n== links\nok\n== end\n`, 0)
+    assert.equal(look.incomplete, [part])
+    assert.match(look.strangeRow, quoted)
+  }
 })
 
 looks('odd names are dropped, and long lists are cut and marked', () => {

@@ -130,14 +130,18 @@ for (const [topic, { command }] of Object.entries(commands)) {
       return Array.from(whole, (_, length) => whole.slice(0, length))
     })
     for (const output of [...cutOff, ...foreign, ...foreign.map((text) => text + END)])
-      assert.throws(() => command.parse(output), /^Could not read the output of/, output)
+      assert.throws(
+        () => command.parse(output),
+        /^Jarvis does not understand the output of/,
+        output,
+      )
   })
 }
 
 probes('a log without files is not a calm one', () => {
   assert.throws(
     () => commandTopics.journal.command.parse(recorded('journalctl/no-files')),
-    /Could not read/,
+    /does not understand/,
   )
 })
 

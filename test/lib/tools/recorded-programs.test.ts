@@ -55,7 +55,7 @@ programs('Docker: every state, also without the field that 19.03 lacks', async (
 
 programs('a list of containers that cannot be read is not an empty one', async () => {
   for (const output of [recorded('docker/ps').slice(0, -40), 'CONTAINER ID   IMAGE\n', '{}\n'])
-    assert.match(await statesIn(output).then(String, messageOf), 'Could not read')
+    assert.match(await statesIn(output).then(String, messageOf), 'does not understand')
 })
 
 programs('a restart is proved by a new start time, also on the same day', async () => {
@@ -104,14 +104,14 @@ programs('chrony: an offset of zero is right only with a time server', async () 
   })
   assert.match(
     await read('sources-reached', 'sources-reached').then(String, messageOf),
-    'Could not read',
+    'does not understand',
   )
 })
 
 programs('ethtool: a card without counters is not a card without hangs', async () => {
   const read = (output: string) => readCounters(answering({ '-S': output }), 'eth0')
   assert.is((await read(recorded('ethtool/counters'))).hangs, 0)
-  assert.match(await read('NIC statistics:\n').then(String, messageOf), 'Could not read')
+  assert.match(await read('NIC statistics:\n').then(String, messageOf), 'does not understand')
 })
 
 const dataOf = (name: string): unknown => JSON.parse(recorded(`proxmox/${name}`)).data
