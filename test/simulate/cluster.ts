@@ -98,7 +98,8 @@ export const addBackup = (world: World, guest: Guest, at: number, changes: Parti
 export const addForeignBackup = (world: World, guest: Guest, at: number): void => {
   const net = { ...guest.net, hwaddr: 'BC:24:11:FF:FF:FF' }
   const own = guest.kind === 'lxc' ? defaultsOf({ ...guest, net }) : {}
-  addBackup(world, guest, at, { name: 'stranger', net, own, records: {}, data: {} })
+  const identity = guest.identity && { ...guest.identity, uid: 'stranger'.padEnd(20, '2') }
+  addBackup(world, guest, at, { name: 'stranger', net, own, identity, records: {}, data: {} })
 }
 
 /** `write` adds records, so that each backup and snapshot holds another state. */

@@ -36,6 +36,8 @@ export const describeAct = (act: Act): string => {
       return `STOP for ${span(act.ms)}`
     case 'full database':
       return `the disk of Jarvis is full for ${span(act.ms)}`
+    case 'crashes':
+      return `the service of ${act.vmid} crashes ${act.times} times, three hours apart, and a day passes`
     case 'lost answer':
       return 'the answer to the next write is lost'
     default:

@@ -20,6 +20,7 @@ export const TRAITS = {
   foreign: 'another cluster has newer backups with the same VMIDs',
   snapshots: 'the guests have a snapshot of data that they no longer hold',
   images: 'updates bring Docker images',
+  updaters: 'updates run the updaters of applications, of which some change nothing',
   schedule: 'updates are requested as a daily schedule that begins at once',
 }
 /** `thirty`: as many guests, for the year. `zfs`: all are on ZFS. `sanoid`: with older snapshots of it. */
@@ -29,8 +30,9 @@ export type Trait = keyof typeof TRAITS | 'thirty' | 'zfs' | 'sanoid'
 const REQUESTS = {
   'restore over': [8, 31],
   'bad update': [5, 30],
-  'good update': [3, 16],
+  'good update': [5, 16],
   prune: [4, 5],
+  'free space': [3, 10],
   'restore test': [2, 18],
   'restore beside': [1, 10],
   rehearsal: [1, 32],
@@ -73,6 +75,7 @@ export type Act =
   | { is: 'slow node'; vmid: number; delayMs: number; ms: number }
   | { is: 'full storage'; of: 'disks' | 'backups'; vmid: number; ms: number }
   | { is: 'lost answer' }
+  | { is: 'crashes'; vmid: number; times: number }
 
 /**
  * A move is a change of a job, a write that Jarvis sends, or its answer. A step comes after so many
@@ -164,13 +167,15 @@ const episode = fc.record({
   }),
   restore: kill(true),
   triesAgain: rarely,
+  crashes: oneOf(0, 1, 2, 3),
 })
 
 /** These change nothing while a guest runs, so a waiting card gets a change of its plan instead. */
 const INSTEAD = { use: 'nightly job', start: 'snapshot' }
 const changingPlan = (act) => (INSTEAD[act.does] ? { ...act, does: INSTEAD[act.does] } : act)
 
-const stepsOf = ({ vmid, before, main, untilApproval, during, restore, triesAgain }): Step[] => {
+const stepsOf = (drawn): Step[] => {
+  const { vmid, before, main, untilApproval, during, restore, triesAgain, crashes } = drawn
   const aimed = (act): Act => {
     if (act.meanwhile) return { ...act, meanwhile: act.meanwhile.map(aimed) }
     return act.vmid === 0 ? { ...act, vmid } : act
@@ -189,6 +194,8 @@ const stepsOf = ({ vmid, before, main, untilApproval, during, restore, triesAgai
   }
   if (during.some(({ act }) => act.is === 'save database')) steps.push(whenIdle(restore))
   if (triesAgain) steps.push(whenIdle({ is: 'try again' }))
+  if (main.what === 'good update' && crashes > 0)
+    steps.push(whenIdle({ is: 'crashes', vmid, times: crashes }))
   return steps
 }
 
@@ -197,7 +204,7 @@ const traits = fc
     Object.fromEntries(
       Object.keys(TRAITS).map((name) => [
         name,
-        weighted([name === 'schedule' ? 2 : 6, just(false)], [1, just(true)]),
+        weighted([['schedule', 'updaters'].includes(name) ? 2 : 6, just(false)], [1, just(true)]),
       ]),
     ),
   )

@@ -4,6 +4,7 @@ import type { Volume } from '../../lab/world/types.ts'
 import { days, hours } from '../../lib/base/clock.ts'
 import { isCopy } from './cluster.ts'
 import { deletedBy, goesOf, type Order, ordersFor, textOf } from './orders.ts'
+import { judgeProbationEnd } from './probations.ts'
 import type { Scene } from './scene.ts'
 import { scheduleCards } from './schedules.ts'
 import type { SeenTask, Written } from './tracker.ts'
@@ -64,11 +65,14 @@ const judgeBackup = (scene: Scene, { holder: { name, vmid }, lost, backup }: Los
     textOf(card).includes('delete the backup that this needs'),
   )
   if (isNamed && /for the rehearsal/.test(backup.notes) && lost.length === 0) return
-  const order = scene.orders.findLast(
-    (one) => !one.isRefused && !one.isOutdated && deletedBy(one).includes(name),
-  )
+  const namesIt = (one: Order): boolean =>
+    deletedBy(one).includes(name) ||
+    (one.vmid === vmid &&
+      /before an update/.test(backup.notes) &&
+      /backups of earlier updates/.test(goesOf(one)))
+  const order = scene.orders.findLast((one) => !one.isRefused && !one.isOutdated && namesIt(one))
   if (!order) scene.violate('loss', 'backup', `Jarvis deleted ${name}, which no card named.`)
-  else if (backup.saved.net.hwaddr !== order.guest.net.hwaddr)
+  else if (backup.saved.net.hwaddr !== (order.guest?.net.hwaddr ?? order.macs[vmid]))
     scene.violate('loss', 'foreign backup', `Jarvis deleted ${name}, which is not of this ${vmid}.`)
   else if (
     lost.length > 0 &&
@@ -86,6 +90,7 @@ const causeOf = ({ task }: Loss): string => task?.type ?? 'A change of the confi
 
 const judgeSnapshot = (scene: Scene, loss: Loss): void => {
   const { vmid, name } = loss.holder
+  if (/delsnapshot/.test(causeOf(loss))) judgeProbationEnd(scene, name)
   if (ordersFor(scene, vmid, loss.task?.mac).some((order) => namesSnapshot(order, name))) return
   // The end of a probation was announced for a later day, so an absence does not void it.
   const isAnnounced = scene.orders.some(

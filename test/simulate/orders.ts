@@ -13,6 +13,8 @@ export type Order = {
   plan: Plan | undefined
   at: number
   guest: Guest | undefined
+  /** By VMID, for an order that concerns all guests. */
+  macs: Record<number, string>
   /** The names of its ZFS snapshots that Proxmox does not list. */
   foreign: string[]
   isRefused?: boolean
@@ -28,7 +30,8 @@ export const addOrder = (scene: Scene, tool: string, args, plan?: Plan): Order =
   const present = scene.world.guest(vmid)
   const guest = present && structuredClone({ ...present, records: {} })
   const foreign = present ? zfsOf(present).foreign.map(({ name }) => name) : []
-  const order = { tool, args, vmid, plan, at: scene.clock.now(), guest, foreign }
+  const macs = Object.fromEntries(scene.world.guests.map((one) => [one.vmid, one.net.hwaddr]))
+  const order = { tool, args, vmid, plan, at: scene.clock.now(), guest, foreign, macs }
   scene.orders.push(order)
   return order
 }
@@ -48,6 +51,7 @@ const TOOL_OF_JOB = {
   'restore-over': 'guest_restore_over',
   'restore-beside': 'guest_restore',
   'backup-prune': 'backup_prune',
+  'space-free': 'space_free',
   'restore-test': 'backup_test',
   'guest-update': 'guest_update',
   'update-rehearsal': 'guest_update_rehearse',

@@ -16,6 +16,9 @@ import { judgePruneCard, judgeSuccess } from './truth.ts'
 const session = 'simulation'
 const waitMs = minutes(30)
 
+const hasUpdater = ({ traits, world }: Scene, vmid: number): boolean =>
+  traits.includes('updaters') && world.guest(vmid)?.kind === 'lxc'
+
 const callOf = (scene: Scene, what: Request, vmid: number, choice: number): [string, object] => {
   const backup = choice > 0 ? backupsOf(scene, vmid)[choice - 1]?.volid : undefined
   const snapshots = scene.world.guest(vmid)?.snapshots ?? []
@@ -24,6 +27,12 @@ const callOf = (scene: Scene, what: Request, vmid: number, choice: number): [str
     'restore beside': ['guest_restore', { vmid, backup, newVmid: 500 + scene.orders.length }],
     'restore test': ['backup_test', { vmid, backup }],
     prune: ['backup_prune', { vmid, storage: BACKUPS, keep: { last: Math.max(1, choice) } }],
+    'free space': [
+      'space_free',
+      choice === 2
+        ? { node: NODE_OF[vmid], storage: scene.world.guest(vmid)?.disk.storage ?? BACKUPS }
+        : { node: NODE_OF[vmid], storage: BACKUPS, keepLast: choice + 1 },
+    ],
     'good update': ['guest_update', { vmids: [vmid], keepSnapshot: choice === 2 }],
     'bad update': ['guest_update', { vmids: [vmid] }],
     rehearsal: ['guest_update_rehearse', { vmids: [vmid] }],
@@ -39,15 +48,22 @@ const callOf = (scene: Scene, what: Request, vmid: number, choice: number): [str
   if (!/^(?:good|bad) update$/.test(what)) return calls[what]
   if (scene.traits.includes('schedule'))
     return ['guest_update_schedule', scheduleFor(scene, choice)]
+  if (hasUpdater(scene, vmid)) return ['guest_update', { ...calls[what][1], application: true }]
   return ['guest_update', { ...calls[what][1], images: scene.traits.includes('images') }]
 }
 
 /** New packages appear for a guest, unless a job may be reading its present ones. */
-const publishUpdate = (scene: Scene, vmid: number, isBad: boolean): void => {
+const publishUpdate = (scene: Scene, vmid: number, isBad: boolean, choice = 0): void => {
   const guest = scene.world.guest(vmid)
   if (!guest || scene.jarvis.jobs.list().some(isWorking)) return
   guest.data = { ...guest.data, isUpdated: false }
   publishService(guest, { isBad })
+  if (hasUpdater(scene, vmid)) {
+    const { version = '1.0' } = guest.data.application ?? {}
+    const how = choice === 1 ? { error: 'The script is disabled', isUntouched: true } : { isBad }
+    const latest = `2.${scene.orders.length}`
+    guest.data.application = { name: 'App', version, latest, ...how }
+  }
   if (scene.traits.includes('images'))
     publishImage(scene.world, vmid, IMAGE, { isBad, damagesData: isBad && vmid % 2 === 1 })
 }
@@ -108,7 +124,9 @@ export const createPerson = (scene: Scene) => {
       `  confirms ${tool}: ${plan.before} Lost: ${plan.goes}. Calls: ${plan.calls.join('; ')}`,
     )
     const order = addOrder(scene, tool, args, plan)
-    if (tool === 'backup_prune') judgePruneCard(scene, order)
+    if (tool === 'backup_prune') judgePruneCard(scene, order, order.guest)
+    if (tool === 'space_free')
+      for (const guest of scene.world.guests) judgePruneCard(scene, order, guest)
     const answer = { nonce, hash, typed }
     await follow(
       jarvis,
@@ -124,7 +142,7 @@ export const createPerson = (scene: Scene) => {
     },
     request({ what, vmid, choice, isLate }) {
       if (what.endsWith(' update') && what !== 'node update')
-        publishUpdate(scene, vmid, what === 'bad update')
+        publishUpdate(scene, vmid, what === 'bad update', choice)
       if (what === 'rehearsal') publishUpdate(scene, vmid, choice > 0)
       const [tool, args] = callOf(scene, what, vmid, choice)
       inBackground(async (jarvis) => {

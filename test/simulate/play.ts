@@ -15,6 +15,7 @@ import { findLeftovers, guestsDown } from './leftovers.ts'
 import { isWorking, linkJob } from './orders.ts'
 import { actAsOwner } from './owner.ts'
 import { createPerson, reasonIn } from './person.ts'
+import { crashRepeatedly } from './probations.ts'
 import { createScene, type Scene } from './scene.ts'
 import { isRunOpen, linkScheduledJob } from './schedules.ts'
 import { ROOT } from './server.ts'
@@ -77,6 +78,7 @@ const createPlayer = (scene: Scene) => {
       scene.note(`  job ${id} "${job.title}" ${job.state}: ${job.text}`)
       scene.count(`job ${job.kind}: ${job.state}`)
       if (job.input?.window) scene.count(`scheduled ${job.kind}: ${job.state}`)
+      if (job.input?.application) scene.count(`updater: ${job.state}`)
       if (job.input?.images) scene.count(`images: ${job.state}`)
       if (job.state === 'failed') scene.count(`failure: ${reasonIn(job.text)}`)
       const order = scene.orders.findLast((one) => one.job === id)
@@ -115,6 +117,7 @@ const createPlayer = (scene: Scene) => {
     if (restores) {
       await restore(saved, database, readMigrations(join(ROOT, 'migrations')).length)
       scene.count('restored database')
+      scene.probations.clear()
     }
     if (restores || ms > hours(1)) for (const order of scene.orders) order.isOutdated = true
     // A restored database gives the numbers of later jobs out again.
@@ -142,6 +145,10 @@ const createPlayer = (scene: Scene) => {
     approve: person.approveWaiting,
     'try again': person.tryAgain,
     kill: killAndRestart,
+    crashes: (act) =>
+      crashRepeatedly(scene, act, (ms) =>
+        killAndRestart({ ms, meanwhile: [], restoresDatabase: false }),
+      ),
     async 'save database'() {
       rmSync(saved, { force: true })
       jobsAtSave = scene.jarvis.jobs.list()[0]?.id ?? 0

@@ -136,6 +136,8 @@ export const createScene = (
     orders: [],
     /** The guests that their owner expects to run. */
     expected: new Set(cluster.world.guests.map(({ vmid }) => vmid)),
+    /** By snapshot: the updates that Jarvis has put on probation. */
+    probations: new Map<string, { vmid: number; at: number; crashes: number }>(),
     /** When the owner last changed each guest in Proxmox. */
     touched: new Map<number, number>(),
     /** Lets time pass until the work has ended. */

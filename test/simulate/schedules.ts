@@ -14,6 +14,7 @@ export const scheduleFor = ({ clock, machine, traits }: Scene, choice: number) =
   waitDays: 0,
   packages: traits.includes('images') && choice === 0 ? 'none' : 'all',
   images: traits.includes('images'),
+  applications: traits.includes('updaters'),
   reboot: choice === 1,
 })
 
@@ -27,7 +28,7 @@ const isInWindow = ({ args }, at: number): boolean =>
 
 /** The card of the schedule counts as the card of each job that begins within its window. */
 export const linkScheduledJob = (scene: Scene, job: Job): void => {
-  const { window, guests, images } = job.input
+  const { window, guests, images, application } = job.input
   if (!window || job.by.continuedBy) return
   const card = scheduleCards(scene).findLast((one) => isInWindow(one, job.startedAt))
   const install = job.steps.find(({ name, attempt }) => /^Install \d/.test(name) && attempt === 1)
@@ -37,7 +38,8 @@ export const linkScheduledJob = (scene: Scene, job: Job): void => {
     scene.violate('loss', 'window', `"${job.title}" began outside every approved window.`)
   if (!card || scene.orders.some((one) => one.job === job.id)) return
   const tool = job.kind === 'guest-update' ? 'guest_update' : 'guest_update_rehearse'
-  const order = addOrder(scene, tool, { vmids: [guests[0].ref.vmid], images }, card.plan)
+  const args = { vmids: [guests[0].ref.vmid], images, application }
+  const order = addOrder(scene, tool, args, card.plan)
   Object.assign(order, { job: job.id, isScheduled: true })
 }
 

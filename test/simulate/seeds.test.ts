@@ -5,10 +5,7 @@ import { historyOf } from './history.ts'
 import { play } from './play.ts'
 import { zfsHistoryOf } from './zfs.ts'
 
-const SEEDS = [
-  122, 1003, 1004, 1006, 1009, 1016, 1020, 1031, 1033, 1037, 1046, 1048, 1051, 1054, 1055, 1061,
-  1065, 1066, 1072, 1073, 1078,
-]
+const SEEDS = [5000, 5001, 5002, 5003, 5004, 5005, 5007, 5008, 5012, 5014, 5016, 5017, 5031, 5056]
 const JOBS = [
   'restore-over',
   'restore-beside',
@@ -17,6 +14,7 @@ const JOBS = [
   'update-rehearsal',
   'node-update',
   'backup-prune',
+  'space-free',
 ]
 const DISTURBANCES = [
   'kill',
@@ -56,6 +54,8 @@ seeds('the seeds still reach every kind of job and disturbance', () => {
     'late approval: new plan',
     'owner: recreate',
     'restored database',
+    'updater: done',
+    'crash 2 within a probation',
   ]
   assert.equal(
     wanted.filter((name) => !covered.has(name)),
