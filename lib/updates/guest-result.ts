@@ -104,6 +104,8 @@ export const conclude = async (
     looks.outdate(where)
     return { outcome: 'updated', text: withRest(`${label} now has Debian 13.${reboot}${left}`) }
   }
+  // The newer tags were looked up for the tag that the guest has just left.
+  if (packages.some(({ replaces }: Image) => replaces)) looks.outdate(where)
   dropInstalled(looks, where, input.images ? 'images' : 'packages', packages)
   const restart = isApk ? ' apk restarts no services: restart them, or the guest.' : ''
   return {

@@ -62,7 +62,7 @@ export const lastRuns = (jobs: Pick<Jobs, 'list' | 'saved'>, site: SiteId) => {
           !isUpToDate(leftBy({ savedBy }, `${DOWNLOAD} ${ref.vmid}`)))
       if (!run) continue
       const outcome = isUnproven ? 'unchanged' : run.outcome
-      guests.set(ref.vmid, { ...run, outcome, kind: kindIn(input) })
+      guests.set(ref.vmid, { ...run, outcome, kind: input.release ? 'release' : kindIn(input) })
     }
   }
   return { guests, nodes, leftOnNodes }

@@ -5,7 +5,6 @@ import { count, someOf } from '../../lib/base/format.ts'
 import { refIn, type SiteId } from '../../lib/base/sites.ts'
 import type { Retag } from '../../lib/updates/images/retag.ts'
 import type { Image } from '../../lib/updates/images/types.ts'
-import type { UpdateKind } from '../../lib/updates/looks.ts'
 import type { Package } from '../../lib/updates/packages.ts'
 import { shown } from '../components/safe-text.ts'
 import { describeTagEdit, tagsOf, unaskedIn } from './images.ts'
@@ -31,7 +30,7 @@ export type Entry = {
 
 const VITAL = 'Jarvis depends on this guest, so update it in a terminal.'
 
-const lastOf = ({ last }: GuestRow, kind: UpdateKind): LastRun | undefined =>
+const lastOf = ({ last }: GuestRow, kind: LastRun['kind']): LastRun | undefined =>
   last?.kind === kind && isOfNote(last) ? last : undefined
 
 const applicationOf = (guest: GuestRow): Entry | [] => {
@@ -63,6 +62,7 @@ const releaseOf = (guest: GuestRow): Entry => ({
     guest.isVital ? VITAL : 'No schedule changes the release. The upgrade reboots the guest.',
   ],
   verb: guest.isVital ? undefined : 'release',
+  last: lastOf(guest, 'release'),
 })
 
 const TAG = /:([^:/]+)$/
@@ -110,6 +110,11 @@ const imagesOf = (guest: GuestRow): Entry[] => {
     const entry = manual(change, major || '', image)
     return { ...entry, state: 'waits', verb: 'images', newTag: { image, tag } }
   })
+  // Without a newer image of the present tags, the last update was about a newer tag.
+  if (pulled.state === 'current' && tagged[0]) {
+    tagged[0].last = pulled.last
+    pulled.last = undefined
+  }
   const outdated = left.filter(({ isOutdated }) => isOutdated)
   return [pulled, ...tagged, ...outdated.map((one) => manual(changeOf(one), one.text))]
 }

@@ -23,7 +23,7 @@ export type LastRun = Pick<UpdateResult, 'job' | 'at' | 'text'> & {
   /** Nothing is left to do about it, for example because it was rolled back since. */
   isSettled?: boolean
   /** Only for a guest. */
-  kind?: UpdateKind
+  kind?: UpdateKind | 'release'
 }
 
 const outcomes: Record<LastRun['outcome'], [State, string]> = {

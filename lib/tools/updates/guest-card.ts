@@ -138,7 +138,7 @@ const listingOf = ({ label, packages, wanted, leftAlone }: Planned, kind: Kind):
   const lines = (wanted ?? packages).map(KINDS[kind].describe)
   const which = wanted ? KINDS[kind].which : 'these, and what new package lists add'
   const listings = [
-    { title: `${label}: ${which}`, lines, isDetail: true },
+    { title: `${label}: ${which}`, lines, isDetail: !packages.some(({ edit }: Image) => edit) },
     { title: `${label}: left alone`, lines: leftAlone, isDetail: true },
   ]
   return listings.filter((one) => one.lines.length > 0)

@@ -31,8 +31,12 @@ test('its row leads to a card, and the guest reboots into its probation', async 
 
 test('a service that breaks takes the guest back to Debian 12', async () => {
   const t = await begin({ breaksOnNextRelease: true })
+  t.scene.jarvis.clusterJobs.looks.outdate({ vmid: 302 })
   assert.match((await upgrade(t)).text, /is rolled back.*works again/)
   assert.is(t.world.guest(302).data.release, 'debian 12')
+  const findRow = () => entriesOf(updatesIn(t.scene.jarvis)[0], 0).find(({ last }) => last)
+  await t.until(findRow)
+  assert.equal([findRow().verb, findRow().last.outcome], ['release', 'rolled-back'])
 })
 
 test('what would not be safe is refused with its reason', () => {
