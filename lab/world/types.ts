@@ -159,6 +159,8 @@ export type Guest = {
   protection?: boolean
   /** A VM whose restore has failed: Proxmox leaves it with one setting, and in no pool. */
   isEmpty?: boolean
+  /** A restore has taken its VMID, and has not begun. Its configuration holds only the lock. */
+  isReserved?: boolean
   /** The default guests get one with the first write of their configuration, as after an upgrade to 9.3. */
   identity?: { uid: string; rtime: number }
   /** The uid of the backup whose restore has not ended well. */

@@ -5,7 +5,9 @@ import { historyOf } from './history.ts'
 import { play } from './play.ts'
 import { zfsHistoryOf } from './zfs.ts'
 
-const SEEDS = [5000, 5001, 5002, 5003, 5004, 5005, 5007, 5008, 5012, 5014, 5016, 5017, 5031, 5056]
+const SEEDS = [
+  5000, 5001, 5002, 5003, 5004, 5005, 5007, 5008, 5012, 5014, 5016, 5017, 5031, 5056, 5540,
+]
 const JOBS = [
   'restore-over',
   'restore-beside',

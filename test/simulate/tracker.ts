@@ -72,13 +72,17 @@ export const createTracker = (scene: Scene) => {
     }
   }
 
-  const destroyerOf = ({ kind, vmid, name }: Holder): SeenTask | undefined =>
-    active.find(
+  const destroyerOf = ({ kind, vmid, name }: Holder): SeenTask | undefined => {
+    const candidates = active.filter(
       (task) =>
         task.vmid === vmid &&
         DESTROYERS[kind].test(task.type) &&
         (kind !== 'backup' || task.log.some((line) => line.includes(`'${name}'`))),
     )
+    // A deletion can overtake a rollback that still waits for its lock.
+    const deletion = !world.guest(vmid) && candidates.find(({ type }) => type.endsWith('destroy'))
+    return deletion || candidates[0]
+  }
 
   const compare = (): void => {
     const now = holdersIn(world).filter((holder) => !isCopy(holder))

@@ -39,6 +39,7 @@ const metaOf = ({ kind, isEmpty, identity }: Guest): Config => {
 }
 
 export const configOf = (guest: Guest): Config => {
+  if (guest.isReserved && guest.lock) return { lock: guest.lock, digest: '0'.repeat(40) }
   if (guest.isEmpty) return { memory: '128', ...metaOf(guest), digest: '0'.repeat(40) }
   const { disk } = guest
   const size = `${disk.volid},size=${Math.round(disk.size / 1024 ** 3)}G`

@@ -99,6 +99,7 @@ export const restore = async (
   guest.lock = 'create'
   if (!old) {
     guest.disk.destroyed = true
+    guest.isReserved = true
     world.settle(guest)
   }
   const container = async (work: Work): Promise<void> => {
@@ -124,6 +125,7 @@ export const restore = async (
     })
   const run = (work: Work): Promise<void> =>
     work.marked(guest, 'create', async () => {
+      delete guest.isReserved
       prepareIdentity(guest, previousUid, saved)
       await (kind === 'lxc' ? container(work) : vm(work))
       takeSettings(kit, guest, saved, values)
