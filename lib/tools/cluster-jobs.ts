@@ -8,7 +8,7 @@ import { restoreBesideJob } from '../restores/beside-job.ts'
 import { createLeftovers, type LeftoverOptions, type Leftovers } from '../restores/leftovers.ts'
 import { restoreOverJob } from '../restores/over-job.ts'
 import { pruneJob } from '../restores/prune-job.ts'
-import { rollbackJob } from '../restores/rollback-job.ts'
+import { type RollbackInput, rollbackJob } from '../restores/rollback-job.ts'
 import { backupSearchJob, restoreTestJob } from '../restores/test-job.ts'
 import { freeJob } from '../space/free-job.ts'
 import type { SpaceLooks } from '../space/looks.ts'
@@ -16,6 +16,7 @@ import { guestUpdateJob } from '../updates/guest-job.ts'
 import { nodeUpdateJob } from '../updates/node-job.ts'
 import { acceptJob } from '../updates/probation/accept-job.ts'
 import { revertJob } from '../updates/probation/revert-job.ts'
+import { noteRollback } from '../updates/probation/rolled-back.ts'
 import { needsProtection } from '../updates/probation/store.ts'
 import { rehearsalJob } from '../updates/rehearsal-job.ts'
 import type { ScheduleServices } from '../updates/schedule/standing.ts'
@@ -76,6 +77,8 @@ export const createClusterJobs = (services: Services, options: Options): Cluster
       onEnd(job, code) {
         services.work.end(job.id)
         void leftovers.removeLeftovers()
+        if (kind === kinds.rollback && job.state === 'done')
+          noteRollback(services, job.input as RollbackInput)
         kind.onEnd?.(job, code)
       },
     })

@@ -35,7 +35,9 @@ const sentencesOf = (row: ProbationRow, now: number): string => {
     row.isOnOldImages && !isUndone && 'The guest has gone back to its old images.',
     words[state],
     isHeld && 'The schedule gives these versions to no other guest.',
-    snapshot && (isKept || isUndone) && 'Its snapshot stays until the next update.',
+    snapshot &&
+      (isKept || isUndone) &&
+      `Its snapshot stays${state === 'watched' ? ' after that,' : ''} until the next update.`,
     !snapshot && !backup && !isUndone && !row.keepsImages && 'It can no longer be rolled back.',
   ]
     .filter(Boolean)

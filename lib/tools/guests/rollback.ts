@@ -239,7 +239,7 @@ const withBackup = (
   const lost = leftOut.map(
     (files) => `No backup holds these files, so they are lost for good: ${files}`,
   )
-  const saving = `Jarvis first backs it up to ${saveTo}, and it is off meanwhile.`
+  const saving = `Jarvis first shuts the guest down and backs it up to ${saveTo}.`
   return {
     ...prepared,
     ...job,

@@ -158,7 +158,11 @@ const warningsOf = (context: ToolContext, guest: Planned): string[] => {
   if (needs) warnings.push(`${label} ${needs}`)
   const holders = new Set(packages.flatMap((one) => holderOf(clusterJobs.probations, one) ?? []))
   for (const holder of holders)
-    warnings.push(`${label} would get a version that may have broken ${holder.label}`)
+    warnings.push(
+      holder.vmid === ref.vmid && holder.isRolledBack
+        ? `This version was rolled back in ${label} before`
+        : `${label} would get a version that may have broken ${holder.label}`,
+    )
   return warnings
 }
 
@@ -217,7 +221,7 @@ export const cardOf = (
       ...(planned.length > 1 ? ['go on to the next guest; stop at the first failure'] : []),
     ],
     expected: `${label}: updated and working, or rolled back.`,
-    summary: `Jarvis ${work}, and rolls back if something breaks.`,
+    summary: `Jarvis ${work}, and ${rolledBack.length > 0 ? 'rolls back' : 'goes back to the old images'} if something breaks.`,
     undo: `roll it back ${rolledBack.length > 0 ? 'on the page Updates' : 'in Proxmox'}, while the snapshot exists`,
     goes: [...lossesIn(planned), ...lossesOnZfs(rolledBack, timeZone)].join('. '),
     warnings: [...warnings, ...warnOfOwnGuest(context)],

@@ -77,7 +77,7 @@ export const guestUpdate = defineActionTool({
       newTag: z
         .strictObject({ image: z.string().max(400), tag: z.string().max(128) })
         .optional()
-        .meta({ description: 'With images and one guest: gives a running image a newer tag.' }),
+        .meta({ description: 'With images and one guest: {"image":"app:1.0","tag":"1.1"}.' }),
       application: z.boolean().optional().meta({ description: 'Its community script instead.' }),
       release: z.boolean().optional().meta({ description: 'One container from Debian 12 to 13.' }),
       leaveOut: z.boolean().optional().meta({ description: 'Skip guests that cannot be updated.' }),

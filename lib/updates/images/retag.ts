@@ -83,7 +83,9 @@ export const planRetag = async (
   if (!members) throw refuse(`No Compose project in ${target.label} runs ${image}.`)
   if (other) throw refuse(`Several projects run ${image}. Change their files yourself.`)
   if (!isImageName(withTag(image, tag)) || !newerTag(partsOf(image).tag, [tag]))
-    throw refuse(`${tag} is no newer version of ${image}.`)
+    throw refuse(
+      `Jarvis does not take ${tag} for a newer version of ${image}. The page Updates names the newest tag.`,
+    )
   if (inventory.hasJarvis)
     throw refuse(`Jarvis runs in ${target.label}, so it could not roll a new tag back.`)
   const found = await findLine(target, members, wanted)

@@ -49,9 +49,20 @@ export const clearUp = async (
   const staying = await deleteSnapshots(site, step, ref, [...own, ...earlier])
 
   const deleted = staying.length === 0 ? [...own, ...earlier] : []
-  for (const one of all)
-    if (!one.isHeld && !keepsOldImages(one) && deleted.includes(one.snapshot ?? ''))
+  for (const one of all) {
+    const hasLostSnapshot = deleted.includes(one.snapshot ?? '')
+    if (hasLostSnapshot) probations.change(one.run, { snapshot: undefined })
+    // The versions of a rolled-back update are no longer held once they have worked in this guest.
+    const isRedone =
+      replacesEarlier &&
+      one.isRolledBack &&
+      (hasLostSnapshot || !one.snapshot) &&
+      one.packages.every((had) =>
+        notes.packages.some(({ name, to }) => name === had.name && to === had.to),
+      )
+    if (isRedone || (hasLostSnapshot && !one.isHeld && !keepsOldImages(one)))
       probations.remove(one.run)
+  }
   if (replacesEarlier && guest.coversBackups && 'restore' in way) {
     const needed = all.filter(isOpen).flatMap(({ backup }) => backup ?? [])
     const newest = way.restore.backup

@@ -73,7 +73,7 @@ real('a file in git, an older tag and a missing one are refused', async () => {
   await docker.sh('mkdir photos/.git; printf "DIRC\\0.env\\0" >photos/.git/index')
   assert.match(await whyRefused('ml:1.0.0', '1.10.0'), 'belongs to git')
   await docker.sh('printf "DIRC\\0compose.yaml\\0" >photos/.git/index')
-  assert.match(await whyRefused('ml:1.0.0', '0.9.0'), 'no newer version')
+  assert.match(await whyRefused('ml:1.0.0', '0.9.0'), 'not take 0.9.0 for a newer')
   assert.match(await whyRefused('ml:1.0.0', '1.11.0'), '1.11.0')
 })
 

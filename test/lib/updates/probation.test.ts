@@ -240,6 +240,17 @@ test('on ZFS, the older of two updates can be rolled back at once', async () => 
   }
 })
 
+test('a rollback counts at once, and its row goes when the same version has worked', async () => {
+  const t = await open()
+  await t.update('2')
+  const args = { vmid: 302, snapshot: t.snapshots()[0], backUp: true }
+  await t.ended(await t.runUntil('Save', 'guest_rollback', args))
+  const listStates = () => updatesIn(t.scene.jarvis)[0].probations.map(({ state }) => state)
+  assert.equal(listStates(), ['rolled-back'])
+  await t.update('2')
+  assert.equal([listStates(), t.snapshots().length], [['watched'], 1])
+})
+
 test('the backups of earlier updates do not pile up, and the backups of the owner stay', async () => {
   const t = await open('folder')
   await t.addCheck('photos', 303)
