@@ -31,7 +31,7 @@ export type Entry = {
 const VITAL = 'Jarvis depends on this guest, so update it in a terminal.'
 
 const lastOf = ({ last }: GuestRow, kind: LastRun['kind']): LastRun | undefined =>
-  last?.kind === kind && isOfNote(last) ? last : undefined
+  last && last.kind === kind && isOfNote(last) ? last : undefined
 
 const applicationOf = (guest: GuestRow): Entry | [] => {
   if (!guest.application) return []
