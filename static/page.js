@@ -89,6 +89,13 @@
   document.addEventListener('visibilitychange', updateAges)
   document.addEventListener('htmx:after:swap', updateAges)
   document.addEventListener('click', ({ target }) => closeMenus(target))
+  document.addEventListener('submit', (event) => {
+    const { target, submitter } = event
+    if (event.defaultPrevented || !submitter?.hasAttribute('data-asks')) return
+    if (!window.HTMLDialogElement || target.method !== 'post') return
+    event.preventDefault()
+    import('/static/question.js').then(({ ask }) => ask(target, submitter))
+  })
   document.addEventListener('keydown', ({ key, target }) => {
     if (key !== 'Escape') return
     target.closest?.('details[open]')?.querySelector('summary').focus()

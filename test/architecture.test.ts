@@ -267,7 +267,7 @@ architecture('restores, updates and prunes destroy only through lib/job-steps/de
 architecture('only `ownerOf` says whose a backup, a snapshot or a check is', () => {
   const having = (pattern: RegExp) =>
     sources.filter((f) => /^(?:lib|routes|views)\//.test(f) && pattern.test(textOf(f))).sort()
-  const asking = having(/\bownerOf\(|\bowners\??\.(?:of|readSamples)\(/)
+  const asking = having(/\bownerOf(?:Backup)?\(|\bowners\??\.(?:of|readSamples)\(/)
   const listing = having(/\b(?:listBackups|listOnNode|listOnAllNodes)\b|storageContent\(.*'backup'/)
   assert.equal(
     listing.filter((f) => !asking.includes(f)),

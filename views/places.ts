@@ -14,10 +14,14 @@ export type Tile = {
 /** The columns of the menu "More", in their order. */
 const menuGroups = ['Cluster', 'Jarvis'] as const
 
+export type Feature = 'environments' | 'costs'
+
 /** It is in the top bar unless it has a `group` or a `parent`, and with an `icon` in the foot bar too. */
 export type MenuPage = Omit<Place, 'here' | 'waits'> & {
-  /** Its column behind "More". */
-  group?: (typeof menuGroups)[number]
+  /** Its column behind "More". Only the search, links and the settings lead to a page that is `unlisted`. */
+  group?: (typeof menuGroups)[number] | 'unlisted'
+  /** It stays out of the menu until this is in use. */
+  feature?: Feature
   /** The link of the page that it is a tab of. */
   parent?: string
   /** The scope of its route, if viewers may not open it. */
@@ -52,6 +56,12 @@ export const pages: readonly MenuPage[] = [
     icon: 'box',
     tile: { icon: 'box' },
     keywords: 'restore tests prune vzdump single files deleted',
+  },
+  {
+    text: 'Snapshots',
+    parent: paths.backups(),
+    href: paths.snapshots(),
+    keywords: 'old forgotten',
   },
   {
     text: 'Backup servers',
@@ -90,10 +100,12 @@ export const pages: readonly MenuPage[] = [
     tile: { icon: 'clock', panel: 'tasks' },
     keywords: 'history',
   },
-  { text: 'Tasks', parent: paths.activity(), key: 't', href: paths.tasks() },
   { text: 'Jobs', parent: paths.activity(), href: paths.jobs() },
-  { text: 'Event log', parent: paths.activity(), key: 'e', href: paths.eventLog() },
-  { text: 'Audit log', parent: paths.activity(), needs: 'operate', href: paths.audit() },
+  { text: 'Tasks', group: 'unlisted', key: 't', href: paths.tasks() },
+  { text: 'Event log', parent: paths.tasks(), key: 'e', href: paths.eventLog() },
+  { text: 'Audit log', parent: paths.tasks(), needs: 'operate', href: paths.audit() },
+  { text: 'Schedule', parent: paths.tasks(), needs: 'admin', href: paths.schedule() },
+  { text: 'Diagnostics', parent: paths.activity(), href: paths.tasks(), keywords: 'logs' },
   {
     text: 'Terminals',
     group: 'Cluster',
@@ -105,6 +117,7 @@ export const pages: readonly MenuPage[] = [
   {
     text: 'Environments',
     group: 'Cluster',
+    feature: 'environments',
     key: 'v',
     href: paths.environments(),
     tile: { icon: 'grid', panel: 'environments' },
@@ -127,7 +140,7 @@ export const pages: readonly MenuPage[] = [
     parent: paths.lastConversation(),
     href: paths.memory(),
   },
-  { text: 'Costs', parent: paths.lastConversation(), href: paths.costs() },
+  { text: 'Costs', parent: paths.lastConversation(), feature: 'costs', href: paths.costs() },
   { text: 'Approvals', group: 'Jarvis', href: paths.approvals(), tile: { icon: 'hand' } },
   {
     text: 'Settings',
@@ -161,6 +174,7 @@ export type Whereabouts = {
   isViewer?: boolean
   /** The caller may act, but opens neither terminals nor consoles. */
   isOperator?: boolean
+  unused?: readonly Feature[] | undefined
 }
 
 /** The pages of this mode and role, in the order of the menu. A page is `here` on its tabs too. */
@@ -169,14 +183,17 @@ export const placesOf = ({
   here,
   isViewer,
   isOperator,
+  unused = [],
 }: Whereabouts): (MenuPage & Place)[] => {
   const current = pageAt(here)
+  const isHere = (page: MenuPage) => page === current || page.href === current?.parent
   return pages
     .filter(({ href, isDemo }) =>
       mode === 'setup' ? href === paths.settings() : !isDemo || mode === 'lab',
     )
     .filter(({ needs }) => !needs || !(isViewer || (isOperator && needs === 'admin')))
-    .map((page) => ({ ...page, here: page === current || page.href === current?.parent }))
+    .filter((page) => !page.feature || !unused.includes(page.feature) || isHere(page))
+    .map((page) => ({ ...page, here: isHere(page) }))
 }
 
 /** The row of tabs of a page and those that belong to it; empty on pages further down. */
@@ -191,7 +208,7 @@ export const tabsAt = (where: Whereabouts): Place[] => {
   return tabs.length > 1 ? tabs : []
 }
 
-const pageAt = (here: string) => pages.find(({ at, href }) => isHere(at ?? href, here))
+const pageAt = (here: string) => pages.find(({ at, href }) => isUnder(at ?? href, here))
 
-const isHere = (href: string, here: string) =>
+const isUnder = (href: string, here: string) =>
   href === paths.hud() ? here === href : here === href || here.startsWith(`${href}/`)

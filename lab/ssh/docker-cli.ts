@@ -172,7 +172,9 @@ const stats = (words: string[], { docker }: World): Answer => {
     BlockIO: '0B / 0B',
     PIDs: '12',
   }))
-  if (parseOptions(words).value('--format')) return lines(...rows.map((r) => JSON.stringify(r)))
+  const format = parseOptions(words).value('--format')
+  if (format?.startsWith('{{.')) return lines(...rows.map((r) => fillTemplate(format, r)))
+  if (format) return lines(...rows.map((r) => JSON.stringify(r)))
   const titles = ['CONTAINER ID', 'NAME', 'CPU %', 'MEM USAGE / LIMIT', 'MEM %']
   return lines(
     ...aligned([titles, ...rows.map((r) => [r.ID, r.Name, r.CPUPerc, r.MemUsage, r.MemPerc])]),

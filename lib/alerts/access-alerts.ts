@@ -16,7 +16,7 @@ type Options = Pick<IncidentAlertsOptions, 'queue' | 'link'> & {
   onOwnRequest(approval: number, action: string): void
 }
 
-/** A person who clicked has the card on the screen, and needs no message unless it stays open. */
+/** A person who clicked has the card on the screen. If the card stays open, somebody else may have to decide. */
 const OWN_REQUEST_MS = minutes(2)
 
 /** Returns the functions that stop listening. */
@@ -46,7 +46,8 @@ export const listenForAccess = (options: Options): (() => void)[] => {
   }
 
   return [
-    bus.on('approval.requested', ({ id, label, tool, by, isByPerson, replaces }) => {
+    bus.on('approval.requested', ({ id, label, tool, by, isByPerson, isQuestion, replaces }) => {
+      if (isQuestion) return
       // Its own message has the link, and wakes nobody.
       if (by === UPDATE_SCHEDULE && !isByPerson) return
       const action = harmless(actionName({ tool, label }))

@@ -80,6 +80,7 @@ export type AlertsOptions = Pick<
   | 'storyEndOf'
   | 'logLinesOf'
   | 'opinionOf'
+  | 'stepOf'
   | 'hidesLogs'
 > & {
   db: Db
@@ -153,8 +154,8 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     settingsOf: withSecretFields,
     stopUrl,
     aboutIncident(id) {
-      const { kind, object } = findIncident(id) ?? {}
-      return { kind, object }
+      const { kind, object, name, says } = findIncident(id) ?? {}
+      return { kind, object, problem: name && `${name} ${says}` }
     },
   })
 
@@ -229,7 +230,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     onIncident('incident.escalated', (found, { failure, decision }) =>
       incidentAlerts.escalated(found, failure, decision),
     ),
-    onIncident('incident.repaired', (found, { seen = '' }) => incidentAlerts.repaired(found, seen)),
+    onIncident('incident.repaired', incidentAlerts.repaired),
     onIncident('incident.ended', incidentAlerts.ended),
     incidentAlerts.close,
     ...listenForFullDisk({ ...options, link, send: sendPastOutbox }),

@@ -22,8 +22,8 @@ export type DeliverOptions = {
   settingsOf(channel: Channel): Channel['settings']
   /** A new link that presses STOP. */
   stopUrl(): string | undefined
-  /** The kind and the object of an incident. */
-  aboutIncident(id: number): Pick<Message, 'kind' | 'object'>
+  /** The kind, the object and the problem of an incident. */
+  aboutIncident(id: number): Pick<Message, 'kind' | 'object' | 'problem'>
 }
 
 /** Wait after each failed attempt; the last one repeats for a week. */

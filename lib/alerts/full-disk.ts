@@ -1,4 +1,5 @@
 /** While the disk is full, neither incidents nor alerts can be stored, so these are sent past the outbox. */
+import { headlineOf } from '../base/account/problem.ts'
 import { type Clock, days, isWithin } from '../base/clock.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { harmless } from '../base/sanitize.ts'
@@ -51,10 +52,10 @@ export const listenForFullDisk = (options: FullDiskOptions): (() => void)[] => {
     )
     const [first, ...others] = unstored.filter(({ id }) => isFirstToday(id))
     if (!first) return
-    const also = others.slice(0, MOST_NAMED).map(({ name, says }) => `Also: ${name} ${says}`)
+    const also = others.slice(0, MOST_NAMED).map((one) => `Also: ${headlineOf(one)}`)
     send({
       ...{ topic: 'critical', severity: 'crit', kind: first.kind, object: first.object },
-      subject: `${first.name} ${first.says}`,
+      subject: headlineOf(first),
       text: [...also, NO_REPAIRS].join('\n'),
       url: link(paths.hud()),
     })

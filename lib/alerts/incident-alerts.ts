@@ -55,6 +55,7 @@ export type IncidentAlertsOptions = {
   storyEndOf?: ((incident: Incident) => number) | undefined
   notesAbout?: ((incident: Incident) => readonly KeptNote[]) | undefined
   logLinesOf?: ((incident: Incident) => readonly string[]) | undefined
+  stepOf?: ((incident: Incident) => string | undefined) | undefined
   opinionOf?: ((incident: number) => Opinion | undefined) | undefined
   hidesLogs?: boolean | undefined
   /** The address of a page. */
@@ -89,8 +90,8 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
   const held = new Map<number, number>()
   /** Requests that may be those of a runbook, by the number of the approval. */
   const requests = new Map<number, { action: string; until: number }>()
-  /** Repaired incidents that have not ended yet, with what their actions have read back. */
-  const repairs = new Map<number, string>()
+  /** Repaired incidents that have not ended yet. */
+  const repairs = new Set<number>()
   /** Incidents that were handed to people, who wait for the end. */
   const escalations = new Set<number>()
   /** When an incident that flaps was handed to people (monotonic ms), by its number and their next step. */
@@ -111,13 +112,13 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     // After a repair, the log ends with the new start.
     if (lines.length > 0 && !(status?.is === 'repairing' && logLines.has(incident.id)))
       logLines.set(incident.id, lines)
-    return alarmMessage(
-      toldOf(incident),
-      options.notesAbout?.(incident) ?? [],
+    return alarmMessage(toldOf(incident), {
+      step: options.stepOf?.(incident),
+      notes: options.notesAbout?.(incident) ?? [],
       status,
-      logLines.get(incident.id),
-      options.hidesLogs ? undefined : options.opinionOf?.(incident.id),
-    )
+      logLines: logLines.get(incident.id) ?? [],
+      opinion: options.hidesLogs ? undefined : options.opinionOf?.(incident.id),
+    })
   }
 
   /** Queues an alarm and its reminders. */
@@ -236,24 +237,23 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
   const resolve = (incident: Incident, delay = 0) => {
     const { id, severity } = incident
     if (kindInfo(incident.kind).isOneOff || isInStory(incident)) return
-    const repair = repairs.get(id)
+    const isRepaired = repairs.has(id)
     const waiting = withdraw(id)
     const last = outbox.lastSent(id)
     const isAlarmed = (channel: Channel) => (last.get(channel.id) ?? 'over') !== 'over'
-    const isWorthTelling =
-      repair !== undefined || (severity === 'crit' && !options.isOnHold?.(incident))
+    const isWorthTelling = isRepaired || (severity === 'crit' && !options.isOnHold?.(incident))
     const isTold = (channel: Channel) => {
       if (waiting.recovery.has(channel.id) || waiting.undelivered.has(channel.id)) return true
       // The recovery takes the place of an alarm that has not left.
       if (waiting.alarm.has(channel.id) && isWorthTelling) return true
       // People hear of what Jarvis did by itself, also without an alarm. Following advice resolves nothing.
-      const isRepair = repair !== undefined && severity !== 'info'
+      const isRepair = isRepaired && severity !== 'info'
       const isNews = isAlarmed(channel) || (isRepair && !last.has(channel.id))
       return isNews && channel.topics.includes('over')
     }
     for (const channel of channels().filter(isTold)) {
       const lines = isAlarmed(channel) ? [] : (logLines.get(id) ?? [])
-      const recovery = recoveryMessage(toldOf(incident), { seen: repair, logLines: lines })
+      const recovery = recoveryMessage(toldOf(incident), lines)
       const message = { ...recovery, url: link(paths.incident(id)) }
       // A channel that got the alarm at night gets the recovery at night too.
       const isUrgent = last.get(channel.id) === 'critical'
@@ -340,13 +340,13 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       escalations.add(incident.id)
       const to = wanting(['critical', 'failure', ...topicsOf(incident)])
       const isRepairing = !decision && statusOf(incident.id)?.is === 'repairing'
-      const message = escalationMessage(alarmOf(incident), { why, decision, isRepairing })
+      const message = escalationMessage(incident, alarmOf(incident), { why, decision, isRepairing })
       // If the next step ends soon, its result takes the place of this message.
       send(incident, message, { to, delay: isRepairing ? REPAIR_MS : 0 })
     },
-    repaired(incident: Incident, repair: string) {
+    repaired(incident: Incident) {
       const hasEnded = incident.endedAt !== undefined
-      repairs.set(incident.id, repair)
+      repairs.add(incident.id)
       if (hasEnded || incident.phase === 'clearing') resolve(incident, findRepairDelay(incident))
       if (hasEnded) repairs.delete(incident.id)
     },

@@ -1,8 +1,9 @@
 /** The texts of the messages about an incident. Pure. */
 
 import { withoutPaths } from '../base/account/actions.ts'
-import { recoverySentence } from '../base/account/incidents.ts'
+import { describeRecovery } from '../base/account/incidents.ts'
 import { describeOpinion, type Opinion } from '../base/account/opinions.ts'
+import { describeProblem, findEvidence, headlineOf } from '../base/account/problem.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
 import type { Incident } from '../incidents/store.ts'
@@ -12,39 +13,47 @@ import type { Message } from './types.ts'
 
 const LONGEST_REASON = 600
 
-const causeOf = ({ name, says }: Incident): string => `${name} ${says}`
-const evidenceOf = ({ kind, evidence }: Incident): string[] =>
-  // The label of a sensor is its name in the kernel, and the subject has a better one.
-  evidence.map(({ label, value }) => `${kind === 'node.hot' ? 'Temperature' : label}: ${value}`)
-const linesOf = (...lines: (string | undefined)[]): string =>
+const linesOf = (...lines: (string | false | undefined)[]): string =>
   withoutPaths(lines.filter(Boolean).join('\n'))
 
-const quoteOf = (logLines: readonly string[]): string[] =>
-  logLines.length > 0 ? ['Last log lines:', ...logLines.map((line) => `| ${line}`)] : []
+const ERROR =
+  /fatal|error|fail|panic|cannot|can't|could not|unable|denied|refused|exception|killed|no such|no space/i
+/** systemd's own lines say that a unit has ended, which the message has said already. */
+const OF_SYSTEMD = /^\S+\.service: |^Failed to start /
 
-/** The next step names a repair that is running or cannot run. */
-const statusLine = (status: RepairStatus | undefined): string | undefined =>
-  status?.is === 'approval' ? `The repair needs approval #${status.approval}.` : undefined
+/** The other lines of the log are on the page of the incident. */
+const quoteError = (incident: Incident, logLines: readonly string[]): string | undefined => {
+  const ofTask = findEvidence(incident, 'Reason') ? undefined : findEvidence(incident, 'Log')?.value
+  const line = logLines.findLast((one) => ERROR.test(one) && !OF_SYSTEMD.test(one)) ?? ofTask
+  return line && `Its last error was: "${line}"`
+}
 
-export const alarmMessage = (
-  incident: Incident,
-  notes: readonly KeptNote[],
-  status?: RepairStatus,
-  logLines: readonly string[] = [],
-  opinion?: Opinion,
-): Message => ({
-  topic: incident.severity === 'crit' ? 'critical' : 'warning',
-  severity: incident.severity,
-  subject: causeOf(incident),
-  text: linesOf(
-    ...evidenceOf(incident),
-    statusLine(status),
-    incident.nextStep,
-    opinion && describeOpinion(opinion),
-    ...notes.map(({ text, madeBy }) => `Note by ${madeBy}: ${text}`),
-    ...quoteOf(logLines),
-  ),
-})
+/** `step`: the next step in the words of an alert, if its problem has them. */
+export type Alarm = {
+  step: string | undefined
+  notes: readonly KeptNote[]
+  status: RepairStatus | undefined
+  logLines: readonly string[]
+  opinion: Opinion | undefined
+}
+
+export const alarmMessage = (incident: Incident, alarm: Alarm): Message => {
+  const { step = incident.nextStep, notes, status, logLines, opinion } = alarm
+  const { headline, why } = describeProblem(incident)
+  return {
+    topic: incident.severity === 'crit' ? 'critical' : 'warning',
+    severity: incident.severity,
+    subject: harmless(headline, LONGEST_REASON),
+    text: linesOf(
+      why.join(' '),
+      status?.is === 'approval' && 'Its repair is waiting for your approval.',
+      step,
+      quoteError(incident, logLines),
+      opinion && describeOpinion(opinion),
+      ...notes.map(({ text, madeBy }) => `Note by ${madeBy}: ${text}`),
+    ),
+  }
+}
 
 export const reminderMessage = (alarm: Message): Message => ({
   ...alarm,
@@ -72,38 +81,36 @@ export type Escalation = {
   isRepairing: boolean
 }
 
-/** The next step in the alarm says what was tried, and names a repair that is running. */
-export const escalationMessage = (alarm: Message, escalation: Escalation): Message => {
-  const { why, decision, isRepairing } = escalation
-  const outlook = decision ? 'Open the link to decide.' : 'Jarvis does not try again.'
+/** The next step in the alarm says what was tried. The failure of that step is told only if nothing else explains it. */
+export const escalationMessage = (
+  incident: Incident,
+  alarm: Message,
+  { why, decision, isRepairing }: Escalation,
+): Message => {
+  const cause = findEvidence(incident, 'Reason') ?? findEvidence(incident, 'Cause')
+  const isExplained = cause && incident.nextStep
   return {
     topic: 'critical',
     severity: alarm.severity === 'crit' ? 'crit' : 'warn',
     subject: `Not repaired: ${alarm.subject}`,
     text: linesOf(
-      why && harmless(why, LONGEST_REASON),
+      !isExplained && why && harmless(why, LONGEST_REASON),
       alarm.text,
-      isRepairing ? undefined : outlook,
+      !isRepairing && !decision && 'Jarvis does not try again.',
     ),
   }
 }
 
-/** `seen`: what the actions of a repair have read back. */
-export type Recovery = { seen: string | undefined; logLines: readonly string[] }
-
-/** Its subject names the problem: it may be the only message, and filters of owners match it. */
-export const recoveryMessage = (incident: Incident, recovery: Recovery): Message => {
-  const { end, evidence } = incident
+export const recoveryMessage = (incident: Incident, logLines: readonly string[]): Message => {
+  // A repair can report its success before the next reading has ended the problem.
+  const { headline, how } = describeRecovery(incident, incident.end ?? { cause: { is: 'itself' } })
   return {
     topic: 'over',
     severity: 'info',
-    subject: `Resolved: ${causeOf(incident)}`,
+    subject: `Resolved: ${harmless(headline, LONGEST_REASON)}`,
     text: linesOf(
-      end && harmless(recoverySentence(incident, end), LONGEST_REASON),
-      end?.isBack ? undefined : harmless(recovery.seen, LONGEST_REASON),
-      ...(evidence.length > 0 ? ['During the incident:'] : []),
-      ...evidenceOf(incident),
-      ...quoteOf(recovery.logLines),
+      harmless(how, LONGEST_REASON) || 'There is nothing to do.',
+      quoteError(incident, logLines),
     ),
   }
 }
@@ -113,5 +120,8 @@ export const allBackMessage = (restart: Incident): Message => ({
   topic: 'over',
   severity: 'info',
   subject: `Resolved: everything on ${restart.name} is back`,
-  text: linesOf(`${causeOf(restart)}.`, ...evidenceOf(restart), restart.nextStep),
+  text: linesOf(
+    [`${headlineOf(restart)}.`, ...describeProblem(restart).why].join(' '),
+    restart.nextStep,
+  ),
 })

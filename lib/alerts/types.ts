@@ -36,6 +36,8 @@ export type Message = {
   /** The kind of its problem and the key of its object: `guest.crashed`, `guest/303`. */
   kind?: string | undefined
   object?: string | undefined
+  /** Its problem in the words that release 0.3.0 had in the subject, for the filters of owners. */
+  problem?: string | undefined
   /** The same for every attempt to deliver it. */
   messageId?: string | undefined
   /** The messages in a digest. */

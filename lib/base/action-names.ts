@@ -33,13 +33,13 @@ const VERBS = `add:added adopt:adopted allow:allowed answer:answered back:backed
   cancel:cancelled change:changed commit:committed continue:continued create:created delete:deleted
   disable:disabled discard:discarded dismiss:dismissed edit:edited empty:emptied/emptying end:ended
   enlarge:enlarged extend:extended find:found/finding force-stop:force-stopped forget:forgot/forgetting free:freed/freeing give:gave/giving
-  go:went/going install:installed keep:kept/keeping leave:left/leaving migrate:migrated mount:mounted pause:paused prepare:prepared
+  go:went/going increase:increased install:installed keep:kept/keeping leave:left/leaving migrate:migrated mount:mounted pause:paused prepare:prepared
   prune:pruned reboot:rebooted reconnect:reconnected refresh:refreshed rehearse:rehearsed release:released
-  remember:remembered remove:removed rename:renamed renew:renewed replace:replaced reset:reset/resetting
+  remember:remembered remove:removed rename:renamed renew:renewed replace:replaced rescan:rescanned reset:reset/resetting
   restart:restarted restore:restored resume:resumed revert:reverted roll:rolled run:ran/running save:saved
   scan:scanned send:sent/sending set:set/setting shut:shut/shutting start:started stop:stopped
   switch:switched take:took/taking test:tested thaw:thawed trim:trimmed try:tried/trying undo:undid/undoing
-  unlock:unlocked update:updated verify:verified/verifying wake:woke/waking write:wrote/writing`
+  unlock:unlocked update:updated upgrade:upgraded verify:verified/verifying wake:woke/waking write:wrote/writing`
 
 export type Tense = 'plain' | 'past' | 'progressive'
 

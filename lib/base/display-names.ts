@@ -2,13 +2,14 @@
 import type { Tier } from './tools/types.ts'
 
 /** What the card of an approval shows in place of its tier. */
-export type Risk = 'LOW' | 'RED'
+export type Risk = 'LOW' | 'MEDIUM' | 'RED'
 
 /** What people read; JSON and the configuration use the keys. */
 export const tierLabels: Record<Tier | Risk, string> = {
   GREEN: 'Read-only',
   YELLOW: 'Reversible',
   LOW: 'Low risk',
+  MEDIUM: 'Medium risk',
   RED: 'High risk',
   BLACK: 'Forbidden',
 }
@@ -53,3 +54,6 @@ export const sensorLabel = (name: string, clean: (text: string) => string): stri
     .filter(Boolean)
     .join(' ')
 }
+
+/** The image `koenkk/zigbee2mqtt:2` as `zigbee2mqtt`. */
+export const nameApplicationOf = (image: string): string => image.replace(/^.*\/|:[^:/]+$/g, '')

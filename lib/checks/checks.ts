@@ -19,6 +19,7 @@ import type {
   PastResult,
   Report,
   RunCheck,
+  StatusTexts,
 } from './types.ts'
 import { createWatch, DAY_HOURS, type Watch } from './watch.ts'
 
@@ -35,6 +36,8 @@ export type Checks = {
   day(name: string): readonly Hour[]
   /** The same for all that is kept. */
   history(name: string): Hour[]
+  /** The same, with the stored hours summed up for each day. */
+  historyByDay(name: string): Hour[]
   /** The last 50, the oldest first. */
   results(name: string): readonly PastResult[]
   /** The newest first, with the one that lasts. */
@@ -48,6 +51,9 @@ export type Checks = {
   setPaused(name: string, isPaused: boolean): void
   /** Puts these on the status page, and no others. Throws `not-found`. */
   setListed(names: readonly string[]): void
+  statusTexts(): StatusTexts
+  /** A text that is undefined is not changed. */
+  setStatusTexts(texts: { title?: string | undefined; note?: string | undefined }): void
   /** From now on, a check is in maintenance while it has a hold. */
   followHolds(holds: CheckHolds): void
   /** Replaces the checks of environments. */
@@ -298,6 +304,10 @@ export const createChecks = (options: ChecksOptions): Checks => {
       const stored = store.hours(check.name, clock.now() - days(KEEP_DAYS))
       return [...stored.filter(({ at }) => at < (day[0]?.at ?? Number.POSITIVE_INFINITY)), ...day]
     },
+    historyByDay(name) {
+      const { check, day } = watchOf(name)
+      return [...store.days(check.name, day[0]?.at ?? clock.now()), ...day]
+    },
     results: (name) => watchOf(name).memory.results ?? [],
     outages(name) {
       const { check, memory, endedOutages } = watchOf(name)
@@ -354,6 +364,16 @@ export const createChecks = (options: ChecksOptions): Checks => {
       const listed = new Set(names.map(watchOf))
       for (const watch of all()) watch.setListed(listed.has(watch))
       save(all())
+    },
+    statusTexts: store.statusTexts,
+    setStatusTexts(texts) {
+      const before = store.statusTexts()
+      const { title = before.title, note = before.note } = texts
+      store.saveStatusTexts({
+        title,
+        note,
+        notedAt: note === before.note ? before.notedAt : clock.now(),
+      })
     },
     followHolds: maintenance.follow,
     provide(checks) {

@@ -1,7 +1,7 @@
-/** Added checks, what is learnt about each check, its hours and its outages. */
+/** Added checks, what is learnt about each check, its hours and its outages, and the text of the status page. */
 import type { CheckDefinition } from '../config/checks.ts'
 import type { Db } from '../db/db.ts'
-import type { CheckMemory, Hour, Outage } from './types.ts'
+import type { CheckMemory, Hour, Outage, StatusTexts } from './types.ts'
 
 export const createCheckStore = (db: Db) => ({
   definitions: (): CheckDefinition[] =>
@@ -42,6 +42,22 @@ export const createCheckStore = (db: Db) => ({
       'select at, up, down, answers, ms from check_hours where name = ? and at >= ? order by at',
       [name, since],
     ),
+  /** Sums for each day in UTC, the oldest first. */
+  days: (name: string, until: number): Hour[] =>
+    db.all<Hour>(
+      `select min(at) as at, sum(up) as up, sum(down) as down, sum(answers) as answers, sum(ms) as ms
+       from check_hours where name = ? and at < ? group by at / 86400000 order by 1`,
+      [name, until],
+    ),
+  statusTexts: (): StatusTexts =>
+    db.first<StatusTexts>('select title, note, noted_at as notedAt from status_page') ?? {
+      title: '',
+      note: '',
+      notedAt: 0,
+    },
+  saveStatusTexts({ title, note, notedAt }: StatusTexts): void {
+    db.run('replace into status_page values (1, ?, ?, ?)', [title, note, notedAt])
+  },
   saveHour(name: string, { at, up, down, answers, ms }: Hour): void {
     db.run('replace into check_hours (name, at, up, down, answers, ms) values (?, ?, ?, ?, ?, ?)', [
       ...[name, at, up, down, answers, ms],

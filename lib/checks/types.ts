@@ -147,3 +147,6 @@ export type Report = 'success' | 'failure' | 'progress'
 
 /** Never rejects. */
 export type RunCheck = (check: Check) => Promise<Result>
+
+/** What the owner has written on the status page. Both texts may be empty. */
+export type StatusTexts = { title: string; note: string; notedAt: number }

@@ -163,7 +163,10 @@ export const withEpisodes = (
     const at = Number.parseInt(upid.split(':')[4] ?? '', 16) * 1000 + seconds(2)
     const vmid = Number.parseInt(object, 10)
     const subject = vmid ? keyIn(site, keyOf('guest', vmid)) : event.subject
-    const work = asEffect({ kind: event.kind, at, subject })
+    const ofBackups = keyIn(site, keyOf('backup', vmid))
+    const work =
+      asEffect({ kind: event.kind, at, subject }) ??
+      (task.type === 'imgdel' ? asEffect({ kind: event.kind, at, subject: ofBackups }) : undefined)
     // Jarvis acts with a token (`user@realm!name`), but it may restore as root.
     const isOwn = upid.includes('!') || (work?.job !== undefined && task.type.endsWith('restore'))
     const key = `task/${upid}`

@@ -135,6 +135,8 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     label: string
     by: string
     isByPerson?: boolean
+    /** The person who has clicked may approve it, and no job waits for it. */
+    isQuestion?: boolean | undefined
     /** The request whose plan had changed. */
     replaces?: number | undefined
   }

@@ -15,7 +15,11 @@ const ADVISE_A_BACKUP: readonly ProblemKind[] = [
 export const withoutHarmfulAdvice = (problem: Problem, { checks = [] }: Scene): Problem => {
   if (!ADVISE_A_BACKUP.includes(problem.kind) || !isKeyOf('guest', problem.object)) return problem
   const { ref } = parseKey(problem.object)
-  if (!checks.some(({ check, status }) => check.guest === ref && status === 'down')) return problem
+  // A check that has never passed may be mistyped, and any backup is better than none.
+  const isDown = checks.some(
+    (one) => one.check.guest === ref && one.status === 'down' && one.hasPassed,
+  )
+  if (!isDown || problem.kind === 'guest.no-backup') return problem
   return {
     ...problem,
     nextStep:

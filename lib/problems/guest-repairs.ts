@@ -1,9 +1,12 @@
 /** The steps after the first repair of a guest: a revert, a reboot, and the ways back. */
+
 import { isNeverBackedUp } from '../base/backups/condition.ts'
 import { hours, minutes, seconds } from '../base/clock.ts'
 import type { ReasonCode } from '../base/failures/reasons.ts'
 import { dateTime, dayName, lostTime, someOf, timeOfDay } from '../base/format.ts'
 import { isKeyOf, keyOf } from '../base/keys.ts'
+import { harmless } from '../base/sanitize.ts'
+import type { SettingChange } from '../changes/types.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import { meaningOf, type Reason } from '../diagnosis/reasons.ts'
 import { list } from './fact-rules.ts'
@@ -91,6 +94,18 @@ const nameIn = (problem: Finding, { snapshot }: RepairScene): string => {
   return guest ? guestName(guest) : String(vmidOf(problem))
 }
 
+/** A network card has many options, of which only those that differ are named. */
+const describeSetting = ({ key, before, after }: SettingChange): string => {
+  const [was, is] = [before?.split(',') ?? [], after?.split(',') ?? []]
+  const [gone, come] = [
+    was.filter((one) => !is.includes(one)),
+    is.filter((one) => !was.includes(one)),
+  ]
+  if (gone.length === 0) return `${key} had got ${come.join(',')}`
+  if (come.length === 0) return `${key} had lost ${gone.join(',')}`
+  return `${key} had been changed from ${gone.join(',')} to ${come.join(',')}`
+}
+
 export const revertChange: Repair = {
   name: 'revert-change',
   title: 'Revert the change',
@@ -103,10 +118,12 @@ export const revertChange: Repair = {
       : undefined
   },
   words(problem, scene) {
-    const keys = list(suspectOf(problem, scene)?.settings.map(({ key }) => key) ?? [])
+    const { settings = [], at = 0 } = suspectOf(problem, scene) ?? {}
+    const { now = at, timeZone = 'UTC' } = scene.guest ?? {}
+    const when = now - at < hours(12) ? timeOfDay(at, timeZone) : dayName(at, timeZone)
     return {
-      action: `Revert the change of ${keys}`,
-      why: `The settings of ${nameIn(problem, scene)} were changed before it failed.`,
+      action: `Revert the change of ${list(settings.map(({ key }) => key))}`,
+      why: `By ${when}, ${harmless(list(settings.map(describeSetting)), 300)}.`,
     }
   },
   // Time for the guest to boot, and for a check to pass again.
@@ -129,7 +146,7 @@ const explainReboot = (problem: Finding): string | undefined => {
   if (problem.diagnoses?.[0]?.reason === 'not-booted')
     return 'Look at its console first: it may still be booting, or wait there with an error.'
   return problem.diagnoses?.[0]?.cause === 'crashed'
-    ? 'Read the log of the service first: it fails at each start, so a reboot helps only if it lacks a device or a share. You have to correct any other error yourself.'
+    ? 'Read its log first, because a reboot helps only if the service lacks a device or a share.'
     : undefined
 }
 

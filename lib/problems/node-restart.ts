@@ -2,6 +2,7 @@
  * Makes a power cut one story. What is down on a node after an unexpected restart keeps its own incident
  * and repairs, but the incident of the restart sends the messages: one at the start, and one at the end. Pure.
  */
+import { problemSentence } from '../base/account/problem.ts'
 import { minutes } from '../base/clock.ts'
 import { count, timeOfDay } from '../base/format.ts'
 import { parseKey } from '../base/keys.ts'
@@ -65,9 +66,10 @@ export const findStoryEnd = (sighting: Sighting, scene: Boots): number => {
 }
 
 const listDown = (down: readonly Problem[]): Evidence[] => {
-  const lines = down.slice(0, MOST_LISTED).map(({ name, says, nextStep, mayRepair }) => {
+  const lines = down.slice(0, MOST_LISTED).map((problem) => {
+    const { nextStep, mayRepair } = problem
     const advice = mayRepair === false && nextStep ? ` ${nextStep}` : ''
-    return { label: 'Not back', value: `${name} ${says}.${advice}` }
+    return { label: 'Not back', value: `${problemSentence(problem)}${advice}` }
   })
   const more = down.length - MOST_LISTED
   return more > 0 ? [...lines, { label: 'Not back', value: `${more} more` }] : lines

@@ -197,7 +197,13 @@ export const explain = ({ id, states }: Outage, scene: Scene): Explanation | und
     reason: sentence && `. ${sentence}`,
     facts: [
       ...(guest || sentence
-        ? [{ label: 'Cause', value: meaning.causeWords ?? CAUSE_WORDS[diagnosis.cause] }]
+        ? [
+            {
+              label: 'Cause',
+              value: meaning.causeWords ?? CAUSE_WORDS[diagnosis.cause],
+              code: meaning.causeWords ? diagnosis.reason : diagnosis.cause,
+            },
+          ]
         : []),
       ...others.slice(0, 3).map((value) => ({ label: 'Also', value })),
       ...factsOf(diagnosis, facts, scene),

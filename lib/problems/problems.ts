@@ -4,6 +4,8 @@
  */
 import { isFresh } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
+import { isKeyOf, parseKey } from '../base/keys.ts'
+import { findGuest } from '../cluster/state/find-guest.ts'
 import { withoutHarmfulAdvice } from './backup-advice.ts'
 import { withOneCause } from './causes.ts'
 import { withCausesInGuests } from './causes-in-guests.ts'
@@ -20,6 +22,8 @@ import type { Finding, FindingButton, ProblemSeverity, Rule, Scene } from './typ
 export type NextStep = {
   /** Takes the place of the advice of the rule. */
   text?: string | undefined
+  /** The same for an alert, whose reader has no button in front of him. */
+  inAlert?: string | undefined
   /** None while a repair runs, and when nothing is left that has not just failed. */
   button?: FindingButton | undefined
   /** A way back, or a repair that Jarvis advises against. */
@@ -78,7 +82,8 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
   const working = new Map<ProblemKind, Rule>()
   for (const rule of all) {
     try {
-      for (const finding of rule.find(scene)) problems.push(problemOf(rule.kind, finding))
+      for (const finding of rule.find(scene))
+        problems.push(withNamesake(problemOf(rule.kind, finding), scene))
       working.set(rule.kind, rule)
     } catch (error) {
       broken.push({ kind: rule.kind, why: messageOf(error) })
@@ -131,6 +136,19 @@ const problemOf = (kind: ProblemKind, finding: Finding): Problem => ({
   says: plain(finding.says),
   evidence: finding.evidence.map((line) => ({ ...line, value: plain(line.value) })),
 })
+
+/** Messages leave out the VMID of a guest, unless this line says that its name is not enough. */
+const withNamesake = (problem: Problem, { snapshot }: Scene): Problem => {
+  if (!isKeyOf('guest', problem.object)) return problem
+  const guest = findGuest(snapshot, Number(parseKey(problem.object).ref))
+  const other =
+    guest && snapshot.guests.find(({ name, vmid }) => name === guest.name && vmid !== guest.vmid)
+  if (!other) return problem
+  return {
+    ...problem,
+    evidence: [...problem.evidence, { label: 'Same name', value: `${other.vmid}` }],
+  }
+}
 
 const urgency: Record<ProblemSeverity, number> = { crit: 0, warn: 1, info: 2 }
 

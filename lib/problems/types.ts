@@ -29,8 +29,11 @@ import type { Limits } from './thresholds.ts'
 /** `info`: worth knowing, nobody is alerted. `crit`: something that should work does not. */
 export type ProblemSeverity = 'info' | 'warn' | 'crit'
 
-/** A measured or read value that shows the problem: `Memory`, `98 % of 2 GiB`. `count`: the value, if it counts errors. */
-export type Evidence = { label: string; value: string; count?: number }
+/**
+ * A measured or read value that shows the problem: `Memory`, `98 % of 2 GiB`.
+ * `count`: the value, if it counts errors. `code`: the value for code, where it is a sentence.
+ */
+export type Evidence = { label: string; value: string; count?: number; code?: string }
 
 /** What a rule found on one object. `name` and `says` make a sentence without its full stop. */
 export type Finding = {

@@ -175,7 +175,7 @@ export const planRestore = async (
     if (needed + reserveOf(row) > (row.avail ?? 0))
       throw new AppError(
         'conflict',
-        `There is no room for the ${over ? 'restore' : 'copy'}: it needs about ${bytes(needed)}, and ${name} has ${bytes(row.avail)} free, of which ${bytes(reserveOf(row))} are kept in reserve.`,
+        `There is no room for the ${over ? 'restore' : 'copy'}: it needs about ${bytes(needed)}, and ${name} ${(row.avail ?? 0) > reserveOf(row) ? `has ${bytes(row.avail)} free, of which ${bytes(reserveOf(row))} are kept in reserve` : 'is full'}.`,
         {
           next: over
             ? `Make room on ${name}, or restore beside the guest on another storage.`

@@ -1,6 +1,7 @@
 /** Puts the course of a repair into a sentence and buttons. Pure. */
+import { inTense } from '../base/action-names.ts'
 import { minutes } from '../base/clock.ts'
-import { timeOfDay } from '../base/format.ts'
+import { capitalised, timeOfDay } from '../base/format.ts'
 import { parseKey } from '../base/keys.ts'
 import { paths } from '../base/urls.ts'
 import type { Job } from '../jobs/types.ts'
@@ -29,6 +30,12 @@ const nameStep = ({ runbook, words }: RunbookPlan): string => words?.action ?? r
 const nameJob = (job: Job): string => inputOf(job).action ?? inputOf(job).title
 const sentences = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(' ')
 
+/** Puts the label of a button into a sentence: `Start guest` as `start the guest` or `starting the guest`. */
+const phrase = (label: string, tense: 'plain' | 'progressive'): string => {
+  const whole = label.replace(/^(\w+) (?=(?:guest|node|storage|service|backup|volume)$)/, '$1 the ')
+  return inTense(whole, tense) ?? `${tense === 'plain' ? 'choose ' : ''}"${label}"`
+}
+
 /** The button of a problem that needs no runbook for it. */
 export const plainButton = ({ kind, object, button }: Problem): FindingButton | undefined =>
   button ?? kindInfo(kind).button?.(parseKey(object).ref)
@@ -38,33 +45,37 @@ const describeAttempts = ({ attempts, didNotHold }: Course): string => {
     const jobs = attempts.filter(
       ({ result, job }) => result === wanted && !inputOf(job).isPreparation,
     )
-    const names = new Set(jobs.map(({ job }) => `"${nameJob(job)}"`))
-    return names.size > 0 ? `${list([...names].reverse())} ${ending}.` : undefined
+    const names = new Set(
+      jobs.map(({ job }) => phrase(nameJob(job).replace(/ \(loses [^()]*\)$/, ''), 'progressive')),
+    )
+    return names.size > 0 ? `${capitalised(list([...names].reverse()))} ${ending}.` : undefined
   }
   const [last] = attempts
   const isRefusal =
     last?.result === 'refused' && last.job.by.kind === 'person' && last.job.state === 'failed'
   const isBack = didNotHold && attempts.length === 0 && !inputOf(didNotHold).isPreparation
   return sentences(
-    isBack ? `The problem is back after "${nameJob(didNotHold)}".` : undefined,
+    isBack ? `The problem is back after ${phrase(nameJob(didNotHold), 'progressive')}.` : undefined,
     describe('persists', 'did not help'),
     describe('failed', 'failed'),
-    isRefusal ? `"${nameJob(last.job)}" could not run: ${last.job.text}` : undefined,
+    isRefusal
+      ? `Jarvis could not ${phrase(nameJob(last.job), 'plain')}: ${last.job.text}`
+      : undefined,
   )
 }
 
 /** Says what Jarvis is going to do by itself, and when. */
 const describeIntent = (course: Course, { timeZone, now }: Occasion): string | undefined => {
-  const { state, automatic, deadline = 0, attempts, next } = course
+  const { state, automatic, deadline = 0, attempts } = course
   if (state === 'blocked') return `Jarvis cannot do that by itself now. ${course.obstacle}`
   if (state !== 'waiting' || !automatic) return undefined
   if (automatic.whyWait) return automatic.whyWait
   const when =
     deadline - now < minutes(1) ? 'within a minute' : `at ${timeOfDay(deadline, timeZone)}`
-  const what = automatic === next ? 'that' : `"${nameStep(automatic)}"`
+  const what = phrase(nameStep(automatic).replace(/ anyway$/, ''), 'plain')
   if (attempts.some((one) => isAttemptOf(one, automatic)))
-    return `Jarvis tries ${what} again ${when}.`
-  return `Unless it recovers, Jarvis ${automatic === next ? 'does that' : 'restarts it'} ${when}.`
+    return `Jarvis will try to ${what} again ${when}.`
+  return `Unless it recovers, Jarvis will ${what} ${when}.`
 }
 
 const describeRunning = (job: Job, { now, timeZone }: Occasion): string => {
@@ -145,5 +156,9 @@ export const describeCourse = (course: Course, occasion: Occasion): NextStep => 
     intent,
     or,
   )
-  return { text, button, otherButton }
+  const invitation =
+    button &&
+    `Open the incident to ${phrase(button.text, 'plain')}${course.automatic === next && intent ? ' now' : ''}.`
+  const inAlert = sentences(tried, intent, invitation, next.words.why, or)
+  return { text, inAlert, button, otherButton }
 }

@@ -19,38 +19,37 @@ export type LevelRules = {
 export const levels: Readonly<Record<Level, LevelRules>> = {
   1: {
     name: 'observe',
-    title: 'Read-only',
-    meaning: 'Answers questions and changes nothing.',
+    title: 'Watch',
+    meaning: 'Jarvis tells you what is wrong, and changes nothing.',
     YELLOW: 'refuse',
     RED: 'refuse',
   },
   2: {
     name: 'advise',
-    title: 'Suggests',
-    meaning: 'Reversible changes need approval. High-risk changes are not allowed.',
+    title: 'Ask',
+    meaning: 'Jarvis asks before every repair. It proposes nothing that can lose data.',
     YELLOW: 'ask',
     RED: 'refuse',
   },
   3: {
     name: 'assist',
-    title: 'Asks first',
-    meaning: 'Every change needs approval, except that repairs start and restart what has failed.',
+    title: 'Repair',
+    meaning: 'Jarvis starts and restarts what has failed, and asks before any other change.',
     YELLOW: 'ask',
     RED: 'ask',
   },
   4: {
     name: 'operate',
-    title: 'Repairs',
+    title: 'Manage',
     meaning:
-      'Makes reversible changes within the limits. At night it acts as level 3. Needs approval for high-risk changes.',
+      'Jarvis, models and scripts also make reversible changes without asking, except at night.',
     YELLOW: 'run',
     RED: 'ask',
   },
   5: {
     name: 'autonomous',
-    title: 'Repairs at night too',
-    meaning:
-      'Makes reversible changes within the limits, also at night. Needs approval for high-risk changes.',
+    title: 'Manage at night too',
+    meaning: 'They make reversible changes without asking at any hour.',
     YELLOW: 'run',
     RED: 'ask',
   },

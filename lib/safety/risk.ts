@@ -1,6 +1,19 @@
 import type { Risk } from '../base/display-names.ts'
+import { parseKey } from '../base/keys.ts'
+import { splitKey } from '../base/sites.ts'
 import type { Approval } from './approvals.ts'
 
-/** The colour of a card. A plan that does not say that it is harmless stays red, and so does the owner's override. */
-export const riskOf = ({ tier, rule, plan }: Pick<Approval, 'tier' | 'rule' | 'plan'>): Risk =>
-  tier === 'YELLOW' || (plan.isHarmless === true && rule !== 'settings') ? 'LOW' : 'RED'
+type Request = Pick<Approval, 'tier' | 'rule' | 'plan' | 'target'>
+
+/**
+ * The colour of a card. Red is for lost data and for nodes. A plan that does not say what is at stake
+ * stays red, and so does the owner's override.
+ */
+export const riskOf = ({ tier, rule, plan, target }: Request): Risk => {
+  if (tier === 'YELLOW') return 'LOW'
+  if (rule === 'settings') return 'RED'
+  if (plan.isHarmless === true) return 'LOW'
+  // Protection raises only a change that is reversible by itself.
+  const isProtectedGuest = rule === 'protection' && parseKey(splitKey(target).key).kind === 'guest'
+  return plan.keepsData === true || isProtectedGuest ? 'MEDIUM' : 'RED'
+}

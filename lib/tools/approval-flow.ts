@@ -23,7 +23,7 @@ import type { Decision } from '../safety/policy.ts'
 import type { Safety } from '../safety/safety.ts'
 import type { Tier } from '../safety/tiers.ts'
 import { type Action, type ActionStore, auditEntry, type Requester } from './action-store.ts'
-import { type Approver, requireDecider, whyNotApprove } from './approvers.ts'
+import { type Approver, hasRoleToApprove, requireDecider, whyNotApprove } from './approvers.ts'
 import {
   type ActionTool,
   type OnBehalfOf,
@@ -98,9 +98,21 @@ export const createApprovalFlow = (options: Options) => {
   }
 
   /** A replacement comes first, so that listeners can follow the old request to it. */
-  const announce = ({ id, tool, target, label, askedBy, askedKind, replaces }: Approval) => {
+  const announce = (approval: Approval, caller?: Requester) => {
+    const { id, tool, target, label, askedBy: by, askedKind, plan, replaces } = approval
     const isByPerson = askedKind === 'person'
-    bus.emit('approval.requested', { id, tool, target, label, by: askedBy, isByPerson, replaces })
+    const isQuestion =
+      isByPerson && !plan.job && caller?.name === by && hasRoleToApprove(approval, caller)
+    bus.emit('approval.requested', {
+      id,
+      tool,
+      target,
+      label,
+      by,
+      isByPerson,
+      isQuestion,
+      replaces,
+    })
     if (replaces !== undefined) announceEnd(replaces, 'Jarvis')
   }
 
@@ -149,7 +161,7 @@ export const createApprovalFlow = (options: Options) => {
       approval: id,
       reason: verdict.reason,
     })
-    if (id !== earlier?.id) announce(approval)
+    if (id !== earlier?.id) announce(approval, caller)
     return pendingResult(tool, approval, verdict.reason, (clock.now() - now) / 1000)
   }
 

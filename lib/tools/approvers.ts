@@ -32,6 +32,9 @@ export const roleToApprove = ({
   return isForAdmins || scopeFor(known) === 'admin' ? 'admin' : 'operate'
 }
 
+export const hasRoleToApprove = (approval: Approval, { scope }: Requester): boolean =>
+  scope === 'admin' || scope === roleToApprove(approval)
+
 /** The error if this person may not approve the request; undefined if they may. */
 export const whyNotApprove = (
   approval: Pick<Approval, 'id' | 'tool' | 'typed' | 'label' | 'plan'>,

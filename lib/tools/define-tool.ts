@@ -143,6 +143,8 @@ export type Plan = {
    * on the tier. Default: `interruptsNothing`.
    */
   isHarmless?: boolean | undefined
+  /** It may interrupt a guest, but no node, and deletes nothing that the owner has stored. Its card is amber. */
+  keepsData?: boolean | undefined
   /** Text that the card shows in full. It is as its author wrote it, so views must clean it. */
   listings?: Listing[] | undefined
   /** Only an admin may approve it, although other calls of its tool need none. */

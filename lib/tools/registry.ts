@@ -86,6 +86,7 @@ import {
   guestDockerStart,
   guestDockerStop,
 } from './inside/docker.ts'
+import { guestDockerStats } from './inside/docker-stats.ts'
 import { guestLog } from './inside/log.ts'
 import { guestMount } from './inside/mount.ts'
 import { guestUnitRestart } from './inside/unit-restart.ts'
@@ -232,6 +233,7 @@ export const tools: readonly Tool[] = [
   guestDockerRestart,
   guestDockerStart,
   guestDockerStop,
+  guestDockerStats,
   guestDockerLogs,
   guestLog,
   guestThaw,

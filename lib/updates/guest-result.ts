@@ -24,6 +24,7 @@ import { dropInstalled, keepLeftovers } from './looks.ts'
 import { clearUp } from './probation/clear-up.ts'
 import { resultIn, resultStep, type UpdateResult } from './results.ts'
 import type { UpdateServices } from './services.ts'
+import { summariseUpdate } from './summary.ts'
 import { nameOfWay } from './way-back.ts'
 
 type Ending = { site: JobSite; step: Step; input: GuestsInput; guest: GuestUpdate }
@@ -123,9 +124,11 @@ export const resultsOfUpdate = (input: GuestsInput, steps: Pick<Step, 'savedBy'>
     const subject = refIn(input.site, guest.label)
     const { outcome } = resultIn(steps.savedBy(resultStep(guest.ref.vmid))) ?? {}
     if (!outcome || outcome === 'unverified') return []
-    if (outcome === 'updated' || outcome === 'current') return { subject, outcome }
+    if (outcome === 'current') return { subject, outcome }
+    const { stillBroken, failure, packages } = notesOf(steps, guest)
+    const update = summariseUpdate(input, packages)
+    if (outcome === 'updated') return { subject, update, outcome }
     if (outcome !== 'rolled-back') return { subject, outcome: 'not-updated' }
-    const { stillBroken, failure } = notesOf(steps, guest)
     if (stillBroken) return { subject, outcome: 'still-broken' }
-    return { subject, outcome: failure ? 'install-rolled-back' : 'rolled-back' }
+    return { subject, update, outcome: failure ? 'install-rolled-back' : 'rolled-back' }
   })

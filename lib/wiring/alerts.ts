@@ -46,6 +46,8 @@ export const openAlerts = (
     opinionOf,
     notesAbout: incidents.keptNotes.about,
     logLinesOf: (incident) => logLinesOf(needs, incident),
+    stepOf: ({ id, object }) =>
+      incidents.problemsOf(object).find(({ incident }) => incident === id)?.step?.inAlert,
     hidesLogs: config.repairs.logLinesInAlerts === 0,
     isOnHold: incidents.isOnHold,
     storyEndOf: incidents.storyEndOf,

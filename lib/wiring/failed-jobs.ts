@@ -1,7 +1,7 @@
 /** Makes an incident of each job that needs attention, and ends it when nothing is left to do. */
 
-import type { EndCause } from '../base/account/facts.ts'
-import { jobSentence } from '../base/account/jobs.ts'
+import type { EndCause, JobResult } from '../base/account/facts.ts'
+import { jobSentence, nameUpdate } from '../base/account/jobs.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { isWithin, seconds } from '../base/clock.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
@@ -25,11 +25,17 @@ const OF_THE_CLUSTER = ['guest', 'node', 'updates']
 /** The list of guests is up to 10 s old, and polled every few seconds. */
 const LIST_LAG_MS = seconds(30)
 
-const saysOf = ({ state, code, results = [] }: Job): string => {
+const saysOf = ({ state, code }: Job): string => {
   if (state === 'cancelled') return 'was cancelled'
-  if (code === 'restored') return 'may have failed'
-  const isUndone = results.length === 1 && results[0]!.outcome.endsWith('rolled-back')
-  return isUndone ? 'failed and was rolled back' : 'failed'
+  return code === 'restored' ? 'may have failed' : 'failed'
+}
+
+/** Returns the result of an update of one guest that works again after its rollback. */
+const findUndone = ({ state, results = [], left, input }: Job): JobResult | undefined => {
+  const [only] = results
+  const { guests } = input as { guests?: unknown[] }
+  const isUndone = state === 'failed' && left?.isAsBefore && guests?.length === 1
+  return isUndone && only?.outcome.endsWith('rolled-back') ? only : undefined
 }
 
 const describe = ({ jobs, claude }: Watched, job: Job): FailedJob => {
@@ -50,6 +56,15 @@ const describe = ({ jobs, claude }: Watched, job: Job): FailedJob => {
       : `Choose "${button.text}", or read the log of the job first.`,
     button,
   }
+  const undone = findUndone(job)
+  if (undone)
+    return {
+      ...failed,
+      title: `The update of ${nameUpdate(undone)}`,
+      says: 'was rolled back',
+      left: undefined,
+      nextStep: 'There is nothing to do. A schedule will not try this update again.',
+    }
   const run = job.kind === 'claude' && claude.runOfJob(job)
   if (!run) return failed
   // Its error may quote the environment, whose text goes into no alert.
@@ -100,6 +115,7 @@ const whyMoot = (watched: Watched, job: Job): string | undefined => {
   if (watched.probations.all().some((one) => one.job === job.id && one.hasRecovered))
     return 'all that worked before the update works again'
   if (isWithin(job.endedAt ?? 0, LIST_LAG_MS, clock.now())) return undefined
+  if (findUndone(job)) return 'the guest works again'
   if (isRepairOver(watched, job)) return 'the problem that it was meant to repair is over'
   const { tool, key = '' } = followUpOf(watched, job)
   return tool === 'guest_start' && isRunning(sites, key) ? 'its guest runs again' : undefined

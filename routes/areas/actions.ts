@@ -15,6 +15,7 @@ export const routes = (): Route[] => [
   ...actions.onNode,
   inside.restartUnit,
   inside.actOnContainer,
+  inside.showContainers,
   inside.showLog,
   inside.showGuestLog,
   recovery.showPolicy,

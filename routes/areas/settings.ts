@@ -1,3 +1,4 @@
+import { showExtras } from '../account/extras.ts'
 import * as factors from '../account/factors/change-settings.ts'
 import * as passkeys from '../account/factors/passkeys.ts'
 import * as loginSettings from '../account/factors/settings.ts'
@@ -86,4 +87,6 @@ export const routes = (): Route[] => [
   protection.mark,
   protection.unmark,
   protection.again,
+
+  showExtras,
 ]

@@ -167,12 +167,18 @@ export const chooseListed = route(
     path: paths.statusPageChecks(),
     summary:
       'Lists these checks on the status page, and no others. Their names are percent-encoded.',
-    body: () => z.strictObject({ name: z.array(z.string().max(1000)).default([]) }),
+    body: () =>
+      z.strictObject({
+        name: z.array(z.string().max(1000)).default([]),
+        title: z.string().trim().max(80).optional().meta({ description: 'Of the page.' }),
+        note: z.string().trim().max(1000).optional().meta({ description: 'Shown at its top.' }),
+      }),
     outcomes: { 404: 'There is no such check.' },
   },
   ({ c, body, done }, app) => {
     const names = body.name.map(percentDecoded)
     app.checks.setListed(names)
+    app.checks.setStatusTexts(body)
     record(c, app, 'check.status-page', 'done', { names: names.join(', ') })
     return done(`${paths.services()}#status-page`, { json: () => ({ names }) })
   },

@@ -47,7 +47,11 @@ const adminPartOf = (app: AppContext): ServicesAdmin => {
   const taken = new Set(app.auth.wallKeys.list().map(({ name }) => name))
   let number = 1
   while (taken.has(`status page ${number}`)) number += 1
-  return { proposals: proposalsOf(app).slice(0, MOST_PROPOSALS), keyName: `status page ${number}` }
+  return {
+    proposals: proposalsOf(app).slice(0, MOST_PROPOSALS),
+    keyName: `status page ${number}`,
+    texts: app.checks.statusTexts(),
+  }
 }
 
 export const list = route(

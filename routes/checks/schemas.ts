@@ -82,8 +82,16 @@ export const changed = () =>
 
 export const statusPage = () =>
   z.strictObject({
+    title: z.string(),
+    note: z.string(),
     headline: z.string(),
-    services: z.array(checkRow().pick({ name: true, status: true })),
+    services: z.array(
+      checkRow()
+        .pick({ name: true, status: true })
+        .extend({
+          uptime: z.number().nullable().meta({ description: 'From 0 to 1, in 90 days.' }),
+        }),
+    ),
   })
 
 export const pushed = () => z.strictObject({ ok: z.literal(true) })

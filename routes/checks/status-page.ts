@@ -3,7 +3,13 @@ import * as z from 'zod'
 import { timeOfDay } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { judged } from '../../views/checks/state.ts'
-import { statusFrame, statusPageOf, statusPageText } from '../../views/checks/status-page.ts'
+import {
+  statusFrame,
+  statusPageJson,
+  statusPageOf,
+  statusPageText,
+} from '../../views/checks/status-page.ts'
+import { shown } from '../../views/components/safe-text.ts'
 import { wallPage } from '../../views/components/wall-screen.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import { formIn } from '../http/page-formats.ts'
@@ -21,7 +27,7 @@ export const showStatusPage = route(
     path: paths.statusPage(),
     scope: 'view',
     wall: true,
-    summary: 'The checks that are chosen for the household, by name and state only.',
+    summary: 'The checks that are chosen for the household, with their state and uptime.',
     query: () =>
       z.object({
         part: z.string().optional().meta({ description: 'wall: without the page around it.' }),
@@ -32,19 +38,22 @@ export const showStatusPage = route(
   },
   ({ c, query }, app) => {
     const { clock, cluster, config, version } = app
-    const page = statusPageOf(judged(cluster.snapshot(), extraOf(app, false)))
+    const now = clock.now()
+    const texts = app.checks.statusTexts()
+    const checks = judged(cluster.snapshot(), extraOf(app, false))
+    const page = statusPageOf({ checks, historyOf: app.checks.historyByDay, texts, now })
     varies(c)
     const form = formIn(c)
-    if (form === 'json') return sendJson(c, { headline: page.headline, services: page.services })
+    if (form === 'json') return sendJson(c, statusPageJson(page))
     if (form === 'text') return sendText(c, statusPageText(page))
-    const now = clock.now()
-    const body = statusFrame(page, { now, clock: timeOfDay(now, config.timeZone), version })
+    const { timeZone } = config
+    const body = statusFrame(page, { now, clock: timeOfDay(now, timeZone), version, timeZone })
     if (query.part !== undefined) return sendHtml(c, body)
     const assets = assetsOf(config.root)
     return sendHtml(
       c,
       wallPage({
-        title: 'Status',
+        title: shown(texts.title || 'Status'),
         css: assets.url('status.css'),
         body,
         // Its style sheet has no night and no shift.

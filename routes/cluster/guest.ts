@@ -36,6 +36,7 @@ import { pageTypes, route } from '../http/route.ts'
 import { undescribed } from '../http/schemas.ts'
 import { problemsOf } from '../incidents/objects.ts'
 import { probationsIn } from '../updates/probations.ts'
+import { updatesIn } from '../updates/waiting.ts'
 import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
 import { editOf } from './guest-edit.ts'
@@ -119,6 +120,7 @@ export const showGuest = route(
       probations: probationsIn(app.clusterJobs, guest.site).filter(
         (one) => one.vmid === guest.vmid && isOpen(one),
       ),
+      updates: updatesIn(app, guest)[0],
       problems: problemsOf(c, app, subject),
       events: readHistory(app, {
         subject,

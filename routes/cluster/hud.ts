@@ -91,14 +91,13 @@ export const showHome = route(
 /** What an admin can still connect; empty after the first day of their account. */
 const missingFor = (
   caller: Caller,
-  { auth, alerts, llm, clock, hasSshKey }: AppContext,
+  { auth, alerts, clock, hasSshKey }: AppContext,
 ): MissingPart[] => {
   const account = caller.kind === 'person' ? auth.accounts.find(caller.name) : undefined
   if (account?.role !== 'admin' || clock.now() - account.createdAt > days(1)) return []
   const missing: MissingPart[] = []
   if (alerts.channels().length === 0) missing.push('alerts')
   if (!hasSshKey) missing.push('ssh')
-  if (!llm.status().providers.length) missing.push('model')
   return missing
 }
 

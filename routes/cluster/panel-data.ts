@@ -86,7 +86,6 @@ export const extraOf = (
         .endedCounts(midnightOf(now, config.timeZone))
         .reduce((sum, { count }) => sum + count, 0),
     clearing: app.incidents.clearing(),
-    incidentLog: app.incidents.entries,
     hasSshKey: app.hasSshKey,
     past: curvesOf(cluster, snapshot, now, config.timeZone),
     underWay: tools.running().map(({ tool, target, who, startedAt }) => ({

@@ -6,6 +6,7 @@ import { extraOf } from '../cluster/panel-data.ts'
 import { mayOpen } from '../http/guard.ts'
 import { sendPage } from '../http/respond.ts'
 import { type AllRoutes, type Route, route } from '../http/route.ts'
+import { listUnused } from './unused.ts'
 
 /** `site` gives all routes, whose declarations say which pages a caller may open. */
 export const createMore = (site: AllRoutes): Route =>
@@ -20,7 +21,11 @@ export const createMore = (site: AllRoutes): Route =>
     },
     async ({ c, caller }, app) => {
       const routes = await site()
-      const places = placesOf({ mode: app.config.mode, here: paths.more() })
+      const places = placesOf({
+        mode: app.config.mode,
+        here: paths.more(),
+        unused: listUnused(app),
+      })
       const page = morePage({
         places: places.filter(({ href }) => mayOpen(caller, href, routes)),
         snapshot: app.cluster.snapshot(),

@@ -11,6 +11,7 @@ import { safeJson, shown } from '../../views/components/safe-text.ts'
 import { page as drawn, type Html, type Page, type Surroundings } from '../../views/layout.ts'
 import { isDense, lookOf } from '../account/appearance.ts'
 import type { AppContext, Env } from '../context.ts'
+import { listUnused } from '../help/unused.ts'
 import { safetyNow } from '../safety/status.ts'
 import { assetsOf, buildOf, pageScripts } from './static-files.ts'
 
@@ -133,6 +134,7 @@ export const around = (c: Ctx, app: AppContext): Surroundings => {
     stop: stopFor(c, app),
     isOperator: c.get('caller')?.scope === 'operate',
     isViewer: c.get('caller')?.scope === 'view',
+    unused: caller && listUnused(app),
     safety: caller && safetyFor(app),
     css: assets.url('hud.css'),
     icon: assets.url('icon.svg'),

@@ -10,11 +10,17 @@ export const incident = () =>
     object: z.string().meta({ description: 'guest/303, node/pve, storage/nas, cluster, jarvis' }),
     name: z.string(),
     says: z.string().meta({ description: 'With the name before it, a sentence' }),
+    headline: z.string().meta({ description: 'As people are told of it' }),
     severity: z.enum(['info', 'warn', 'crit']),
     state: z.enum(['open', 'acting', 'verifying', 'escalated', 'dismissed', 'resolved']),
     uncertain: z.boolean().meta({ description: 'Its object cannot be seen now' }),
     evidence: z.array(
-      z.strictObject({ label: z.string(), value: z.string(), count: z.number().optional() }),
+      z.strictObject({
+        label: z.string(),
+        value: z.string(),
+        count: z.number().optional(),
+        code: z.string().optional(),
+      }),
     ),
     nextStep: z.string().nullable(),
     since: moment(),

@@ -8,12 +8,22 @@ import { reportMail } from '../../views/report/mail.ts'
 import { reportPage } from '../../views/report/page.ts'
 import { mailPlace } from '../alerts/mail.ts'
 import type { AppContext } from '../context.ts'
+import { listUnused } from '../help/unused.ts'
 import { pageTypes, route } from '../http/route.ts'
 import * as schemas from './schemas.ts'
 
 export type ReportContext = Pick<
   AppContext,
-  'cluster' | 'incidents' | 'safety' | 'events' | 'llm' | 'clock' | 'config' | 'projects'
+  | 'cluster'
+  | 'incidents'
+  | 'safety'
+  | 'events'
+  | 'llm'
+  | 'clock'
+  | 'config'
+  | 'projects'
+  | 'environments'
+  | 'claude'
 >
 
 const CHANGES: EventKind[] = [
@@ -35,7 +45,9 @@ export const reportNow = (app: ReportContext): Report => {
     changes: events
       .query({ since, kinds: CHANGES, limit: 1000 })
       .map(({ kind, payload }) => wordsOf(kind, payload)),
-    projectChanges: app.projects.changesSince(since),
+    projectChanges: listUnused(app).includes('environments')
+      ? []
+      : app.projects.changesSince(since),
     waiting: safety.approvals.countWaiting(),
     actions: events.query({ since, kinds: ['action.finished'], limit: 1000 }).length,
     spent: llm.costs().today.usd,

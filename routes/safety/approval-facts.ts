@@ -34,6 +34,7 @@ export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
     label: shown(a.label),
     why: whyAsked(a),
     showsWhy: a.rule !== 'tier' || !goes,
+    isRaised: a.rule !== 'tier',
     summary: said(plan.summary ?? plan.expected) ?? '',
     warnings: (plan.warnings ?? []).map((warning) => shown(warning)).concat(isRisky ? leaning : []),
     goes,

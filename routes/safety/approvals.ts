@@ -170,7 +170,7 @@ export const open = route(
     scope: 'operate',
     person,
     summary:
-      'Checks the request again and returns its card. For a high risk, its form is valid for two minutes in this session.',
+      'Checks the request again and returns its card. For the risky request of somebody else, its form is valid for two minutes in this session.',
     params: id,
     // The button of an action is redirected here with 307, so its fields are included.
     body: () =>
@@ -203,9 +203,13 @@ const armed = async (
   demandPage(c, id)
   neverCompress(c)
   try {
-    await loadEvidence(app, asked)
+    if (!isOwnClick(c, asked)) await loadEvidence(app, asked)
     const { approval, nonce, expiresAt } = await openCard(c, app, asked)
     const page = pageOf(c, app, approval)
+    if (page.back) {
+      const fault = mistake && approval.id === id ? { message: mistake, typed } : undefined
+      return sendPage(c, app, { ...approvalPage({ ...page, fault }), status })
+    }
     // A low risk gets no countdown.
     if (page.facts.risk === 'LOW' && approval.typed === undefined)
       return sendPage(c, app, { ...approvalPage(page), status })
@@ -417,12 +421,27 @@ const find = ({ safety }: AppContext, id: string): Approval => {
   })
 }
 
+/** A request that follows text of others always gets the full card. */
+const isOwnClick = (c: Ctx, approval: Approval): boolean => {
+  const { askedKind, askedBy, plan } = approval
+  if (!isPerson(c) || askedKind !== 'person' || plan.tainted) return false
+  const { caller } = approverIn(c)
+  return askedBy === caller.name && !whyNotApprove(approval, caller)
+}
+
+/** A card that is shown again has itself as its Referer, and no page to return to. */
+const findPageOfClick = (c: Ctx): string => {
+  const page = backTo(c, undefined)
+  return page.startsWith(`${paths.approvals()}/`) ? paths.hud() : page
+}
+
 const pageOf = (c: Ctx, app: AppContext, approval: Approval): ApprovalPage => {
   const a = visibleTo(callerIn(c), approval)
   const { safety, clock, config } = app
   const now = clock.now()
   // An expired approval is closed, even if its state is not updated yet.
   const isOpen = a.state === 'open' && a.expiresAt > now
+  const isQuestion = isOpen && isOwnClick(c, approval)
   return {
     now,
     timeZone: config.timeZone,
@@ -432,8 +451,12 @@ const pageOf = (c: Ctx, app: AppContext, approval: Approval): ApprovalPage => {
     rule: a.rule,
     until: dateTime(a.expiresAt, config.timeZone),
     may: isPerson(c),
+    back: isQuestion ? findPageOfClick(c) : undefined,
     ...(isOpen
-      ? { evidence: isForSeveral(a) ? undefined : evidenceOf(app, a.target, callerIn(c)) }
+      ? {
+          evidence:
+            isQuestion || isForSeveral(a) ? undefined : evidenceOf(app, a.target, callerIn(c)),
+        }
       : { outcome: outcomeOf(c, app, a) }),
     ended: a.endedAt === undefined ? undefined : { by: a.endedBy, at: a.endedAt },
     others: safety.approvals

@@ -61,12 +61,14 @@ export const countUpdates = async (
   await Promise.race([Promise.all(rounds), sleep(clock, COUNT_MS)])
 }
 
-export const updatesIn = (app: UpdatesContext): SiteUpdates[] => {
+/** `only`: leaves out the other guests, their sites and all nodes. */
+export const updatesIn = (app: UpdatesContext, only?: GuestState): SiteUpdates[] => {
   const checks = new Map<string | undefined, number>()
   for (const { check } of app.checks.list().filter((one) => !one.isOfEarlierGuest))
     checks.set(check.guest, (checks.get(check.guest) ?? 0) + 1)
-  return app.sites.all.map(({ id: site, hasSsh, cluster, guestUpdates }) => {
-    const { guests, nodes } = cluster.snapshot()
+  const sites = only ? [app.sites.of(only.site)] : app.sites.all
+  return sites.map(({ id: site, hasSsh, cluster, guestUpdates }) => {
+    const { guests, nodes } = only ? { guests: [only], nodes: [] } : cluster.snapshot()
     const runs = lastRuns(app.jobs, site)
     const { looks, isVital } = app.clusterJobs
     /** Until it has been started anew. */

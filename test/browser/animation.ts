@@ -22,7 +22,7 @@ const MOST_BYTES = 3_000_000
 const LIMIT_MS = 180_000
 /** A new frame is taken when this changes, which leaves out the waiting. */
 const SCENE = `[document.querySelector('h1').innerText, document.querySelector('#guest-303').dataset.is,
-  document.querySelector('.timeline')?.childElementCount, Boolean(document.querySelector('.timeline .proven'))].join()`
+  document.querySelector('#panel-incidents tbody')?.innerText].join()`
 
 // Fails before the recording if the program is missing.
 execFileSync('img2webp', ['-version'])

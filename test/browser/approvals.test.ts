@@ -2,6 +2,7 @@
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { seconds } from '../../lib/base/clock.ts'
+import { alice } from '../support/cast.ts'
 import type { SteeredJarvis } from '../support/served-jarvis.ts'
 import {
   AT_ONCE,
@@ -61,7 +62,7 @@ approvals('a delete is requested on one device, approved on another, shown on bo
   await isLive(screen.page)
   const desk = await sitDown(browser, jarvis, '/guests/100')
   await desk.page.click('#action-delete button')
-  await desk.page.waitForSelector('#approval[data-until]')
+  await desk.page.waitForSelector('dialog[open] .question[data-risk="RED"]')
   assert.match(await textOf(desk.page, '#approval'), 'Delete 100 Ubuntu-Desktop')
   await showsWithin(
     jarvis,
@@ -78,13 +79,12 @@ approvals('a delete is requested on one device, approved on another, shown on bo
 
   const phone = await takePhone(browser, jarvis)
   await phone.page.click('.waiting button')
-  await phone.page.waitForSelector('#approval[data-until]')
+  await phone.page.waitForSelector('.question')
   const verb = phone.page.locator('#approval-verb')
-  assert.ok(await verb.isDisabled(), 'not armed before it matches')
   await phone.page.fill('#approval-typed', '10')
-  assert.ok(await verb.isDisabled())
+  await verb.click()
+  await phone.page.waitForSelector('.question .fault')
   await phone.page.fill('#approval-typed', '100')
-  assert.ok(await verb.isEnabled())
   const wide = await phone.page.evaluate('document.documentElement.scrollWidth')
   assert.is(wide, 360, 'no sideways scrolling')
   await verb.click()
@@ -102,16 +102,42 @@ approvals('a delete is requested on one device, approved on another, shown on bo
   // The first card is no longer valid, in any session.
   await desk.page.fill('#approval-typed', '100')
   await desk.page.click('#approval-verb')
-  await desk.page.waitForSelector('.approval.over .fault')
-  assert.match(await textOf(desk.page, '.fault'), 'was already carried out')
-  assert.equal([screen.said, phone.said], [[], []])
+  await desk.page.waitForSelector('.approval.over .outcome')
+  assert.match(await textOf(desk.page, '.outcome'), 'is deleted')
+  assert.equal(screen.said, [])
+})
+
+approvals('an own click is a question in place, and closing it leaves nothing', async (t) => {
+  const { page, said } = await sitDown(t.browser, t.jarvis, '/guests/302')
+  await page.evaluate('window.stayed = true')
+  await page.click('form[action="/guests/302/shutdown"] button')
+  await page.waitForSelector('dialog[open] .question[data-risk="MEDIUM"]')
+  assert.match(await textOf(page, '#approval-action'), 'Shut down 302 adguard?')
+  assert.is(await page.evaluate('document.activeElement.textContent'), 'Cancel')
+  const denied = page.waitForResponse(/\/deny$/)
+  await page.keyboard.press('Escape')
+  await denied
+  assert.equal(await page.evaluate(`[window.stayed, document.querySelector('.asked')]`), [
+    true,
+    null,
+  ])
+  await page.goto(`${t.jarvis.url}/approvals`)
+  assert.match(await textOf(page, '#ended'), 'Denied by alice.')
+  assert.equal(said, [])
 })
 
 approvals('a card expires after two minutes, keeps its text, and can be reopened', async (t) => {
   const { browser, jarvis } = t
   const { page } = await sitDown(browser, jarvis, '/guests/302', { isApart: true })
+  const made = await page.request.post(`${jarvis.url}/settings/tokens`, {
+    headers: { accept: 'application/json', origin: jarvis.url },
+    data: { name: 'butler', scope: 'operate', password: alice.password },
+  })
+  const authorization = `Bearer ${/jv_[\w-]+/.exec(await made.text())}`
+  await fetch(`${jarvis.url}/guests/302/shutdown`, { method: 'POST', headers: { authorization } })
   await page.clock.install()
-  await page.click('form[action="/guests/302/shutdown"] button')
+  await page.goto(`${jarvis.url}/approvals`)
+  await page.click('.waiting button')
   await page.waitForSelector('#approval[data-until]')
   await page.clock.runFor(95_000)
   assert.match(await textOf(page, '#approval [role=alert]'), '30 seconds are left')
@@ -146,9 +172,9 @@ approvals('the link of an alert needs one button, and the ID where data is lost'
   // The first test has shut it down, so it can be deleted.
   const desk = await sitDown(browser, jarvis, '/guests/303')
   await desk.page.click('#action-delete button')
-  await desk.page.waitForSelector('#approval[data-until]')
+  const action = await desk.page.getAttribute('.question form', 'action')
   const phone = await takePhone(browser, jarvis)
-  await phone.page.goto(desk.page.url().replace('/open', ''))
+  await phone.page.goto(jarvis.url + action.replace('/approve', ''))
   await phone.page.fill('#approval-typed', '303')
   await phone.page.click('#approval-verb')
   await phone.page.waitForSelector('.approval.over .outcome')

@@ -19,7 +19,7 @@ first.after(async (t) => {
   await t.jarvis.close()
 })
 
-const TIMELINE = `document.querySelector('#panel-incidents .timeline')`
+const PANEL = `document.querySelector('#panel-incidents')`
 
 first('after the login, a crashed guest is started and its incident resolved', async (t) => {
   const { browser, jarvis } = t
@@ -32,13 +32,13 @@ first('after the login, a crashed guest is started and its incident resolved', a
   await jarvis.clock.hold(async () => {
     jarvis.lab.scenarios.on('guest-crashed', '303')
     assert.is(stateIn(jarvis.lab, 303), 'stopped')
-    const isStarted = `/detected.*Start.*done/s.test(${TIMELINE}?.textContent)`
+    const isStarted = `/Jarvis started it/.test(${PANEL}.textContent)`
     await showsWithin(jarvis, seconds(30), page, isStarted)
     assert.is(stateIn(jarvis.lab, 303), 'running')
-    const isResolved = `document.querySelector('#panel-incidents [data-is="proven"] .timeline')`
+    const isResolved = `document.querySelector('#panel-incidents [data-is="proven"]')`
     await showsWithin(jarvis, seconds(30), page, isResolved)
   })
-  assert.match(await page.innerText('#panel-incidents [data-is="proven"]'), '303 homeassistant')
+  assert.match(await page.innerText('#panel-incidents [data-is="proven"]'), 'homeassistant is back')
   assert.is(await page.getAttribute('#guest-303', 'data-is'), 'running')
   assert.equal(said, [])
 })

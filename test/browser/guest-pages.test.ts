@@ -112,7 +112,7 @@ pages('the button in the row of a protected guest leads to the open card', async
   const { page, said } = await sitDown(t.browser, t.jarvis, paths.guests())
   await isLive(page)
   await page.click('#guest-302 button[aria-label^="Restart"]')
-  await page.waitForSelector('#approval[data-until]')
+  await page.waitForSelector('.question')
   assert.equal(said, [])
 })
 

@@ -81,12 +81,11 @@ for (const level of [4, 3])
     `at level ${level} a crashed guest runs again and a mail says so, without a click`,
     async (t) => {
       const page = await crashAt(level, t)
-      const timeline = page.locator('#panel-incidents .timeline', {
-        hasText: /detected.*Start.*done/,
-      })
-      await showsWithin(t.jarvis, seconds(30), page, timeline)
+      const account = page.locator('#panel-incidents .advice', { hasText: 'Jarvis started it' })
+      await showsWithin(t.jarvis, seconds(30), page, account)
       await showsWithin(t.jarvis, seconds(10), page, row('running'))
-      const report = () => t.mailbox.mails.find(({ subject }) => subject?.includes('Resolved: 303'))
+      const report = () =>
+        t.mailbox.mails.find(({ subject }) => subject?.includes('Resolved: homeassistant'))
       await until(() => report() !== undefined)
       assert.match(String(report()?.html), /is back.*Jarvis started it/)
       assert.is(t.mailbox.mails.length, 1)
@@ -107,7 +106,7 @@ repairs('at level 2 the start is proposed, and waits', async (t) => {
   await showsWithin(t.jarvis, 0, page, row('crashed'))
   const { mails } = t.mailbox
   await until(() => mails.length > 0)
-  assert.match(mails[0]!.subject!, /^303 homeassistant .*crashed\. Approval required: Start 303/)
+  assert.match(mails[0]!.subject!, /^homeassistant .*crashed\. Approval required: Start 303/)
   assert.match(String(mails[0]!.html), '/approvals/1')
   assert.is(stateIn(t.jarvis.lab, 303), 'stopped')
 })

@@ -54,6 +54,7 @@ const cluster: Screen[] = [
     '/guests/:vmid/docker/log',
     '/guests/103/docker/log?container=ai-llama-1',
   ),
+  screen('guest-docker-load', '/guests/:vmid/docker', '/guests/103/docker'),
   screen('guest-log', '/guests/:vmid/log', '/guests/303/log'),
   screen('guest-stopped', '/guests/:vmid', '/guests/100?span=month'),
   screen('guests-compared', '/guests/:vmid/compare', '/guests/303/compare?with=103'),
@@ -92,7 +93,7 @@ const cluster: Screen[] = [
     steps('/services', ({ page }) => page.click('table.checks tbody th a'), see('#edit')),
   ),
   ...plain('/services/new', '/wall/status'),
-  ...plain('/backup-servers'),
+  ...plain('/backup-servers', '/snapshots'),
   ...plain('/backups'),
   screen('guest-backups', '/backups/:vmid', '/backups/302'),
   screen(
@@ -200,7 +201,13 @@ const tabs =
   'tokens wall-keys appearance users sites ssh models secrets https schedule alerts automation protection login'
 
 const settings: Screen[] = [
-  ...plain('/settings', ...tabs.split(' ').map((tab) => `/settings/${tab}`), '/trust', '/setup'),
+  ...plain(
+    '/settings',
+    ...tabs.split(' ').map((tab) => `/settings/${tab}`),
+    '/settings/extras',
+    '/trust',
+    '/setup',
+  ),
   screen('setup-checks', '/setup/:stage', '/setup/checks'),
   ...plain('/setup/restore'),
   screen(

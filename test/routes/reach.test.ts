@@ -25,6 +25,8 @@ const READINGS = {
   '/guests': 'guest_list',
   '/guests/:vmid': 'guest_status guest_inside guest_config load_history',
   '/guests/:vmid/compare': 'guest_config guest_inside',
+  '/guests/:vmid/docker': 'guest_docker_stats',
+  '/snapshots': 'guest_status',
   '/guests/:vmid/docker/log': 'guest_docker_logs',
   '/guests/:vmid/log': 'guest_log',
   '/nodes': 'cluster_status',

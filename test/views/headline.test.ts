@@ -90,7 +90,7 @@ const cases: Case[] = [
         n.name === 'agent' ? { ...n, root: { used: 96, total: 100 } } : n,
       ),
     })),
-    'agent has a root disk that is 96 % full.',
+    'The root disk of agent is full.',
     'Four nodes up. 4 of 5 guests are running.',
     'lost',
   ],
@@ -189,7 +189,7 @@ headline('STOP is told with who pressed it, also when the cluster cannot be seen
 headline('a full disk of the server is reported too', () => {
   const own = [{ part: 'disk' as const, text: 'The disk is full.' }]
   const { first } = say(quiet(), { problems: presentIn(quiet(), { own }) })
-  assert.is(first, 'Jarvis cannot save anything.')
+  assert.is(first, 'Jarvis cannot save anything. The disk is full.')
   const unseen = cast.unreachable()
   assert.match(say(unseen, { problems: presentIn(unseen, { own }) }).rest, 'cannot save anything')
 })

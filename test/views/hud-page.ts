@@ -18,7 +18,6 @@ import { nodeInstrument } from '../../views/components/node-instrument.ts'
 import { figure } from '../../views/components/number-with-unit.ts'
 import { panel } from '../../views/components/panel.ts'
 import { type Points, sparkline } from '../../views/components/sparkline.ts'
-import { timeline } from '../../views/components/timeline.ts'
 import type { Html } from '../../views/layout.ts'
 import { NOW, wave, withGap, withPeak } from './figures.ts'
 
@@ -283,17 +282,7 @@ const incidentsPanel = panel({
   id: 'panel-incidents',
   title: 'Incidents',
   count: '2 open, 1 closed today',
-  body: html`<ul class="problems"><li>${glyph('proven', 'closed')}<div><p><strong>303 homeassistant crashed</strong> <span class="when">today 14:18:31</span></p><p>Restarted by <a href="#runbook">restart-crashed-guest</a>, verified in 14 s. Cause: out of memory.</p></div>${timeline(
-    [
-      { at: 0, text: 'crashed', way: 'down' },
-      { at: 1, way: 'down' },
-      { at: 2, way: 'down' },
-      { at: 4, text: 'start', way: 'down' },
-      { at: 9, text: 'running', way: 'down' },
-      { at: 14, text: 'answers 200', way: 'back', proven: true },
-    ],
-    'Crashed, started after 4 seconds, running after 9, answered after 14.',
-  )}</li><li>${glyph('attention', 'open')}<p><strong>agent is warm</strong> 79 °C, limit 80. Rising since 13:50; nothing done yet.</p><span class="when">42 min</span></li><li>${glyph('attention', 'open')}<p><strong>cluster-backup fills</strong> 88 %. Pruning proposed, 612 GB to gain.</p><span class="when">since 07:55</span></li></ul>`,
+  body: html`<ul class="problems"><li>${glyph('proven', 'closed')}<div><p><strong>303 homeassistant crashed</strong> <span class="when">today 14:18:31</span></p><p>Restarted by <a href="#runbook">restart-crashed-guest</a>, verified in 14 s. Cause: out of memory.</p></div></li><li>${glyph('attention', 'open')}<p><strong>agent is warm</strong> 79 °C, limit 80. Rising since 13:50; nothing done yet.</p><span class="when">42 min</span></li><li>${glyph('attention', 'open')}<p><strong>cluster-backup fills</strong> 88 %. Pruning proposed, 612 GB to gain.</p><span class="when">since 07:55</span></li></ul>`,
 })
 
 const jarvisPanel = panel({

@@ -2,19 +2,18 @@
 import { html } from 'hono/html'
 import { dateTime, duration } from '../../lib/base/format.ts'
 import type { Interval, ScheduledTaskState } from '../../lib/schedule/schedule.ts'
-import type { PageBody } from '../cluster/page-header.ts'
+import { head, type PageBody } from '../cluster/page-header.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import { block } from './block.ts'
-import { settingsTop } from './settings.ts'
 
 export type SchedulePage = { timeZone: string; tasks: readonly ScheduledTaskState[] }
 
 export const schedulePage = (m: SchedulePage): PageBody => ({
-  title: 'Settings: Schedule',
+  title: 'Schedule',
   assets: ['settings.css'],
-  body: html`${settingsTop('schedule', undefined)}
+  body: html`${head([{ text: 'Schedule' }], { title: 'Schedule' })}
 ${block(
   'periodic',
   'Scheduled tasks',

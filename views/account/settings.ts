@@ -55,7 +55,7 @@ export type AnyTab =
   | 'machines'
   | 'protection'
   | 'alerts'
-  | 'schedule'
+  | 'extras'
   | 'models'
   | 'secrets'
   | 'https'
@@ -75,12 +75,12 @@ export const tabs: Record<AnyTab, { text: string; href: string; keywords?: strin
     href: paths.alerts(),
     keywords: 'notifications mail ntfy telegram gotify pushover apprise discord slack webhook push',
   },
-  schedule: { text: 'Schedule', href: paths.schedule() },
+  extras: { text: 'Extras', href: paths.extras() },
   tokens: { text: 'Tokens', href: paths.tokens() },
   'wall-keys': { text: 'Wall keys', href: paths.wallKeys(), keywords: 'tablet kiosk qr' },
   secrets: { text: 'Secrets', href: paths.secrets() },
-  https: { text: 'HTTPS', href: paths.https(), keywords: 'certificate tls' },
-  appearance: { text: 'Appearance', href: paths.appearance(), keywords: 'theme dark light' },
+  https: { text: 'HTTPS', href: paths.https(), keywords: 'ssl certificate tls' },
+  appearance: { text: 'Appearance', href: paths.appearance(), keywords: 'theme dark light mode' },
 }
 
 export const settingsPage = (m: SettingsPage): PageBody => ({
@@ -98,10 +98,11 @@ const forAll: ReadonlySet<string> = new Set(['profile', 'appearance'] satisfies 
 const GROUPS: Record<string, readonly AnyTab[]> = {
   Account: ['profile', 'login', 'appearance'],
   Alerts: ['alerts'],
-  Automation: ['machines', 'protection', 'schedule', 'models'],
+  Automation: ['machines', 'protection', 'models'],
   Cluster: ['sites', 'ssh'],
   Access: ['users', 'tokens', 'wall-keys'],
   Server: ['https', 'secrets'],
+  Extras: ['extras'],
 }
 
 const tabRows = (current: AnyTab, isAdmin: boolean): Html => {

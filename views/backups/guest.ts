@@ -149,7 +149,7 @@ const factsOf = (m: GuestBackupsPage): [string, string][] => {
 }
 
 const submit = (ref: string, action: BackupAction, text: string, kind = ''): Html =>
-  html`<button class="btn ${kind}" formaction="${paths.backupAction(ref, action)}">${text}</button>`
+  html`<button class="btn ${kind}" formaction="${paths.backupAction(ref, action)}" data-asks>${text}</button>`
 
 const restoreForm = (m: GuestBackupsPage, found: readonly ListedBackup[]): Html => {
   const { ref, refused } = m

@@ -5,11 +5,11 @@ import { count } from '../../lib/base/format.ts'
 import { guestByRef } from '../../lib/base/site-rows.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Proposal } from '../../lib/checks/proposals.ts'
-import type { CheckState } from '../../lib/checks/types.ts'
+import type { CheckState, StatusTexts } from '../../lib/checks/types.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'
-import { check } from '../components/field.ts'
+import { check, field } from '../components/field.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -19,7 +19,11 @@ import { type ServiceList, serviceList, servicesRevision } from './list.ts'
 import { proposalsForm } from './proposals.ts'
 
 /** What only an admin gets. `keyName` is free for a new link to the status page. */
-export type ServicesAdmin = { proposals: readonly Proposal[]; keyName: string }
+export type ServicesAdmin = {
+  proposals: readonly Proposal[]
+  keyName: string
+  texts: StatusTexts
+}
 
 export const servicesPage = (list: ServiceList, admin: ServicesAdmin | undefined): PageBody => ({
   title: 'Services',
@@ -35,7 +39,7 @@ export const servicesPage = (list: ServiceList, admin: ServicesAdmin | undefined
   })}
 ${serviceList(list)}${servicesRevision(list.snapshot, list.extra).html}
 ${admin?.proposals.length ? proposalsPanel(admin.proposals, list) : ''}
-${admin ? storedPanel('status-page', 'Status page', statusPageForm(list.extra.checks?.() ?? [], admin.keyName)) : ''}
+${admin ? storedPanel('status-page', 'Status page', statusPageForm(list.extra.checks?.() ?? [], admin)) : ''}
 ${formLinks([
   { text: 'text', href: paths.panel('checks', 'txt') },
   { text: 'JSON', href: paths.panel('checks', 'json') },
@@ -58,12 +62,14 @@ const listedBox = (
         checked: isListed === true,
       })
 
-const statusPageForm = (all: readonly CheckState[], keyName: string): Html => {
+const statusPageForm = (all: readonly CheckState[], { keyName, texts }: ServicesAdmin): Html => {
   if (all.length === 0)
     return html`<p class="note">Add a check first. Then you can show its state to your household.</p>`
   const sharing = html`${linkButton({ text: 'View page', href: paths.statusPage() })}<button class="btn" form="status-link">Create a link to share</button>`
-  return html`<form method="post" action="${paths.statusPageChecks()}"><p class="note">Tick the services that your household may see. A shared link needs no login, and shows only their names and states.</p>
+  return html`<form method="post" action="${paths.statusPageChecks()}"><p class="note">Tick the services that your household may see. A shared link needs no login, and shows their names, their states and their uptime of 90 days.</p>
 <div class="listed">${all.map(listedBox)}</div>
+${field({ id: 'status-title', name: 'title', label: 'Title', value: texts.title })}
+<div class="field"><label for="status-note">Note, such as planned maintenance</label><textarea id="status-note" name="note" rows="2" maxlength="1000">${texts.note}</textarea></div>
 <div class="steps">${button({ text: 'Save', kind: 'primary' })}${all.some(({ isListed }) => isListed) ? sharing : ''}</div></form>
 <form id="status-link" method="post" action="${paths.wallKeys()}"><input type="hidden" name="name" value="${keyName}"><input type="hidden" name="expires" value="never"><input type="hidden" name="statusOnly" value="true"></form>`
 }

@@ -115,6 +115,7 @@ export const powerButtons = (d: ActionStore): Html[] =>
               icon: labels[verb].icon,
               id: `action-${verb}`,
               opens,
+              asks: tier === 'RED',
             }),
         )
       : html`${disabledButton(verb)}<span hidden id="action-${verb}-why">${shown(whyNot)}</span>`,
@@ -147,7 +148,7 @@ const underWay = (vmid: string, busy: string) =>
 const formOf = ({ vmid }: ActionStore, verb: GuestAction): Html => {
   const { text, icon: name, danger } = labels[verb]
   return html`<form id="action-${verb}" method="post" action="${paths.guestAction(vmid, verb)}"><input type="hidden" name="next"
-  value="${paths.guest(vmid)}">${button({ text, icon: name, kind: danger ? 'danger' : 'plain' })}</form>`
+  value="${paths.guest(vmid)}">${button({ text, icon: name, kind: danger ? 'danger' : 'plain', asks: true })}</form>`
 }
 
 const disabledButton = (verb: GuestAction): Html =>

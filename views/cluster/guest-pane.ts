@@ -1,6 +1,7 @@
 /** One guest beside the list: problems, actions, load and events. Nothing here asks Proxmox. */
 
 import { html } from 'hono/html'
+import { problemSentence } from '../../lib/base/account/problem.ts'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
@@ -43,8 +44,8 @@ export const missingPane = (vmid: string | undefined): Html | '' =>
     ? html`<section class="panel" data-vmid="${shown(vmid)}"><div class="body"><p class="note">This guest no longer exists. Choose another row.</p></div></section>`
     : ''
 
-const problemLine = ({ id, name, says, nextStep, severity }: Incident) =>
-  html`<p class="pane-problem" data-severity="${severity}"><a href="${paths.incident(id)}">${shown(name)} ${shown(says)}.</a> ${shown(nextStep, '')}</p>`
+const problemLine = (incident: Incident) =>
+  html`<p class="pane-problem" data-severity="${incident.severity}"><a href="${paths.incident(incident.id)}">${shown(problemSentence(incident))}</a> ${shown(incident.nextStep, '')}</p>`
 
 const actions = ({ row, mayOpenConsole }: GuestPane) =>
   html`<div class="pane-actions">${row.verbs.filter(({ verb }) => verb !== 'stop').map((offer) => actionForm(row, offer))}${

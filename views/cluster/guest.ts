@@ -37,7 +37,9 @@ import {
 } from '../incidents/object-problems.ts'
 import type { Html } from '../layout.ts'
 import type { EventLine } from '../panels/types.ts'
+import { waitingPanel } from '../updates/list.ts'
 import { type ProbationRow, probationsPanel } from '../updates/probations.ts'
+import type { SiteUpdates } from '../updates/updates.ts'
 import { feedOf, marksOf } from './event-list.ts'
 import { type Curve, curvePanel, graphAssets, networkCurve, type Past } from './graphs.ts'
 import { type ActionStore, actionsPanel, powerButtons, powerNote } from './guest-actions.ts'
@@ -86,6 +88,8 @@ export type GuestPage = {
   protectedObject: Guarded
   problems: ObjectProblems
   probations?: readonly ProbationRow[]
+  /** With this guest alone. */
+  updates?: SiteUpdates | undefined
   mayOpenConsole?: boolean
   changes?: ChangeList | undefined
   /** Undefined if the viewer may not edit it. */
@@ -152,6 +156,7 @@ ${powerNote(m.actions)}${openProblemsPanel(m.problems, m)}${probationsPanel(m.pr
 
 const stateColumn = (m: GuestPage): (Html | '')[] => [
   html`<div class="halves">${checksPanel(guestRef(m.guest), m.checks, m.proposals)}${insidePanels(m.inside, m.thresholds, m.now)}</div>`,
+  waitingPanel(m.updates, m.problems.mayAct, m.now),
   graphsOf(m),
   m.inside?.mayAct && !m.guest.template ? logPanel(m.guest, m.now) : '',
   m.events.length > 0 ? eventsPanel(m) : '',

@@ -2,6 +2,7 @@
  * The headline: the worst problem, or that all is well; then what waits for a person. The rest fills
  * the second line. Pure: the same data at the same time gives the same headline.
  */
+import { problemSentence } from '../../lib/base/account/problem.ts'
 import { isFresh } from '../../lib/base/clock.ts'
 import { age, capitalised, count, timeOfDay, withStop } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -88,7 +89,7 @@ export const stepWords = ({ problem }: Sentence): string[] => {
 
 const joined = (parts: readonly string[]) => parts.filter(Boolean).join(' ')
 
-const saidOf = ({ name, says }: PresentProblem): string => `${shown(name)} ${says}.`
+const saidOf = (problem: PresentProblem): string => shown(problemSentence(problem))
 
 const toneOf = (worst: PresentProblem | undefined, { waiting, stopped: stop }: Besides): Tone => {
   if (worst?.severity === 'crit') return 'lost'

@@ -185,7 +185,7 @@ const nodeActionsPanel = (m: NodePage, { whyNot }: { whyNot: string | undefined 
     body: html`<ul class="actions">${nodeActions.map(([verb, text, icon, words]) =>
       whyNot === undefined
         ? html`<li><form method="post" action="${paths.nodeAction(m.node.name, verb)}"><input type="hidden" name="next"
-  value="${paths.node(m.node.name)}">${button({ text, icon, kind: 'danger' })}</form>${tierBadge('RED')}<span>${words}</span></li>`
+  value="${paths.node(m.node.name)}">${button({ text, icon, kind: 'danger', asks: true })}</form>${tierBadge('RED')}<span>${words}</span></li>`
         : html`<li><button class="btn" disabled aria-describedby="action-${verb}-why">${text}</button>${tierBadge('RED')}<span
   id="action-${verb}-why">${shown(whyNot)}</span></li>`,
     )}</ul>`,

@@ -30,6 +30,8 @@ export type CardFacts = {
   why: string
   /** False if `why` would only repeat what is lost. */
   showsWhy: boolean
+  /** The tool would not ask by itself: its target or a setting is the reason. */
+  isRaised: boolean
   summary: string
   warnings: string[]
   /** Empty if the plan does not say. */
@@ -141,16 +143,20 @@ ${
 ${footOf(f, `. Expires ${c.until}.`)}
 </section>`
 
-const deciding = (f: CardFacts, typed: string | undefined): Html =>
-  html`<form method="post" action="${paths.approvalApprove(f.id)}" autocomplete="off">${optionField(f)}${
+/** The checkbox of the plan, and the field for what has to be typed. */
+export const decisionFields = (f: CardFacts, typed: string | undefined): Html =>
+  html`${optionField(f)}${
     f.typed === undefined
       ? ''
       : html`<label for="approval-typed">Type <b class="fig">${f.typed}</b></label><input class="input mono"
   id="approval-typed" name="typed" inputmode="numeric" required value="${typed ?? ''}">`
-  }<button class="btn armed" id="approval-verb">Approve: ${f.verb}</button><button class="btn refuse"
+  }`
+
+const deciding = (f: CardFacts, typed: string | undefined): Html =>
+  html`<form method="post" action="${paths.approvalApprove(f.id)}" autocomplete="off">${decisionFields(f, typed)}<button class="btn armed" id="approval-verb">Approve: ${f.verb}</button><button class="btn refuse"
   formaction="${paths.approvalDeny(f.id)}" formnovalidate>Deny</button></form>`
 
-const faultOf = (fault: Closed['fault']): Html | '' =>
+export const faultOf = (fault: Closed['fault']): Html | '' =>
   fault ? html`<p class="fault" role="alert">${glyph('attention')}${fault.message}</p>` : ''
 
 /** A decided request: grey, with its outcome. */
@@ -189,35 +195,38 @@ const detailRows = (f: CardFacts): Row[] =>
     ['Undo', f.typed === undefined ? (f.undo ?? '') : ''],
   ])
 
-const withStop = (text: string): string => (/[.!?…]$/.test(text) ? text : `${text}.`)
+export const withStop = (text: string): string => (/[.!?…]$/.test(text) ? text : `${text}.`)
 
 const pair = ([label, text]: [string, Html | string]): Html =>
   html`<div><dt>${label}</dt><dd>${text}</dd></div>`
 
 export const effectsOf = (f: Effects): Html =>
-  html`<dl>${effectRows(f).map(([label, text]) => pair([label, withStop(text)]))}</dl>${f.warnings.map(
-    (warning) => html`<p class="warning">${glyph('attention')}${withStop(warning)}</p>`,
-  )}${f.showsWhy ? whyOf(f) : ''}`
+  html`<dl>${effectRows(f).map(([label, text]) => pair([label, withStop(text)]))}</dl>${warningsOf(f)}${f.showsWhy ? whyOf(f) : ''}`
+
+export const warningsOf = ({ warnings }: Effects): Html[] =>
+  warnings.map((warning) => html`<p class="warning">${glyph('attention')}${withStop(warning)}</p>`)
 
 const whyOf = ({ why }: Effects): Html => html`<p class="why-asked">${why}</p>`
 
-const callsOf = ({ calls }: CardFacts): Html | '' =>
+export const callsOf = ({ calls }: CardFacts): Html | '' =>
   calls.length > 0 ? pair(['Runs', html`${calls.map((call) => html`<code>${call}</code> `)}`]) : ''
 
 const leading = (f: CardFacts): Listing[] => f.listings.filter(({ why }) => why)
 const trailing = (f: CardFacts): Listing[] => f.listings.filter(({ why }) => !why)
 
-const newPlanOf = ({ replaces }: CardFacts): string =>
+const describeNewPlan = ({ replaces }: CardFacts): string =>
   `The plan has changed since request ${replaces}. This is the new plan.`
 
+export const newPlanOf = (f: CardFacts): Html | '' =>
+  f.replaces === undefined ? '' : faultOf({ message: describeNewPlan(f) })
+
 const rowsOf = (f: CardFacts): Html => {
-  const newPlan = f.replaces === undefined ? '' : faultOf({ message: newPlanOf(f) })
   const calls = f.showsCalls ? html`<dl>${callsOf(f)}</dl>` : ''
   const listings = trailing(f).filter(({ isDetail }) => !isDetail)
-  return html`${newPlan}${leading(f).map(listingFigure)}${effectsOf(f)}${calls}${listings.map(listingFigure)}`
+  return html`${newPlanOf(f)}${leading(f).map(listingFigure)}${effectsOf(f)}${calls}${listings.map(listingFigure)}`
 }
 
-const detailsOf = (f: CardFacts): Html => {
+export const detailsOf = (f: CardFacts): Html => {
   const listings = trailing(f).filter(({ isDetail }) => isDetail)
   return html`<details class="technical"${f.showsDetails ? ' open' : ''}><summary>Details</summary>
 ${f.showsWhy ? '' : whyOf(f)}${listings.map(listingFigure)}
@@ -253,7 +262,7 @@ const clock = (seconds: number) =>
 export const cardLines = (f: CardFacts): string[] => [
   `${tierLabels[f.risk]}  ${f.action}`,
   `  ${f.why}`,
-  ...(f.replaces === undefined ? [] : [`  ${newPlanOf(f)}`]),
+  ...(f.replaces === undefined ? [] : [`  ${describeNewPlan(f)}`]),
   ...leading(f).flatMap(listingLines),
   ...[
     ...effectRows(f),

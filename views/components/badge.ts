@@ -9,6 +9,7 @@ export type TierName = 'GREEN' | 'YELLOW' | 'RED' | 'BLACK'
 
 const forms: Record<TierName | Risk, Html> = {
   LOW: html`<circle cx="6" cy="6" r="4.5" fill="currentColor"/>`,
+  MEDIUM: html`<path d="M6 1.6 11 10.6H1z" fill="currentColor"/>`,
   GREEN: html`<circle cx="6" cy="6" r="4.5" fill="none" stroke="currentColor" stroke-width="1.6"/>`,
   YELLOW: html`<path d="M6 1.6 11 10.6H1z" fill="none" stroke="currentColor" stroke-width="1.5" stroke-linejoin="round"/>`,
   RED: html`<path d="M3.8.6h4.4l3.2 3.2v4.4l-3.2 3.2H3.8L.6 8.2V3.8z" fill="currentColor"/>`,

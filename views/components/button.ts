@@ -18,6 +18,8 @@ export type Button = {
   id?: string | undefined
   /** The attribute that names its popover. */
   opens?: Html | '' | undefined
+  /** Its form may lead to a question, which a script then shows in place. Default: its text ends with an ellipsis. */
+  asks?: boolean | undefined
   /** For readers, where the words alone are not enough: `Restart 303 homeassistant`. */
   label?: string | undefined
 }
@@ -27,7 +29,7 @@ const classes = (kind: ButtonKind = 'plain') => (kind === 'plain' ? 'btn' : `btn
 const attributes = (b: Button) =>
   html`${b.opens}${b.id ? html` id="${b.id}"` : ''}${b.name ? html` name="${b.name}"` : ''}${
     b.value === undefined ? '' : html` value="${b.value}"`
-  }${b.label ? html` aria-label="${b.label}"` : ''}`
+  }${b.label ? html` aria-label="${b.label}"` : ''}${(b.asks ?? b.text.endsWith('…')) ? html` data-asks` : ''}`
 
 const words = (b: Button) => html`${b.icon ? icon(b.icon) : ''}${b.text}${b.after ?? ''}`
 

@@ -52,3 +52,7 @@ export type Says = {
 /** What a panel says where it has no rows to show. */
 export const says = ({ first, rest, step }: Says): Html =>
   html`<div class="says"><strong>${first}</strong>${rest ? html`<p>${rest}</p>` : ''}${step ?? ''}</div>`
+
+/** Puts what most people never need behind one line. A link to something inside opens it. */
+export const fold = (id: string, title: string, content: Html, isOpen = false): Html =>
+  html`<details class="fold" id="${id}"${isOpen ? html` open` : ''}><summary>${title}</summary>${content}</details>`

@@ -209,7 +209,7 @@ const actionsBlock = (row: EnvironmentRow): Html =>
           fields,
         ).map(
           ([name, value]) => html`<input type="hidden" name="${name}" value="${value}">`,
-        )}${button({ text, kind })}</form><span>${note ?? ''}</span></li>`,
+        )}${button({ text, kind, asks: kind === 'danger' })}</form><span>${note ?? ''}</span></li>`,
     )}</ul>`,
   )
 

@@ -33,7 +33,7 @@ export const snapshotsPanel = (
 
 const snapshotItem = (row: SnapshotRow, environment: Environment, m: Viewer): Html => {
   const title = row.isClean ? 'clean, as built' : shown(row.name)
-  const goBack = button({ text: 'Roll back', label: `Roll back to ${title}` })
+  const goBack = button({ text: 'Roll back', asks: true, label: `Roll back to ${title}` })
   const form = row.isClean
     ? html`<form method="post" action="${paths.environmentAction(environment.name, 'reset')}">${goBack}</form>`
     : html`<form method="post" action="${paths.guestAction(environment.vmid!, 'rollback')}"><input type="hidden" name="snapshot" value="${row.name}"><input

@@ -1,5 +1,6 @@
 /** The page that explains signs, risk tiers and keys. */
 import { html } from 'hono/html'
+import type { Risk } from '../../lib/base/display-names.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { block } from '../account/block.ts'
 import { head, type PageBody, type Pair } from '../cluster/page-header.ts'
@@ -23,11 +24,12 @@ const signs: Record<State, Pair> = {
   proven: ['Done', 'Finished successfully.'],
 }
 
-const tiers: Record<TierName | 'LOW', string> = {
+const tiers: Record<TierName | Risk, string> = {
   GREEN: 'Only reads, and runs at once.',
   YELLOW: 'Can be undone. Your click runs it; whether Jarvis asks first depends on the level.',
   LOW: 'Waits for an approval, but can be undone or harms nothing.',
-  RED: 'May lose data or cut a connection. Needs the approval of a person.',
+  MEDIUM: 'May interrupt a guest, but keeps its data. Needs the approval of a person.',
+  RED: 'May lose data or interrupt a node. Needs the approval of a person.',
   BLACK: 'Forbidden. Jarvis refuses it for everybody.',
 }
 

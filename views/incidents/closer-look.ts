@@ -1,5 +1,6 @@
 /** Panels of an incident that need a slow read: the log of its service, or what fills its disk. */
 import { html } from 'hono/html'
+import { headlineOf } from '../../lib/base/account/problem.ts'
 import { bytes, count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Owner } from '../../lib/cluster/inside/types.ts'
@@ -47,7 +48,7 @@ export const pageOf = ({ incident, now }: Host, look: CloserLook, content: Html)
     { text: `#${incident.id}`, href: paths.incident(incident.id) },
     { text: title },
   ]
-  const facts = [`${shown(incident.name)} ${shown(incident.says)}`]
+  const facts = [shown(headlineOf(incident))]
   return {
     title,
     assets: ['incident-pages.css'],

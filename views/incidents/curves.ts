@@ -24,7 +24,6 @@ type CurveId = 'memory' | 'cpu' | 'temperature' | 'used'
 const SHOWN_BY: Partial<Record<ProblemKind, CurveId>> = {
   'guest.crashed': 'memory',
   'guest.crash-loop': 'memory',
-  'guest.stopped': 'memory',
   'guest.memory': 'memory',
   'node.memory': 'memory',
   'node.swap': 'memory',
@@ -42,8 +41,11 @@ const SHOWN_BY: Partial<Record<ProblemKind, CurveId>> = {
   'storage.filling': 'used',
 }
 
-/** The curves that have readings; the one that shows the problem comes first. */
-export const curvesFor = ({ kind }: Incident, { past, capacity, disk }: Readings): Curve[] => {
+/** The curve that shows the problem, if it has readings. */
+export const curveFor = (
+  { kind }: Incident,
+  { past, capacity, disk }: Readings,
+): Curve | undefined => {
   const curve = (id: CurveId, title: string, unit: Curve['kind'], words: string): Curve => ({
     id,
     title,
@@ -51,15 +53,12 @@ export const curvesFor = ({ kind }: Incident, { past, capacity, disk }: Readings
     series: [{ key: id, words }],
     ...((unit === 'bytes' || id === 'used') && { top: capacity, limit: capacity }),
   })
-  const rank = ({ id }: Curve) => Number(id !== SHOWN_BY[kind])
   return [
     curve('memory', 'Memory', 'bytes', 'of memory'),
     curve('cpu', 'CPU', 'percent', 'CPU'),
     curve('temperature', 'Temperature', 'number', '°C'),
     curve('used', shown(disk?.title ?? 'Used'), disk?.isShare ? 'percent' : 'bytes', 'used'),
-  ]
-    .filter(({ series }) => past.series[series[0]!.key]?.some((value) => value !== null))
-    .sort((a, b) => rank(a) - rank(b))
+  ].find(({ id }) => id === SHOWN_BY[kind] && past.series[id]?.some((value) => value !== null))
 }
 
 /** A line for each time that the problem appeared. */

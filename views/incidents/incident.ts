@@ -2,6 +2,8 @@
 
 import { html } from 'hono/html'
 import { isMerged } from '../../lib/base/account/facts.ts'
+import { describeRecovery, incidentSentence, titleOf } from '../../lib/base/account/incidents.ts'
+import { describeProblem, headlineOf } from '../../lib/base/account/problem.ts'
 import { duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Cause } from '../../lib/diagnosis/reasons.ts'
@@ -16,7 +18,7 @@ import { curvePanel } from '../cluster/graphs.ts'
 import { head, type PageBody, type Pair, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button, linkButton } from '../components/button.ts'
-import { panel } from '../components/panel.ts'
+import { fold, panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -24,7 +26,7 @@ import { updating } from '../live/updating.ts'
 import { CLEARING, incidentJson, isClearing, signOf, stateOf } from '../panels/incidents.ts'
 import { type ChangeList, changeLines, changesJson, changesPanel } from './changes.ts'
 import { type CloserLook, closerLookPanel } from './closer-look.ts'
-import { curvesFor, incidentAssets, marksFor, outlookRows, type Readings } from './curves.ts'
+import { curveFor, incidentAssets, marksFor, outlookRows, type Readings } from './curves.ts'
 import { diagnosisBlock } from './diagnosis.ts'
 import { keptNotesPanel } from './kept-notes.ts'
 import { fixJson, fixLines, type ManualFix, manualPanel, persistPanel } from './manual-fix.ts'
@@ -70,15 +72,15 @@ export const incidentPage = (m: IncidentPage): PageBody => {
   const { incident: i } = m
   const [state, label] = signOf(i)
   return {
-    title: `${shown(i.name)} ${shown(i.says)}`,
+    title: shown(titleOf(i)),
     assets: [...incidentAssets, 'changes.css'],
     body: html`${head([{ text: 'Incidents', href: paths.incidents() }, { text: `#${i.id}` }], {
       sign: { state, label },
-      title: `${shown(i.name)} ${shown(i.says)}`,
+      title: shown(titleOf(i)),
       facts: [factsOf(m)],
     })}
-<div class="columns aside"><div>${firstPanels(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${persistPanel(m)}${changesPanel(m.changes, m)}${manualPanel(m)}${timelinePanel(m)}${m.mayAct && i.kind !== 'job.failed' ? keptNotesPanel(m.notes, m) : ''}</div>
-<div>${evidencePanel(m)}${m.readings ? curvePanels(m, m.readings) : ''}${earlierPanel(m)}</div></div>
+<div class="columns aside"><div>${firstPanels(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${persistPanel(m)}${changesPanel(m.changes, m)}${manualFix(m)}${m.mayAct && i.kind !== 'job.failed' && m.notes.length > 0 ? keptNotesPanel(m.notes, m) : ''}</div>
+<div>${m.readings ? curvePanelOf(m, m.readings) : ''}${timelinePanel(m)}${detailsOf(m)}</div></div>
 ${updating('incidents', paths.incident(i.id))}
 ${formLinks([
   { text: 'text', href: `${paths.incident(i.id)}?as=text` },
@@ -89,8 +91,29 @@ ${formLinks([
 
 /** Freeing a disk comes before making it larger. */
 const firstPanels = (m: IncidentPage): (Html | '')[] => {
-  const next = m.incident.endedAt === undefined ? nextPanel(m) : ''
+  const next = m.incident.endedAt === undefined ? nextPanel(m) : endPanel(m)
   return m.closerLook === 'space' ? [closerLookPanel(m), next] : [next, closerLookPanel(m)]
+}
+
+const endPanel = ({ incident, now }: IncidentPage): Html => {
+  const { end } = incident
+  const how = end && !end.isOneOff ? describeRecovery(incident, end).how : ''
+  const { headline, why } = describeProblem(incident)
+  const body = html`${how ? html`<p class="next-step">${shown(how)}</p>` : ''}<p class="note">It was reported as: ${shown([`${headline}.`, ...why].join(' '))}</p>`
+  return panel({ ...own, id: 'end', title: 'What happened', now, body })
+}
+
+/** The commands matter only where no button does their work. */
+const manualFix = (m: IncidentPage): Html | '' => {
+  const manual = manualPanel(m)
+  const isHandled = m.step?.button || m.approval || m.job?.state === 'running'
+  return manual && isHandled ? fold('by-hand', 'Fix it by hand', manual) : manual
+}
+
+const detailsOf = (m: IncidentPage): Html => {
+  const mayAddNote = m.mayAct && m.incident.kind !== 'job.failed' && m.notes.length === 0
+  const panels = html`${evidencePanel(m)}${earlierPanel(m)}${mayAddNote ? keptNotesPanel(m.notes, m) : ''}`
+  return fold('incident-details', 'Evidence, earlier incidents and notes', panels)
 }
 
 const factsOf = (m: IncidentPage): string => {
@@ -137,12 +160,10 @@ const reasonForm = ({ id }: Incident): Html =>
 const checkForm = ({ id }: Incident): Html =>
   html`<form method="post" action="${paths.incidentAction(id, 'check')}">${button({ text: 'Check again' })}</form>`
 
-const MOST_CURVES = 2
-
-const curvePanels = (m: IncidentPage, readings: Readings): Html[] =>
-  curvesFor(m.incident, readings)
-    .slice(0, MOST_CURVES)
-    .map((curve) => curvePanel(readings.past, curve, marksFor(m.incident, m.log), m))
+const curvePanelOf = (m: IncidentPage, readings: Readings): Html | '' => {
+  const curve = curveFor(m.incident, readings)
+  return curve ? curvePanel(readings.past, curve, marksFor(m.incident, m.log), m) : ''
+}
 
 const nextPanel = (m: IncidentPage): Html => {
   const { incident: i, now } = m
@@ -152,10 +173,11 @@ const nextPanel = (m: IncidentPage): Html => {
   const lead = m.approval
     ? approvalForm(m.approval, paths.incident(i.id), m.mayAct)
     : i.nextStep && html`<p class="next-step">${shown(i.nextStep)}</p>`
+  const { why } = describeProblem(i)
   return panel({
     ...frame,
     title: 'What to do',
-    body: html`${lead}${m.mayAct ? answersTo(m) : html`<p class="note">You have read-only access.</p>`}`,
+    body: html`${why.length > 0 ? html`<p class="cause">${shown(why.join(' '))}</p>` : ''}${lead}${m.mayAct ? answersTo(m) : html`<p class="note">You have read-only access.</p>`}`,
   })
 }
 
@@ -177,10 +199,12 @@ const answersToJob = ({ incident: i, step }: IncidentPage): Html => {
 const answersTo = (m: IncidentPage): Html => {
   const { incident: i, canAsk } = m
   if (i.kind === 'job.failed') return answersToJob(m)
-  return html`<div class="steps">${mainButtons(m)}${checkForm(i)}${canAsk && m.investigation?.job.state !== 'running' ? reasonForm(i) : ''}${offForm(i)}${m.mayBeRemoved ? removalForm(i) : ''}
-<form method="post" action="${paths.incidentAction(i.id, 'dismiss')}">${button({ text: 'Acknowledge', label: 'Acknowledge: no more alerts until it is resolved' })}</form></div>
-${holdForm(m)}`
+  return html`<div class="steps">${mainButtons(m)}${checkForm(i)}${canAsk && m.investigation?.job.state !== 'running' ? reasonForm(i) : ''}${offForm(i)}${m.mayBeRemoved ? removalForm(i) : ''}</div>
+${fold('silence', 'Acknowledge or mute', html`${acknowledgeForm(i)}${holdForm(m)}`, m.hold !== undefined)}`
 }
+
+const acknowledgeForm = ({ id }: Incident): Html =>
+  html`<form class="steps" method="post" action="${paths.incidentAction(id, 'dismiss')}">${button({ text: 'Acknowledge', label: 'Acknowledge: no more alerts until it is resolved' })}<span class="note">Jarvis sends no more alerts until it is resolved.</span></form>`
 
 const removalForm = (incident: Incident): Html =>
   html`<form method="post" action="${paths.incidentAction(incident.id, 'removed')}">${button({ text: 'Removed on purpose', label: 'Removed on purpose: close this incident' })}</form>`
@@ -202,7 +226,7 @@ const earlierPanel = (m: IncidentPage): Html | '' =>
         body: html`<ul class="plain">${m.earlier.map(
           (
             i,
-          ) => html`<li><a href="${paths.incident(i.id)}">${shown(i.name)} ${shown(i.says)}</a> <span class="note">${whenOf(i.seenSince, m)}, ${stateOf(i)}</span></li>
+          ) => html`<li><a href="${paths.incident(i.id)}">${shown(headlineOf(i))}</a> <span class="note">${whenOf(i.seenSince, m)}, ${stateOf(i)}</span></li>
 `,
         )}</ul>`,
       })
@@ -210,7 +234,7 @@ const earlierPanel = (m: IncidentPage): Html | '' =>
 /** `more` follows the next step. */
 export const incidentText = (m: IncidentPage, more: readonly string[] = []): string =>
   [
-    `#${m.incident.id} ${shown(m.incident.name)} ${shown(m.incident.says)}.`,
+    `#${m.incident.id} ${shown(incidentSentence(m.incident))}`,
     factsOf(m),
     ...m.incident.evidence.map((e) => `  ${shown(e.label)}: ${shown(e.value)}`),
     ...(m.approval ? [`Approval ${m.approval.id} required: ${m.approval.action}`] : []),

@@ -1,7 +1,8 @@
 /** `/incidents`: what is wrong with one button each, what was, and the week in figures. */
 import { html } from 'hono/html'
 import { isMerged } from '../../lib/base/account/facts.ts'
-import { incidentSentence } from '../../lib/base/account/incidents.ts'
+import { incidentSentence, titleOf } from '../../lib/base/account/incidents.ts'
+import { describeProblem } from '../../lib/base/account/problem.ts'
 import { count, dateTime, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Hold } from '../../lib/incidents/holds.ts'
@@ -137,8 +138,8 @@ const noteOf = (i: Incident, m: IncidentsPage): string => {
 const openIncident = (i: Incident, m: IncidentsPage): Html => {
   const [state, label] = i.severity === 'info' ? (['off', 'recommendation'] as const) : signOf(i)
   return html`<li id="incident-${i.id}" data-severity="${i.severity}">${glyph(state, label)}
-<div><h3><a href="${paths.incident(i.id)}">${shown(i.name)} ${shown(i.says)}</a></h3>
-<p class="note">Since <time datetime="${iso(i.seenSince)}">${whenOf(i.seenSince, m)}</time>${noteOf(i, m)}</p></div>
+<div><h3><a href="${paths.incident(i.id)}">${shown(titleOf(i))}</a></h3>
+<p class="note">${shown(describeProblem(i).why[0], '')} Since <time datetime="${iso(i.seenSince)}">${whenOf(i.seenSince, m)}</time>${noteOf(i, m)}</p></div>
 ${m.mayAct ? html`<div class="steps">${buttonOf(i, m)}</div>` : ''}</li>
 `
 }
@@ -189,7 +190,7 @@ const endedTable = (m: IncidentsPage) =>
         key: 'what',
         head: 'Incident',
         isRowHead: true,
-        text: (i) => `${shown(i.name)} ${shown(i.says)}`,
+        text: (i) => shown(titleOf(i)),
         most: 80,
         class: 'what',
         html: (i) => html`<a href="${paths.incident(i.id)}">${shown(incidentSentence(i))}</a>`,
@@ -219,7 +220,7 @@ export const incidentsText = (all: IncidentsPage): string => {
 }
 
 const openLine = (i: Incident, m: IncidentsPage): string =>
-  `${i.severity.padEnd(4)}  #${i.id} ${shown(i.name)} ${shown(i.says)}, since ${whenOf(i.seenSince, m)}.${i.nextStep ? ` ${shown(i.nextStep)}` : ''}`
+  `${i.severity.padEnd(4)}  #${i.id} ${shown(titleOf(i))}, since ${whenOf(i.seenSince, m)}.${i.nextStep ? ` ${shown(i.nextStep)}` : ''}`
 
 export const incidentsJson = (m: IncidentsPage) => ({
   open: m.open.map(incidentJson),

@@ -1,5 +1,7 @@
 /** Problems of one guest, node or storage on its own page, with silence and limits for it alone. */
 import { html } from 'hono/html'
+import { titleOf } from '../../lib/base/account/incidents.ts'
+import { describeProblem } from '../../lib/base/account/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Hold } from '../../lib/incidents/holds.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
@@ -118,8 +120,8 @@ const lineOf = (i: Incident, { mayAct, approval, repairOf }: ObjectProblems, m: 
   const awaited = approval(i.id)
   const [state, label] = i.severity === 'info' ? (['off', 'recommendation'] as const) : signOf(i)
   const about = stateOf(i)
-  return html`<li data-severity="${i.severity}">${glyph(state, label)}<div><h3><a href="${paths.incident(i.id)}">${shown(i.name)} ${shown(i.says)}</a></h3>
-<p class="note">Since <time datetime="${iso(i.seenSince)}">${whenOf(i.seenSince, m)}</time>${about ? `, ${about}` : ''}. ${shown(i.nextStep, '')}</p>${
+  return html`<li data-severity="${i.severity}">${glyph(state, label)}<div><h3><a href="${paths.incident(i.id)}">${shown(titleOf(i))}</a></h3>
+<p class="note">${shown(describeProblem(i).why[0], '')} Since <time datetime="${iso(i.seenSince)}">${whenOf(i.seenSince, m)}</time>${about ? `, ${about}` : ''}. ${shown(i.nextStep, '')}</p>${
     awaited
       ? approvalForm(awaited, paths.incident(i.id), mayAct)
       : mayAct

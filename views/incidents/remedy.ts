@@ -19,7 +19,7 @@ export type AwaitedApproval = { id: number; risk: Risk; action: string }
 export const approvalForm = (a: AwaitedApproval, page: string, mayAct: boolean): Html =>
   html`<form class="awaited" method="post" action="${paths.approvalOpen(a.id)}"><p>Approval required: <a href="${paths.approval(a.id)}">${a.action}</a> ${tierBadge(a.risk)}</p>${
     mayAct
-      ? html`<div class="steps">${button({ text: 'Approve…', kind: 'primary' })}${denyButton(a.id, page)}</div>`
+      ? html`<div class="steps">${button({ text: 'Approve…', kind: 'primary', asks: false })}${denyButton(a.id, page)}</div>`
       : ''
   }</form>`
 
@@ -50,7 +50,7 @@ export const stepButton = (
   const text = shown(offered.text)
   const label = `${text}: ${shown(name)}`
   if (offered.isPage) return linkButton({ text, label, href: offered.path })
-  return html`<form method="post" action="${offered.path}">${button({ text, kind: isMain ? 'primary' : 'plain', label })}</form>`
+  return html`<form method="post" action="${offered.path}">${button({ text, kind: isMain ? 'primary' : 'plain', label, asks: true })}</form>`
 }
 
 /** The button of the next step, or else a link: to `page`, else to the page of the object if it has one. */

@@ -60,15 +60,15 @@ const freeForm = ({ look: { items, use }, keepLast }: SpacePage, action: string)
   const ticked = items.reduce((sum, { size = 0, caution }) => (caution ? sum : sum + size), 0)
   return html`<form class="space-free" method="post" action="${action}">${keepLast ? html`<input type="hidden" name="keepLast" value="${keepLast}">` : ''}
 <ul class="plain sizes">${items.map(itemRow)}</ul>
-<button class="btn primary"><span class="as-offered">${ticked > 0 ? `Free ${freeing(ticked, use)}` : SELECTED}</span><span class="as-changed">${SELECTED}</span></button></form>`
+<button class="btn primary" data-asks><span class="as-offered">${ticked > 0 ? `Free ${freeing(ticked, use)}` : SELECTED}</span><span class="as-changed">${SELECTED}</span></button></form>`
 }
 
 const keepForm = ({ keepLast }: SpacePage, action: string): Html =>
   html`<form class="prune-offer" action="${action}"><p class="note">Each guest keeps ${keepLast ? `${count(keepLast, 'recent backup')}` : 'what the retention of the storage says'}, and always its last good backup.</p>
-<div class="field"><label for="space-keep">Or only the last</label><input id="space-keep" name="keepLast" type="number" min="1" max="1000" value="${keepLast ?? ''}"></div>${button({ text: 'Preview', label: 'Preview what keeping only these would free' })}</form>`
+<div class="field"><label for="space-keep">Or keep only this many of the newest</label><input id="space-keep" name="keepLast" type="number" min="1" max="1000" value="${keepLast ?? ''}"></div>${button({ text: 'Preview', label: 'Preview what keeping only these would free' })}</form>`
 
 const growForm = ({ whyNot }: Growing, action: string): Html =>
-  html`<form class="prune-offer" method="post" action="${action}"><p>The disk would stay nearly full. ${whyNot ?? ''}</p>${whyNot ? '' : button({ text: 'Enlarge the disk', name: 'verb', value: 'grow' })}</form>`
+  html`<form class="prune-offer" method="post" action="${action}"><p>The disk would stay nearly full. ${whyNot ?? ''}</p>${whyNot ? '' : button({ text: 'Enlarge the disk', name: 'verb', value: 'grow', asks: true })}</form>`
 
 export const spacePage = (m: SpacePage): PageBody => {
   const { parts, use, notes, hasBackups } = m.look

@@ -1,20 +1,14 @@
-/** What happened during an incident: as steps with their times, and as a line from down to proven. */
+/** What happened during an incident, as steps with their times. */
 import { html } from 'hono/html'
 import { actionSentence, withoutPaths } from '../../lib/base/account/actions.ts'
-import {
-  isMerged,
-  joinActions,
-  type LoggedAction,
-  type Progress,
-} from '../../lib/base/account/facts.ts'
+import { joinActions, type Progress } from '../../lib/base/account/facts.ts'
 import { endText } from '../../lib/base/account/incidents.ts'
-import { capitalised, duration, withStop } from '../../lib/base/format.ts'
-import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
+import { capitalised, withStop } from '../../lib/base/format.ts'
+import type { LogEntry } from '../../lib/incidents/store.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
-import { cut, shown } from '../components/safe-text.ts'
-import type { Moment } from '../components/timeline.ts'
+import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
 type Now = { now: number; timeZone: string }
@@ -68,57 +62,3 @@ export const steps = (rows: readonly TimelineRow[], m: Now): Html =>
     }</p><time class="fig" datetime="${iso(at)}">${whenOf(at, m)}</time></li>
 `,
   )}</ol>`
-
-const MOST_MOMENTS = 6
-/** Words of neighbours would touch below this share of the line. */
-const LEAST_GAP = 0.18
-
-type Point = { at: number; text: string; way: Moment['way']; proven?: boolean }
-
-/** `Start` for `Start 303 homeassistant`, and `done` for its end. More would run into its neighbours. */
-const shortened = ({ name, outcome }: LoggedAction): string =>
-  outcome === 'running' ? shown(name.split(' ')[0]) : outcome
-
-/** The first sight, the newest events, and the end or now. */
-const pointsOf = (i: Incident, log: readonly LogEntry[], now: number): Point[] => {
-  const told = log.filter(({ what }) => what === 'action' || what === 'returned')
-  const hasActed = (before: number) => told.some(({ what, at }) => what === 'action' && at < before)
-  const last: Point =
-    i.endedAt === undefined
-      ? { at: now, text: 'now', way: hasActed(now) ? 'back' : 'down' }
-      : {
-          at: i.endedAt,
-          text: isMerged(i) ? 'merged' : 'resolved',
-          way: hasActed(i.endedAt) ? 'back' : 'down',
-          proven: !isMerged(i),
-        }
-  return [
-    { at: i.seenSince, text: 'detected', way: 'down' },
-    ...told.slice(-(MOST_MOMENTS - 2)).map(
-      ({ at, what, action }): Point => ({
-        at,
-        text: action ? cut(shortened(action), 12) : 'reopened',
-        way: what === 'action' && hasActed(at) ? 'back' : 'down',
-      }),
-    ),
-    last,
-  ]
-}
-
-export type Story = { moments: Moment[]; label: string }
-
-/** The first moment has the time of day, the others the time since then. */
-export const storyOf = (i: Incident, log: readonly LogEntry[], m: Now): Story => {
-  const points = pointsOf(i, log, m.now)
-  const span = Math.max(1, points.at(-1)!.at - points[0]!.at)
-  let at = 0
-  const moments = points.map((point, n): Moment => {
-    const share = n === 0 ? 0 : (point.at - points[n - 1]!.at) / span
-    at += n === 0 ? 0 : Math.max(LEAST_GAP, share)
-    const { way, proven = false } = point
-    const time = n === 0 ? whenOf(point.at, m) : duration((point.at - i.seenSince) / 1000)
-    return { at, way, proven, text: point.text, time }
-  })
-  const label = points.map((point) => `${point.text} ${whenOf(point.at, m)}`).join(', ')
-  return { moments, label }
-}

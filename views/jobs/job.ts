@@ -7,7 +7,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { head, type PageBody, type Pair, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button, linkButton } from '../components/button.ts'
-import { panel } from '../components/panel.ts'
+import { fold, panel } from '../components/panel.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown, shownLines } from '../components/safe-text.ts'
 import { objectPage } from '../incidents/remedy.ts'
@@ -33,7 +33,7 @@ export const jobPage = (m: JobPage): PageBody => {
       ...(job.state === 'running' && !m.step ? [`job-log-${job.id}` as const] : []),
     ],
     body: html`${head([{ text: 'Jobs', href: paths.jobs() }, { text: `#${job.id}` }], { title })}
-<div class="columns aside job"><div>${jobSteps(m)}${logPanel(m)}</div><div>${aboutPanel(m)}${nextSteps(m)}</div></div>`,
+<div class="columns aside job"><div>${jobSteps(m)}${fold('job-log', 'Log', logPanel(m), m.step !== undefined)}</div><div>${aboutPanel(m)}${nextSteps(m)}</div></div>`,
   }
 }
 
@@ -73,13 +73,16 @@ const aboutPanel = (m: JobPage): Html => {
   const { job, now } = m
   const object = objectPage(job.target)
   const rows: Pair[] = [
-    ['Target', object ? html`<a href="${object}">${shown(job.target)}</a>` : shown(job.target)],
     ['Started by', shown(job.by.name)],
     ['Started', whenOf(job.startedAt, m)],
     ...(job.endedAt === undefined ? [] : [['Ended', whenOf(job.endedAt, m)] satisfies Pair]),
   ]
   const own = { id: 'about', title: 'About', now, limit: Number.POSITIVE_INFINITY }
-  return panel({ ...own, state: 'fresh', body: pairs(rows) })
+  return panel({
+    ...own,
+    state: 'fresh',
+    body: html`${pairs(rows)}${object ? html`<p><a href="${object}">View ${parseKey(job.target).kind.replace('-', ' ')}</a></p>` : ''}`,
+  })
 }
 
 export const jobText = (m: JobView): string =>

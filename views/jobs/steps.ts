@@ -2,14 +2,14 @@
 
 import { html } from 'hono/html'
 import { stepTitle } from '../../lib/base/display-names.ts'
-import { duration } from '../../lib/base/format.ts'
+import { count, duration } from '../../lib/base/format.ts'
 import { isKeyOf } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Job, StepRow } from '../../lib/jobs/types.ts'
 import { button } from '../components/button.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { meter } from '../components/meter.ts'
-import { panel } from '../components/panel.ts'
+import { fold, panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
@@ -48,15 +48,16 @@ export const jobSteps = (m: JobView): Html => {
   const { job, now, canSkip, canRetry } = m
   const [sign, word] = signs[job.state]
   const done = job.steps.filter((s) => s.state === 'done').length
+  const steps = html`${phasesOf(job.steps).map((ofPhase) => phaseList(ofPhase, m))}`
   return panel({
     id: stepsId(job.id),
-    title: 'Steps',
+    title: job.state === 'running' ? 'Progress' : 'Result',
     now,
     limit: Number.POSITIVE_INFINITY,
     state: 'fresh',
-    count: `${done} of ${job.steps.length}`,
+    count: `${done} of ${count(job.steps.length, 'step')}`,
     body: html`<p class="job-end" data-job="${job.state}"${canSkip ? ' data-skip' : ''}${canRetry ? ' data-retry' : ''}>${glyph(sign, word)} ${job.state === 'running' ? `Running for ${duration((now - job.startedAt) / 1000)}` : endOf(job)}</p>${followUpForm(m)}
-${job.state === 'running' ? meter({ value: done / job.steps.length }) : ''}${phasesOf(job.steps).map((steps) => phaseList(steps, m))}`,
+${job.state === 'running' ? html`${meter({ value: done / job.steps.length })}${presentStep(job)}` : ''}${fold(`job-steps-${job.id}`, 'All steps', steps, isKeyOf('environment', job.target))}`,
   })
 }
 
@@ -66,12 +67,17 @@ const followUpForm = ({ job, followUp }: JobView): Html | '' =>
     ? html`<form class="job-follow-up" method="post" action="${paths.jobAction(job.id, 'follow-up')}">${button({ text: shown(followUp), kind: 'primary' })}</form>`
     : ''
 
-/** The text of a job that is done repeats that of a step. For a restore test it is the result. */
-const endOf = ({ state, text, target, startedAt, endedAt = startedAt }: Job): string => {
-  if (state !== 'done') return shown(text, state)
-  const done = `Done in ${duration((endedAt - startedAt) / 1000)}`
-  return isKeyOf('backup', target) ? `${done}. ${shown(text, '')}` : done
+const presentStep = ({ steps }: Job): Html | '' => {
+  const step = steps.find(({ state }) => state === 'running')
+  return step
+    ? html`<p class="job-now">${shown(stepTitle(step))}${step.text ? html`: ${stepText(step)}` : ''}</p>`
+    : ''
 }
+
+const endOf = ({ state, text, startedAt, endedAt = startedAt }: Job): string =>
+  state === 'done'
+    ? `Done in ${duration((endedAt - startedAt) / 1000)}. ${shown(text, '')}`.trim()
+    : shown(text, state)
 
 /** Neighbours of the same phase together. */
 const phasesOf = (steps: readonly StepRow[]): StepRow[][] => {

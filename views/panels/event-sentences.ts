@@ -86,7 +86,10 @@ export const eventWords: Words = {
   'approval.ended': (e) =>
     `The request for the ${actionWords(e)} ${e.state === 'expired' ? 'has expired' : `was ${e.state === 'void' ? 'withdrawn' : shown(e.state)} by ${shown(e.by)}`}.`,
   'safety.tripped': (e) => `Circuit breaker tripped, automation is read-only: ${shown(e.text)}.`,
-  'safety.changed': (e) => `${shown(e.by)} changed the automation settings (${shown(e.key)}).`,
+  'safety.changed': (e) =>
+    e.key === 'breaker'
+      ? `${shown(e.by)} reset the circuit breaker.`
+      : `${shown(e.by)} changed the automation settings (${shown(e.key)}).`,
   'safety.elsewhere': (e) =>
     `By its ${e.by} Jarvis runs in ${shown(e.found)}; the configuration says ${shown(e.told)}. Both are protected.`,
   'checks.changed': () => 'Checks changed.',

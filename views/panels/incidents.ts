@@ -2,8 +2,8 @@
 
 import { html } from 'hono/html'
 import { isMerged } from '../../lib/base/account/facts.ts'
-import { endText } from '../../lib/base/account/incidents.ts'
-import { capitalised } from '../../lib/base/format.ts'
+import { describeRecovery, endText, titleOf } from '../../lib/base/account/incidents.ts'
+import { describeProblem } from '../../lib/base/account/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
@@ -14,9 +14,7 @@ import { iso, isoOr, jsonOf, section, textOf } from '../components/panel-frame.t
 import { frameOf } from '../components/panel-state.ts'
 import { cut, shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
-import { timeline } from '../components/timeline.ts'
 import { type OfferedRepair, remedyFor } from '../incidents/remedy.ts'
-import { type Story, storyOf } from '../incidents/story.ts'
 import type { Html } from '../layout.ts'
 import type { Drawn, Model, Panel, PanelData } from './types.ts'
 
@@ -30,13 +28,11 @@ export type IncidentRow = {
   incident: number
   sign: State
   signText: string
-  name: string
-  says: string
+  title: string
   /** What happens about it, or what ended it. */
   state: string
-  /** What to do about it; empty once it is over. */
-  nextStep: string
-  story?: Story | undefined
+  /** Its cause and what to do about it, or how it ended. */
+  note: string
   /** Its button; none once it is over, and while an action runs. */
   fix?: Fix | undefined
   at: string
@@ -50,16 +46,7 @@ const model = (_: ClusterSnapshot, extra: PanelData): IncidentsModel => {
   const { open, ended } = extra.incidents ?? { open: [], ended: [] }
   const urgent = open.filter(({ severity }) => severity !== 'info')
   const past = [...(extra.clearing ?? []).filter(isHandled), ...ended]
-  const logOf = ({ id }: Incident) => extra.incidentLog?.(id) ?? []
-  // One timeline: that of the first incident that somebody acted on. An escalated one needs the room for its advice.
-  const told = [...urgent.filter(isHandled), ...past].find(
-    (incident) =>
-      incident.state !== 'escalated' && logOf(incident).some(({ what }) => what === 'action'),
-  )
-  const rows = [...urgent, ...past].map((incident) => ({
-    ...rowOf(incident, extra),
-    story: incident === told ? storyOf(incident, logOf(incident), extra) : undefined,
-  }))
+  const rows = [...urgent, ...past].map((incident) => rowOf(incident, extra))
   return {
     rows,
     open: urgent.length,
@@ -81,21 +68,29 @@ const isHandled = ({ state }: Incident) => state !== 'open' && state !== 'dismis
 const rowOf = (incident: Incident, extra: PanelData): IncidentRow => {
   const at = incident.endedAt ?? incident.seenSince
   const [sign, signText] = signOf(incident)
+  const fix = fixOf(incident, extra)
   return {
     id: `incident-${incident.id}`,
     incident: incident.id,
     sign,
     signText,
-    name: shown(incident.name),
-    says: shown(incident.says),
+    title: shown(titleOf(incident)),
     state: stateOf(incident),
-    nextStep:
-      incident.endedAt === undefined && !isClearing(incident) ? shown(incident.nextStep, '') : '',
-    fix: fixOf(incident, extra),
+    note: shown(noteOf(incident, fix), ''),
+    fix,
     at: moment(at, extra),
     iso: iso(at),
     source: incident,
   }
+}
+
+const noteOf = (incident: Incident, fix: Fix | undefined): string => {
+  const { end, nextStep = '' } = incident
+  if (end) return end.isOneOff ? '' : describeRecovery(incident, end).how
+  if (incident.endedAt !== undefined || isClearing(incident)) return ''
+  // Its button names the step already.
+  const advice = fix?.repair ? nextStep.replace(`Next step: ${fix.repair.text}.`, '') : nextStep
+  return `${describeProblem(incident).why[0] ?? ''} ${advice.trim()}`.trim()
 }
 
 const fixOf = (incident: Incident, { approvalOf, repairOf }: PanelData): Fix | undefined => {
@@ -150,25 +145,8 @@ const endings = ['th', 'st', 'nd', 'rd']
 const ordinal = (n: number): string =>
   `${n}${(n % 100 > 10 && n % 100 < 14 ? undefined : endings[n % 10]) ?? 'th'}`
 
-const sentenceCell = ({
-  incident,
-  name,
-  says,
-  nextStep,
-  state,
-  story,
-  fix,
-}: Drawn<IncidentRow>): Html => {
-  // Its button names the step already.
-  const advice = fix?.repair
-    ? nextStep.replace(`Next step: ${fix.repair.text}.`, '').trim()
-    : nextStep
-  const note = advice || (story && state && `${capitalised(state)}.`)
-  return html`<a href="${paths.incident(incident)}"><strong>${name}</strong> ${cut(says, 90)}</a>${note ? html`<p class="note advice">${note}</p>` : ''}`
-}
-
-const stateCell = ({ state, story }: Drawn<IncidentRow>): Html =>
-  story ? timeline(story.moments, story.label) : html`${state}`
+const sentenceCell = ({ incident, title, note }: Drawn<IncidentRow>): Html =>
+  html`<a href="${paths.incident(incident)}"><strong>${cut(title, 110)}</strong></a>${note ? html`<p class="note advice">${note}</p>` : ''}`
 
 const table = createTable<IncidentRow>({
   class: 'plain incidents',
@@ -180,7 +158,7 @@ const table = createTable<IncidentRow>({
       key: 'what',
       head: 'Incident',
       isRowHead: true,
-      text: (r) => `${r.name} ${r.says}`,
+      text: (r) => r.title,
       most: 90,
       html: sentenceCell,
     },
@@ -190,7 +168,7 @@ const table = createTable<IncidentRow>({
       class: 'note',
       text: (r) => r.state,
       most: 50,
-      html: stateCell,
+      html: (r) => html`${r.sign === 'proven' ? '' : r.state}`,
     },
     {
       key: 'at',
@@ -210,6 +188,7 @@ export const incidentJson = (i: Incident) => ({
   object: i.object,
   name: i.name,
   says: i.says,
+  headline: titleOf(i),
   severity: i.severity,
   state: i.state,
   uncertain: i.phase === 'uncertain',

@@ -1,5 +1,6 @@
 /** What Jarvis noticed within the last day that is not urgent; nearly all of it on the first day. */
 import { html } from 'hono/html'
+import { headlineOf, problemSentence } from '../../lib/base/account/problem.ts'
 import { days } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
@@ -70,7 +71,7 @@ const groupLine = (same: readonly PresentProblem[], words: string): Html =>
 
 const lineOf = (p: PresentProblem): Html => {
   const href = paths.incident(p.incident)
-  const title = `${shown(p.name)} ${shown(p.says)}`
+  const title = shown(headlineOf(p))
   const step = remedyFor(p, href, p.step?.button)
   return lineWith({ title, note: shown(p.nextStep, ''), href, step })
 }
@@ -85,5 +86,5 @@ const lineWith = ({ title, note, href, step }: Line): Html =>
 
 export const noticedText = (extra: PanelData): string =>
   noticedIn(extra)
-    .map(({ name, says }) => `${shown(name)} ${shown(says)}.`)
+    .map((problem) => shown(problemSentence(problem)))
     .join('\n')

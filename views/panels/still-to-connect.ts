@@ -12,11 +12,6 @@ const parts = {
     text: 'Connect SSH',
     href: paths.sshSettings(),
   },
-  model: {
-    lack: 'No language model connected.',
-    text: 'Connect a model',
-    href: paths.modelSettings(),
-  },
 }
 
 export type MissingPart = keyof typeof parts

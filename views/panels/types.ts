@@ -8,7 +8,7 @@ import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.
 import type { Episode } from '../../lib/events/episodes.ts'
 import type { EventKind, Severity } from '../../lib/events/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
-import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
 import type { ThresholdsOf } from '../../lib/incidents/thresholds.ts'
 import type { RowPart } from '../../lib/live/list.ts'
 import type { Costs } from '../../lib/llm/costs.ts'
@@ -97,7 +97,6 @@ export type PanelData = Moment & {
   incidents?: { open: readonly Incident[]; ended: readonly Incident[] } | undefined
   resolvedToday?: (() => number) | undefined
   clearing?: readonly Incident[] | undefined
-  incidentLog?: ((id: number) => readonly LogEntry[]) | undefined
   hasSshKey?: boolean | undefined
   past?: Past | undefined
   underWay?: readonly ActiveAction[] | undefined

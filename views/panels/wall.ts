@@ -126,10 +126,10 @@ const incidentSigns: { [sign in IncidentRow['sign']]?: WallSign } = {
   unknown: 'unknown',
   proven: 'well',
 }
-const incidentRow = ({ sign, name, says, at }: IncidentRow): WallRow => ({
+const incidentRow = ({ sign, title, state, at }: IncidentRow): WallRow => ({
   sign: incidentSigns[sign] ?? 'off',
-  name,
-  words: says,
+  name: title,
+  words: state,
   figures: [at],
 })
 

@@ -4,6 +4,7 @@
  */
 
 import { incidentSentence } from '../../lib/base/account/incidents.ts'
+import { problemSentence, type Told } from '../../lib/base/account/problem.ts'
 import { isFresh } from '../../lib/base/clock.ts'
 import { count, dollars, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
@@ -136,12 +137,10 @@ const leadOf = (others: number, ended: number): string =>
     .filter(Boolean)
     .join(' ')
 
-type Named = Pick<Incident, 'name' | 'says'>
-/** `303 homeassistant crashed.` */
-export const sentenceOf = ({ name, says }: Named) => `${shown(name)} ${shown(says)}.`
+export const sentenceOf = (problem: Told) => shown(problemSentence(problem))
 
 /** A line each, and one that names the rest. */
-export const linesOf = <T extends Named, R>(
+export const linesOf = <T extends Told, R>(
   all: readonly T[],
   most: number,
   lineOf: (one: T) => R,
@@ -177,8 +176,7 @@ const figuresOf = (snapshot: ClusterSnapshot, ended: readonly Incident[]): Repor
 }
 
 /** `303 web crashed. 303 web is back after 5 min. alice started it.` */
-export const endedLine = (incident: Incident): string =>
-  shown(`${incident.end?.isBack ? sentenceOf(incident) : ''} ${incidentSentence(incident)}`.trim())
+export const endedLine = (incident: Incident): string => shown(incidentSentence(incident))
 
 const jarvisLine = ({ actions, waiting, spent }: ReportInput): string =>
   [

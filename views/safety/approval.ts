@@ -24,6 +24,7 @@ import { updating } from '../live/updating.ts'
 import { waitingJson } from '../panels/approvals.ts'
 import type { PendingApproval } from '../panels/types.ts'
 import { type Evidence, evidencePanels } from './approval-evidence.ts'
+import { questionCard } from './question.ts'
 
 /** The outcome of a request. */
 export type Outcome = {
@@ -53,6 +54,8 @@ export type ApprovalPage = {
   evidence?: Evidence | undefined
   arming?: Arming | undefined
   fault?: Closed['fault']
+  /** Set if the reader has asked for this and may approve it: the page of his or her click. */
+  back?: string | undefined
   /** Other pending requests of the same card. */
   others: { id: number; action: string }[]
 }
@@ -65,7 +68,7 @@ export const approvalPage = (m: ApprovalPage): PageBody => {
   const card = html`<div class="decide">${cardOf(m)}${othersOf(m)}</div>`
   return {
     title: f.action,
-    assets: [...(evidence ? graphAssets : []), 'approval-pages.css'],
+    assets: [...(evidence ? graphAssets : []), 'approval-pages.css', 'question.css'],
     onward: arming
       ? { seconds: Math.ceil((arming.until - m.now) / 1000) + 1, href: paths.approval(f.id) }
       : m.outcome?.is === 'running'
@@ -85,12 +88,15 @@ const titles: Record<Outcome['is'], string> = {
   gone: 'Closed',
 }
 
-const titleOf = ({ outcome }: ApprovalPage) => (outcome ? titles[outcome.is] : 'Approval required')
+const titleOf = ({ outcome, back }: ApprovalPage) => {
+  if (outcome) return titles[outcome.is]
+  return back ? 'Please confirm' : 'Approval required'
+}
 
 const cardOf = (m: ApprovalPage): Html => {
   if (m.arming) return armedCard(m.facts, m.arming)
   if (m.outcome) return overCard(m.facts, outcomeOf(m, m.outcome), m.fault)
-  return closedCard(m.facts, m)
+  return m.back ? questionCard(m.facts, { back: m.back, fault: m.fault }) : closedCard(m.facts, m)
 }
 
 const signs: Record<Outcome['is'], State> = {

@@ -14,7 +14,9 @@ import { button, linkButton } from '../components/button.ts'
 import { field } from '../components/field.ts'
 import { glyph } from '../components/icons.ts'
 import { meter } from '../components/meter.ts'
+import { fold } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
+import type { Html } from '../layout.ts'
 import { exceptionsBlock } from './exceptions.ts'
 import { hourField, nightWords } from './hours.ts'
 import {
@@ -85,11 +87,15 @@ export const machinesPage = (m: MachinesPage): PageBody => ({
   body: html`${settingsTop('machines', m.done)}
 ${m.may ? '' : html`<p class="note">Log in to change this. Tokens can only read it.</p>`}
 ${m.breaker ? breakerBlock(m) : ''}${m.wanted === undefined ? '' : agreement(m, m.wanted)}
-<div class="columns aside">
-<div>${levelBlock(m)}${abilitiesBlock(m)}${exceptionsBlock(m)}${limitsBlock(m)}${overridesBlock(m)}</div>
-<div>${m.breaker ? '' : breakerBlock(m)}${usageBlock(m)}${weekBlock(m)}${readingBlock(m)}${nightBlock(m)}</div>
-</div>`,
+${m.readOnly ? readingBlock(m) : ''}${levelBlock(m)}
+${fold('refinements', 'Exceptions, limits and details', refinementsOf(m), m.done !== undefined || (m.fault !== undefined && m.fault.form !== 'level'))}`,
 })
+
+const refinementsOf = (m: MachinesPage): Html =>
+  html`<div class="columns aside">
+<div>${abilitiesBlock(m)}${exceptionsBlock(m)}${limitsBlock(m)}${overridesBlock(m)}</div>
+<div>${m.breaker ? '' : breakerBlock(m)}${usageBlock(m)}${weekBlock(m)}${m.readOnly ? '' : readingBlock(m)}${nightBlock(m)}</div>
+</div>`
 
 /** What a higher level allows in addition to the current one. */
 export const allowsWords = ({ levels, level, limits, night }: MachinesPage, to: Level): string => {

@@ -6,6 +6,7 @@ import { block, faultOf } from '../account/block.ts'
 import { pairs } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
 import { type Icon, icon } from '../components/icons.ts'
+import { fold } from '../components/panel.ts'
 import type { Html } from '../layout.ts'
 import type { MachinesPage } from './automation.ts'
 
@@ -19,18 +20,24 @@ export const entries = ({ levels }: Pick<MachinesPage, 'levels'>) =>
   Object.entries(levels).map(([n, line]) => [Number(n) as Level, line] as const)
 
 const levelCard = (m: MachinesPage, level: Level, { title, meaning }: LevelRules) =>
-  html`<label for="level-${level}"${level === m.level ? html` class="current"` : ''}><span class="bars" aria-hidden="true">${entries(m).map(([n]) => (n <= level ? html`<i class="lit"></i>` : html`<i></i>`))}</span>
-<strong><input type="radio" id="level-${level}" name="level" value="${level}"${level === (m.wanted ?? m.level) ? html` checked` : ''}>${level} ${title}</strong>
+  html`<label for="level-${level}"${level === m.level ? html` class="current"` : ''}><strong><input type="radio" id="level-${level}" name="level" value="${level}"${level === (m.wanted ?? m.level) ? html` checked` : ''}>${level} ${title}</strong>
 <span>${meaning}</span>${level === m.level ? html`<small>now</small>` : ''}</label>`
+
+const LAST_USUAL = 3
+
+const levelCards = (m: MachinesPage, isUsual: boolean): Html =>
+  html`<fieldset${m.may ? '' : html` disabled`}><legend class="unseen">Level</legend>${entries(m)
+    .filter(([level]) => level <= LAST_USUAL === isUsual)
+    .map(([level, rules]) => levelCard(m, level, rules))}</fieldset>`
 
 export const levelBlock = (m: MachinesPage): Html =>
   block(
     'level',
-    'Level',
+    'What may Jarvis do by itself?',
     html`${faultOf(m, 'level')}<p
-  class="note">The level applies to chat, runbooks, MCP and scripts, not to your own clicks. At every level, high-risk changes need your approval.</p>
+  class="note">This applies to repairs, the chat, MCP and scripts, not to your own clicks. Whatever can lose data always needs your approval.</p>
 <form class="levels" method="post" action="${paths.machinesAction('level')}">
-<fieldset${m.may ? '' : html` disabled`}><legend class="unseen">Level</legend>${entries(m).map(([level, rules]) => levelCard(m, level, rules))}</fieldset>
+${levelCards(m, true)}${fold('more-levels', 'More than repairs', levelCards(m, false), Math.max(m.level, m.wanted ?? 0) > LAST_USUAL)}
 ${
   m.may
     ? html`<div class="steps">${button({ text: 'Set the level' })}<span

@@ -1,6 +1,7 @@
 /** The rows of the list on `/updates`. Each stands for what one button installs. */
 
 import { days } from '../../lib/base/clock.ts'
+import { nameApplicationOf } from '../../lib/base/display-names.ts'
 import { count, someOf } from '../../lib/base/format.ts'
 import { refIn, type SiteId } from '../../lib/base/sites.ts'
 import type { Retag } from '../../lib/updates/images/retag.ts'
@@ -67,7 +68,6 @@ const releaseOf = (guest: GuestRow): Entry => ({
 
 const TAG = /:([^:/]+)$/
 const tagIn = (image: string): string | undefined => TAG.exec(image)?.[1]
-const applicationIn = (image: string): string => image.replace(TAG, '').replace(/.*\//, '')
 
 /** A registry names only the digest of a newer image, not its version. */
 const changeOf = ({ name, replaces, version }: Image): Package =>
@@ -81,7 +81,7 @@ const imagesOf = (guest: GuestRow): Entry[] => {
   const unasked = unaskedIn(guest)
   const pulled: Entry = {
     of: guest,
-    title: someOf(waiting.map(({ name }) => applicationIn(name))) || 'Docker images',
+    title: someOf(waiting.map(({ name }) => nameApplicationOf(name))) || 'Docker images',
     state: waiting.length > 0 ? 'waits' : unasked.length > 0 ? 'unknown' : 'current',
     changes: waiting.map(changeOf),
     notes: unasked,
@@ -91,7 +91,7 @@ const imagesOf = (guest: GuestRow): Entry[] => {
   }
   const manual = (change: Package, note: string, image = change.name): Entry => ({
     of: guest,
-    title: applicationIn(change.name),
+    title: nameApplicationOf(change.name),
     state: 'manual',
     changes: [change],
     notes: [note],

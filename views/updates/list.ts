@@ -1,15 +1,18 @@
 /** The list of what waits on `/updates`. */
 import { html } from 'hono/html'
+import { nameApplicationOf } from '../../lib/base/display-names.ts'
 import { DEFAULT_SITE, refIn, type SiteId } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Package } from '../../lib/updates/packages.ts'
 import { clusterField } from '../backups/forms.ts'
 import { tag } from '../components/badge.ts'
 import { button, linkButton } from '../components/button.ts'
+import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import type { Entry } from './entries.ts'
+import { type Entry, entriesOf } from './entries.ts'
 import { lastRunHtml } from './last-run.ts'
+import type { SiteUpdates } from './updates.ts'
 
 const ROWS_ON_PAGE = 100
 const UNFOLDED = 3
@@ -27,7 +30,7 @@ const changesHtml = (changes: readonly Package[]): Html => {
 }
 
 const linkHtml = ({ image, url }: { image: string; url: string }): Html =>
-  html`<p><a href="${url}" rel="noreferrer">Release notes of ${shown(image.replace(/^.*\/|:[^:]*$/g, ''))}</a></p>`
+  html`<p><a href="${url}" rel="noreferrer">Release notes of ${shown(nameApplicationOf(image))}</a></p>`
 
 type Options = { site: SiteId; now: number; canStart: boolean; from: number }
 
@@ -62,4 +65,26 @@ export const listHtml = (entries: readonly Entry[], options: Options): Html => {
     href: paths.updatesAt({ site: options.site ?? DEFAULT_SITE, from: next }),
   })
   return html`<ul class="update-list">${entries.slice(from, next).map((entry) => rowHtml(entry, options))}</ul>${next < entries.length ? html`<div class="steps">${more}</div>` : ''}`
+}
+
+/** For the page of a guest. Empty if nothing waits. */
+export const waitingPanel = (
+  site: SiteUpdates | undefined,
+  mayAct: boolean,
+  now: number,
+): Html | '' => {
+  const entries = site
+    ? entriesOf(site, now).filter(({ state }) => state === 'waits' || state === 'manual')
+    : []
+  if (!site || entries.length === 0) return ''
+  const canStart = mayAct && site.hasSsh && !site.running
+  return panel({
+    id: 'waiting-updates',
+    title: 'Updates',
+    state: 'fresh',
+    now,
+    limit: Number.POSITIVE_INFINITY,
+    action: html`<a href="${paths.updates()}">All updates</a>`,
+    body: listHtml(entries, { site: site.site, now, canStart, from: 0 }),
+  })
 }

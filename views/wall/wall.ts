@@ -3,6 +3,7 @@
  * than a screen holds, problems come first and the rest is counted.
  */
 
+import { headlineOf } from '../../lib/base/account/problem.ts'
 import { DASH, percent, timeOfDay } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
@@ -64,7 +65,8 @@ export const headOf = (snapshot: ClusterSnapshot, extra: PanelData): WallHead =>
   const [, ...others] = (extra.problems ?? []).filter(({ severity }) => severity !== 'info')
   const head = headNaming(1, snapshot, extra)
   // The line has room for one more problem at most, and leaves out a sentence that is too long.
-  const isComplete = others.length <= 1 && others.every(({ says }) => head.rest.includes(says))
+  const isComplete =
+    others.length <= 1 && others.every((one) => head.rest.includes(headlineOf(one)))
   return isComplete ? head : headNaming(0, snapshot, extra)
 }
 

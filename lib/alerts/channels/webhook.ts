@@ -47,6 +47,6 @@ export const bodyFor = (host: string, message: Message): object => {
 /** A message that is not stored is sent only once, so that any id will do. */
 const fieldsOf = (message: Message): object => {
   const { messageId: id = randomUUID(), topic, severity, subject, text, url } = message
-  const { incident, kind, object } = message
-  return { id, topic, severity, subject, text, url, incident, kind, object }
+  const { incident, kind, object, problem } = message
+  return { id, topic, severity, subject, text, url, incident, kind, object, problem }
 }

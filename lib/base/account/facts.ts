@@ -33,6 +33,8 @@ export type LoggedAction = {
 /** What a job has done to one object. */
 export type JobResult = {
   subject: string
+  /** What an update was about: `zigbee2mqtt` with its versions, or `3 packages`. Earlier releases did not store it. */
+  update?: { what: string; from?: string | undefined; to?: string | undefined } | undefined
   outcome:
     | 'updated'
     | 'current'

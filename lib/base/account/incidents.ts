@@ -1,8 +1,18 @@
 import { inTense } from '../action-names.ts'
 import { duration, someOf, withStop } from '../format.ts'
 import type { EndCause, IncidentEnd } from './facts.ts'
+import {
+  describeProblem,
+  findEvidence,
+  headlineOf,
+  nameSubject,
+  problemSentence,
+  readDetail,
+  type Told,
+} from './problem.ts'
+import { RECOVERIES } from './recoveries.ts'
 
-type Told = { kind: string; name: string; says: string; end?: IncidentEnd | undefined }
+type Ended = Told & { end?: IncidentEnd | undefined }
 
 /** The field `endedBy`, which is released in JSON and so keeps its form. */
 export const endedByOf = (cause: EndCause): string => {
@@ -11,8 +21,13 @@ export const endedByOf = (cause: EndCause): string => {
   return cause.is === 'moot' ? cause.why : 'by itself'
 }
 
+/** The button of a way back ends with what it loses, which is no part of the history. */
 const inPast = (actions: readonly string[]): string =>
-  someOf(actions.map((action) => inTense(action, 'past') ?? `ran "${action}"`))
+  someOf(
+    actions
+      .map((action) => action.replace(/ \(loses [^()]*\)$| anyway$/, ''))
+      .map((action) => inTense(action, 'past') ?? `ran "${action}"`),
+  )
 
 /** `resolved by itself`, `resolved after alice started 303 web` */
 export const endText = (cause: EndCause = { is: 'itself' }): string => {
@@ -21,49 +36,107 @@ export const endText = (cause: EndCause = { is: 'itself' }): string => {
   return cause.is === 'merged' ? endedByOf(cause) : 'resolved by itself'
 }
 
-const causeOf = (name: string, cause: EndCause): string => {
-  const ofIt = (action: string): string =>
-    action.slice(action.indexOf(' ') + 1) === name ? `${action.slice(0, -name.length)}it` : action
-  if (cause.is === 'action') return `${cause.who} ${inPast(cause.actions.map(ofIt))}.`
+/** By the cause of its diagnosis. */
+const PAST_OF_SERVICES: Record<string, string> = {
+  crashed: 'It crashed',
+  hangs: 'It hung',
+  starting: 'It was slow to start',
+  busy: 'It was too busy to answer',
+  stopped: 'It had been stopped',
+  blocked: 'It could not be reached over the network',
+}
+
+/** Returns what had happened, as a clause, or undefined if "it was down" says all that is known. */
+const describePast = (told: Told): string | undefined => {
+  if (told.kind === 'guest.crashed') return 'It crashed'
+  if (told.kind !== 'check.down' || isPlural(told)) return undefined
+  return PAST_OF_SERVICES[findEvidence(told, 'Cause')?.code ?? '']
+}
+
+/** A cause without a clause of its own is quoted, because its sentence is in the present tense. */
+const quoteCause = (told: Told): string | undefined => {
+  const code = findEvidence(told, 'Cause')?.code
+  const [cause] = describeProblem(told).why
+  if (!code || code === 'unknown' || !cause || describePast(told)) return undefined
+  return `The cause was reported as “${cause.replace(/\.$/, '')}”.`
+}
+
+const isPlural = ({ says }: Told): boolean => says.startsWith('are ')
+
+/** An action on the subject itself, or on the unit or container that runs it, says "it". */
+const withPronoun = (told: Told, action: string): string => {
+  const [verb = '', ...object] = action.split(' ')
+  const service = findEvidence(told, 'Runs as')?.value.split(' ')[0]
+  return [told.name, service].includes(object.join(' ')) && !isPlural(told) ? `${verb} it` : action
+}
+
+/** Returns a clause if somebody has ended the problem. */
+const describeRepair = (told: Told, cause: EndCause): string | undefined =>
+  cause.is === 'action'
+    ? `${cause.who} ${inPast(cause.actions.map((action) => withPronoun(told, action)))}`
+    : undefined
+
+const describeNoRepair = (told: Told, cause: EndCause): string | undefined => {
   if (cause.is === 'merged') return `It continues in incident #${cause.into}.`
   if (cause.is === 'moot') return `Jarvis closed the incident because ${cause.why}.`
   // Earlier releases did not store what was tried.
-  if (!cause.tried) return ''
-  if (cause.tried.length === 0) return 'Jarvis made no repair.'
-  const tried = cause.tried.map((action) => inTense(ofIt(action), 'plain') ?? `run "${action}"`)
-  return `Earlier, Jarvis had tried to ${someOf(tried)}, which did not help at the time.`
+  if (cause.is === 'action' || !cause.tried) return undefined
+  if (cause.tried.length === 0) return 'Jarvis did nothing about it.'
+  const tried = cause.tried.map(
+    (action) => inTense(withPronoun(told, action), 'plain') ?? `run "${action}"`,
+  )
+  return `Jarvis had tried to ${someOf(tried)}, which did not help at the time.`
 }
 
-/** Polls see a node or a guest fail at once. Other problems may be minutes old when they are noticed. */
-const resultOf = (
-  { kind, name }: Told,
-  { isBack, lastedMs = 0 }: IncidentEnd,
-  problem: string,
-): string => {
-  const time = lastedMs >= 1000 && duration(lastedMs / 1000)
-  if (!isBack) return `${problem} ${time ? `ended ${time} after it was noticed` : 'has ended'}`
-  if (kind === 'check.down')
-    return `${name} came back${time ? ` ${time} after the outage was noticed` : ''}`
-  return `${name} ${kind === 'quorum.lost' ? 'has its quorum again' : 'is back'}${time ? ` after ${time}` : ''}`
+/** A poll sees a node or a guest fail at once. Other problems may be a minute old when they are noticed. */
+const describeLength = (told: Told, { isBack, lastedMs = 0 }: IncidentEnd): string | undefined => {
+  const isExact = isBack && told.kind !== 'check.down'
+  if (lastedMs < (isExact ? 1000 : 60_000)) return undefined
+  const time = `${isExact ? '' : 'about '}${duration(lastedMs / 1000)}`
+  if (!isBack || told.kind === 'quorum.lost') return `The problem lasted ${time}.`
+  return `${isPlural(told) ? 'They were' : 'It was'} down for ${time}.`
 }
 
-/** `pve is back after 55 s. Jarvis woke it.` `problem`: what to call it, if nothing was down. */
-export const recoverySentence = (
-  incident: Told,
+const writeRecoveryHeadline = (told: Told, { isBack, cause }: IncidentEnd): string => {
+  const name = nameSubject(told)
+  if (isBack && told.kind === 'quorum.lost') return `${name} has its quorum again`
+  if (isBack) return `${name} ${isPlural(told) ? 'are' : 'is'} back`
+  const words = cause.is === 'moot' ? undefined : RECOVERIES[told.kind ?? '']
+  if (!words) return `The problem “${headlineOf(told)}” has ended`
+  return words
+    .replace('{detail}', () => readDetail(told))
+    .replace('The disk / of', 'The disk of')
+    .replace('{name}', () => name)
+}
+
+/** `pve is back`, and `Jarvis woke it. It was down for 55 s.` */
+export const describeRecovery = (
+  told: Told,
   end: IncidentEnd,
-  problem = 'The problem',
-): string => {
-  const result = resultOf(incident, end, problem)
-  return `${result}. ${causeOf(incident.name, end.cause)}`.trim()
+): { headline: string; how: string } => {
+  const story = [end.isBack && describePast(told), describeRepair(told, end.cause)].filter(Boolean)
+  const sentences = [
+    story.length > 0 && `${story.join(', and ')}.`,
+    quoteCause(told),
+    describeLength(told, end),
+    describeNoRepair(told, end.cause),
+  ]
+  return { headline: writeRecoveryHeadline(told, end), how: sentences.filter(Boolean).join(' ') }
 }
 
 /** The problem while it lasts, and then how it ended. */
-export const incidentSentence = (incident: Told): string => {
-  const { name, says, end } = incident
-  const problem = `${name} ${says}`
-  if (!end) return withStop(problem)
-  if (end.cause.is === 'merged' || end.cause.is === 'moot')
-    return `${withStop(problem)} ${causeOf(name, end.cause)}`
-  if (end.isOneOff) return withStop(problem)
-  return recoverySentence(incident, end, `The problem “${problem}”`)
+export const incidentSentence = (incident: Ended): string => {
+  const { end } = incident
+  if (end?.cause.is === 'merged' || end?.cause.is === 'moot')
+    return `${withStop(headlineOf(incident))} ${describeNoRepair(incident, end.cause)}`
+  if (!end || end.isOneOff) return problemSentence(incident)
+  const { headline, how } = describeRecovery(incident, end)
+  return `${headline}. ${how}`.trim()
+}
+
+/** The title of an incident in lists and on its page. Good news does not state the problem. */
+export const titleOf = (incident: Ended & { endedAt?: number | undefined }): string => {
+  const { end, endedAt } = incident
+  const isRecovery = end && endedAt !== undefined && !end.isOneOff && end.cause.is !== 'merged'
+  return isRecovery ? writeRecoveryHeadline(incident, end) : headlineOf(incident)
 }

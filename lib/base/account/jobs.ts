@@ -14,6 +14,24 @@ const RESULTS: Record<JobResult['outcome'], (all: string) => string> = {
   current: (all) => `Jarvis found nothing to install in ${all}.`,
 }
 
+/** `zigbee2mqtt in homeassistant`. The subject of a result begins with its VMID. */
+export const nameUpdate = ({ subject, update }: JobResult): string =>
+  `${update ? `${update.what} in ` : ''}${subject.replace(/^\d+ /, '')}`
+
+/** A job with one guest names what it has updated. */
+const describeUpdate = (result: JobResult): string | undefined => {
+  const { outcome, update } = result
+  if (!update) return undefined
+  const what = nameUpdate(result)
+  if (outcome === 'updated')
+    return update.to ? `${what} was updated to ${update.to}.` : `Jarvis updated ${what}.`
+  if (outcome !== 'rolled-back' && outcome !== 'install-rolled-back') return undefined
+  const how = outcome === 'rolled-back' ? 'did not work' : 'could not be installed'
+  return update.to && update.from
+    ? `Version ${update.to} of ${what} ${how}, so Jarvis went back to ${update.from}. Everything works again.`
+    : `The update of ${what} ${how}, so Jarvis rolled it back. Everything works again.`
+}
+
 const GOOD: readonly JobResult['outcome'][] = ['updated', 'rehearsal-passed', 'current']
 
 const stateOf = ({ kind, title, state, text, code }: Job): string => {
@@ -32,6 +50,8 @@ const stateOf = ({ kind, title, state, text, code }: Job): string => {
 /** The result of a job, in words that every role may read. Its `text` has the details. */
 export const jobSentence = (job: Job): string => {
   const { state, results = [] } = job
+  const ofOne = results.length === 1 && describeUpdate(results[0]!)
+  if (ofOne && (state === 'done' || results[0]!.outcome !== 'updated')) return ofOne
   const sentences = Object.entries(RESULTS).flatMap(([outcome, words]) => {
     const subjects = results.filter((one) => one.outcome === outcome).map((one) => one.subject)
     return subjects.length > 0 ? words(someOf(subjects)) : []

@@ -79,7 +79,7 @@ export const FILE_SYSTEMS: Repeated = {
 
 const growVolume: Repair = {
   name: 'grow-volume',
-  title: 'Resize volume',
+  title: 'Enlarge the disk',
   when: 'A file system of a VM is full. Or a mount point of a container is full, and its ZFS pool is not the cause.',
   tools: ['guest_disk_grow'],
   needsClick: true,

@@ -70,6 +70,7 @@ const growth = async (
       undo,
       checked: checked && [`${what} of ${label}: ${bytes(from)}`, ...checked],
       warnings,
+      keepsData: true,
       isHarmless: !warnings,
       stays: 'The guest keeps running, with all of its data',
     },

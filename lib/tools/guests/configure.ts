@@ -143,6 +143,7 @@ export const guestConfigure = defineActionTool({
         stays: 'Its data. It is not restarted',
         checked: room?.checked,
         warnings: growsVm ? [PARTITIONS_STAY, ...(room?.warnings ?? [])] : room?.warnings,
+        keepsData: true,
         isHarmless: !room?.warnings && !minimumFor({ ...edit, grow: undefined }, target, config),
         listings: [differenceOf([...settings, ...sizes]), ...(growsVm ? [listRest(config)] : [])],
       },

@@ -85,6 +85,7 @@ export const guestMigrate = defineActionTool({
         goes: whatIsLost(guest, running),
         stays: `Its disks, which migrate too${place.storage === undefined ? '' : `, to ${place.storage}`}`,
         warnings: place.risk ? [place.risk] : [],
+        keepsData: !place.risk,
         isHarmless: !place.risk && (state === 'stopped' || ref.kind === 'qemu'),
       },
       whyNot: blocked ?? place.whyNot,

@@ -99,6 +99,7 @@ export const guestRevertChange = defineActionTool({
         expected: `${label} has its former settings. ${power?.says ?? 'It is not restarted.'}`,
         undo: 'make the change again',
         goes,
+        keepsData: true,
         isHarmless: !goes && (isOut || !interrupts),
         warnings: left.length > 0 ? [`Not reverted: ${harmless(left.join(', '))}`] : [],
         stays: 'Its data',

@@ -98,6 +98,7 @@ export const guestMount = defineActionTool({
         calls: [`${guest.via} mount ${path}`],
         expected: describe('mounted'),
         undo: `umount ${path}`,
+        keepsData: true,
         stays: 'Files that were written into its folder; the mount hides them',
       },
       whyNot: obstacles[before],

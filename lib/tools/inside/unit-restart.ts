@@ -173,6 +173,7 @@ export const guestUnitRestart = defineActionTool({
         expected: `${name} in ${label} is active.`,
         undo: 'none; it runs as before',
         goes: 'Brief downtime; open connections drop',
+        keepsData: true,
         stays: 'The guest and its data',
       },
       whyNot: isUpAgain ? `${describe(before)} It needs no start.` : whyNot(before, name, label),

@@ -8,6 +8,7 @@ export const OWNER_WORDS: Readonly<Partial<Record<string, string>>> = {
   guest_disk_grow: 'full enlarge resize expand extend bigger larger volume',
   guest_log: 'logs journal journalctl syslog errors service unit',
   guest_docker_logs: 'log container',
+  guest_docker_stats: 'cpu memory ram usage container',
   guest_inside: 'services units failed mounts docker containers filesystems changes',
   guest_unit_restart: 'service systemd daemon',
   guest_docker_restart: 'container',

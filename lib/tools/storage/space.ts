@@ -226,6 +226,9 @@ export const spaceFree = defineActionTool({
         undo: 'none',
         goes: `These go for good: ${lossesOf(items, clusterJobs.timeZone).join('; ')}`,
         isHarmless: items.every(({ kind, caution }) => CACHES.includes(kind) && !caution),
+        keepsData: items.every(
+          ({ kind, caution }) => !['backups', 'snapshot', 'kernels'].includes(kind) && !caution,
+        ),
         stays: hasBackups
           ? 'The last good backup of each guest, protected backups, and all other files'
           : 'Docker volumes, backups, and all other files',

@@ -90,6 +90,7 @@ export const guestUpdateAccept = defineActionTool({
         undo: 'none',
         goes: losses.join('. ') || 'Nothing',
         isHarmless: losses.length === 0,
+        keepsData: true,
         stays: 'Its data, its backups and your own snapshots',
         warnings: isFailing ? ['Something that worked before the update fails now'] : [],
       },

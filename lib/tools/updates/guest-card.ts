@@ -9,6 +9,7 @@ import type { Image } from '../../updates/images/types.ts'
 import type { UpdateKind } from '../../updates/looks.ts'
 import { describePackage, type Package } from '../../updates/packages.ts'
 import { holderOf } from '../../updates/probation/store.ts'
+import { summariseUpdate } from '../../updates/summary.ts'
 import type { Listing, Plan, ToolContext } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import {
@@ -26,7 +27,6 @@ import {
   describeNeeds,
   describeProbation,
   OLD_IMAGES_FIRST,
-  ROLLBACK_HITS_ALL,
   ROLLBACK_LIMITS,
   ROLLBACK_LOSES,
   warnOfOwnGuest,
@@ -111,9 +111,8 @@ export const lossesIn = (planned: readonly Planned[]): string[] => {
   const earlier = planned
     .flatMap(({ mark }) => Object.keys(mark.snapshots))
     .filter((name) => UPDATE_SNAPSHOT.test(name))
-  const losses = [...planned.flatMap(risksOf), 'Updated services restart']
-  if (rolledBack.length > 0)
-    losses.push(`${ROLLBACK_LOSES}${hasZfs ? AND_ON_ZFS : ''}`, ROLLBACK_HITS_ALL)
+  const losses = planned.flatMap(risksOf)
+  if (rolledBack.length > 0) losses.push(`${ROLLBACK_LOSES}${hasZfs ? AND_ON_ZFS : ''}`)
   losses.push(...planned.flatMap(lossesOf))
   if (earlier.length > 0)
     losses.push(
@@ -197,6 +196,27 @@ type Update = {
   probationHours: number
 }
 
+/** `Update zigbee2mqtt in 303 homeassistant to 2.7.0` */
+const nameUpdateOf = (planned: readonly Planned[], kind: Kind): string => {
+  const where = labelOf(planned)
+  if (kind === 'release') return `Upgrade ${where} to Debian 13`
+  const updates = planned.flatMap((guest) => guest.wanted ?? guest.packages)
+  const { what, to } = summariseUpdate(flagsOf(kind), updates)
+  if (kind === 'packages')
+    return `Update ${what}${planned.some(({ wanted }) => !wanted) ? ' or more' : ''} in ${where}`
+  if (kind === 'application' && planned.length > 1) return `Update the applications in ${where}`
+  return `Update ${what} in ${where}${to ? ` to ${harmless(to)}` : ''}`
+}
+
+const describeWayBack = (planned: readonly Planned[]): string => {
+  if (planned.every(({ hasJarvis }) => hasJarvis))
+    return 'Jarvis goes back to the old images if the update breaks something.'
+  const saved = planned.filter(({ saveTo }) => saveTo).length
+  const copy =
+    saved === 0 ? 'snapshot' : saved === planned.length ? 'backup' : 'snapshot or a backup'
+  return `Jarvis takes a ${copy} first, and goes back to it if the update breaks something.`
+}
+
 export const cardOf = (
   context: ToolContext,
   planned: readonly Planned[],
@@ -204,12 +224,6 @@ export const cardOf = (
 ): Plan => {
   const { timeZone } = clusterJobsOf(context).clusterJobs
   const rolledBack = planned.filter(({ hasJarvis }) => !hasJarvis)
-  const packages = planned.flatMap((guest) => guest.wanted ?? guest.packages)
-  const mayGrow = planned.some(({ wanted }) => !wanted)
-  const work =
-    kind === 'release'
-      ? 'installs Debian 13, reboots the guest'
-      : `updates ${countUpdates(flagsOf(kind), packages)}${mayGrow ? ' or more' : ''}`
   const unchecked = planned.filter((guest) => checksOf(context, guest).length === 0)
   const warnings = planned.flatMap((guest) => warningsOf(context, guest))
   if (unchecked.length > 0) warnings.push(`No service check watches ${labelOf(unchecked)}`)
@@ -221,7 +235,9 @@ export const cardOf = (
       ...(planned.length > 1 ? ['go on to the next guest; stop at the first failure'] : []),
     ],
     expected: `${label}: updated and working, or rolled back.`,
-    summary: `Jarvis ${work}, and ${rolledBack.length > 0 ? 'rolls back' : 'goes back to the old images'} if something breaks.`,
+    title: nameUpdateOf(planned, kind),
+    summary: `${kind === 'release' ? 'The guest will reboot' : 'What is updated will restart'}. ${describeWayBack(planned)}`,
+    keepsData: true,
     undo: `roll it back ${rolledBack.length > 0 ? 'on the page Updates' : 'in Proxmox'}, while the snapshot exists`,
     goes: [...lossesIn(planned), ...lossesOnZfs(rolledBack, timeZone)].join('. '),
     warnings: [...warnings, ...warnOfOwnGuest(context)],

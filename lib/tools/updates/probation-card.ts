@@ -11,12 +11,11 @@ import type { ToolContext } from '../define-tool.ts'
 export const probationInput = () =>
   z.int().min(0).max(720).optional().meta({ description: 'Default: 24.' })
 
-export const ROLLBACK_LOSES = 'A rollback loses what was written since the snapshot or backup'
+export const ROLLBACK_LOSES =
+  'A rollback loses what any service of the guest has written since the update began'
 
 /** Continues `ROLLBACK_LOSES`. */
 export const AND_ON_ZFS = ', and ZFS snapshots that other tools take meanwhile'
-
-export const ROLLBACK_HITS_ALL = 'That includes the writes of all other services in the guest'
 
 export const OLD_IMAGES_FIRST =
   'In a guest with other services, Jarvis first tries the old images, which stay through the probation'

@@ -53,7 +53,7 @@ export const countFailures = ({ clusterJobs, alerts }: Needs): void => {
       topic: 'warning',
       severity: 'warn',
       subject: textIn(site, `${label} keeps failing since its update`),
-      text: `${label} has failed twice since it got ${what}. ${choice} The schedule gives these versions to no other guest.`,
+      text: `${label} has failed twice since its update of ${what}. ${choice} The schedule gives these versions to no other guest.`,
       url: alerts.link(paths.updates()),
     })
   }

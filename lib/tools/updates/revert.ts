@@ -85,6 +85,7 @@ export const guestUpdateRevert = defineActionTool({
         expected: `${label} runs the old images in ${someOf(projects)}.`,
         summary: `Jarvis starts ${someOf(projects)} with the old images, and leaves the rest of the guest alone.`,
         undo: 'update the images again',
+        keepsData: true,
         goes: [
           `This can restart ${someOf(containers, Infinity)}`,
           'It does not undo what the new version has migrated or written, and the old version may not be able to read that',

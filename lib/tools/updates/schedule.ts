@@ -1,12 +1,18 @@
 /** The tool with which a person approves a schedule of updates, once. */
 
 import * as z from 'zod'
-import { someOf } from '../../base/format.ts'
+import { count, someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { describePauses, pauseWarnings } from '../../schedules/approval.ts'
 import { dayAndTime, WEEKDAYS, windowsAround } from '../../schedules/window.ts'
 import { USUAL_HOURS } from '../../updates/probation/store.ts'
-import { describeBounds, kindsOf, sentencesOf } from '../../updates/schedule/bounds.ts'
+import {
+  describeBounds,
+  describeKinds,
+  describeStart,
+  kindsOf,
+  sentencesOf,
+} from '../../updates/schedule/bounds.ts'
 import { coveredBy, labelOf, lackOf, readWayBack } from '../../updates/schedule/standing.ts'
 import type { Bounds } from '../../updates/schedule/store.ts'
 import { defineActionTool, type Plan, refusal, type ToolContext } from '../define-tool.ts'
@@ -31,6 +37,7 @@ const listParticipants = async (context: ToolContext, bounds: Bounds) => {
   const [taking, lacking]: [string[], string[]] = [[], []]
   const warnings: string[] = []
   const guardedOnes: string[] = []
+  const names: string[] = []
   const lacks = await inBatches([...covered.keys()], async (vmid) => {
     const guest = covered.get(vmid)!
     return lackOf(clusterJobs, site, guest)?.text ?? (await readWayBack(site, guest))
@@ -41,12 +48,13 @@ const listParticipants = async (context: ToolContext, bounds: Bounds) => {
     const needs = !lacks[i] && describeNeeds(site, guest.vmid)
     if (needs) warnings.push(`${label} ${needs}`)
     if (guarded && !lacks[i]) guardedOnes.push(label)
+    if (!lacks[i]) names.push(label)
     if (lacks[i]) lacking.push(`${label}: ${lacks[i]}`)
     else taking.push(guarded ? `${label}, although it is protected: ${guarded.why[0]}` : label)
   }
   if (guardedOnes.length > 0) warnings.push(`It includes the protected ${someOf(guardedOnes)}`)
   if (taking.length === 0) warnings.push('No guest takes part today. The details say why')
-  return { taking, lacking, warnings }
+  return { taking, lacking, warnings, names }
 }
 
 const planOf = async (
@@ -56,7 +64,7 @@ const planOf = async (
   const { timeZone, whyPaused } = clusterJobsOf(context).clusterJobs
   const now = context.clock.now()
   const { last, next } = windowsAround(bounds, timeZone, now)
-  const { taking, lacking, warnings } = await listParticipants(context, bounds)
+  const { taking, lacking, warnings, names } = await listParticipants(context, bounds)
   const hasPackages = bounds.packages !== 'none'
   const sentences = sentencesOf(bounds)
   const listings = [
@@ -90,7 +98,10 @@ const planOf = async (
     ],
     undo: 'end the schedule on the page Updates',
     goes: `${bounds.applications ? `Containers from the community scripts run their updaters, which are scripts from the internet, as root. ${UPDATERS_REACH}. ` : ''}${bounds.reboot ? 'Guests may reboot' : 'Services restart'}. A rollback loses what any service of the guest wrote after the snapshot${AND_ON_ZFS}. The snapshots and backups of earlier updates are deleted`,
-    summary: `${sentences[0]}${lacking.length > 0 && taking.length > 0 ? ` ${lacking.length} ${lacking.length === 1 ? 'is' : 'are'} left out today.` : ''}`,
+    title: `Update ${names.length > 0 ? someOf(names) : 'guests'} ${describeStart(bounds)}`,
+    button: 'Save',
+    summary: `The schedule installs ${describeKinds(bounds)}.${lacking.length > 0 && taking.length > 0 ? ` ${count(lacking.length, 'other guest')} cannot take part yet. The details say why.` : ''}`,
+    keepsData: true,
     warnings: [
       ...pauseWarnings(whyPaused),
       ...(now < last.until ? ['The first run begins at once'] : []),

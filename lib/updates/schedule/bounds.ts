@@ -1,5 +1,5 @@
 /** What a schedule of updates covers, and its bounds in words. Pure. */
-import { count } from '../../base/format.ts'
+import { capitalised, count } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import type { UpdateKind } from '../looks.ts'
@@ -23,15 +23,23 @@ const PACKAGES = { all: ['all package updates'], security: ['security updates'],
 
 const clockTime = (hour: number): string => `${String(hour % 24).padStart(2, '0')}:00`
 
+const nameDay = ({ day }: Bounds): string => (day === 'daily' ? 'day' : capitalised(day))
+
+export const describeStart = (bounds: Bounds): string =>
+  `every ${nameDay(bounds)} at ${clockTime(bounds.hour)}`
+
+export const describeKinds = (bounds: Bounds): string => {
+  const what = [...PACKAGES[bounds.packages], ...(bounds.images ? ['newer Docker images'] : [])]
+  if (bounds.applications) what.push('newer applications from the community scripts')
+  return what.join(' and ')
+}
+
 /** Who gets what and when, in one sentence. */
 export const summariseBounds = (bounds: Bounds | undefined): string => {
   if (!bounds) return 'No guests are updated on a schedule.'
-  const { day, hour, tag } = bounds
-  const when = day === 'daily' ? 'day' : `${day[0]!.toUpperCase()}${day.slice(1)}`
-  const what = [...PACKAGES[bounds.packages], ...(bounds.images ? ['newer Docker images'] : [])]
-  if (bounds.applications) what.push('newer applications from the community scripts')
-  const who = tag === undefined ? 'all guests' : `the guests with the tag ${harmless(tag)}`
-  return `Every ${when} between ${clockTime(hour)} and ${clockTime(hour + bounds.hours)}, ${who} get ${what.join(' and ')}.`
+  const { hour, tag } = bounds
+  const who = `the guests${tag === undefined ? '' : ` with the tag ${harmless(tag)}`} that can take part`
+  return `Every ${nameDay(bounds)} between ${clockTime(hour)} and ${clockTime(hour + bounds.hours)}, ${who} get ${describeKinds(bounds)}.`
 }
 
 export const describeBounds = (bounds: Bounds | undefined): string =>

@@ -1,6 +1,6 @@
 /** Incidents, and the repairs that Jarvis made. */
 
-import { endText, recoverySentence } from '../../../lib/base/account/incidents.ts'
+import { endText, incidentSentence } from '../../../lib/base/account/incidents.ts'
 import { age, count } from '../../../lib/base/format.ts'
 import { keyOf } from '../../../lib/base/keys.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
@@ -51,7 +51,7 @@ export const incidentLookups = (
         ? isClearing(incident)
           ? 'Recovered; I am monitoring it.'
           : `Open.${nextStep ? ` ${sentence(nextStep)}` : ''}`
-        : `Ended ${age(endedAt, now)} ago: ${sentence(end.isOneOff ? endText(end.cause) : recoverySentence(incident, end))}`,
+        : `Ended ${age(endedAt, now)} ago: ${sentence(end.isOneOff ? endText(end.cause) : incidentSentence(incident))}`,
       ...timelineOf(app.incidents.entries(incident.id).filter(({ what }) => what === 'action'))
         .filter(() => endedAt === undefined)
         .slice(-1)

@@ -112,7 +112,10 @@ const problem = (n: number, severity: Problem['severity'] = 'crit'): Problem => 
   name: `${n} web`,
   says: 'crashed',
   severity,
-  evidence: [{ label: 'Result', value: 'oom-kill' }],
+  evidence: [
+    { label: 'Cause', value: 'out of memory' },
+    { label: 'Same name', value: '100 web' },
+  ],
 })
 
 const begin = ({ store, bus, clock }: World, n: number, severity?: Problem['severity']) => {
@@ -151,11 +154,11 @@ alerting('a critical incident is told once, and when it is over', async (t) => {
   await pass(t, minutes(2), () => t.got.length > 0)
   assert.is(t.got.length, 1)
   assert.is(t.got[0]!.subject, '303 web crashed')
-  assert.match(t.got[0]!.text, 'Result: oom-kill')
+  assert.match(t.got[0]!.text, 'Out of memory.')
   assert.is(t.got[0]!.url, `http://jarvis.home/incidents/${id}`)
   end(t, id)
   await pass(t, minutes(60), () => t.got.length > 1)
-  assert.is(t.got[1]!.subject, 'Resolved: 303 web crashed')
+  assert.is(t.got[1]!.subject, 'Resolved: The problem “303 web crashed” has ended')
   await pass(t, hours(2))
   assert.is(t.got.length, 2, 'no reminder after the end')
 })
@@ -217,14 +220,17 @@ alerting(
     await pass(t, hours(12))
     assert.equal(
       t.got.map((m) => m.subject),
-      ['Ongoing: 306 web crashed', ...[303, 304, 305].map((n) => `Resolved: ${n} web crashed`)],
+      [
+        'Ongoing: 306 web crashed',
+        ...[303, 304, 305].map((n) => `Resolved: The problem “${n} web crashed” has ended`),
+      ],
     )
   },
 )
 
 alerting('a sensor that flaps for hours is told three times, not twenty times', async (t) => {
   addHook(t)
-  const [alarm, recovery] = ['303 web crashed', 'Resolved: 303 web crashed']
+  const [alarm, recovery] = ['303 web crashed', 'Resolved: The problem “303 web crashed” has ended']
   for (let n = 0; n < 20; n++) {
     const id = begin(t, 303)
     await pass(t, minutes(6))
@@ -252,7 +258,7 @@ alerting(
     }
     assert.equal(
       t.got.slice(-2).map((m) => m.subject),
-      ['Not repaired: 303 web crashed', 'Resolved: 303 web crashed'],
+      ['Not repaired: 303 web crashed', 'Resolved: The problem “303 web crashed” has ended'],
     )
   },
 )
@@ -281,7 +287,7 @@ alerting('what waited while Jarvis was off for a day is told as it stands now', 
   await pass(t, minutes(3))
   assert.equal(
     t.got.map((m) => m.subject),
-    ['Resolved: 303 web crashed', 'Ongoing: 304 web crashed'],
+    ['Resolved: The problem “303 web crashed” has ended', 'Ongoing: 304 web crashed'],
   )
 })
 

@@ -18,7 +18,7 @@ import { calmEvening } from '../../support/snapshots.ts'
 import { until } from '../../support/until.ts'
 
 const POLL_MS = seconds(30)
-const CRASHED = '303 homeassistant ran out of memory and crashed'
+const CRASHED = 'homeassistant ran out of memory and crashed'
 
 const openHome = async () => {
   const clock = fakeClock()
@@ -177,7 +177,7 @@ silence('an accepted warning is told when it becomes critical', async (t) => {
   await pass(t, minutes(3))
   t.incidents.dismiss(t.incidents.active().find(({ kind }) => kind === 'guest.disk')!.id, 'alice')
   t.guest.disk.used = 99
-  assert.match((await pass(t, minutes(1))).join(), /disk that is 99.% full/)
+  assert.match((await pass(t, minutes(1))).join(), /The disk of homeassistant is full/)
 })
 
 silence('a hint that becomes a warning reaches the channels for warnings', async (t) => {
@@ -185,7 +185,7 @@ silence('a hint that becomes a warning reaches the channels for warnings', async
   await pass(t, minutes(3))
   t.alerts.update(t.channel.id, { topics: ['warning'] })
   t.cluster.nodes[0]!.root.used = 90
-  assert.match((await pass(t, minutes(2))).join(), /root disk that is 90.% full/)
+  assert.match((await pass(t, minutes(2))).join(), /The root disk of Home is nearly full/)
 })
 
 silence('a person who confirms the own request gets no mail about it', async (t) => {
@@ -197,6 +197,7 @@ silence('a person who confirms the own request gets no mail about it', async (t)
   } as const
   t.bus.emit('approval.requested', { ...request, id: 1, label: 'confirmed' })
   t.bus.emit('approval.requested', { ...request, id: 2, label: '303 homeassistant' })
+  t.bus.emit('approval.requested', { ...request, id: 3, label: 'in place', isQuestion: true })
   await pass(t, seconds(30))
   t.bus.emit('approval.ended', { ...request, id: 1, label: 'confirmed', state: 'used' })
   assert.equal(await pass(t, minutes(3)), ['Approval required: Force stop 303 homeassistant'])

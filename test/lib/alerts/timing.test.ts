@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert'
 import { createAlerts } from '../../../lib/alerts/alerts.ts'
 import { firstTopics } from '../../../lib/alerts/channels/registry.ts'
 import type { Topic } from '../../../lib/alerts/types.ts'
+import { headlineOf } from '../../../lib/base/account/problem.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { createBus } from '../../../lib/base/event-bus.ts'
 import { silentLog } from '../../../lib/base/log.ts'
@@ -21,6 +22,8 @@ import { until } from '../../support/until.ts'
 type Posted = { id: string; subject: string; text: string; url: string; parts?: Posted[] }
 type Got = Posted & { afterS: number }
 
+/** All guests of these tests are called web, so their VMIDs are shown. */
+const SAME_NAME = { label: 'Same name', value: '100 web' }
 const crash = (vmid = 303): Problem => ({
   id: `guest.crashed guest/${vmid}`,
   kind: 'guest.crashed',
@@ -28,7 +31,7 @@ const crash = (vmid = 303): Problem => ({
   name: `${vmid} web`,
   says: 'crashed',
   severity: 'crit',
-  evidence: [{ label: 'Cause', value: 'out of memory' }],
+  evidence: [{ label: 'Cause', value: 'out of memory' }, SAME_NAME],
 })
 const other = (kind: Problem['kind'], says: string, severity: Problem['severity']): Problem => ({
   ...crash(),
@@ -141,7 +144,10 @@ timing('without a repair, alarm and recovery leave at once and name their incide
   const id = t.open(crash())
   await t.pass(seconds(5))
   t.end(id)
-  assert.equal(await t.pass(hours(1)), ['0 303 web crashed', '5 Resolved: 303 web crashed'])
+  assert.equal(await t.pass(hours(1)), [
+    '0 303 web crashed',
+    '5 Resolved: The problem “303 web crashed” has ended',
+  ])
   for (const message of t.got) {
     const { incident, kind, object, source } = message as unknown as Record<string, unknown>
     assert.equal([incident, kind, object, source], [id, 'guest.crashed', 'guest/303', 'jarvis'])
@@ -165,11 +171,8 @@ timing('a quick repair is one message with cause and repair', async (t) => {
   t.repair(id)
   await t.pass(seconds(20))
   t.end(id)
-  assert.equal(await t.pass(hours(1)), ['12 Resolved: 303 web crashed'])
-  assert.is(
-    t.got[0]!.text,
-    '303 web is back after 12\u2009s. Jarvis started it.\nDuring the incident:\nCause: out of memory',
-  )
+  assert.equal(await t.pass(hours(1)), ['12 Resolved: 303 web is back'])
+  assert.is(t.got[0]!.text, 'It crashed, and Jarvis started it. It was down for 12\u2009s.')
 })
 
 timing(
@@ -180,7 +183,10 @@ timing(
     t.end(id)
     await t.pass(seconds(1))
     t.repair(id)
-    assert.equal(await t.pass(hours(1)), ['28 303 web crashed', '51 Resolved: 303 web crashed'])
+    assert.equal(await t.pass(hours(1)), [
+      '28 303 web crashed',
+      '51 Resolved: The problem “303 web crashed” has ended',
+    ])
     assert.match(t.got[1]!.text, 'Jarvis started it.')
   },
 )
@@ -195,7 +201,7 @@ timing(
     await t.pass(seconds(20))
     t.statuses.clear()
     t.end(id)
-    assert.equal(await t.pass(hours(1)), ['40 Resolved: 303 web crashed'])
+    assert.equal(await t.pass(hours(1)), ['40 Resolved: The problem “303 web crashed” has ended'])
   },
 )
 
@@ -205,7 +211,7 @@ timing('a problem that returns right after its repair gets a new alarm', async (
   t.repair(id)
   await t.pass(seconds(10))
   t.turn(id, 'present')
-  assert.equal(await t.pass(seconds(5)), ['0 Resolved: 303 web crashed', '10 303 web crashed'])
+  assert.equal(await t.pass(seconds(5)), ['0 Resolved: 303 web is back', '10 303 web crashed'])
 })
 
 timing(
@@ -230,10 +236,10 @@ for (const problem of [crash(), other('guest.disk', 'is 90 % full', 'warn')])
     await t.pass(minutes(1))
     assert.equal(
       t.got.map(({ subject }) => subject),
-      [`${problem.name} ${problem.says}. Approval required: Reset 303 web`],
+      [`${headlineOf(problem)}. Approval required: Reset 303 web`],
     )
     assert.match(t.got[0]!.url, /\/approvals\/7$/)
-    assert.match(t.got[0]!.text, 'out of memory')
+    assert.match(t.got[0]!.text, 'Out of memory')
   })
 
 timing('other requests leave by themselves, with a short title', async (t) => {
@@ -349,7 +355,7 @@ timing('an alert quotes the line of a log, unless the owner keeps logs out', asy
   t.open({ ...crash(304), evidence })
   await t.pass(minutes(2))
   assert.equal(
-    t.got.map(({ text }) => text.includes('Log: kvm: no bus')),
+    t.got.map(({ text }) => text.includes('Its last error was: "kvm: no bus"')),
     [true, false, false],
   )
 })

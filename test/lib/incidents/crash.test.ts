@@ -53,7 +53,7 @@ crash('all places say that it crashed, and later that it runs', async ({ jarvis 
   await poll(jarvis, () => of303(jarvis) === undefined)
   const { dashboard, wall } = await places(jarvis)
   assert.not.match(dashboard, /Start the guest/)
-  assert.not.match(wall, 'crashed')
+  assert.not.match(wall, 'homeassistant crashed')
   const entries = jarvis.incidents.entries(problem.incident)
   assert.ok(entries.some((e) => e.what === 'action'))
 })

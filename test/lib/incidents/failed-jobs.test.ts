@@ -42,7 +42,7 @@ test('it alerts once with the state that it left, and its button ends it', async
     [severity, button.text, button.path],
     ['crit', 'Start it', `/jobs/${job.id}/follow-up`],
   )
-  assert.match(alerts()[0].text, /Reason: The disk is full\.\n303 is shut down\. Choose "Start it"/)
+  assert.match(alerts()[0].text, /The disk is full\.\n303 is shut down\. Choose "Start it"/)
   await stage.tools.call({ ...START, caller: owner })
   assert.is(stage.incidents.find(incident).endedBy, 'owner: Start it')
   await stage.pass(minutes(1))
@@ -119,7 +119,10 @@ test('a runbook that fails is told by its own incident alone', async () => {
   await stage.pass(seconds(30))
   assert.is(stage.jobs.list({ kind: 'runbook' })[0].state, 'failed')
   assert.is(incidentOf(stage, 'job.failed'), undefined)
-  assert.is(subjectsOf(alerts).filter((subject) => /^Not repaired: 303/.test(subject)).length, 1)
+  assert.is(
+    subjectsOf(alerts).filter((subject) => /^Not repaired: homeassistant/.test(subject)).length,
+    1,
+  )
 })
 
 test('a repair whose end nobody saw needs no new try once its problem is over', async () => {

@@ -31,11 +31,8 @@ test('incidents, jobs and actions have their facts', async () => {
       ended_by,
     })
   for (const [endedBy, sentence] of [
-    [
-      'Jarvis: Wake pve',
-      'The problem “pve is offline” ended 55\u2009s after it was noticed. Jarvis woke it.',
-    ],
-    ['by itself', 'The problem “pve is offline” ended 55\u2009s after it was noticed.'],
+    ['Jarvis: Wake pve', 'The problem “pve is offline” has ended. Jarvis woke it.'],
+    ['by itself', 'The problem “pve is offline” has ended.'],
     ['merged into incident #7', 'pve is offline. It continues in incident #7.'],
     [
       'its site was removed',

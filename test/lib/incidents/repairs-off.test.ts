@@ -54,7 +54,7 @@ test('a tripped breaker is a problem with a button, on the wall and in the alert
   assert.not.match(wall, 'All is well')
 
   stage.scenarios.on('guest-crashed', '303')
-  const alertOf303 = () => alerts().find(({ subject }) => subject.includes('303'))
+  const alertOf303 = () => alerts().find(({ subject }) => subject.includes('homeassistant'))
   assert.ok(await stage.pass(minutes(2), alertOf303))
   assert.match(alertOf303().text, 'Its repairs are off until you reset the circuit breaker')
   const { incident } = problemOf(stage, 'guest.crashed')

@@ -38,7 +38,7 @@ test('a failed mount names its container, and one click mounts it and reboots th
     alertsOf(demo).map(({ subject }) => subject),
     ['agent1 has not mounted /mnt/nas, which 303 homeassistant uses'],
   )
-  assert.match(alertsOf(demo)[0]!.text, 'Affected services: Home Assistant')
+  assert.match(alertsOf(demo)[0]!.text, 'This affects Home Assistant')
   assert.is(problem!.step?.button?.text, 'Mount /mnt/nas and reboot 303 homeassistant')
   assert.equal(actionsIn(demo), [])
 
@@ -71,7 +71,7 @@ test('a renamed card is one incident at once, and no guest is restarted', async 
   assert.equal([problem?.id, problem?.severity, others], ['bridge.no-port node/pve', 'crit', []])
   assert.is(alertsOf(demo).length, 1)
   assert.match(alertsOf(demo)[0]!.text, /probably.* enp5s0/)
-  assert.match(alertsOf(demo)[0]!.text, /Affected services: .*AdGuard/i)
+  assert.match(alertsOf(demo)[0]!.text, /This affects .*AdGuard/i)
   assert.equal(actionsIn(demo), [])
   demo.scenarios.off('card-renamed')
   assert.ok(await demo.pass(seconds(100), () => openIn(demo).length === 0))

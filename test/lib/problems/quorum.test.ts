@@ -28,7 +28,7 @@ const assertOneOutage = (demo: CheckedDemo): void => {
   assert.is(subjectsOf(demo).length, 2, subjectsOf(demo).join('\n'))
   assert.match(alarm!.subject, LOST)
   assert.not.match(alarm!.text, /Bring more nodes back|No automatic repair/)
-  assert.is(recovery!.subject, `Resolved: ${alarm!.subject}`)
+  assert.match(recovery!.subject, /^Resolved: Cluster \S+ has its quorum again$/)
   assert.match(recovery!.text, /Jarvis (?:ran "Wake agent and agent1"|woke)/)
   assert.equal(outagesOf(demo), [])
 }
@@ -39,7 +39,7 @@ test('two nodes that fail together send one alert, which lists their services', 
   demo.scenarios.on('no-quorum')
   await demo.pass(minutes(6))
   assertOneOutage(demo)
-  assert.match(demo.received[0]!.text, /Affected services: Home Assistant/)
+  assert.match(demo.received[0]!.text, /This affects Home Assistant/)
   const wakes = demo.tools.since(0).filter(({ tool }) => tool === 'wake_node')
   assert.equal(wakes.map(({ label, state }) => `${label} ${state}`).sort(), [
     'agent done',
@@ -71,7 +71,9 @@ test('a node that stays off keeps no other from waking, and then has its own inc
   await demo.pass(minutes(4))
   assert.equal(outagesOf(demo), ['node.lost node/agent'])
   assert.equal(
-    subjectsOf(demo).map((subject) => subject.replace(/ (?:\S+ lost|is offline).*/, '')),
+    subjectsOf(demo).map((subject) =>
+      subject.replace(/ (?:\S+ lost|\S+ has its|is offline).*/, ''),
+    ),
     ['Cluster', 'Resolved: Cluster', 'agent'],
   )
   assert.not.match(demo.received[1]!.text, 'made no repair')

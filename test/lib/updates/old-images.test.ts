@@ -107,7 +107,7 @@ test('it is refused if the old image is gone, or the files were edited', async (
 
 test('beside other services, the job rolls back only if the old images do not help', async () => {
   const t = await openWith({ isBad: true })
-  assert.match((await t.plan(...UPDATE)).plan.goes, 'the writes of all other services')
+  assert.match((await t.plan(...UPDATE)).plan.goes, 'any service of the guest')
   assert.match((await t.run(...UPDATE)).text, /runs its old images again.*It works again/)
   assert.equal([t.hasRolledBack(), t.snapshots().length], [false, 1])
 

@@ -22,7 +22,7 @@ test('its row leads to a card, and the guest reboots into its probation', async 
   const listVerbs = () => entriesOf(updatesIn(t.scene.jarvis)[0], 0).map(({ verb }) => verb)
   t.scene.jarvis.clusterJobs.looks.outdate({ vmid: 302 })
   await t.until(() => listVerbs().includes('release'))
-  assert.match((await t.plan('guest_update', ARGS)).plan.summary, 'installs Debian 13, reboots')
+  assert.match((await t.plan('guest_update', ARGS)).plan.summary, 'The guest will reboot')
   assert.match((await upgrade(t)).text, /^302 wiki now has Debian 13\. It is on probation/)
   assert.ok(t.tasksOn().includes('vzreboot'))
   await t.scene.pass(minutes(15))

@@ -75,9 +75,11 @@ test('the card states the bounds, the loss, and what each guest lacks', async ()
   assert.is(verdict.verdict, 'ask')
   assert.match(
     plan.listings[0].lines.join(' '),
-    'Every Sunday between 03:00 and 06:00, all guests get all package updates and newer Docker images. A version must have waited 3 days.',
+    'Every Sunday between 03:00 and 06:00, the guests that can take part get all package updates and newer Docker images. A version must have waited 3 days.',
   )
   assert.match(plan.goes, 'A rollback loses what any service of the guest wrote')
+  assert.is(plan.title, 'Update 302 wiki every Sunday at 03:00')
+  assert.match(plan.summary, '2 other guests cannot take part yet')
   assert.match(plan.checked[0], 'Sunday 14 June at 03:00')
   assert.equal(
     plan.listings.slice(1).map(({ lines }) => lines),

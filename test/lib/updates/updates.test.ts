@@ -108,7 +108,10 @@ updates('guests go in turn; a broken one is rolled back and ends the job', async
   await t.addCheck(302)
   t.breaks(303)
   const args = { vmids: [302, 303, 103] }
-  assert.match((await t.plan('guest_update', args)).goes, 'loses what was written since')
+  assert.match(
+    (await t.plan('guest_update', args)).goes,
+    'loses what any service of the guest has written',
+  )
   const job = await runJob(jarvis, 'guest_update', args)
   assert.match(job.text, /303 .* rolled back .* homeassistant.service has failed.* works again/)
   assert.match(job.text, 'Not updated: 103')

@@ -112,14 +112,14 @@ chat('tools are lines with tier, target and result; a pending approval is a link
   })
   await converse(jarvis, 'I want adguard to be off')
   const shown = await page(jarvis, '/chat/1')
-  assert.match(shown, /<summary><span class="tier red">.*<code>guest_shutdown 302<\/code>/s)
+  assert.match(shown, /<summary><span class="tier medium">.*<code>guest_shutdown 302<\/code>/s)
   assert.match(shown, 'href="/approvals/1"')
   assert.match(shown, 'formaction="/approvals/1/deny" name="next" value="/chat/1">Deny')
   assert.match(shown, 'approval required; continues')
   const text = await (await jarvis.get('/chat/1', 'alice', 'text/plain')).text()
   assert.match(
     text,
-    /\[High risk\] guest_shutdown 302 {2}approval required\n +Review: \/approvals\/1/,
+    /\[Medium risk\] guest_shutdown 302 {2}approval required\n +Review: \/approvals\/1/,
   )
   const json = (await (await jarvis.get('/chat/1', 'alice')).json()) as {
     turns: { steps: { approval?: { id: number } }[] }[]

@@ -319,7 +319,10 @@ routes('a key for the household opens names and states, and nothing else', async
   assert.equal(mistakesOf(page), [])
   assert.match(page, /<noscript><meta http-equiv="refresh".*Films &amp; &lt;b&gt; is down/s)
   assert.not.match(page, /private|keyword|127\.0|homeassistant|<a /)
-  assert.equal(json.services, [{ name: 'Films & <b>', status: 'down' }])
+  assert.equal(
+    json.services.map(({ name, status }) => [name, status]),
+    [['Films & <b>', 'down']],
+  )
   for (const path of ['/wall', '/wall/checks', '/f/checks.json', '/live?panels=wall&as=wall'])
     assert.is((await look(path, 'text/plain')).status, 401, path)
   assert.is((await jarvis.get('/wall/status', null)).status, 401)

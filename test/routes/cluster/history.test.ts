@@ -25,7 +25,7 @@ test('a restore test and an update that is rolled back are one row each, also fo
   await scene.pass(minutes(1))
   const { name } = scene.world.guest(302)
   const rows = [
-    `The update broke 302 ${name}, so Jarvis rolled it back. It works again.`,
+    `The update of 3 packages in ${name} did not work, so Jarvis rolled it back. Everything works again.`,
     `Restore test of 302 ${name} passed.`,
   ]
   assert.equal(rowsOf(scene.jarvis, since), rows)

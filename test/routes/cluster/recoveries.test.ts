@@ -19,7 +19,9 @@ test('a recovery says how long it took and what Jarvis did, and is no new failur
     const since = demo.clock.now() + 1
     demo.scenarios.on('guest-crashed', '303')
     await demo.pass(minutes(2))
-    assert.equal(rowsOf(demo, since), ['303 homeassistant is back after TIME. Jarvis started it.'])
+    assert.equal(rowsOf(demo, since), [
+      'homeassistant is back. It crashed, and Jarvis started it. It was down for TIME.',
+    ])
 
     demo.scenarios.on('service-corrupt', '302')
     await demo.pass(minutes(4))
@@ -27,8 +29,8 @@ test('a recovery says how long it took and what Jarvis did, and is no new failur
     demo.scenarios.off('service-corrupt')
     await demo.pass(minutes(2))
     assert.is(demo.received.length, 1)
-    assert.match(demo.received[0].text, /^AdGuard Home.* came back \d/)
-    assert.match(demo.received[0].text, 'Jarvis had tried to restart a service')
+    assert.match(demo.received[0].subject, /^Resolved: AdGuard Home.* (is|are) back$/)
+    assert.match(demo.received[0].text, /Jarvis had tried to (re)?start/)
   } finally {
     await demo.close()
   }
@@ -42,7 +44,7 @@ test('the card of an update that was rolled back does not call it done', async (
     await demo.jobs.ended(data.job)
     const headers = { accept: 'text/html', cookie: `jv_session=${demo.session()}` }
     const page = await demo.website().site.request('http://localhost/approvals/1', { headers })
-    assert.match(await page.text(), /Failed.*The update broke 303/s)
+    assert.match(await page.text(), /Failed.*did not work, so Jarvis rolled it back/s)
   } finally {
     await demo.close()
   }

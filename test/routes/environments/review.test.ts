@@ -171,7 +171,10 @@ review('the card begins with the change, and the list marks the file', async ({ 
   const { approval } = await call(jarvis, 'environment_create', { file: 'marked' }, { as: person })
   for (const type of ['text/html', 'text/plain']) {
     const card = await (await jarvis.get(`/approvals/${approval!.id}`, 'alice', type)).text()
-    assert.match(card, /No person has reviewed.*last change is from .+, 20.*\+ on_start.*Expected/s)
+    assert.match(
+      card,
+      /No person has reviewed.*last change is from .+, 20.*\+ on_start.*(<form|Expected)/s,
+    )
     const list = await (await jarvis.get('/environments', 'alice', type)).text()
     assert.match(list, /marked.*\n?.*not reviewed/)
   }

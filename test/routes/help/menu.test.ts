@@ -36,16 +36,23 @@ menu('each page needs the scope of its route', async () => {
 })
 
 menu('a page outside the menu is a tab of its parent', async ({ jarvis }) => {
-  for (const { href, parent } of pages) {
-    if (!parent) continue
+  for (const { href, parent, feature } of pages) {
+    if (!parent || feature) continue
     const { at = parent } = pages.find((page) => page.href === parent)!
     assert.ok(tabsIn(await read(jarvis, at, 'admin'), 'related').includes(href), href)
   }
 })
 
 menu('Activity has the audit log for operators and admins only', async ({ jarvis }) => {
-  const open = ['/activity', '/tasks', '/jobs', '/events']
-  assert.equal(tabsIn(await read(jarvis, '/activity', 'view'), 'related'), open)
+  const tabsAt = async (path, scope) => tabsIn(await read(jarvis, path, scope), 'related')
+  assert.equal(await tabsAt('/activity', 'view'), ['/activity', '/jobs', '/tasks'])
+  assert.equal(await tabsAt('/tasks', 'view'), ['/tasks', '/events'])
+  assert.equal(await tabsAt('/tasks', 'admin'), [
+    '/tasks',
+    '/events',
+    '/audit',
+    '/settings/schedule',
+  ])
   const json = async (scope: 'view' | 'admin') =>
     JSON.parse(await read(jarvis, '/activity', scope, 'application/json'))
   assert.is((await json('view')).audit, null)
@@ -54,10 +61,10 @@ menu('Activity has the audit log for operators and admins only', async ({ jarvis
   assert.not.match(await read(jarvis, '/activity?as=text', 'view'), /^AUDIT/im)
 })
 
-menu('six tabs lead to every page of the settings', async ({ jarvis }) => {
+menu('seven tabs lead to every page of the settings', async ({ jarvis }) => {
   const open = async (path: string) => (await jarvis.get(path, 'alice', 'text/html')).text()
   const upper = tabsIn(await open('/settings'), 'settings-list')
-  assert.is(upper.length, 6)
+  assert.is(upper.length, 7)
   const reached = new Set(tabsIn((await Promise.all(upper.map(open))).join(), 'settings'))
   assert.equal(
     [...reached].sort(),
@@ -65,6 +72,19 @@ menu('six tabs lead to every page of the settings', async ({ jarvis }) => {
       .map(({ href }) => href)
       .sort(),
   )
+})
+
+menu('what is not used stays out of the menu, and can still be found', async ({ jarvis }) => {
+  const EXTRAS = ['/environments', '/claude', '/projects', '/costs']
+  const linked = async (path) => {
+    const page = await read(jarvis, path, 'admin')
+    return EXTRAS.filter((href) => page.includes(`href="${href}"`))
+  }
+  assert.equal(await linked('/incidents'), [])
+  assert.equal(await linked('/more'), [])
+  assert.equal(await linked('/settings/extras'), EXTRAS)
+  assert.equal(await linked('/search?q=environments'), ['/environments'])
+  assert.equal(await linked('/claude'), EXTRAS.slice(0, 3))
 })
 
 menu.run()

@@ -114,6 +114,7 @@ const args: Record<string, Record<string, unknown>> = {
   guest_inside: { vmid: 303 },
   guest_log: { vmid: 303 },
   guest_docker_logs: { vmid: 103, container: 'monitoring-grafana-1' },
+  guest_docker_stats: { vmid: 103 },
   backup_list: { vmid: 302 },
   space_usage: { vmid: 303 },
   load_history: { vmid: 303 },

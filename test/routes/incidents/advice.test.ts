@@ -14,7 +14,8 @@ test('a clean exit is not called a crash', async () => {
   const { unit, alerts, until } = await openWith(['home'])
   Object.assign(unit(), { state: 'inactive', hasEndedByItself: true })
   await until(() => alerts().length > 0)
-  assert.match(alerts()[0].text, 'Cause: It has ended without an error')
+  assert.match(alerts()[0].text, 'has ended by itself')
+  assert.not.match(alerts()[0].text, 'crashed')
 })
 
 test('a service that answers 404 while it migrates is to be left alone', async () => {

@@ -44,7 +44,7 @@ test('PHP behind a web server is restarted, and the web server is left alone', a
     nginx.conduct = undefined
   }
   await until(() => alerts().length > 0)
-  assert.match(alerts()[0].subject, 'php8.4-fpm runs, but does not answer the web server')
+  assert.match(alerts()[0].text, 'php8.4-fpm runs, but does not answer the web server')
   await until(() => nginx.conduct === undefined, minutes(12))
   assert.is(nginx.runs, runs)
 })
@@ -86,7 +86,7 @@ test('a service that systemd starts again sends no alert, until it keeps running
   await kill()
   assert.equal(alerts(), [])
   await kill()
-  assert.match(alerts()[0].subject, 'keeps running out of memory: 3 times')
+  assert.match(alerts()[0].text, 'keeps running out of memory: 3 times')
   assert.equal(actions(), [])
 })
 
@@ -191,7 +191,7 @@ test('a problem that is back after its restart says so', async () => {
   units[0].conduct = { answers: 500 }
   await until(() => alerts().at(-1)?.subject.startsWith('Resolved'), minutes(15))
   units[0].conduct = { answers: 500 }
-  await until(() => step()?.text?.includes('The problem is back after "Restart wiki.service".'))
+  await until(() => step()?.text?.includes('The problem is back after restarting wiki.service.'))
 })
 
 test('a restart loop on a full disk is listed in the incident of the disk', async () => {
@@ -212,7 +212,7 @@ test('a VM that is silent from its start on is pointed to its console', async ()
   stage.world.restart(guest)
   guest.states.at(-1).halt = 'frozen'
   await until(() => alerts().length > 0, minutes(8))
-  assert.match(alerts()[0].subject, 'nothing in it has answered since its start')
+  assert.match(alerts()[0].text, 'nothing in it has answered since its start')
   assert.match(alerts()[0].text, 'Look at its console first')
   assert.equal(actions(), [])
 })

@@ -67,10 +67,8 @@ test('a service that migrates is left alone, and can be restarted only against a
   await stage.pass(minutes(2))
   assert.equal([cause(), actions(), step().button], ['starting', [], undefined])
   assert.is(step().otherButton.text, 'Restart homeassistant.service anyway')
-  assert.is(
-    alerts()[0].subject,
-    'home is down. Its service is still starting, and reads or writes data all the time',
-  )
+  assert.is(alerts()[0].subject, 'home is down')
+  assert.match(alerts()[0].text, /^Its service is still starting, and reads or writes data/)
   const page = await alice.read(`${paths.incident(outages()[0].incident)}?as=json`)
   assert.is(JSON.parse(page).cause, 'starting')
 })
@@ -130,9 +128,9 @@ test('what a person has stopped stays stopped: with an alert, or without one if 
   assert.equal(actions(), ['guest_docker_stop'])
   assert.equal(
     alerts()
-      .map(({ subject }) => subject)
-      .filter((subject) => subject.includes('is down')),
-    ['home is down. Its service has been stopped'],
+      .filter(({ subject }) => subject.includes('is down'))
+      .map(({ text }) => text.split('\n')[0]),
+    ['Its service has been stopped.'],
   )
   const buttons = outages().map(({ step }) => step.button)
   assert.equal(
@@ -155,7 +153,7 @@ test('a failed start leads to the reboot on a click, and the log is in the alert
   )
   assert.match(
     alerts().at(-1).text,
-    /Cause: It has crashed.*Last log lines:.*\| fatal: cannot parse/s,
+    /^Its service has failed.*Its last error was: "fatal: cannot parse/s,
   )
   const { incident } = outages()[0]
   assert.match(await alice.read(paths.incidentLook(incident, 'log')), 'fatal: cannot parse')

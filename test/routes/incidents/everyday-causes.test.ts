@@ -17,14 +17,14 @@ test('a VM that has gone to sleep is resumed', async () => {
   stage.scenarios.on('guest-halted', '103/suspended')
   await until(() => alerts().length > 0)
   assert.equal([actions(), haltOf(stage.world.guest(103))], [['guest_resume'], undefined])
-  assert.match(alerts()[0].subject, /^Resolved: .*The VM has gone to sleep/)
+  assert.match(alerts()[0].text, /was reported as “.*The VM has gone to sleep/)
 })
 
 test('a frozen VM is forced off on a click, or unasked after a reboot that its owner allows', async () => {
   const asked = await openWith(['metrics'])
   asked.stage.scenarios.on('guest-halted', '103/frozen')
   await asked.stage.pass(minutes(4))
-  assert.match(asked.alerts().at(-1).subject, 'The VM is frozen')
+  assert.match(asked.alerts().at(-1).text, 'The VM is frozen')
   assert.equal(asked.actions(), [])
   assert.match(asked.step().button.text, /^Force stop and start 103/)
 
@@ -71,7 +71,7 @@ test('a new address from DHCP is named, and one click moves the checks', async (
   Object.assign(net, { formerIp: net.ip, ip: '127.0.4.199' })
   await until(() => alerts().length > 0)
   assert.match(
-    alerts()[0].subject,
+    alerts()[0].text,
     `address of the guest has changed from ${net.formerIp} to ${net.ip}`,
   )
   assert.is(step().button.text, 'Move the check to 127.0.4.199')
@@ -90,7 +90,7 @@ test('a guest without an address offers a reboot', async () => {
   const { net } = stage.world.guest(302)
   Object.assign(net, { formerIp: net.ip, ip: '' })
   await until(() => alerts().length > 0)
-  assert.match(alerts()[0].subject, 'The guest has no IP address')
+  assert.match(alerts()[0].text, 'The guest has no IP address')
   assert.equal([step().button.text, actions()], ['Reboot 302 adguard', []])
 })
 
@@ -98,7 +98,7 @@ test('a service without its device waits for that, and is started when it is bac
   const { stage, unit, actions, alerts, step, until } = await openWith(['home'])
   Object.assign(unit(), { state: 'failed', lacks: '/dev/ttyUSB0' })
   await stage.pass(minutes(3))
-  assert.match(alerts()[0].subject, 'needs the device /dev/ttyUSB0, which is gone')
+  assert.match(alerts()[0].text, 'needs the device /dev/ttyUSB0, which is gone')
   assert.equal([actions(), step().button], [[], undefined])
   unit().lacks = undefined
   await until(() => unit().state === 'active', minutes(2))
@@ -108,7 +108,7 @@ test('a service that has ended by itself is started', async () => {
   const { unit, alerts, until } = await openWith(['home'])
   Object.assign(unit(), { state: 'inactive', hasEndedByItself: true })
   await until(() => alerts().length > 0)
-  assert.match(alerts()[0].subject, /^Resolved: .*has ended by itself/)
+  assert.match(alerts()[0].text, /was reported as “.*has ended by itself/)
 })
 
 test('one expired certificate is one incident', async () => {
@@ -118,7 +118,7 @@ test('one expired certificate is one incident', async () => {
   for (const vmid of [303, 302, 103]) insideOf(stage.world.guest(vmid)).certificateEnd = 1000
   await stage.pass(minutes(3))
   assert.equal([alerts().length, outages().length, outages()[0].services], [1, 1, 3])
-  assert.match(alerts()[0].subject, 'certificate has expired')
+  assert.match(alerts()[0].text, 'certificate has expired')
   assert.not.match(alerts()[0].text, 'Unknown')
 })
 

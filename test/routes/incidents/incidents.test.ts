@@ -38,7 +38,7 @@ pages('the list and the incident answer as page, text and JSON', async ({ jarvis
 
 pages('the dashboard leads to the incident, the page offers what helps', async ({ jarvis, id }) => {
   const hud = await textOf(jarvis.get('/', 'alice', 'text/html'))
-  assert.match(hud, `href="/incidents/${id}"><strong>agent</strong> is offline`)
+  assert.match(hud, `href="/incidents/${id}"><strong>agent is offline`)
   const page = await textOf(jarvis.get('/incidents', 'alice', 'text/html'))
   assert.match(page, 'action="/power/wake/agent"')
   assert.not.match(
@@ -98,7 +98,10 @@ pages('a kept note outlives its incident and is shown the next time', async ({ j
 
 pages('the alert and its mail have the kept note', ({ jarvis, id }) => {
   const incident = jarvis.incidents.find(id)!
-  const alarm = alarmMessage(incident, jarvis.incidents.keptNotes.about(incident))
+  const alarm = alarmMessage(incident, {
+    notes: jarvis.incidents.keptNotes.about(incident),
+    logLines: [],
+  })
   assert.match(alarm.text, 'Note by alice: Reseat the <red> cable')
   const mailHtml = createMailHtml(jarvis)
   assert.match(mailHtml({ ...alarm, incident: id }, undefined), 'Reseat the &lt;red&gt;')
@@ -252,7 +255,7 @@ pages('an incident stays on the list between its repair and its end', async ({ j
     return !jarvis.incidents.active().some((incident) => incident.id === id)
   })
   const page = await textOf(jarvis.get('/incidents', 'view', 'text/html'))
-  assert.match(page, new RegExp(`id="incident-${id}".*agent is back after.*No action needed`))
+  assert.match(page, new RegExp(`id="incident-${id}".*agent is back.*No action needed`))
 })
 
 pages.run()

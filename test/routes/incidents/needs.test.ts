@@ -83,7 +83,7 @@ test('a container that has lost a shared network is restarted, and not its owner
   vpn.conduct = { answers: 'closed' }
   await until(() => alerts().some(({ subject }) => subject.startsWith('Resolved')))
   assert.match(
-    alerts()[0].subject,
+    alerts()[0].text,
     'uptime-kuma lost its network when monitoring-prometheus-1 restarted',
   )
   assert.equal(actions(), ['guest_docker_restart'])

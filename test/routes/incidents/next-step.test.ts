@@ -116,7 +116,7 @@ test('after a step that fails, the incident says what is next and does not offer
   stage.scenarios.off('task-fails')
   await stage.pass(minutes(1))
   assert.not.ok(offers(stage, 'restore-backup'))
-  assert.match(stepOf(stage)!.text, `"${button.text}" failed.`)
+  assert.match(stepOf(stage)!.text, 'restoring the backup of 02:00 failed.')
   assert.is((await alice.post(button.path)).status, 409)
   assert.is(called(stage, 'guest_restore_over').length, 1)
 })

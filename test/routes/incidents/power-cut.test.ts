@@ -19,7 +19,8 @@ const cutPower = async (meanwhile) => {
   meanwhile(checked)
   await stage.pass(minutes(1))
   stage.scenarios.off('node-down')
-  const messages = () => alerts().filter(({ subject }) => !/agent1 is offline|quorum/.test(subject))
+  const messages = () =>
+    alerts().filter(({ subject }) => !/^(Resolved: )?agent1 is (offline|back)|quorum/.test(subject))
   return { ...checked, messages, subjects: () => messages().map(({ subject }) => subject) }
 }
 const delayStorage = ({ stage: { world } }, name = world.guest(303).disk.storage) => {
@@ -33,7 +34,7 @@ test('a late storage gives one message when the node is back, and one when every
   const { stage, messages, subjects, until } = await cutPower(delayStorage)
   await stage.pass(minutes(6))
   assert.equal(subjects(), [NOT_BACK])
-  assert.match(messages()[0].text, '303 homeassistant did not start at boot: storage')
+  assert.match(messages()[0].text, 'homeassistant did not start at boot. Storage')
   plugIn(stage)
   await until(() => subjects().length > 1)
   assert.is(stage.checks.find('home').status, 'up')
@@ -47,7 +48,7 @@ test('what is still down after a quarter of an hour gets its own alert', async (
   assert.equal(subjects(), [NOT_BACK])
   await stage.pass(minutes(2))
   assert.match(subjects().join('\n'), /Storage .* is not available/)
-  assert.match(subjects().join('\n'), '303 homeassistant did not start')
+  assert.match(subjects().join('\n'), 'homeassistant did not start')
   plugIn(stage)
   await until(() => subjects().includes(ALL_BACK))
 })

@@ -56,7 +56,7 @@ test('a service that fails without progress is restarted after ten minutes, as i
     unit().conduct = conduct
     await stage.pass(minutes(9))
     assert.equal(actions(), [], JSON.stringify(conduct))
-    assert.match(alerts()[0].text, /Unless it recovers, Jarvis (does that|restarts it) at \d/)
+    assert.match(alerts()[0].text, /Unless it recovers, Jarvis will restart \S+ at \d/)
     assert.match((step().button ?? step().otherButton).text, /^Restart homeassistant/)
     await until(() => unit().conduct === undefined, minutes(3))
     assert.equal(actions(), ['guest_unit_restart'])
@@ -104,7 +104,7 @@ test('each service of a guest has its own incident, start and recovery', async (
   assert.ok(second - first > minutes(3))
   metrics.conduct = undefined
   await until(() => alerts().length === 3)
-  assert.match(alerts()[2].subject, /^Resolved: metrics is down/)
+  assert.match(alerts()[2].subject, /^Resolved: metrics is back/)
   assert.equal(
     outages().map(({ name }) => name),
     ['chat'],
@@ -146,7 +146,7 @@ test('one click mounts the share and reboots its user, and only then is the inci
   await until(() => alerts().length === 2)
   assert.equal(actions().sort(), ['guest_reboot', 'mount_start'])
   await stage.pass(minutes(4))
-  assert.match(subjectsOf(alerts).slice(1).join('\n'), /^Resolved: agent1 has not mounted[^\n]*$/)
+  assert.match(subjectsOf(alerts).slice(1).join('\n'), /^Resolved: agent1 no longer lacks[^\n]*$/)
 })
 
 test('the first channel hears of what is already open', async () => {
@@ -155,7 +155,9 @@ test('the first channel hears of what is already open', async () => {
   assert.ok(await stage.pass(minutes(2), () => incidentOf(stage, 'guest.crashed')))
   const alerts = await listenForAlerts(stage)
   await stage.pass(minutes(2))
-  assert.ok(alerts().some(({ subject, state }) => subject.startsWith('303') && state === 'sent'))
+  assert.ok(
+    alerts().some(({ subject, state }) => subject.startsWith('homeassistant') && state === 'sent'),
+  )
 })
 
 test('a container that was down at the boot of its guest is started until it can be', async () => {

@@ -31,7 +31,10 @@ test('frozen file systems are the cause of the outage, and are thawed', async ()
   inside.isFrozen = true
   await until(() => alerts().length > 0)
   assert.equal([actions(), inside.isFrozen, alerts().length], [['guest_thaw'], false, 1])
-  assert.match(alerts()[0].subject, /^Resolved: .*file systems are frozen/)
+  assert.match(
+    alerts()[0].subject,
+    /^Resolved: The file systems of management are no longer frozen/,
+  )
 })
 
 test('a freeze of half a minute, and one during a task, are left alone', async () => {

@@ -193,7 +193,7 @@ approvals("the reason for a person's own click is not called unverified", async 
   const request = { tool: 'guest_stop', args: { vmid: 303 }, reason: 'It hangs.' }
   const { approval } = await jarvis.tools.call({ ...request, caller: person })
   const card = await (await (await browserOf(jarvis)).get(`/approvals/${approval!.id}`)).text()
-  assert.match(card, /because a forced stop loses unsaved data.*It hangs/s)
+  assert.match(card, /It hangs.*because a forced stop loses unsaved data/s)
   assert.not.match(card, 'not verified')
 })
 
@@ -281,7 +281,7 @@ approvals('tokens and the control socket can read approvals, but not decide', as
   const one = shapes.approval().parse(await r.json())
   assert.equal([one.reason, one.state, one.outcome], ['why not', 'open', null])
   const plain = await (await jarvis.get('/approvals', 'view', 'text/plain')).text()
-  assert.match(plain, /High risk +Shut down 302 adguard +butler/)
+  assert.match(plain, /Medium risk +Shut down 302 adguard +butler/)
   const card = await (await jarvis.get(`/approvals/${id}`, 'view', 'text/plain')).text()
   assert.match(card, 'Expected    302 adguard is')
   assert.not.match(card, /Preserved|its data|nothing permanently/)
@@ -334,7 +334,7 @@ approvals('actions of one card are listed together, and each is confirmed by its
   assert.is(jarvis.writes.length, 1)
 })
 
-approvals('a click by a person leads straight to the card to confirm', async (t) => {
+approvals('a click by a person leads straight to a question', async (t) => {
   const jarvis = await open(t)
   const desk = await browserOf(jarvis)
   const asked = await desk.post('/guests/302/shutdown')
@@ -342,8 +342,8 @@ approvals('a click by a person leads straight to the card to confirm', async (t)
   const to = asked.headers.get('location')!
   assert.match(to, /^\/approvals\/\d+\/open$/)
   const card = await (await desk.post(to)).text()
-  assert.match(card, 'Shut down 302 adguard')
-  assert.ok(hiddenIn(card).nonce)
+  assert.match(card, /Shut down 302 adguard\?.*is protected.*>Shut down<.*>Cancel</s)
+  assert.not.match(card, /role="timer"|High risk|Approval required/)
   const row = await desk.post('/guests/302/shutdown', {}, { 'hx-request': 'true' })
   assert.is(row.status, 204)
   assert.match(row.headers.get('hx-redirect') ?? '', /^\/approvals\/\d+$/)

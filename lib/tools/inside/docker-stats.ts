@@ -1,0 +1,62 @@
+/** Measures the CPU and memory of the Docker containers in a guest, which takes Docker two seconds. */
+import * as z from 'zod'
+import { seconds } from '../../base/clock.ts'
+import { AppError } from '../../base/errors.ts'
+import { bytes, percent } from '../../base/format.ts'
+import { harmless } from '../../base/sanitize.ts'
+import { defineReadOnlyTool } from '../define-tool.ts'
+import { vmidInput } from '../guests/target.ts'
+import { DOCKER } from './docker.ts'
+import { reachGuest } from './reach.ts'
+
+/** `cpu`: in cores. `memory`: in bytes, without the cache. Docker reports 0 B if it has no memory cgroup. */
+export type ContainerUse = { name: string; cpu: number; memory: number | null }
+
+const FORMAT = '{{.Name}}|{{.CPUPerc}}|{{.MemUsage}}'
+const ROW = /^([\w.-]+)\|([\d.]+)%\|([\d.]+(?:e\+\d+)?)(B|KiB|MiB|GiB|TiB) \//
+/** Docker prints dashes for a container that has stopped or does not answer meanwhile. */
+const UNMEASURED = /^[\w.-]+\|--\|/
+const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
+
+const parseRow = (line: string): ContainerUse => {
+  const [, name, cpu, size, unit = ''] = ROW.exec(line) ?? []
+  if (!name)
+    throw new AppError(
+      'failed',
+      `Jarvis does not understand this answer of docker stats: ${harmless(line, 120)}`,
+    )
+  const memory = Math.round(Number(size) * 1024 ** UNITS.indexOf(unit))
+  return { name, cpu: Number(cpu) / 100, memory: memory || null }
+}
+
+export const parseStats = (output: string): ContainerUse[] =>
+  output
+    .split('\n')
+    .filter((line) => line && !UNMEASURED.test(line))
+    .map(parseRow)
+
+const describeUse = ({ name, cpu, memory }: ContainerUse): string =>
+  `${name}: ${percent(cpu)} of a core${memory ? `, ${bytes(memory)} of memory` : ''}`
+
+export const guestDockerStats = defineReadOnlyTool({
+  name: 'guest_docker_stats',
+  title: 'Load of the Docker containers in a guest',
+  description: 'Measures the CPU and memory of each running Docker container inside a guest.',
+  topic: 'guests',
+  // It runs a program of the guest as root.
+  scope: 'operate',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the load of containers' },
+    taint: 'if suspicious',
+  },
+  input: () => z.strictObject({ vmid: vmidInput }),
+  async read(context, { vmid }) {
+    const { label, run } = await reachGuest(context, vmid)
+    const args = ['docker', 'stats', '--no-stream', '--format', FORMAT]
+    const { code, stdout } = await run({ script: DOCKER, args, timeoutMs: seconds(15) })
+    if (code !== 0) throw new AppError('conflict', `Docker does not answer in ${label}.`)
+    const containers = parseStats(stdout).sort((a, b) => (b.memory ?? 0) - (a.memory ?? 0))
+    const text = containers.map(describeUse).join('\n') || `No container runs in ${label}.`
+    return { text, data: { containers } }
+  },
+})
