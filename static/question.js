@@ -18,6 +18,8 @@ const show = (content) => {
   styles.href = '/static/question.css'
   styles.onload = styles.onerror = () => dialog.showModal()
   dialog.className = 'asked'
+  // A click beside it closes it, so STOP is never more than two clicks away.
+  dialog.setAttribute('closedby', 'any')
   dialog.append(styles, ...content)
   /** @type {HTMLButtonElement | null} */
   const cancel = dialog.querySelector('.question .refuse')

@@ -8,7 +8,8 @@ import type { World } from './world.ts'
 /** As seen from inside the guest. */
 export const answerOn = (guest: Guest, port: number, world: World): Conduct['answers'] => {
   const { docker } = world
-  const { units, full } = insideOf(guest)
+  const { units, full, freed } = insideOf(guest)
+  const isFull = full.size > 0 && freed.size === 0
   const containers = guest.vmid === DOCKER_IN ? docker.containers : []
   const service =
     units.find(({ state, tcp }) => state === 'active' && tcp.includes(port)) ??
@@ -20,6 +21,6 @@ export const answerOn = (guest: Guest, port: number, world: World): Conduct['ans
   if (insideOf(guest).isFrozen) return 'silent'
   return (
     service.conduct?.answers ??
-    (full.size > 0 || seesEmptyShare(guest, world.node(guest.node)!) ? 500 : 200)
+    (isFull || seesEmptyShare(guest, world.node(guest.node)!) ? 500 : 200)
   )
 }

@@ -87,8 +87,7 @@ export const escalationMessage = (
   alarm: Message,
   { why, decision, isRepairing }: Escalation,
 ): Message => {
-  const cause = findEvidence(incident, 'Reason') ?? findEvidence(incident, 'Cause')
-  const isExplained = cause && incident.nextStep
+  const isExplained = incident.nextStep && describeProblem(incident).why.length > 0
   return {
     topic: 'critical',
     severity: alarm.severity === 'crit' ? 'crit' : 'warn',

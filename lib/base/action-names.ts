@@ -54,9 +54,11 @@ const tenses = new Map(
 export const inTense = (action: string, tense: Tense): string | undefined => {
   const [verb = '', ...rest] = action.replace(/^Force stop/, 'force-stop').split(' ')
   const form = tenses.get(verb.toLowerCase())?.[tense]
-  if (form && rest[0] === 'and') {
-    const second = rest.slice(1).join(' ')
-    return `${form} and ${inTense(second, tense) ?? second}`
+  const and = rest.indexOf('and')
+  // A second verb may follow the object of the first one, as in "Mount /mnt/nas and reboot 303 web".
+  if (form && and >= 0 && (and === 0 || rest[and + 1] === 'reboot')) {
+    const second = rest.slice(and + 1).join(' ')
+    return [form, ...rest.slice(0, and), 'and', inTense(second, tense) ?? second].join(' ')
   }
   // Events have no arguments, so the name of the service is missing.
   return form && `${form} ${rest.join(' ').replace(/^(?=(?:service|container) in )/, 'a ') || 'it'}`

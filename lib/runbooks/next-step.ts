@@ -159,6 +159,6 @@ export const describeCourse = (course: Course, occasion: Occasion): NextStep => 
   const invitation =
     button &&
     `Open the incident to ${phrase(button.text, 'plain')}${course.automatic === next && intent ? ' now' : ''}.`
-  const inAlert = sentences(tried, intent, invitation, next.words.why, or)
+  const inAlert = sentences(tried, next.words.why, intent, invitation, or)
   return { text, inAlert, button, otherButton }
 }

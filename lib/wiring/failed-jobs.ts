@@ -38,6 +38,9 @@ const findUndone = ({ state, results = [], left, input }: Job): JobResult | unde
   return isUndone && only?.outcome.endsWith('rolled-back') ? only : undefined
 }
 
+/** Without versions, the sentence of the job would only repeat the headline. */
+const WORKS_AGAIN = 'It did not work. Everything works again with the versions from before.'
+
 const describe = ({ jobs, claude }: Watched, job: Job): FailedJob => {
   const { id, title, endedAt, text = '', left, results = [] } = job
   const button = buttonOf(jobs, job)
@@ -62,6 +65,7 @@ const describe = ({ jobs, claude }: Watched, job: Job): FailedJob => {
       ...failed,
       title: `The update of ${nameUpdate(undone)}`,
       says: 'was rolled back',
+      result: undone.update?.to ? failed.result : WORKS_AGAIN,
       left: undefined,
       nextStep: 'There is nothing to do. A schedule will not try this update again.',
     }

@@ -17,7 +17,7 @@ import { safeJson, shown } from '../../views/components/safe-text.ts'
 import { shownListing } from '../../views/safety/listings.ts'
 import type { AppContext } from '../context.ts'
 
-export type ApprovalContext = Pick<AppContext, 'safety' | 'clock' | 'cluster' | 'config'>
+export type ApprovalContext = Pick<AppContext, 'safety' | 'clock' | 'cluster' | 'config' | 'jobs'>
 
 export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
   const plan = a.plan as Partial<Plan>
@@ -53,6 +53,7 @@ export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
     undo: undoWords(plan.undo),
     by: shown(a.askedBy),
     kind: a.askedKind,
+    isOfRunbook: app.jobs.find(Number(a.plan.job ?? 0))?.kind === 'runbook',
     reason: a.reason === undefined ? undefined : shown(a.reason, ''),
     typed: a.typed,
     option: plan.option,

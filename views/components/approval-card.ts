@@ -53,6 +53,7 @@ export type CardFacts = {
   by: string
   /** A person, or a machine. */
   kind: string
+  isOfRunbook: boolean
   /** The requester's own words. */
   reason: string | undefined
   /** What has to be typed. */
@@ -184,7 +185,7 @@ export type Effects = Pick<
 const effectRows = (f: Effects): Row[] =>
   filled([
     ['Expected', f.summary],
-    ['Impact', f.goes],
+    ['Impact', f.goes === 'Nothing' ? '' : f.goes],
     ['Undo', f.typed === undefined ? '' : (f.undo ?? '')],
   ])
 
@@ -237,9 +238,9 @@ ${f.showsWhy ? '' : whyOf(f)}${listings.map(listingFigure)}
 const requesterOf = ({ by, kind }: CardFacts): string =>
   `Requested by ${shown(by)}${kind === 'person' ? '' : ' (automation)'}`
 
-/** With a person's click, Jarvis writes the reason. */
-const captionOf = ({ kind }: CardFacts): string =>
-  kind === 'person' ? 'Reason' : "The requester's own words, not verified"
+/** With a person's click and in a repair, Jarvis writes the reason. */
+const captionOf = ({ kind, isOfRunbook }: CardFacts): string =>
+  kind === 'person' || isOfRunbook ? 'Reason' : "The requester's own words, not verified"
 
 /** The reason comes last and as a quotation: the words of a machine are not verified. */
 const footOf = (f: CardFacts, expiry = ''): Html =>

@@ -106,7 +106,8 @@ const endPanel = ({ incident, now }: IncidentPage): Html => {
 /** The commands matter only where no button does their work. */
 const manualFix = (m: IncidentPage): Html | '' => {
   const manual = manualPanel(m)
-  const isHandled = m.step?.button || m.approval || m.job?.state === 'running'
+  const isHandled =
+    m.step?.button || m.approval || m.closerLook === 'space' || m.job?.state === 'running'
   return manual && isHandled ? fold('by-hand', 'Fix it by hand', manual) : manual
 }
 

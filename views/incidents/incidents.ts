@@ -2,7 +2,6 @@
 import { html } from 'hono/html'
 import { isMerged } from '../../lib/base/account/facts.ts'
 import { incidentSentence, titleOf } from '../../lib/base/account/incidents.ts'
-import { describeProblem } from '../../lib/base/account/problem.ts'
 import { count, dateTime, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Hold } from '../../lib/incidents/holds.ts'
@@ -19,7 +18,7 @@ import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
-import { CLEARING, incidentJson, signOf, stateOf } from '../panels/incidents.ts'
+import { CLEARING, causeOf, incidentJson, signOf, stateOf } from '../panels/incidents.ts'
 import { incidentAssets } from './curves.ts'
 import { windowText } from './maintenance.ts'
 import { type AwaitedApproval, objectPage, type RepairOffers, remedyFor } from './remedy.ts'
@@ -139,7 +138,7 @@ const openIncident = (i: Incident, m: IncidentsPage): Html => {
   const [state, label] = i.severity === 'info' ? (['off', 'recommendation'] as const) : signOf(i)
   return html`<li id="incident-${i.id}" data-severity="${i.severity}">${glyph(state, label)}
 <div><h3><a href="${paths.incident(i.id)}">${shown(titleOf(i))}</a></h3>
-<p class="note">${shown(describeProblem(i).why[0], '')} Since <time datetime="${iso(i.seenSince)}">${whenOf(i.seenSince, m)}</time>${noteOf(i, m)}</p></div>
+<p class="note">${causeOf(i)}Since <time datetime="${iso(i.seenSince)}">${whenOf(i.seenSince, m)}</time>${noteOf(i, m)}</p></div>
 ${m.mayAct ? html`<div class="steps">${buttonOf(i, m)}</div>` : ''}</li>
 `
 }

@@ -1,7 +1,6 @@
 /** Problems of one guest, node or storage on its own page, with silence and limits for it alone. */
 import { html } from 'hono/html'
 import { titleOf } from '../../lib/base/account/incidents.ts'
-import { describeProblem } from '../../lib/base/account/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Hold } from '../../lib/incidents/holds.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
@@ -17,7 +16,7 @@ import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { signOf, stateOf } from '../panels/incidents.ts'
+import { causeOf, signOf, stateOf } from '../panels/incidents.ts'
 import { type GuestRecovery, restartPolicyForm, staleLockLine } from './guest-recovery.ts'
 import { maintenanceForm } from './maintenance.ts'
 import { type AwaitedApproval, approvalForm, type RepairOffers, remedyFor } from './remedy.ts'
@@ -121,7 +120,7 @@ const lineOf = (i: Incident, { mayAct, approval, repairOf }: ObjectProblems, m: 
   const [state, label] = i.severity === 'info' ? (['off', 'recommendation'] as const) : signOf(i)
   const about = stateOf(i)
   return html`<li data-severity="${i.severity}">${glyph(state, label)}<div><h3><a href="${paths.incident(i.id)}">${shown(titleOf(i))}</a></h3>
-<p class="note">${shown(describeProblem(i).why[0], '')} Since <time datetime="${iso(i.seenSince)}">${whenOf(i.seenSince, m)}</time>${about ? `, ${about}` : ''}. ${shown(i.nextStep, '')}</p>${
+<p class="note">${causeOf(i)}Since <time datetime="${iso(i.seenSince)}">${whenOf(i.seenSince, m)}</time>${about ? `, ${about}` : ''}. ${shown(i.nextStep, '')}</p>${
     awaited
       ? approvalForm(awaited, paths.incident(i.id), mayAct)
       : mayAct

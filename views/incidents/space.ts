@@ -65,7 +65,7 @@ const freeForm = ({ look: { items, use }, keepLast }: SpacePage, action: string)
 
 const keepForm = ({ keepLast }: SpacePage, action: string): Html =>
   html`<form class="prune-offer" action="${action}"><p class="note">Each guest keeps ${keepLast ? `${count(keepLast, 'recent backup')}` : 'what the retention of the storage says'}, and always its last good backup.</p>
-<div class="field"><label for="space-keep">Or keep only this many of the newest</label><input id="space-keep" name="keepLast" type="number" min="1" max="1000" value="${keepLast ?? ''}"></div>${button({ text: 'Preview', label: 'Preview what keeping only these would free' })}</form>`
+<div class="field"><label for="space-keep">Backups to keep</label><input id="space-keep" name="keepLast" type="number" min="1" max="1000" value="${keepLast ?? ''}"></div>${button({ text: 'Preview', label: 'Preview what keeping only these would free' })}</form>`
 
 const growForm = ({ whyNot }: Growing, action: string): Html =>
   html`<form class="prune-offer" method="post" action="${action}"><p>The disk would stay nearly full. ${whyNot ?? ''}</p>${whyNot ? '' : button({ text: 'Enlarge the disk', name: 'verb', value: 'grow', asks: true })}</form>`

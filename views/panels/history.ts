@@ -61,6 +61,10 @@ const headlineOf = ({ episode, kind, payload, severity }: EventLine): Headline =
 export const isNews = ({ kind, episode }: EventLine): boolean =>
   !kind.startsWith('incident.') || episode?.incident?.severity !== 'info'
 
+/** The question after a person's own click is no news. If it is confirmed, its action has a row. */
+const isQuestion = ({ key, events }: HistoryRow): boolean =>
+  key.startsWith('approval/') && events.some(({ payload }) => payload.isQuestion === true)
+
 /** `events`: the newest first, and so are the rows. */
 export const historyOf = (events: readonly EventLine[]): HistoryRow[] => {
   const rows = new Map<string, HistoryRow>()
@@ -72,5 +76,5 @@ export const historyOf = (events: readonly EventLine[]): HistoryRow[] => {
     }
     rows.get(key)!.events.push(event)
   }
-  return [...rows.values()].sort((a, b) => b.at - a.at)
+  return [...rows.values()].filter((row) => !isQuestion(row)).sort((a, b) => b.at - a.at)
 }

@@ -84,13 +84,19 @@ const rowOf = (incident: Incident, extra: PanelData): IncidentRow => {
   }
 }
 
+/** With a space after it. The title of a recommendation needs no cause. */
+export const causeOf = (incident: Incident): string => {
+  const [cause] = incident.severity === 'info' ? [] : describeProblem(incident).why
+  return cause ? `${shown(cause)} ` : ''
+}
+
 const noteOf = (incident: Incident, fix: Fix | undefined): string => {
   const { end, nextStep = '' } = incident
   if (end) return end.isOneOff ? '' : describeRecovery(incident, end).how
   if (incident.endedAt !== undefined || isClearing(incident)) return ''
   // Its button names the step already.
   const advice = fix?.repair ? nextStep.replace(`Next step: ${fix.repair.text}.`, '') : nextStep
-  return `${describeProblem(incident).why[0] ?? ''} ${advice.trim()}`.trim()
+  return `${causeOf(incident)}${advice.trim()}`
 }
 
 const fixOf = (incident: Incident, { approvalOf, repairOf }: PanelData): Fix | undefined => {

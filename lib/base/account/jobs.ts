@@ -41,8 +41,9 @@ const stateOf = ({ kind, title, state, text, code }: Job): string => {
   if (kind === 'restore-test' && state === 'done') return `${title} passed.`
   if (kind === 'restore-test' && code !== 'bad-backup') return `${title} could not be completed.`
   if (state === 'failed') return `${title} failed.`
-  if (kind === 'restore-over') return `${title} is complete, so it has the state of its backup.`
-  if (kind === 'backup-search') return `${title} found one.`
+  if (kind === 'restore-over')
+    return `${title.replace('Restore over ', '')} was restored from its backup.`
+  if (kind === 'backup-search') return `${title.replace('Search for', 'Jarvis has found')}.`
   // Its last step has measured what is free.
   return kind === 'space-free' && text ? text : `${title} is complete.`
 }

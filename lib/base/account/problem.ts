@@ -2,6 +2,7 @@
 import { capitalised, withStop } from '../format.ts'
 import { parseKey } from '../keys.ts'
 import { splitKey } from '../sites.ts'
+import { withoutPaths } from './actions.ts'
 
 type Evidence = { label: string; value: string; code?: string }
 
@@ -61,7 +62,11 @@ const HEADLINES: Record<string, WriteHeadline> = {
   'guest.docker-down': ofContainer,
 }
 
-const toSentence = (text: string): string => withStop(capitalised(text))
+/** A sentence that begins with a host and its address keeps the case of that name. */
+const toSentence = (text: string): string => {
+  const plain = withoutPaths(text)
+  return withStop(/^\S+ \(/.test(plain) ? plain : capitalised(plain))
+}
 const areUsed = (use: string): string => `${use} are used.`
 
 /** How the common lines of evidence read in a message. */

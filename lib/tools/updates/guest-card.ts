@@ -209,8 +209,8 @@ const nameUpdateOf = (planned: readonly Planned[], kind: Kind): string => {
 }
 
 const describeWayBack = (planned: readonly Planned[]): string => {
-  if (planned.every(({ hasJarvis }) => hasJarvis))
-    return 'Jarvis goes back to the old images if the update breaks something.'
+  // The losses say what takes the place of a rollback there.
+  if (planned.every(({ hasJarvis }) => hasJarvis)) return 'Jarvis takes a snapshot first.'
   const saved = planned.filter(({ saveTo }) => saveTo).length
   const copy =
     saved === 0 ? 'snapshot' : saved === planned.length ? 'backup' : 'snapshot or a backup'

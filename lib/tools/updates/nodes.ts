@@ -2,6 +2,7 @@
 
 import * as z from 'zod'
 import { AppError } from '../../base/errors.ts'
+import { someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { needsReboot } from '../../cluster/probes/commands/kernel.ts'
 import { newRunName } from '../../updates/detached.ts'
@@ -104,6 +105,7 @@ export const nodeUpdate = defineActionTool({
     const nodes = planned.map(({ update }) => update)
     return startsNodeJob(context, planned, onBehalfOf, {
       before: `Waiting: ${nodes.map((one) => `${countPackages(one.packages)} on ${one.node}`).join(', ')}.`,
+      title: `Update the ${nodes.length > 1 ? 'nodes' : 'node'} ${someOf(nodes.map(({ node }) => node))}`,
       calls: nodes.map(describeCalls),
       expected: `${nodes.map(({ node }) => node).join(', ')}: updated, one at a time. The first failure ends the job.`,
       summary: `Jarvis installs ${countPackages(nodes.flatMap(({ packages }) => packages))}${nodes.length > 1 ? ', node by node' : ''}. This cannot be undone.`,

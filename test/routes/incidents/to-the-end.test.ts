@@ -146,7 +146,10 @@ test('one click mounts the share and reboots its user, and only then is the inci
   await until(() => alerts().length === 2)
   assert.equal(actions().sort(), ['guest_reboot', 'mount_start'])
   await stage.pass(minutes(4))
-  assert.match(subjectsOf(alerts).slice(1).join('\n'), /^Resolved: agent1 no longer lacks[^\n]*$/)
+  assert.match(
+    subjectsOf(alerts).slice(1).join('\n'),
+    /^Resolved: \S+ is no longer missing on agent1[^\n]*$/,
+  )
 })
 
 test('the first channel hears of what is already open', async () => {

@@ -193,7 +193,7 @@ approvals("the reason for a person's own click is not called unverified", async 
   const request = { tool: 'guest_stop', args: { vmid: 303 }, reason: 'It hangs.' }
   const { approval } = await jarvis.tools.call({ ...request, caller: person })
   const card = await (await (await browserOf(jarvis)).get(`/approvals/${approval!.id}`)).text()
-  assert.match(card, /It hangs.*because a forced stop loses unsaved data/s)
+  assert.match(card, /because a forced stop loses unsaved data.*It hangs/s)
   assert.not.match(card, 'not verified')
 })
 
