@@ -162,7 +162,7 @@ wall:
 repairs:
   off: [] # for example [wake-node, retry-backup]
   crashEvidence: false # true: every node gets two small files, so that its journal tells a crash from a shutdown (docs/reference/problems.md)
-  logLinesInAlerts: 5 # the last log lines of a failed service that its alert quotes; 0 = none
+  logLinesInAlerts: 5 # an alert quotes the last error among this many log lines; 0 = none
   investigationsPerDay: 5 # how often a model looks for the cause of an incident by itself; 0 = only on a click
 
 # The daily report, by rules alone, to the channels in Settings, Alerts. `./jarvis report` prints it at any time
