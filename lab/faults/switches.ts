@@ -102,7 +102,7 @@ const faultsOf = ({ world, signal }: Options, { isOn, aims: isTarget }: Switchbo
     /** The error with which a task must fail, if any. */
     taskError: (type: string, id: string): string | undefined => {
       if (!isTarget('task-fails', type, id)) return undefined
-      if (type.startsWith('vz')) return `startup for container '${id}' failed`
+      if (type === 'vzstart') return `startup for container '${id}' failed`
       return type.startsWith('qm')
         ? 'start failed: QEMU exited with code 1'
         : `command 'systemctl ${type.replace(/^srv/, '')} ${id}' failed: exit code 1`

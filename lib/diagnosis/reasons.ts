@@ -165,7 +165,7 @@ const meanings = {
   },
   'just-started': atWork(
     'starting',
-    '{service} was started recently, and has not passed its check since',
+    '{service} has just started, and does not answer properly yet',
   ),
   'just-updated': atWork('starting', 'The guest was updated recently'),
   installing: { cause: 'starting', says: 'The guest is installing packages', advice: WAIT },

@@ -146,7 +146,7 @@ const explainReboot = (problem: Finding): string | undefined => {
   if (problem.diagnoses?.[0]?.reason === 'not-booted')
     return 'Look at its console first: it may still be booting, or wait there with an error.'
   return problem.diagnoses?.[0]?.cause === 'crashed'
-    ? 'Read its log first, because a reboot helps only if the service lacks a device or a share.'
+    ? 'A reboot is the next thing to try, in case the service lacks a device or a share.'
     : undefined
 }
 

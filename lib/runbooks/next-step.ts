@@ -159,6 +159,8 @@ export const describeCourse = (course: Course, occasion: Occasion): NextStep => 
   const invitation =
     button &&
     `Open the incident to ${phrase(button.text, 'plain')}${course.automatic === next && intent ? ' now' : ''}.`
-  const inAlert = sentences(tried, next.words.why, intent, invitation, or)
+  // Another try of an earlier step would distract from the decision that the alert asks for.
+  const isAside = state === 'waiting' && automatic !== next && button !== undefined
+  const inAlert = sentences(tried, next.words.why, isAside ? undefined : intent, invitation, or)
   return { text, inAlert, button, otherButton }
 }

@@ -84,7 +84,7 @@ const SENTENCES: Record<string, (value: string) => string> = {
   Booted: (time) => `It booted at ${time.slice(-5)}.`,
   'Guests that run again': (share) => `${share} guests are running again.`,
   'Not back': withStop,
-  'Guests that wait for it': (guests) => `Down with it: ${guests}.`,
+  'Guests that wait for it': (guests) => `The guests there are ${guests}.`,
   'Affected services': (services) => `This affects ${services}.`,
   'Recent update': withStop,
 }
@@ -144,7 +144,9 @@ export const describeProblem = (told: Told): Account => {
     'guest.crashed': 'Result',
     'job.failed': findEvidence(told, 'Result') && 'Reason',
   }[kind]
-  const lines = evidence.filter(({ label }) => label !== skipped)
+  // The lines about what is not back say more than the count and the names.
+  const repeated = findEvidence(told, 'Not back') ? ['Guests that run again', 'Still off'] : []
+  const lines = evidence.filter(({ label }) => label !== skipped && !repeated.includes(label))
   return { headline, why: describeEvidence({ ...told, says: state }, lines) }
 }
 

@@ -152,7 +152,7 @@ const full = storeRule((store, around) => {
       says: `is ${percent(share)} full`,
       severity: share >= storageCrit ? 'crit' : 'warn',
       evidence: [{ label: 'Used', value: useText(use) }],
-      nextStep: 'Prune old backups, then run garbage collection. It frees space after 24 hours.',
+      nextStep: 'Run garbage collection. If that frees too little, prune old backups and run it again a day later.',
     },
   ]
 })
@@ -174,7 +174,7 @@ const corrupt = storeRule(
           value: `${failed.length} of ${count(complete, 'backup')} failed, most recently that of ${dateTime(failed[0]!, timeZone)}`,
         })),
         nextStep:
-          'Check the disks of the server, and back these guests up again. That can replace damaged chunks, so verify again before you delete anything.',
+          'Check the disks of the server, back these guests up again, and verify again. Do not delete the damaged backups yet, because a new backup may repair them.',
       },
     ]
   },

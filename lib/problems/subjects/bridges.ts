@@ -27,7 +27,7 @@ const withoutPort = nodeFactRule('bridgePorts', (ports, node, scene) => {
   const whileNoneRuns: ProblemSeverity = guests.length > 0 ? 'warn' : 'info'
   return [
     {
-      says: `has ${bridges.length > 1 ? 'bridges' : 'a bridge'} without a network card (${listOf(bridges)})`,
+      says: `has lost the network card of its ${bridges.length > 1 ? 'bridges' : 'bridge'} ${listOf(bridges)}`,
       severity: running.length > 0 ? 'crit' : whileNoneRuns,
       evidence: [
         ...ports.withoutPort.map(({ bridge, missing }) => ({

@@ -81,7 +81,7 @@ const hidden: Rule = {
         severity:
           at === undefined || failure.kind === 'forbidden' ? ('info' as const) : ('warn' as const),
         evidence: [{ label: 'Reason', value: harmless(failure.text) }],
-        nextStep: failure.next,
+        nextStep: failure.next ?? 'Jarvis keeps trying. If this lasts, check the nodes.',
         detail: part,
       }
     }),

@@ -55,7 +55,7 @@ const ioError = guestRule(({ word }) =>
         says: 'is frozen, because it cannot write to its disk',
         severity: 'crit',
         evidence: [{ label: 'State', value: word }],
-        nextStep: 'Make room on its storage, then resume it.',
+        nextStep: 'Check whether its storage is full or has errors, then resume it.',
       },
 )
 

@@ -11,6 +11,6 @@ export const describeUnpinnedCards = (
   if (cards.length === 0) return []
   const names = cards.map((card) => nameOf(card)).join(', ')
   return [
-    `A new kernel can rename ${names} and so cut ${node} off; pve-network-interface-pinning generate prevents that`,
+    `A new kernel can rename ${names} and so cut ${node} off. To prevent that, first run this command there: pve-network-interface-pinning generate`,
   ]
 }

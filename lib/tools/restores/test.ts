@@ -79,7 +79,7 @@ export const prepareTest = async (
           ? [`repeat with up to ${count(tried.length - 1, 'older backup')}`]
           : []),
       ],
-      expected: `It is known whether ${isSearch ? 'a' : 'this'} backup works. The copy is deleted.`,
+      expected: `Jarvis tests ${isSearch ? 'the backups' : 'this backup'} in a temporary guest, and then deletes that guest.`,
       isHarmless: true,
       undo: 'nothing to undo',
       goes: 'Nothing',
