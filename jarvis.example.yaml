@@ -212,6 +212,10 @@ llm:
   budget:
     dayUsd: 1 # or "off"
     monthUsd: 20
+  # The same for Claude Code and OpenCode in all environments. If you change budget, its values are the defaults here.
+  # agentBudget:
+  #   dayUsd: 10
+  #   monthUsd: 100
   # Who may read private text and text that others wrote: any model, or only the local one
   private: any
 

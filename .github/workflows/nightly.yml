@@ -20,4 +20,6 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - run: npm ci
       - run: npm run test:all
+      - run: npm run environments
+      - run: npm run claude
       - run: npm audit --prefix dist/bundled

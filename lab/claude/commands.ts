@@ -14,6 +14,7 @@ export const createPlayedClaude = (clock: Clock) => {
   const processes = new Map<string, PlayedProcess>()
   const diffs = new Set<string>()
   let branch = 'main'
+  let commits = 1
 
   const handlers: Record<string, Handler> = {
     // Only Claude Code is simulated.
@@ -32,12 +33,16 @@ export const createPlayedClaude = (clock: Clock) => {
     send: ({ name, input }) => processes.get(name)?.send(input),
     stop: ({ name }) => void processes.get(name)?.stop(),
     remove: ({ name }) => void processes.delete(name),
+    state: () => `${commits}f${diffs.size} c${commits} ${commits}f0 0 ${branch}\n`,
+    remote: () =>
+      'https://git.example/app.git\non ref: refs/heads/main HEAD\nThe changes of the run\n',
     changes: () => `${branch}\n${[...diffs].join('')}`,
     'read-patch': () => [...diffs].join(''),
     discard: () => void diffs.clear(),
     commit({ script }) {
       branch = /switch -q -c '(.*?)'/.exec(script)?.[1] ?? branch
       diffs.clear()
+      commits += 1
       return 0
     },
   }

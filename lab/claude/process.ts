@@ -4,7 +4,7 @@ import { type Clock, sleep } from '../../lib/base/clock.ts'
 import { messageOf } from '../../lib/base/errors.ts'
 import { type Agent, playTask } from './task.ts'
 
-export const VERSION = '2.1.328'
+export const VERSION = '2.1.358'
 const MODEL = 'claude-sonnet-5-5'
 const TURN_MS = 500
 const WAIT_MS = 10_000

@@ -103,6 +103,8 @@ const faultsOf = ({ world, signal }: Options, { isOn, aims: isTarget }: Switchbo
     taskError: (type: string, id: string): string | undefined => {
       if (!isTarget('task-fails', type, id)) return undefined
       if (type === 'vzstart') return `startup for container '${id}' failed`
+      if (type.startsWith('vz'))
+        return `command 'lxc-${type.slice(2)} -n ${id}' failed: exit code 1`
       return type.startsWith('qm')
         ? 'start failed: QEMU exited with code 1'
         : `command 'systemctl ${type.replace(/^srv/, '')} ${id}' failed: exit code 1`

@@ -31,6 +31,7 @@ export type OutcomeCode =
   | 'persists' // all steps of a repair have worked, and the problem is still there
   | 'plan-changed' // a new approval has taken the place of the one that was confirmed
   | 'port-in-use'
+  | 'no-repository'
   | 'bad-backup' // it does not restore, or what it holds does not work
   | 'wrong-arguments' // of a tool; its description says which are right
 

@@ -81,6 +81,7 @@ export type GuestAction = (typeof guestActions)[number]
 export const environmentActions = [
   'build',
   'prepare',
+  'apply',
   'start',
   'stop',
   'reset',
@@ -143,7 +144,7 @@ export const paths = {
   claudeChanges: (id: Id, as?: 'patch') => `/claude/${id}/changes${as ? `.${as}` : ''}`,
   claudeAction: (
     id: Id,
-    action: 'answer' | 'resume' | 'stop' | 'remove' | 'commit' | 'discard' | 'terminal',
+    action: 'answer' | 'resume' | 'stop' | 'remove' | 'commit' | 'push' | 'discard' | 'terminal',
   ) => `/claude/${id}/${action}`,
   incidentLook: (id: Id, look: 'log' | 'prune' | 'space') => `/incidents/${id}/${look}`,
   incidentAction: (

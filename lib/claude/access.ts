@@ -22,6 +22,8 @@ export type Access = {
   grant(run: Run, target: ClaudeTarget, address: string, owner?: NewKey['owner']): Grant
   /** The stored secrets that runs of an environment know, to mask them. */
   secretsOf(target: ClaudeTarget): string[]
+  /** Whether a subscription pays for the runs of an environment. */
+  isSubscription(target: ClaudeTarget): boolean
   /** Ends the token of a run. Can be repeated. */
   revoke(run: Run): void
 }
@@ -113,6 +115,9 @@ export const createAccess = (options: Options): Access => {
       fillServers(target, { address: '', read })
       return found
     },
+    isSubscription: (target) =>
+      target.settings.auth === 'login' ||
+      (target.settings.auth === 'env' && Boolean(readSecret(SETUP_TOKEN, target))),
     revoke({ token }) {
       if (token && tokens.isGood(token)) tokens.revoke(token, 'Jarvis', 'jarvis')
     },

@@ -1,44 +1,94 @@
-/** What a run has changed in its repository: read, committed or discarded with git in the environment. */
+/** What a run has changed in its repository: read, committed, pushed or discarded with git in the environment. */
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
-import { createMask } from '../base/mask/mask.ts'
 import { WITHOUT_HOOKS, WITHOUT_SETTINGS, WITHOUT_SUBMODULES } from '../base/plain-git.ts'
 import type { Ssh } from '../ssh/ssh.ts'
-import { type ChangedFile, readDiff } from './diff.ts'
 import { labelled, quoted, quotedPath } from './runner.ts'
 
 /** A folder in an environment. */
 export type Place = { host: string; folder: string }
 
-export type Changes = {
+/**
+ * `tree`: all files that git does not ignore, committed or not. `at`: seconds by the clock of the environment.
+ * `tree` and `commit` are empty where there is no repository, or no commit yet.
+ */
+export type RepositoryState = {
+  tree: string
+  commit: string
+  committedTree: string
+  at: number
   branch: string
-  files: ChangedFile[]
-  /** The diff was longer than can be shown. */
-  isCut: boolean
 }
 
+/** Without `base`, the changes begin at the last commit. Without `last`, they end now. */
+export type Span = { base?: RepositoryState | undefined; last?: RepositoryState | undefined }
+
+/** `commits`: the subjects of those that the remote lacks. */
+export type Remote = { url: string; defaultBranch: string | undefined; commits: string[] }
+
 export type ChangeTools = {
-  /** Throws `conflict` if the folder is no repository, and like `Ssh.exec`. */
-  read(place: Place, secrets: readonly string[]): Promise<Changes>
-  /** A file for `git apply`. Throws like `read`. */
-  patch(place: Place): Promise<string>
-  /** Commits everything on a new branch, or on the present one if it has this name. Throws `failed`. */
-  commit(place: Place, options: { branch: string; message: string; author: string }): Promise<void>
-  /** Returns all files to the last commit, and deletes new ones. */
-  discard(place: Place): Promise<void>
+  /** Throws `conflict` with the code `no-repository`, and like `Ssh.exec`. */
+  readState(place: Place): Promise<RepositoryState>
+  /** The present branch, the counts of all files, and the beginning of the diff. Throws like `readState`. */
+  read(place: Place, span: Span): Promise<string>
+  /** A file for `git apply`. Throws like `readState`, and `conflict` above `most` bytes. */
+  patch(place: Place, span: Span, most?: number): Promise<string>
+  /** Commits the files of the span on a new branch, or on the present one if it has this name. Throws `failed`. */
+  commit(
+    place: Place,
+    span: Span,
+    options: { branch: string; message: string; author: string },
+  ): Promise<void>
+  /** The subjects of the commits that `discard` would drop. */
+  listDropped(place: Place, span: Span): Promise<string[]>
+  /** Takes back the changes of the span, and no others. Throws `conflict` if later changes overlap them. */
+  discard(place: Place, span: Span): Promise<void>
+  readRemote(place: Place, commit: string): Promise<Remote>
+  /** Never by force. */
+  push(place: Place, commit: string, branch: string): Promise<void>
   /** Makes a worktree on a new branch, unless it exists. Throws like `read`. */
   addWorktree(place: Place, options: { folder: string; branch: string }): Promise<void>
 }
 
 /** Of one command; below the limit of `Ssh.exec`. */
-const MOST_BYTES = 200_000
+export const MOST_BYTES = 200_000
 const LONGEST_PATCH = 10_000_000
 
-/** New files count too. */
-const DIFF = `${WITHOUT_SETTINGS}git add -A || exit 1
-b=$(git rev-parse -q --verify HEAD || git hash-object -t tree /dev/null)
-git -c core.quotePath=false diff --cached --no-color`
+/** New files count too. The index of the repository stays untouched. */
+const TREE_NOW = `$(${WITHOUT_SETTINGS}git add -A && git write-tree)`
+const EMPTY_TREE = '$(git hash-object -t tree /dev/null)'
+const STATE = /^([0-9a-f]+) ([0-9a-f]*) ([0-9a-f]*) (\d+) (.*)/
+
+/** Sets `$from` and `$to`, and goes to the top of the repository. */
+const treesOf = ({ base, last }: Span): string => {
+  const committed = `$(git rev-parse -q --verify 'HEAD^{tree}' || echo ${EMPTY_TREE})`
+  const from = base ? base.tree || EMPTY_TREE : committed
+  return `cd "$(git rev-parse --show-toplevel)" && from=${from} && to=${last?.tree ?? TREE_NOW} || exit 1
+paths() { git diff-tree -r -z --name-only $from $to; }
+`
+}
+
+const DIFF = 'git -c core.quotePath=false diff-tree -r -p --no-color'
+
+/**
+ * Succeeds if the commits since the start are the run's own: they are the newest, younger than the run,
+ * and on no remote. A run may also have switched to a branch with older work.
+ */
+const mayDrop = ({ base, last }: Span): string => {
+  if (!base?.commit || !last?.commit) return 'false'
+  const range = `${base.commit}..HEAD`
+  return `[ "$(git rev-parse HEAD)" = ${last.commit} ] && git merge-base --is-ancestor ${base.commit} HEAD &&
+  [ "$(git rev-list --count ${range})" = "$(git rev-list --count --max-age=${base.at} ${range} --not --remotes)" ]`
+}
+
+/** The settings of the user hold its credentials, but a run can write those of the repository. */
+const WITH_REMOTE = `! git config --local --name-only --get-regexp '^(credential|url|include|includeif|protocol|hook|gpg)[.]|^core[.](sshcommand|askpass|gitproxy|alternaterefscommand)$|^remote[.].*[.](receivepack|uploadpack|vcs)$|^extensions[.]worktreeconfig$' || exit 67
+export GIT_ALLOW_PROTOCOL=https:http:ssh:file GIT_TERMINAL_PROMPT=0
+`
+
+const withoutLogin = (text: string): string => text.replace(/(:\/\/)[^/@\s]+@/g, '$1')
+const linesIn = (bytes: Buffer): string[] => bytes.toString().split('\n').filter(Boolean)
 
 /**
  * Before git writes. Leaving a filter out would commit what git-crypt encrypts, so Jarvis refuses.
@@ -65,6 +115,7 @@ export const createChangeTools = (ssh: Pick<Ssh, 'exec'>): ChangeTools => {
     if (code === 65)
       throw new AppError('conflict', 'There is no git repository in the folder of this run.', {
         next: 'Look at its files in a terminal.',
+        code: 'no-repository',
       })
     if (code === 67) {
       const setting = clean(bytes.toString().split('\n')[0]!).slice(0, 80)
@@ -72,59 +123,103 @@ export const createChangeTools = (ssh: Pick<Ssh, 'exec'>): ChangeTools => {
         next: 'Check the setting, then use git in a terminal.',
       })
     }
-    if (code !== 0) throw new AppError('failed', `git said: ${stderr.trim().slice(-300)}`)
+    const said = withoutLogin(stderr.replace(/^hint:.*\n/gm, ''))
+      .trim()
+      .slice(-300)
+    if (code === 68)
+      throw new AppError(
+        'conflict',
+        `Nothing was discarded, because later changes overlap those of the run: ${said}`,
+        {
+          next: 'Discard the later run first, or use git in a terminal.',
+        },
+      )
+    if (code !== 0) throw new AppError('failed', `git said: ${said}`)
     return bytes
   }
 
   const readPatch = async (place: Place, file: string): Promise<string> => {
     const pieces: Buffer[] = []
-    for (let offset = 0; offset < LONGEST_PATCH; offset += MOST_BYTES) {
+    for (let offset = 0; offset <= LONGEST_PATCH; offset += MOST_BYTES) {
       const piece = await git(
         place,
         'read-patch',
         `tail -c +${offset + 1} ${file} | head -c ${MOST_BYTES}`,
       )
       pieces.push(piece)
-      if (piece.length < MOST_BYTES) return Buffer.concat(pieces).toString()
+      if (piece.length < MOST_BYTES) break
     }
-    throw new AppError('conflict', 'These changes are larger than 10 MB.', {
-      next: 'Commit them on a branch and fetch it.',
-    })
+    return Buffer.concat(pieces).toString()
   }
 
   return {
-    async read(place, secrets) {
-      const cut = `git branch --show-current\n${DIFF} "$b" | head -c ${MOST_BYTES}`
-      const [branch = '', ...lines] = (await git(place, 'changes', cut)).toString().split('\n')
-      const text = lines.join('\n')
-      return {
-        branch,
-        files: readDiff(createMask(secrets)(text)),
-        isCut: Buffer.byteLength(text) >= MOST_BYTES,
-      }
+    async readState(place) {
+      const of = (name: string) => `$(git rev-parse -q --verify '${name}')`
+      const script = `tree=${TREE_NOW} || exit 1
+echo "$tree ${of('HEAD')} ${of('HEAD^{tree}')} $(date +%s) $(git branch --show-current)"`
+      const [, tree, commit = '', committedTree = '', at, branch = ''] =
+        STATE.exec(String(await git(place, 'state', script))) ?? []
+      if (!tree) throw new AppError('failed', 'Jarvis does not understand the answer of git.')
+      return { tree, commit, committedTree, at: Number(at), branch }
     },
-    async patch(place) {
+    async read(place, span) {
+      const script = `git branch --show-current\n${treesOf(span)}${WITHOUT_SETTINGS}${DIFF} --numstat $from $to | head -c ${MOST_BYTES}`
+      return String(await git(place, 'changes', script))
+    },
+    async patch(place, span, most = LONGEST_PATCH) {
       const file = `"$(git rev-parse --git-path ${randomUUID()}.patch)"`
-      await git(place, 'write-patch', `(${DIFF} --binary "$b") >${file}`)
-      return readPatch(place, file).finally(() => git(place, 'remove-patch', `rm -f ${file}`))
+      const write = `${treesOf(span)}(${WITHOUT_SETTINGS}${DIFF} --binary $from $to) | head -c ${most + 1} >${file}; wc -c <${file}`
+      try {
+        if (Number(await git(place, 'write-patch', write)) <= most)
+          return await readPatch(place, file)
+      } finally {
+        await git(place, 'remove-patch', `rm -f ${file}`)
+      }
+      throw new AppError('conflict', `These changes are larger than ${most / 1e6} MB.`, {
+        next: 'Commit them, and push the branch.',
+      })
     },
-    async commit(place, { branch, message, author }) {
+    async commit(place, span, { branch, message, author }) {
       const name = quoted(branch)
       const by = `-c user.name=${quoted(author)} -c user.email=${quoted('jarvis@localhost')}`
+      // A second index keeps what others have staged out of the commit.
       await git(
         place,
         'commit',
-        `${REFUSE_PROGRAMS}${WITHOUT_SUBMODULES}[ "$(git branch --show-current)" = ${name} ] || git switch -q -c ${name} || exit 1
-git add -A && git ${by} commit -q -F -`,
+        `${REFUSE_PROGRAMS}${treesOf(span)}${WITHOUT_SUBMODULES}[ "$(git branch --show-current)" = ${name} ] || git switch -q -c ${name} || exit 1
+add() { paths | git update-index --add --remove --replace -z --stdin; }
+(export GIT_INDEX_FILE="$v/index"
+  git read-tree $(git rev-parse -q --verify HEAD || echo --empty) && add &&
+  { git diff-index --cached --quiet HEAD 2>/dev/null || git ${by} commit -q -F -; }) && add`,
         message,
       )
     },
-    discard: async (place) =>
-      void (await git(
+    async listDropped(place, span) {
+      const list = `if ${mayDrop(span)}; then git log --no-show-signature --format=%s -50 ${span.base?.commit}..HEAD; fi`
+      return linesIn(await git(place, 'commits', list))
+    },
+    async discard(place, span) {
+      await git(
         place,
         'discard',
-        `${REFUSE_PROGRAMS}git reset -q --hard && git clean -qfd :/`,
-      )),
+        `${REFUSE_PROGRAMS}${treesOf(span)}${WITHOUT_SUBMODULES}git diff-tree -r -p --binary $to $from | git apply --whitespace=nowarn || exit 68
+if ${mayDrop(span)}; then git reset -q --soft ${span.base?.commit}; fi
+paths | git --literal-pathspecs reset -q --pathspec-from-file=- --pathspec-file-nul`,
+      )
+    },
+    async readRemote(place, commit) {
+      const script = `${WITH_REMOTE}urls=$(git remote get-url --push --all origin) && head=$(git ls-remote --symref origin HEAD) || exit 1
+echo $urls; echo "on" $head
+git log --no-show-signature --format=%s -50 ${commit} --not --remotes=origin`
+      const [url = '', head = '', ...commits] = linesIn(await git(place, 'remote', script))
+      const defaultBranch = /ref: refs\/heads\/(\S+)/.exec(head)?.[1]
+      return { url: withoutLogin(url), defaultBranch, commits }
+    },
+    async push(place, commit, branch) {
+      const flags = '-q --no-verify --no-signed --no-follow-tags --recurse-submodules=no'
+      const refspec = quoted(`${commit}:refs/heads/${branch}`)
+      await git(place, 'push', `${WITH_REMOTE}git push ${flags} origin ${refspec}`)
+    },
     async addWorktree(place, { folder, branch }) {
       const copy = quotedPath(folder)
       await git(

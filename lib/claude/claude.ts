@@ -7,6 +7,7 @@ import type { Message } from '../alerts/types.ts'
 import { agentOf } from '../base/agents.ts'
 import { days } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
+import { keyOf } from '../base/keys.ts'
 import { createMask } from '../base/mask/mask.ts'
 import type { Db } from '../db/db.ts'
 import type { Job, JobRequester } from '../jobs/types.ts'
@@ -14,20 +15,24 @@ import type { CommandPolicy } from '../safety/commands/command-policy.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import { driverOf, requireSupport } from './agents/driver.ts'
 import { createRunAlerts } from './alerts.ts'
-import { type Changes, type ChangeTools, createChangeTools } from './changes.ts'
+import { createChangeTools } from './changes.ts'
 import { createRunJobs, type RunJobsOptions } from './job.ts'
 import { createLimits, type Limits, type LimitsOptions, requireRest } from './limits.ts'
 import { type ClaudeLogin, createClaudeLogin } from './login.ts'
 import { createQuestions, type Questions } from './questions.ts'
 import { createRelay, type Relay, type RelayOptions } from './relay.ts'
+import { createReview, type Review } from './review.ts'
 import { createRunner } from './runner.ts'
 import { createRunStore, type RunQuery, type RunStore } from './store.ts'
 import type { ClaudeTargets, Question, Run, RunOptions } from './types.ts'
 
-/** What a person or a tool asks for; the file of the environment fills in the rest. */
-export type Dispatch = { environment: string; prompt: string } & Partial<
-  Pick<RunOptions, 'model' | 'mode' | 'budgetUsd' | 'maxTurns' | 'ownCopy' | 'inTerminal'>
->
+/**
+ * What a person or a tool asks for; the file of the environment fills in the rest. `isApproved`: a person
+ * has approved the changes of that file.
+ */
+export type Dispatch = { environment: string; prompt: string } & { isApproved?: boolean } & Partial<
+    Pick<RunOptions, 'model' | 'mode' | 'budgetUsd' | 'maxTurns' | 'ownCopy' | 'inTerminal'>
+  >
 
 export type Claude = {
   /**
@@ -53,13 +58,12 @@ export type Claude = {
   writerOf(run: Run): Run | undefined
   /** The paragraphs that Claude has written, the newest last. */
   said(run: number): string[]
-  /** What a run has changed in its folder. Throws like `ChangeTools.read`. */
-  changes(run: number): Promise<Changes>
-  patch(run: number): Promise<string>
+  review: Review
   /** Masks the secrets that a run knows. */
   mask(run: number, text: string): string
-  commit(run: number, options: Parameters<ChangeTools['commit']>[1]): Promise<void>
-  discard(run: number): Promise<void>
+  /** Keeps a message until the run is done, and then resumes the run with it. */
+  queue(run: number, text: string, by: JobRequester): void
+  allowForRun: RunStore['allowForRun']
   output: RunStore['lines']
   charges: RunStore['charges']
   chargesSince: RunStore['chargesSince']
@@ -94,6 +98,8 @@ export type ClaudeOptions = RunJobsOptions &
     stop: Pick<KillSwitch, 'state' | 'signal'>
     shell: Pick<CommandPolicy, 'judge'>
     tell(message: Message): unknown
+    /** Takes the settings of the agent from the file. Throws `conflict` if they need an approval. */
+    rereadFile(environment: string, isApproved: boolean): void
     /** The URL of Jarvis for an environment that sees it under this IP address. */
     urlFor(address: string, port: number | undefined): string
   }
@@ -122,7 +128,7 @@ export const createClaude = (options: ClaudeOptions): Claude => {
     options.agentSession ?? eventsOf(id).find((event) => event.type === 'session')?.id
 
   const runner = createRunner(ssh)
-  const changeTools = createChangeTools(ssh)
+  const review = createReview({ db, log, tools: createChangeTools(ssh), placeOf: place, secretsOf })
   const alerts = createRunAlerts(
     options.tell,
     (path) => (server?.url ?? '').replace(/\/+$/, '') + path,
@@ -136,14 +142,16 @@ export const createClaude = (options: ClaudeOptions): Claude => {
     store,
     runner,
     refOf,
+    folderOf: (id) => eventsOf(id).find((event) => event.type === 'start')?.folder,
     onChange(question) {
       for (const listener of questionListeners) listener(question)
     },
   })
   const runJobs = createRunJobs(options, {
-    ...{ store, runner, limits, relay, login, questions, refOf },
+    ...{ store, runner, limits, relay, login, questions, review, refOf },
     urlFor: (address) => options.urlFor(address, server?.port),
     onEnd: alerts.ended,
+    onDone: (run) => deliverQueued(run),
   })
 
   const writerOf = ({ environment, options: { folder } }: Pick<Run, 'environment' | 'options'>) =>
@@ -163,11 +171,20 @@ export const createClaude = (options: ClaudeOptions): Claude => {
   }
 
   const start = (wanted: Dispatch, by: JobRequester, earlier?: Run): Run => {
+    options.rereadFile(wanted.environment, wanted.isApproved === true)
     const target = targets.named(wanted.environment)
     const { settings } = target
+    if (options.jobs.openOn(keyOf('environment', target.name))?.kind === 'environment-apply')
+      throw new AppError('conflict', `${target.name} is being changed.`, {
+        next: 'Wait for the end of its job.',
+      })
     if (options.isOff(target.name))
       throw new AppError('conflict', `${target.name} is stopped.`, { next: 'Start it first.' })
-    const { budgetUsd, warning } = limits.budgetFor(target, wanted.budgetUsd ?? settings.budget_usd)
+    const isSubscription = options.access.isSubscription(target)
+    const budget = wanted.budgetUsd ?? settings.budget_usd
+    const { budgetUsd, warning } = isSubscription
+      ? { budgetUsd: budget }
+      : limits.budgetFor(target, budget)
     const session = earlier?.session ?? randomUUID()
     const ownCopy = earlier?.options.ownCopy ?? wanted.ownCopy ?? false
     const agent = agentOf(earlier?.options ?? settings)
@@ -190,6 +207,8 @@ export const createClaude = (options: ClaudeOptions): Claude => {
         agentSession: earlier && agentSessionOf(earlier),
         isRelayed: settings.auth === 'relay',
         inTerminal: wanted.inTerminal,
+        isSubscription,
+        isModeChosen: wanted.mode !== undefined,
       },
     }
     requireSupport(run.options, target)
@@ -200,6 +219,33 @@ export const createClaude = (options: ClaudeOptions): Claude => {
       runJobs.start(id, by)
       return find(id)
     })
+  }
+
+  const resume: Claude['resume'] = (id, wanted, by) => {
+    const earlier = find(id)
+    if (!earlier.endedAt) throw new AppError('conflict', 'This run has not ended yet.')
+    const { environment, options: before } = earlier
+    const { model, maxTurns, ownCopy } = before
+    const mode = before.isModeChosen || before.mode === 'plan' ? before.mode : undefined
+    const hasSession = before.resumes !== undefined || eventsOf(id).length > 0
+    if (!hasSession && wanted.inTerminal)
+      throw new AppError('conflict', 'This run ended before it began a session.')
+    // A new session has not read the task yet.
+    const prompt = `${hasSession ? '' : before.prompt}\n\n${wanted.prompt || 'Go on.'}`
+    const budgetUsd = wanted.budgetUsd ?? requireRest(earlier)
+    const next = { model, mode, maxTurns, ownCopy, ...wanted, environment, prompt, budgetUsd }
+    const run = start(next, by, hasSession ? earlier : undefined)
+    store.setQueued(id, undefined)
+    return run
+  }
+
+  /** A message that cannot be delivered stays in the form of its run. */
+  const deliverQueued = ({ id, queued }: Run): void => {
+    try {
+      if (queued) resume(id, { prompt: queued.text }, queued.by)
+    } catch (error) {
+      store.addWarning(id, `Your message was not delivered. ${messageOf(error)}`)
+    }
   }
 
   return {
@@ -214,26 +260,17 @@ export const createClaude = (options: ClaudeOptions): Claude => {
     spentToday: limits.today,
     writerOf,
     said: (id) => eventsOf(id).flatMap((event) => (event.type === 'text' ? [event.text] : [])),
-    changes: async (id) => changeTools.read(place(id), secretsOf(id)),
+    review,
     mask: (id, text) => createMask(secretsOf(id))(text),
-    patch: async (id) => changeTools.patch(place(id)),
-    commit: async (id, how) => changeTools.commit(place(id), how),
-    discard: async (id) => changeTools.discard(place(id)),
     dispatch: (wanted, by) => start(wanted, by),
-    resume(id, wanted, by) {
-      const earlier = find(id)
-      if (!earlier.endedAt) throw new AppError('conflict', 'This run has not ended yet.')
-      const { environment, options: before } = earlier
-      const { model, mode, maxTurns, ownCopy } = before
-      const hasSession = before.resumes !== undefined || eventsOf(id).length > 0
-      if (!hasSession && wanted.inTerminal)
-        throw new AppError('conflict', 'This run ended before it began a session.')
-      // A new session has not read the task yet.
-      const prompt = `${hasSession ? '' : before.prompt}\n\n${wanted.prompt || 'Go on.'}`
-      const budgetUsd = wanted.budgetUsd ?? requireRest(earlier)
-      const next = { model, mode, maxTurns, ownCopy, ...wanted, environment, prompt, budgetUsd }
-      return start(next, by, hasSession ? earlier : undefined)
+    resume,
+    queue(id, text, by) {
+      const { queued, endedAt, options } = find(id)
+      if (endedAt || options.inTerminal)
+        throw new AppError('conflict', 'This run takes no messages now.')
+      store.setQueued(id, { text: checkedPrompt(`${queued?.text ?? ''}\n\n${text}`), by })
     },
+    allowForRun: store.allowForRun,
     run: find,
     list: store.list,
     output: store.lines,

@@ -17,12 +17,22 @@ export type ChangedFile = {
   lines: DiffLine[]
 }
 
-export const readDiff = (text: string): ChangedFile[] =>
-  text
-    // With the flag m, a carriage return inside a file would begin a line too.
-    .split(/(?<=^|\n)diff --git /)
-    .slice(1)
-    .map(readFile)
+/** `text` begins with the counts of all files, so those beyond the end of a cut diff are listed too. */
+export const readDiff = (text: string): ChangedFile[] => {
+  // With the flag m, a carriage return inside a file would begin a line too.
+  const [counts = '', ...parts] = text.split(/(?<=^|\n)diff --git /)
+  const files = parts.map(readFile)
+  const rest = [...counts.matchAll(/^([\d-]+)\t([\d-]+)\t(.+)\n/gm)].slice(files.length)
+  for (const [, added, removed, path = ''] of rest)
+    files.push({
+      path,
+      kind: 'changed',
+      added: Number(added) || 0,
+      removed: Number(removed) || 0,
+      lines: [],
+    })
+  return files
+}
 
 const readFile = (part: string): ChangedFile => {
   const all = part.split('\n')

@@ -12,11 +12,12 @@ import type { Ssh } from '../ssh/ssh.ts'
 import type { Access } from './access.ts'
 import { driverOf, requireSupport } from './agents/driver.ts'
 import { createChangeTools } from './changes.ts'
-import { checkVersion, ownAddressIn } from './launch.ts'
+import { checkVersion, ownAddressIn, readNotes } from './launch.ts'
 import { type Limits, LONGEST_RUN_MS } from './limits.ts'
 import { type ClaudeLogin, loginWarning } from './login.ts'
 import type { Questions } from './questions.ts'
 import type { Relay } from './relay.ts'
+import type { Review } from './review.ts'
 import type { ProcessRef, Runner } from './runner.ts'
 import type { RunStore } from './store.ts'
 import type { ClaudeTargets, Run } from './types.ts'
@@ -40,10 +41,13 @@ type Parts = {
   relay: Relay
   login: ClaudeLogin
   questions: Questions
+  review: Review
   refOf(run: number): ProcessRef
   /** The URL of Jarvis for an environment that sees it under this IP address. */
   urlFor(address: string): string
   onEnd(run: Run): void
+  /** The run is done, and its folder is free for the next one. */
+  onDone(run: Run): void
 }
 
 type Input = { run: number }
@@ -54,7 +58,7 @@ const LAST_RESULT_MS = seconds(30)
 
 export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
   const { clock, log, jobs, ssh, targets, access } = options
-  const { store, runner, limits, relay, login, questions, refOf } = parts
+  const { store, runner, limits, relay, login, questions, review, refOf } = parts
   const closing = new AbortController()
   /** Runs that were told to stop, perhaps before they had a token. */
   const stopping = new Set<number>()
@@ -85,7 +89,7 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
       onWithdrawn: questions.settle,
       onCosts(usage) {
         // The relay has counted already, and does not depend on what the environment says.
-        if (run.options.isRelayed) return
+        if (run.options.isRelayed || run.options.isSubscription) return
         const tookMs = clock.now() - run.startedAt
         for (const one of usage) limits.chargeReported(run.id, { ...one, exact: true, tookMs })
       },
@@ -115,6 +119,7 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
       const stopped = stopAndWait(run)
       endAccess(run.id)
       const last = await stopped
+      if (!closing.signal.aborted) await review.keep(run.id)
       if (closing.signal.aborted) return
       finish(run.id, failure === undefined ? last : { outcome: 'failed', text: failure })
     }
@@ -142,6 +147,11 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
         { host: target.host, folder: workdir },
         { folder: run.options.folder, branch: `jarvis/${run.session.slice(0, 8)}` },
       )
+    await review
+      .begin(run)
+      .catch((error) =>
+        store.addWarning(run.id, `Its review may include earlier changes. ${messageOf(error)}`),
+      )
     return `${agentOf(run.options).name} ${version}`
   }
   const launch = async (step: Step) => {
@@ -149,6 +159,7 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
     if (step.attempt > 1 && (await runner.hasStarted(refOf(run.id)))) return
     requireSupport(run.options, target)
     const url = parts.urlFor(await ownAddressIn(ssh, target))
+    const notes = await readNotes(ssh, target.host, run.options.folder)
     step.signal.throwIfAborted()
     const grant = store.tx(() => {
       access.revoke(run)
@@ -157,12 +168,14 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
       return granted
     })
     if (stopping.has(run.id)) endAccess(run.id)
-    await runner.start(refOf(run.id), driverOf(run.options).launch(run, target, grant))
+    await runner.start(refOf(run.id), driverOf(run.options).launch(run, target, grant, notes))
     if (run.options.inTerminal) store.change(run.id, { state: 'working' })
   }
   const work = async (step: Step) => {
     const { run } = requireOpen(step)
     const end = await watch(run, step.signal, step.report)
+    endAccess(run.id)
+    if (!options.isOff(run.environment)) await review.keep(run.id)
     finish(run.id, end)
     return requireDone(end)
   }
@@ -192,6 +205,7 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
     onEnd({ input, state, text = '' }) {
       const run = store.find((input as Input).run)
       if (run && !run.endedAt) abandon(run, state === 'failed' ? text : undefined)
+      if (run && state === 'done') parts.onDone(run)
     },
   })
   jobs.register(kind)

@@ -4,7 +4,7 @@ import { agentOf } from '../base/agents.ts'
 import { AppError } from '../base/errors.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import { driverOf } from './agents/driver.ts'
-import { labelled } from './runner.ts'
+import { labelled, quotedPath } from './runner.ts'
 import type { ClaudeTarget } from './types.ts'
 
 /** The IP address from which an environment sees Jarvis connect; it is right behind Docker's NAT, too. */
@@ -33,7 +33,7 @@ export const checkVersion = async (
   const version = /(?<!\d)\d+\.\d+\.\d+/.exec(stdout)?.[0]
   if (!version)
     throw new AppError('conflict', `${agent.name} is not installed in ${name}.`, {
-      next: 'Build the environment again: that installs it.',
+      next: 'Apply the file of the environment, or build it again.',
     })
   const wanted = settings.version
   if (wanted && wanted !== version)
@@ -41,4 +41,21 @@ export const checkVersion = async (
   return driverOf(settings).testedVersions.includes(version)
     ? { version }
     : { version, warning: `Jarvis was not tested with ${agent.name} ${version}.` }
+}
+
+/** An argument of a program can have 128 kB. */
+const LONGEST_NOTES = 60_000
+
+/** Claude Code would read these files only together with the settings of the repository. A link may not lead out of it. */
+export const readNotes = async (
+  ssh: Pick<Ssh, 'exec'>,
+  host: string,
+  folder: string,
+): Promise<string> => {
+  const script = `cd ${quotedPath(folder)} 2>/dev/null || exit 0
+for name in CLAUDE.md .claude/CLAUDE.md; do
+  case $(realpath -e $name 2>/dev/null) in "$(pwd -P)"/*) [ ! -f $name ] || cat $name ;; esac
+done | head -c ${LONGEST_NOTES}`
+  const { stdout } = await ssh.exec(host, labelled('notes', script))
+  return stdout.replaceAll('\0', '').trim()
 }

@@ -1,4 +1,4 @@
-/** Limits of a run: its own budget, that of its environment for the day, and that of all models. */
+/** Limits of a run: its own budget, that of its environment for the day, and that of all agents. */
 import { type Clock, hours } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import type { ModelUsage } from './protocol.ts'
@@ -22,18 +22,18 @@ export type Limits = {
   budgetFor(target: ClaudeTarget, wanted: number): { budgetUsd: number; warning?: string }
   /** What a run may still spend; 0 or less: nothing. */
   leftFor(run: Run): number
-  /** `forRun`: the budget that a new run would get, which the limit for all models can lower too. */
+  /** `forRun`: the budget that a new run would get, which the limit for all agents can lower too. */
   today(target: ClaudeTarget): { spent: number; limit: number; forRun: number }
   /** Adds to the costs of a run and to those of all models, and warns at 80 % of a limit. */
   charge(run: number, charge: Charge): void
-  /** The same for what an environment says, up to a limit: it could use up the budget of all models. */
+  /** The same for what an environment says, up to a limit: it could use up the budget of all agents. */
   chargeReported(run: number, charge: Charge): void
 }
 
 export type LimitsOptions = {
   /** Called in the transaction that charges the run. */
   recordCosts(run: Run, charge: Charge): void
-  /** US dollars that all models may still spend today and this month; Infinity without a limit. */
+  /** US dollars that all agents may still spend today and this month; Infinity without a limit. */
   leftInAll(): number
   /** Start of the day, in ms. */
   dayStart(): number
@@ -55,7 +55,9 @@ export const createLimits = (options: LimitsOptions, parts: Parts): Limits => {
 
   /** Runs that bypass the relay report their costs at their end, so their whole budget is reserved. */
   const tightest = (target: ClaudeTarget) => {
-    const unseen = store.open().filter((run) => !run.options.isRelayed)
+    const unseen = store
+      .open()
+      .filter(({ options }) => !options.isRelayed && !options.isSubscription)
     const { spent, limit } = today(target)
     const here = limit - spent - restOfAll(unseen.filter((run) => run.environment === target.name))
     const inAll = options.leftInAll() - restOfAll(unseen)
@@ -65,7 +67,7 @@ export const createLimits = (options: LimitsOptions, parts: Parts): Limits => {
           name: `the daily limit of ${target.name}`,
           setting: 'claude.daily_usd in its file',
         }
-      : { left: inAll, name: 'the limit for all models', setting: 'llm.budget in jarvis.yaml' }
+      : { left: inAll, name: 'the limit for all agents', setting: 'llm.agentBudget in jarvis.yaml' }
   }
 
   const warningsOf = (run: Run, added: number): string[] => {

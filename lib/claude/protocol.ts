@@ -5,7 +5,7 @@
 import { type Fields, fields, number, parseObject, text } from './json-fields.ts'
 
 /** Other versions may work; pages show a warning for them. */
-export const TESTED_VERSIONS = ['2.1.328']
+export const TESTED_VERSIONS = ['2.1.328', '2.1.358']
 
 /** What the relay answers when nothing is left; Claude Code repeats it in its result. */
 export const BUDGET_REFUSAL = 'The budget of this run, or a daily limit, is reached.'

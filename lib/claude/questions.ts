@@ -18,7 +18,7 @@ const RETRY_MS = seconds(15)
 
 export type Questions = {
   /** Decides about a question that has just come, or waits for a person. */
-  take(question: Question): void
+  take(question: Question, isMasked?: boolean): void
   /** After a restart: takes what is open, and repeats an answer that may not have arrived. */
   recover(): void
   /** A question has its answer in the store, and waits no longer. */
@@ -37,6 +37,8 @@ type Options = {
   log: Log
   shell: Pick<CommandPolicy, 'judge'>
   refOf(run: number): ProcessRef
+  /** The absolute path in which a run works. */
+  folderOf(run: number): string | undefined
   /** A person has to decide, or it was answered. */
   onChange(question: Question): void
 }
@@ -102,9 +104,19 @@ export const createQuestions = (options: Options): Questions => {
     options.onChange(question)
   }
 
-  const take = (question: Question) => {
-    const decision = decideAlone(question, shell)
+  const findConsent = (question: Question): string | undefined => {
+    const earlier = store
+      .questions(question.run)
+      .filter((one) => one.isForRun && one.answer?.allowed)
+    const folder = earlier.length > 0 ? options.folderOf(question.run) : undefined
+    return earlier.find((one) => scopeOf(one, folder) === scopeOf(question, folder))?.answer?.by
+  }
+
+  const take = (question: Question, isMasked = true) => {
+    const decision = decideAlone(question, shell, isMasked)
+    const person = findConsent(question)
     if (decision) answerAlone(question, decision, 'Jarvis')
+    else if (person) answerAlone(question, allow(question), `${person}, for this run`)
     else waitForPerson(question)
   }
 
@@ -134,6 +146,18 @@ export const createQuestions = (options: Options): Questions => {
 
 const keyOf = ({ run, request }: Pick<Question, 'run' | 'request'>) => `${run} ${request}`
 
+const EDITS = ['Edit', 'MultiEdit', 'Write']
+
+/** What "Allow for this run" covers. A hidden file such as .git/config could turn an edit into a command. */
+const scopeOf = ({ tool, input }: Question, folder: string | undefined): string => {
+  if (tool === 'Bash') return `Bash ${input.command}`
+  if (!EDITS.includes(tool)) return `${tool} ${JSON.stringify(input)}`
+  const path = String(input.file_path)
+  const isInside =
+    folder && path.startsWith(`${folder}/`) && !path.slice(folder.length).includes('/.')
+  return isInside ? 'edits in the folder' : `edit ${path}`
+}
+
 /** Only the masked input is stored, so allowing it would write the mask in place of the secret. */
 const HOLDS_SECRET: Answer = {
   behavior: 'deny',
@@ -157,8 +181,9 @@ const NOBODY: Answer = {
 export const decideAlone = (
   { tool, input }: Pick<Question, 'tool' | 'input'>,
   shell: Pick<CommandPolicy, 'judge'>,
+  isMasked = true,
 ): Answer | undefined => {
-  if (JSON.stringify(input).includes(DOTS)) return HOLDS_SECRET
+  if (isMasked && JSON.stringify(input).includes(DOTS)) return HOLDS_SECRET
   if (tool !== 'Bash' || typeof input.command !== 'string') return undefined
   if (disarmed(input.command) !== input.command) return UNREADABLE
   const { tier, reason } = shell.judge(input.command, 'guest')

@@ -31,6 +31,7 @@ type RunData = {
   usd: number
   turns: number
   token: string | null
+  queued: string | null
   read_bytes: number
   started_at: number
   ended_at: number | null
@@ -45,6 +46,7 @@ type QuestionData = {
   answer: string | null
   answered_by: string | null
   answered_at: number | null
+  for_run: number
 }
 
 export const createRunStore = (db: Db) => ({
@@ -70,6 +72,16 @@ export const createRunStore = (db: Db) => ({
     findRun(db, 'ended_at is null and token = ?', token),
   setToken: (id: number, token: string | undefined): void =>
     void db.run('update claude_runs set token = ? where id = ?', [token, id]),
+  setQueued: (id: number, queued: Run['queued']): void =>
+    void db.run('update claude_runs set queued = ? where id = ?', [
+      queued && JSON.stringify(queued),
+      id,
+    ]),
+  allowForRun: ({ run, request }: Pick<Question, 'run' | 'request'>): void =>
+    void db.run('update claude_questions set for_run = 1 where run = ? and request = ?', [
+      run,
+      request,
+    ]),
   /** Call it in a transaction. */
   addCosts(id: number, { at, usd }: Spending): void {
     db.run('update claude_runs set usd = usd + ? where id = ?', [usd, id])
@@ -239,6 +251,7 @@ const decodeRun = (row: RunData): Run => ({
   usd: row.usd,
   turns: row.turns,
   token: row.token ?? undefined,
+  queued: row.queued === null ? undefined : JSON.parse(row.queued),
   readBytes: row.read_bytes,
   startedAt: row.started_at,
   endedAt: row.ended_at ?? undefined,
@@ -251,6 +264,7 @@ const decodeQuestion = (row: QuestionData): Question => ({
   input: JSON.parse(row.input) as Record<string, unknown>,
   why: row.why,
   askedAt: row.asked_at,
+  isForRun: row.for_run === 1,
   answer: row.answer === null ? undefined : decodeAnswer(row.answer, row),
 })
 

@@ -2,6 +2,7 @@
 
 import type { WithAgent } from '../base/agents.ts'
 import type { EnvironmentSettings } from '../environments/files/schema.ts'
+import type { JobRequester } from '../jobs/types.ts'
 import type { TurnOutcome } from './protocol.ts'
 
 export type ClaudeSettings = NonNullable<EnvironmentSettings['claude']>
@@ -40,6 +41,10 @@ export type RunOptions = WithAgent & {
   isRelayed?: boolean | undefined
   /** A person leads the session in a terminal. */
   inTerminal?: boolean | undefined
+  /** A subscription pays for it, so no dollars are counted. */
+  isSubscription?: boolean | undefined
+  /** Somebody has asked for its mode. Otherwise the mode follows the file. */
+  isModeChosen?: boolean | undefined
 }
 
 /**
@@ -64,6 +69,8 @@ export type Run = {
   token?: string | undefined
   /** Bytes of its output that are stored. */
   readBytes: number
+  /** Messages that wait for its end. */
+  queued?: { text: string; by: JobRequester } | undefined
   startedAt: number
   endedAt?: number | undefined
 }
@@ -79,6 +86,8 @@ export type Question = {
   /** What Claude says it is for: text of a machine. */
   why: string
   askedAt: number
+  /** A person has allowed the same for the rest of the run. */
+  isForRun?: boolean | undefined
   /** Undefined while it waits. */
   answer?: { allowed: boolean; text: string; by: string; at: number } | undefined
 }

@@ -22,7 +22,8 @@ export type Watcher = {
   mask(text: string): string
   /** Called in the transaction that stores the result. */
   onCosts(usage: readonly ModelUsage[]): void
-  onQuestion(question: Question): void
+  /** `isMasked`: a secret in it was replaced. */
+  onQuestion(question: Question, isMasked: boolean): void
   onWithdrawn(question: Pick<Question, 'run' | 'request'>): void
   /** Whether the environment is known to be stopped. */
   isOff(): boolean
@@ -215,7 +216,8 @@ const createState = (watcher: Watcher, run: Run, ref: ProcessRef) => {
       if (remember(events))
         stop('failed', `Stopped: it did the same thing ${MAX_REPEATS} times in a row.`)
       for (const event of events) {
-        if (event.type === 'question') watcher.onQuestion(store.question(run.id, event.request)!)
+        if (event.type === 'question')
+          watcher.onQuestion(store.question(run.id, event.request)!, text !== line.text)
         if (event.type === 'retry' && event.status === 401)
           stop('login', 'Anthropic refuses the key or the login of this environment.')
         if (event.type === 'turn' && !event.isLast && turns >= run.options.maxTurns)

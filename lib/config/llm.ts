@@ -17,7 +17,13 @@ export const llmOf = (
   mistakes: Mistake[],
 ): LlmConfig => {
   // If another part of the file is invalid, the defaults are used here: the file is refused anyway.
-  const { claude, local: configured, budget, ...rest } = reading?.shape?.llm ?? defaults().llm
+  const {
+    claude,
+    local: configured,
+    budget,
+    agentBudget,
+    ...rest
+  } = reading?.shape?.llm ?? defaults().llm
   const url = env.JARVIS_LOCAL_URL?.trim()
   const fromEnv = url ? localAt(url) : undefined
   const local = fromEnv ? { ...fromEnv, ...configured, url: fromEnv.url } : configured
@@ -31,6 +37,10 @@ export const llmOf = (
     claude: withoutKey(claude ?? claudeDefaults),
     local: local && withoutKey(local),
     budget: { dayUsd: budgetLimit(budget.dayUsd), monthUsd: budgetLimit(budget.monthUsd) },
+    agentBudget: {
+      dayUsd: budgetLimit(agentBudget.dayUsd ?? ownOr('dayUsd', budget.dayUsd)),
+      monthUsd: budgetLimit(agentBudget.monthUsd ?? ownOr('monthUsd', budget.monthUsd)),
+    },
     ...rest,
   }
 }
@@ -42,3 +52,9 @@ const withoutKey = <T extends { apiKey?: unknown; apiKeyFile?: unknown }>({
 }: T) => rest
 
 const budgetLimit = (given: number | 'off') => (given === 'off' ? undefined : given)
+
+const AGENT_DEFAULTS = { dayUsd: 10, monthUsd: 100 }
+
+/** An owner who has changed `llm.budget` may have meant agents, so that limit is their default too. */
+const ownOr = (key: keyof typeof AGENT_DEFAULTS, limit: number | 'off') =>
+  limit === defaults().llm.budget[key] ? AGENT_DEFAULTS[key] : limit

@@ -478,6 +478,7 @@ const llm = z.strictObject({
   cloud: cloud.optional(),
   local: localModel.optional(),
   budget: z.strictObject({ dayUsd: usd.default(1), monthUsd: usd.default(20) }).prefault({}),
+  agentBudget: z.strictObject({ dayUsd: usd.optional(), monthUsd: usd.optional() }).prefault({}),
   private: z
     .enum(['local', 'any'], { error: 'expected local or any' })
     .default('any')

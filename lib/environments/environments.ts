@@ -24,7 +24,11 @@ import { environmentHosts } from './build/hosts.ts'
 import { createPinHostKey } from './build/pin-host-key.ts'
 import { type BuildPlan, planBuild } from './build/plan.ts'
 import { type BuildServices, hostNameOf } from './build/services.ts'
+import type { BuildInput } from './build/steps.ts'
 import { createEnvironmentStore, type Environment } from './build/store.ts'
+import { rereadForApply, rereadForBuild } from './changed-file.ts'
+import { settingsAfterReset } from './files/applying.ts'
+import { differencesOf } from './files/differences.ts'
 import type { EnvironmentFiles } from './files/environment-files.ts'
 import type { HelperScript, ResolvedEnvironment } from './files/schema.ts'
 import { createApprovedScripts } from './helper-scripts/approved.ts'
@@ -78,6 +82,17 @@ export type Environments = {
   create(settings: ResolvedEnvironment, by: JobRequester, options?: BuildOptions): Job
   /** Goes on with the job that failed, from the failed step or a named one. */
   retry(environment: Environment, by: JobRequester, from?: string): Job
+  /** Goes on with its build from a position, with other settings. */
+  retryWith(
+    environment: Environment,
+    by: JobRequester,
+    settings: ResolvedEnvironment,
+    position: number,
+  ): Job
+  /** Brings it to other settings. */
+  apply(environment: Environment, settings: ResolvedEnvironment, by: JobRequester): Job
+  /** Work that would be lost with its disk, one line for each repository; or why Jarvis cannot look. */
+  findWork(environment: Environment): Promise<{ work: string[]; whyUnknown?: string }>
   /** Starts it, and runs its scripts for that. */
   start(environment: Environment, by: JobRequester): Job
   stop(environment: Environment, by: JobRequester): Job
@@ -142,7 +157,19 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     wasReplaced: (environment) => wasReplaced(services, environment),
   })
   const beingDeleted = new Set<string>()
-  const kinds = defineKinds(services, beingDeleted)
+  const isOutdated = (job: Job): boolean => {
+    const { id, settings } = job.input as BuildInput
+    const environment = store.find(id)!
+    try {
+      if (job.kind === kinds.build.kind)
+        return rereadForBuild(options.files, environment, job) !== undefined
+      if (job.kind !== kinds.apply.kind) return false
+      return differencesOf(settings, rereadForApply(options.files, environment).settings).length > 0
+    } catch {
+      return true
+    }
+  }
+  const kinds: ReturnType<typeof defineKinds> = defineKinds(services, { beingDeleted, isOutdated })
   for (const kind of Object.values(kinds)) jobs.register(kind)
 
   const openJob = ({ name }: Pick<Environment, 'name'>) => jobs.openOn(targetOf(name))
@@ -189,9 +216,28 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
       if (last) return jobs.retry(last.id, by, from)
       throw new AppError('not-found', `${environment.name} has no job to resume.`)
     },
+    retryWith(environment, by, settings, position) {
+      const { id } = environment
+      const job = jobs.retryWith(jobToContinue(environment)!.id, by, { id, settings }, position)
+      if (settings.helper_script) approvedScripts.add(settings.helper_script, clock.now())
+      store.setSettings(id, settings)
+      return job
+    },
+    apply: ({ id, settings: before }, settings, by) =>
+      jobs.start(kinds.apply, { id, settings, before }, by),
+    async findWork(environment) {
+      const { vmid, address, isTemplate } = environment
+      if (vmid === undefined || !address || isTemplate) return { work: [] }
+      if (options.conditionOf(vmid) === 'stopped') return { work: [], whyUnknown: 'it is stopped' }
+      return findUse(shell, hostNameOf(environment)).catch(() => ({
+        work: [],
+        whyUnknown: 'it does not answer',
+      }))
+    },
     start: ({ id, settings }, by) => jobs.start(kinds.start, { id, settings }, by),
     stop: ({ id, settings }, by) => jobs.start(kinds.stop, { id, settings }, by),
-    reset({ id, settings, name, hasSnapshot }, by) {
+    reset({ id, settings: present, built, name, hasSnapshot }, by) {
+      const settings = built ? settingsAfterReset(present, built) : present
       if (hasSnapshot) return jobs.start(kinds.reset, { id, settings }, by)
       throw new AppError('conflict', `${name} has no snapshot of its clean state.`, {
         next: 'Its storage takes no snapshots. Delete it and build it again.',

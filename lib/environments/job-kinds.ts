@@ -1,6 +1,7 @@
 /** The jobs that work on an environment. */
 import { keyOf } from '../base/keys.ts'
-import { defineJob, type FollowUp, type Job, type Left } from '../jobs/types.ts'
+import { defineJob, type FollowUp, type Job, type JobStep, type Left } from '../jobs/types.ts'
+import { type ApplyInput, applySteps } from './build/apply-steps.ts'
 import { type DestroyInput, destroySteps } from './build/destroy-steps.ts'
 import { resetSteps, stopSteps } from './build/power-steps.ts'
 import type { BuildServices } from './build/services.ts'
@@ -19,6 +20,7 @@ export const whyNotContinued = ({ kind, title }: Job): string | undefined =>
 const HALFWAY: Record<string, string> = {
   build: 'stays, with an incomplete build',
   prepare: 'stays, with an incomplete build',
+  apply: 'has only a part of the changes',
   reset: 'may be stopped, and may not be reset',
   destroy: 'may still exist',
 }
@@ -29,17 +31,31 @@ const leftBy = (kind: string, environment: Environment | undefined): Left | unde
   return { text: `Its container ${environment.vmid} ${state}.` }
 }
 
-/** The other jobs can be tried again. */
+/** The other jobs can be tried again, unless their file has changed. */
 const requestAgain = (kind: string, { settings: { name } }: BuildInput): FollowUp | undefined => {
   if (kind === 'reset') return { text: 'Reset it again', tool: 'environment_reset', args: { name } }
+  if (kind === 'apply')
+    return { text: 'Apply the file again', tool: 'environment_apply', args: { name } }
+  if (kind === 'build')
+    return { text: 'Continue the build', tool: 'environment_retry', args: { name } }
   if (kind !== 'destroy') return undefined
   return { text: 'Delete it again', tool: 'environment_destroy', args: { name } }
 }
 
-/** `beingDeleted`: the ids of environments whose job is cancelled in order to delete them. */
-export const defineKinds = (services: BuildServices, beingDeleted: ReadonlySet<string>) => {
+type Others = {
+  /** The ids of environments whose job is cancelled in order to delete them. */
+  beingDeleted: ReadonlySet<string>
+  /** Whether the file now says something else than the input of this build or application. */
+  isOutdated(job: Job): boolean
+}
+
+export const defineKinds = (services: BuildServices, { beingDeleted, isOutdated }: Others) => {
   const { store, clock } = services
-  const kind = <Input extends BuildInput>(name: string, noun: string, stepsOf: typeof buildSteps) =>
+  const kind = <Input extends BuildInput>(
+    name: string,
+    noun: string,
+    stepsOf: (services: BuildServices, input: Input) => JobStep<BuildInput>[],
+  ) =>
     defineJob<Input>({
       kind: `environment-${name}`,
       target: ({ settings }) => targetOf(settings.name),
@@ -51,13 +67,16 @@ export const defineKinds = (services: BuildServices, beingDeleted: ReadonlySet<s
       },
       continuesAfterAbsence: name === 'build' || name === 'prepare',
       steps: (input) => stepsOf(services, input),
-      whyNotContinued: (job) =>
-        store.find((job.input as Input).id)
-          ? whyNotContinued(job)
-          : 'Its environment no longer exists.',
+      whyNotContinued(job) {
+        if (!store.find((job.input as Input).id)) return 'Its environment no longer exists.'
+        return isOutdated(job)
+          ? 'Its file has changed. Continue on the page of the environment, which reads the file again.'
+          : whyNotContinued(job)
+      },
       windUp: async ({ input }) => leftBy(name, store.find(input.id)),
       reportsItself: ({ input }) => beingDeleted.has((input as Input).id),
-      followUp: (job) => requestAgain(name, job.input as Input),
+      followUp: (job) =>
+        name === 'build' && !isOutdated(job) ? undefined : requestAgain(name, job.input as Input),
       onEnd({ state, input }) {
         if (state !== 'done') return
         const now = clock.now()
@@ -68,6 +87,7 @@ export const defineKinds = (services: BuildServices, beingDeleted: ReadonlySet<s
   return {
     build: kind('build', 'Build', buildSteps),
     prepare: kind('prepare', 'Preparation', templateSteps),
+    apply: kind<ApplyInput>('apply', 'Change', applySteps),
     start: kind('start', 'Start', startSteps),
     stop: kind('stop', 'Stop', stopSteps),
     reset: kind('reset', 'Reset', resetSteps),

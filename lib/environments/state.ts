@@ -22,6 +22,7 @@ export type EnvironmentState =
 const WORKING: Record<string, EnvironmentState> = {
   'environment-build': 'building',
   'environment-prepare': 'building',
+  'environment-apply': 'building',
   'environment-start': 'starting',
   'environment-stop': 'stopping',
   'environment-reset': 'resetting',

@@ -58,6 +58,8 @@ export type Jobs = {
   cancel(id: number, by: JobRequester): void
   /** Runs the failed step again, or from a named step on. Throws `conflict`, `not-found`. */
   retry(id: number, by: JobRequester, from?: string): Job
+  /** Goes on with another input, whose steps before `position` are those that have run. Throws like `retry`. */
+  retryWith(id: number, by: JobRequester, input: unknown, position: number): Job
   /** Whether the failed step may be skipped. */
   canSkip(job: Job): boolean
   /** Skips the failed step and continues. Throws `conflict`. */
@@ -210,10 +212,16 @@ export const createJobs = (options: JobsOptions): Jobs => {
       : kinds.get(job.kind)?.whyNotContinued?.(job, by)
 
   /** Reopens an ended job after `prepare` has changed its steps. */
-  const reopen = (id: number, by: JobRequester, what: string, prepare: (job: Job) => void): Job => {
+  const reopen = (
+    id: number,
+    by: JobRequester,
+    what: string,
+    prepare: (job: Job) => void,
+    input?: unknown,
+  ): Job => {
     requireNotStopped(stop)
     const job = requireJob(store, id)
-    const reason = whyNotContinued(job, by)
+    const reason = whyNotContinued({ ...job, input: input ?? job.input }, by)
     if (reason) throw new AppError('conflict', reason)
     const held = job.state !== 'running' && whyHeld(heldBy(job))
     if (held) throw held
@@ -297,6 +305,11 @@ export const createJobs = (options: JobsOptions): Jobs => {
         if (!step) throw new AppError('not-found', `${job.title} has no such step to try again.`)
         store.resetFrom(id, step.name)
       }),
+    retryWith(id, by, input, position) {
+      const replace = ({ kind }: Job) =>
+        store.replaceInput(id, input, kinds.get(kind)!.steps(input), position)
+      return reopen(id, by, 'retry', replace, input)
+    },
     skip: (id, by) =>
       reopen(id, by, 'skip', (job) => {
         const step = failedStep(job)

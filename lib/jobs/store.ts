@@ -221,6 +221,16 @@ export const createJobStore = (db: Db) => {
          where job = ? and name = ?`,
         [state, text, now, job, name],
       ),
+    /** The steps from `position` on are replaced by those of another input. */
+    replaceInput(job: number, input: unknown, steps: NewJob['steps'], position: number): void {
+      write('update jobs set input = ? where id = ?', [JSON.stringify(input), job])
+      write('delete from job_steps where job = ? and position >= ?', [job, position])
+      for (const [index, { name, phase }] of steps.slice(position).entries())
+        write(
+          "insert into job_steps (job, position, name, phase, state) values (?, ?, ?, ?, 'waiting')",
+          [job, position + index, name, phase],
+        )
+    },
     /** The step and all after it run again. What they had saved is forgotten. */
     resetFrom: (job: number, name: string) =>
       void write(

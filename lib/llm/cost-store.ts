@@ -56,7 +56,7 @@ export type Slice = Sum & { at: number; provider: Provider; model: string; purpo
 
 export type CostStore = {
   record(booking: CallRecord): number
-  /** The cost of Claude since this time. */
+  /** The cost of Claude since this time, without that of agents. */
   paidSince(since: number): { usd: number; unpriced: number }
   slices(since: number): Slice[]
   /** Newest first. */
@@ -68,6 +68,9 @@ export type CostStore = {
   /** Deletes calls that are older than 400 days. Returns how many. */
   sweep(): number
 }
+
+/** The beginning of the purpose of an agent's calls, which have a budget of their own. */
+export const AGENT_PURPOSE = 'claude code: '
 
 const RETENTION_MS = days(400)
 const QUARTER_MS = 900_000
@@ -110,8 +113,8 @@ export const createCostStore = ({
   paidSince: (since) =>
     db.first<{ usd: number; unpriced: number }>(
       `select total(usd) as usd, count(*) filter (where usd is null) as unpriced
-       from llm_calls where at >= ? and provider <> 'local'`,
-      [since],
+       from llm_calls where at >= ? and provider <> 'local' and instr(purpose, ?) <> 1`,
+      [since, AGENT_PURPOSE],
     ) ?? { usd: 0, unpriced: 0 },
 
   slices: (since) =>

@@ -26,6 +26,7 @@ import type { LlmRequest, Part, Prompt, Provider } from './types.ts'
 
 export type LlmConfig = ModelsConfig & {
   budget: Limits
+  agentBudget: Limits
   /** Whether private text may be sent to a paid provider. */
   private: 'local' | 'any'
 }
@@ -74,7 +75,7 @@ export type Llm = {
   costs(): Costs
   /** The cost of one conversation, in total or within a time span (milliseconds since 1970). */
   costOf(conversation: string, span?: { from: number; to: number }): Sum
-  /** Records the cost of a call that was made elsewhere. Throws if it cannot be stored. */
+  /** Records the cost of a call of an agent. Throws if it cannot be stored. */
   record(call: CallRecord): void
   /** Ends the pauses after failures, because a key has changed. */
   retryNow(): void
@@ -237,7 +238,6 @@ export const createLlm = ({ config, db, clock, log, timeZone, bus }: LlmOptions)
     costOf: (conversation, span) => costStore.ofConversation(conversation, span),
     record(call) {
       const id = costStore.record(call)
-      budget.countRecorded(call.usd ?? 0)
       onRecorded(id)
     },
     retryNow,

@@ -26,7 +26,10 @@ const cloneUrl = (url: string): string =>
  * Installs the project's languages and clones its remote; runs nothing from the repository.
  * `parseRemote` has left no character in the URL that a shell interprets. Throws `conflict` without a remote.
  */
-export const environmentFileFor = ({ id, name, git, languages }: Project) => {
+export const environmentFileFor = (
+  { id, name, git, languages }: Project,
+  claude: { auth: string; version: string | undefined },
+) => {
   if (!git?.remote)
     throw new AppError('conflict', 'This project has no remote to clone.', {
       next: 'Push it to a git server, then scan again.',
@@ -40,7 +43,8 @@ export const environmentFileFor = ({ id, name, git, languages }: Project) => {
   const run = `git clone -- '${cloneUrl(git.remote.url)}' ~/app`
   const settings = {
     extends: 'base',
-    description: `A clone of project ${id}`,
+    description: `A clone of ${label}, with Claude Code`,
+    claude: { ...claude, workdir: '~/app' },
     provision: {
       packages: [...new Set(languages.flatMap((language) => PACKAGES[language] ?? []))],
       scripts: [{ name: 'clone', user: 'dev', creates: '~/app/.git', run }],

@@ -7,6 +7,7 @@ import { backupServerStatus } from './backup-servers/status.ts'
 import { claudeAnswer } from './claude/answer.ts'
 import { claudeCommit, claudeDiscard } from './claude/changes.ts'
 import { claudeDispatch } from './claude/dispatch.ts'
+import { claudePush } from './claude/push.ts'
 import { claudeStatus } from './claude/status.ts'
 import { claudeStop } from './claude/stop.ts'
 import { cancelTask } from './cluster/cancel-task.ts'
@@ -46,6 +47,7 @@ import { loadHistory } from './diagnosis/load-history.ts'
 import { networkCheck } from './diagnosis/network-check.ts'
 import { nodeHealth } from './diagnosis/node-health.ts'
 import { environmentAdopt } from './environments/adopt.ts'
+import { environmentApply } from './environments/apply.ts'
 import { environmentCreate, environmentPrepare } from './environments/create.ts'
 import { environmentDestroy, environmentForget, environmentReset } from './environments/destroy.ts'
 import { environmentExpire } from './environments/expire.ts'
@@ -211,6 +213,7 @@ export const tools: readonly Tool[] = [
   backupServerVerify,
   tmuxInstall,
   environmentCreate,
+  environmentApply,
   environmentPrepare,
   environmentRetry,
   environmentStart,
@@ -269,6 +272,7 @@ export const tools: readonly Tool[] = [
   claudeStop,
   claudeCommit,
   claudeDiscard,
+  claudePush,
 ]
 
 /** Tools that a caller may use. Omits those for runbooks only. */

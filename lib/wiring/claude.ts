@@ -6,23 +6,25 @@ import { createTargets } from '../claude/targets.ts'
 import type { Run } from '../claude/types.ts'
 import { environmentsWithClaude } from '../environments/build/hosts.ts'
 import { createEnvironmentStore } from '../environments/build/store.ts'
+import { rereadForAgent } from '../environments/changed-file.ts'
 import { fillSecrets } from '../environments/files/secret-references.ts'
-import { dayStart } from '../llm/calendar.ts'
+import { dayStart, monthStart } from '../llm/calendar.ts'
+import { AGENT_PURPOSE } from '../llm/cost-store.ts'
 import { type Prices, readPrices } from '../llm/prices.ts'
 import type { Needs } from './services.ts'
 
 type ForClaude = Needs<'config' | 'db' | 'clock' | 'log' | 'schedule' | 'secrets' | 'auth'> &
   Needs<'certificates' | 'machines' | 'ssh' | 'cluster' | 'stop' | 'safety' | 'llm' | 'alerts'> &
-  Needs<'jobs'>
+  Needs<'jobs' | 'environmentFiles'>
 
-/** Claude Code with its environments, credentials and the shared budget. */
+/** Claude Code with its environments, credentials and budget. */
 export const createClaudeFor = (services: ForClaude): Claude => {
-  const { db, log, schedule, ssh, stop, jobs } = services
+  const { db, log, schedule, ssh, stop, jobs, environmentFiles } = services
   const { machines, safety, llm, clock, config, secrets, cluster } = services
   const environments = createEnvironmentStore(db)
   const targets = createTargets(machines.claude ?? (() => environmentsWithClaude(environments)))
   let prices: Prices | undefined
-  const claude = createClaude({
+  const claude: Claude = createClaude({
     ...{ db, clock, log, ssh, stop, jobs, targets },
     shell: safety.shell,
     tell: services.alerts.tell,
@@ -49,14 +51,33 @@ export const createClaudeFor = (services: ForClaude): Claude => {
     recordCosts: ({ environment }, { model, usd, tookMs, ...usage }) =>
       llm.record({
         choice: { provider: 'claude', model },
-        purpose: `claude code: ${environment}`,
+        purpose: `${AGENT_PURPOSE}${environment}`,
         usage,
         usd,
         tookMs,
         outcome: 'done',
       }),
-    leftInAll: () =>
-      Math.min(...llm.status().budget.map(({ limit = Infinity, spent }) => limit - spent)),
+    leftInAll() {
+      const { dayUsd = Infinity, monthUsd = Infinity } = config.llm.agentBudget
+      const spentSince = (start: typeof dayStart) =>
+        claude
+          .chargesSince(start(clock.now(), config.timeZone))
+          .reduce((sum, { usd }) => sum + usd, 0)
+      return Math.min(dayUsd - spentSince(dayStart), monthUsd - spentSince(monthStart))
+    },
+    rereadFile(name, isApproved) {
+      const environment = environments.named(name)
+      const reread = environment?.settings.claude && rereadForAgent(environmentFiles, environment)
+      if (!environment || !reread) return
+      if (reread.redParts.length > 0 && !isApproved)
+        throw new AppError('conflict', `The file of ${name} has changes that need an approval.`, {
+          next: 'Start a task on its page, or apply the file.',
+        })
+      if (!reread.settings.claude)
+        throw new AppError('conflict', `The file of ${name} no longer has the section claude.`)
+      if (reread.changes.length > 0) environments.setSettings(environment.id, reread.settings)
+      environmentFiles.markReviewed(reread.unreviewed)
+    },
     dayStart: () => dayStart(clock.now(), config.timeZone),
   })
   schedule.at('claude: check logins', '19 * * * *', () => claude.login.check())

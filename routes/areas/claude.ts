@@ -21,5 +21,6 @@ export const routes = (): Route[] => [
   claudeChanges.show,
   claudeChanges.patch,
   claudeChanges.commit,
+  claudeChanges.push,
   claudeChanges.discard,
 ]

@@ -28,12 +28,12 @@ export const show = route(
     method: 'get',
     path: paths.claudeChanges(':id'),
     scope: 'view',
-    summary: 'The files that differ from the last commit, line by line.',
+    summary: 'What a run has changed since its start, line by line.',
     params: id,
     query: () =>
       z.object({
         view: z.enum(['split']).optional().meta({ description: 'Side by side' }),
-        done: z.enum(['commit']).optional().meta({ description: 'What the page confirms' }),
+        done: z.enum(['commit']).optional().meta({ description: 'Has no effect' }),
       }),
     response: schemas.changes,
     types: pageTypes,
@@ -42,8 +42,8 @@ export const show = route(
   async ({ c, params, query, send }, app) => {
     const { claude } = app
     const run = visibleRun(c, claude.run(idFrom(params.id)))
-    const changes = await claude.changes(run.id)
-    const page = { run, changes, mayAct: mayAct(c), isCommitted: query.done === 'commit' }
+    const changes = await claude.review.read(run.id)
+    const page = { run, changes, mayAct: mayAct(c) }
     return send({
       html: () => changesPage(page, query.view && assetsOf(app.config.root).url('merge-view.js')),
       text: () => changesText(page),
@@ -65,7 +65,7 @@ export const patch = route(
   async ({ c, params }, app) => {
     const run = idFrom(params.id)
     const { claude } = app
-    const exact = await claude.patch(run)
+    const exact = await claude.review.patch(run)
     const file = mayAct(c) ? exact : claude.mask(run, exact)
     // Without them it would change other lines than it shows.
     if (withoutInvisible(file) !== file)
@@ -76,7 +76,7 @@ export const patch = route(
   },
 )
 
-const action = (name: 'commit' | 'discard') =>
+const action = (name: 'commit' | 'push' | 'discard') =>
   ({
     method: 'post',
     path: paths.claudeAction(':id', name),
@@ -97,20 +97,32 @@ export const commit = route(
     const args = { run, ...body }
     const call = { tool: 'claude_commit', args, caller, waitMs: patienceFor(c) }
     const result = await app.tools.call(call)
-    const done = result.state === 'done' ? '?done=commit' : ''
-    return answerAction(c, result, () => '', paths.claudeChanges(run) + done)
+    return answerAction(c, result, () => '', paths.claudeChanges(run))
   },
 )
 
 export const discard = route(
   {
     ...action('discard'),
-    summary: 'Returns all files to the last commit, after an approval.',
+    summary: 'Takes back the changes of the run, after an approval.',
     body: noFields,
   },
   async ({ c, caller, params }, app) => {
     const run = idFrom(params.id)
     const call = { tool: 'claude_discard', args: { run }, caller, waitMs: patienceFor(c) }
+    return answerAction(c, await app.tools.call(call), () => '', paths.claudeChanges(run))
+  },
+)
+
+export const push = route(
+  {
+    ...action('push'),
+    summary: 'Pushes the commits of the run to a branch of origin, after an approval.',
+    body: () => z.strictObject({ branch: text(100) }),
+  },
+  async ({ c, caller, params, body: { branch } }, app) => {
+    const run = idFrom(params.id)
+    const call = { tool: 'claude_push', args: { run, branch }, caller, waitMs: patienceFor(c) }
     return answerAction(c, await app.tools.call(call), () => '', paths.claudeChanges(run))
   },
 )

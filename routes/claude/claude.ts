@@ -158,7 +158,7 @@ export const answer = route(
       z
         .object({
           question: text(100),
-          answer: z.enum(['allow', 'refuse', 'choose']),
+          answer: z.enum(['allow', 'allow-run', 'refuse', 'choose']),
           text: maybe(4000).meta({ description: 'Why not, or what to do instead' }),
         })
         .catchall(z.union([z.array(text(1000)).max(20), text(1000)])),
@@ -187,7 +187,8 @@ export const resume = route(
   {
     ...action('resume'),
     limits: { body: limits.prompt },
-    summary: 'Goes on with the session of a run, or starts its task again.',
+    summary:
+      'Goes on with the session of a run, or starts its task again. A working run gets the prompt at its end.',
     body: () =>
       z
         .object({
@@ -202,7 +203,8 @@ export const resume = route(
     const { prompt = '', budgetUsd, maxTurns: turns, again, ...fields } = body
     const { id, environment, options } = app.claude.run(idFrom(params.id))
     const next = [prompt.trim(), ...commentsIn(fields)].filter(Boolean).join('\n\n') || 'Go on.'
-    const { model, maxTurns, ownCopy, mode } = options
+    const { model, maxTurns, ownCopy } = options
+    const mode = options.isModeChosen ? options.mode : undefined
     const args = again
       ? { prompt: options.prompt, model, maxTurns, ownCopy, mode, budgetUsd: undefined }
       : { prompt: next, resume: id }

@@ -74,8 +74,8 @@ const changesOf = (app: AppContext, run: Run) =>
     const cancel = app.clock.after(CHANGES_MS, () =>
       resolve('Reading them takes longer: open the review.'),
     )
-    app.claude
-      .changes(run.id)
+    app.claude.review
+      .read(run.id)
       .then(resolve, (error) => resolve(errorText(toAppError(error))))
       .finally(cancel)
   })

@@ -70,7 +70,9 @@ export const changes = () =>
   z.strictObject({
     run: z.number(),
     branch: z.string(),
-    isCut: z.boolean().meta({ description: 'There are more files' }),
+    isCut: z.boolean().meta({ description: 'The diff is longer than the review shows' }),
+    commit: z.string().nullable().meta({ description: 'The newest commit of the run' }),
+    outcome: z.enum(['committed', 'pushed', 'discarded']).nullable(),
     files: z.array(
       z.strictObject({
         path: z.string(),

@@ -164,6 +164,7 @@ const terminalIn = ({ terminals, config }: AppContext, environment: Environment)
 const summaries: Record<EnvironmentAction, string> = {
   build: 'Makes the environment from its file.',
   prepare: 'Makes a template from a file, so that its later builds are linked clones.',
+  apply: 'Brings an environment to its changed file, after an approval.',
   start: 'Starts an environment.',
   stop: 'Stops an environment.',
   reset: 'Returns an environment to the state after its build.',

@@ -3,6 +3,8 @@ import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { API_KEY } from '../../lib/claude/access.ts'
+import { TESTED_VERSIONS } from '../../lib/claude/protocol.ts'
 import { adviceText, findAdvice, ruleText } from '../../lib/projects/placement.ts'
 import type { Project } from '../../lib/projects/types.ts'
 import { taintContextOf } from '../../lib/tools/policy-input.ts'
@@ -173,7 +175,11 @@ export const openInEnvironment = route(
   },
   async ({ c, params: { id }, done }, app) => {
     const { environmentFileFor } = await import('../../lib/projects/environment-file.ts')
-    const { name, text } = environmentFileFor(find(app, id))
+    const auth = app.secrets.has(API_KEY) ? 'relay' : 'login'
+    const { name, text } = environmentFileFor(find(app, id), {
+      auth,
+      version: TESTED_VERSIONS.at(-1),
+    })
     const url = paths.environmentFile(name)
     const answer = { json: () => ({ name, url }) }
     if (app.environmentFiles.list().some((file) => file.name === name)) return done(url, answer)

@@ -30,7 +30,7 @@ export const waitFor = async <T>(find: () => T | Promise<T>) => {
   throw new Error(`It never came to hold: ${find}`)
 }
 
-const ENVIRONMENT = {
+export const ENVIRONMENT = {
   platform: { template: 'debian-12', memory: 512, cores: 1, disk: 4 },
   provision: {
     scripts: [
@@ -64,7 +64,7 @@ const writeConfig = (data: string, lab: Lab, baseUrl: string) => {
     },
     ssh: { keyFile: write('ssh_key', lab.ssh!.key) },
     repairs: { off: ['all'] },
-    llm: { claude: { baseUrl, apiKey: KEY }, budget: { dayUsd: 20 } },
+    llm: { claude: { baseUrl, apiKey: KEY }, agentBudget: { dayUsd: 20 } },
   }
   return write('jarvis.yaml', stringify(config))
 }
@@ -144,6 +144,19 @@ export const openStage = async () => {
       return Boolean(holds(run)) && run
     })
   const newest = async () => (await api<{ runs: ShownRun[] }>(paths.claude())).runs[0]!.id
+  const write = (name: string, settings: object = {}) => {
+    mkdirSync(join(data, 'environments'), { recursive: true })
+    writeFileSync(
+      join(data, 'environments', `${name}.yaml`),
+      stringify({ ...ENVIRONMENT, ...settings }),
+    )
+  }
+  const settled = (name: string, state = 'running') =>
+    waitFor(async () => {
+      const found = await api<{ state: string }>(paths.environment(name))
+      if (state !== 'failed') assert.is.not(found.state, 'failed', JSON.stringify(found))
+      return found.state === state
+    })
   const stopServer = async (signal: NodeJS.Signals) => {
     server.child.kill(signal)
     await once(server.child, 'exit')
@@ -152,18 +165,19 @@ export const openStage = async () => {
   return {
     ...{ data, lab, anthropic, headers, api, until, newest },
     ended: (id: number) => until(id, (run) => run.ended),
-    async build(name: string, settings: object = {}) {
-      mkdirSync(join(data, 'environments'), { recursive: true })
-      writeFileSync(
-        join(data, 'environments', `${name}.yaml`),
-        stringify({ ...ENVIRONMENT, ...settings }),
-      )
+    write,
+    settled,
+    async build(name: string, settings: object = {}, state = 'running') {
+      write(name, settings)
       await api(paths.environmentAction(name, 'build'), {})
-      await waitFor(async () => {
-        const found = await api<{ state: string }>(paths.environment(name))
-        assert.is.not(found.state, 'failed', JSON.stringify(found))
-        return found.state === 'running'
-      })
+      await settled(name, state)
+    },
+    /** Confirms the request that an answer names. */
+    async approve({ approval }, typed = '') {
+      const body = new URLSearchParams({ typed })
+      const options = { method: 'POST', body, headers: { ...headers, accept: 'text/html' } }
+      const answer = await fetch(`${URL}${approval.url}/approve`, options)
+      assert.ok(answer.ok, await answer.text())
     },
     async dispatch(more: object = {}) {
       await api(paths.claude(), { environment: 'box', prompt: 'Do it.', ...more })
@@ -193,8 +207,8 @@ export const openStage = async () => {
 export type Stage = Awaited<ReturnType<typeof openStage>>
 
 /** Runs a command as root of the container. Its cable is named after its first process. */
-export const inBox = ({ lab }: Stage, script: string) => {
-  const { ip } = lab.world.guests.find(({ name }) => name === 'box')!.net
+export const inBox = ({ lab }: Stage, script: string, box = 'box') => {
+  const { ip } = lab.world.guests.find(({ name }) => name === box)!.net
   const pid = /dev jv(\d+)/.exec(execFileSync('ip', ['route', 'get', ip]).toString())![1]!
   return execFileSync('nsenter', ['-t', pid, '-m', '-p', 'sh', '-c', script]).toString()
 }

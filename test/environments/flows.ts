@@ -54,7 +54,8 @@ const listed = async (t: Installation, name: string, state: string) => {
   }
 }
 
-const APPROVAL = /approvals(?:\/| approve )(\d+)/
+/** An answer may first name the approval that has tainted its caller. */
+const APPROVAL = /.*approvals(?:\/| approve )(\d+)/s
 
 /** Approves the request that an answer names, as a person on a terminal. */
 const approve = (t: Installation, answer: string, typed: unknown = 'yes') => {
@@ -173,7 +174,7 @@ const buildInBrowser = async (page: Page) => {
   await page.keyboard.insertText(FAILS_ONCE)
   await press(page, 'Save')
   await page.locator('.done').waitFor()
-  assert.match(await page.locator('ol.plan').innerText(), /POST .*hostname=blog/)
+  assert.match(await page.locator('ol.plan').textContent(), /POST .*hostname=blog/)
   await press(page, 'Build')
   await page.locator('pre.log', { hasText: 'Setting up tmux' }).waitFor()
   await page.getByText('ended with exit code 1').first().waitFor()

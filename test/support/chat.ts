@@ -20,6 +20,7 @@ export const desk: Approver = {
 }
 
 export const modelsAt = (lab: LlmLab, change: Partial<LlmConfig> = {}): LlmConfig => ({
+  agentBudget: {},
   claude: {
     apiKey: 'k',
     baseUrl: lab.claudeUrl,

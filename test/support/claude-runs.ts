@@ -26,7 +26,8 @@ export const openRuns = async () => {
     claude: { targets: [target], shell },
     models: {
       claude: { baseUrl: anthropic.claudeUrl, models: { routine: MODEL, complex: MODEL } },
-      budget: { dayUsd: 50 },
+      budget: {},
+      agentBudget: { dayUsd: 50 },
       private: 'any',
     },
   })

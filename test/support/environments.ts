@@ -9,6 +9,7 @@ import type { Lab, LabOptions } from '../../lab/lab.ts'
 import { loopback } from '../../lab/network.ts'
 import { createAuditLog } from '../../lib/audit/audit-log.ts'
 import { systemClock } from '../../lib/base/clock.ts'
+import { AppError } from '../../lib/base/errors.ts'
 import { createBus } from '../../lib/base/event-bus.ts'
 import { createLog } from '../../lib/base/log.ts'
 import { environmentHosts, userOf } from '../../lib/environments/build/hosts.ts'
@@ -54,7 +55,9 @@ const noFiles = {
   list: () => [],
   unreviewed: () => [],
   markReviewed() {},
-  resolve: (name: string) => settingsOf(name),
+  resolve(name: string): never {
+    throw new AppError('not-found', `There is no file ${name}.`)
+  },
 }
 
 /** `restart` ends this server as a crash would, and opens the next one on the same data. */

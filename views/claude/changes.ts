@@ -3,8 +3,8 @@ import { html } from 'hono/html'
 import { agentOf } from '../../lib/base/agents.ts'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Changes } from '../../lib/claude/changes.ts'
 import type { ChangedFile, DiffLine } from '../../lib/claude/diff.ts'
+import type { Changes } from '../../lib/claude/review.ts'
 import type { Run } from '../../lib/claude/types.ts'
 import { block } from '../account/block.ts'
 import { nothing } from '../cluster/loaded.ts'
@@ -17,14 +17,14 @@ import { shown, shownLines } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { nextBudgetOf, stored, titleOf } from './state.ts'
 
-export type ChangesPage = { run: Run; changes: Changes; mayAct: boolean; isCommitted: boolean }
+export type ChangesPage = { run: Run; changes: Changes; mayAct: boolean }
 
 /** `mergeScript`: the URL of the script that shows the files side by side, if that is wanted. */
 export const changesPage = (
-  { run, changes, mayAct, isCommitted }: ChangesPage,
+  { run, changes, mayAct }: ChangesPage,
   mergeScript?: string,
 ): PageBody => {
-  const { files, isCut, branch } = changes
+  const { files, isCut } = changes
   const path = [
     { text: agentOf(run.options).name, href: paths.claude() },
     { text: titleOf(run), href: paths.claudeRun(run.id) },
@@ -36,28 +36,46 @@ export const changesPage = (
   return {
     title: 'Changes',
     body: html`${head(path, { title: 'Changes', facts: [factsOf(changes)], right: files.length > 0 ? linkButton(otherView) : undefined })}
-${isCut ? html`<p class="note">The diff is truncated; <a href="${paths.claudeChanges(run.id, 'patch')}">the patch</a> is complete.</p>` : ''}
-${files.length === 0 ? noChanges(run, isCommitted ? branch : undefined) : reviewColumns(run, changes, mayAct)}
+${isCut ? html`<p class="note">The diff is truncated; <a href="${paths.claudeChanges(run.id, 'patch')}">the patch</a> is complete, up to 10 MB.</p>` : ''}
+${outcomeLine(changes)}${files.length === 0 ? noChanges(run) : reviewColumns(run, changes, mayAct)}
 ${mergeScript ? html`<script type="module" src="${mergeScript}"></script>` : ''}`,
   }
 }
 
-const noChanges = (run: Run, committedOn: string | undefined): Html =>
-  html`${committedOn ? html`<p class="claude-line" role="status">${glyph('proven')}<span>Committed on <code>${shown(committedOn)}</code> in ${shown(run.environment)}. Nothing was pushed.</span></p>` : nothing('No file has changed since the last commit.')}
+const NONE = 'This run has changed no file.'
+
+const outcomeLine = ({ outcome, branch }: Changes): Html | '' => {
+  const sentences = {
+    committed: `Committed on ${shown(branch)}. Nothing was pushed.`,
+    pushed: 'Its commits are pushed.',
+    discarded: 'These changes are discarded.',
+  }
+  return outcome
+    ? html`<p class="claude-line" role="status">${glyph('proven')}<span>${sentences[outcome]}</span></p>`
+    : ''
+}
+
+const noChanges = (run: Run): Html =>
+  html`${nothing(NONE)}
 <div class="steps">${linkButton({ text: 'Back to the run', href: paths.claudeRun(run.id) })}${linkButton({ text: `Open ${shown(run.environment)}`, href: paths.environment(run.environment) })}</div>`
 
-const reviewColumns = (run: Run, { files, branch }: Changes, mayAct: boolean): Html => {
+const reviewColumns = (run: Run, changes: Changes, mayAct: boolean): Html => {
+  const { files } = changes
   const mayFinish = mayAct && run.endedAt !== undefined
   const diffs = html`<form method="post" action="${paths.claudeAction(run.id, 'resume')}" class="claude-new">${files.map((file, i) => fileOf(file, i, files.length, mayFinish))}${mayFinish ? sendComments(run) : ''}</form>`
   const next = mayFinish
-    ? endings(run, branch)
+    ? endings(run, changes)
     : html`<p class="note">${mayAct ? `When ${agentOf(run.options).shortName} is done, you` : 'A person with the role operate'} can commit or discard them here.</p>`
-  return html`<div class="columns aside"><div>${block('diffs', 'Files', diffs)}</div><div>${block('endings', 'Commit or discard', next)}</div></div>`
+  return html`<div class="columns aside"><div>${block('diffs', 'Files', diffs)}</div><div>${block('endings', 'Keep or discard', next)}</div></div>`
 }
 
 const sendComments = (run: Run): Html => {
   const { value } = nextBudgetOf(run)
-  return button({ text: `Send the comments, for up to $${value}`, name: 'budgetUsd', value })
+  return button({
+    text: `Send the comments${run.options.isSubscription ? '' : `, for up to $${value}`}`,
+    name: 'budgetUsd',
+    value,
+  })
 }
 
 /** For the page of the run. `changes`: a text says why they cannot be shown. */
@@ -68,8 +86,8 @@ export const changesPanel = (run: Run, changes: Changes | string, now: number): 
   const { files } = changes
   const body =
     files.length === 0
-      ? nothing('No file has changed since the last commit.')
-      : html`${files.map((file, i) => fileOf(file, i, files.length, false))}${run.endedAt ? html`<div class="claude-new">${linkButton({ text: 'Comment, commit or discard', kind: 'primary', href: paths.claudeChanges(run.id) })}</div>` : ''}`
+      ? nothing(NONE)
+      : html`${files.map((file, i) => fileOf(file, i, files.length, false))}${run.endedAt ? html`<div class="claude-new">${linkButton({ text: 'Comment, commit, push or discard', kind: 'primary', href: paths.claudeChanges(run.id) })}</div>` : ''}`
   return panel({ ...frame, count: factsOf(changes), body })
 }
 
@@ -99,12 +117,32 @@ const lineOf = (line: DiffLine): Html =>
     : html`<tr class="${line.kind}"><td>${line.old ?? ''}</td><td>${line.new ?? ''}</td><td><pre>${marks[line.kind]} ${shownLines(line.text)}</pre></td></tr>
 `
 
-const endings = (run: Run, branch: string): Html =>
-  html`<form method="post" action="${paths.claudeAction(run.id, 'commit')}" class="claude-new">
-${field({ id: 'branch', name: 'branch', label: 'Branch', value: /^(main|master|)$/.test(branch) ? `jarvis/run-${run.id}` : branch, mono: true, required: true })}
+/** The default branch is never proposed. */
+const branchField = (id: string, run: Run, branch: string): Html =>
+  field({
+    id,
+    name: 'branch',
+    label: 'Branch',
+    value: /^(main|master|)$/.test(branch) ? `jarvis/run-${run.id}` : branch,
+    mono: true,
+    required: true,
+  })
+
+const endings = (run: Run, { branch, commit, isCommitted, outcome }: Changes): Html => {
+  const patch = linkButton({
+    text: 'Download as a patch',
+    href: paths.claudeChanges(run.id, 'patch'),
+  })
+  if (outcome === 'discarded') return html`<div class="steps">${patch}</div>`
+  const commitForm = html`<form method="post" action="${paths.claudeAction(run.id, 'commit')}" class="claude-new">
+${branchField('branch', run, branch)}
 ${field({ id: 'message', name: 'message', label: 'Message', value: titleOf(run), required: true })}
-${button({ text: 'Commit to branch', kind: 'primary' })}</form>
-<div class="steps">${linkButton({ text: 'Download as a patch', href: paths.claudeChanges(run.id, 'patch') })}<form method="post" action="${paths.claudeAction(run.id, 'discard')}">${button({ text: 'Discard all changes', kind: 'danger' })}</form></div>`
+${button({ text: 'Commit to branch', kind: 'primary' })}</form>`
+  const pushForm = html`<form method="post" action="${paths.claudeAction(run.id, 'push')}" class="claude-new">
+${branchField('push-branch', run, branch.startsWith('jarvis/') ? branch : '')}${button({ text: 'Push…', kind: isCommitted ? 'primary' : 'plain' })}</form>`
+  return html`${isCommitted ? '' : commitForm}${commit ? pushForm : ''}
+<div class="steps">${patch}<form method="post" action="${paths.claudeAction(run.id, 'discard')}">${button({ text: 'Discard its changes…', kind: 'danger' })}</form></div>`
+}
 
 export const changesText = ({ changes }: ChangesPage): string =>
   [
@@ -117,5 +155,7 @@ export const changesJson = ({ run, changes }: ChangesPage) => ({
   run: run.id,
   branch: changes.branch,
   isCut: changes.isCut,
+  commit: changes.commit ?? null,
+  outcome: changes.outcome ?? null,
   files: changes.files.map(({ path, kind, added, removed }) => ({ path, kind, added, removed })),
 })

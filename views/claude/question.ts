@@ -1,12 +1,15 @@
 /** What Claude Code asks, with the buttons to answer; plain forms, in reach of a thumb. */
 import { html } from 'hono/html'
 import { duration } from '../../lib/base/format.ts'
+import { lineDiff } from '../../lib/base/line-diff.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { AskedQuestion } from '../../lib/claude/steps.ts'
 import { button } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
+import { markdown } from '../components/markdown.ts'
 import { shown, shownLines } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
+import { listingFigure, shownListing } from '../safety/listings.ts'
 
 const ASKS: Record<string, string> = {
   Bash: 'Claude wants to run a command',
@@ -14,6 +17,8 @@ const ASKS: Record<string, string> = {
   Edit: 'Claude wants to edit a file',
   WebFetch: 'Claude wants to fetch a web page',
 }
+
+const FOR_RUN: Record<string, string> = { Bash: 'this command', Write: 'edits', Edit: 'edits' }
 
 type Viewer = { now: number; mayAct: boolean; where?: string | undefined }
 
@@ -27,24 +32,25 @@ ${mayAct ? (isChoice ? choiceForm(q) : permissionForm(q)) : html`<p class="note"
 `
 }
 
-const subjectOf = (q: AskedQuestion): Html =>
-  html`<h3>${ASKS[q.tool] ?? `Claude wants to use ${shown(q.tool)}`}</h3>
+const subjectOf = (q: AskedQuestion): Html => {
+  const { plan } = q.input
+  if (q.tool === 'ExitPlanMode' && typeof plan === 'string')
+    return html`<h3>Claude proposes this plan</h3><div class="prose asked-about" tabindex="0">${markdown(plan)}</div>`
+  return html`<h3>${ASKS[q.tool] ?? `Claude wants to use ${shown(q.tool)}`}</h3>
 <pre tabindex="0">${shownLines(q.subject)}</pre>
-${q.why ? html`<p class="note">Claude says: ${shown(q.why)}</p>` : ''}${contentOf(q)}`
-
-const PARTS = {
-  old_string: 'Old text',
-  new_string: 'New text',
-  content: 'Content',
+${q.why && !q.subject.endsWith(q.why) ? html`<p class="note">Claude says: ${shown(q.why)}</p>` : ''}${contentOf(q)}`
 }
 
-/** Folded if long, and never cut: a person allows all of it. */
-const contentOf = ({ input, tool }: AskedQuestion): Html[] => {
-  if (!Object.hasOwn(ASKS, tool)) return [folded('All arguments', JSON.stringify(input, null, 2))]
-  return Object.entries(PARTS).flatMap(([name, title]) => {
-    const text = input[name]
-    return typeof text === 'string' ? [folded(title, text)] : []
-  })
+/** It scrolls if it is long, and is never cut: a person allows all of it. */
+const contentOf = ({ input, tool }: AskedQuestion): Html | '' => {
+  if (!Object.hasOwn(ASKS, tool)) return folded('All arguments', JSON.stringify(input, null, 2))
+  const { old_string: before = '', new_string, content, replace_all: isEverywhere } = input
+  const after = new_string ?? content
+  if (typeof before !== 'string' || typeof after !== 'string') return ''
+  const title =
+    tool === 'Write' ? 'Its whole content' : `The change${isEverywhere ? ', wherever it fits' : ''}`
+  const listing = shownListing({ title, lines: lineDiff(before, after), isDiff: true })
+  return html`<div class="asked-about" tabindex="0">${listingFigure(listing)}</div>`
 }
 
 const isShort = (text: string) => text.length <= 400 && text.split('\n').length <= 8
@@ -58,7 +64,7 @@ const hidden = (q: AskedQuestion) =>
 /** Two forms, because Enter in a field presses the first button of its form. */
 const permissionForm = (q: AskedQuestion): Html =>
   html`<form method="post" action="${paths.claudeAction(q.run, 'answer')}" hx-morph-skip>${hidden(q)}
-<div class="two">${button({ text: 'Allow', kind: 'primary', name: 'answer', value: 'allow' })}<button class="btn" form="refuse-${idOf(q)}">Deny</button></div></form>
+<div class="two">${button({ text: 'Allow', kind: 'primary', name: 'answer', value: 'allow' })}<button class="btn" form="refuse-${idOf(q)}">Deny</button></div>${q.tool === 'ExitPlanMode' ? '' : button({ text: `Allow ${FOR_RUN[q.tool] ?? 'this'} for this run`, name: 'answer', value: 'allow-run' })}</form>
 <form method="post" action="${paths.claudeAction(q.run, 'answer')}" id="refuse-${idOf(q)}" hx-morph-skip>${hidden(q)}<input type="hidden" name="answer" value="refuse">
 <div class="field"><label for="why-${idOf(q)}">Or deny, and tell Claude what to do instead</label><input id="why-${idOf(q)}" name="text" maxlength="4000" autocomplete="off"></div></form>`
 

@@ -45,32 +45,29 @@ const costCurve = (m: RunPage): Html | '' => {
 const costPanel = (m: RunPage): Html => {
   const { run, environment, now } = m
   const { budgetUsd, maxTurns, isRelayed, inTerminal, model } = run.options
+  const { isSubscription } = run.options
+  const unrelayed = inTerminal ? 'not in a terminal' : 'by Claude Code, at the end'
+  const counted = isRelayed ? 'by Jarvis, with each answer' : unrelayed
   const rows: Pair[] = [
-    [
-      'Counted',
-      isRelayed
-        ? 'by Jarvis, with each answer'
-        : inTerminal
-          ? 'not in a terminal'
-          : 'by Claude Code, at the end',
-    ],
+    ['Counted', isSubscription ? 'not at all, because your subscription pays' : counted],
     ['Model', shown(model, `the default for ${agentOf(run.options).name}`)],
   ]
   if (!inTerminal) rows.push(['Turns', `${run.turns} of ${maxTurns}`])
-  if (environment)
+  if (environment && !isSubscription)
     rows.push([
       'Today, all runs',
       `${usd(environment.today.spent)} of ${usd(environment.today.limit)}`,
     ])
   const limit =
     isRelayed || !inTerminal ? `of ${usd(budgetUsd)}; it stops there` : 'without a limit'
+  const dollars = html`<p class="claude-cost"><strong>${costOf(run)}</strong> ${limit}</p>
+${meter({ value: isCostKnown(run) ? run.usd / budgetUsd : undefined, limit: 0.8, crit: 1 })}${costCurve(m)}`
   return panel({
     ...stored,
     id: 'cost',
     title: 'Cost',
     now,
-    body: html`<p class="claude-cost"><strong>${costOf(run)}</strong> ${limit}</p>
-${meter({ value: isCostKnown(run) ? run.usd / budgetUsd : undefined, limit: 0.8, crit: 1 })}${costCurve(m)}
+    body: html`${isSubscription ? '' : dollars}
 ${run.warning ? html`<p class="claude-line">${glyph('attention', 'warning')}<span>${shown(run.warning)}</span></p>` : ''}${pairs(rows)}`,
   })
 }

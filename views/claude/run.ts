@@ -3,7 +3,7 @@ import { html } from 'hono/html'
 import { agentOf } from '../../lib/base/agents.ts'
 import { bytes, count, duration, timeOfDay } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Changes } from '../../lib/claude/changes.ts'
+import type { Changes } from '../../lib/claude/review.ts'
 import type { AskedQuestion, Step } from '../../lib/claude/steps.ts'
 import type { Run, Spending } from '../../lib/claude/types.ts'
 import { nothing } from '../cluster/loaded.ts'
@@ -62,17 +62,22 @@ export const runPage = (m: RunPage, changes: Changes | string): PageBody => {
   const newer = `${paths.claudeRun(run.id)}?seen=${versionOf(run, m.questions, m.now)}`
   return {
     title: titleOf(run),
-    assets: ['claude-run.css'],
+    assets: ['claude-run.css', 'question.css'],
     body: html`${head(path, {
       sign: { state, label },
       title: titleOf(run),
-      facts: [`${label}, ${took}, ${costOf(run)} of ${usd(run.options.budgetUsd)}`],
+      facts: [`${label}, ${took}, ${describeCost(run)}`],
       right: mainAction(m),
     })}
 <div class="columns claude-run" id="run"><div>${recap(m)}${openOf(m).map((q) => questionCard(q, m))}${stepsPanel(m)}</div><div>${changesPanel(run, changes, m.now)}</div><div>${factPanels(m)}</div></div>
 ${run.endedAt === undefined ? html`${updating(newer)}<noscript><p><a href="${paths.claudeRun(run.id)}">Update this page</a></p></noscript>` : ''}`,
   }
 }
+
+const describeCost = (run: Run): string =>
+  run.options.isSubscription
+    ? 'on your subscription'
+    : `${costOf(run)} of ${usd(run.options.budgetUsd)}`
 
 const openOf = ({ questions }: RunPage) => questions.filter((q) => q.answer === undefined)
 
@@ -106,7 +111,7 @@ const stepsPanel = (m: RunPage): Html => {
     count: steps.length > 0 ? count(steps.length, 'step') : undefined,
     body: html`<div class="claude-follow" tabindex="0" role="group" aria-label="Steps"><ol class="claude-steps"><li class="claude-said claude-you">${timeOf(run.startedAt, m)}<span class="note">${shown(run.startedBy)}</span><p>${shownLines(run.options.prompt).slice(0, 4000)}</p></li>
 ${left > 0 ? html`<li class="note">${left} earlier steps are in <a href="${paths.claudeRun(run.id, 'text')}">the text</a>.</li>` : ''}${steps.slice(left).map((step) => stepItem(step, m))}</ol></div>
-${outcomeOf(run, steps.at(-1))}${mayAct && run.endedAt !== undefined ? nextForm(run) : ''}`,
+${outcomeOf(run, steps.at(-1))}${mayAct ? (run.endedAt === undefined ? messageForm(run) : nextForm(run)) : ''}`,
   })
 }
 
@@ -135,7 +140,8 @@ const recap = (m: RunPage): Html | '' => {
   const ended = m.steps
     .filter((step) => step.kind === 'tool')
     .filter(({ state }) => state !== 'running')
-  if (openOf(m).length === 0 || ended.length === 0) return ''
+  // An edit or a plan needs the room.
+  if (!openOf(m).some(({ tool }) => tool === 'Bash') || ended.length === 0) return ''
   return html`<ul class="claude-recap" aria-label="Last steps">${ended
     .slice(-STEPS_BEFORE_QUESTION)
     .map(
@@ -163,11 +169,17 @@ const stepItem = (step: Step, m: RunPage): Html => {
 `
 }
 
+const messageForm = ({ id, queued, options }: Run): Html | '' =>
+  options.inTerminal
+    ? ''
+    : html`${queued ? html`<p class="note" role="status">This waits for the end of the run: ${shown(queued.text)}</p>` : ''}<form method="post" action="${paths.claudeAction(id, 'resume')}" class="claude-new" id="message-${id}" hx-morph-skip>
+<div class="field"><label for="message">Tell ${agentOf(options).shortName} what to do afterwards</label><textarea id="message" name="prompt" class="input" rows="2" required></textarea></div>${button({ text: 'Queue the message' })}</form>`
+
 const nextForm = (run: Run): Html => {
   const { isRaised, value } = nextBudgetOf(run)
   return html`<form method="post" action="${paths.claudeAction(run.id, 'resume')}" class="claude-new">
-<div class="field"><label for="next-prompt">Tell ${agentOf(run.options).shortName} what to do next</label><textarea id="next-prompt" name="prompt" class="input" rows="2"></textarea></div>
-<div class="claude-limits">${field({ id: 'budget', name: 'budgetUsd', label: 'Extra budget (USD)', value, mono: true })}${field({ id: 'turns', name: 'maxTurns', label: 'Extra turns', value: String(run.options.maxTurns), mono: true })}</div>
+<div class="field"><label for="next-prompt">Tell ${agentOf(run.options).shortName} what to do next</label><textarea id="next-prompt" name="prompt" class="input" rows="2">${run.queued?.text}</textarea></div>
+<div class="claude-limits">${run.options.isSubscription ? '' : field({ id: 'budget', name: 'budgetUsd', label: 'Extra budget (USD)', value, mono: true })}${field({ id: 'turns', name: 'maxTurns', label: 'Extra turns', value: String(run.options.maxTurns), mono: true })}</div>
 <div class="steps">${button({ text: isRaised || run.state === 'turns' ? 'Raise and resume' : 'Continue', kind: 'primary' })}${run.options.inTerminal ? '' : button({ text: 'Start over', name: 'again', value: 'yes' })}</div></form>`
 }
 
@@ -175,7 +187,7 @@ export const runText = (m: RunPage): string => {
   const { run, steps } = m
   const [, label] = signOf(run)
   return [
-    `#${run.id} ${shown(run.environment)}: ${label}, ${costOf(run)} of ${usd(run.options.budgetUsd)}. ${shown(run.text, '')}`.trimEnd(),
+    `#${run.id} ${shown(run.environment)}: ${label}, ${describeCost(run)}. ${shown(run.text, '')}`.trimEnd(),
     ...openOf(m).map(questionLine),
     '',
     `> ${shownLines(run.options.prompt)}`,

@@ -59,6 +59,7 @@ type Listed = ShownTarget & { login: LoginStatus | undefined }
 
 export const runsPage = (m: RunsPage): PageBody => ({
   title: 'Claude Code',
+  assets: ['question.css'],
   body: html`${head([{ text: 'Claude Code' }], { title: 'Claude Code', facts: [factsOf(m)] })}
 <div class="columns aside" id="claude"><div>${m.questions.map((q) => questionCard(q, { ...m, where: whereOf(q, m) }))}${m.mayAct ? newPanel(m) : ''}${runsPanel(m)}</div>
 <div>${environmentsPanel(m)}</div></div>
@@ -205,10 +206,11 @@ const environmentItem = (target: Listed, now: number): Html => {
   const { name, today, settings } = target
   const agent = agentOf(settings)
   const { text, href, isFine } = loginLine(target, now)
+  const dollars = `${usd(today.spent)} of ${usd(today.limit)} today; ${usd(today.forRun)} and ${settings.max_turns} turns a run${today.forRun < settings.budget_usd ? `, because no more is left of today's budgets` : ''}`
   return html`<div class="claude-environment"><a href="${paths.claude({ environment: name })}">${shown(name)}</a>
 <p class="claude-line">${glyph(isFine ? 'proven' : 'attention')}${settings.auth === 'login' ? html`<a href="${href}">${text}</a>` : text}</p>
 ${agent.isInteractive ? '' : html`<p class="note">${agent.name} works here. It cannot ask: what its file and mode do not allow is refused.</p>`}
-<p class="note">${usd(today.spent)} of ${usd(today.limit)} today; ${usd(today.forRun)} and ${settings.max_turns} turns a run${today.forRun < settings.budget_usd ? `, because no more is left of today's budgets` : ''}</p></div>`
+<p class="note">${settings.auth === 'login' ? `${settings.max_turns} turns a run, on your subscription` : dollars}</p></div>`
 }
 
 const table = (m: Pick<RunsPage, 'now' | 'timeZone'>) =>

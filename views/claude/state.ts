@@ -26,6 +26,7 @@ export const versionOf = (run: Run, questions: readonly Question[], now: number)
     run.state,
     run.readBytes,
     run.usd,
+    run.queued?.text.length ?? 0,
     questions.filter((q) => q.answer).length,
     Math.floor(now / 60_000),
   ].join('_')

@@ -1,6 +1,7 @@
 /** One environment: its steps and log, its terminals, what can be done with it. */
 
 import { html } from 'hono/html'
+import { agentOf } from '../../lib/base/agents.ts'
 import { stepTitle } from '../../lib/base/display-names.ts'
 import { duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -26,7 +27,7 @@ import { jobSteps, signOf } from '../jobs/steps.ts'
 import type { Html } from '../layout.ts'
 import { type EnvironmentList, environments as listPanel } from '../panels/environments.ts'
 import { filesBlock } from './list.ts'
-import { differenceList } from './plan.ts'
+import { applyForm, differenceList } from './plan.ts'
 import { runLine, runsBlock } from './runs.ts'
 import { type ServiceRow, serviceLine, servicesBlock } from './services.ts'
 import { type SnapshotRow, snapshotsPanel } from './snapshots.ts'
@@ -79,7 +80,7 @@ export const environmentPage = (m: EnvironmentPage): PageBody => {
   const isChanging = isWorking || row.state === 'starting'
   return {
     title: name,
-    assets: isChanging ? ['environment-job.js'] : [],
+    assets: ['question.css', ...(isChanging ? ['environment-job.js'] : [])],
     ...(isChanging && !m.step && { onward: { seconds: 5, href: paths.environment(name) } }),
     live: job
       ? [`job-${job.id}`, ...(isWorking && !m.step ? [`job-log-${job.id}` as const] : [])]
@@ -117,7 +118,7 @@ const atWork = (m: EnvironmentPage, job: Job): Html =>
 const atRest = (m: EnvironmentPage): Html => {
   const { job, environment } = m.row
   return html`<div class="columns environment job"><div class="which">${listPanel.html(m.all)}${filesBlock(m)}${usageBlock(m)}</div>
-<div>${m.row.state === 'gone' ? goneBlock(m) : ''}${terminalPart(m)}${environment.settings.claude ? claudePart(m) : ''}${job ? lastJob(m, job) : ''}</div>
+<div>${m.row.state === 'gone' ? goneBlock(m) : ''}${terminalPart(m)}${environment.settings.claude ? html`${claudePart(m)}${taskForm(m)}` : ''}${job ? lastJob(m, job) : ''}</div>
 <div>${sidePart(m)}</div></div>
 <script type="module" src="${m.script}"></script>`
 }
@@ -133,8 +134,19 @@ const goneBlock = ({ isDemo }: EnvironmentPage): Html =>
 const claudePart = (m: EnvironmentPage): Html => {
   const { name } = m.row.environment
   const isOpen = m.runs.some(({ endedAt }) => endedAt === undefined)
-  return html`<div id="claude-here">${m.questions.map((question) => questionCard(question, m))}${runsBlock(m, name)}${isOpen ? updating(paths.environment(name), '#claude-here') : ''}</div>`
+  return html`<div id="claude-here">${m.questions.map((question) => questionCard(question, m))}${runsBlock({ ...m, mayAct: false })}${isOpen ? updating(paths.environment(name), '#claude-here') : ''}</div>`
 }
+
+const taskForm = ({ row, mayAct }: EnvironmentPage): Html | '' =>
+  mayAct && row.state === 'running'
+    ? block(
+        'new-task',
+        'New task',
+        html`<form method="post" action="${paths.claude()}" class="claude-new"><input type="hidden" name="environment" value="${row.environment.name}">
+<div class="field"><label for="prompt">What should ${agentOf(row.environment.settings.claude).shortName} do?</label><textarea id="prompt" name="prompt" class="input" rows="3" required></textarea></div>
+<div class="steps">${button({ text: 'Start', kind: 'primary' })}<a href="${paths.claude({ environment: row.environment.name })}">Limits, model and mode</a></div></form>`,
+      )
+    : ''
 
 const logPart = (m: EnvironmentPage, job: Job): Html =>
   html`${logPanel({ ...m, job })}${m.mayAct ? html`${jobActions(job.id)}${retryForm(m.row, job)}` : ''}`
@@ -150,7 +162,7 @@ const lastJob = (m: EnvironmentPage, job: Job): Html =>
   html`<details class="last-job"${m.terminal?.open && job.state === 'done' && !m.isLogChosen ? '' : html` open`}><summary>${shown(job.title)}: ${job.state}</summary>${jobSteps({ ...m, job })}${logPart(m, job)}</details>`
 
 const sidePart = (m: EnvironmentPage): Html =>
-  html`${m.services.length > 0 ? servicesBlock(m.services, m.mayAct) : ''}${m.mayAct ? actionsBlock(m.row) : ''}${m.snapshots ? snapshotsPanel(m.snapshots, m.row.environment, m) : ''}${aboutBlock(m)}${jobsBlock(m)}`
+  html`${changedFileBlock(m)}${m.services.length > 0 ? servicesBlock(m.services, m.mayAct) : ''}${m.mayAct ? actionsBlock(m.row) : ''}${m.snapshots ? snapshotsPanel(m.snapshots, m.row.environment, m) : ''}${aboutBlock(m)}${jobsBlock(m)}`
 
 /** For environment-job.js. A deleted environment has no page to reload. */
 const reloadMark = ({ job }: EnvironmentRow): Html =>
@@ -209,9 +221,12 @@ const actionsBlock = (row: EnvironmentRow): Html =>
           fields,
         ).map(
           ([name, value]) => html`<input type="hidden" name="${name}" value="${value}">`,
-        )}${button({ text, kind, asks: kind === 'danger' })}</form><span>${note ?? ''}</span></li>`,
+        )}${button({ text, kind, asks: kind === 'danger' || action === 'reset' })}</form><span>${note ?? ''}</span></li>`,
     )}</ul>`,
   )
+
+const describeLogin = ({ address, settings: { access } }: EnvironmentRow['environment']): string =>
+  `ssh ${access.user}@${shown(address)}${access.ssh_keys.length > 0 ? '' : ' (first add your key to access.ssh_keys)'}`
 
 const factsOf = (m: EnvironmentPage): [string, string][] => {
   const { environment } = m.row
@@ -221,6 +236,9 @@ const factsOf = (m: EnvironmentPage): [string, string][] => {
     ['Container', describePlace(environment)],
     ['Size', `${platform.cores} cores, ${platform.memory} MiB, ${platform.disk} GiB`],
     ['User', access.user],
+    ...(environment.address
+      ? [['SSH', describeLogin(environment)] satisfies [string, string]]
+      : []),
     ...(m.row.usd ? [['Cost of runs', `$${m.row.usd.toFixed(2)}`] satisfies [string, string]] : []),
   ]
 }
@@ -240,14 +258,20 @@ const aboutBlock = (m: EnvironmentPage): Html => {
     m.differences === undefined
       ? []
       : [['File', html`<a href="${paths.environmentFile(fileName)}">${fileName}.yaml</a>`]]
+  return block('about', 'About', html`${pairs([...factsOf(m), ...guest, ...file])}`)
+}
+
+const changedFileBlock = ({ differences = [], row, mayAct }: EnvironmentPage): Html | '' => {
+  if (differences.length === 0) return ''
+  const { name, readyAt } = row.environment
+  const next =
+    readyAt === undefined
+      ? html`<p class="note">A retry reads the file again.</p>`
+      : applyForm(name)
   return block(
-    'about',
-    'About',
-    html`${pairs([...factsOf(m), ...guest, ...file])}${
-      m.differences && m.differences.length > 0
-        ? html`<p>Its file has changed since the build:</p>${differenceList(m.differences)}`
-        : ''
-    }`,
+    'changed-file',
+    'Its file has changed',
+    html`${differenceList(differences)}${mayAct ? next : ''}`,
   )
 }
 

@@ -23,7 +23,8 @@ export type Plan =
 export const planPart = (m: Plan, settings: ResolvedEnvironment, canBuild: boolean): Html => {
   if (m.error)
     return html`<p class="note">It cannot be built now: ${shown(m.error.message)} ${shown(m.error.next, '')}</p>`
-  if (!m.plan) return html`${differencesPart(m.name, m.differences)}`
+  if (!m.plan)
+    return html`${differencesPart(m.name, m.differences)}${canBuild && m.differences.length > 0 ? applyForm(m.name) : ''}`
   const { placement, calls, scripts } = m.plan
   return html`<div${canBuild ? html` data-buildable` : ''}>${pairs(summaryOf(settings, placement))}</div>
 ${canBuild ? (placement.source?.isTemplate ? '' : prepareForm(m.name)) : html`<p class="reason">Save the file to build it.</p>`}
@@ -52,11 +53,12 @@ const prepareForm = (file: string): Html =>
 /** Commands run as root of the node. */
 const isRed = (call: string) => call.startsWith('ssh ')
 
+export const applyForm = (name: string): Html =>
+  html`<form class="steps" method="post" action="${paths.environmentAction(name, 'apply')}">${button({ text: 'Apply…', kind: 'primary' })}</form>`
+
 const differencesPart = (name: string, differences: readonly Difference[]): Html =>
   html`<p>The environment <a href="${paths.environment(name)}">${name}</a> exists. ${
-    differences.length === 0
-      ? 'It was built from these settings.'
-      : 'To get these changes, delete it and build it again:'
+    differences.length === 0 ? 'It has these settings.' : 'It does not have these changes yet:'
   }</p>
 ${differenceList(differences)}`
 

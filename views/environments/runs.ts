@@ -14,8 +14,7 @@ import type { Html } from '../layout.ts'
 
 type Runs = Moment & { runs: readonly Run[]; mayAct: boolean }
 
-/** `environment`: where a new task would run. */
-export const runsBlock = (m: Runs, environment?: string): Html =>
+export const runsBlock = (m: Runs): Html =>
   block(
     'last-runs',
     'Recent runs',
@@ -23,7 +22,7 @@ export const runsBlock = (m: Runs, environment?: string): Html =>
       m.runs.length === 0
         ? html`<p class="note">None yet.</p>`
         : html`<ol class="environment-files">${m.runs.map((run) => runItem(run, m))}</ol>`
-    }${m.mayAct ? html`<div class="steps">${linkButton({ text: 'Start a task', href: paths.claude({ environment }) })}</div>` : ''}`,
+    }${m.mayAct ? html`<div class="steps">${linkButton({ text: 'Start a task', href: paths.claude() })}</div>` : ''}`,
   )
 
 const runItem = (run: Run, moment: Moment): Html =>

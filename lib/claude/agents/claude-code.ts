@@ -8,12 +8,10 @@ import type { Driver } from './driver.ts'
 
 /** Projects bring settings that could allow tools and run commands, so only those of the user count. */
 const SOURCES = ['--setting-sources', 'user']
-const READ_INSTRUCTIONS =
-  'If the working directory has a CLAUDE.md, read it first and follow what it says about the project.'
 
-const launch = (run: Run, target: ClaudeTarget, { env, servers }: Grant): Launch => {
+const launch = (run: Run, target: ClaudeTarget, { env, servers }: Grant, notes = ''): Launch => {
   const { prompt, folder, inTerminal } = run.options
-  const shared = ['claude', ...sessionArgs(run, target)]
+  const shared = ['claude', ...sessionArgs(run, target, notes)]
   return {
     folder,
     input: initializeMessage('start') + promptMessage(prompt),
@@ -23,8 +21,16 @@ const launch = (run: Run, target: ClaudeTarget, { env, servers }: Grant): Launch
   }
 }
 
-const sessionArgs = ({ session, options }: Run, { settings }: ClaudeTarget): string[] => {
+const sessionArgs = (
+  { session, options }: Run,
+  { settings }: ClaudeTarget,
+  notes: string,
+): string[] => {
   const { model, mode, resumes } = options
+  const prompt = [
+    notes && `The CLAUDE.md of this project says:\n\n${notes}`,
+    settings.instructions,
+  ].filter(Boolean)
   // Jarvis decides about its own tools when they are called; a question before that would be a second one.
   const allowed = [
     ...settings.allowed_tools,
@@ -32,7 +38,7 @@ const sessionArgs = ({ session, options }: Run, { settings }: ClaudeTarget): str
   ]
   return [
     ...SOURCES,
-    ...['--append-system-prompt', `${READ_INSTRUCTIONS} ${settings.instructions ?? ''}`.trim()],
+    ...(prompt.length > 0 ? [`--append-system-prompt=${prompt.join('\n\n')}`] : []),
     ...[resumes === undefined ? '--session-id' : '--resume', session],
     ...['--permission-mode', mode],
     ...(model ? [`--model=${model}`] : []),
@@ -45,7 +51,8 @@ const sessionArgs = ({ session, options }: Run, { settings }: ClaudeTarget): str
 const headlessArgs = ({ options }: Run): string[] => [
   ...['-p', '--input-format', 'stream-json', '--output-format', 'stream-json'],
   ...['--verbose', '--permission-prompt-tool', 'stdio'],
-  ...['--max-budget-usd', String(options.budgetUsd), '--max-turns', String(options.maxTurns)],
+  ...(options.isSubscription ? [] : ['--max-budget-usd', String(options.budgetUsd)]),
+  ...['--max-turns', String(options.maxTurns)],
 ]
 
 export const claudeCode: Driver = {

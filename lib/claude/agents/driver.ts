@@ -11,7 +11,8 @@ import { openCode } from './opencode.ts'
 export type Driver = {
   /** Other versions may work; pages show a warning for them. */
   testedVersions: readonly string[]
-  launch(run: Run, target: ClaudeTarget, grant: Grant): Launch
+  /** `notes`: the CLAUDE.md of the repository. */
+  launch(run: Run, target: ClaudeTarget, grant: Grant, notes?: string): Launch
   /** Reads one line of output; an unknown one gives no events. Never throws. */
   readEvents(line: string): ClaudeEvent[]
   /** How it says that it is done: with the event `result`, or with exit code 0. */

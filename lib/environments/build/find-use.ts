@@ -1,5 +1,6 @@
 /** Finds out whether somebody works in an environment, and what would be lost with it. */
 import { AppError } from '../../base/errors.ts'
+import { count } from '../../base/format.ts'
 import { clean } from '../../base/log.ts'
 import { WITHOUT_SETTINGS } from '../../base/plain-git.ts'
 import { quote } from '../../ssh/command.ts'
@@ -10,12 +11,14 @@ export type Use = {
   now: string[]
   /** Folders with work that git has not pushed or committed. */
   unsaved: string[]
+  /** The same folders with what they hold: `/home/dev/app (2 uncommitted files, 4 unpushed commits)`. */
+  work: string[]
 }
 
-/** Succeeds if the repository in `$1` has nothing to commit or push. A message of git counts as work. */
-const IS_SAVED = `cd "$1" || exit 1
-${WITHOUT_SETTINGS}[ -z "$(git status --porcelain 2>&1 | head -c 1)" ] &&
-  [ -z "$(git log --exclude='refs/tags/*' --all --not --remotes -1 --format=%h 2>&1 | head -c 1)" ]`
+/** Counts the uncommitted files and the unpushed commits in `$1`. A message of git counts as work. */
+const COUNT_WORK = `cd "$1" || exit 1
+${WITHOUT_SETTINGS}echo $(git status --porcelain 2>&1 | wc -l) \\
+  $(git log --exclude='refs/tags/*' --all --not --remotes --format=%h 2>&1 | wc -l)`
 
 /** sshd names the process of each terminal `dev@pts/0`. git refuses folders of other users. */
 const LOOK = `# jarvis: look for use
@@ -27,8 +30,8 @@ ss -Htn state established '( not sport = :22 and not dport = :22 )' 2>/dev/null 
 find / \\( -path /proc -o -path /sys -o -name node_modules \\) -prune -o -name .git -prune -print 2>/dev/null |
 while read -r git; do
   folder=\${git%/.git}
-  runuser -u "$(stat -c %U "$folder")" -- sh -c ${quote(IS_SAVED)} sh "$folder" </dev/null ||
-    echo "unsaved $folder"
+  counts=$(runuser -u "$(stat -c %U "$folder")" -- sh -c ${quote(COUNT_WORK)} sh "$folder" </dev/null)
+  [ "$counts" = '0 0' ] || echo "unsaved \${counts:-? ?} $folder"
 done`
 
 const MOST = 20
@@ -41,5 +44,18 @@ export const findUse = async (shell: GuestShell, host: string): Promise<Use> => 
   const lines = result.stdout.split('\n').map((line) => clean(line).slice(0, 200))
   const after = (word: string) =>
     lines.flatMap((line) => (line.startsWith(word) ? [line.slice(word.length)] : [])).slice(0, MOST)
-  return { now: after('now '), unsaved: after('unsaved ') }
+  const repositories = after('unsaved ')
+  const unsaved = repositories.map((line) => line.replace(COUNTS, ''))
+  return { now: after('now '), unsaved, work: repositories.map(describeWork) }
+}
+
+const COUNTS = /^([\d?]+) ([\d?]+) /
+
+const describeWork = (line: string): string => {
+  const [, files = '?', commits = '?'] = COUNTS.exec(line) ?? []
+  const parts = [
+    Number(files) > 0 && count(Number(files), 'uncommitted file'),
+    Number(commits) > 0 && count(Number(commits), 'unpushed commit'),
+  ]
+  return `${line.replace(COUNTS, '')} (${parts.filter(Boolean).join(', ') || 'git cannot read it'})`
 }

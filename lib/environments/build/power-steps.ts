@@ -40,6 +40,7 @@ export const resetSteps = (services: BuildServices, input: BuildInput): Step[] =
         role: 'environments',
       })
       requireSuccess(await finishOrCancel(services.proxmox.tasks, write, signal, 'environments'))
+      services.store.setSettings(input.id, input.settings)
     },
   },
   ...startSteps(services, input),

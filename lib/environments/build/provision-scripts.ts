@@ -14,6 +14,8 @@ export type FillSecrets = (text: string) => string
 export type ProvisionStep = {
   /** Unique, and shown. */
   title: string
+  /** The text of a script from the file. */
+  run?: string
   script(fill: FillSecrets, keys: readonly string[]): GuestScript
 }
 
@@ -56,6 +58,12 @@ export const provisionSteps = (settings: ResolvedEnvironment): ProvisionStep[] =
 export const scriptsAtStart = ({ on_start }: ResolvedEnvironment): ProvisionStep[] =>
   on_start.map((script) => ownStep(`At start: ${script.name}`, `start-${script.name}`, script))
 
+/** Tells steps apart by all that they do, except for their secrets. */
+export const identify = (one: ProvisionStep, { access }: ResolvedEnvironment): string => {
+  const { name, hash, user } = one.script(leaveSecretsOut, access.ssh_keys)
+  return [name, hash, user].join(' ')
+}
+
 type Text = (fill: FillSecrets, keys: readonly string[]) => string
 
 const step = (title: string, name: string, text: Text, timeoutMs = minutes(2)): ProvisionStep => ({
@@ -73,7 +81,11 @@ const step = (title: string, name: string, text: Text, timeoutMs = minutes(2)): 
 const ownStep = (title: string, name: string, script: Script): ProvisionStep => {
   const limit = parseDuration(script.timeout) ?? minutes(10)
   const { script: make } = step(title, name, (fill) => ownScript(script, fill), limit)
-  return { title, script: (fill, keys) => ({ ...make(fill, keys), user: script.user }) }
+  return {
+    title,
+    run: script.run,
+    script: (fill, keys) => ({ ...make(fill, keys), user: script.user }),
+  }
 }
 
 const helperStep = (helper: HelperScript): ProvisionStep => ({

@@ -27,6 +27,7 @@ type Step = JobStep<BuildInput>
 type Context = StepContext<BuildInput>
 
 const PLAN = 'Plan'
+export const CREATE = 'Create the container'
 export const LOG_IN = 'Log in'
 
 export const buildSteps = (services: BuildServices, { settings }: BuildInput): Step[] => [
@@ -75,7 +76,7 @@ const templateStep = (services: BuildServices): Step => ({
 })
 
 const createStep = (services: BuildServices): Step => ({
-  name: 'Create the container',
+  name: CREATE,
   timeoutMs: minutes(15),
   isDone: (context) => wasCreated(services, context),
   run: (context) => createContainer(services, placementOf(context), context),
@@ -83,10 +84,14 @@ const createStep = (services: BuildServices): Step => ({
 
 /** What runs after each later start: the address may be another one then. */
 export const startSteps = (services: BuildServices, { settings }: BuildInput): Step[] => [
+  ...bringUpSteps(services),
+  ...scriptsAtStart(settings).map((s) => scriptStep(services, s)),
+]
+
+export const bringUpSteps = (services: BuildServices): Step[] => [
   startStep(services),
   addressStep(services),
   loginStep(services),
-  ...scriptsAtStart(settings).map((s) => scriptStep(services, s)),
 ]
 
 const refOf = async (services: BuildServices, { input }: Context): Promise<GuestRef> =>
@@ -200,7 +205,10 @@ const loginStep = (services: BuildServices): Step => ({
 
 const hostOf = ({ input }: Context) => hostNameOf({ id: input.id, name: input.settings.name })
 
-const scriptStep = (services: BuildServices, { title, script }: ProvisionStep): Step => {
+export const scriptStep = (
+  services: BuildServices,
+  { title, run, script }: ProvisionStep,
+): Step => {
   const { shell, clock } = services
   const prepare = async ({ input }: Context) => {
     const secrets: string[] = []
@@ -213,7 +221,9 @@ const scriptStep = (services: BuildServices, { title, script }: ProvisionStep): 
     for (const name of secretsOf(input.settings)) read(name)
     const fill = (text: string) => fillSecrets(text, { read, address: services.ownAddress() })
     const keys = [...(await services.publicKeys()), ...input.settings.access.ssh_keys]
-    return { made: script(fill, keys), secrets }
+    const made = script(fill, keys)
+    if (run !== undefined && !services.store.isLenient(run)) made.text = `set -e\n${made.text}`
+    return { made, secrets }
   }
   return {
     name: title,

@@ -6,8 +6,10 @@ export type Environment = {
   /** A UUID, which is also in the notes of the container. */
   id: string
   name: string
-  /** What it was built from. */
+  /** What it was built from, with what has been applied since. */
   settings: ResolvedEnvironment
+  /** The settings of its clean state, if others have been applied since. */
+  built?: ResolvedEnvironment | undefined
   /** Undefined until the container is requested. */
   vmid: number | undefined
   node: string | undefined
@@ -35,6 +37,7 @@ type Data = {
   id: string
   name: string
   settings: string
+  built: string | null
   vmid: number | null
   node: string | null
   address: string | null
@@ -134,6 +137,17 @@ export const createEnvironmentStore = (db: Db) => ({
     )
     write(db, `update environments set ${columns.join(', ')} where id = ?`, [...values, id])
   },
+  /** The first change after a complete build keeps the settings of that build. */
+  setSettings: (id: string, settings: ResolvedEnvironment): void =>
+    void write(
+      db,
+      `update environments set built = iif(ready_at is null, null, coalesce(built, settings)),
+         settings = ?, deletes_at_end = (ends_at is not null and ?) where id = ?`,
+      [JSON.stringify(settings), Number(settings.at_end === 'delete'), id],
+    ),
+  /** Whether this script has worked in a release that did not stop at a failing line. */
+  isLenient: (run: string): boolean =>
+    db.first('select 1 from lenient_scripts where run = ?', [run]) !== undefined,
   /** Proxmox gave this VMID out again, so the containers of others that had it are gone. */
   claim: (id: string, vmid: number): void =>
     void write(
@@ -150,6 +164,7 @@ const decode = (row: Data): Environment => ({
   id: row.id,
   name: row.name,
   settings: JSON.parse(row.settings) as ResolvedEnvironment,
+  built: row.built === null ? undefined : JSON.parse(row.built),
   vmid: row.vmid ?? undefined,
   node: row.node ?? undefined,
   address: row.address ?? undefined,

@@ -204,7 +204,7 @@ const claude = section({
   version: text
     .regex(/^\d+\.\d+\.\d+$/, 'not a version')
     .optional()
-    .meta({ example: '"2.1.328"' }),
+    .meta({ example: '"2.1.358"' }),
   auth: oneOf(['none', 'relay', 'env', 'login']).default('none'),
   /** The scope of the token with which runs use Jarvis' own MCP. */
   jarvis: oneOf(['none', 'view', 'operate']).default('none'),

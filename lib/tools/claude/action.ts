@@ -33,6 +33,7 @@ type Action = {
 /** An action that has ended when `run` resolves; there is no task to follow. */
 export const claudeAction = ({ run, whyNot, about, ...rest }: Action): PreparedAction => {
   let done: Done | undefined
+  let hasFailed = false
   return {
     ...rest,
     targets: [{ kind: 'task', id: `claude/${about}` }],
@@ -42,6 +43,7 @@ export const claudeAction = ({ run, whyNot, about, ...rest }: Action): PreparedA
         done = await run()
         return { outcome: Promise.resolve({ result: 'ok' }) }
       } catch (error) {
+        hasFailed = true
         return {
           outcome: Promise.resolve({ result: 'failed', text: errorText(toAppError(error)) }),
         }
@@ -49,7 +51,8 @@ export const claudeAction = ({ run, whyNot, about, ...rest }: Action): PreparedA
     },
     readBack: async () => ({
       asExpected: done !== undefined,
-      text: done?.text ?? `The outcome for ${rest.label} is unknown. See /claude.`,
+      text:
+        done?.text ?? (hasFailed ? '' : `The outcome for ${rest.label} is unknown. See /claude.`),
       ...(done?.data && { data: done.data }),
     }),
   }

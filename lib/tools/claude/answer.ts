@@ -48,7 +48,9 @@ export const claudeAnswer = defineActionTool({
     z.strictObject({
       run: runNumber,
       question: z.string().min(1).max(100).meta({ description: 'Its id from claude_status.' }),
-      answer: z.enum(['allow', 'refuse', 'choose']),
+      answer: z
+        .enum(['allow', 'allow-run', 'refuse', 'choose'])
+        .meta({ description: 'allow-run: also the same again in this run.' }),
       text: z
         .string()
         .max(4000)
@@ -76,7 +78,10 @@ export const claudeAnswer = defineActionTool({
       minimum: needsPerson
         ? { tier: 'RED', reason: 'only a person can consent to what Claude Code asks' }
         : undefined,
-      whyNot: whyNot(question, needsPerson),
+      whyNot:
+        needsPerson && given.answer === 'allow-run'
+          ? 'only a person allows something for a whole run'
+          : whyNot(question, needsPerson),
       plan: {
         before: `Claude Code waits for an answer.`,
         calls: [`${given.answer}: ${asks}`],
@@ -85,6 +90,7 @@ export const claudeAnswer = defineActionTool({
         undo: 'stop the run, and discard its changes',
       },
       async run() {
+        if (given.answer === 'allow-run') claude.allowForRun(question)
         await claude.answer(question, answer, by.name)
         return { text: `Claude Code in ${harmless(run.environment, 60)} goes on.` }
       },
@@ -112,7 +118,7 @@ const subjectOf = ({ tool, input }: Pick<Question, 'tool' | 'input'>): string =>
 }
 
 type Given = {
-  answer: 'allow' | 'refuse' | 'choose'
+  answer: 'allow' | 'allow-run' | 'refuse' | 'choose'
   text?: string | undefined
   choices?: string[] | undefined
 }
@@ -121,7 +127,7 @@ const answerOf = (question: Question, { answer, text, choices }: Given, by: stri
   if (answer === 'refuse') return refuse(by, text)
   const isChoice = question.tool === 'AskUserQuestion'
   if (isChoice) return choose(question, choices ?? (text ? [text] : []))
-  if (answer === 'allow') return allow(question)
+  if (answer !== 'choose') return allow(question)
   throw new AppError('invalid', 'There is nothing to choose: allow it or refuse it.')
 }
 

@@ -5,6 +5,7 @@ import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { isBranch } from '../../claude/changes.ts'
+import type { Changes } from '../../claude/review.ts'
 import type { Run } from '../../claude/types.ts'
 import { defineActionTool } from '../define-tool.ts'
 import { claudeAction, requireClaude, runLabel, runNumber } from './action.ts'
@@ -15,7 +16,8 @@ export const claudeCommit = defineActionTool({
   ...common,
   name: 'claude_commit',
   title: 'Commit the changes of Claude Code',
-  description: 'Commits what a run has changed on a branch in its environment. Pushes nothing.',
+  description:
+    'Commits the files that a run has changed on a branch in its environment. Pushes nothing.',
   proof: 'git has committed it',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'a commit can be reverted' },
@@ -45,12 +47,13 @@ export const claudeCommit = defineActionTool({
   prepare: async (context, { run: id, branch, message }, { by }) => {
     const claude = requireClaude(context)
     const run = claude.run(id)
-    const { files } = await claude.changes(id)
+    const changes = await claude.review.read(id)
+    const { files } = changes
     return claudeAction({
       about: String(id),
       label: runLabel(run),
       fingerprint: hashOf(files),
-      whyNot: whyNotNow(claude.writerOf(run), files),
+      whyNot: whyNotNow(claude.writerOf(run), changes),
       plan: {
         before: `${count(files.length, 'file')} changed.`,
         calls: [`git commit on ${branch}: ${harmless(message)}`],
@@ -59,7 +62,7 @@ export const claudeCommit = defineActionTool({
         undo: 'git reset HEAD~1 in the environment',
       },
       async run() {
-        await claude.commit(id, { branch, message, author: by.name })
+        await claude.review.commit(id, { branch, message, author: by.name })
         return { text: `${count(files.length, 'file')} committed on ${branch}.` }
       },
     })
@@ -70,11 +73,10 @@ export const claudeDiscard = defineActionTool({
   ...common,
   name: 'claude_discard',
   title: 'Discard the changes of Claude Code',
-  description:
-    'Resets the repository of a run to its last commit. Uncommitted changes are lost, also those of people.',
-  proof: 'git has no changes left',
+  description: 'Takes back what a run has changed, with its unpushed commits. Other changes stay.',
+  proof: 'git has taken back the changes',
   rules: {
-    tier: { lowest: 'RED', highest: 'RED', reason: 'uncommitted changes are lost' },
+    tier: { lowest: 'RED', highest: 'RED', reason: 'the changes of the run are lost' },
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
@@ -96,24 +98,41 @@ export const claudeDiscard = defineActionTool({
   prepare: async (context, { run: id }) => {
     const claude = requireClaude(context)
     const run = claude.run(id)
-    const { files } = await claude.changes(id)
-    const names = harmless(files.map((f) => f.path).join(', '), 600)
+    const changes = await claude.review.read(id)
+    const { files, isOfRun, commit } = changes
+    const dropped = await claude.review.listDropped(id)
+    const listings = [
+      { title: 'Files', lines: files.map(({ path }) => path) },
+      { title: 'Unpushed commits', lines: dropped },
+    ]
+    const warnings = [
+      !isOfRun &&
+        'Jarvis has no record of the start of this run, so the list may include changes of others',
+      commit &&
+        dropped.length === 0 &&
+        'Its commits stay, because they are pushed or others follow them',
+    ]
     return claudeAction({
       about: String(id),
       label: runLabel(run),
-      fingerprint: hashOf(files),
-      whyNot: whyNotNow(claude.writerOf(run), files),
+      fingerprint: hashOf([files, dropped]),
+      whyNot: whyNotNow(claude.writerOf(run), changes) ?? whyNotDiscard(changes),
       plan: {
-        before: `${count(files.length, 'file')} changed: ${names}.`,
-        calls: ['git reset --hard', 'git clean -fd'],
-        expected: 'All files are as in the last commit.',
+        before: `${count(files.length, 'file')} changed.`,
+        calls: [
+          'git apply, with the reversed changes of the run',
+          ...(dropped.length > 0 ? ['git reset'] : []),
+        ],
+        expected: 'The changes of the run are gone.',
         undo: 'none',
-        goes: `These changes are lost: ${names}`,
-        stays: 'Everything that is committed',
+        goes: `The changes in ${count(files.length, 'file')}${dropped.length > 0 ? ` and ${count(dropped.length, 'unpushed commit')}` : ''} are lost`,
+        warnings: warnings.flatMap((warning) => warning || []),
+        listings: listings.filter(({ lines }) => lines.length > 0),
+        stays: 'What others have changed',
       },
       async run() {
-        await claude.discard(id)
-        return { text: 'All files are as in the last commit.' }
+        await claude.review.discard(id)
+        return { text: 'The changes of the run are discarded.' }
       },
     })
   },
@@ -121,5 +140,14 @@ export const claudeDiscard = defineActionTool({
 
 const hashOf = (files: unknown) => createHash('sha256').update(JSON.stringify(files)).digest('hex')
 
-const whyNotNow = (writer: Run | undefined, files: readonly unknown[]) =>
-  writer ? 'Claude Code still works there' : files.length === 0 ? 'there are no changes' : undefined
+const whyNotNow = (writer: Run | undefined, { files, outcome }: Changes): string | undefined => {
+  if (writer) return 'Claude Code still works there'
+  if (outcome === 'discarded') return 'its changes are discarded'
+  return files.length === 0 ? 'there are no changes' : undefined
+}
+
+/** A file that git no longer ignores looks new, although it may be the owner's. */
+const whyNotDiscard = ({ files }: Changes): string | undefined =>
+  files.some(({ path, removed }) => /(^|\/)\.gitignore$/.test(path) && removed > 0)
+    ? 'the run has removed lines from .gitignore, so files of yours may look new. Use git in a terminal'
+    : undefined

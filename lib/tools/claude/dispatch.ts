@@ -7,7 +7,9 @@ import { keyOf } from '../../base/keys.ts'
 import { quoted } from '../../base/sanitize.ts'
 import type { Dispatch } from '../../claude/claude.ts'
 import type { ClaudeSettings } from '../../claude/types.ts'
-import { defineActionTool } from '../define-tool.ts'
+import { rereadForAgent } from '../../environments/changed-file.ts'
+import { defineActionTool, type ToolContext } from '../define-tool.ts'
+import { reviewChanges } from '../environments/changed-file.ts'
 import { claudeAction, requireClaude, runNumber } from './action.ts'
 
 export const claudeDispatch = defineActionTool({
@@ -21,7 +23,7 @@ export const claudeDispatch = defineActionTool({
     tier: {
       lowest: 'YELLOW',
       highest: 'RED',
-      when: 'if a machine asks for more than the environment file allows',
+      when: 'if a machine asks for more than the environment file allows, or a change of that file is unreviewed or risky',
       reason: 'Claude Code works in its own container, within a budget',
     },
     taint: 'if suspicious',
@@ -46,7 +48,9 @@ export const claudeDispatch = defineActionTool({
     z.strictObject({
       environment: z.string().min(1).max(60),
       prompt: z.string().min(1).max(1_000_000).meta({ description: 'The task, complete.' }),
-      resume: runNumber.optional().meta({ description: 'Go on with this run.' }),
+      resume: runNumber
+        .optional()
+        .meta({ description: 'Go on with this run. If it works, the prompt waits for its end.' }),
       model: z
         .string()
         .regex(/^[\w.:-]{1,100}$/)
@@ -62,23 +66,27 @@ export const claudeDispatch = defineActionTool({
   key: ({ environment }) => keyOf('claude', environment),
   prepare: async (context, { resume, ...wanted }, { by }) => {
     const claude = requireClaude(context)
-    const { name, settings } = claude.target(wanted.environment)
+    const { name, settings: stored } = claude.target(wanted.environment)
+    const { reread, review } = rereadFile(context, name)
+    const settings = reread?.settings.claude ?? stored
     const agent = agentOf(settings)
     const earlier = resume === undefined ? undefined : claude.run(resume)
     if (earlier && earlier.environment !== name)
       throw new AppError('invalid', `Run ${resume} belongs to ${earlier.environment}.`)
-    const effective = { ...earlier?.options, ...wanted }
+    const mode = earlier?.options.isModeChosen ? earlier.options.mode : undefined
+    const effective = { ...earlier?.options, mode, ...wanted }
     const excess = by.kind === 'machine' && excessOf(effective, settings)
     const budget = effective.budgetUsd ?? settings.budget_usd
     const requester = { ...by, scope: 'operate', from: '' } as const
     return claudeAction({
       about: `${name}/${createHash('sha256').update(wanted.prompt).digest('hex')}`,
       label: `${agent.name} in ${name}`,
-      fingerprint: JSON.stringify([settings, resume]),
-      minimum: excess
-        ? { tier: 'RED', reason: `${excess} goes beyond the file of ${name}` }
-        : undefined,
+      fingerprint: JSON.stringify([settings, resume]) + (review?.fingerprint ?? ''),
+      minimum:
+        review?.minimum ??
+        (excess ? { tier: 'RED', reason: `${excess} goes beyond the file of ${name}` } : undefined),
       plan: {
+        ...review?.plan,
         before: resume ? `Run ${resume} has ended.` : 'This task is not being worked on.',
         calls: [
           `${agent.id} in the mode ${effective.mode ?? settings.permission_mode}, for at most $${budget}:`,
@@ -89,14 +97,28 @@ export const claudeDispatch = defineActionTool({
         undo: 'stop it, and discard its changes',
       },
       run() {
+        if (resume && !claude.run(resume).endedAt) {
+          claude.queue(resume, wanted.prompt, requester)
+          return { text: `The message waits for the end of run ${resume}.`, data: { run: resume } }
+        }
+        const task = { ...wanted, isApproved: review !== undefined }
         const run = resume
-          ? claude.resume(resume, wanted, requester)
-          : claude.dispatch(wanted, requester)
+          ? claude.resume(resume, task, requester)
+          : claude.dispatch(task, requester)
         return { text: `Run ${run.id} has started in ${name}.`, data: { run: run.id } }
       },
     })
   },
 })
+
+/** `review`: only if the changes of the file need an approval. */
+const rereadFile = (context: ToolContext, name: string) => {
+  const { environments } = context
+  const environment = environments?.list().find((one) => one.name === name)
+  const reread = environments && environment && rereadForAgent(environments.files, environment)
+  const needsApproval = environment && reread && reread.redParts.length > 0
+  return { reread, review: needsApproval ? reviewChanges(context, environment, reread) : undefined }
+}
 
 const excerptOf = (prompt: string): string[] => {
   const { lines, left } = quoted(prompt.split('\n'), 2000)

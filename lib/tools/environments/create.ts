@@ -186,7 +186,7 @@ const prepareBuild = async (
 const CHOSEN_LATER =
   ' Where its file says auto, the build takes the place with the most room at its start.'
 
-const unreviewedListing = ({ actions }: ToolContext, change: FileChange): Listing => {
+export const unreviewedListing = ({ actions }: ToolContext, change: FileChange): Listing => {
   const last = actions.latestOn(keyOfFile(change.name))
   // A person who saved the file afterwards is not the author of what is in question.
   const author = last?.askedBy ?? (last?.whoKind === 'machine' && last.who)
@@ -213,7 +213,7 @@ const endOf = (
     : `Nothing; ${name} is stopped ${after}`
 }
 
-const minimumFor = (parts: RedPart[]): TierRule | undefined =>
+export const minimumFor = (parts: RedPart[]): TierRule | undefined =>
   parts.length > 0
     ? { tier: 'RED', reason: parts.map(({ reason }) => reason).join('; ') }
     : undefined

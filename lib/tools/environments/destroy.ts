@@ -7,6 +7,7 @@ import { count } from '../../base/format.ts'
 import type { Backup } from '../../environments/build/destroy-steps.ts'
 import type { FoundContainer } from '../../environments/build/find-container.ts'
 import type { Environment } from '../../environments/build/store.ts'
+import type { Environments } from '../../environments/environments.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
 import {
   type Backups,
@@ -26,6 +27,14 @@ import {
   nameInput,
   targetsOf,
 } from './target.ts'
+
+const warnOfWork = ({
+  work,
+  whyUnknown,
+}: Awaited<ReturnType<Environments['findWork']>>): string[] =>
+  whyUnknown
+    ? [`Jarvis cannot look for uncommitted or unpushed work in it, because ${whyUnknown}`]
+    : work.map((repository) => `This work exists nowhere else: ${repository}`)
 
 export const environmentReset = defineActionTool({
   name: 'environment_reset',
@@ -60,19 +69,21 @@ export const environmentReset = defineActionTool({
     const environment = environments.named(name)
     const label = labelOf(environment)
     const { ref } = await environments.find(environment)
+    const unsaved = await environments.findWork(environment)
     return {
       label,
       targets: targetsOf(environment),
-      fingerprint: fingerprintOf(environments, environment),
+      fingerprint: [fingerprintOf(environments, environment), ...unsaved.work].join('|'),
       plan: {
         before: `${label} exists.`,
+        warnings: warnOfWork(unsaved),
         calls: [
           `POST /nodes/${ref.node}/lxc/${ref.vmid}/snapshot/jarvis-provisioned/rollback`,
           `POST /nodes/${ref.node}/lxc/${ref.vmid}/status/start`,
         ],
         expected: `${label} is as it was after its build.`,
         undo: 'none',
-        goes: 'Everything written in it since its build is lost',
+        goes: `Everything written in it since its build is lost${environment.built ? ', also what you have applied from its file' : ''}`,
         stays: 'What its build installed',
       },
       whyNot: environment.hasSnapshot
@@ -125,6 +136,7 @@ export const environmentDestroy = defineActionTool({
     const { vmid } = environment
     const label = labelOf(environment)
     const found = await findOrGone(() => environments.find(environment))
+    const unsaved = found ? await environments.findWork(environment) : { work: [] }
     const all = found ? await backupsSince(context, environment, found) : NO_BACKUPS
     const backups = all.found.filter((backup) => choice !== 'delete' || backup.protected)
     const deleted = all.found
@@ -146,8 +158,10 @@ export const environmentDestroy = defineActionTool({
         volumes.map((v) => v.volid),
         deleted.map((b) => b.volid),
         backups.map((b) => b.volid),
+        ...unsaved.work,
       ].join('|'),
       plan: {
+        warnings: warnOfWork(unsaved),
         before: found ? `${label} exists.` : `${label} has no container.`,
         calls: found
           ? [

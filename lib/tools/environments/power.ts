@@ -4,9 +4,11 @@ import * as z from 'zod'
 import { stepTitle } from '../../base/display-names.ts'
 import { parseDuration } from '../../base/input/values.ts'
 import type { Environment } from '../../environments/build/store.ts'
+import { rereadForBuild } from '../../environments/changed-file.ts'
 import { whyNotContinued } from '../../environments/job-kinds.ts'
 import { describeLease } from '../../environments/state.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
+import { reviewChanges } from './changed-file.ts'
 import { lifetimeInput } from './create.ts'
 import {
   environmentsOf,
@@ -138,13 +140,14 @@ export const environmentRetry = defineActionTool({
   name: 'environment_retry',
   title: 'Continue a build',
   description:
-    'Resumes the last failed or cancelled job of an environment, from the failed step or from a named one.',
+    'Resumes the last failed or cancelled job of an environment, from the failed step or from a named one. A build reads its file again.',
   topic: 'environments',
   proof: 'the job runs again',
   rules: {
     tier: {
       lowest: 'YELLOW',
-      highest: 'YELLOW',
+      highest: 'RED',
+      when: 'if a changed part of the file is unreviewed or risky',
       reason: 'resumes steps that were allowed before',
     },
     taint: 'if suspicious',
@@ -176,31 +179,35 @@ export const environmentRetry = defineActionTool({
     const label = labelOf(environment)
     const job = environments.jobToContinue(environment)
     const steps = job?.steps ?? []
-    const start = from ?? steps.find((s) => s.state !== 'done' && s.state !== 'skipped')?.name
+    const hasFailed = job?.state === 'failed' || job?.state === 'cancelled'
+    const isBuild = hasFailed && job.kind === 'environment-build'
+    const reread = isBuild ? rereadForBuild(environments.files, environment, job) : undefined
+    const review = reread && reviewChanges(context, environment, reread)
+    const chosen = steps.findIndex((s) =>
+      from ? s.name === from || s.title === from : s.state !== 'done' && s.state !== 'skipped',
+    )
+    const position = Math.max(0, Math.min(chosen, reread?.position ?? chosen))
+    const start = () => {
+      const by = jobRequester(onBehalfOf)
+      if (!reread || chosen < 0) return environments.retry(environment, by, from)
+      const continued = environments.retryWith(environment, by, reread.settings, position)
+      environments.files.markReviewed(reread.unreviewed)
+      return continued
+    }
     return {
       label,
       targets: targetsOf(environment),
-      fingerprint: fingerprintOf(environments, environment),
+      minimum: review?.minimum,
+      fingerprint: fingerprintOf(environments, environment) + (review?.fingerprint ?? ''),
       plan: {
+        ...review?.plan,
         before: job ? `${job.title} is ${job.state}: ${job.text ?? ''}` : `${label} has no job.`,
-        calls: steps
-          .slice(
-            Math.max(
-              0,
-              steps.findIndex((s) => s.name === start || s.title === start),
-            ),
-          )
-          .map(stepTitle),
+        calls: steps.slice(position).map(stepTitle),
         expected: `${label} runs.`,
         undo: 'environment_destroy',
       },
-      whyNot:
-        job && (job.state === 'failed' || job.state === 'cancelled')
-          ? whyNotContinued(job)
-          : `${label} has no failed job.`,
-      ...followJob(context, name, () =>
-        environments.retry(environment, jobRequester(onBehalfOf), from),
-      ),
+      whyNot: hasFailed ? whyNotContinued(job) : `${label} has no failed job.`,
+      ...followJob(context, name, start),
     }
   },
 })

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createChangeTools } from '../../../lib/claude/changes.ts'
+import { readDiff } from '../../../lib/claude/diff.ts'
 import { findUse } from '../../../lib/environments/build/find-use.ts'
 import type { Ssh } from '../../../lib/ssh/ssh.ts'
 
@@ -70,12 +71,14 @@ for (const [name, setUp] of Object.entries(traps))
   repositories(`nothing runs ${name}`, async ({ home }) => {
     const { changes, unsaved } = open(home, setUp)
     const steps = {
-      read: () => changes.read(place, []),
-      patch: () => changes.patch(place),
+      read: () => changes.read(place, {}),
+      patch: () => changes.patch(place, {}),
+      state: () => changes.readState(place),
       unsaved,
       worktree: () => changes.addWorktree(place, { folder: '~/copy', branch: 'copy' }),
-      commit: () => changes.commit(place, commit),
-      discard: () => changes.discard(place),
+      commit: () => changes.commit(place, {}, commit),
+      discard: () => changes.discard(place, {}),
+      push: () => changes.readRemote(place, 'HEAD'),
     }
     for (const [step, run] of Object.entries(steps)) {
       await run().catch(() => undefined)
@@ -85,12 +88,12 @@ for (const [name, setUp] of Object.entries(traps))
 
 repositories('with a filter the diff is shown, and a commit says why not', async ({ home }) => {
   const { changes } = open(home, traps['filters and programs for diffs']!)
-  const { files } = await changes.read(place, [])
+  const files = readDiff(await changes.read(place, {}))
   assert.equal(
     files.map(({ path }) => path),
     ['a'],
   )
-  assert.match(`${await changes.commit(place, commit).catch(String)}`, 'filter.f.clean')
+  assert.match(`${await changes.commit(place, {}, commit).catch(String)}`, 'filter.f.clean')
 })
 
 for (const [name, setUp, init] of [
@@ -102,8 +105,8 @@ for (const [name, setUp, init] of [
 ] as const)
   repositories(`the diff shows what is committed, with ${name}`, async ({ home }) => {
     const { changes, output } = open(home, setUp, init)
-    const { files } = await changes.read(place, [])
-    await changes.commit(place, commit)
+    const files = readDiff(await changes.read(place, {}))
+    await changes.commit(place, {}, commit)
     assert.equal(
       [files.map(({ path }) => path), output('git show --name-only --format=')],
       [['a'], 'a\n'],
@@ -113,7 +116,7 @@ for (const [name, setUp, init] of [
 repositories('work counts as saved once it is committed and pushed', async ({ home }) => {
   const { changes, unsaved, output } = open(home, 'git update-ref refs/remotes/o/main HEAD')
   assert.equal(await unsaved(), [join(home, 'app')])
-  await changes.commit(place, commit)
+  await changes.commit(place, {}, commit)
   assert.equal(await unsaved(), [join(home, 'app')])
   output('git update-ref refs/remotes/o/main HEAD')
   assert.equal(await unsaved(), [])

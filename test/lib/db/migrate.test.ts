@@ -45,6 +45,29 @@ const refused = async (work: () => unknown): Promise<Error & { kind?: string; ne
   throw new Error('it was taken')
 }
 
+growing('the scripts of built environments keep going after a failing line', ({ db }) => {
+  const all = readMigrations(join(import.meta.dirname, '../../../migrations'))
+  migrate(db, all.slice(0, 53))
+  for (const [name, readyAt] of [
+    ['built', 1],
+    ['failed', null],
+  ]) {
+    const settings = {
+      provision: { scripts: [{ run: name }] },
+      on_start: [{ run: `${name} start` }],
+    }
+    db.run(
+      `insert into environments (id, name, settings, created_at, created_by, ready_at) values (?, ?, ?, 0, '', ?)`,
+      [name, name, JSON.stringify(settings), readyAt],
+    )
+  }
+  migrate(db, all)
+  assert.equal(db.all('select run from lenient_scripts'), [
+    { run: 'built' },
+    { run: 'built start' },
+  ])
+})
+
 growing('missing migrations are applied once', ({ db }) => {
   assert.equal(migrate(db, [first]), [1])
   assert.equal(migrate(db, [first]), [])

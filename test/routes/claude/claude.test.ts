@@ -239,7 +239,7 @@ claude('JSON and text say the same; viewers cannot act', async ({ jarvis }) => {
     assert.ok(got.success, `${path}: ${got.error?.message}`)
   }
   const text = await (await jarvis.get(paths.claudeRun(run.id), 'view', 'text/plain')).text()
-  assert.match(text, /dev-web: done, \$0\.01 of \$0\.\d\d/)
+  assert.match(text, 'dev-web: done, on your subscription')
   const denied = await jarvis.post(paths.claudeAction(run.id, 'stop'), { as: 'view' })
   assert.is(denied.status, 403)
   assert.is((await jarvis.get(paths.claudeRun(999))).status, 404)
@@ -266,15 +266,6 @@ claude('a subscription logs in by a link and a code', async ({ jarvis, shell }) 
   assert.is((await send('finish', 'good#x')).status, 303)
   assert.match(await page(jarvis, paths.claudeLogin('dev-web')), /dev-web is logged in\./)
   assert.is((await jarvis.get(paths.claudeLogin('dev-web'), 'operate')).status, 403, 'a token')
-})
-
-claude('the costs are where all costs of models are', async ({ jarvis }) => {
-  const spent = jarvis.claude.list().reduce((sum, run) => sum + run.usd, 0)
-  const { purposes } = (await (await jarvis.get('/costs', 'alice')).json()) as {
-    purposes: { purpose: string; usd: number }[]
-  }
-  const ours = purposes.find((p) => p.purpose === 'claude code: dev-web')
-  assert.is(ours?.usd.toFixed(4), spent.toFixed(4))
 })
 
 claude.run()

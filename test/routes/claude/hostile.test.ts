@@ -149,7 +149,7 @@ git config core.fsmonitor 'touch ~/ran; false'`
   const { files } = await t.claude.changes(id)
   const headers = { authorization: `Bearer ${t.jarvis.tokenOf('view')}` }
   const patch = await t.jarvis.app.request(paths.claudeChanges(id, 'patch'), { headers })
-  await t.claude.commit(id, { branch: 'fix', message: 'Fix it', author: 'alice' })
+  await t.claude.review.commit(id, { branch: 'fix', message: 'Fix it', author: 'alice' })
   assert.equal(
     {
       lines: files[0]!.lines.slice(2).map(({ text }) => text),

@@ -126,6 +126,14 @@ limits(
   },
 )
 
+limits('agents are among the costs of models, but spend a budget of their own', async ({ t }) => {
+  t.configure({ auth: 'env', workdir: '~/costs' })
+  await t.ended(t.dispatch([ends({}, 1.5)]))
+  const { llm } = t.jarvis.services
+  assert.ok(llm.costs().today.usd >= 1.5)
+  assert.is(llm.status().budget[0].spent, 0)
+})
+
 limits('the form takes a prompt of a megabyte', async ({ t }) => {
   t.shell.install('claude', 'exit 1')
   const prompt = `"it's"\n`.repeat(142_000).trim()

@@ -63,7 +63,7 @@ environments(
       / web .* (unknown|not scheduled)$/m,
     )
     const whole = await (await jarvis.get('/environments/web', 'alice', 'text/html')).text()
-    assert.match(whole, 'Its file has changed since the build')
+    assert.match(whole, /Its file has changed.*Apply…/s)
   },
 )
 

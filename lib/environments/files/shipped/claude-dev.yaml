@@ -1,7 +1,7 @@
 extends: dev-web
 description: dev-web with Claude Code, which asks before it changes things
 claude:
-  version: "2.1.328"
+  version: "2.1.358"
   auth: relay
   workdir: ~/app
   permission_mode: manual

@@ -1,0 +1,84 @@
+/** Decides what of a changed file a built environment can take, and what that needs. Pure. */
+import {
+  identify,
+  type ProvisionStep,
+  provisionSteps,
+  scriptsAtStart,
+} from '../build/provision-scripts.ts'
+import { type Difference, differencesOf } from './differences.ts'
+import type { ResolvedEnvironment } from './schema.ts'
+
+export type Applying = {
+  /** The settings afterwards. */
+  settings: ResolvedEnvironment
+  changes: Difference[]
+  /** What only a new build can change. */
+  needsRebuild: Difference[]
+}
+
+/** The lease has its own button, and a disk cannot shrink. */
+export const planApplying = (present: ResolvedEnvironment, file: ResolvedEnvironment): Applying => {
+  const { cores, memory, swap, onboot, tags, disk } = file.platform
+  const wanted = { ...file, name: present.name, file: file.name, lifetime: present.lifetime }
+  const settings: ResolvedEnvironment = {
+    ...wanted,
+    platform: { ...present.platform, cores, memory, swap, onboot, tags },
+    network: present.network,
+    helper_script: present.helper_script,
+    access: { ...file.access, user: present.access.user },
+  }
+  settings.platform.disk = Math.max(disk, present.platform.disk)
+  // Jarvis writes the keys of root only when it creates the container.
+  if (present.access.user === 'root') settings.access = present.access
+  return {
+    settings,
+    changes: differencesOf(present, settings),
+    needsRebuild: differencesOf(settings, wanted),
+  }
+}
+
+export const scriptsOf = (settings: ResolvedEnvironment): ProvisionStep[] => [
+  ...provisionSteps(settings),
+  ...scriptsAtStart(settings),
+]
+
+/** Without the packages and files that are there already, which the owner may have changed since. */
+export const onlyNew = (
+  present: ResolvedEnvironment,
+  wanted: ResolvedEnvironment,
+): ResolvedEnvironment => {
+  const newIn = <T>(old: readonly T[], all: readonly T[]): T[] =>
+    all.filter((one) => !old.some((other) => JSON.stringify(other) === JSON.stringify(one)))
+  const { provision } = present
+  return {
+    ...wanted,
+    provision: {
+      packages: newIn(provision.packages, wanted.provision.packages),
+      files: newIn(provision.files, wanted.provision.files),
+      scripts: newIn(provision.scripts, wanted.provision.scripts),
+    },
+    on_start: newIn(present.on_start, wanted.on_start),
+  }
+}
+
+export const findNewScripts = (
+  present: ResolvedEnvironment,
+  wanted: ResolvedEnvironment,
+): ProvisionStep[] => {
+  const known = [present, onlyNew(present, present)].flatMap((settings) =>
+    scriptsOf(settings).map((step) => identify(step, present)),
+  )
+  const added = onlyNew(present, wanted)
+  return scriptsOf(added).filter((step) => !known.includes(identify(step, added)))
+}
+
+/** A reset takes the container back to its build. What Jarvis enforces from outside stays. */
+export const settingsAfterReset = (
+  present: ResolvedEnvironment,
+  built: ResolvedEnvironment,
+): ResolvedEnvironment => {
+  const { platform, provision, access } = built
+  const { agent, version } = built.claude ?? {}
+  const claude = built.claude && present.claude && { ...present.claude, agent, version }
+  return { ...present, platform, provision, access, claude }
+}

@@ -1,0 +1,133 @@
+/** Brings a built environment to its changed file. */
+import * as z from 'zod'
+import { seconds } from '../../base/clock.ts'
+import type { Environment } from '../../environments/build/store.ts'
+import { type Reread, rereadForApply } from '../../environments/changed-file.ts'
+import { findNewScripts } from '../../environments/files/applying.ts'
+import type { Difference } from '../../environments/files/differences.ts'
+import {
+  defineActionTool,
+  type OnBehalfOf,
+  type PreparedAction,
+  type ToolContext,
+} from '../define-tool.ts'
+import { reviewChanges } from './changed-file.ts'
+import {
+  environmentsOf,
+  fingerprintOf,
+  followJob,
+  jobRequester,
+  keyOfEnvironment,
+  labelOf,
+  nameInput,
+  targetsOf,
+} from './target.ts'
+
+const whyNotApply = (
+  context: ToolContext,
+  environment: Environment,
+  reread: Reread,
+): string | undefined => {
+  const { name, readyAt, isTemplate } = environment
+  if (isTemplate) return `${name} is a template. Delete it, and prepare it again.`
+  if (readyAt === undefined) return `The build of ${name} is not complete. Continue it instead.`
+  const { changes, needsRebuild } = reread
+  if (changes.length === 0)
+    return describeRebuild(needsRebuild) ?? `${name} has all that its file says.`
+  const run = context.claude?.list({ environment: name }).find(({ endedAt }) => !endedAt)
+  const touchesContainer = changes.some(({ setting }) =>
+    /^(platform|provision|on_start|access|claude\.(agent|version))/.test(setting),
+  )
+  return run && touchesContainer
+    ? `Run ${run.id} works in ${name}. Wait for its end, or stop it.`
+    : undefined
+}
+
+const describeRebuild = (differences: readonly Difference[]): string | undefined => {
+  const settings = [...new Set(differences.map(({ setting }) => setting))]
+  if (settings.length === 0) return undefined
+  const why = settings.includes('platform.disk') ? ' A disk cannot shrink.' : ''
+  return `Only a new build can change ${settings.join(', ')}.${why}`
+}
+
+const prepareApply = (
+  context: ToolContext,
+  name: string,
+  onBehalfOf: OnBehalfOf,
+): PreparedAction => {
+  const environments = environmentsOf(context)
+  const environment = environments.named(name)
+  const label = labelOf(environment)
+  const reread = rereadForApply(environments.files, environment)
+  const { settings, changes, needsRebuild } = reread
+  const { fingerprint, plan } = reviewChanges(context, environment, reread)
+  const scripts = findNewScripts(environment.settings, settings).map(({ title }) => title)
+  const removes = changes.some(
+    ({ setting, after }) => setting.startsWith('provision') && after === undefined,
+  )
+  const notes = [
+    describeRebuild(needsRebuild),
+    removes &&
+      'Packages, files and the results of scripts that you have removed from the file stay in the container',
+  ]
+  const start = () => {
+    const job = environments.apply(environment, settings, jobRequester(onBehalfOf))
+    environments.files.markReviewed(reread.unreviewed)
+    return job
+  }
+  return {
+    label,
+    targets: targetsOf(environment),
+    fingerprint: `${fingerprintOf(environments, environment)}|${fingerprint}`,
+    plan: {
+      ...plan,
+      before: `The file of ${name} has changed.`,
+      calls: scripts.map((title) => `in the container: ${title}`),
+      expected: `${label} has the changes of its file.`,
+      summary:
+        scripts.length > 0
+          ? 'Jarvis starts the container if it is off, and runs only what is new or changed.'
+          : 'Nothing runs in the container.',
+      undo: 'change the file back and apply it. That does not undo what a script has done',
+      keepsData: true,
+      warnings: [...plan.warnings!, ...notes.flatMap((note) => note || [])],
+    },
+    whyNot: whyNotApply(context, environment, reread),
+    ...followJob(context, name, start, seconds(2)),
+  }
+}
+
+export const environmentApply = defineActionTool({
+  name: 'environment_apply',
+  title: 'Apply the file of an environment',
+  description:
+    'Brings a built environment to its changed file: sizes, packages, files, services, and new or changed scripts. Its plan names what needs a new build. Requires approval by a person.',
+  topic: 'environments',
+  proof: 'its job runs, and stores the settings at its end',
+  rules: {
+    tier: {
+      lowest: 'RED',
+      highest: 'RED',
+      reason: 'it runs scripts in a container that holds work',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    takesNodeDown: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: {
+    action: 'Change {label} to its file',
+    button: 'Apply',
+    event: 'change of',
+    noun: 'Change',
+    doing: 'being changed',
+    afterFailure: 'See its job.',
+  },
+  tasks: [],
+  input: () => z.strictObject({ name: nameInput }),
+  key: ({ name }) => keyOfEnvironment(name),
+  prepare: async (context, { name }, onBehalfOf) => prepareApply(context, name, onBehalfOf),
+})

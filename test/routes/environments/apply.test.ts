@@ -1,0 +1,152 @@
+/** A built environment follows its file: by an apply, by a retry, and at each start of an agent. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { stringify } from 'yaml'
+import { minutes } from '../../../lib/base/clock.ts'
+import { createEnvironmentStore } from '../../../lib/environments/build/store.ts'
+import { person } from '../../support/actions.ts'
+import { approveCall } from '../../support/run-job.ts'
+import { openStage } from '../../support/stage.ts'
+
+const test = suite('applying a file')
+const t = {}
+test.before(async () => {
+  t.stage = await openStage({ isDemo: true })
+  await t.stage.pass(minutes(1))
+})
+test.after(() => t.stage.close())
+
+const script = (name, run = `echo ${name}`) => ({ name, run })
+const FILE = {
+  platform: { template: 'debian-12', disk: 8 },
+  provision: {
+    packages: ['git'],
+    files: [{ path: '/a', content: 'a' }],
+    scripts: [script('first')],
+  },
+  claude: { auth: 'login', permission_mode: 'acceptEdits', allowed_tools: ['Bash(touch *)'] },
+}
+const put = (name, changes) => {
+  t.stage.environmentFiles.list()
+  const path = join(t.stage.config.data, `environments/${name}.yaml`)
+  writeFileSync(path, stringify({ ...FILE, ...changes }))
+}
+const during = async (work) => {
+  const state = {}
+  const result = work.finally(() => Object.assign(state, { hasEnded: true }))
+  result.catch(() => {})
+  await t.stage.pass(minutes(5), () => state.hasEnded)
+  return result
+}
+const planOf = (tool, args) => during(t.stage.tools.dryRun({ tool, args, caller: person }))
+const finish = async (tool, args) => {
+  const { text } = await during(approveCall(t.stage, tool, args))
+  const job = t.stage.environments.job({ name: args.name ?? args.file })
+  assert.ok(job, text)
+  return during(t.stage.jobs.ended(job.id))
+}
+const build = (name, changes) => {
+  put(name, changes)
+  return finish('environment_create', { file: name })
+}
+const settingsOf = (name) => t.stage.environments.named(name).settings
+const namesOf = ({ steps }) => steps.map(({ name }) => name)
+
+test('an apply runs only what is new, names what needs a build, and a reset takes it back', async () => {
+  await build('web')
+  assert.match(
+    (await planOf('environment_apply', { name: 'web' })).whyNot,
+    'has all that its file says',
+  )
+  put('web', {
+    platform: { template: 'debian-13', disk: 9, memory: 1024 },
+    provision: { ...FILE.provision, scripts: [script('first'), script('second')] },
+    services: [{ name: 'web', port: 80 }],
+  })
+  const { plan } = await planOf('environment_apply', { name: 'web' })
+  assert.equal(plan.calls, ['in the container: Run second'])
+  assert.equal(plan.warnings, ['Only a new build can change platform.template.'])
+  const job = await finish('environment_apply', { name: 'web' })
+  assert.equal(
+    [job.state, namesOf(job).slice(0, 2)],
+    ['done', ['Change the container', 'Enlarge the disk']],
+  )
+  const guest = t.stage.world.guests.find(({ name }) => name === 'web')
+  const { platform, services } = settingsOf('web')
+  assert.equal(
+    [guest.disk.size, platform.memory, platform.template, services.length],
+    [9 * 2 ** 30, 1024, 'debian-12', 1],
+  )
+
+  await finish('environment_reset', { name: 'web' })
+  const { listings } = (await planOf('environment_apply', { name: 'web' })).plan
+  assert.match(listings[0].lines.join('\n'), /platform\.disk 8 → 9.*scripts\.second/s)
+  assert.not.match(listings[0].lines.join('\n'), 'services')
+})
+
+test('a disk does not shrink, and a failed apply stores nothing', async () => {
+  await build('small')
+  put('small', { platform: { template: 'debian-12', disk: 4 } })
+  assert.match(
+    (await planOf('environment_apply', { name: 'small' })).whyNot,
+    'A disk cannot shrink',
+  )
+  put('small', { on_start: [script('bad', 'exit 3')] })
+  const job = await finish('environment_apply', { name: 'small' })
+  assert.equal([job.state, settingsOf('small').on_start], ['failed', []])
+  put('small', { on_start: [script('bad')] })
+  assert.throws(() => t.stage.jobs.retry(job.id, person), /Its file has changed/)
+  assert.is((await finish('environment_apply', { name: 'small' })).state, 'done')
+})
+
+test('a retry takes the corrected script, and one that was added before it', async () => {
+  const provision = (...scripts) => ({ provision: { scripts } })
+  const failed = await build('typo', provision(script('first'), script('second', 'exit 127')))
+  put('typo', provision(script('first'), script('between'), script('second')))
+  const job = await finish('environment_retry', { name: 'typo' })
+  assert.equal([failed.state, job.id, job.state], ['failed', failed.id, 'done'])
+  const own = job.steps.filter(({ name }) => name.startsWith('Run '))
+  assert.equal(namesOf({ steps: own }), ['Run first', 'Run between', 'Run second'])
+  assert.is(own[0].startedAt, failed.steps.find(({ name }) => name === 'Run first').startedAt)
+})
+
+test('an agent gets stricter settings at once, and risky ones after an approval', async () => {
+  await build('agent')
+  const task = { environment: 'agent', prompt: 'Go.' }
+  put('agent', { claude: { auth: 'login', jarvis: 'operate' } })
+  const { verdict } = await planOf('claude_dispatch', task)
+  assert.match(verdict.reason, 'may read and change the cluster')
+  assert.throws(() => t.stage.claude.dispatch(task, person), /need an approval/)
+  put('agent', { claude: { auth: 'login', max_turns: 'many' } })
+  assert.throws(() => t.stage.claude.dispatch(task, person), /has errors/)
+
+  put('agent', { claude: { auth: 'login', max_turns: 50 }, on_start: [script('later')] })
+  const { data } = await during(
+    t.stage.tools.call({ tool: 'claude_dispatch', args: task, caller: person }),
+  )
+  const { mode, maxTurns } = t.stage.claude.run(data.run).options
+  assert.equal(
+    [mode, maxTurns, t.stage.claude.target('agent').settings.allowed_tools],
+    ['manual', 50, []],
+  )
+  assert.match(
+    (await planOf('environment_apply', { name: 'agent' })).whyNot,
+    `Run ${data.run} works in agent`,
+  )
+})
+
+test('the card of a deletion says when Jarvis cannot look for work', async () => {
+  await build('off')
+  await finish('environment_stop', { name: 'off' })
+  await t.stage.pass(minutes(1))
+  const { plan } = await planOf('environment_destroy', { name: 'off' })
+  assert.match(
+    plan.warnings[0],
+    'cannot look for uncommitted or unpushed work in it, because it is stopped',
+  )
+  assert.not.ok(createEnvironmentStore(t.stage.db).isLenient('echo first'))
+})
+
+test.run()
