@@ -74,10 +74,12 @@ const presentStep = ({ steps }: Job): Html | '' => {
     : ''
 }
 
-const endOf = ({ state, text, startedAt, endedAt = startedAt }: Job): string =>
-  state === 'done'
-    ? `Done in ${duration((endedAt - startedAt) / 1000)}. ${shown(text, '')}`.trim()
-    : shown(text, state)
+/** The text of a job that is done is that of its last step, which says nothing about a build. */
+const endOf = ({ state, text, target, startedAt, endedAt = startedAt }: Job): string => {
+  if (state !== 'done') return shown(text, state)
+  const done = `Done in ${duration((endedAt - startedAt) / 1000)}`
+  return text && !isKeyOf('environment', target) ? `${done}. ${shown(text)}` : done
+}
 
 /** Neighbours of the same phase together. */
 const phasesOf = (steps: readonly StepRow[]): StepRow[][] => {

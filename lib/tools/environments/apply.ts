@@ -119,7 +119,7 @@ export const environmentApply = defineActionTool({
     exemptions: [],
   },
   words: {
-    action: 'Change {label} to its file',
+    action: 'Apply the file of {label}',
     button: 'Apply',
     event: 'change of',
     noun: 'Change',

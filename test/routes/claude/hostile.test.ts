@@ -146,7 +146,7 @@ hostile('a repository hides no line, runs no hook and shows viewers no secret', 
 echo 'touch ~/ran' >.git/hooks/pre-commit; chmod +x .git/hooks/pre-commit
 git config core.fsmonitor 'touch ~/ran; false'`
   const { id } = await t.ended(t.dispatch([{ sh }, ends()]))
-  const { files } = await t.claude.changes(id)
+  const { files } = await t.claude.review.read(id)
   const headers = { authorization: `Bearer ${t.jarvis.tokenOf('view')}` }
   const patch = await t.jarvis.app.request(paths.claudeChanges(id, 'patch'), { headers })
   await t.claude.review.commit(id, { branch: 'fix', message: 'Fix it', author: 'alice' })

@@ -116,7 +116,7 @@ limits(
     const { id } = await t.ended(
       t.dispatch([{ sh: 'seq 80000 >größe' }, ends()], { ownCopy: true }),
     )
-    const { files, isCut } = await t.claude.changes(id)
+    const { files, isCut } = await t.claude.review.read(id)
     assert.equal([files[0]?.path, isCut], ['größe', true])
     const input = await (await t.jarvis.get(paths.claudeChanges(id, 'patch'))).text()
     assert.is(
