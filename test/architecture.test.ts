@@ -25,7 +25,7 @@ const arrows: Record<string, string[]> = {
   memory: ['base', 'db'],
   safety: ['base', 'db'],
   events: ['base', 'db'],
-  schedule: ['base', 'db'],
+  periodic: ['base', 'db'],
   schedules: ['base', 'safety'],
   jobs: ['base', 'db'],
   setup: [
@@ -41,7 +41,7 @@ const arrows: Record<string, string[]> = {
     'certificates',
     'environments',
     'alerts',
-    'schedule',
+    'periodic',
     'jobs',
     'restores',
   ],

@@ -7,7 +7,7 @@ import type { Log } from '../base/log.ts'
 import { type CheckDefinition, MOST_CHECKS } from '../config/checks.ts'
 import type { Db } from '../db/db.ts'
 import { checkOf, idOf } from './define.ts'
-import { type CheckHolds, createMaintenance } from './maintenance.ts'
+import { type CheckMutes, createMaintenance } from './maintenance.ts'
 import { createCheckStore } from './store.ts'
 import type {
   Check,
@@ -55,7 +55,7 @@ export type Checks = {
   /** A text that is undefined is not changed. */
   setStatusTexts(texts: { title?: string | undefined; note?: string | undefined }): void
   /** From now on, a check is in maintenance while it has a hold. */
-  followHolds(holds: CheckHolds): void
+  followMutes(mutes: CheckMutes): void
   /** Replaces the checks of environments. */
   provide(checks: readonly ProvidedCheck[]): void
   runNow(name: string): Promise<void>
@@ -375,7 +375,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
         notedAt: note === before.note ? before.notedAt : clock.now(),
       })
     },
-    followHolds: maintenance.follow,
+    followMutes: maintenance.follow,
     provide(checks) {
       runs = new Map(checks.map(({ definition, run }) => [idOf(definition.name), run]))
       const wanted = new Set(

@@ -23,9 +23,9 @@ import type { FailedJob, OwnFailure, Scene } from '../problems/types.ts'
 import { isOutageInMaintenance } from './check-maintenance.ts'
 import { isBack } from './ending.ts'
 import { followActions } from './follow-actions.ts'
-import { createHolds, type Holds } from './holds.ts'
 import { asItsSiteSees, problemIn } from './in-site.ts'
 import { createKeptNotes, type KeptNotes } from './kept-notes.ts'
+import { createMutes, type Mutes } from './mutes.ts'
 import { type StepSource, withNextStep } from './next-step.ts'
 import { createRecorder } from './recorder.ts'
 import { goesWith, mayBeRemoved } from './removal.ts'
@@ -47,7 +47,7 @@ import { createThresholds, type ThresholdSettings } from './thresholds.ts'
 import { presentProblems, type Tracked, track } from './track.ts'
 
 export type Incidents = {
-  /** What is wrong now, the most urgent first, without what is on hold or dismissed. */
+  /** What is wrong now, the most urgent first, without what is muted or dismissed. */
   problems(): readonly PresentProblem[]
   /** The same for one site, in its own names. */
   problemsIn(site: SiteId): readonly PresentProblem[]
@@ -87,8 +87,8 @@ export type Incidents = {
   note(id: number, text: string, by: string): void
   setState: IncidentStore['setState']
   keptNotes: KeptNotes
-  holds: Holds
-  /** Whether a hold covers the problem: one of its object, or of the node that this is on. */
+  mutes: Mutes
+  /** Whether a mute covers the problem: one of its object, or of the node that this is on. */
   isOnHold(problem: Pick<Problem, 'kind' | 'object'> & Partial<Pick<Problem, 'evidence'>>): boolean
   /** Until when (ms) the restart of a node sends the messages about this incident; 0 if it never has. */
   storyEndOf(incident: Incident): number
@@ -137,7 +137,7 @@ const KEEP_MS = days(365)
 export const createIncidents = (options: IncidentsOptions): Incidents => {
   const { db, clock, log, bus, sites } = options
   const store = createIncidentStore(db)
-  const holds = createHolds(options)
+  const mutes = createMutes(options)
   const thresholds = createThresholds({ db, clock })
   const restartPolicies = createRestartPolicies({ db, clock })
   const recorder = createRecorder({
@@ -281,7 +281,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const check = (): void => watches.forEach(checkSite)
 
   const isOnHold: Incidents['isOnHold'] = (problem) => {
-    if (holds.list().length === 0) return false
+    if (mutes.list().length === 0) return false
     const watch = watchOf(problem.object)
     const { key } = splitKey(problem.object)
     if (
@@ -291,7 +291,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     )
       return true
     const node = watch && nodeOf(watch.snapshot(), key)
-    return holds.covering(problem, node && keyIn(watch?.id, node)) !== undefined
+    return mutes.covering(problem, node && keyIn(watch?.id, node)) !== undefined
   }
   const beganAt: Incidents['beganAt'] = ({ id, seenSince }) =>
     store.entries(id).findLast(({ what }) => what === 'returned')?.at ?? seenSince
@@ -421,7 +421,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       reload(id)
     },
     keptNotes: createKeptNotes(options),
-    holds,
+    mutes,
     isOnHold,
     storyEndOf,
     watchOwn: (failures) => void ownParts.push(failures),
@@ -440,7 +440,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     restartPolicies,
     sweep() {
       store.sweep(clock.now() - KEEP_MS)
-      holds.sweep()
+      mutes.sweep()
     },
     close() {
       for (const stop of stopListening) stop()

@@ -71,7 +71,7 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
       const keys = [guestKey(id, vmid), nodeKey(id, node), ...ofChecks].map((key) =>
         key.toLowerCase(),
       )
-      return needs.incidents.holds
+      return needs.incidents.mutes
         .list()
         .filter(({ repeats, kind = 'check.down' }) => !repeats && kind === 'check.down')
         .some(({ object }) => keys.includes(object.toLowerCase()))

@@ -112,7 +112,7 @@ export const watchForIncidents = (connected: Watched, onStop: OnStop) => {
     },
   })
   onStop(() => incidents.close())
-  connected.checks.followHolds(incidents.holds)
+  connected.checks.followMutes(incidents.mutes)
   for (const { id, cluster } of sites.all)
     cluster.reportStoragesFrom(
       (storage) => incidents.thresholds.of(keyIn(id, keyOf('storage', storage))).storageWarn,

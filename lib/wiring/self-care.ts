@@ -4,8 +4,8 @@ import { HEARTBEAT, HEARTBEAT_URL, outageMessage, sendHeartbeat } from '../alert
 import { isWithin, minutes } from '../base/clock.ts'
 import { backUpIfDue, NIGHTLY_BACKUP } from '../db/backup-nightly.ts'
 import { unlessFull } from '../db/disk-full.ts'
+import { lastOf } from '../periodic/schedule.ts'
 import type { OwnFailure } from '../problems/types.ts'
-import { lastOf } from '../schedule/schedule.ts'
 import type { Needs } from './services.ts'
 
 type ForSelfCare = Needs<'config' | 'db' | 'clock' | 'log' | 'schedule' | 'auditLog' | 'secrets'> &

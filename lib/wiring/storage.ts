@@ -10,7 +10,7 @@ import { logMigration, migrate, readMigrations } from '../db/migrate.ts'
 import { createWriteBuffer } from '../db/write-buffer.ts'
 import { createEvents } from '../events/events.ts'
 import type { Events } from '../events/types.ts'
-import { createSchedule } from '../schedule/schedule.ts'
+import { createSchedule } from '../periodic/schedule.ts'
 import type { Needs } from './services.ts'
 
 /** Locks the data folder and opens the database, with the bus and the schedule. */

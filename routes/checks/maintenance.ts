@@ -13,7 +13,7 @@ export const maintenanceOf = (
   name: string,
 ): CheckMaintenance => {
   const id = idOf(keyOf('check', name))
-  const own = incidents.holds.ofChecks().filter(({ object }) => idOf(object) === id)
+  const own = incidents.mutes.ofChecks().filter(({ object }) => idOf(object) === id)
   return {
     object: own[0]?.object ?? keyOf('check', checks.find(name).check.name),
     hold: own.find(({ repeats }) => !repeats),

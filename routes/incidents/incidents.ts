@@ -68,7 +68,7 @@ export const listOf = (c: Ctx, app: AppContext): IncidentsPage => {
     ended,
     approval: (incident) => awaitedApproval(callerIn(c), app, incident),
     repairOf: repairOffers(app),
-    holds: incidents.holds.list(),
+    holds: incidents.mutes.list(),
     mayAct: mayAct(c),
   }
 }
@@ -140,7 +140,7 @@ export const buildPage = (
 
 /** The holds on a whole object, without its maintenance window. */
 const holdsOn = ({ incidents }: RouteServices, object: string) =>
-  incidents.holds.list().filter((hold) => hold.object === object && !hold.kind && !hold.repeats)
+  incidents.mutes.list().filter((hold) => hold.object === object && !hold.kind && !hold.repeats)
 
 /** The runbook for the incident, and what it has done. */
 const repairOf = ({ incidents, runbooks }: RouteServices, { id }: Incident) => {
@@ -280,9 +280,9 @@ export const hold = route(
   ({ c, params, body, done }, app) => {
     const { object, id: incident } = find(app, params.id)
     const until = app.clock.now() + hours(body.hours)
-    for (const old of holdsOn(app, object)) app.incidents.holds.remove(old.id)
+    for (const old of holdsOn(app, object)) app.incidents.mutes.remove(old.id)
     if (body.hours > 0)
-      app.incidents.holds.add({
+      app.incidents.mutes.add({
         object,
         until,
         reason: `incident ${incident}`,

@@ -5,7 +5,7 @@ import type { AppContext } from '../context.ts'
 
 type App = Pick<AppContext, 'incidents' | 'checks' | 'clock'>
 
-/** Names of checks ignore case, so their holds are stored under one spelling. */
+/** Names of checks ignore case, so their mutes are stored under one spelling. */
 export const storedKey = (app: App, object: string): string =>
   isKeyOf('check', object) ? maintenanceOf(app, parseKey(object).ref).object : object
 
@@ -15,10 +15,10 @@ export const setMute = (
   key: string,
   { ms, ...by }: { ms: number; reason: string; madeBy: string },
 ): boolean => {
-  const { holds } = app.incidents
+  const { mutes } = app.incidents
   const object = storedKey(app, key)
-  const old = holds.list().filter((hold) => hold.object === object && !hold.repeats)
-  if (ms > 0) holds.add({ object, until: app.clock.now() + ms, ...by })
-  for (const { id } of old) holds.remove(id)
+  const old = mutes.list().filter((mute) => mute.object === object && !mute.repeats)
+  if (ms > 0) mutes.add({ object, until: app.clock.now() + ms, ...by })
+  for (const { id } of old) mutes.remove(id)
   return old.length > 0
 }

@@ -42,7 +42,7 @@ export const problemsOf = (
   open: incidents.active().filter((i) => i.object === object && i.state !== 'dismissed'),
   approval: (incident) => awaitedApproval(callerIn(c), { runbooks, safety }, incident),
   repairOf: repairOffers({ incidents }),
-  hold: incidents.holds
+  hold: incidents.mutes
     .list()
     .find((hold) => hold.object === object && !hold.kind && !hold.repeats),
   notes: mayAct(c) ? incidents.keptNotes.on(object) : [],
@@ -61,8 +61,8 @@ const fieldsOf = (object: string): ObjectProblems['fields'] =>
     return label ? { name, unit, label } : []
   })
 
-const maintenanceOf = ({ holds }: AppContext['incidents'], object: string) =>
-  holds.list().find((hold) => hold.object === object && hold.repeats)
+const maintenanceOf = ({ mutes }: AppContext['incidents'], object: string) =>
+  mutes.list().find((hold) => hold.object === object && hold.repeats)
 
 const ownLimits = ({ thresholds }: AppContext['incidents'], object: string): Partial<Thresholds> =>
   Object.fromEntries(
@@ -124,13 +124,13 @@ export const maintenance = route(
   ({ c, body, done }, app) => {
     const { from = '', until = '', weekday } = body
     const object = storedKey(app, body.object)
-    const { holds } = app.incidents
+    const { mutes } = app.incidents
     const old = maintenanceOf(app.incidents, object)
     if (from || until) {
       const repeats = { ...hoursIn(from, until), weekday }
-      holds.add({ object, repeats, reason: 'maintenance window', madeBy: nameOf(c) })
+      mutes.add({ object, repeats, reason: 'maintenance window', madeBy: nameOf(c) })
     }
-    if (old) holds.remove(old.id)
+    if (old) mutes.remove(old.id)
     return done(...changed(c, app, object))
   },
 )

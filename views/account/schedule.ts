@@ -1,7 +1,7 @@
 /** Periodic work: when it ran last, how that ended, and when it runs next. */
 import { html } from 'hono/html'
 import { dateTime, duration } from '../../lib/base/format.ts'
-import type { Interval, ScheduledTaskState } from '../../lib/schedule/schedule.ts'
+import type { Interval, ScheduledTaskState } from '../../lib/periodic/schedule.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'

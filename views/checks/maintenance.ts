@@ -1,7 +1,7 @@
 /** The mute and the maintenance window of a check, on its page. */
 import { html } from 'hono/html'
 import { dateTime } from '../../lib/base/format.ts'
-import type { Hold } from '../../lib/incidents/holds.ts'
+import type { Mute } from '../../lib/incidents/mutes.ts'
 import { maintenanceForm, windowText } from '../incidents/maintenance.ts'
 import { quietForm } from '../incidents/object-problems.ts'
 import type { Html } from '../layout.ts'
@@ -9,8 +9,8 @@ import type { Html } from '../layout.ts'
 export type CheckMaintenance = {
   /** `check/NAME` */
   object: string
-  hold: Hold | undefined
-  window: Hold['repeats']
+  hold: Mute | undefined
+  window: Mute['repeats']
 }
 
 export const maintenanceFacts = (

@@ -7,8 +7,8 @@ import { describeProblem, headlineOf } from '../../lib/base/account/problem.ts'
 import { duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Cause } from '../../lib/diagnosis/reasons.ts'
-import type { Hold } from '../../lib/incidents/holds.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
+import type { Mute } from '../../lib/incidents/mutes.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import type { Job } from '../../lib/jobs/types.ts'
 import type { NextStep } from '../../lib/problems/problems.ts'
@@ -47,7 +47,7 @@ export type IncidentPage = {
   /** Readings of the object around the time; undefined = none are kept. */
   readings?: Readings | undefined
   /** The silence that a person has asked for its object. */
-  hold?: Hold | undefined
+  hold?: Mute | undefined
   mayAct: boolean
   /** What the runbook for it does, if there is one. */
   repair?: string | undefined

@@ -4,7 +4,7 @@ import { isMerged } from '../../lib/base/account/facts.ts'
 import { incidentSentence, titleOf } from '../../lib/base/account/incidents.ts'
 import { count, dateTime, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Hold } from '../../lib/incidents/holds.ts'
+import type { Mute } from '../../lib/incidents/mutes.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { nothing } from '../cluster/loaded.ts'
@@ -38,7 +38,7 @@ export type IncidentsPage = {
   approval(incident: number): AwaitedApproval | undefined
   repairOf?: RepairOffers | undefined
   /** Objects about which nothing is said now. */
-  holds: readonly Hold[]
+  holds: readonly Mute[]
   /** The viewer may act. */
   mayAct: boolean
 }

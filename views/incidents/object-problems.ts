@@ -2,8 +2,8 @@
 import { html } from 'hono/html'
 import { titleOf } from '../../lib/base/account/incidents.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Hold } from '../../lib/incidents/holds.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
+import type { Mute } from '../../lib/incidents/mutes.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import type { Threshold } from '../../lib/problems/thresholds.ts'
@@ -29,8 +29,8 @@ export type ObjectProblems = {
   approval(incident: number): AwaitedApproval | undefined
   repairOf?: RepairOffers | undefined
   notes: readonly KeptNote[]
-  hold: Hold | undefined
-  maintenance?: Hold['repeats']
+  hold: Mute | undefined
+  maintenance?: Mute['repeats']
   /** The limits that its form has. */
   fields: readonly Limit[]
   /** Limits for all objects, and those of its own. */
@@ -145,7 +145,7 @@ export const muteForm = (action: string, fields: Html | '' = ''): Html =>
 
 /** Says how long a hold lasts, and ends it. `fields`: what `action` needs besides the hours. */
 export const speakAgainForm = (
-  hold: Hold,
+  hold: Mute,
   action: string,
   m: Now,
   fields: Html | '' = '',

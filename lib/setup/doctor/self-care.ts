@@ -3,7 +3,7 @@ import { HEARTBEAT } from '../../alerts/heartbeat.ts'
 import type { Config } from '../../config/config.ts'
 import { NIGHTLY_BACKUP } from '../../db/backup-nightly.ts'
 import type { Db } from '../../db/db.ts'
-import { lastOf } from '../../schedule/schedule.ts'
+import { lastOf } from '../../periodic/schedule.ts'
 import { bad, type Finding, warn } from './finding.ts'
 
 export const checkTasks = (db: Db, { backups }: Config): Finding[] => {

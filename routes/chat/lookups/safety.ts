@@ -22,7 +22,7 @@ export const safetyLookups = (app: App): Lookup[] => {
       : `${label} is not protected.`
   }
   const mutes = ({ timeZone, snapshot }: Asked, ...keys: string[]): string => {
-    const lines = app.incidents.holds
+    const lines = app.incidents.mutes
       .list()
       .filter(({ object }) => keys.length === 0 || keys.includes(object))
       .map(({ object, until, repeats, madeBy }) => {

@@ -102,7 +102,7 @@ const running = { outcome: 'running', end: undefined } as const
 
 silence('a hold of the node keeps its guests out of the mail until it ends', async (t) => {
   const hold = { object: `node/${t.guest.node}`, reason: 'new disk', madeBy: 'alice' }
-  t.incidents.holds.add({ ...hold, until: t.clock.now() + hours(1) })
+  t.incidents.mutes.add({ ...hold, until: t.clock.now() + hours(1) })
   turn(t, 'stopped')
   assert.equal(await pass(t, minutes(59)), [])
   assert.equal(await pass(t, minutes(5)), [`Ongoing: ${CRASHED}`])
@@ -112,7 +112,7 @@ silence('a weekly maintenance window lasts over midnight, and only on its day', 
   // The clock begins on a Friday at noon.
   const repeats = { weekday: 4, from: 23 * 60, until: 12 * 60 + 5 }
   const problem = { kind: 'guest.crashed', object: 'guest/303' } as const
-  t.incidents.holds.add({ object: problem.object, repeats, reason: 'updates', madeBy: 'alice' })
+  t.incidents.mutes.add({ object: problem.object, repeats, reason: 'updates', madeBy: 'alice' })
   turn(t, 'stopped')
   assert.equal(await pass(t, minutes(4)), [])
   assert.equal(await pass(t, minutes(3)), [CRASHED])

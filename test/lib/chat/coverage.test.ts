@@ -177,7 +177,7 @@ test('only a person mutes, and only an admin pauses a check', async ({ jarvis: {
   const person: Requester = { ...desk, scope: 'operate', session: { id: 'one' } }
   const say = async (text: string, caller: Requester) =>
     said(await converse(services, text, { caller }))
-  const muted = () => services.incidents.holds.list().map(({ object, madeBy }) => [object, madeBy])
+  const muted = () => services.incidents.mutes.list().map(({ object, madeBy }) => [object, madeBy])
   assert.match(await say('mute adguard', { ...person, kind: 'machine' }), /^Nothing was changed/)
   assert.match(await say('pause the wiki check', person), /^Nothing was changed. Only an admin/)
   assert.equal([muted(), Boolean(services.checks.find('wiki').isPaused)], [[], false])

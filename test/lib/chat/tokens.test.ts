@@ -37,7 +37,7 @@ tokens('other tools come with their name in the question, or by search', () => {
   assert.ok(namesFor('migrate adguard to agent1').includes('guest_migrate'))
   assert.not.ok(namesFor('how is adguard?').includes('guest_migrate'))
   const found = (words: string) => searchTools(operate, words).map((t) => t.name)
-  assert.is(found('snapshot')[0], 'guest_snapshot')
+  assert.is(found('take a snapshot')[0], 'guest_snapshot')
   assert.ok(found('restart a docker container').includes('docker_restart'))
   assert.ok(found('wake a node').includes('wake_node'))
   assert.equal(found('poetry'), [])

@@ -6,7 +6,7 @@ import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { silentLog } from '../../../lib/base/log.ts'
 import { createChecks } from '../../../lib/checks/checks.ts'
 import { checkShape } from '../../../lib/config/checks.ts'
-import { createHolds } from '../../../lib/incidents/holds.ts'
+import { createMutes } from '../../../lib/incidents/mutes.ts'
 import { track } from '../../../lib/incidents/track.ts'
 import { lookForProblems, sentenceOf } from '../../../lib/problems/problems.ts'
 import { kindInfo } from '../../../lib/problems/registry.ts'
@@ -44,8 +44,8 @@ const open = async (definitions, given = {}) => {
     run: async ({ name }) => w.answers[name] ?? w.answers.all ?? OK,
     guestOf: () => ({ owner: given.owner }),
   })
-  w.holds = createHolds({ db, clock })
-  w.checks.followHolds(w.holds)
+  w.holds = createMutes({ db, clock })
+  w.checks.followMutes(w.holds)
   w.checks.start()
   const look = () => {
     const now = clock.now()

@@ -74,7 +74,7 @@ incidents('a dismissed problem is quiet until it is over', async ({ jarvis }) =>
 })
 
 incidents('a node under maintenance and everything on it is quiet', async ({ jarvis }) => {
-  const hold = jarvis.incidents.holds.add({
+  const hold = jarvis.incidents.mutes.add({
     object: 'node/agent',
     reason: 'new disk',
     madeBy: 'alice',
@@ -83,7 +83,7 @@ incidents('a node under maintenance and everything on it is quiet', async ({ jar
   await poll(jarvis, () => jarvis.incidents.active().some((i) => i.object === 'node/agent'))
   assert.ok(jarvis.incidents.active().some((i) => i.object === 'node/agent'))
   assert.is(about(jarvis, 'node/agent'), undefined)
-  jarvis.incidents.holds.remove(hold.id)
+  jarvis.incidents.mutes.remove(hold.id)
   assert.ok(about(jarvis, 'node/agent'))
   jarvis.lab.scenarios.off('node-down')
 })

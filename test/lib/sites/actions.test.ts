@@ -181,7 +181,7 @@ sites('a crash is repaired in its site, and a hold in the other does not cover i
   await call(jarvis, 'guest_shutdown', { vmid: 303 }, { as: person })
   const { node } = berlin.world.guests.find(({ vmid }) => vmid === 303)!
   for (const object of ['guest/303', `node/${node}`])
-    jarvis.incidents.holds.add({ object, reason: 'work', madeBy: 'alice' })
+    jarvis.incidents.mutes.add({ object, reason: 'work', madeBy: 'alice' })
   jarvis.incidents.restartPolicies.set(303, 'no', 'alice')
   await polled(() => jarvis.services.sites.of('berlin').inventory.of(303) !== undefined)
   berlin.scenarios.on('guest-crashed', '303')

@@ -47,7 +47,11 @@ acts('without quorum every action is refused, and nothing reaches the cluster', 
   await jarvis.services.checks.runNow('web')
   await until(() => jarvis.inventory.isComplete())
   const args = { ...ARGS, cancel_task: { upid } }
-  assert.equal(Object.keys(args).sort(), [...acting].sort(), 'each tool that acts has arguments')
+  assert.equal(
+    Object.keys(args).sort(),
+    [...acting].sort(),
+    'each action needs a call in test/support/action-arguments.ts',
+  )
   jarvis.lab.scenarios.on('no-quorum', 'Home,agent', { settled: true })
   await jarvis.cluster.refresh()
   const before = jarvis.writes.length

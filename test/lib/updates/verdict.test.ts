@@ -232,7 +232,7 @@ test('the schedule skips a muted guest and one whose check flaps', async () => {
     await t.until(() => photos().status === 'up')
   }
   const until = t.scene.clock.now() + hours(8)
-  t.scene.jarvis.incidents.holds.add({ object: 'guest/302', until, reason: 'a move', madeBy: 'a' })
+  t.scene.jarvis.incidents.mutes.add({ object: 'guest/302', until, reason: 'a move', madeBy: 'a' })
   for (const vmid of [302, 303]) t.publish('2', vmid)
   const text = await t.runSchedule()
   assert.match(text, '302 wiki: it is muted.')

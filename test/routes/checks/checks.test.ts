@@ -242,7 +242,7 @@ routes('a check is muted and gets a window, which follow its name and end with i
   const { checks, incidents } = jarvis.services
   const form = { name: 'My NAS', type: 'http', target: place, keyword: 'Bye' }
   const status = async (name) => (await (await jarvis.get(`/checks/${name}`)).json()).status
-  const held = () => incidents.holds.list().map(({ object }) => object)
+  const held = () => incidents.mutes.list().map(({ object }) => object)
   await send('/services', form)
   assert.is((await send('/incidents/quiet', { object: 'check/other', hours: '1' })).status, 404)
   const muted = await send('/incidents/quiet', { object: 'check/my nas', hours: '1' })

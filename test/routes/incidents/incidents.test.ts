@@ -126,7 +126,7 @@ pages('the page of an incident shows its hold, and ends it', async ({ jarvis, id
   }
   assert.match(await pageAfter('8'), /Muted until .*, by alice/)
   assert.match(await pageAfter('0'), 'Mute alerts for')
-  assert.equal(jarvis.incidents.holds.list(), [])
+  assert.equal(jarvis.incidents.mutes.list(), [])
 })
 
 pages('an incident does not show the line of a command', async ({ jarvis, id }) => {
@@ -199,7 +199,7 @@ pages(
         'each Sunday from 23:00 to 00:00',
       )
     assert.is(await set('', ''), 303)
-    assert.not.ok(jarvis.incidents.holds.list().some(({ repeats }) => repeats))
+    assert.not.ok(jarvis.incidents.mutes.list().some(({ repeats }) => repeats))
   },
 )
 

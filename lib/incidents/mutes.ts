@@ -1,4 +1,4 @@
-/** Holds: objects whose problems are not reported for a while, because people work on them. */
+/** Mutes: objects whose problems are not reported for a while, because people work on them. */
 import type { Clock } from '../base/clock.ts'
 import { isKeyOf } from '../base/keys.ts'
 import { minutesLeft, type TimeWindow } from '../base/time-window.ts'
@@ -6,7 +6,7 @@ import type { Db } from '../db/db.ts'
 import type { Problem } from '../problems/problems.ts'
 import type { ProblemKind } from '../problems/registry.ts'
 
-export type Hold = {
+export type Mute = {
   id: number
   /** Key of the object; `node/pve` includes the guests on it. */
   object: string
@@ -14,7 +14,7 @@ export type Hold = {
   kind?: ProblemKind | undefined
   /** Undefined = until a person ends it. */
   until?: number | undefined
-  /** A maintenance window: the hold counts only in these hours. */
+  /** A maintenance window: the mute counts only in these hours. */
   repeats?: TimeWindow | undefined
   reason: string
   /** The incident on whose page it was set. */
@@ -23,23 +23,23 @@ export type Hold = {
   madeAt: number
 }
 
-export type Holds = {
-  list(): Hold[]
-  add(hold: Omit<Hold, 'id' | 'madeAt'>): Hold
+export type Mutes = {
+  list(): Mute[]
+  add(mute: Omit<Mute, 'id' | 'madeAt'>): Mute
   remove(id: number): boolean
-  /** The hold that covers a problem. `node`: where its object is. */
-  covering(problem: Pick<Problem, 'kind' | 'object'>, node?: string): Hold | undefined
+  /** The mute that covers a problem. `node`: where its object is. */
+  covering(problem: Pick<Problem, 'kind' | 'object'>, node?: string): Mute | undefined
   /** The mutes and windows of single checks, and whether each counts now. */
-  ofChecks(): (Hold & { isActive: boolean })[]
-  /** Gives all holds of an object to another. */
+  ofChecks(): (Mute & { isActive: boolean })[]
+  /** Gives all mutes of an object to another. */
   move(from: string, to: string): void
-  /** Removes all holds of an object. */
+  /** Removes all mutes of an object. */
   clear(object: string): void
   onChange(listener: () => void): void
   sweep(): void
 }
 
-type Row = Omit<Hold, 'kind' | 'until' | 'repeats' | 'incident'> & {
+type Row = Omit<Mute, 'kind' | 'until' | 'repeats' | 'incident'> & {
   incident: number | null
   repeats: string | null
   kind: ProblemKind | null
@@ -48,8 +48,8 @@ type Row = Omit<Hold, 'kind' | 'until' | 'repeats' | 'incident'> & {
 
 type Options = { db: Db; clock: Pick<Clock, 'now'>; timeZone?: string }
 
-export const createHolds = ({ db, clock, timeZone = 'UTC' }: Options): Holds => {
-  const read = (): Hold[] =>
+export const createMutes = ({ db, clock, timeZone = 'UTC' }: Options): Mutes => {
+  const read = (): Mute[] =>
     db
       .all<Row>(
         `select id, object, kind, until, repeats, reason, incident, made_by as madeBy, made_at as madeAt
@@ -62,14 +62,14 @@ export const createHolds = ({ db, clock, timeZone = 'UTC' }: Options): Holds => 
         until: row.until ?? undefined,
         repeats: row.repeats ? (JSON.parse(row.repeats) as TimeWindow) : undefined,
       }))
-  let holds = read()
-  const list = () => holds.filter(({ until }) => until === undefined || until > clock.now())
+  let mutes = read()
+  const list = () => mutes.filter(({ until }) => until === undefined || until > clock.now())
   const listeners: (() => void)[] = []
   const reload = (): void => {
-    holds = read()
+    mutes = read()
     for (const listener of listeners) listener()
   }
-  const isActive = ({ repeats }: Hold): boolean =>
+  const isActive = ({ repeats }: Mute): boolean =>
     !repeats || minutesLeft(repeats, clock.now(), timeZone) > 0
 
   return {
@@ -91,16 +91,16 @@ export const createHolds = ({ db, clock, timeZone = 'UTC' }: Options): Holds => 
     },
     covering: ({ kind, object }, node) =>
       list().find(
-        (hold) =>
-          (hold.object === object || hold.object === node) &&
-          (hold.kind ?? kind) === kind &&
-          isActive(hold),
+        (mute) =>
+          (mute.object === object || mute.object === node) &&
+          (mute.kind ?? kind) === kind &&
+          isActive(mute),
       ),
     // The object of an incident can have the name of a check. Muting that incident must not end it.
     ofChecks: () =>
       list()
         .filter(({ object, incident }) => isKeyOf('check', object) && incident === undefined)
-        .map((hold) => ({ ...hold, isActive: isActive(hold) })),
+        .map((mute) => ({ ...mute, isActive: isActive(mute) })),
     move(from, to) {
       db.run('update incident_holds set object = ? where object = ?', [to, from])
       reload()
@@ -112,7 +112,7 @@ export const createHolds = ({ db, clock, timeZone = 'UTC' }: Options): Holds => 
     onChange: (listener) => void listeners.push(listener),
     sweep() {
       db.run('delete from incident_holds where until <= ?', [clock.now()])
-      holds = read()
+      mutes = read()
     },
   }
 }

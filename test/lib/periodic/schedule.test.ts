@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { silentLog } from '../../../lib/base/log.ts'
-import { createSchedule, lastOf } from '../../../lib/schedule/schedule.ts'
+import { createSchedule, lastOf } from '../../../lib/periodic/schedule.ts'
 import { fakeClock, NOON } from '../../support/clock.ts'
 import { freshDb } from '../cluster/fake-cluster.ts'
 
