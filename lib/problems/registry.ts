@@ -16,6 +16,7 @@ import { diskCounterProblems } from './subjects/disk-counters.ts'
 import { diskProblems } from './subjects/disks.ts'
 import { guestProblems } from './subjects/guests.ts'
 import { guestDownProblems } from './subjects/guests-down.ts'
+import { hostContainerProblems } from './subjects/host-containers.ts'
 import { insideProblems } from './subjects/inside.ts'
 import { containerProblems } from './subjects/inside-containers.ts'
 import { fileSystemProblems } from './subjects/inside-file-systems.ts'
@@ -59,6 +60,7 @@ export const subjects = [
   bridgeProblems,
   networkProblems,
   serviceProblems,
+  hostContainerProblems,
   readOnlyProblems,
   insideProblems,
   fileSystemProblems,

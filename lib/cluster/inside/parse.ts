@@ -117,7 +117,7 @@ export const parseContainerPart = (output: string): GuestContainer[] => {
   const part = partsOf(output).get('containers') ?? ''
   const strange = findStrangeContainer(part)
   if (!isComplete(part) || strange) throw unreadable('docker ps', strange)
-  return parseContainers(part).slice(0, MAX.containers)
+  return parseContainers(part)
 }
 
 const uniqueBy = <Row>(rows: Row[], key: (row: Row) => string): Row[] => [
@@ -227,11 +227,14 @@ const parseContainers = (text: string): Listed[] => {
   return uniqueBy(listed, ({ name }) => name).sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
+/** The second half are words of Podman (cmd/podman/containers/ps.go). */
+const STATE_WORD = /^(?:Exited|Restarting|Created|Dead|Paused|Initialized|Stopping|Removing)\b/
+
 /** The state in the `Status` of `docker ps` (moby container/state.go). */
 export const stateIn = (status: string): string | undefined => {
   if (status.startsWith('Up ')) return status.endsWith('(Paused)') ? 'paused' : 'running'
   if (status === 'Removal In Progress') return 'removing'
-  return /^(?:Exited|Restarting|Created|Dead)\b/.exec(status)?.[0].toLowerCase()
+  return STATE_WORD.exec(status)?.[0].toLowerCase()
 }
 
 const MAX_RANGE = 20

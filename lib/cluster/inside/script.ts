@@ -17,15 +17,15 @@ export const HAS_DOCKERD = `has_dockerd() {
 }`
 
 /** The guest agent cannot end what it has started, so each program that may hang has its own limit. */
-export const PARTS = `limit=; command -v timeout >/dev/null && limit='timeout -s KILL 5'
+export const PARTS = `engine=docker; limit=; command -v timeout >/dev/null && limit='timeout -s KILL 5'
 part() { printf '\\n== %s\\n' "$1"; { "$1" && echo ok; } 2>/dev/null | head -c 50000; }`
 
 /** A container that crashes after some seconds is "Up" most of the time; only its count tells. */
 export const CONTAINERS = `containers() {
-  all=$($limit docker ps --all --no-trunc --format '{{.ID}}|{{.Names}}|{{.Status}}|{{.Ports}}') || return
+  all=$($limit $engine ps --all --no-trunc --format '{{.ID}}|{{.Names}}|{{.Status}}|{{.Ports}}') || return
   printf '%s\\n' "$all"
   young=$(printf '%s\\n' "$all" | awk -F'|' '$3 ~ /^Up .*(second|a minute)/ && n++ < 50 { print $1 }')
-  [ -z "$young" ] || $limit docker inspect --format 'restarts {{.Id}} {{.RestartCount}}' $young
+  [ -z "$young" ] || $limit $engine inspect --format 'restarts {{.Id}} {{.RestartCount}}' $young
   return 0
 }`
 

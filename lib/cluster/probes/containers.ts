@@ -1,17 +1,14 @@
-/** Finds containers that fail their health check, which Docker never restarts, and restart loops. */
+/** Lists the containers of the configured hosts with the script and the reader of a look into a guest. */
 import { minutes, seconds } from '../../base/clock.ts'
 import { AppError, messageOf } from '../../base/errors.ts'
 import { parseContainerPart } from '../inside/parse.ts'
 import { CONTAINERS, PARTS } from '../inside/script.ts'
 import type { GuestContainer } from '../inside/types.ts'
-import { matches, type ProbeCommand, probeCommand, runOnNode, type SshAccess } from './command.ts'
+import { probeCommand, runOnNode, type SshAccess } from './command.ts'
 import type { createProbeResults } from './results.ts'
 import type { Probe } from './scheduler.ts'
 
-/** Names of containers by host. A host that did not answer is absent. */
-export type UnhealthyContainers = Record<string, string[]>
-
-/** All containers by host. A host without Docker is absent too. */
+/** All containers by host. A host that did not answer is absent. */
 export type HostContainers = Record<string, GuestContainer[]>
 
 type Options = {
@@ -20,46 +17,34 @@ type Options = {
   store: ReturnType<typeof createProbeResults>['store']
 }
 
-const NAME = 'unhealthyContainers'
+/** Doctor and the list of probes have shown this name since the first release. */
+export const CONTAINER_PROBE = 'unhealthyContainers'
 const EVERY_MS = minutes(1)
-const LIST = "ps --filter health=unhealthy --format '{{.Names}}'"
 
-export const unhealthyContainers = probeCommand<string[]>({
+/** SSH ends a program that hangs, so the script needs no limit of its own. */
+export const hostContainers = probeCommand<GuestContainer[]>({
   program: 'docker ps',
-  script: `docker ${LIST} || podman ${LIST}`,
-  lines: /^[a-zA-Z0-9][\w.,/-]*$/,
-  parse: (output) => matches(output, /^([a-zA-Z0-9][\w.-]{0,127})(?:,|$)/gm),
-})
-
-const allContainers = probeCommand<GuestContainer[]>({
-  program: 'docker ps',
-  script: `${PARTS}\n${CONTAINERS}\npart containers`,
+  script: `${PARTS}\n${CONTAINERS}
+limit=; command -v docker >/dev/null || engine=podman
+part containers`,
   parse: parseContainerPart,
 })
 
 export const containerProbe = ({ ssh, hosts, store }: Options): Probe => {
-  const readAll = async <T>(topic: string, asked: readonly string[], command: ProbeCommand<T>) => {
-    const answers = await Promise.allSettled(
-      asked.map(
-        async (host) =>
-          [host, command.parse(await runOnNode(ssh, host, command.script, seconds(15)))] as const,
-      ),
-    )
-    const read = answers.flatMap((a) => (a.status === 'fulfilled' ? [a.value] : []))
-    await store(topic, '', EVERY_MS, Promise.resolve(Object.fromEntries(read)))
-    return {
-      answered: read.map(([host]) => host),
-      failed: answers.find((a) => a.status === 'rejected'),
-    }
-  }
+  const readHost = async (host: string): Promise<[string, GuestContainer[]]> => [
+    host,
+    hostContainers.parse(await runOnNode(ssh, host, hostContainers.script, seconds(15))),
+  ]
   return {
-    name: NAME,
+    name: CONTAINER_PROBE,
     every: EVERY_MS,
     needsApi: false,
     async read() {
-      const { answered, failed } = await readAll(NAME, hosts, unhealthyContainers)
-      await readAll('hostContainers', answered, allContainers)
-      // Never a time-out, after which the scheduler would ask the other hosts less often too.
+      const answers = await Promise.allSettled(hosts.map(readHost))
+      const read = answers.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
+      await store('hostContainers', '', EVERY_MS, Promise.resolve(Object.fromEntries(read)))
+      const failed = answers.find((one) => one.status === 'rejected')
+      // After a time-out, the scheduler would ask the other hosts less often too.
       if (failed) throw new AppError('failed', messageOf(failed.reason))
     },
   }

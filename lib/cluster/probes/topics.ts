@@ -12,7 +12,7 @@ import { kernel } from './commands/kernel.ts'
 import { largeFolders } from './commands/large-folders.ts'
 import { samba } from './commands/samba.ts'
 import { smart } from './commands/smart.ts'
-import type { HostContainers, UnhealthyContainers } from './containers.ts'
+import type { HostContainers } from './containers.ts'
 import { crashEvidence } from './crash-evidence.ts'
 
 export type Timing = { every: number; limit: number }
@@ -68,6 +68,5 @@ type Outputs<T> = { [K in keyof T]: T[K] extends ProbeCommand<infer V> ? V : nev
 
 export type NodeFacts = Answers<NodeHealth> & Outputs<typeof commandTopics>
 export type ClusterFacts = Answers<ClusterHealth> & {
-  unhealthyContainers: UnhealthyContainers
   hostContainers: HostContainers
 }

@@ -152,7 +152,8 @@ const full = storeRule((store, around) => {
       says: `is ${percent(share)} full`,
       severity: share >= storageCrit ? 'crit' : 'warn',
       evidence: [{ label: 'Used', value: useText(use) }],
-      nextStep: 'Run garbage collection. If that frees too little, prune old backups and run it again a day later.',
+      nextStep:
+        'Run garbage collection. If that frees too little, prune old backups and run it again a day later.',
     },
   ]
 })

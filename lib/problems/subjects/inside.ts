@@ -1,7 +1,6 @@
 /** What a look inside guests finds: failed units and Docker restart loops. */
 import { minutes } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
-import { keyOf, parseKey } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import {
   failedUnits,
@@ -11,7 +10,7 @@ import {
 } from '../../cluster/inside/faults.ts'
 import type { GuestContainer, GuestUnit } from '../../cluster/inside/types.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
-import { FACT, failure, lasting, subject } from '../define.ts'
+import { FACT, failure, subject } from '../define.ts'
 import { findWorkingBackup, restoreBackup, revertImages, rollBackUpdate } from '../guest-repairs.ts'
 import {
   CONFIRMED,
@@ -28,7 +27,7 @@ import {
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { type Repair, vmidOf } from '../repair.ts'
 import { guestKey } from '../scene.ts'
-import type { Assessment, Rule, Scene } from '../types.ts'
+import type { Assessment, Scene } from '../types.ts'
 import { DOWN_CONTAINERS } from './inside-containers.ts'
 import { FILE_SYSTEMS } from './inside-file-systems.ts'
 import { MOUNTS } from './inside-mounts.ts'
@@ -36,7 +35,7 @@ import { READ_ONLY } from './inside-read-only.ts'
 
 const MOST_NAMED = 20
 
-const namesOf = (names: readonly string[]): string => {
+export const namesOf = (names: readonly string[]): string => {
   const shown = names.slice(0, MOST_NAMED).map((name) => harmless(name))
   return (
     shown.join(', ') + (names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : '')
@@ -114,7 +113,7 @@ const judgeUnits: Judge = (inside, guest, scene) =>
     }
   })
 
-const loopOf = ({ exitCode }: GuestContainer) => ({
+export const loopOf = ({ exitCode }: GuestContainer) => ({
   // Docker tells the code only while the container waits for its next start.
   evidence: exitCode === undefined ? [] : [{ label: 'Exit code', value: String(exitCode) }],
   nextStep: 'Read its log and remove the cause. A restart helps only after that.',
@@ -137,45 +136,6 @@ const judgeContainers: Judge = (inside, guest, scene) => {
       const says = `has a Docker container in a restart loop (${nameOf(container.name)})`
       return { says, detail: container.name, evidence, nextStep }
     })
-}
-
-const hostContainers = ({ probes }: Scene) => {
-  const read = probes.cluster('hostContainers')
-  return read.isKnown ? Object.entries(read.value) : []
-}
-
-/** A host is a guest if a look into one has found any of its containers. */
-const isGuest = (containers: GuestContainer[], { snapshot, inside }: Scene): boolean => {
-  const ids = new Set(containers.map(({ id }) => id))
-  return snapshot.guests.some(({ vmid }) =>
-    inside?.(vmid)?.containers?.some(({ id }) => ids.has(id)),
-  )
-}
-
-const hostLoop: Rule = {
-  reads: 'hostContainers',
-  find: (scene) =>
-    hostContainers(scene).flatMap(([host, containers]) => {
-      const looping = containers.filter(({ isLooping }) => isLooping)
-      if (looping.length === 0 || isGuest(containers, scene)) return []
-      const objectOf = ({ name }: GuestContainer): string =>
-        keyOf('container', host.toLowerCase(), name)
-      const rankOf = (one: GuestContainer): number =>
-        isOpen(scene, 'container.loop', objectOf(one)) ? 0 : 1
-      looping.sort((a, b) => rankOf(a) - rankOf(b))
-      const rest = namesOf(looping.slice(MAX_PER_GUEST).map(({ name }) => name))
-      return looping.slice(0, MAX_PER_GUEST).map((container, i) => ({
-        object: objectOf(container),
-        name: `${nameOf(container.name)} on ${nameOf(host)}`,
-        says: `is in a restart loop${rest && i === MAX_PER_GUEST - 1 ? `, like ${rest}` : ''}`,
-        severity: 'warn',
-        ...loopOf(container),
-      }))
-    }),
-  sees: (scene, object) =>
-    hostContainers(scene).some(([host]) =>
-      object.startsWith(keyOf('container', host.toLowerCase(), '')),
-    ),
 }
 
 const UNITS: Repeated = {
@@ -270,7 +230,7 @@ const unitCommands: ManualFor = (target) => {
   }
 }
 
-const loopCommands = (name: string, prefix = '') => ({
+export const loopCommands = (name: string, prefix = '') => ({
   why: 'Docker restarts it already, and it crashes again. Its log tells what to change.',
   commands: [
     ['Read its log', prefix + sh`docker logs --tail 100 ${name}`],
@@ -282,11 +242,6 @@ const loopInGuest: Reasoned = (target) => ({
   ...loopCommands(target.detail, `${enter(target)} `),
   tab: 'guest/console',
 })
-
-const loopOnHost: Reasoned = ({ problem }) => {
-  const [on, name = ''] = parseKey(problem.object).ref.split('/')
-  return { ...loopCommands(name), on, tab: undefined }
-}
 
 const enableNesting: Reasoned = ({ vmid }) => ({
   why: 'Nesting shows a container more of its node, and takes a reboot, so it is your choice.',
@@ -321,10 +276,6 @@ export const insideProblems = subject({
     // Docker has tried restarts already, so this one is the second button while a way back is left.
     sequence: [revertImages, rollBackUpdate, findWorkingBackup, restoreBackup, restartLooping],
     manual: loopInGuest,
-  }),
-  // Longer than it takes to find the container in a guest, which then has the incident.
-  'container.loop': failure('Docker restart loop', hostLoop, lasting(minutes(6), minutes(2)), {
-    manual: loopOnHost,
   }),
   'guest.many-problems': failure('Many problems in a guest', manyProblems, CONFIRMED, {
     manual: findCommonCause,

@@ -107,7 +107,8 @@ const silent: Rule = {
             says: 'is in the cluster, but sends no readings',
             severity: 'warn',
             evidence: [],
-            nextStep: 'Its service pvestatd needs a restart. If that fails, see "journalctl -u pvestatd" on the node.',
+            nextStep:
+              'Its service pvestatd needs a restart. If that fails, see "journalctl -u pvestatd" on the node.',
           }))
       : [],
   sees: seesNode,

@@ -1,8 +1,7 @@
-/** What runs on the nodes beside guests: services, Docker, clocks. */
+/** What runs on the nodes beside guests: services, Docker's firewall, clocks. */
 
 import { minutes } from '../../base/clock.ts'
 import { duration } from '../../base/format.ts'
-import { keyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { defineProbe, plainName, unreadable } from '../../cluster/probes/command.ts'
 import { mountPathOf } from '../../cluster/probes/commands/failed-units.ts'
@@ -146,47 +145,6 @@ const dockerBridges = nodeFactRule(dockerBlocksGuests, (blocks, node, scene) =>
     : [],
 )
 
-const unhealthyContainers = ({ probes }: Scene) => {
-  const read = probes.cluster('unhealthyContainers')
-  return read.isKnown ? Object.entries(read.value) : []
-}
-
-const SINCE_START = { label: 'Unhealthy since', value: 'its first hour' }
-
-/** A container that migrates its database after an update fails its health check too, perhaps for hours. */
-const mayBeStarting = (scene: Scene, host: string, name: string, object: string): boolean => {
-  const read = scene.probes.cluster('hostContainers')
-  const [open] = scene.openOn?.('container.unhealthy', object) ?? []
-  if (open?.evidence.some(({ label }) => label === SINCE_START.label)) return true
-  return read.isKnown && read.value[host]?.find((one) => one.name === name)?.isYoung === true
-}
-
-const unhealthy: Rule = {
-  reads: 'unhealthyContainers',
-  find: (scene) =>
-    unhealthyContainers(scene).flatMap(([host, names]) =>
-      names.map((name) => {
-        const object = keyOf('container', host.toLowerCase(), name)
-        const isStarting = mayBeStarting(scene, host, name, object)
-        return {
-          object,
-          name: `${nameOf(name)} on ${nameOf(host)}`,
-          says: 'fails its health check',
-          severity: 'warn',
-          evidence: [{ label: 'Health', value: 'unhealthy' }, ...(isStarting ? [SINCE_START] : [])],
-          nextStep: isStarting
-            ? `Read its log before you restart it, because it may be migrating its data: docker logs ${nameOf(name)}`
-            : `See why, then restart it: docker logs ${nameOf(name)}`,
-          mayRepair: isStarting ? false : undefined,
-        }
-      }),
-    ),
-  sees: (scene, object) =>
-    unhealthyContainers(scene).some(([host]) =>
-      object.startsWith(keyOf('container', host.toLowerCase(), '')),
-    ),
-}
-
 const stuck = nodeFactRule(stuckProcesses, (counts) =>
   Object.entries(counts).map(([name, count]) => ({
     says:
@@ -253,19 +211,6 @@ const startService: Repair = {
   onRealNode: 'yes',
 }
 
-const restartContainer: Repair = {
-  name: 'restart-container',
-  title: 'Restart container',
-  when: 'Docker reports a running container as unhealthy. If it has been so since its first hour, that waits for a click. A stopped container stays off.',
-  tools: ['docker_restart'],
-  steps: ({ object }) => {
-    const [host, container] = parseKey(object).ref.split('/')
-    return [{ tool: 'docker_restart', args: { host, container } }]
-  },
-  overWithinMs: minutes(3),
-  onRealNode: 'yes',
-}
-
 const setClock: Repair = {
   name: 'set-clock',
   title: 'Synchronise clock',
@@ -302,18 +247,6 @@ const restartUnit: ManualFor = ({ detail }) => ({
   tab: 'node/services',
 })
 
-const restartInDocker: ManualFor = ({ problem }) => {
-  const [on, name = ''] = parseKey(problem.object).ref.split('/')
-  return {
-    commands: [
-      ['Read its log', sh`docker logs --tail 100 ${name}`],
-      ['Restart it', sh`docker restart ${name}`],
-    ],
-    on,
-    tab: undefined,
-  }
-}
-
 const syncClock: ManualFor = ({ problem }) =>
   problem.object === 'jarvis'
     ? {
@@ -346,10 +279,6 @@ export const serviceProblems = subject({
   'service.failed': failure('Service failed', failed, FACT, {
     repair: startService,
     manual: restartUnit,
-  }),
-  'container.unhealthy': failure('Docker container unhealthy', unhealthy, FACT, {
-    repair: restartContainer,
-    manual: restartInDocker,
   }),
   'clock.wrong': failure('Clock drift', clocks, RECHECKED, { repair: setClock, manual: syncClock }),
   'samba.errors': failure('Samba errors', sambaErrors, FACT, { manual: readSambaLog }),

@@ -4,7 +4,7 @@ import type { Clock } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import { silentLog } from '../../base/log.ts'
 import { runOnNode, type SshAccess } from '../../cluster/probes/command.ts'
-import { unhealthyContainers } from '../../cluster/probes/containers.ts'
+import { CONTAINER_PROBE, hostContainers } from '../../cluster/probes/containers.ts'
 import { sensorProbe } from '../../cluster/probes/parse-sensors.ts'
 import { sharedCommands } from '../../cluster/probes/topics.ts'
 import { type ClusterConfig, tokenFor } from '../../config/cluster.ts'
@@ -25,7 +25,7 @@ export const checkCommandProbes = (
   const probes = [
     ...(isNode ? [...sharedCommands, ...ownProbes] : []),
     ...(isNode ? [{ name: 'temperatures', ...sensorProbe({ drives: false }) }] : []),
-    ...(hasContainers ? [{ name: 'unhealthyContainers', ...unhealthyContainers }] : []),
+    ...(hasContainers ? [{ name: CONTAINER_PROBE, ...hostContainers }] : []),
   ]
   return checkAll(
     `${host} probes`,

@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../lib/base/clock.ts'
 import { END } from '../../../lib/cluster/probes/command.ts'
-import { unhealthyContainers } from '../../../lib/cluster/probes/containers.ts'
+import { hostContainers } from '../../../lib/cluster/probes/containers.ts'
 import { sensorProbe } from '../../../lib/cluster/probes/parse-sensors.ts'
 import { sharedCommands } from '../../../lib/cluster/probes/topics.ts'
 import { ownProbes } from '../../../lib/problems/registry.ts'
@@ -17,7 +17,12 @@ const commandTopics = Object.fromEntries(
 )
 const commands = {
   ...commandTopics,
-  unhealthyContainers: { command: unhealthyContainers },
+  hostContainers: {
+    command: {
+      parse: (output: string) =>
+        hostContainers.parse(output).map(({ name, state, health }) => [name, state, health]),
+    },
+  },
   temperatures: { command: sensorProbe({ drives: true }) },
   certificate: { command: certificateProbe('pve-ssl') },
 }
@@ -90,7 +95,16 @@ const cases: Record<keyof typeof commands, Record<string, unknown>> = {
   securityUpdates: { 'apt/current': 0, 'apt/security-update': 1 },
   crashEvidence: { 'ps/evidence-on': 'on', 'ps/evidence-off': 'off' },
   acceptsPasswords: { 'sshd/passwords': true, 'sshd/keys-only': false },
-  unhealthyContainers: { 'docker/none-unhealthy': [], 'docker/unhealthy': ['sick'] },
+  hostContainers: {
+    'podman/host': [
+      ['crashed', 'exited', undefined],
+      ['inited', 'initialized', undefined],
+      ['made', 'created', undefined],
+      ['paused', 'paused', undefined],
+      ['sick', 'running', 'unhealthy'],
+      ['well', 'running', 'healthy'],
+    ],
+  },
   temperatures: {
     'sensors/none': [],
     'sensors/drives': [

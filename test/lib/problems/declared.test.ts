@@ -21,10 +21,7 @@ const time = (ms: number): string => duration(ms / 1000).replace('\u2009', ' ')
 
 type Source = [needs: string, every: string]
 
-const otherSources: Record<
-  SnapshotPart | 'unhealthyContainers' | 'checks' | 'backupServers' | 'hostContainers',
-  Source
-> = {
+const otherSources: Record<SnapshotPart | 'checks' | 'backupServers' | 'hostContainers', Source> = {
   checks: ['[checks](../checks.md)', 'their interval'],
   backupServers: ['[backup server](backup-servers.md)', '1 min'],
   poll: ['API', 'poll'],
@@ -34,7 +31,6 @@ const otherSources: Record<
   temperatures: ['SSH', '30 s; disks 5 min'],
   inside: ['SSH; in a VM its agent', '`poll.insideMinutes`'],
   hostContainers: ['SSH, `containers.hosts`', '1 min'],
-  unhealthyContainers: ['SSH, `containers.hosts`', '1 min'],
 }
 const commands = [...sharedCommands, ...ownProbes]
 const sources: Record<string, Source> = Object.fromEntries([

@@ -140,8 +140,7 @@ inside(
   () => {
     const find = (isYoung, open) => {
       const probes = probed({
-        unhealthyContainers: { nas: ['kuma'] },
-        hostContainers: { nas: [{ name: 'kuma', state: 'running', isYoung }] },
+        hostContainers: { nas: [{ name: 'kuma', state: 'running', health: 'unhealthy', isYoung }] },
       })
       const { problems } = lookForProblems(sceneOf(calmEvening(), { probes, openOn: () => open }))
       return problems.find(({ kind }) => kind === 'container.unhealthy')

@@ -1,0 +1,132 @@
+/** The containers on the hosts of `containers.hosts`. Jarvis reads them as it reads those in guests. */
+import { minutes } from '../../base/clock.ts'
+import { keyOf, parseKey } from '../../base/keys.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import type { GuestContainer } from '../../cluster/inside/types.ts'
+import { FACT, failure, lasting, subject } from '../define.ts'
+import { isOpen, MAX_PER_GUEST } from '../inside-rules.ts'
+import { type ManualFor, type Reasoned, sh } from '../manual.ts'
+import type { Repair } from '../repair.ts'
+import type { Rule, Scene } from '../types.ts'
+import { loopCommands, loopOf, namesOf } from './inside.ts'
+
+const listHosts = ({ probes }: Scene): [string, GuestContainer[]][] => {
+  const read = probes.cluster('hostContainers')
+  return read.isKnown ? Object.entries(read.value) : []
+}
+
+const objectOf = (host: string, name: string): string =>
+  keyOf('container', host.toLowerCase(), name)
+
+const about = (host: string, { name }: GuestContainer): { object: string; name: string } => ({
+  object: objectOf(host, name),
+  name: `${nameOf(name)} on ${nameOf(host)}`,
+})
+
+const sees: Rule['sees'] = (scene, object) =>
+  listHosts(scene).some(([host]) => object.startsWith(objectOf(host, '')))
+
+const SINCE_START = { label: 'Unhealthy since', value: 'its first hour' }
+
+/** A container that migrates its database after an update fails its health check too, perhaps for hours. */
+const mayBeStarting = (scene: Scene, host: string, container: GuestContainer): boolean => {
+  const [open] = scene.openOn?.('container.unhealthy', objectOf(host, container.name)) ?? []
+  const wasStarting = open?.evidence.some(({ label }) => label === SINCE_START.label)
+  return wasStarting === true || container.isYoung === true
+}
+
+/** Docker never restarts a container because it is unhealthy. */
+const unhealthy: Rule = {
+  reads: 'hostContainers',
+  find: (scene) =>
+    listHosts(scene).flatMap(([host, containers]) =>
+      containers
+        .filter(({ state, health }) => state === 'running' && health === 'unhealthy')
+        .map((container) => {
+          const isStarting = mayBeStarting(scene, host, container)
+          const log = `docker logs ${nameOf(container.name)}`
+          const evidence = [{ label: 'Health', value: 'unhealthy' }]
+          if (isStarting) evidence.push(SINCE_START)
+          return {
+            ...about(host, container),
+            says: 'fails its health check',
+            severity: 'warn',
+            evidence,
+            nextStep: isStarting
+              ? `Read its log before you restart it, because it may be migrating its data: ${log}`
+              : `See why, then restart it: ${log}`,
+            mayRepair: isStarting ? false : undefined,
+          }
+        }),
+    ),
+  sees,
+}
+
+/** A host is a guest if a look into one has found any of its containers. */
+const isGuest = (containers: GuestContainer[], { snapshot, inside }: Scene): boolean => {
+  const ids = new Set(containers.map(({ id }) => id))
+  return snapshot.guests.some(({ vmid }) =>
+    inside?.(vmid)?.containers?.some(({ id }) => ids.has(id)),
+  )
+}
+
+const loop: Rule = {
+  reads: 'hostContainers',
+  find: (scene) =>
+    listHosts(scene).flatMap(([host, containers]) => {
+      const looping = containers.filter(({ isLooping }) => isLooping)
+      if (looping.length === 0 || isGuest(containers, scene)) return []
+      const rankOf = ({ name }: GuestContainer): number =>
+        isOpen(scene, 'container.loop', objectOf(host, name)) ? 0 : 1
+      looping.sort((a, b) => rankOf(a) - rankOf(b))
+      const rest = namesOf(looping.slice(MAX_PER_GUEST).map(({ name }) => name))
+      return looping.slice(0, MAX_PER_GUEST).map((container, i) => ({
+        ...about(host, container),
+        says: `is in a restart loop${rest && i === MAX_PER_GUEST - 1 ? `, like ${rest}` : ''}`,
+        severity: 'warn',
+        ...loopOf(container),
+      }))
+    }),
+  sees,
+}
+
+const restartContainer: Repair = {
+  name: 'restart-container',
+  title: 'Restart container',
+  when: 'Docker reports a running container as unhealthy. If it has been so since its first hour, that waits for a click. A stopped container stays off.',
+  tools: ['docker_restart'],
+  steps: ({ object }) => {
+    const [host, container] = parseKey(object).ref.split('/')
+    return [{ tool: 'docker_restart', args: { host, container } }]
+  },
+  overWithinMs: minutes(3),
+  onRealNode: 'yes',
+}
+
+const restartInDocker: ManualFor = ({ problem }) => {
+  const [on, name = ''] = parseKey(problem.object).ref.split('/')
+  return {
+    commands: [
+      ['Read its log', sh`docker logs --tail 100 ${name}`],
+      ['Restart it', sh`docker restart ${name}`],
+    ],
+    on,
+    tab: undefined,
+  }
+}
+
+const loopOnHost: Reasoned = ({ problem }) => {
+  const [on, name = ''] = parseKey(problem.object).ref.split('/')
+  return { ...loopCommands(name), on, tab: undefined }
+}
+
+export const hostContainerProblems = subject({
+  'container.unhealthy': failure('Docker container unhealthy', unhealthy, FACT, {
+    repair: restartContainer,
+    manual: restartInDocker,
+  }),
+  // The wait is longer than it takes to find the container in a guest, which then has the incident.
+  'container.loop': failure('Docker restart loop', loop, lasting(minutes(6), minutes(2)), {
+    manual: loopOnHost,
+  }),
+})
