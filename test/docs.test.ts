@@ -33,7 +33,6 @@ const elsewhere: [RegExp, string][] = [
     'changes this machine; test/package.test.ts runs it',
   ],
   [/drill --live(?! --list)|^npm run test:live/, 'needs a real Proxmox node'],
-  [/drill --all /, 'draws its seeds; test/cli/drill.test.ts runs it with a fixed one'],
   [/^llama-server /, 'needs a language model'],
   [/^journalctl /, 'needs the installed service'],
   [/^claude mcp /, 'needs Claude Code; test/lib/mcp connects other clients'],
