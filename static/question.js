@@ -3,12 +3,13 @@
 /**
  * @param {HTMLFormElement} form
  * @param {HTMLButtonElement} button
+ * @param {boolean} keepalive Whether the request outlives the page.
  */
-const send = (form, button) => {
+const send = (form, button, keepalive = false) => {
   const body = new URLSearchParams(/** @type {any} */ (new FormData(form)))
   if (button.name) body.append(button.name, button.value)
   const address = button.getAttribute('formaction') ?? form.getAttribute('action') ?? ''
-  return fetch(address, { method: 'POST', body, headers: { accept: 'text/html' } })
+  return fetch(address, { method: 'POST', body, headers: { accept: 'text/html' }, keepalive })
 }
 
 /** @param {Node[]} content */
@@ -29,10 +30,15 @@ const show = (content) => {
     event.preventDefault()
     dialog.close()
   })
-  dialog.addEventListener('close', () => {
+  const withdraw = () => {
+    if (!dialog.isConnected) return
     dialog.remove()
-    if (cancel?.form) send(cancel.form, cancel)
-  })
+    if (cancel?.form) send(cancel.form, cancel, true)
+  }
+  dialog.addEventListener('close', withdraw)
+  // A question that is left open would wait for a day among the approvals.
+  addEventListener('pagehide', withdraw, { once: true })
+  dialog.addEventListener('submit', () => removeEventListener('pagehide', withdraw))
   document.body.append(dialog)
 }
 
@@ -50,7 +56,7 @@ const showRefusal = (content) => {
  * @param {Document} page
  */
 const findReason = (page) => {
-  const errors = [...page.querySelectorAll('main :is([role="alert"], .mistake)')]
+  const errors = [...page.querySelectorAll('main :is([role="alert"], .mistake, .failure .lead)')]
   const main = page.querySelector('main')
   return errors.length > 0 ? errors : main && [...main.childNodes]
 }

@@ -15,6 +15,7 @@ export const createPlayedClaude = (clock: Clock) => {
   const diffs = new Set<string>()
   let branch = 'main'
   let commits = 1
+  let pushed = 1
 
   const handlers: Record<string, Handler> = {
     // Only Claude Code is simulated.
@@ -39,6 +40,10 @@ export const createPlayedClaude = (clock: Clock) => {
     changes: () => `${branch}\n${[...diffs].join('')}`,
     'read-patch': () => [...diffs].join(''),
     discard: () => void diffs.clear(),
+    push() {
+      pushed = commits
+      return 0
+    },
     commit({ script }) {
       branch = /switch -q -c '(.*?)'/.exec(script)?.[1] ?? branch
       diffs.clear()
@@ -55,6 +60,10 @@ export const createPlayedClaude = (clock: Clock) => {
       const result = await handlers[label]?.({ name, script, input })
       return typeof result === 'string' ? { out: result, code: 0 } : { out: '', code: result ?? 0 }
     },
+    listWork: (): string =>
+      diffs.size > 0 || commits > pushed
+        ? `unsaved ${diffs.size} ${commits - pushed} /home/dev/app\n`
+        : '',
     interrupt() {
       for (const one of processes.values()) one.vanish()
     },

@@ -72,7 +72,8 @@ export const createPlayedScripts = (
         return { out: '', code: 0 }
       }
       if (text.startsWith('# jarvis: make a host key')) return { out: `${publicKey}\n`, code: 0 }
-      if (/^# jarvis: (use the host key|look for use)/.test(text)) return { out: '', code: 0 }
+      if (text.startsWith('# jarvis: use the host key')) return { out: '', code: 0 }
+      if (text.startsWith('# jarvis: look for use')) return { out: claude.listWork(), code: 0 }
       if (!text.startsWith('# jarvis: start a script')) return undefined
       start(name, second, Number(third) * 1000, await input())
       return { out: '', code: 0 }

@@ -92,7 +92,9 @@ export type Environments = {
   /** Brings it to other settings. */
   apply(environment: Environment, settings: ResolvedEnvironment, by: JobRequester): Job
   /** Work that would be lost with its disk, one line for each repository; or why Jarvis cannot look. */
-  findWork(environment: Environment): Promise<{ work: string[]; whyUnknown?: string }>
+  findWork(
+    environment: Environment,
+  ): Promise<{ work: string[]; now?: string[]; whyUnknown?: string }>
   /** Starts it, and runs its scripts for that. */
   start(environment: Environment, by: JobRequester): Job
   stop(environment: Environment, by: JobRequester): Job

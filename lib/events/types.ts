@@ -140,7 +140,14 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     /** The request whose plan had changed. */
     replaces?: number | undefined
   }
-  'approval.ended': { id: number; tool: string; label: string; state: string; by: string }
+  'approval.ended': {
+    id: number
+    tool: string
+    label: string
+    state: string
+    by: string
+    isQuestion?: boolean | undefined
+  }
   /** The circuit breaker opened: machines may only read until a person resets it. */
   'safety.tripped': { text: string }
   'safety.changed': { key: string; by: string }

@@ -56,7 +56,7 @@ export const filesLeftOut = async (
   const type = configs.find((one) => one.storage === storage)?.type
   return [
     ...(excluded ? [`${harmless(excluded, 500)} (exclude-path of vzdump.conf)`] : []),
-    ...(type === 'pbs' ? ['whatever a file .pxarexclude in the container names'] : []),
+    ...(type === 'pbs' ? ['the paths that are listed in a .pxarexclude file'] : []),
   ]
 }
 

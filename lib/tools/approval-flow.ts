@@ -306,8 +306,9 @@ export const createApprovalFlow = (options: Options) => {
   const announceEnd = (id: number, by: string) => {
     const approval = approvals.find(id)
     if (!approval) return
-    const { tool, label, state } = approval
-    bus.emit('approval.ended', { id, tool, label, state, by })
+    const { tool, label, state, askedKind, askedBy, plan } = approval
+    const isQuestion = askedKind === 'person' && askedBy === by && !plan.job
+    bus.emit('approval.ended', { id, tool, label, state, by, isQuestion })
   }
 
   return {

@@ -62,6 +62,9 @@ const pageOf = (c: Ctx, app: AppContext, run: Run): RunPage => {
     charges: claude.charges(run.id),
     questions: visibleQuestions(c, questions),
     environment: target && { ...target, today: claude.spentToday(target) },
+    next: claude
+      .list({ environment: run.environment })
+      .find(({ options }) => options.resumes === run.id)?.id,
     mayAct: mayAct(c),
     mayTakeOver: c.get('caller')?.scope === 'admin' && app.config.mode !== 'lab',
   }

@@ -7,7 +7,8 @@ import { CLEAN_STATE } from '../../lib/environments/build/find-container.ts'
 import { hostNameOf } from '../../lib/environments/build/services.ts'
 import type { Environment } from '../../lib/environments/build/store.ts'
 import type { Environments } from '../../lib/environments/environments.ts'
-import { type Difference, differencesOf } from '../../lib/environments/files/differences.ts'
+import { compareWithFile } from '../../lib/environments/files/applying.ts'
+import type { Difference } from '../../lib/environments/files/differences.ts'
 import type { Job } from '../../lib/jobs/types.ts'
 import { runJson } from '../../views/claude/state.ts'
 import {
@@ -151,9 +152,7 @@ const changesIn = (
 ): Difference[] | undefined => {
   if (isTemplate) return undefined
   const file = environmentFiles.list().find((one) => one.name === (settings.file ?? name))
-  // A build may be given another lifetime than its file has.
-  const { lifetime } = settings
-  return file?.environment && differencesOf(settings, { ...file.environment, lifetime })
+  return file?.environment && compareWithFile(settings, file.environment)
 }
 
 const terminalIn = ({ terminals, config }: AppContext, environment: Environment) => ({

@@ -5,7 +5,7 @@ import { covers } from '../../lib/auth/auth.ts'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { limits, limitText } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { differencesOf } from '../../lib/environments/files/differences.ts'
+import { compareWithFile } from '../../lib/environments/files/applying.ts'
 import { newFileText } from '../../lib/environments/files/new-file.ts'
 import { redPartsOf, unreviewedPart } from '../../lib/environments/files/red-parts.ts'
 import type { Reading } from '../../lib/environments/files/resolve.ts'
@@ -107,7 +107,12 @@ const planFor = async (
   const { name } = settings
   if (!environments) return { name, error: needsSsh() }
   const built = environments.list().find((one) => one.name === name)
-  if (built) return { name, differences: differencesOf(built.settings, settings) }
+  if (built)
+    return {
+      name,
+      differences: compareWithFile(built.settings, settings),
+      isBuilt: built.readyAt !== undefined,
+    }
   try {
     return { name, plan: await environments.plan(settings) }
   } catch (thrown) {

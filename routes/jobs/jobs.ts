@@ -164,7 +164,8 @@ export const followUp = route(
         next: `See ${paths.job(job.id)}.`,
       })
     const result = await app.tools.call({ tool, args, caller, waitMs: patienceFor(c) })
-    return answerAction(c, result, () => '', paths.jobs())
+    const isContinued = findJob(app, params.id).state !== job.state
+    return answerAction(c, result, () => '', isContinued ? paths.job(job.id) : paths.jobs())
   },
 )
 

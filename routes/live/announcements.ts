@@ -39,6 +39,7 @@ const quiet: ReadonlySet<EventKind> = new Set<EventKind>([
 ])
 
 export const announcement = ({ kind, payload }: News<Events>): Announcement | undefined => {
+  if ('isQuestion' in payload && payload.isQuestion) return undefined
   const isLoud = loud.has(kind)
   if (!isLoud && !quiet.has(kind)) return undefined
   return { loud: isLoud, text: wordsOf(kind, hideCommand(payload)) }

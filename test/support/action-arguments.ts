@@ -85,6 +85,7 @@ export const ARGS: Record<string, Record<string, unknown>> = {
   environment_create: { file: 'small' },
   environment_prepare: { file: 'small' },
   environment_retry: { name: 'half' },
+  environment_apply: { name: 'web' },
   environment_start: { name: 'web' },
   environment_stop: { name: 'web' },
   environment_reset: { name: 'web' },
@@ -111,4 +112,6 @@ export const addEnvironments = async ({ db, environments, jobs, lab, folder }: T
   await jobs.ended(build.id)
   environments!.files.list()
   writeFileSync(join(folder, 'environments/small.yaml'), 'platform: { template: debian-12 }\n')
+  const changed = 'platform: { template: debian-12, cores: 3 }\n'
+  writeFileSync(join(folder, 'environments/web.yaml'), changed)
 }

@@ -43,6 +43,8 @@ export type RunPage = {
   questions: readonly AskedQuestion[]
   /** Undefined if it was deleted. */
   environment: ShownTarget | undefined
+  /** The run that has continued its session. */
+  next?: number | undefined
   mayAct: boolean
   mayTakeOver: boolean
 }
@@ -111,7 +113,7 @@ const stepsPanel = (m: RunPage): Html => {
     count: steps.length > 0 ? count(steps.length, 'step') : undefined,
     body: html`<div class="claude-follow" tabindex="0" role="group" aria-label="Steps"><ol class="claude-steps"><li class="claude-said claude-you">${timeOf(run.startedAt, m)}<span class="note">${shown(run.startedBy)}</span><p>${shownLines(run.options.prompt).slice(0, 4000)}</p></li>
 ${left > 0 ? html`<li class="note">${left} earlier steps are in <a href="${paths.claudeRun(run.id, 'text')}">the text</a>.</li>` : ''}${steps.slice(left).map((step) => stepItem(step, m))}</ol></div>
-${outcomeOf(run, steps.at(-1))}${mayAct ? (run.endedAt === undefined ? messageForm(run) : nextForm(run)) : ''}`,
+${outcomeOf(run, steps.at(-1))}${m.next ? html`<p role="status">The work continues in <a href="${paths.claudeRun(m.next)}">run ${m.next}</a>.</p>` : ''}${mayAct ? (run.endedAt === undefined ? messageForm(run) : nextForm(run)) : ''}`,
   })
 }
 

@@ -264,10 +264,7 @@ const aboutBlock = (m: EnvironmentPage): Html => {
 const changedFileBlock = ({ differences = [], row, mayAct }: EnvironmentPage): Html | '' => {
   if (differences.length === 0) return ''
   const { name, readyAt } = row.environment
-  const next =
-    readyAt === undefined
-      ? html`<p class="note">A retry reads the file again.</p>`
-      : applyForm(name)
+  const next = applyForm(name, differences, readyAt !== undefined)
   return block(
     'changed-file',
     'Its file has changed',

@@ -15,7 +15,13 @@ import type { Html } from '../layout.ts'
 
 export type Plan =
   /** It exists already. */
-  | { name: string; differences: readonly Difference[]; plan?: undefined; error?: undefined }
+  | {
+      name: string
+      differences: readonly Difference[]
+      isBuilt: boolean
+      plan?: undefined
+      error?: undefined
+    }
   | { name: string; plan: BuildPlan; error?: undefined }
   | { name: string; plan?: undefined; error: AppError }
 
@@ -24,7 +30,7 @@ export const planPart = (m: Plan, settings: ResolvedEnvironment, canBuild: boole
   if (m.error)
     return html`<p class="note">It cannot be built now: ${shown(m.error.message)} ${shown(m.error.next, '')}</p>`
   if (!m.plan)
-    return html`${differencesPart(m.name, m.differences)}${canBuild && m.differences.length > 0 ? applyForm(m.name) : ''}`
+    return html`${differencesPart(m.name, m.differences)}${canBuild ? applyForm(m.name, m.differences, m.isBuilt) : ''}`
   const { placement, calls, scripts } = m.plan
   return html`<div${canBuild ? html` data-buildable` : ''}>${pairs(summaryOf(settings, placement))}</div>
 ${canBuild ? (placement.source?.isTemplate ? '' : prepareForm(m.name)) : html`<p class="reason">Save the file to build it.</p>`}
@@ -53,8 +59,18 @@ const prepareForm = (file: string): Html =>
 /** Commands run as root of the node. */
 const isRed = (call: string) => call.startsWith('ssh ')
 
-export const applyForm = (name: string): Html =>
-  html`<form class="steps" method="post" action="${paths.environmentAction(name, 'apply')}">${button({ text: 'Apply…', kind: 'primary' })}</form>`
+export const applyForm = (
+  name: string,
+  differences: readonly Difference[],
+  isBuilt: boolean,
+): Html | '' => {
+  if (differences.every(({ needsRebuild }) => needsRebuild)) return ''
+  if (!isBuilt)
+    return html`<p class="note">Its build is not complete. When you continue the build, Jarvis reads the file again.</p>`
+  return html`<form class="steps" method="post" action="${paths.environmentAction(name, 'apply')}">${button({ text: 'Apply…', kind: 'primary' })}</form>`
+}
+
+const REBUILD = ' (needs a new build)'
 
 const differencesPart = (name: string, differences: readonly Difference[]): Html =>
   html`<p>The environment <a href="${paths.environment(name)}">${name}</a> exists. ${
@@ -66,8 +82,8 @@ export const differenceList = (differences: readonly Difference[]): Html | '' =>
   differences.length === 0
     ? ''
     : html`<ul class="plan">${differences.map(
-        ({ setting, before, after }) =>
-          html`<li><span class="fig">${signFor(before, after)}</span> <code>${shown(setting)}</code> ${shown(valuesOf(before, after))}</li>`,
+        ({ setting, before, after, needsRebuild }) =>
+          html`<li><span class="fig">${signFor(before, after)}</span> <code>${shown(setting)}</code> ${shown(valuesOf(before, after))}${needsRebuild ? REBUILD : ''}</li>`,
       )}</ul>`
 
 const signFor = (before: string | undefined, after: string | undefined) =>
@@ -82,8 +98,8 @@ export const planLines = (m: Plan): string[] => {
     return [
       `${m.name} exists. ${m.differences.length === 0 ? 'Nothing has changed since.' : 'Changed since:'}`,
       ...m.differences.map(
-        ({ setting, before, after }) =>
-          `  ${signFor(before, after)} ${shown(setting)} ${shown(valuesOf(before, after))}`,
+        ({ setting, before, after, needsRebuild }) =>
+          `  ${signFor(before, after)} ${shown(setting)} ${shown(valuesOf(before, after))}${needsRebuild ? REBUILD : ''}`,
       ),
     ]
   const { placement, calls, scripts } = m.plan

@@ -22,8 +22,17 @@ const CONTENTS: Record<string, Record<string, string>> = {
     'inside-guests': 'inside guests',
     alerts: 'alerts',
   },
-  Fix: { incidents: 'incidents and repairs', troubleshooting: 'troubleshooting Jarvis' },
-  Maintain: { backups: 'backups and restores', updates: 'updates', safety: 'safety and accounts' },
+  Fix: {
+    incidents: 'incidents and repairs',
+    'full-disks': 'full disks',
+    troubleshooting: 'troubleshooting Jarvis',
+  },
+  Maintain: {
+    backups: 'backups and restores',
+    updates: 'updates',
+    power: 'waking and shutting down nodes',
+    safety: 'safety and accounts',
+  },
   'Go further': {
     assistant: 'assistant',
     environments: 'environments',

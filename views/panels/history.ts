@@ -61,9 +61,10 @@ const headlineOf = ({ episode, kind, payload, severity }: EventLine): Headline =
 export const isNews = ({ kind, episode }: EventLine): boolean =>
   !kind.startsWith('incident.') || episode?.incident?.severity !== 'info'
 
-/** The question after a person's own click is no news. If it is confirmed, its action has a row. */
+/** A question to the person who has clicked, or one that a run has asked, is no news: its answer has a row. */
 const isQuestion = ({ key, events }: HistoryRow): boolean =>
-  key.startsWith('approval/') && events.some(({ payload }) => payload.isQuestion === true)
+  key.startsWith('approval/') &&
+  events.some(({ payload }) => payload.isQuestion === true || payload.state === 'answered')
 
 /** `events`: the newest first, and so are the rows. */
 export const historyOf = (events: readonly EventLine[]): HistoryRow[] => {

@@ -93,7 +93,8 @@ export const causeOf = (incident: Incident): string => {
 const noteOf = (incident: Incident, fix: Fix | undefined): string => {
   const { end, nextStep = '' } = incident
   if (end) return end.isOneOff ? '' : describeRecovery(incident, end).how
-  if (incident.endedAt !== undefined || isClearing(incident)) return ''
+  if (incident.endedAt !== undefined) return ''
+  if (isClearing(incident)) return 'It has recovered, and Jarvis watches whether that lasts.'
   // Its button names the step already.
   const advice = fix?.repair ? nextStep.replace(`Next step: ${fix.repair.text}.`, '') : nextStep
   return `${causeOf(incident)}${advice.trim()}`

@@ -114,7 +114,8 @@ export const endOf = (a: EndedApproval): { sign: State; text: string } => {
     const said = state === 'running' ? 'Running.' : shown(text, state)
     return { sign: dones[state] ?? 'failed', text: `${said} Approved by ${by}.` }
   }
-  if (a.state === 'denied') return { sign: 'off', text: `Denied by ${by}.` }
+  if (a.state === 'denied')
+    return { sign: 'off', text: `${a.endedBy === a.by ? 'Cancelled' : 'Denied'} by ${by}.` }
   if (a.state === 'expired') return { sign: 'off', text: 'Expired after a day without a decision.' }
   if (a.state === 'approved') return { sign: 'working', text: `Approved by ${by}.` }
   return { sign: 'off', text: `Closed: ${shown(a.endedWhy, 'no longer needed')}` }

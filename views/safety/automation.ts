@@ -122,7 +122,7 @@ const agreement = (
 ) => html`<section class="panel wanted" aria-labelledby="wanted-title"><header><h2 id="wanted-title">Level ${to}, ${m.levels[to].title}?</h2>
 </header><div class="body">
 <p>${glyph('attention')} ${allowsWords(m, to)}</p>
-<p class="note">Last week at level ${to}: ${weekText(m.lastWeek[to - 1]!)}. At level ${m.level}: ${weekText(m.lastWeek[m.level - 1]!)}.</p>
+<p class="note">What level ${to} would have done last week: ${weekText(m.lastWeek[to - 1]!)}. Level ${m.level}: ${weekText(m.lastWeek[m.level - 1]!)}.</p>
 <form method="post" action="${paths.machinesAction('level')}"><input type="hidden" name="level" value="${to}"><input type="hidden"
   name="agreed" value="${to}"><div
   class="steps">${button({ text: `Raise to level ${to}` })}${linkButton({ text: `Stay at ${m.level}`, href: paths.machines() })}</div></form>

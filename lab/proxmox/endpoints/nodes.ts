@@ -68,6 +68,11 @@ export const nodeRoutes = (kit: Kit): Route[] => {
       privileged: true,
       rules: { guest: integer(100) },
     }),
+    // The state of a simulated job names its cause, so its log adds nothing.
+    remote('replication/{id}/log', 'all', () => [], {
+      privileged: true,
+      rules: { limit: integer(0), start: integer(0) },
+    }),
   ]
 }
 

@@ -119,6 +119,7 @@ export const describeRecovery = (
     story.length > 0 && `${story.join(', and ')}.`,
     quoteCause(told),
     describeLength(told, end),
+    (told.times ?? 1) > 1 && `It has happened ${told.times} times in this incident.`,
     describeNoRepair(told, end.cause),
   ]
   return { headline: writeRecoveryHeadline(told, end), how: sentences.filter(Boolean).join(' ') }

@@ -16,6 +16,8 @@ export type Told = {
   evidence?: readonly Evidence[] | undefined
   problem?: string | undefined
   detail?: string | undefined
+  /** How often the problem has appeared in this incident. */
+  times?: number | undefined
 }
 
 /** `headline` has no full stop. `why` holds whole sentences, and may be empty. */

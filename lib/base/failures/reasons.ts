@@ -204,7 +204,7 @@ const reasons = {
     'Check the permissions of what the log names.',
   ],
   killed: [
-    /unexpected status|unable to read tail/,
+    /unexpected status|unable to (?:read tail|get last line from task log)/,
     'its process was killed, or the node restarted',
     'Run it again.',
   ],

@@ -29,6 +29,16 @@ export const applySteps = (services: BuildServices, { before, settings }: ApplyI
   return steps
 }
 
+/** A later step may fail, so the record follows the container at once. */
+const storePlatform = (
+  { store }: BuildServices,
+  id: string,
+  changed: Partial<ResolvedEnvironment['platform']>,
+): void => {
+  const settings = store.find(id)!.settings
+  store.setSettings(id, { ...settings, platform: { ...settings.platform, ...changed } })
+}
+
 /** It sends only what the file has changed, so what the owner has set in Proxmox stays. */
 const configureStep = (services: BuildServices, { platform: old }: ResolvedEnvironment): Step => ({
   name: 'Change the container',
@@ -44,6 +54,7 @@ const configureStep = (services: BuildServices, { platform: old }: ResolvedEnvir
     const sizes = Object.fromEntries(changed.map((key) => [key, platform[key]]))
     const write = await services.proxmox.guests.configure(ref, { ...sizes, tags })
     requireSuccess(await write.outcome)
+    storePlatform(services, input.id, { ...sizes, tags: platform.tags })
   },
 })
 
@@ -54,9 +65,11 @@ const growStep = (services: BuildServices): Step => ({
     const { ref, config } = await findContainer(services, services.store.find(input.id))
     const { disk } = input.settings.platform
     const [, size = 0, unit] = /size=([\d.]+)([GT])/.exec(config.all.rootfs ?? '') ?? []
-    if (Number(size) * (unit === 'T' ? 1024 : 1) >= disk) return 'it is large enough already'
-    const write = await services.proxmox.guests.resize(ref, 'rootfs', `${disk}G`)
-    requireSuccess(await write.outcome)
+    if (Number(size) * (unit === 'T' ? 1024 : 1) < disk) {
+      const write = await services.proxmox.guests.resize(ref, 'rootfs', `${disk}G`)
+      requireSuccess(await write.outcome)
+    }
+    storePlatform(services, input.id, { disk })
     return `${disk} GiB`
   },
 })

@@ -37,6 +37,14 @@ export const planApplying = (present: ResolvedEnvironment, file: ResolvedEnviron
   }
 }
 
+export const compareWithFile = (
+  present: ResolvedEnvironment,
+  file: ResolvedEnvironment,
+): Difference[] => {
+  const { changes, needsRebuild } = planApplying(present, file)
+  return [...changes, ...needsRebuild.map((one) => ({ ...one, needsRebuild: true }))]
+}
+
 export const scriptsOf = (settings: ResolvedEnvironment): ProvisionStep[] => [
   ...provisionSteps(settings),
   ...scriptsAtStart(settings),

@@ -8,6 +8,8 @@ export type Difference = {
   setting: string
   before?: string | undefined
   after?: string | undefined
+  /** An apply cannot make this change. */
+  needsRebuild?: boolean | undefined
 }
 
 /** In the order of the settings. Names and parents of the files do not count. */

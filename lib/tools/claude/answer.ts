@@ -73,7 +73,7 @@ export const claudeAnswer = defineActionTool({
     const needsPerson = by.kind === 'machine' && given.answer !== 'refuse'
     return claudeAction({
       about: `${id}/${request}`,
-      label: `${asks}, in ${harmless(run.environment, 60)}`,
+      label: `${nameRequest(question)}, in ${harmless(run.environment, 60)}`,
       fingerprint: `${request} ${question.answer?.at ?? 'open'}`,
       minimum: needsPerson
         ? { tier: 'RED', reason: 'only a person can consent to what Claude Code asks' }
@@ -134,3 +134,10 @@ const answerOf = (question: Question, { answer, text, choices }: Given, by: stri
 /** What a question is about, in one line: `Bash npm install sharp`. */
 export const askedFor = ({ tool, input }: Pick<Question, 'tool' | 'input'>): string =>
   harmless(`${tool} ${subjectOf({ tool, input })}`, 1000)
+
+/** The card shows the whole edit, and lists need only its file. */
+const nameRequest = (question: Question): string => {
+  const { tool, input } = question
+  const isEdit = ['Edit', 'Write'].includes(tool) && typeof input.file_path === 'string'
+  return isEdit ? harmless(`${tool} ${input.file_path}`, 300) : askedFor(question)
+}

@@ -55,7 +55,7 @@ export const connectQuestions = ({ claude, tools, approvals, bus, log }: Options
       if (
         approvals.withdraw(id, `${by} has ${answer?.allowed ? 'allowed' : 'refused'} it in the run`)
       )
-        bus.emit('approval.ended', { id, tool, label, state: 'void', by })
+        bus.emit('approval.ended', { id, tool, label, state: 'answered', by })
     }
   }
 

@@ -32,7 +32,10 @@ const whyNotApply = (
   if (isTemplate) return `${name} is a template. Delete it, and prepare it again.`
   if (readyAt === undefined) return `The build of ${name} is not complete. Continue it instead.`
   const { changes, needsRebuild } = reread
-  if (changes.length === 0)
+  // The owner may have taken back what has failed. An apply without changes then ends that failure.
+  const last = environmentsOf(context).jobToContinue(environment)
+  const isHalfApplied = last?.kind === 'environment-apply' && last.state !== 'done'
+  if (changes.length === 0 && !isHalfApplied)
     return describeRebuild(needsRebuild) ?? `${name} has all that its file says.`
   const run = context.claude?.list({ environment: name }).find(({ endedAt }) => !endedAt)
   const touchesContainer = changes.some(({ setting }) =>
@@ -93,6 +96,7 @@ const prepareApply = (
       warnings: [...plan.warnings!, ...notes.flatMap((note) => note || [])],
     },
     whyNot: whyNotApply(context, environment, reread),
+    code: changes.length === 0 ? 'nothing-to-mend' : undefined,
     ...followJob(context, name, start, seconds(2)),
   }
 }

@@ -30,11 +30,15 @@ import {
 
 const warnOfWork = ({
   work,
+  now = [],
   whyUnknown,
-}: Awaited<ReturnType<Environments['findWork']>>): string[] =>
-  whyUnknown
-    ? [`Jarvis cannot look for uncommitted or unpushed work in it, because ${whyUnknown}`]
-    : work.map((repository) => `This work exists nowhere else: ${repository}`)
+}: Awaited<ReturnType<Environments['findWork']>>): string[] => {
+  if (whyUnknown)
+    return [`Jarvis cannot look for uncommitted or unpushed work in it, because ${whyUnknown}`]
+  const warnings = work.map((repository) => `This work exists nowhere else: ${repository}`)
+  if (now.length > 0) warnings.push(`It is in use now, by ${now.join(', ')}`)
+  return warnings
+}
 
 export const environmentReset = defineActionTool({
   name: 'environment_reset',
@@ -172,7 +176,7 @@ export const environmentDestroy = defineActionTool({
         expected: `${label} no longer exists.`,
         undo: describeRestore({ ...all, found: backups }),
         goes: found
-          ? `It loses ${describeVolumes(volumes)}; its snapshots and its configuration${deleted.length > 0 ? `; ${count(deleted.length, 'backup')}` : ''}`
+          ? `It loses its data on ${describeVolumes(volumes)}, its snapshots and its configuration${deleted.length > 0 ? `, and ${count(deleted.length, 'backup')}` : ''}`
           : 'Only its record in Jarvis is deleted',
         stays: [...staying, ...describeOthers(all)].join('; ') || 'nothing',
       },

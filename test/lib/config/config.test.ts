@@ -225,6 +225,7 @@ config('models: a key is enough, a budget is there, mistakes are told', ({ dir }
     },
     local: undefined,
     budget: { dayUsd: 1, monthUsd: 20 },
+    agentBudget: { dayUsd: 10, monthUsd: 100 },
     private: 'any',
   })
   assert.equal(load(dir, GOOD, { JARVIS_CLAUDE_KEY: ' sk-1\n' }).secrets, {

@@ -86,7 +86,7 @@ test('an apply runs only what is new, names what needs a build, and a reset take
   assert.not.match(listings[0].lines.join('\n'), 'services')
 })
 
-test('a disk does not shrink, and a failed apply stores nothing', async () => {
+test('a disk does not shrink, and a failed script is not stored', async () => {
   await build('small')
   put('small', { platform: { template: 'debian-12', disk: 4 } })
   assert.match(
@@ -99,6 +99,20 @@ test('a disk does not shrink, and a failed apply stores nothing', async () => {
   put('small', { on_start: [script('bad')] })
   assert.throws(() => t.stage.jobs.retry(job.id, person), /Its file has changed/)
   assert.is((await finish('environment_apply', { name: 'small' })).state, 'done')
+})
+
+test('a size that a failed apply has changed can be taken back, and so can the failure', async () => {
+  await build('half')
+  const { memory } = settingsOf('half').platform
+  const on_start = [script('bad', 'exit 3')]
+  for (const platform of [{ ...FILE.platform, memory: 256 }, FILE.platform]) {
+    put('half', { platform, on_start })
+    assert.is((await finish('environment_apply', { name: 'half' })).state, 'failed')
+    assert.is(settingsOf('half').platform.memory, platform.memory ?? memory)
+    put('half')
+    assert.is((await finish('environment_apply', { name: 'half' })).state, 'done')
+    assert.is(settingsOf('half').platform.memory, memory)
+  }
 })
 
 test('a retry takes the corrected script, and one that was added before it', async () => {
