@@ -68,7 +68,7 @@ approvals('a delete is requested on one device, approved on another, shown on bo
     jarvis,
     AT_ONCE,
     screen.page,
-    `document.querySelector('#alarm').textContent.includes('approval')`,
+    `document.querySelector('#sentence').textContent.includes('approval')`,
   )
   await showsWithin(
     jarvis,
@@ -122,7 +122,7 @@ approvals('an own click is a question in place, and closing it leaves nothing', 
     null,
   ])
   await page.goto(`${t.jarvis.url}/approvals`)
-  assert.match(await textOf(page, '#ended'), 'Denied by alice.')
+  assert.match(await textOf(page, '#ended'), 'Cancelled by alice.')
   assert.equal(said, [])
 })
 

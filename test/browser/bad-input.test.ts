@@ -80,7 +80,7 @@ bad('a dashboard that is higher than its window still lists guests', async (t) =
 
 bad('the wall shortens a name, not what is wrong with it', async ({ browser, jarvis }) => {
   const { page } = await sitDown(browser, jarvis, '/wall', { viewport: TABLET })
-  assert.match(await page.innerText('#says'), /^\S+ \S{1,23}… \w.*\.$/)
+  assert.match(await page.innerText('#says'), /^\S{1,23}… \w.*\.$/)
 })
 
 bad.run()

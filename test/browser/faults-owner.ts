@@ -20,7 +20,10 @@ export const openOwner = async () => {
     const page = await context.newPage()
     const press = async (button) => {
       effort.pressed.push((await button.innerText()).trim())
-      await Promise.all([page.waitForEvent('load'), button.click()])
+      const question = page.locator('dialog[open] .question')
+      const isInQuestion = (await question.count()) > 0
+      const ends = [page.waitForEvent('load'), ...(isInQuestion ? [] : [question.waitFor()])]
+      await Promise.all([Promise.any(ends), button.click()])
       effort.clicks += 1
     }
     await page.goto(url)
@@ -29,7 +32,7 @@ export const openOwner = async () => {
       await press(page.locator('#next .steps button').first())
     const approve = page.locator('#approval-verb')
     if ((await page.locator('#approval').count()) > 0) {
-      const typed = await page.locator('#approval').getAttribute('data-typed')
+      const [typed] = await page.locator('label[for="approval-typed"] b').allTextContents()
       if (typed) await page.locator('#approval-typed').fill(typed)
       await press(approve)
       effort.approvals += 1

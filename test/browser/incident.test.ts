@@ -12,7 +12,7 @@ import { type SteeredJarvis, serveSteeredJarvis } from '../support/served-jarvis
 import { until } from '../support/until.ts'
 import { browserSuite, isLive, NEXT_POLL, openChromium, showsWithin, sitDown } from './browser.ts'
 
-const SENTENCE = '303 homeassistant ran out of memory and crashed'
+const SENTENCE = 'homeassistant ran out of memory and crashed'
 
 type World = {
   browser: Browser
@@ -81,12 +81,12 @@ incident('a crash is told in the same words everywhere, and so is its end', asyn
     `${counts('One')} && document.querySelector('#guest-303[data-is="running"]')`,
   )
   for (const [place, text] of await places()) assert.not.match(text, SENTENCE, `${place}: ${text}`)
-  const isResolved = `document.body.textContent.includes('resolved by itself')`
+  const isResolved = `document.body.textContent.includes('Jarvis did not have to act')`
   await showsWithin(jarvis, seconds(25), page, isResolved)
   await until(() => mailbox.mails.length > 1)
   assert.equal(
     mailbox.mails.map(({ subject }) => subject),
-    [SENTENCE, `Resolved: ${SENTENCE}`],
+    [SENTENCE, 'Resolved: homeassistant is back'],
   )
 })
 

@@ -33,7 +33,7 @@ pages.after.each(async ({ browser, jarvis }) => {
 pages.after(({ browser }) => browser.close())
 
 const crashIn = (page: Page, panel: string) =>
-  page.locator(`#${panel} :is(li, tr)[id]`, { hasText: /303 homeassistant.*crashed/ })
+  page.locator(`#${panel} :is(li, tr)[id]`, { hasText: /homeassistant.*crashed/ })
 const pathOfCrash = async (page: Page) =>
   (await crashIn(page, 'open').locator('h3 a').getAttribute('href'))!
 
@@ -61,6 +61,7 @@ pages('the page of an incident keeps what is typed and the cursor of its graph',
   t.jarvis.lab.scenarios.on('guest-crashed', '303')
   await t.jarvis.clock.pass(NEXT_POLL)
   await page.goto(t.jarvis.url + (await pathOfCrash(page)))
+  await page.getByText('Evidence, earlier incidents and notes').click()
   await page.fill('#kept-note', 'Half a sent')
   t.jarvis.lab.scenarios.off('guest-crashed')
   await t.jarvis.clock.pass(NEXT_POLL)

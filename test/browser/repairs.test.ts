@@ -87,7 +87,7 @@ for (const level of [4, 3])
       const report = () =>
         t.mailbox.mails.find(({ subject }) => subject?.includes('Resolved: homeassistant'))
       await until(() => report() !== undefined)
-      assert.match(String(report()?.html), /is back.*Jarvis started it/)
+      assert.match(String(report()?.html), /is back.*Jarvis started it/s)
       assert.is(t.mailbox.mails.length, 1)
       await page.goto(t.jarvis.url + paths.runbooks())
       await page.getByRole('link', { name: 'Start guest (303' }).click()

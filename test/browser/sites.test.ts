@@ -61,7 +61,10 @@ sites('one dashboard shows all sites, and a button acts in its own', async ({ br
     await isLive(page)
     jarvis.lab.scenarios.on('node-down', 'agent1')
     berlin.scenarios.on('node-down', 'agent')
-    const lost = page.locator('#panel-incidents').getByText('berlin:agent', { exact: true }).first()
+    const lost = page
+      .locator('#panel-incidents')
+      .getByText(/berlin:agent\b/)
+      .first()
     await showsWithin(jarvis, seconds(30), page, lost)
     assert.not.match(await page.locator('#panel-nodes').innerText(), 'shop:')
 

@@ -32,7 +32,7 @@ approvals('approvals are listed, shown, refused and approved once, each with the
       assert.is((await ask('guest_shutdown', '--vmid=302')).code, 1)
       const waiting = await say(['list'])
       assert.is(waiting.code, 1)
-      assert.match(waiting.out, /1 +High risk +Shut down 302 adguard +command line/)
+      assert.match(waiting.out, /1 +Medium risk +Shut down 302 adguard +command line/)
       const json = JSON.parse((await say(['--json'])).out) as { waiting: { id: number }[] }
       assert.is(json.waiting[0]?.id, 1)
       const card = await say(['show', '1'])

@@ -49,7 +49,9 @@ const serve = ({ ssh, db }: Stage): Server => {
       grant: () => ({ env: { ANTHROPIC_API_KEY: KEY }, servers: {} }),
       secretsOf: () => [KEY],
       revoke() {},
+      isSubscription: () => false,
     },
+    rereadFile() {},
     recordCosts: (_, charge) => void costs.push(charge),
     leftInAll: () => Number.POSITIVE_INFINITY,
     dayStart: () => clock.now() - days(1),
@@ -254,7 +256,7 @@ runs('a run that ended can be resumed in its session, with the rest of its budge
 runs('without the CLI, the run says what to do', async (t) => {
   await t.s.ssh.exec('dev', 'echo "exit 127" >/tmp/play')
   const run = await ended(t, dispatch(t).id)
-  assert.match(run.text!, /not installed in dev-web\. Build the environment again/)
+  assert.match(run.text!, /not installed in dev-web\. Apply the file/)
   await t.server.claude.remove(run.id)
   assert.is(
     (await errorOf(Promise.resolve().then(() => t.server.claude.run(run.id)))).kind,

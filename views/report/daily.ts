@@ -3,10 +3,10 @@
  * lines before the figures.
  */
 
-import { incidentSentence } from '../../lib/base/account/incidents.ts'
+import { incidentSentence, titleOf } from '../../lib/base/account/incidents.ts'
 import { problemSentence, type Told } from '../../lib/base/account/problem.ts'
 import { isFresh } from '../../lib/base/clock.ts'
-import { count, dollars, percent } from '../../lib/base/format.ts'
+import { count, dollars, percent, withStop } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { hasSeveralSites } from '../../lib/base/site-rows.ts'
 import { guestRef } from '../../lib/base/sites.ts'
@@ -126,7 +126,11 @@ const happenedLines = ({ ended, changes = [], projectChanges = [] }: ReportInput
     ...projectLines(projectChanges),
   ]
   const most = MOST_HAPPENED - changed.length
-  return [...linesOf(ended, most, endedLine, (rest) => `Also resolved: ${rest}`), ...changed]
+  const briefOf = (incident: Incident): string => shown(withStop(titleOf(incident)))
+  return [
+    ...linesOf(ended, most, endedLine, (rest) => `Also resolved: ${rest}`, briefOf),
+    ...changed,
+  ]
 }
 
 const leadOf = (others: number, ended: number): string =>
@@ -145,11 +149,12 @@ export const linesOf = <T extends Told, R>(
   most: number,
   lineOf: (one: T) => R,
   restOf: (sentences: string) => R,
+  briefOf: (one: T) => string = sentenceOf,
 ): R[] => {
   if (all.length <= most) return all.map(lineOf)
   const rest = all.slice(most - 1)
   const more = rest.length - MOST_NAMED
-  const sentences = rest.slice(0, MOST_NAMED).map(sentenceOf)
+  const sentences = rest.slice(0, MOST_NAMED).map(briefOf)
   if (more > 0) sentences.push(`${more} more in Incidents.`)
   return [...all.slice(0, most - 1).map(lineOf), restOf(sentences.join(' '))]
 }

@@ -12,6 +12,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createAlerts } from '../../../lib/alerts/alerts.ts'
 import { firstTopics } from '../../../lib/alerts/channels/registry.ts'
+import { titleOf } from '../../../lib/base/account/incidents.ts'
+import { headlineOf } from '../../../lib/base/account/problem.ts'
 import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { createBus } from '../../../lib/base/event-bus.ts'
 import { createLog } from '../../../lib/base/log.ts'
@@ -241,12 +243,17 @@ week(
       const alerts = got.filter((message) => dayOf(message) === day && !isReport(message))
       assert.ok(alerts.length <= 4, JSON.stringify(alerts))
     }
-    for (const { name, says, severity, seenSince, openedAt } of told) {
+    for (const incident of told) {
+      const { name, says, severity, seenSince, openedAt } = incident
       const since = Math.min(seenSince, openedAt) - MONDAY
       const soon = severity === 'crit' ? minutes(2) : days(1) + minutes(1)
       const message = got.find(
         ({ at, subject, text }) =>
-          at >= since && at <= since + soon && `${subject}\n${text}`.includes(`${name} ${says}`),
+          at >= since &&
+          at <= since + soon &&
+          [headlineOf(incident), titleOf(incident)].some((words) =>
+            `${subject}\n${text}`.includes(words),
+          ),
       )
       if (since + soon < days(7)) assert.ok(message, `${name} ${says} at ${since / hours(1)} h`)
     }

@@ -1,12 +1,15 @@
 /** Context files, written by a real shell into a folder of the test. */
+
 import * as fs from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { createEnvironmentStore } from '../../../lib/environments/build/store.ts'
 import { isClosedValue } from '../../../lib/projects/context/closed-values.ts'
 import { writeFile } from '../../../lib/projects/context/remote-file.ts'
 import { findAdvice } from '../../../lib/projects/placement.ts'
 import type { FoundProject } from '../../../lib/projects/types.ts'
+import { settingsOf } from '../../support/environments.ts'
 import { foundProject, scanOf } from '../../support/found-projects.ts'
 import { createLocalShell } from '../../support/local-shell.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
@@ -202,10 +205,19 @@ files('project_search finds words of a README, and taints its caller', async () 
   assert.ok(jarvis.safety.taint.taintedBy('conversation/1'))
 })
 
-files('the daily report names the changes', async () => {
+files('the daily report names the changes, once there is an environment', async () => {
   findOnPve(foundProject('wiki'))
-  const report = await (await jarvis.get('/report', 'alice', 'text/plain')).text()
-  assert.match(report, /^Projects: \d+ gone \(shop.*new \(wiki, /m)
+  const report = async () => (await jarvis.get('/report', 'alice', 'text/plain')).text()
+  assert.not.match(await report(), 'Projects')
+  const row = {
+    id: 'one',
+    name: 'web',
+    settings: settingsOf('web'),
+    createdAt: 1,
+    createdBy: 'alice',
+  }
+  createEnvironmentStore(jarvis.db).insert({ ...row, deletesAtEnd: false })
+  assert.match(await report(), /^Projects: \d+ gone \(shop.*new \(wiki, /m)
 })
 
 files.run()
