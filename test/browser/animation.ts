@@ -69,7 +69,7 @@ const recordRepair = async (page: Page) => {
   let shown = await page.evaluate<string>(SCENE)
   await crashGuest(page)
   const limit = Date.now() + LIMIT_MS
-  while (!shown.endsWith('true') || mails.length === 0) {
+  while (!shown.includes('homeassistant is back') || mails.length === 0) {
     assert.ok(Date.now() < limit, 'The guest was not repaired, or no mail arrived.')
     const scene = await page.evaluate<string>(SCENE)
     if (scene !== shown) await addFrame(page, 2000)
