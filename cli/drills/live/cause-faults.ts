@@ -79,7 +79,7 @@ export const causeDrills: LiveDrill[] = [
     const target = `http://${address}:8081/cgi-bin/app`
     await addCheck(t, 'shop', { type: 'http', target, unit, timeoutSeconds: '10' })
     await t.cause(inside(t, recover(unit)))
-    await t.noticed('check.down', { says: /is starting|was started recently/ })
+    await t.noticed('check.down', { says: /is starting|has just started/ })
     await leftToOwner(t, inside(t, `rm ${ARCHIVE_IS_SLOW}`), minutes(4))
   }),
 
