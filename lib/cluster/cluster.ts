@@ -29,7 +29,7 @@ import { emptyReadings, failed, type KnownNode } from './poll/readings.ts'
 import { createSleepWatch } from './poll/sleeping-storages.ts'
 import { clockOffsets } from './probes/clocks.ts'
 import type { OwnProbe, SshAccess } from './probes/command.ts'
-import { containerProbe } from './probes/containers.ts'
+import { CONTAINER_PROBE, containerProbe } from './probes/containers.ts'
 import { factProbes } from './probes/fact-probes.ts'
 import { createProbeResults, type ProbeResults } from './probes/results.ts'
 import { createScheduler, type Scheduler } from './probes/scheduler.ts'
@@ -127,7 +127,11 @@ export type Cluster = {
 
 /** What a poll may take before it counts as late. */
 const POLL_MS = 1000
-const PROBE_OF: Record<string, string> = { backupLists: 'backups', storageStates: 'storage' }
+const PROBE_OF: Record<string, string> = {
+  backupLists: 'backups',
+  storageStates: 'storage',
+  hostContainers: CONTAINER_PROBE,
+}
 
 export const createCluster = (options: ClusterOptions): Cluster => {
   const { proxmox, bus, clock, log, db, poll, site } = options
