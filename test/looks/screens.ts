@@ -170,6 +170,7 @@ const assistant: Screen[] = [
     open: steps(
       '/',
       follow('/incidents/'),
+      ({ page }) => page.getByText('Evidence, earlier incidents and notes').click(),
       ({ page }) => page.fill('#kept-note', `The lists were too long: ${LONG_WORD}`),
       press('Save note'),
       see('.kept-note'),
