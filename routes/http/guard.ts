@@ -8,7 +8,7 @@ import type { MiddlewareHandler } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { type Caller, covers, type Scope } from '../../lib/auth/auth.ts'
 import { unconfirmedLogin } from '../../lib/auth/login.ts'
-import { seconds } from '../../lib/base/clock.ts'
+import { minutes, seconds } from '../../lib/base/clock.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
 import { type Limit, limits, limitText } from '../../lib/base/limits.ts'
 import { isRunToken, limitAdvice } from '../../lib/base/requester.ts'
@@ -29,9 +29,11 @@ import { rememberHttps, toHttps } from './to-https.ts'
 
 /** Longer than the 25 s after which an action answers 202. */
 const MAX_TIME = seconds(30)
+/** An action is planned before it runs, and an approval plans it twice. A plan may read in a slow guest. */
+const MAX_ACTION_TIME = minutes(2)
 
-/** Options for tests: host name of this machine, time limit. */
-export type GuardOptions = { machine?: string; maxTimeMs?: number }
+/** Options for tests: host name of this machine. */
+export type GuardOptions = { machine?: string }
 
 export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHandler<Env> => {
   const clientOf = createClients(app.config.server)
@@ -40,7 +42,7 @@ export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHa
   const { refusals } = app
   const mayUse = createAccessCheck(refusals, failures)
   const limited = limitBody(failures)
-  const timed = limitTime(app, failures, options.maxTimeMs ?? MAX_TIME)
+  const timed = limitTime(app, failures)
 
   const refusal = async (c: Ctx, client: Client, route: Route | undefined): Promise<Answer> => {
     if (!c.env?.local && !isOurName(client.host))
@@ -214,17 +216,22 @@ const limitBody = (failures: Failures) => {
   }
 }
 
+const timeLimitOf = (route: Route | undefined): number => {
+  const mayAct = route?.method === 'post' && (route.scope === 'operate' || route.scope === 'admin')
+  return route?.limits?.ms ?? (mayAct ? MAX_ACTION_TIME : MAX_TIME)
+}
+
 /**
  * Limits the time until a response begins; streams may last longer. 408 while the body is still
  * arriving, else 504.
  */
 const limitTime =
-  ({ clock }: AppContext, failures: Failures, ms: number) =>
+  ({ clock }: AppContext, failures: Failures) =>
   async (c: Ctx, work: () => Promise<unknown>): Promise<void> => {
     let late = false
     let cancel = () => {}
     const timeUp = new Promise<void>((resolve) => {
-      cancel = clock.after(c.get('route')?.limits?.ms ?? ms, () => {
+      cancel = clock.after(timeLimitOf(c.get('route')), () => {
         late = true
         resolve()
       })

@@ -67,7 +67,7 @@ if (isMainThread) process.stdin.resume().on('end', () => {
   process.exit(1)
 })`
 
-const ANSWER_MS = 60_000
+const ANSWER_MS = 130_000
 
 export const createChild = (
   config: RealConfig,

@@ -386,6 +386,18 @@ guarded('a request without an answer ends with an error after 30 s', async (t) =
   assert.is(t.clock.waiting(), 0)
 })
 
+guarded('an action has two minutes, because its plan may read in a slow guest', async (t) => {
+  let status
+  const slow = t.ask('/slow', { json: {}, headers: bearer(token(t, 'operate')) })
+  void slow.then((answer) => {
+    status = answer.status
+  })
+  await t.clock.advance(seconds(119))
+  assert.is(status, undefined)
+  await t.clock.advance(seconds(1))
+  assert.is((await slow).status, 504)
+})
+
 guarded('the time limit for answers does not end a stream', async (t) => {
   const headers = { ...bearer(token(t, 'view')), accept: 'text/event-stream' }
   const stream = await t.ask('/live', { headers })
@@ -464,7 +476,7 @@ guarded('a request that never arrives completely is 408', async (t) => {
     const head = ['POST /action HTTP/1.1', 'Host: 127.0.0.1', 'Content-Length: 100']
     const said = raw(port, [...head, `Authorization: Bearer ${secret}`], 'only this')
     await until(() => t.clock.waiting() > 0)
-    await t.clock.advance(seconds(30))
+    await t.clock.advance(minutes(2))
     assert.match(await said, /^HTTP\/1.1 408 /)
   })
 })
