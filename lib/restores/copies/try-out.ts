@@ -86,13 +86,17 @@ const askHttp = async ({ ssh, copy, signal }: Asking, check: Check): Promise<Fau
   return { text: `HTTP ${status}`, isStarting: status === 503 }
 }
 
-/** `isFinal`: systemd has given up. A DNS server cannot resolve here, so its open port counts. */
+/**
+ * `isFinal`: systemd has given up. A DNS server cannot resolve here, so it passes if it runs. Its port
+ * may stay closed: the copy gets no address by DHCP, and dnsmasq waits for one.
+ */
 const judge = async (asking: Asking, state: CheckState, inside: Inside) => {
   const { check, owner } = state
   const named = namedOwner(state)
   const protocol = check.type === 'dns' ? 'udp' : 'tcp'
   const isOpen = inside.ports.some((one) => one.port === check.port && one.protocol === protocol)
-  const isUp = named ? /^(?:active|running)$/.test(stateOf(named, inside) ?? '') : isOpen
+  const isActive = owner !== undefined && /^(?:active|running)$/.test(stateOf(owner, inside) ?? '')
+  const isUp = named ? isActive : isOpen || (check.type === 'dns' && isActive)
   if (!isUp && owner && stateOf(owner, inside) === 'failed')
     return { text: `${nameOf(owner.name)} has failed`, isFinal: true }
   if (!isUp) return { text: named ? `${nameOf(named.name)} does not run` : 'its port is closed' }

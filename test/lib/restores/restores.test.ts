@@ -1,6 +1,7 @@
 /** Restores and restore tests over the simulated cluster. `npm run test:live` does them on a real node. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { insideOf } from '../../../lab/world/insides.ts'
 import { days } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { blameBackup } from '../../../lib/restores/blame.ts'
@@ -61,6 +62,17 @@ restores('a test starts only a disconnected copy, runs its checks and deletes it
     [result.outcome, result.proof, result.backup],
     ['passed', 'checks', t.backups()[0].volid],
   )
+})
+
+restores('a DNS server that runs in the copy passes without an address to listen on', async (t) => {
+  await t.addCheck({ http: undefined, dns: 'example.org', server: t.guest.net.ip })
+  const become = t.world.become
+  t.world.become = (guest, ...rest) => {
+    become(guest, ...rest)
+    if (guest.vmid === 980_000) for (const unit of insideOf(guest).units) unit.udp = []
+  }
+  const job = await runJob(t.jarvis, 'backup_test', { vmid: VMID })
+  assert.match(job.text, 'works: 1 check passed')
 })
 
 restores('a restore does not wait for a check that has no verdict', async (t) => {
