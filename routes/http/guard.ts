@@ -217,7 +217,8 @@ const limitBody = (failures: Failures) => {
 }
 
 const timeLimitOf = (route: Route | undefined): number => {
-  const mayAct = route?.method === 'post' && (route.scope === 'operate' || route.scope === 'admin')
+  // The routes that call any tool demand only the scope `view`.
+  const mayAct = route?.method === 'post' && route.scope !== 'none'
   return route?.limits?.ms ?? (mayAct ? MAX_ACTION_TIME : MAX_TIME)
 }
 

@@ -160,7 +160,7 @@ const toys: readonly Route[] = [
   route({ method: 'get', path: '/slow', scope: 'view', summary: 'Never answers.' }, () => {
     return new Promise<Response>(() => {})
   }),
-  route({ method: 'post', path: '/slow', scope: 'operate', summary: 'Never answers.' }, () => {
+  route({ method: 'post', path: '/slow', scope: 'view', summary: 'Never answers.' }, () => {
     return new Promise<Response>(() => {})
   }),
   route({ method: 'get', path: '/broken', scope: 'view', summary: 'Breaks.' }, () => {

@@ -387,13 +387,13 @@ guarded('a request without an answer ends with an error after 30 s', async (t) =
 })
 
 guarded('an action has two minutes, because its plan may read in a slow guest', async (t) => {
-  let status
+  let status = 0
   const slow = t.ask('/slow', { json: {}, headers: bearer(token(t, 'operate')) })
   void slow.then((answer) => {
     status = answer.status
   })
   await t.clock.advance(seconds(119))
-  assert.is(status, undefined)
+  assert.is(status, 0)
   await t.clock.advance(seconds(1))
   assert.is((await slow).status, 504)
 })
