@@ -83,8 +83,10 @@ const drill = (name: string, work: (t: Trial, before: string) => Promise<string>
   is: 'fault',
   guest: { name: 'images', type: 'lxc', diskGiB: 2, options: { memory: 512 } },
   runs: 'alone',
-  whyNot: ({ cards, canSnapshot }) =>
-    (!cards || !canSnapshot) && 'needs --network and a storage with snapshots',
+  whyNot({ cards, canSnapshot, template }) {
+    if (!cards || !canSnapshot) return 'needs --network and a storage with snapshots'
+    return template.includes('debian-12') && 'needs Compose 2, which Debian 12 lacks'
+  },
   async run(t) {
     await prepare(t)
     const [since, records] = [t.clock.now(), await read(t, `sha256sum ${RECORDS}`)]

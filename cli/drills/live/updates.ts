@@ -112,7 +112,7 @@ const rollBackLater = async (t: Trial): Promise<void> => {
   await demandEnd(t, await startJob(t, 'guest_update', { vmids: [t.vmid] }), /on probation/)
   await t.cause(inside(t, 'systemctl daemon-reload; systemctl restart drill-app'))
   const { id, evidence } = await t.noticed('guest.unit-failed', { withinMs: minutes(12) })
-  t.demand(JSON.stringify(evidence).includes(`got ${PACKAGE}`), 'the update is not named')
+  t.demand(JSON.stringify(evidence).includes(`update of ${PACKAGE}`), 'the update is not named')
   const button = paths.incidentRepair(id, 'roll-back-update')
   await t.until('the rollback is offered', async () =>
     (await t.child.html(paths.incident(id))).includes(button),
