@@ -241,6 +241,8 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     const waiting = withdraw(id)
     const last = outbox.lastSent(id)
     const isAlarmed = (channel: Channel) => (last.get(channel.id) ?? 'over') !== 'over'
+    // A problem that has returned is the same incident, and its new repair is news again.
+    const sinceReturn = outbox.lastSent(id, incident.times > 1 ? incident.seenSince : 0)
     const isWorthTelling = isRepaired || (severity === 'crit' && !options.isOnHold?.(incident))
     const isTold = (channel: Channel) => {
       if (waiting.recovery.has(channel.id) || waiting.undelivered.has(channel.id)) return true
@@ -248,7 +250,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       if (waiting.alarm.has(channel.id) && isWorthTelling) return true
       // People hear of what Jarvis did by itself, also without an alarm. Following advice resolves nothing.
       const isRepair = isRepaired && severity !== 'info'
-      const isNews = isAlarmed(channel) || (isRepair && !last.has(channel.id))
+      const isNews = isAlarmed(channel) || (isRepair && !sinceReturn.has(channel.id))
       return isNews && channel.topics.includes('over')
     }
     for (const channel of channels().filter(isTold)) {

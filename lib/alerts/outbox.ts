@@ -195,14 +195,14 @@ export const createOutbox = ({ db, clock, mustWait }: OutboxOptions) => {
     hasCritical: (incident: number): boolean =>
       db.first(`select 1 from alerts where incident = ? and severity = 'crit'`, [incident]) !==
       undefined,
-    /** By channel: what the last message about an incident that has left was about. */
-    lastSent: (incident: number): Map<number, Topic> =>
+    /** By channel: what the last message about an incident that has left was about. `since` is in ms. */
+    lastSent: (incident: number, since = 0): Map<number, Topic> =>
       new Map(
         db
           .all<Pick<Alert, 'channel' | 'topic'>>(
             `select channel, topic from alerts
-             where incident = ? and state in ('sent', 'sending') order by id`,
-            [incident],
+             where incident = ? and made_at >= ? and state in ('sent', 'sending') order by id`,
+            [incident, since],
           )
           .map(({ channel, topic }) => [channel, topic]),
       ),

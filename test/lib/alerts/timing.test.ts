@@ -205,6 +205,16 @@ timing(
   },
 )
 
+timing('the second repair of a warning that has sent no alarm is reported too', async (t) => {
+  for (const messages of [1, 2]) {
+    const id = t.open(other('node.silent', 'sends no readings', 'warn'), { is: 'repairing' })
+    await t.pass(seconds(5))
+    t.end(id)
+    t.repair(id)
+    assert.is((await t.pass(minutes(2))).length, messages)
+  }
+})
+
 timing('a problem that returns right after its repair gets a new alarm', async (t) => {
   const id = t.open(crash(), REPAIRING)
   t.turn(id, 'clearing')
