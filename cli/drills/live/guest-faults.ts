@@ -2,6 +2,7 @@
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { DISK_MIB } from './boot-sector.ts'
+import { watchTasks } from './jobs.ts'
 import { diskOf, folderOf, type GuestSpec } from './pool.ts'
 import type { LiveDrill, Trial } from './trial.ts'
 
@@ -264,11 +265,12 @@ export const guestFaults: LiveDrill[] = [
     await t.pause(seconds(20))
   }),
   whileDown('jarvis-killed-in-repair', async (t) => {
+    const starts = await watchTasks(t, 'qmstart')
     await t.sh(kill(t))
-    await t.noticed(DOWN)
+    // A start can end within a second, so the node itself watches for it.
     await t.untilNode(
       'the repair begins',
-      `grep -qE ':qmstart:${t.vmid}:[^ ]+ 0$' /var/log/pve/tasks/active`,
+      `for i in $(seq 200); do ${starts.begun} && exit; sleep 0.05; done; exit 1`,
     )
   }),
 ]
