@@ -46,7 +46,8 @@ export const findAlarm = (
 ): string | undefined => {
   const concerns = ({ object = '', at }: { object?: string; at: number }): boolean =>
     at >= since && objects.includes(object)
-  const [job] = jobsOn(seen, objects, since)
+  // The clean-up that ends a probation repairs nothing.
+  const job = jobsOn(seen, objects, since).find(({ kind }) => kind !== 'update-accept')
   if (job) return `repair: ${job.title}`
   const alert = seen.alerts.find(concerns)
   if (alert) return `alert: ${alert.subject}`

@@ -31,6 +31,7 @@ export type Alert = Seen & {
 }
 export type Job = {
   id: number
+  kind: string
   target: string
   title: string
   state: string
