@@ -67,6 +67,7 @@ if (isMainThread) process.stdin.resume().on('end', () => {
   process.exit(1)
 })`
 
+/** This wait is longer than the two minutes after which the server itself answers 504. */
 const ANSWER_MS = 130_000
 
 export const createChild = (
