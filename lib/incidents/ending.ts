@@ -49,3 +49,11 @@ export const isBack = ({ kind, object, evidence }: Incident, site: WatchedSite):
     ?.filter(({ check }) => evidence.some((e) => e.label === check.name))
   return failed !== undefined && failed.length > 0 && failed.every(({ status }) => status === 'up')
 }
+
+/** A problem also ends when its guest is deleted, and then nothing has recovered. */
+export const hasLostItsGuest = ({ object }: Incident, site: WatchedSite): boolean => {
+  const { kind, ref } = parseKey(splitKey(object).key)
+  const { parts, guests } = site.snapshot()
+  const hasList = parts.resources.at !== undefined && !parts.guests.failure
+  return kind === 'guest' && hasList && !guests.some(({ vmid }) => `${vmid}` === ref)
+}

@@ -21,7 +21,7 @@ import { findStoryEnd } from '../problems/node-restart.ts'
 import { lookForProblems, type NextStep, type Problem } from '../problems/problems.ts'
 import type { FailedJob, OwnFailure, Scene } from '../problems/types.ts'
 import { isOutageInMaintenance } from './check-maintenance.ts'
-import { isBack } from './ending.ts'
+import { hasLostItsGuest, isBack } from './ending.ts'
 import { followActions } from './follow-actions.ts'
 import { asItsSiteSees, problemIn } from './in-site.ts'
 import { createKeptNotes, type KeptNotes } from './kept-notes.ts'
@@ -146,6 +146,10 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     isBack(incident) {
       const watch = watchOf(incident.object)
       return watch !== undefined && isBack(incident, watch)
+    },
+    hasLostItsGuest(incident) {
+      const watch = watchOf(incident.object)
+      return watch !== undefined && hasLostItsGuest(incident, watch)
     },
   })
   const { active, reload } = recorder

@@ -47,6 +47,7 @@ type Options = {
   bus: Pick<Bus<Events>, 'emit'>
   store: IncidentStore
   isBack(incident: Incident): boolean
+  hasLostItsGuest(incident: Incident): boolean
 }
 
 /** A problem that returns within this time is the same incident. */
@@ -54,6 +55,8 @@ const RETURN_MS = minutes(30)
 
 /** An action has not helped if the problem is still there after this time. */
 const VERIFY_MS = minutes(5)
+
+const GUEST_IS_GONE: EndCause = { is: 'moot', why: 'the guest no longer exists' }
 
 const STATE_AFTER: Partial<Record<Progress, 'acting' | 'open'>> = {
   running: 'acting',
@@ -67,7 +70,8 @@ type Changes = {
   ended: Incident[]
 }
 
-export const createRecorder = ({ db, clock, log, bus, store, isBack }: Options): Recorder => {
+export const createRecorder = (options: Options): Recorder => {
+  const { db, clock, log, bus, store, isBack, hasLostItsGuest } = options
   const active = new Map(store.active().map((incident) => [incident.problem, incident]))
   const reload = (id: number) => {
     const incident = store.find(id)
@@ -117,8 +121,10 @@ export const createRecorder = ({ db, clock, log, bus, store, isBack }: Options):
     if (end) return end
     const entries = entriesOf(id)
     const beganAt = entries[0]?.what === 'returned' ? entries[0].at : seenSince
+    const isGone = !isBack(incident) && hasLostItsGuest(incident)
+    const cause = isGone ? GUEST_IS_GONE : causeOfEnd(incident, entries)
     return {
-      cause: credits.get(id) ?? causeOfEnd(incident, entries),
+      cause: credits.get(id) ?? cause,
       lastedMs: unseen.has(id) ? undefined : Math.max(0, clock.now() - beganAt),
       isBack: isBack(incident),
       isOneOff: kindInfo(incident.kind).isOneOff,

@@ -1,6 +1,7 @@
 /** A guest that should run and does not is critical, whatever stopped it; only intent excuses it. */
 import * as assert from 'uvu/assert'
 import { changesIn } from '../../../cli/drills/judge.ts'
+import { incidentSentence } from '../../../lib/base/account/incidents.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { saysOrSaid } from '../../../lib/compat/former-sentences.ts'
@@ -177,6 +178,23 @@ test('a start that fails is critical with its reason, also after the owner stopp
     'did not start: bridge vmbr7 does not exist',
     'has a disk that is 94 % full',
   ])
+})
+
+test('the problem of a deleted guest is closed, and is not called a recovery', async () => {
+  const stage = await open()
+  const guest = stage.world.guest(303)!
+  guest.disk.used = guest.disk.size * 0.94
+  await stage.pass(seconds(20))
+  await stage.skip(minutes(3))
+  const { id } = stage.incidents.active().find(({ kind }) => kind === 'guest.disk')!
+  await stage.proxmox.guests.shutdown(guest).then((task) => task.outcome)
+  await stage.pass(seconds(30))
+  stage.world.guests.splice(stage.world.guests.indexOf(guest), 1)
+  await waitFor(stage, () => stage.incidents.find(id)!.endedAt)
+  assert.match(
+    incidentSentence(stage.incidents.find(id)!),
+    /is full\. Jarvis closed the incident because the guest no longer exists\.$/,
+  )
 })
 
 for (const command of ['shutdown', 'reboot'] as const)
