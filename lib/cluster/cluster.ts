@@ -103,7 +103,7 @@ export type Cluster = {
   /** The journal shows that the guest has ended, and that its node is not ready to start it yet. */
   isCleaningUp(vmid: Vmid): boolean
   /** Somebody has asked a node to go down, so that its absence is no alarm. */
-  expectDown(node: string, command: PlannedDown): void
+  expectDown(node: string, command: PlannedDown, askedAt?: number): void
   guest(vmid: Vmid): GuestState | undefined
   /** Finds a node by name or alias, ignoring case. */
   node(nameOrAlias: string): NodeState | undefined
@@ -370,7 +370,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
       readAgain()
     },
     isCleaningUp: hints.isCleaningUp,
-    expectDown: (node, command) => expectDown(memory, node, command, clock.now()),
+    expectDown: (node, command, askedAt) => expectDown(memory, node, command, clock.now(), askedAt),
     guest: (vmid) => findGuest(current, vmid),
     node: (name) => findNode(current.nodes, name),
     history,

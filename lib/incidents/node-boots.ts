@@ -12,6 +12,7 @@ import type { ClusterSnapshot, NodeState, TaskState } from '../cluster/state/typ
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import type { NodeBoot } from '../problems/history.ts'
+import { parseUpid } from '../proxmox/upid.ts'
 
 export type NodeBoots = { all(): ReadonlyMap<string, NodeBoot>; close(): void }
 
@@ -124,7 +125,7 @@ export const createNodeBoots = (options: NodeBootsOptions): NodeBoots => {
 type RebootWatchOptions = Pick<NodeBootsOptions, 'clock' | 'bus'> & {
   /** `since` in seconds since 1970. */
   journal(node: string, range: { since: number }): Promise<string[]>
-  expectDown(node: string, command: 'reboot'): void
+  expectDown(node: string, command: 'reboot', askedAt: number): void
 }
 
 const REBOOTING = /^\S(?:(?!: ).)* systemd-logind\[\d+\]: System is rebooting\b/
@@ -134,11 +135,12 @@ const REBOOTING = /^\S(?:(?!: ).)* systemd-logind\[\d+\]: System is rebooting\b/
  * tells which it is while its API still answers. Returns the function that stops listening.
  */
 export const watchForReboots = (options: RebootWatchOptions): (() => void) => {
-  const look = async ({ type, node }: { type: string; node: string }): Promise<void> => {
+  const look = async ({ type, node, upid }: Events['task.started']): Promise<void> => {
     if (type !== 'stopall') return
     const since = Math.floor((options.clock.now() - minutes(2)) / 1000)
     const lines = await options.journal(node, { since }).catch(() => [])
-    if (lines.some((line) => REBOOTING.test(line))) options.expectDown(node, 'reboot')
+    if (lines.some((line) => REBOOTING.test(line)))
+      options.expectDown(node, 'reboot', parseUpid(upid).starttime * 1000)
   }
   const stops = [options.bus.on('task.started', look), options.bus.on('task.finished', look)]
   return () => {

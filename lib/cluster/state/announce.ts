@@ -64,11 +64,14 @@ const quorum = ({ memory, snapshot, emit }: Comparison) => {
 }
 
 const nodes = ({ memory, snapshot, emit, isFirst }: Comparison, hasRows: boolean) => {
-  for (const { name, reach, since, planned } of snapshot.nodes) {
+  for (const { name, reach, since, planned, uptime } of snapshot.nodes) {
     if (reach === 'unknown') continue
     const known = memory.nodes.get(name)
     const isBack = known?.reach === 'offline' && reach === 'online'
-    const isPlanned = reach === 'offline' ? planned !== undefined : !isBack
+    // The only node is never listed as offline, so only its uptime shows that it is back.
+    const askedAt = known?.planned?.at ?? snapshot.now
+    const hasBooted = uptime !== undefined && snapshot.now - uptime * 1000 > askedAt
+    const isPlanned = reach === 'offline' ? planned !== undefined : !isBack && !hasBooted
     memory.nodes.set(name, { reach, since, ...(isPlanned && { planned: known?.planned }) })
     if (!known && !isFirst) emit('node.appeared', { node: name, reach })
     const isLost = reach === 'offline' && (known ? known.reach === 'online' : isFirst)

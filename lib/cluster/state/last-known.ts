@@ -31,8 +31,10 @@ export type KnownJobs = {
 export type KnownReach = {
   reach: 'online' | 'offline'
   since: number
-  /** Somebody has asked it to go down. `until`: when a restarted node should be back (ms). */
-  planned?: { command: PlannedDown; until: number; by?: string | undefined } | undefined
+  /** Somebody has asked it to go down, `at` this time. `until`: when a restarted node should be back (ms). */
+  planned?:
+    | { command: PlannedDown; at?: number; until: number; by?: string | undefined }
+    | undefined
 }
 
 export type LastKnown = {
@@ -73,10 +75,11 @@ export const expectDown = (
   name: string,
   command: PlannedDown,
   now: number,
+  askedAt: number = now,
 ): void => {
   const known = nodes.get(name) ?? { reach: 'online' as const, since: now }
   const until = now + (command === 'reboot' ? REBOOT_MS : SHUTDOWN_MS)
-  nodes.set(name, { ...known, planned: { command, until } })
+  nodes.set(name, { ...known, planned: { command, at: askedAt, until } })
 }
 
 /** Why an offline node is down; undefined if nobody has asked for it, or if its restart failed. */

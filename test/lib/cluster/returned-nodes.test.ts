@@ -101,6 +101,31 @@ planned('the next loss of a node that came back is one', async () => {
   await s.end()
 })
 
+// Seen on PVE 9.2.11: the only node is never listed as offline, and a reset right after a reboot was excused.
+for (const command of ['reboot', 'shutdown'] as const)
+  planned(`a boot ends the ${command} of a node that was never listed as offline`, async () => {
+    const s = await stage()
+    s.cluster.expectDown('pve', command)
+    await s.clock.advance(120_000)
+    assert.ok(s.cluster.node('pve')?.isGoingDown)
+    rowOf(s, 'pve').uptime = 40
+    await s.clock.advance(15_000)
+    assert.is(s.cluster.node('pve')?.isGoingDown, undefined)
+    nodeGoes(s.w, 'pve', false)
+    await s.clock.advance(10_000)
+    assert.equal(s.told('node.lost'), [{ node: 'pve' }])
+    await s.end()
+  })
+
+planned('a reboot that is learned of only after the boot excuses nothing', async () => {
+  const s = await stage()
+  rowOf(s, 'pve').uptime = 40
+  s.cluster.expectDown('pve', 'reboot', s.clock.now() - 90_000)
+  await s.clock.advance(15_000)
+  assert.is(s.cluster.node('pve')?.isGoingDown, undefined)
+  await s.end()
+})
+
 planned('a node that was shut down stays so for days', async () => {
   const s = await stage()
   s.cluster.expectDown('pve', 'shutdown')
