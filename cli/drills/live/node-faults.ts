@@ -1,6 +1,6 @@
 /** Drills that break the node itself. They run only on a node that was named as disposable. */
 import { minutes } from '../../../lib/base/clock.ts'
-import { DOWN, fault, machine, startByButton } from './guest-faults.ts'
+import { fault, machine } from './guest-faults.ts'
 import { NAME, USER } from './ownership.ts'
 import { addGuest, addToken, type GuestSpec } from './pool.ts'
 import type { LiveDrill, Trial } from './trial.ts'
@@ -123,7 +123,7 @@ export const nodeDrills: LiveDrill[] = [
       await t.quiet(t.isRunning, { on: [t.object, ...nodeAndCluster(t)] })
     },
   },
-  // Its guest does not start at boot and must be reported; the one that does must not.
+  // Two messages tell of the reset. The first names the guest that does not start at boot.
   fault(
     'node-reset',
     machine('not-at-boot'),
@@ -134,12 +134,18 @@ export const nodeDrills: LiveDrill[] = [
       const sysrq = `systemd-run --on-active=1 --timer-property=AccuracySec=1 sh -c 'echo b > /proc/sysrq-trigger'`
       await restartNode(t, t.reset ?? (() => t.sh(sysrq)))
       // A node that boots quickly is back before corosync gives it up, and so is never offline.
-      await t.noticed(DOWN, { says: /node .* restarted/ })
-      await startByButton(t)
-      await t.noticed('node.restarted', { on: nodeAndCluster(t) })
+      const restart = await t.noticed('node.restarted', { on: nodeAndCluster(t) })
       await t.alerted()
-      const blamed = t.seen.alerts.find(({ object }) => object === `guest/${other.vmid}`)
-      t.demand(!blamed, `false alert: ${blamed?.subject}`)
+      const told = () => t.seen.alerts.filter(({ incident }) => incident === restart.id)
+      const missing = told()[0]?.text ?? ''
+      t.demand(/not-at-boot has been down/.test(missing), `its alert names no guest: ${missing}`)
+      await t.leftOff()
+      await t.pressStart()
+      await t.until('the message that everything is back', () => told().at(-1)?.topic === 'over')
+      t.demand(told().length === 2, `${told().length} messages about the restart`)
+      const guests = [t.object, `guest/${other.vmid}`]
+      const own = t.seen.alerts.find(({ object = '' }) => guests.includes(object))
+      t.demand(!own, `a guest has an alert of its own: ${own?.subject}`)
     },
     ALONE,
   ),

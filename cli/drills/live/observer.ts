@@ -25,6 +25,7 @@ export type Alert = Seen & {
   id: string
   topic: string
   subject: string
+  text: string
   url?: string
   incident?: number
   object?: string
