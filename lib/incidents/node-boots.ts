@@ -12,7 +12,6 @@ import type { ClusterSnapshot, NodeState, TaskState } from '../cluster/state/typ
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import type { NodeBoot } from '../problems/history.ts'
-import { parseUpid } from '../proxmox/upid.ts'
 
 export type NodeBoots = { all(): ReadonlyMap<string, NodeBoot>; close(): void }
 
@@ -122,10 +121,10 @@ export const createNodeBoots = (options: NodeBootsOptions): NodeBoots => {
   }
 }
 
-type RebootWatchOptions = Pick<NodeBootsOptions, 'clock' | 'bus'> & {
+type RebootWatchOptions = Pick<NodeBootsOptions, 'clock' | 'bus' | 'snapshot'> & {
   /** `since` in seconds since 1970. */
   journal(node: string, range: { since: number }): Promise<string[]>
-  expectDown(node: string, command: 'reboot', askedAt: number): void
+  expectDown(node: string, command: 'reboot', askedAt?: number): void
 }
 
 const REBOOTING = /^\S(?:(?!: ).)* systemd-logind\[\d+\]: System is rebooting\b/
@@ -139,8 +138,8 @@ export const watchForReboots = (options: RebootWatchOptions): (() => void) => {
     if (type !== 'stopall') return
     const since = Math.floor((options.clock.now() - minutes(2)) / 1000)
     const lines = await options.journal(node, { since }).catch(() => [])
-    if (lines.some((line) => REBOOTING.test(line)))
-      options.expectDown(node, 'reboot', parseUpid(upid).starttime * 1000)
+    const askedAt = options.snapshot().tasks.find((task) => task.upid === upid)?.start
+    if (lines.some((line) => REBOOTING.test(line))) options.expectDown(node, 'reboot', askedAt)
   }
   const stops = [options.bus.on('task.started', look), options.bus.on('task.finished', look)]
   return () => {
