@@ -24,7 +24,12 @@ const LIMIT_MS = 900_000
 /** Most files end before optimised code pays off, and no core is free for V8's threads: 10 % less CPU. */
 const V8_FLAGS = [
   '--single-threaded-gc',
-  '--min-semi-space-size=16',
+  // A worker then takes up to 1 GB, and hardly ever marks its whole heap: another 5 to 10 %.
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  '--initial-old-space-size=700',
+  '--no-incremental-marking',
+  '--no-flush-bytecode',
   // Later versions of V8 lack this flag.
   ...(process.version.startsWith('v20.') ? ['--interrupt-budget=2000000'] : []),
 ]

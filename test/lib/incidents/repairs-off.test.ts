@@ -75,7 +75,7 @@ test('an operate token that Proxmox rejects is reported before a repair needs it
 })
 
 test('a token of Jarvis that expires soon is reported, until it is extended', async () => {
-  const stage = await open()
+  const stage = await open({ pollsRarely: true })
   const [user, name] = stage.sites.home.proxmox.tokenId('audit').split('!')
   const expireIn = (ms) =>
     callAsRoot(stage.world, 'PUT', `/access/users/${user}/token/${name}`, {
