@@ -162,14 +162,20 @@ test('a guest whose storage is late at boot is started once the storage is back'
   await waitFor(stage, () => runs(stage, 303))
 })
 
-test('a start that fails is critical with its reason, also after the owner stopped the guest', async () => {
+const openWithFullGuestOff = async () => {
   const stage = await open()
   const guest = stage.world.guest(303)!
   guest.disk.used = guest.disk.size * 0.94
   await stage.pass(seconds(20))
+  // The clock jumps past the two minutes after which a full disk opens an incident.
   await stage.skip(minutes(3))
   await stage.proxmox.guests.shutdown(guest).then((task) => task.outcome)
   await stage.pass(seconds(30))
+  return { stage, guest }
+}
+
+test('a start that fails is critical with its reason, also after the owner stopped the guest', async () => {
+  const { stage, guest } = await openWithFullGuestOff()
   guest.own = { net0: 'name=eth0,bridge=vmbr7' }
   await stage.proxmox.guests.start(guest).then((task) => task.outcome)
   await stage.pass(seconds(15))
@@ -181,14 +187,8 @@ test('a start that fails is critical with its reason, also after the owner stopp
 })
 
 test('the problem of a deleted guest is closed, and is not called a recovery', async () => {
-  const stage = await open()
-  const guest = stage.world.guest(303)!
-  guest.disk.used = guest.disk.size * 0.94
-  await stage.pass(seconds(20))
-  await stage.skip(minutes(3))
+  const { stage, guest } = await openWithFullGuestOff()
   const { id } = stage.incidents.active().find(({ kind }) => kind === 'guest.disk')!
-  await stage.proxmox.guests.shutdown(guest).then((task) => task.outcome)
-  await stage.pass(seconds(30))
   stage.world.guests.splice(stage.world.guests.indexOf(guest), 1)
   await waitFor(stage, () => stage.incidents.find(id)!.endedAt)
   assert.match(

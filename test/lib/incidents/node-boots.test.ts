@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { seconds } from '../../../lib/base/clock.ts'
 import { createBus } from '../../../lib/base/event-bus.ts'
 import { silentLog } from '../../../lib/base/log.ts'
-import { createNodeBoots } from '../../../lib/incidents/node-boots.ts'
+import { createNodeBoots, watchForReboots } from '../../../lib/incidents/node-boots.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
 import { calmEvening } from '../../support/snapshots.ts'
@@ -36,6 +36,23 @@ test('after a reset, the start of the guests is found in the tasks of the cluste
   assert.is(await poll(50), false, 'that of another node')
   snapshot.tasks = [{ ...startall, node: home.name }]
   assert.is(await poll(60), true)
+})
+
+test('a reboot counts from the start of its task, also if Jarvis learns of it late', async () => {
+  const clock = fakeClock()
+  const bus = createBus(() => {})
+  const task = { upid: 'UPID:stopall', type: 'stopall', node: 'pve', start: clock.now() - 90_000 }
+  const expected = []
+  watchForReboots({
+    clock,
+    bus,
+    snapshot: () => ({ tasks: [task] }),
+    journal: async () => ['Nov 20 11:58:30 pve systemd-logind[230]: System is rebooting.'],
+    expectDown: (...args) => expected.push(args),
+  })
+  bus.emit('task.finished', task)
+  await clock.advance(0)
+  assert.equal(expected, [['pve', 'reboot', task.start]])
 })
 
 test.run()
