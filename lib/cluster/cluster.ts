@@ -102,7 +102,7 @@ export type Cluster = {
   reportStatus(status: { vmid: Vmid; status: string; qmp?: string | undefined }): void
   /** The journal shows that the guest has ended, and that its node is not ready to start it yet. */
   isCleaningUp(vmid: Vmid): boolean
-  /** Somebody has asked a node to go down, so that its absence is no alarm. */
+  /** Somebody has asked a node to go down, so that its absence is no alarm. A boot after `askedAt` (ms) ends the excuse. */
   expectDown(node: string, command: PlannedDown, askedAt?: number): void
   guest(vmid: Vmid): GuestState | undefined
   /** Finds a node by name or alias, ignoring case. */

@@ -31,7 +31,7 @@ export type KnownJobs = {
 export type KnownReach = {
   reach: 'online' | 'offline'
   since: number
-  /** Somebody has asked it to go down, `at` this time. `until`: when a restarted node should be back (ms). */
+  /** Somebody has asked the node to go down. `at` is the time of the request, and a restart must end by `until` (ms). */
   planned?:
     | { command: PlannedDown; at?: number; until: number; by?: string | undefined }
     | undefined
