@@ -56,7 +56,8 @@ const RETURN_MS = minutes(30)
 /** An action has not helped if the problem is still there after this time. */
 const VERIFY_MS = minutes(5)
 
-const GUEST_IS_GONE: EndCause = { is: 'moot', why: 'the guest no longer exists' }
+/** The guest was deleted, or the token may no longer see it. The list does not tell which. */
+const GUEST_IS_GONE: EndCause = { is: 'moot', why: 'Proxmox no longer lists the guest' }
 
 const STATE_AFTER: Partial<Record<Progress, 'acting' | 'open'>> = {
   running: 'acting',

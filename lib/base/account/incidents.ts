@@ -81,6 +81,8 @@ const describeNoRepair = (told: Told, cause: EndCause): string | undefined => {
   if (cause.is === 'moot') return `Jarvis closed the incident because ${cause.why}.`
   // Earlier releases did not store what was tried.
   if (cause.is === 'action' || !cause.tried) return undefined
+  // A cluster that was silent may have lost its power, so its guests may still need a repair.
+  if (cause.tried.length === 0 && told.kind === 'cluster.unreachable') return undefined
   if (cause.tried.length === 0) return 'Jarvis did not have to act.'
   const tried = cause.tried.map(
     (action) => inTense(withPronoun(told, action), 'plain') ?? `run "${action}"`,

@@ -193,7 +193,7 @@ test('the problem of a deleted guest is closed, and is not called a recovery', a
   await waitFor(stage, () => stage.incidents.find(id)!.endedAt)
   assert.match(
     incidentSentence(stage.incidents.find(id)!),
-    /is full\. Jarvis closed the incident because the guest no longer exists\.$/,
+    /is full\. Jarvis closed the incident because Proxmox no longer lists the guest\.$/,
   )
 })
 

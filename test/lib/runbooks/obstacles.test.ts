@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert'
 import { changesIn } from '../../../cli/drills/judge.ts'
 import { owner } from '../../../cli/drills/owner.ts'
 import { createCast } from '../../../lab/world/default-cluster.ts'
+import { incidentSentence } from '../../../lib/base/account/incidents.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { LIMITS } from '../../../lib/safety/limits.ts'
@@ -69,6 +70,18 @@ test('the API of the only node is started over SSH', async () => {
   await waitFor(stage, () => !node!.mute, minutes(1))
   assert.equal(changesIn(stage.sent), ['systemctl unmask pveproxy', 'systemctl restart pveproxy'])
   await waitFor(stage, () => !incidentOf(stage, 'cluster.unreachable'))
+})
+
+test('the return of the only node after a power cut is no all-clear for its guests', async () => {
+  const stage = await open({ cast: (now) => createCast({ nodes: 1, guests: 5, now, seed: 1 }) })
+  stage.scenarios.on('node-down', stage.world.nodes[0].name)
+  await waitFor(stage, () => incidentOf(stage, 'cluster.unreachable'))
+  const { id } = incidentOf(stage, 'cluster.unreachable')
+  stage.scenarios.off('node-down')
+  await waitFor(stage, () => stage.incidents.find(id).endedAt)
+  const sentence = incidentSentence(stage.incidents.find(id))
+  assert.match(sentence, 'answers again')
+  assert.not.match(sentence, 'did not have to act')
 })
 
 test('crash evidence is offered, and added only on a click', async () => {
