@@ -114,6 +114,35 @@ live('only the backups of its own guests lose their protection and are deleted',
   ])
 })
 
+live('an interrupted restore test leaves no copy of a guest of the drill', async () => {
+  const copy =
+    'Jarvis tries a backup with this copy, and deletes it. jarvis-copy-cb51fcdedf333b66\n'
+  const guests = [
+    { vmid: 100, name: 'drill-a', description: 'my database' },
+    { vmid: 980000, name: 'mail', pool: 'jarvis-restore', description: copy },
+    { vmid: 980001, name: 'drill-a', pool: 'jarvis-restore', description: copy },
+    { vmid: 990000, name: 'drill-a', pool: 'jarvis-drill', description: MARKER },
+  ]
+  const deleted = []
+  const target = {
+    async get(path) {
+      if (path === '/cluster/resources')
+        return guests.map(({ vmid, name, pool }) => ({
+          vmid,
+          name,
+          pool,
+          node: 'pve',
+          type: 'lxc',
+        }))
+      if (path.endsWith('/config')) return guests.find(({ vmid }) => path.includes(`/${vmid}/`))
+      return path.endsWith('/current') ? { status: 'stopped' } : []
+    },
+    write: async (_, path) => deleted.push(basename(path)),
+  }
+  assert.equal(await removeGuests(target), [])
+  assert.equal(deleted, ['980001', '990000'])
+})
+
 live('other guests and nodes are fenced once, and no runbook for a node is on', async () => {
   const posts: object[] = []
   const child = { json: async (_: string, body: object) => posts.push(body) } as Child

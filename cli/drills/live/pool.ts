@@ -1,6 +1,7 @@
 /** Creates and removes what a drill needs on the cluster: a pool, a token for it, storages and guests. */
 import { hours } from '../../../lib/base/clock.ts'
 import { AppError, messageOf } from '../../../lib/base/errors.ts'
+import { RESTORE_POOL } from '../../../lib/base/restore-pool.ts'
 import type { Token } from '../../../lib/proxmox/types.ts'
 import { quote } from '../../../lib/ssh/command.ts'
 import { bootSector, DISK_MIB } from './boot-sector.ts'
@@ -12,6 +13,7 @@ import {
   isOwnGuest,
   isOwnStorage,
   isOwnThinPool,
+  isRestoreCopy,
   MARKER,
   NAME,
   type PoolGuest,
@@ -163,7 +165,7 @@ const removeGuest = async (target: Target, member: Member): Promise<void> => {
   const path = `/nodes/${node}/${type}/${vmid}`
   const config = await target.get<Record<string, string>>(`${path}/config`)
   const guest = { ...member, ...config, name: config.hostname ?? config.name ?? '' }
-  if (!isOwnGuest(guest)) return
+  if (!isOwnGuest(guest) && !isRestoreCopy(guest)) return
   if (config.lock) await target.sh(`${type === 'lxc' ? 'pct' : 'qm'} unlock ${vmid}`, { node })
   const { status } = await target.get<{ status: string }>(`${path}/status/current`)
   if (status !== 'stopped') await target.write('post', `${path}/status/stop`)
@@ -182,18 +184,21 @@ const removeGuest = async (target: Target, member: Member): Promise<void> => {
   await target.write('delete', path, { purge: 1 })
 }
 
-/** Removes the guests of drills, all or some. Returns why some could not be removed. */
+/** Removes the guests of drills, all or some, with the copies of their restore tests. Returns why some could not be removed. */
 export const removeGuests = async (
   target: Target,
   vmids?: readonly number[],
 ): Promise<string[]> => {
   const all = await target.get<Member[]>('/cluster/resources', { type: 'vm' })
+  const own = all.filter(({ pool, vmid }) => pool === NAME && (vmids?.includes(vmid) ?? true))
+  const names = own.map(({ name }) => name)
+  // The copies go first, because only the name of their original leads to them.
+  const copies = all.filter(({ pool, name }) => pool === RESTORE_POOL && names.includes(name))
   const failures: string[] = []
-  for (const member of all)
-    if (member.pool === NAME && (vmids?.includes(member.vmid) ?? true))
-      await removeGuest(target, member).catch((error: unknown) =>
-        failures.push(`guest ${member.vmid}: ${messageOf(error)}`),
-      )
+  for (const member of [...copies, ...own])
+    await removeGuest(target, member).catch((error: unknown) =>
+      failures.push(`guest ${member.vmid}: ${messageOf(error)}`),
+    )
   return failures
 }
 
