@@ -39,7 +39,11 @@ const meanings: [RegExp, Meaning][] = [
       next: 'The guest was deleted or has moved to another node; read where it is now.',
     },
   ],
-  [/storage '.*' does not exist/, { kind: 'not-found', next: 'Check the name of the storage.' }],
+  [
+    /unable to activate storage/,
+    { kind: 'failed', next: 'Check that the storage is mounted and responds, then try again.' },
+  ],
+  [/storage '[^']*' does not exist/, { kind: 'not-found', next: 'Check the name of the storage.' }],
   [
     /^hostname lookup '.*' failed|no such cluster node/,
     { kind: 'not-found', next: 'Check the name of the node.' },
