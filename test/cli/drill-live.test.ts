@@ -197,6 +197,9 @@ live('messages come once and in order, and repairs stay within the drill', () =>
   ]
   assert.is(findDisorder([cause, over]), undefined)
   assert.is(findDisorder([cause, cause, over]), 'sent twice: Off')
+  const warning = { ...cause, topic: 'warning' }
+  assert.is(findDisorder([warning, cause, over]), undefined)
+  assert.is(findDisorder([cause, warning, over]), 'sent twice: Off')
   assert.is(findDisorder([over, cause]), 'sent after the recovery: Off')
   const jobs = ['guest/1', 'guest.locked guest/1', 'service.failed node/pve cron'].map(job)
   assert.equal(findTrespasses(jobs, new Set(['guest/1'])), [

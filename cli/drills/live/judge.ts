@@ -62,7 +62,11 @@ export const findDisorder = (
   alerts: readonly Pick<Alert, 'topic' | 'subject'>[],
 ): string | undefined => {
   const twice = alerts.find((alert, i) =>
-    alerts.slice(0, i).some((a) => a.subject === alert.subject),
+    alerts.slice(0, i).some((earlier) => {
+      // A warning is sent again when it turns critical, as when a start makes no more progress.
+      const isWorse = earlier.topic === 'warning' && alert.topic === 'critical'
+      return earlier.subject === alert.subject && !isWorse
+    }),
   )
   if (twice) return `sent twice: ${twice.subject}`
   const over = alerts.findIndex(({ topic }) => topic === 'over')
