@@ -163,7 +163,8 @@ repairs(
     assert.is(safety.approvals.find(request).state, 'void')
     assert.match(JSON.stringify(incidents.entries(input.incident)), 'does not go on by itself')
     assert.equal(jobs.needingAttention(), [])
-    await polled(t.jarvis, () => safety.approvals.waiting().length === 1)
+    t.jarvis.cluster.start()
+    await until(() => safety.approvals.waiting().length === 1)
     assert.is(safety.approvals.waiting().length, 1)
   },
 )

@@ -319,17 +319,12 @@ audit('a megabyte of arguments does not become a megabyte of page', async ({ sit
 })
 
 audit('a search without a match in 20,000 rows says so and can be continued', async ({ site }) => {
-  const { auditLog, db } = { auditLog: site.needs.auditLog, db: site.db }
-  db.tx(() => {
-    for (let i = 0; i < 10_100; i++) {
-      auditLog.write({ who: 'bob', from: 'x', what: 'a', verdict: 'run' })
-      auditLog.write({ who: 'eve', from: 'x', what: 'b', verdict: 'run' })
-    }
-    for (let i = 0; i < 10_100; i++) {
-      auditLog.write({ who: 'bob', from: 'x', what: 'a', verdict: 'run' })
-      auditLog.write({ who: 'eve', from: 'x', what: 'b', verdict: 'run' })
-    }
-  })
+  site.needs.auditLog.write({ who: 'bob', from: 'x', what: 'a', verdict: 'run' })
+  site.needs.auditLog.write({ who: 'eve', from: 'x', what: 'b', verdict: 'run' })
+  // A search reads no hashes, so copies of the two rows do.
+  site.db.exec(`with recursive copies (n) as (select 1 union all select n + 1 from copies limit 20200)
+    insert into audit (at, entry, previous, hash)
+    select at, entry, previous, hash from copies cross join (select * from audit order by id desc limit 2)`)
   const { text } = await read(site, '/audit?who=bob&what=b')
   assert.match(text, 'The first 20,000 rows have been searched')
   assert.match(text, 'search older rows')
