@@ -61,8 +61,11 @@ export type BackupDefaults = { retention: Retention; excluded: string | undefine
 export type ContentKind = 'backup' | 'images' | 'iso' | 'rootdir' | 'snippets' | 'vztmpl'
 
 export type Storages = {
-  /** A hanging network storage blocks this call and a worker of the node, so set a time limit. */
-  storages(node: string, options?: CallOptions): Promise<StorageRow[]>
+  /**
+   * A hanging network storage blocks this call and a worker of the node, so set a time limit. With
+   * `content`, Proxmox touches only the storages for that content.
+   */
+  storages(node: string, options?: CallOptions & { content?: string }): Promise<StorageRow[]>
   storageStatus(node: string, storage: string, options?: CallOptions): Promise<StorageRow>
   storageContent(
     node: string,
@@ -116,7 +119,7 @@ export const createStorages = (
     )
   return {
     storages: async (node, options) =>
-      storageRows(await read(path`/nodes/${node}/storage`, {}, options)),
+      storageRows(await read(path`/nodes/${node}/storage`, { content: options?.content }, options)),
     async storageStatus(node, storage, options) {
       const data = await read(path`/nodes/${node}/storage/${storage}/status`, {}, options)
       return storageRow({ ...row(data), storage })!

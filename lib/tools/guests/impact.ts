@@ -78,7 +78,7 @@ type Reader = Pick<ToolContext, 'proxmox' | 'hasRole'>
 type Place = { name: string; node: string; storage: string; isUp: boolean; timeout: number }
 
 const placesOn = async ({ proxmox }: Reader, { node, storages }: GuestOnNode): Promise<Place[]> =>
-  (storages ?? (await proxmox.nodes.storages(node)))
+  (storages ?? (await proxmox.nodes.storages(node, { content: 'backup' })))
     .filter(({ content, enabled }) => enabled && content.includes('backup'))
     .map(({ storage, active }) => ({
       name: storage,
