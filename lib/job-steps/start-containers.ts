@@ -8,6 +8,7 @@ import { LOOK } from '../cluster/inside/script.ts'
 import type { GuestContainer } from '../cluster/inside/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { Vmid } from '../proxmox/types.ts'
+import { watchBoot } from './boot.ts'
 import type { JobSite } from './types.ts'
 
 /** Its arguments are containers. */
@@ -15,7 +16,9 @@ export const START = guestScript('updates-start', 'timeout -s KILL 40 docker sta
 
 const COMMAND_MS = seconds(45)
 /** A guest checks its file systems, and systemd waits up to two minutes for the network. */
-const BOOTS_MS = minutes(5)
+const STANDSTILL_MS = minutes(5)
+/** A guest on a busy node gets this long, if its boot goes on. */
+const SLOW_BOOT_MS = minutes(30)
 const PAUSE_MS = seconds(5)
 /** A container may end because another one, which it needs, is not up yet. */
 const MOST_STARTS = 3
@@ -54,13 +57,16 @@ const awaitDocker = async (
   signal: AbortSignal,
   ref: GuestRef,
 ): Promise<readonly GuestContainer[] | undefined> => {
-  const end = site.clock.monotonic() + BOOTS_MS
+  const end = site.clock.monotonic() + SLOW_BOOT_MS
+  const measureStandstill = watchBoot(site, ref.vmid)
   while (true) {
     const inside = await runScript(site, signal, ref, LOOK)
       .then((output) => parseLook(output, site.clock.now()))
       .catch(() => undefined)
     if (inside?.containers && !inside.incomplete?.includes('containers')) return inside.containers
-    if (site.clock.monotonic() > end) return undefined
+    // A failed reading of Proxmox proves no standstill.
+    const stillMs = await measureStandstill(inside).catch(() => 0)
+    if (stillMs > STANDSTILL_MS || site.clock.monotonic() > end) return undefined
     await sleep(site.clock, PAUSE_MS, signal)
   }
 }
@@ -79,6 +85,8 @@ export const startContainers = async (
   for (let starts = 0; ; starts++) {
     const all = await awaitDocker(site, signal, ref)
     if (!all) {
+      // A start has more time than a list, and leaves a running container alone.
+      if (starts === 0) await runScript(site, signal, ref, START, names)
       const text = `Docker has not answered, so Jarvis cannot tell whether these containers run: ${someOf(names)}.`
       return { text, isDown: false }
     }

@@ -2,6 +2,7 @@
 import * as assert from 'uvu/assert'
 import { owner } from '../../../cli/drills/owner.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { START, startContainers } from '../../../lib/job-steps/start-containers.ts'
 import { approveCall } from '../../support/run-job.ts'
 import { stageSuite } from '../../support/stage.ts'
 
@@ -42,6 +43,41 @@ test('with each way back, a container without a restart policy runs again', asyn
     assert.match(await run(tool, args), 'These containers run again')
     assert.equal([runs('uptime-kuma'), runs('old-import')], [true, false], tool)
   }
+})
+
+/** Starts a stopped container of a guest that answers only when `isAnswering` says so. Returns the minutes too. */
+const startInSlowGuest = async ({ isAnswering, readsDisks }) => {
+  const stage = await open({ isDemo: true, isIdle: true, marks: {}, pollsRarely: true })
+  const site = stage.clusterJobs.siteOf(stage.sites.home.id)
+  const ref = stage.cluster.snapshot().guests.find(({ vmid }) => vmid === 103)
+  let isStarted = false
+  const began = site.clock.now()
+  const passedMs = () => site.clock.now() - began
+  const exec = async (host, command, more) => {
+    const isStart = command.includes(START)
+    if (!isAnswering(passedMs(), isStart)) throw new Error('QEMU guest agent is not running')
+    isStarted ||= isStart
+    return site.ssh.exec(host, command, more)
+  }
+  const resources = async () => ({
+    guests: [{ vmid: 103, diskread: readsDisks ? passedMs() * 1000 : 0 }],
+  })
+  const slow = { ...site, ssh: { ...site.ssh, exec }, proxmox: { cluster: { resources } } }
+  const { text } = await startContainers(slow, new AbortController().signal, ref, ['old-import'])
+  return { text, isStarted, minutes: Math.floor(passedMs() / minutes(1)) }
+}
+
+test('a guest that still reads its disks is waited for, up to half an hour', async () => {
+  const late = await startInSlowGuest({ isAnswering: (ms) => ms > minutes(8), readsDisks: true })
+  assert.equal([late.isStarted, late.minutes], [true, 8], late.text)
+  const never = await startInSlowGuest({ isAnswering: () => false, readsDisks: true })
+  assert.equal([never.isStarted, never.minutes], [false, 30])
+})
+
+test('if Docker does not list its containers in time, they are started all the same', async () => {
+  const found = await startInSlowGuest({ isAnswering: (_, isStart) => isStart, readsDisks: false })
+  assert.equal([found.isStarted, found.minutes], [true, 5])
+  assert.match(found.text, 'Docker has not answered')
 })
 
 test.run()

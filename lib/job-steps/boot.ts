@@ -1,8 +1,8 @@
-/** Tells a copy that boots slowly from one that gets no further. */
-import { seconds } from '../../base/clock.ts'
-import type { Inside } from '../../cluster/inside/types.ts'
-import type { JobSite } from '../../job-steps/types.ts'
-import type { Vmid } from '../../proxmox/types.ts'
+/** Tells a guest that boots slowly from one that gets no further. */
+import { seconds } from '../base/clock.ts'
+import type { Inside } from '../cluster/inside/types.ts'
+import type { Vmid } from '../proxmox/types.ts'
+import type { JobSite } from './types.ts'
 
 /** A system that has stopped booting still reads a few blocks. */
 const LEAST_READ_BYTES = 2 ** 20
