@@ -126,18 +126,14 @@ live('an interrupted restore test leaves no copy of a guest of the drill', async
   const deleted = []
   const target = {
     async get(path) {
+      // A new guest has no name in this list until pvestatd has reported it.
       if (path === '/cluster/resources')
-        return guests.map(({ vmid, name, pool }) => ({
-          vmid,
-          name,
-          pool,
-          node: 'pve',
-          type: 'lxc',
-        }))
+        return guests.map(({ vmid, pool }) => ({ vmid, pool, node: 'pve', type: 'lxc' }))
       if (path.endsWith('/config')) return guests.find(({ vmid }) => path.includes(`/${vmid}/`))
       return path.endsWith('/current') ? { status: 'stopped' } : []
     },
     write: async (_, path) => deleted.push(basename(path)),
+    sh: async (script) => deleted.push(/pct destroy (\d+)$/.exec(script)[1]),
   }
   assert.equal(await removeGuests(target), [])
   assert.equal(deleted, ['980001', '990000'])

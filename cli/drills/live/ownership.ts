@@ -25,8 +25,8 @@ export const isOwnGuest = ({ pool, description }: PoolGuest): boolean =>
   pool === NAME && description?.trim() === MARKER
 
 /** A restore test keeps the name of the guest, and replaces the notes of its copy with a marker. */
-export const isRestoreCopy = ({ description = '' }: PoolGuest): boolean =>
-  / jarvis-copy-[0-9a-f]{16}$/.test(description.trim())
+export const isOwnCopy = ({ name = '', description = '' }: PoolGuest): boolean =>
+  name.startsWith('drill-') && / jarvis-copy-[0-9a-f]{16}$/.test(description.trim())
 
 export const isOwnStorage = ({ storage, type, path }: StorageEntry): boolean =>
   type === 'dir' &&

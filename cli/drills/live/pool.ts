@@ -10,10 +10,10 @@ import {
   type Backup,
   FOLDER,
   isOwnBackup,
+  isOwnCopy,
   isOwnGuest,
   isOwnStorage,
   isOwnThinPool,
-  isRestoreCopy,
   MARKER,
   NAME,
   type PoolGuest,
@@ -165,8 +165,14 @@ const removeGuest = async (target: Target, member: Member): Promise<void> => {
   const path = `/nodes/${node}/${type}/${vmid}`
   const config = await target.get<Record<string, string>>(`${path}/config`)
   const guest = { ...member, ...config, name: config.hostname ?? config.name ?? '' }
-  if (!isOwnGuest(guest) && !isRestoreCopy(guest)) return
-  if (config.lock) await target.sh(`${type === 'lxc' ? 'pct' : 'qm'} unlock ${vmid}`, { node })
+  if (!isOwnGuest(guest) && !isOwnCopy(guest)) return
+  const program = type === 'lxc' ? 'pct' : 'qm'
+  if (config.lock) await target.sh(`${program} unlock ${vmid}`, { node })
+  if (isOwnCopy(guest)) {
+    // The token of the drill may change only its own pool.
+    await target.sh(`${program} stop ${vmid} || true; ${program} destroy ${vmid}`, { node })
+    return
+  }
   const { status } = await target.get<{ status: string }>(`${path}/status/current`)
   if (status !== 'stopped') await target.write('post', `${path}/status/stop`)
   const storages = `/nodes/${node}/storage`
@@ -184,18 +190,17 @@ const removeGuest = async (target: Target, member: Member): Promise<void> => {
   await target.write('delete', path, { purge: 1 })
 }
 
-/** Removes the guests of drills, all or some, with the copies of their restore tests. Returns why some could not be removed. */
+/** Removes some guests of drills, or all with the copies of their restore tests. Returns why some could not be removed. */
 export const removeGuests = async (
   target: Target,
   vmids?: readonly number[],
 ): Promise<string[]> => {
   const all = await target.get<Member[]>('/cluster/resources', { type: 'vm' })
-  const own = all.filter(({ pool, vmid }) => pool === NAME && (vmids?.includes(vmid) ?? true))
-  const names = own.map(({ name }) => name)
-  // The copies go first, because only the name of their original leads to them.
-  const copies = all.filter(({ pool, name }) => pool === RESTORE_POOL && names.includes(name))
+  const members = vmids
+    ? all.filter(({ pool, vmid }) => pool === NAME && vmids.includes(vmid))
+    : all.filter(({ pool }) => pool === NAME || pool === RESTORE_POOL)
   const failures: string[] = []
-  for (const member of [...copies, ...own])
+  for (const member of members)
     await removeGuest(target, member).catch((error: unknown) =>
       failures.push(`guest ${member.vmid}: ${messageOf(error)}`),
     )

@@ -103,6 +103,8 @@ export const runDrills = async (
 
   /** A guest that is left out here is removed at the end of the run. */
   const release = async (key: string): Promise<void> => {
+    // After an interruption, the copy of a restore test may still be on the storage of this guest.
+    if (signal.aborted) return
     const created = guests.get(key)
     guests.delete(key)
     const guest = await created?.catch(() => undefined)
