@@ -5,7 +5,7 @@ import { scenario } from './scenario.ts'
 /** Only against hangs: beside other files, a step of a second can take ten. */
 export const LIMIT_MS = seconds(60)
 /** The pause doubles up to this, so that a long wait leaves the processors to other files. */
-const LONGEST_PAUSE_MS = 32
+const LONGEST_PAUSE_MS = 256
 
 /**
  * Waits until the condition holds, and fails if it never does. `what` names it in that failure. While a
