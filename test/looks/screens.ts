@@ -119,13 +119,13 @@ const environments: Screen[] = [
   screen(
     'environment',
     '/environments/:name',
-    steps('/claude', press('Create claude-dev'), see('text=Start a task')),
+    steps('/claude', press('Create claude-dev'), see('.new-task')),
   ),
   screen(
     'claude-question',
     '/claude/:id',
     steps(
-      press('Start a task'),
+      press('Limits, model and mode'),
       press('thumbnails'),
       ({ page }) => page.waitForURL(/saved=/),
       press('Start'),
