@@ -83,10 +83,12 @@ test('a token of Jarvis that expires soon is reported, until it is extended', as
     })
   const problem = () => problemOf(stage, 'cluster.token-expiring')
   await expireIn(days(10.5))
+  // The clock jumps to the next reading of the token, without the polls in between.
   await stage.skip(minutes(85))
   assert.ok(await stage.pass(minutes(4), problem))
   assert.is(problem().says, 'has a Proxmox API token that expires in 10 days')
   await expireIn(days(60))
+  // The clock jumps to the reading that sees the extension.
   await stage.skip(minutes(85))
   assert.ok(await stage.pass(minutes(4), () => !problem()))
 })
