@@ -5,7 +5,7 @@ import { isMissed } from '../cluster/inside/faults.ts'
 import { parseLook } from '../cluster/inside/parse.ts'
 import { guestScript, runInside } from '../cluster/inside/run.ts'
 import { LOOK } from '../cluster/inside/script.ts'
-import type { GuestContainer } from '../cluster/inside/types.ts'
+import type { GuestContainer, Inside } from '../cluster/inside/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import { watchBoot } from './boot.ts'
@@ -52,21 +52,25 @@ const runScript = async (
   return ran?.stdout ?? ''
 }
 
+const hasSlowDocker = (inside: Inside): boolean =>
+  inside.incomplete?.includes('containers') ?? false
+
+/** Returns the last look, and undefined if the guest does not answer. */
 const awaitDocker = async (
   site: JobSite,
   signal: AbortSignal,
   ref: GuestRef,
-): Promise<readonly GuestContainer[] | undefined> => {
+): Promise<Inside | undefined> => {
   const end = site.clock.monotonic() + SLOW_BOOT_MS
   const measureStandstill = watchBoot(site, ref.vmid)
   while (true) {
     const inside = await runScript(site, signal, ref, LOOK)
       .then((output) => parseLook(output, site.clock.now()))
       .catch(() => undefined)
-    if (inside?.containers && !inside.incomplete?.includes('containers')) return inside.containers
+    if (inside?.containers && !hasSlowDocker(inside)) return inside
     // A failed reading of Proxmox proves no standstill.
     const stillMs = await measureStandstill(inside).catch(() => 0)
-    if (stillMs > STANDSTILL_MS || site.clock.monotonic() > end) return undefined
+    if (stillMs > STANDSTILL_MS || site.clock.monotonic() > end) return inside
     await sleep(site.clock, PAUSE_MS, signal)
   }
 }
@@ -83,14 +87,21 @@ export const startContainers = async (
 ): Promise<Started> => {
   if (names.length === 0) return { text: '', isDown: false }
   for (let starts = 0; ; starts++) {
-    const all = await awaitDocker(site, signal, ref)
-    if (!all) {
+    const inside = await awaitDocker(site, signal, ref)
+    if (!inside || hasSlowDocker(inside)) {
       // A start has more time than a list, and leaves a running container alone.
-      if (starts === 0) await runScript(site, signal, ref, START, names)
-      const text = `Docker has not answered, so Jarvis cannot tell whether these containers run: ${someOf(names)}.`
+      if (inside && starts === 0) await runScript(site, signal, ref, START, names)
+      const text = inside
+        ? `Docker has not answered in time. Jarvis has asked it to start these containers, but cannot tell whether they run: ${someOf(names)}.`
+        : `The guest has not answered, so Jarvis cannot tell whether these containers run: ${someOf(names)}.`
       return { text, isDown: false }
     }
-    const wanted = all.filter(({ name }) => names.includes(name))
+    // A start would wake a Docker that its owner has stopped.
+    if (!inside.containers) {
+      const text = `Docker does not run, so Jarvis has not started these containers: ${someOf(names)}.`
+      return { text, isDown: false }
+    }
+    const wanted = inside.containers.filter(({ name }) => names.includes(name))
     // A container that has ended well after its start has done its work, and must not do it twice.
     const down = wanted
       .filter(({ state, exitCode }) => state !== 'running' && (starts === 0 || exitCode !== 0))

@@ -78,8 +78,13 @@ const whereSaved = (step: Pick<Step, 'savedBy'>): string => {
   return volid ? ` Its state from before is in ${harmless(volid, 200)}.` : ''
 }
 
-/** Returns how many passed. */
-const awaitChecks = async (site: JobSite, step: Step, { vmid }: GuestRef): Promise<number> => {
+/** Returns how many passed. `ofContainers` holds sentences that may explain a failing check. */
+const awaitChecks = async (
+  site: JobSite,
+  step: Step,
+  { vmid }: GuestRef,
+  ofContainers: string,
+): Promise<number> => {
   const end = site.clock.monotonic() + CHECKS_MS
   for (;;) {
     await Promise.all(site.checksOf(vmid).map(({ check }) => site.runCheck(check.name)))
@@ -89,8 +94,10 @@ const awaitChecks = async (site: JobSite, step: Step, { vmid }: GuestRef): Promi
     const failing = checks.filter(({ last }) => last?.code !== 'ok')
     if (failing.length === 0) return checks.length
     const names = failing.map(({ check }) => harmless(check.name)).join(', ')
-    if (site.clock.monotonic() > end)
-      throw new AppError('failed', `Still failing: ${names}.`, { code: 'bad-backup' })
+    if (site.clock.monotonic() > end) {
+      const text = `These checks still fail: ${names}. ${ofContainers}`.trim()
+      throw new AppError('failed', text, { code: 'bad-backup' })
+    }
     step.report(`waits for ${names}`)
     await sleep(site.clock, seconds(2), step.signal)
   }
@@ -153,7 +160,7 @@ const stepsOf = (services: JobServices, input: OverInput): JobStep<OverInput>[] 
       await requireNotReplaced(site, guest, 1)
       const { text, isDown } = await startContainers(site, step.signal, original, input.containers)
       if (isDown) throw new AppError('failed', text, { code: 'bad-backup' })
-      const passed = wasRunning ? await awaitChecks(site, step, original) : 0
+      const passed = wasRunning ? await awaitChecks(site, step, original, text) : 0
       await requireNotReplaced(site, guest, 1)
       const checks = passed > 0 ? `${count(passed, 'check')} passed` : 'No service was checked'
       return `${label} is restored.${whereSaved(step)} ${checks}. ${text}`.trim()

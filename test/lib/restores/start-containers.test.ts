@@ -46,7 +46,7 @@ test('with each way back, a container without a restart policy runs again', asyn
 })
 
 /** Starts a stopped container of a guest that answers only when `isAnswering` says so. Returns the minutes too. */
-const startInSlowGuest = async ({ isAnswering, readsDisks }) => {
+const startInSlowGuest = async ({ isAnswering, readsDisks, alter = (output) => output }) => {
   const stage = await open({ isDemo: true, isIdle: true, marks: {}, pollsRarely: true })
   const site = stage.clusterJobs.siteOf(stage.sites.home.id)
   const ref = stage.cluster.snapshot().guests.find(({ vmid }) => vmid === 103)
@@ -55,9 +55,11 @@ const startInSlowGuest = async ({ isAnswering, readsDisks }) => {
   const passedMs = () => site.clock.now() - began
   const exec = async (host, command, more) => {
     const isStart = command.includes(START)
-    if (!isAnswering(passedMs(), isStart)) throw new Error('QEMU guest agent is not running')
+    if (!isAnswering(passedMs())) throw new Error('QEMU guest agent is not running')
     isStarted ||= isStart
-    return site.ssh.exec(host, command, more)
+    const ran = await site.ssh.exec(host, command, more)
+    const recode = (data) => btoa(alter(atob(data)))
+    return { ...ran, stdout: ran.stdout.replace(/(?<="out-data": ?")[^"]*/, recode) }
   }
   const resources = async () => ({
     guests: [{ vmid: 103, diskread: readsDisks ? passedMs() * 1000 : 0 }],
@@ -74,10 +76,20 @@ test('a guest that still reads its disks is waited for, up to half an hour', asy
   assert.equal([never.isStarted, never.minutes], [false, 30])
 })
 
-test('if Docker does not list its containers in time, they are started all the same', async () => {
-  const found = await startInSlowGuest({ isAnswering: (_, isStart) => isStart, readsDisks: false })
+const CONTAINERS = /\n== containers\n.*?(?=\n== )/s
+
+test('if Docker runs but lists nothing in time, Jarvis starts the containers and says so', async () => {
+  const alter = (output) => output.replace(CONTAINERS, '\n== containers\n')
+  const found = await startInSlowGuest({ isAnswering: () => true, readsDisks: false, alter })
   assert.equal([found.isStarted, found.minutes], [true, 5])
-  assert.match(found.text, 'Docker has not answered')
+  assert.match(found.text, 'Jarvis has asked it to start these containers')
+})
+
+test('a Docker that does not run is not woken, because its owner may have stopped it', async () => {
+  const alter = (output) => output.replace(CONTAINERS, '')
+  const found = await startInSlowGuest({ isAnswering: () => true, readsDisks: false, alter })
+  assert.equal([found.isStarted, found.minutes], [false, 5])
+  assert.match(found.text, 'Docker does not run')
 })
 
 test.run()
