@@ -74,14 +74,20 @@ nft add rule inet drill input ${match} tcp dport 80 drop`
 const NO_FIREWALL = 'nft delete table inet drill'
 
 export const causeDrills: LiveDrill[] = [
-  drill('postgres-recovers', 0, async (t, { address }) => {
-    const unit = await t.sh(inside(t, WITH_POSTGRES))
-    const target = `http://${address}:8081/cgi-bin/app`
-    await addCheck(t, 'shop', { type: 'http', target, unit, timeoutSeconds: '10' })
-    await t.cause(inside(t, recover(unit)))
-    await t.noticed('check.down', { says: /is starting|has just started/ })
-    await leftToOwner(t, inside(t, `rm ${ARCHIVE_IS_SLOW}`), minutes(4))
-  }),
+  drill(
+    'postgres-recovers',
+    0,
+    async (t, { address }) => {
+      const unit = await t.sh(inside(t, WITH_POSTGRES))
+      const target = `http://${address}:8081/cgi-bin/app`
+      await addCheck(t, 'shop', { type: 'http', target, unit, timeoutSeconds: '10' })
+      await t.cause(inside(t, recover(unit)))
+      await t.noticed('check.down', { says: /is starting|has just started/ })
+      await leftToOwner(t, inside(t, `rm ${ARCHIVE_IS_SLOW}`), minutes(4))
+    },
+    // While PostgreSQL reads its data, the alert is a warning. It turns critical when the reading ends.
+    2,
+  ),
 
   drill('firewall-rule', 1, async (t) => {
     await t.cause(inside(t, firewall('iifname eth0')), 'end')

@@ -131,9 +131,8 @@ export const serviceDrills: LiveDrill[] = [
     await passes('web', faultAt)
     await t.resolved()
   }),
-  drill('guest-with-services-killed', 0, async (t, { nameOf, passes }) => {
+  drill('guest-with-services-killed', 0, async (t, { nameOf, answers }) => {
     await t.child.json(paths.restartPolicy(t.vmid), { policy: 'unless-stopped' })
-    const faultAt = t.clock.now()
     await t.cause(kill(t))
     const { evidence } = await t.noticed(DOWN)
     t.demand(
@@ -141,7 +140,9 @@ export const serviceDrills: LiveDrill[] = [
       'the incident lists no service',
     )
     await t.repaired(t.isRunning)
-    for (const service of ['web', 'dns', 'app'] as const) await passes(service, faultAt)
+    // The guest may be back before a check has failed twice, and that check is never down.
+    const repairedAt = t.clock.now()
+    for (const service of ['web', 'dns', 'app'] as const) await answers(service, repairedAt)
     await t.resolved()
   }),
   drill(

@@ -63,13 +63,21 @@ const install = async (t: Trial, card: string): Promise<void> => {
 }
 
 export type Service = 'web' | 'dns' | 'app'
-type Shown = { status: string; since: string; runBy: object | null }
+type Shown = {
+  status: string
+  since: string
+  checked: string
+  result: string | null
+  runBy: object | null
+}
 
 export type Services = {
   address: string
   nameOf(service: Service): string
   /** Resolves with the time (ms) since which the check passes, once that is after `after`. */
   passes(service: Service, after?: number): Promise<number>
+  /** Resolves once a run after `after` has passed, whether or not the check was down. */
+  answers(service: Service, after: number): Promise<unknown>
 }
 
 /** Returns the address of the guest. */
@@ -87,6 +95,12 @@ const passesIn = (t: Trial, service: string, after = 0): Promise<number> =>
   t.until(`the check ${service} passes`, async () => {
     const { status, since } = await shownIn(t, service)
     return status === 'up' && Date.parse(since) > after && Date.parse(since)
+  })
+
+const answersIn = (t: Trial, service: string, after: number): Promise<unknown> =>
+  t.until(`a run of the check ${service} passes`, async () => {
+    const { status, checked, result } = await shownIn(t, service)
+    return status === 'up' && result === 'ok' && Date.parse(checked) > after
   })
 
 /** Returns once it passes, and Jarvis knows what runs it. It ends with the drill. */
@@ -118,5 +132,6 @@ export const upWithChecks = async (
     address,
     nameOf: (service) => nameIn(t, service),
     passes: (service, after) => passesIn(t, service, after),
+    answers: (service, after) => answersIn(t, service, after),
   }
 }
