@@ -1,6 +1,7 @@
 /** The way back to old images beside a database, with real Docker. The tests build on each other. */
 import * as assert from 'uvu/assert'
-import { startContainers } from '../../../lib/job-steps/start-containers.ts'
+import { minutes, systemClock } from '../../../lib/base/clock.ts'
+import { START, startContainers } from '../../../lib/job-steps/start-containers.ts'
 import { newRunName } from '../../../lib/updates/detached.ts'
 import {
   pullImages,
@@ -12,6 +13,7 @@ import { recreateOld, whyNotOldImages } from '../../../lib/updates/images/old-im
 import { loneStep } from '../../support/job-step.ts'
 import { noDocker, startDocker } from '../../support/real-docker.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
+import { until } from '../../support/until.ts'
 
 const real = suiteNeeding('old images with real Docker', noDocker())
 const AT = '127.0.0.1:5001'
@@ -90,6 +92,34 @@ docker create --network none --name broken ${AT}/db sh -c 'exit 1'`)
     text: 'These containers do not start: broken. These containers run again: db-sql-1. These containers do not exist in that state: later.',
     isDown: true,
   })
+})
+
+const signalDaemon = (signal) => docker.sh(`kill -${signal} $(cat /run/docker.pid)`)
+
+/** The time for the boot is up after the first look. `beforeStart` runs before `docker start`. */
+const startAtOnce = async (beforeStart) => {
+  let passedMs = 0
+  const clock = { ...systemClock, monotonic: () => (passedMs += minutes(31)) }
+  const exec = async (host, words, options) => {
+    if (words.includes(START)) await beforeStart()
+    return docker.site.ssh.exec(host, words, options)
+  }
+  const site = { ...docker.site, clock, ssh: { exec } }
+  return (await startContainers(site, loneStep().signal, docker.ref, ['db-sql-1'])).text
+}
+
+real('a Docker that is too slow to list its containers is asked to start them', async () => {
+  await docker.sh('docker kill db-sql-1')
+  await signalDaemon('STOP')
+  const text = await startAtOnce(() => signalDaemon('CONT'))
+  assert.match(text, 'Jarvis has asked it to start these containers')
+  assert.is(await docker.sh('docker inspect -f {{.State.Running}} db-sql-1'), 'true')
+})
+
+real('a Docker that has been stopped is asked nothing', async () => {
+  await signalDaemon('TERM')
+  await until(async () => (await docker.sh('grep -lx dockerd /proc/*/comm || true')) === '')
+  assert.match(await startAtOnce(assert.unreachable), 'Docker does not run')
 })
 
 real.run()
