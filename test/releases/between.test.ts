@@ -1,4 +1,6 @@
-import { testReleases } from './promises.ts'
+import { createReleaseSuite } from './promises.ts'
 import { listReleases } from './upgraded.ts'
 
-testReleases('the releases between the oldest and the newest', listReleases().slice(1, -1))
+const between = listReleases().slice(1, -1)
+
+createReleaseSuite('the releases between the oldest and the newest', between).run()

@@ -143,7 +143,7 @@ release(
  * The releases are tested at once, because most of the time is spent waiting for the simulated cluster.
  * The first of `names` must be the newest: today's metrics are read on its data, and old data has no checks.
  */
-export const testReleases = (title: string, names: readonly string[]): void => {
+export const createReleaseSuite = (title: string, names: readonly string[]) => {
   const test = suite(title)
   const servers = new Map<string, Upgraded>()
   test.before(async () => {
@@ -163,5 +163,5 @@ export const testReleases = (title: string, names: readonly string[]): void => {
         ),
       )
     })
-  test.run()
+  return test
 }
