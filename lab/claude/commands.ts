@@ -13,6 +13,7 @@ export const createPlayedClaude = (clock: Clock) => {
   const startScripts = new Map<string, string>()
   const processes = new Map<string, PlayedProcess>()
   const diffs = new Set<string>()
+  let discarded: string[] = []
   let branch = 'main'
   let commits = 1
   let pushed = 1
@@ -39,7 +40,16 @@ export const createPlayedClaude = (clock: Clock) => {
       'https://git.example/app.git\non ref: refs/heads/main HEAD\nThe changes of the run\n',
     changes: () => `${branch}\n${[...diffs].join('')}`,
     'read-patch': () => [...diffs].join(''),
-    discard: () => void diffs.clear(),
+    unseen: () => `${clock.now() / 1000}\0`,
+    discard() {
+      discarded = [...diffs]
+      diffs.clear()
+      return 0
+    },
+    'undo-discard'() {
+      for (const diff of discarded) diffs.add(diff)
+      return 0
+    },
     push() {
       pushed = commits
       return 0

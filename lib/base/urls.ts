@@ -144,7 +144,16 @@ export const paths = {
   claudeChanges: (id: Id, as?: 'patch') => `/claude/${id}/changes${as ? `.${as}` : ''}`,
   claudeAction: (
     id: Id,
-    action: 'answer' | 'resume' | 'stop' | 'remove' | 'commit' | 'push' | 'discard' | 'terminal',
+    action:
+      | 'answer'
+      | 'resume'
+      | 'stop'
+      | 'remove'
+      | 'commit'
+      | 'push'
+      | 'discard'
+      | 'undo-discard'
+      | 'terminal',
   ) => `/claude/${id}/${action}`,
   incidentLook: (id: Id, look: 'log' | 'prune' | 'space') => `/incidents/${id}/${look}`,
   incidentAction: (

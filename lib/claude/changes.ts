@@ -4,6 +4,7 @@ import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
 import { WITHOUT_HOOKS, WITHOUT_SETTINGS, WITHOUT_SUBMODULES } from '../base/plain-git.ts'
 import type { Ssh } from '../ssh/ssh.ts'
+import { EMPTY_TREE, findOlderFiles, joinUnseen, READ_START, type Start } from './older-files.ts'
 import { labelled, quoted, quotedPath } from './runner.ts'
 
 /** A folder in an environment. */
@@ -19,6 +20,8 @@ export type RepositoryState = {
   committedTree: string
   at: number
   branch: string
+  /** Only the base of a run has them, and not if an earlier release has recorded it. */
+  starts?: Start[]
 }
 
 /** Without `base`, the changes begin at the last commit. Without `last`, they end now. */
@@ -30,6 +33,8 @@ export type Remote = { url: string; defaultBranch: string | undefined; commits: 
 export type ChangeTools = {
   /** Throws `conflict` with the code `no-repository`, and like `Ssh.exec`. */
   readState(place: Place): Promise<RepositoryState>
+  /** Works without a repository too. */
+  readStart(place: Place): Promise<Omit<Start, 'tree'>>
   /** The present branch, the counts of all files, and the beginning of the diff. Throws like `readState`. */
   read(place: Place, span: Span): Promise<string>
   /** A file for `git apply`. Throws like `readState`, and `conflict` above `most` bytes. */
@@ -42,8 +47,12 @@ export type ChangeTools = {
   ): Promise<void>
   /** The subjects of the commits that `discard` would drop. */
   listDropped(place: Place, span: Span): Promise<string[]>
-  /** Takes back the changes of the span, and no others. Throws `conflict` if later changes overlap them. */
-  discard(place: Place, span: Span): Promise<void>
+  /** The files that `discard` would leave, because they may be older than the run. */
+  listOlder(place: Place, span: Span): Promise<string[]>
+  /** Takes back the changes of the span, and keeps them in git. Throws `conflict` if later changes overlap them. */
+  discard(place: Place, span: Span, run: number): Promise<void>
+  /** Brings back what `discard` has kept. Throws `conflict` if that is gone, or later changes overlap it. */
+  undoDiscard(place: Place, span: Span, run: number): Promise<void>
   readRemote(place: Place, commit: string): Promise<Remote>
   /** Never by force. */
   push(place: Place, commit: string, branch: string): Promise<void>
@@ -57,7 +66,6 @@ const LONGEST_PATCH = 10_000_000
 
 /** New files count too. The index of the repository stays untouched. */
 const TREE_NOW = `$(${WITHOUT_SETTINGS}git add -A && git write-tree)`
-const EMPTY_TREE = '$(git hash-object -t tree /dev/null)'
 const STATE = /^([0-9a-f]+) ([0-9a-f]*) ([0-9a-f]*) (\d+) (.*)/
 
 /** Sets `$from` and `$to`, and goes to the top of the repository. */
@@ -82,12 +90,37 @@ const mayDrop = ({ base, last }: Span): string => {
   [ "$(git rev-list --count ${range})" = "$(git rev-list --count --max-age=${base.at} ${range} --not --remotes)" ]`
 }
 
+/** Earlier releases have recorded whole seconds. Without any time, every file may be older than the run. */
+export const startsOf = ({ base }: Span): Start[] =>
+  base?.starts ?? [
+    {
+      tree: base?.tree ?? '$from',
+      at: base?.at ? base.at + 1 : Number.MAX_SAFE_INTEGER,
+      unseen: [],
+    },
+  ]
+
+/**
+ * The commit under this name has the files as the run left them. Its first parent has them as the run found
+ * them, and its second parent is the newest of the dropped commits.
+ */
+export const discardRefOf = (run: number): string => `refs/jarvis/discarded/${run}`
+
+/** Takes the files from the tree `$1` to the tree `$2`, wholly or not at all. `$3` may be `--check`. */
+const MOVE_FILES = `move_files() {
+  git diff-tree -r --quiet "$1" "$2" || git diff-tree -r -p --binary "$1" "$2" | git apply --whitespace=nowarn \${3:+"$3"}
+}
+`
+const RESET_PATHS = 'git --literal-pathspecs reset -q --pathspec-from-file=- --pathspec-file-nul'
+
 /** The settings of the user hold its credentials, but a run can write those of the repository. */
 const WITH_REMOTE = `! git config --local --name-only --get-regexp '^(credential|url|include|includeif|protocol|hook|gpg)[.]|^core[.](sshcommand|askpass|gitproxy|alternaterefscommand)$|^remote[.].*[.](receivepack|uploadpack|vcs)$|^extensions[.]worktreeconfig$' || exit 67
 export GIT_ALLOW_PROTOCOL=https:http:ssh:file GIT_TERMINAL_PROMPT=0
 `
 
 const withoutLogin = (text: string): string => text.replace(/(:\/\/)[^/@\s]+@/g, '$1')
+/** An entry that was cut off lacks its NUL, and is left out. */
+const entriesIn = (bytes: Buffer): string[] => bytes.toString().split('\0').slice(0, -1)
 const linesIn = (bytes: Buffer): string[] => bytes.toString().split('\n').filter(Boolean)
 
 /**
@@ -98,13 +131,13 @@ const REFUSE_PROGRAMS = `! GIT_CONFIG_NOSYSTEM=1 git config --name-only --get-re
 `
 
 export const createChangeTools = (ssh: Pick<Ssh, 'exec'>): ChangeTools => {
-  const git = async (
+  const runInFolder = async (
     { host, folder }: Place,
     label: string,
     script: string,
     input?: string,
   ): Promise<Buffer> => {
-    const check = `cd ${quotedPath(folder)} && git rev-parse --git-dir >/dev/null || exit 65\n`
+    const check = `cd ${quotedPath(folder)} || exit 65\n`
     const options = { timeoutMs: 60_000, ...(input !== undefined && { input }) }
     const { code, bytes, stderr, lost } = await ssh.exec(
       host,
@@ -134,9 +167,16 @@ export const createChangeTools = (ssh: Pick<Ssh, 'exec'>): ChangeTools => {
           next: 'Discard the later run first, or use git in a terminal.',
         },
       )
+    if (code === 69)
+      throw new AppError('conflict', `Nothing was brought back: ${said}`, {
+        next: 'Download the patch of the run, or use git in a terminal.',
+      })
     if (code !== 0) throw new AppError('failed', `git said: ${said}`)
     return bytes
   }
+
+  const git: typeof runInFolder = (place, label, script, input) =>
+    runInFolder(place, label, `git rev-parse --git-dir >/dev/null || exit 65\n${script}`, input)
 
   const readPatch = async (place: Place, file: string): Promise<string> => {
     const pieces: Buffer[] = []
@@ -161,6 +201,11 @@ echo "$tree ${of('HEAD')} ${of('HEAD^{tree}')} $(date +%s) $(git branch --show-c
         STATE.exec(String(await git(place, 'state', script))) ?? []
       if (!tree) throw new AppError('failed', 'Jarvis does not understand the answer of git.')
       return { tree, commit, committedTree, at: Number(at), branch }
+    },
+    async readStart(place) {
+      const [at, ...unseen] = entriesIn(await runInFolder(place, 'unseen', READ_START))
+      if (!Number(at)) throw new AppError('failed', 'The environment has not told its time.')
+      return { at: Number(at), unseen }
     },
     async read(place, span) {
       const script = `git branch --show-current\n${treesOf(span)}${WITHOUT_SETTINGS}${DIFF} --numstat $from $to | head -c ${MOST_BYTES}`
@@ -198,14 +243,41 @@ add() { paths | git update-index --add --remove --replace -z --stdin; }
       const list = `if ${mayDrop(span)}; then git log --no-show-signature --format=%s -50 ${span.base?.commit}..HEAD; fi`
       return linesIn(await git(place, 'commits', list))
     },
-    async discard(place, span) {
-      await git(
-        place,
-        'discard',
-        `${REFUSE_PROGRAMS}${treesOf(span)}${WITHOUT_SUBMODULES}git diff-tree -r -p --binary $to $from | git apply --whitespace=nowarn || exit 68
-if ${mayDrop(span)}; then git reset -q --soft ${span.base?.commit}; fi
-paths | git --literal-pathspecs reset -q --pathspec-from-file=- --pathspec-file-nul`,
-      )
+    async listOlder(place, span) {
+      const starts = startsOf(span)
+      const script = `${treesOf(span)}${findOlderFiles(starts)}sort -zu "$v/older" | head -c ${MOST_BYTES}`
+      return entriesIn(await git(place, 'older', script, joinUnseen(starts)))
+    },
+    async discard(place, span, run) {
+      const starts = startsOf(span)
+      const ref = discardRefOf(run)
+      // If the reference exists and its changes are gone, Jarvis has missed the end of an earlier attempt.
+      const script = `${REFUSE_PROGRAMS}${treesOf(span)}ofRun=$(${findOlderFiles(starts)}git read-tree "$to" &&
+  git update-index --force-remove -z --stdin <"$v/older" && git write-tree) || exit 1
+${WITHOUT_SUBMODULES}${MOVE_FILES}save() { git -c user.name=Jarvis -c user.email=jarvis@localhost commit-tree "$@"; }
+dropped=; if ${mayDrop(span)}; then dropped=HEAD; fi
+if move_files "$ofRun" "$from" --check; then
+  before=$(save -m 'Before run ${run}' "$from") &&
+    after=$(save -m 'Run ${run}' -p "$before" \${dropped:+-p HEAD} "$ofRun") &&
+    git update-ref --create-reflog ${ref} "$after" && move_files "$ofRun" "$from" || exit 1
+else
+  move_files ${ref}^ ${ref} --check 2>/dev/null || exit 68
+fi
+[ -z "$dropped" ] || git reset -q --soft ${span.base?.commit} || exit 1
+paths | ${RESET_PATHS}`
+      await git(place, 'discard', script, joinUnseen(starts))
+    },
+    async undoDiscard(place, { base, last }, run) {
+      const ref = discardRefOf(run)
+      // The commits return only to the place from which they were dropped.
+      const script = `${REFUSE_PROGRAMS}${WITHOUT_SUBMODULES}${MOVE_FILES}cd "$(git rev-parse --show-toplevel)" || exit 1
+git rev-parse -q --verify ${ref} || { echo 'The repository has no copy of these changes.' >&2; exit 69; }
+move_files ${ref}^ ${ref} || move_files ${ref} ${ref}^ --check 2>/dev/null || exit 69
+dropped=$(git rev-parse -q --verify ${ref}^2) && head=$(git rev-parse HEAD) &&
+  [ "$head $(git branch --show-current)" = ${quoted(`${base?.commit} ${last?.branch}`)} ] || exit 0
+git reset -q --soft "$dropped" || exit 1
+git diff-tree -r --quiet "$head" HEAD || git diff-tree -r -z --name-only "$head" HEAD | ${RESET_PATHS}`
+      await git(place, 'undo-discard', script)
     },
     async readRemote(place, commit) {
       const script = `${WITH_REMOTE}urls=$(git remote get-url --push --all origin) && head=$(git ls-remote --symref origin HEAD) || exit 1

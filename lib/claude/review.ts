@@ -9,6 +9,7 @@ import {
   type Place,
   type RepositoryState,
   type Span,
+  startsOf,
 } from './changes.ts'
 import { type ChangedFile, readDiff } from './diff.ts'
 import type { Run } from './types.ts'
@@ -48,6 +49,13 @@ const NO_REPOSITORY: RepositoryState = {
   branch: '',
 }
 
+const withoutRepository =
+  <T>(fallback: T) =>
+  (thrown: unknown): T => {
+    if (toAppError(thrown).code === 'no-repository') return fallback
+    throw thrown
+  }
+
 export type Review = ReturnType<typeof createReview>
 
 export const createReview = ({ db, log, tools, placeOf, secretsOf }: Options) => {
@@ -58,7 +66,7 @@ export const createReview = ({ db, log, tools, placeOf, secretsOf }: Options) =>
     return { base: base && JSON.parse(base), last: last ? JSON.parse(last) : undefined }
   }
   const mask = (run: number, text: string): string => createMask(secretsOf(run))(text)
-  const conclude = (run: number, outcome: Outcome): void =>
+  const conclude = (run: number, outcome: Outcome | null): void =>
     void db.run('update claude_changes set outcome = ? where run = ?', [outcome, run])
 
   /** Never throws. Without a record, the review compares with the present state. */
@@ -85,12 +93,16 @@ export const createReview = ({ db, log, tools, placeOf, secretsOf }: Options) =>
     keep,
     /** A resume keeps the start of the earlier run, unless somebody has changed or pushed something since. */
     async begin({ id, options: { resumes } }: Run): Promise<void> {
-      const now = await tools.readState(placeOf(id)).catch((thrown) => {
-        if (toAppError(thrown).code === 'no-repository') return NO_REPOSITORY
-        throw thrown
-      })
+      const place = placeOf(id)
+      const now = await tools.readState(place).catch(withoutRepository(NO_REPOSITORY))
+      const start = await tools.readStart(place).catch(withoutRepository(undefined))
       const earlier = resumes && find(resumes)?.outcome !== 'pushed' ? spanOf(resumes) : {}
-      const base = earlier.last?.tree === now.tree ? earlier.base : now
+      const continued = earlier.last?.tree === now.tree ? earlier.base : undefined
+      const starts = start && [
+        ...(continued ? startsOf(earlier) : []),
+        { ...start, tree: now.tree },
+      ]
+      const base = { ...(continued ?? now), starts }
       db.run('insert or ignore into claude_changes (run, base) values (?, ?)', [
         id,
         JSON.stringify(base),
@@ -130,10 +142,15 @@ export const createReview = ({ db, log, tools, placeOf, secretsOf }: Options) =>
       db.run(`update claude_changes set last = ?, outcome = 'committed' where run = ?`, [last, run])
     },
     listDropped: (run: number) => tools.listDropped(placeOf(run), spanOf(run)),
+    listOlder: (run: number) => tools.listOlder(placeOf(run), spanOf(run)),
     async discard(run: number): Promise<void> {
       await keep(run)
-      await tools.discard(placeOf(run), spanOf(run))
+      await tools.discard(placeOf(run), spanOf(run), run)
       conclude(run, 'discarded')
+    },
+    async undoDiscard(run: number): Promise<void> {
+      await tools.undoDiscard(placeOf(run), spanOf(run), run)
+      conclude(run, null)
     },
     readRemote: (run: number, commit: string) => tools.readRemote(placeOf(run), commit),
     async push(run: number, commit: string, branch: string): Promise<void> {

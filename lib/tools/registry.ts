@@ -5,7 +5,7 @@ import type { Requester } from './action-store.ts'
 import { backupServerRun, backupServerVerify } from './backup-servers/run.ts'
 import { backupServerStatus } from './backup-servers/status.ts'
 import { claudeAnswer } from './claude/answer.ts'
-import { claudeCommit, claudeDiscard } from './claude/changes.ts'
+import { claudeCommit, claudeDiscard, claudeUndoDiscard } from './claude/changes.ts'
 import { claudeDispatch } from './claude/dispatch.ts'
 import { claudePush } from './claude/push.ts'
 import { claudeStatus } from './claude/status.ts'
@@ -272,6 +272,7 @@ export const tools: readonly Tool[] = [
   claudeStop,
   claudeCommit,
   claudeDiscard,
+  claudeUndoDiscard,
   claudePush,
 ]
 

@@ -23,4 +23,5 @@ export const routes = (): Route[] => [
   claudeChanges.commit,
   claudeChanges.push,
   claudeChanges.discard,
+  claudeChanges.undoDiscard,
 ]

@@ -76,7 +76,7 @@ export const patch = route(
   },
 )
 
-const action = (name: 'commit' | 'push' | 'discard') =>
+const action = (name: 'commit' | 'push' | 'discard' | 'undo-discard') =>
   ({
     method: 'post',
     path: paths.claudeAction(':id', name),
@@ -110,6 +110,19 @@ export const discard = route(
   async ({ c, caller, params }, app) => {
     const run = idFrom(params.id)
     const call = { tool: 'claude_discard', args: { run }, caller, waitMs: patienceFor(c) }
+    return answerAction(c, await app.tools.call(call), () => '', paths.claudeChanges(run))
+  },
+)
+
+export const undoDiscard = route(
+  {
+    ...action('undo-discard'),
+    summary: 'Brings back the discarded changes of the run.',
+    body: noFields,
+  },
+  async ({ c, caller, params }, app) => {
+    const run = idFrom(params.id)
+    const call = { tool: 'claude_undo_discard', args: { run }, caller, waitMs: patienceFor(c) }
     return answerAction(c, await app.tools.call(call), () => '', paths.claudeChanges(run))
   },
 )

@@ -114,6 +114,7 @@ const BUTTONS = {
   '/claude/:id/commit': 'claude_commit',
   '/claude/:id/push': 'claude_push',
   '/claude/:id/discard': 'claude_discard',
+  '/claude/:id/undo-discard': 'claude_undo_discard',
   '/projects/context': 'publish_context',
   '/projects/:id/environment': 'environment_create',
   '/environments/:name/file/check': 'environment_plan',

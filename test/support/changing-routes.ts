@@ -66,6 +66,7 @@ export const changes: Record<string, Change> = {
   '/claude/:id/remove': {},
   '/claude/:id/commit': { json: { branch: 'fix', message: 'Fix it' } },
   '/claude/:id/discard': {},
+  '/claude/:id/undo-discard': {},
   '/claude/:id/push': { json: { branch: 'fix' } },
   '/projects/scan': { needs: 'SSH' },
   '/projects/context': {},

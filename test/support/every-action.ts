@@ -20,6 +20,7 @@ export const NOT_PREPARED = {
     'claude_stop',
     'claude_commit',
     'claude_discard',
+    'claude_undo_discard',
     'claude_push',
   ],
   'context files': ['publish_context'],

@@ -133,7 +133,8 @@ const endings = (run: Run, { branch, commit, isCommitted, outcome }: Changes): H
     text: 'Download as a patch',
     href: paths.claudeChanges(run.id, 'patch'),
   })
-  if (outcome === 'discarded') return html`<div class="steps">${patch}</div>`
+  if (outcome === 'discarded')
+    return html`<div class="steps"><form method="post" action="${paths.claudeAction(run.id, 'undo-discard')}">${button({ text: 'Undo the discard' })}</form>${patch}</div>`
   const commitForm = html`<form method="post" action="${paths.claudeAction(run.id, 'commit')}" class="claude-new">
 ${branchField('branch', run, branch)}
 ${field({ id: 'message', name: 'message', label: 'Message', value: titleOf(run), required: true })}

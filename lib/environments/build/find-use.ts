@@ -18,7 +18,7 @@ export type Use = {
 /** Counts the uncommitted files and the unpushed commits in `$1`. A message of git counts as work. */
 const COUNT_WORK = `cd "$1" || exit 1
 ${WITHOUT_SETTINGS}echo $(git status --porcelain 2>&1 | wc -l) \\
-  $(git log --exclude='refs/tags/*' --all --not --remotes --format=%h 2>&1 | wc -l)`
+  $(git log --exclude='refs/tags/*' --exclude='refs/jarvis/*' --all --not --remotes --format=%h 2>&1 | wc -l)`
 
 /** sshd names the process of each terminal `dev@pts/0`. git refuses folders of other users. */
 const LOOK = `# jarvis: look for use

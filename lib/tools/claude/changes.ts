@@ -4,7 +4,7 @@ import * as z from 'zod'
 import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { isBranch } from '../../claude/changes.ts'
+import { discardRefOf, isBranch } from '../../claude/changes.ts'
 import type { Changes } from '../../claude/review.ts'
 import type { Run } from '../../claude/types.ts'
 import { defineActionTool } from '../define-tool.ts'
@@ -73,10 +73,15 @@ export const claudeDiscard = defineActionTool({
   ...common,
   name: 'claude_discard',
   title: 'Discard the changes of Claude Code',
-  description: 'Takes back what a run has changed, with its unpushed commits. Other changes stay.',
+  description:
+    'Takes back what has changed during a run, with its unpushed commits. Deletes no file that is older than the run, and can be undone.',
   proof: 'git has taken back the changes',
   rules: {
-    tier: { lowest: 'RED', highest: 'RED', reason: 'the changes of the run are lost' },
+    tier: {
+      lowest: 'RED',
+      highest: 'RED',
+      reason: 'it takes back all that has changed during the run',
+    },
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
@@ -87,7 +92,7 @@ export const claudeDiscard = defineActionTool({
   },
   words: {
     action: 'Discard the changes of {label}',
-    button: 'Discard permanently',
+    button: 'Discard',
     event: 'discard of the changes of',
     noun: 'Discard',
     doing: 'being discarded',
@@ -101,13 +106,20 @@ export const claudeDiscard = defineActionTool({
     const changes = await claude.review.read(id)
     const { files, isOfRun, commit } = changes
     const dropped = await claude.review.listDropped(id)
+    const older = await claude.review.listOlder(id)
+    const paths = files.map(({ path }) => path).filter((path) => !older.includes(path))
     const listings = [
-      { title: 'Files', lines: files.map(({ path }) => path) },
+      { title: 'Files', lines: paths },
       { title: 'Unpushed commits', lines: dropped },
+      {
+        title: 'Files that stay where they are, because they may be older than the run',
+        lines: older,
+      },
     ]
     const warnings = [
-      !isOfRun &&
-        'Jarvis has no record of the start of this run, so the list may include changes of others',
+      isOfRun
+        ? 'If you edited or committed something here during the run, that is taken back too'
+        : 'Jarvis has no record of the start of this run, so the list may include changes of others',
       commit &&
         dropped.length === 0 &&
         'Its commits stay, because they are pushed or others follow them',
@@ -115,8 +127,8 @@ export const claudeDiscard = defineActionTool({
     return claudeAction({
       about: String(id),
       label: runLabel(run),
-      fingerprint: hashOf([files, dropped]),
-      whyNot: whyNotNow(claude.writerOf(run), changes) ?? whyNotDiscard(changes),
+      fingerprint: hashOf([files, dropped, older]),
+      whyNot: whyNotNow(claude.writerOf(run), changes),
       plan: {
         before: `${count(files.length, 'file')} changed.`,
         calls: [
@@ -124,11 +136,13 @@ export const claudeDiscard = defineActionTool({
           ...(dropped.length > 0 ? ['git reset'] : []),
         ],
         expected: 'The changes of the run are gone.',
-        undo: 'none',
-        goes: `The changes in ${count(files.length, 'file')}${dropped.length > 0 ? ` and ${count(dropped.length, 'unpushed commit')}` : ''} are lost`,
+        summary: 'Jarvis keeps a copy in the repository, so you can undo this.',
+        keepsData: true,
+        undo: `press Undo in the review. The copy is ${discardRefOf(id)}`,
+        goes: `The changes in ${count(paths.length, 'file')}${dropped.length > 0 ? ` and ${count(dropped.length, 'unpushed commit')}` : ''} are taken back`,
         warnings: warnings.flatMap((warning) => warning || []),
         listings: listings.filter(({ lines }) => lines.length > 0),
-        stays: 'What others have changed',
+        stays: 'What was changed before or after the run',
       },
       async run() {
         await claude.review.discard(id)
@@ -138,16 +152,64 @@ export const claudeDiscard = defineActionTool({
   },
 })
 
+export const claudeUndoDiscard = defineActionTool({
+  ...common,
+  name: 'claude_undo_discard',
+  title: 'Bring back discarded changes of Claude Code',
+  description:
+    'Brings back the discarded changes of a run, and its commits unless the branch has moved.',
+  proof: 'git has applied the changes',
+  rules: {
+    tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the changes can be discarded again' },
+    asksMachines: true,
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    takesNodeDown: false,
+    hiddenFromViewers: 'nothing',
+    proposable: false,
+    exemptions: ['quorum', 'protection'],
+  },
+  words: {
+    action: 'Restore the changes of {label}',
+    button: 'Restore',
+    event: 'restore of the changes of',
+    noun: 'Restore',
+    doing: 'being restored',
+    afterFailure: 'See /claude.',
+  },
+  input: () => z.strictObject({ run: runNumber }),
+  key: ({ run }) => keyOf('claude', run),
+  prepare: async (context, { run: id }) => {
+    const claude = requireClaude(context)
+    const run = claude.run(id)
+    const { files, outcome } = await claude.review.read(id)
+    const needless = outcome === 'discarded' ? undefined : 'its changes are not discarded'
+    return claudeAction({
+      about: String(id),
+      label: runLabel(run),
+      fingerprint: hashOf(files),
+      whyNot: claude.writerOf(run) ? STILL_WORKS : needless,
+      plan: {
+        before: 'The changes of the run are discarded.',
+        calls: [`git apply, with the changes in ${discardRefOf(id)}`],
+        expected: 'The changes of the run are back.',
+        undo: 'discard them again',
+      },
+      async run() {
+        await claude.review.undoDiscard(id)
+        return { text: 'The changes of the run are back.' }
+      },
+    })
+  },
+})
+
+const STILL_WORKS = 'Claude Code still works there'
+
 const hashOf = (files: unknown) => createHash('sha256').update(JSON.stringify(files)).digest('hex')
 
 const whyNotNow = (writer: Run | undefined, { files, outcome }: Changes): string | undefined => {
-  if (writer) return 'Claude Code still works there'
+  if (writer) return STILL_WORKS
   if (outcome === 'discarded') return 'its changes are discarded'
   return files.length === 0 ? 'there are no changes' : undefined
 }
-
-/** A file that git no longer ignores looks new, although it may be the owner's. */
-const whyNotDiscard = ({ files }: Changes): string | undefined =>
-  files.some(({ path, removed }) => /(^|\/)\.gitignore$/.test(path) && removed > 0)
-    ? 'the run has removed lines from .gitignore, so files of yours may look new. Use git in a terminal'
-    : undefined

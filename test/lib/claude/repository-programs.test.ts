@@ -77,7 +77,10 @@ for (const [name, setUp] of Object.entries(traps))
       unsaved,
       worktree: () => changes.addWorktree(place, { folder: '~/copy', branch: 'copy' }),
       commit: () => changes.commit(place, {}, commit),
-      discard: () => changes.discard(place, {}),
+      start: () => changes.readStart(place),
+      older: () => changes.listOlder(place, {}),
+      discard: () => changes.discard(place, {}, 1),
+      undo: () => changes.undoDiscard(place, {}, 1),
       push: () => changes.readRemote(place, 'HEAD'),
     }
     for (const [step, run] of Object.entries(steps)) {
@@ -112,6 +115,12 @@ for (const [name, setUp, init] of [
       [['a'], 'a\n'],
     )
   })
+
+repositories('the copy of discarded changes is no unsaved work', async ({ home }) => {
+  const { changes, unsaved } = open(home, 'git update-ref refs/remotes/o/main HEAD')
+  await changes.discard(place, {}, 1)
+  assert.equal(await unsaved(), [])
+})
 
 repositories('work counts as saved once it is committed and pushed', async ({ home }) => {
   const { changes, unsaved, output } = open(home, 'git update-ref refs/remotes/o/main HEAD')

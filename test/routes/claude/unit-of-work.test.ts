@@ -6,6 +6,7 @@ import { resolvedShape } from '../../../lib/environments/files/schema.ts'
 import { person } from '../../support/actions.ts'
 import { createLocalShell } from '../../support/local-shell.ts'
 import { asks, ends, playedClaude, start } from '../../support/played-claude.ts'
+import { approveCall } from '../../support/run-job.ts'
 import { openTestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
 
@@ -100,10 +101,66 @@ test('discard refuses what it cannot separate from the work of the owner', async
     /Nothing was discarded.*new/s,
   )
   assert.is(await sh('cat new; tail -1 list'), 'new\nmore\n31\n')
+})
 
-  await sh('echo .env >.gitignore; echo secret >.env')
-  const { whyNot } = await planOf('claude_discard', { run: await run(': >.gitignore') })
-  assert.match(whyNot, '.gitignore')
+const discard = async (id) => {
+  const { state, text } = await approveCall(t.jarvis, 'claude_discard', { run: id })
+  assert.is(state, 'done', text)
+}
+const undo = (id) => call('claude_undo_discard', { run: id })
+const IGNORED = 'echo .env >.gitignore; echo mine >.env'
+const UPLOADS = `mkdir -p server/uploads; echo code >server/main; echo /server/uploads >.gitignore
+git add .; ${SAVE} server; echo mine >'server/uploads/a b'`
+
+for (const [what, before, script, file] of [
+  ['calls git init', 'rm -rf .git list; echo mine >notes', 'git init -q', 'notes'],
+  ['renames its folder', UPLOADS, 'mv server api', 'api/uploads/a b'],
+  ['adds it by force', IGNORED, `git add -f .env; ${SAVE} env`, '.env'],
+  ['adds a rule for it', IGNORED, `echo '!.env' >>.gitignore`, '.env'],
+  ['rewrites it, and drops its rule', IGNORED, 'sed -i s/x/y/ .env; : >.gitignore', '.env'],
+])
+  test(`discard keeps a file of the owner if the run ${what}`, async () => {
+    await sh(before)
+    const id = await run(`${script}; echo new >new`)
+    const { plan } = await planOf('claude_discard', { run: id })
+    await discard(id)
+    assert.is(await sh(`cat '${file}' new api/main`), 'mine\n')
+    assert.equal(plan.listings.at(-1).lines, [file])
+    assert.is((await undo(id)).state, 'done')
+    assert.is(await sh(`cat '${file}' new`), 'mine\nnew\n')
+  })
+
+test('discard keeps a file that the owner has made between a run and its resume', async () => {
+  const first = await run('echo .env >.gitignore')
+  await sh('echo mine >.env')
+  await discard(await run('mv .env moved', { resume: first }))
+  assert.is(await sh('git status -s; cat moved'), '?? moved\nmine\n')
+})
+
+test('undo brings back all edits and commits from the time of the run, whoever made them', async () => {
+  const id = await run(`echo 31 >>list; ${SAVE} owner; echo 32 >>list; head -c 99 /bin/sh >binary`)
+  const readAll = () => sh('git log --format=%H; git status -s; cksum *')
+  const before = await readAll()
+  assert.is((await undo(id)).state, 'refused')
+  await discard(id)
+  // Jarvis repeats a discard if it was killed before it could store the outcome.
+  await t.jarvis.claude.review.discard(id)
+  assert.is(await sh('git log --format=%s; git status -s'), 'begin\n')
+  await sh('git reflog expire --expire=now --all; git gc -q --prune=now')
+  const path = paths.claudeAction(id, 'undo-discard')
+  assert.match(await pageAt(paths.claudeChanges(id)), path)
+  assert.is((await t.jarvis.post(path, { as: 'alice', form: {} })).status, 303)
+  await until(() => t.jarvis.tools.running().length === 0)
+  assert.is(await readAll(), before)
+})
+
+test('undo overwrites no later file, and drops no later commit', async () => {
+  const id = await run(`echo new >new; git add new; ${SAVE} own`)
+  await discard(id)
+  await sh(`echo 31 >>list; ${SAVE} later; echo mine >new`)
+  assert.equal([(await undo(id)).state, await sh('cat new; rm new')], ['failed', 'mine\n'])
+  await undo(id)
+  assert.is(await sh('git log --format=%s; cat new'), 'later\nbegin\nnew\n')
 })
 
 test('older commits of a branch to which the run has switched are not dropped', async () => {
