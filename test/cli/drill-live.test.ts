@@ -51,6 +51,13 @@ live('drills that touch the node are refused without --disposable', async () => 
   assert.equal(chooseDrills([], true, true), liveDrills)
 })
 
+live('node-reset refuses a node that is a container, unless it has a command for it', () => {
+  const { whyNot } = liveDrills.find(({ name }) => name === 'node-reset')
+  assert.match(whyNot({ hasOwnKernel: false, canPowerOn: false }), '--reset-command')
+  assert.not.ok(whyNot({ hasOwnKernel: false, canPowerOn: true }))
+  assert.not.ok(whyNot({ hasOwnKernel: true, canPowerOn: false }))
+})
+
 live('drills that touch the other nodes are refused without --disposable-cluster', async () => {
   const { code, err } = await run(['drill', '--live', '--disposable', 'pve', 'rolling-update'])
   assert.is(code, 2)

@@ -20,6 +20,8 @@ export type Site = {
   /** HA resets a node that loses quorum. */
   isHaArmed: boolean
   canPowerOn: boolean
+  /** False for a node that is a container, or that cannot tell. */
+  hasOwnKernel: boolean
   /** `net0` of each guest with services. Without `--network` no guest has a card. */
   cards?: string[] | undefined
   /** The path on the node of a disk image of Debian with a guest agent. */
@@ -100,6 +102,7 @@ export const discover = async (target: Target, wanted: Wanted): Promise<Site> =>
     otherNodes: nodes.filter((n) => n.status === 'online' && n.node !== node).map((n) => n.node),
     isHaArmed: ha.some(({ status = '' }) => status.includes('(active')),
     canPowerOn: wanted.canPowerOn,
+    hasOwnKernel: await target.holds('[ "$(systemd-detect-virt --container)" = none ]'),
     cards: wanted.cards,
     vmImage: wanted.vmImage,
   }

@@ -147,6 +147,12 @@ export const nodeDrills: LiveDrill[] = [
       const own = t.seen.alerts.find(({ object = '' }) => guests.includes(object))
       t.demand(!own, `a guest has an alert of its own: ${own?.subject}`)
     },
-    ALONE,
+    {
+      ...ALONE,
+      whyNot: ({ hasOwnKernel, canPowerOn }) =>
+        !hasOwnKernel &&
+        !canPowerOn &&
+        'needs --reset-command, because the node may be a container, whose host would be reset',
+    },
   ),
 ]
