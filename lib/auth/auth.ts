@@ -46,6 +46,8 @@ export type Caller = {
    * and logins that are not confirmed yet.
    */
   approvesAfter?: number | undefined
+  /** Whether its HTTP request has been answered with a time-out. No action may begin after that. */
+  hasTimedOut?: (() => boolean) | undefined
 }
 
 /**

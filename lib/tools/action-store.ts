@@ -34,6 +34,8 @@ export type Requester = {
   obeysLimits?: boolean | undefined
   /** False: no person asked; the machine acts on its own. */
   asked?: boolean | undefined
+  /** Whether its HTTP request has been answered with a time-out. No action may begin after that. */
+  hasTimedOut?: (() => boolean) | undefined
 }
 
 export type Action = ActionFacts & {

@@ -23,6 +23,7 @@ import type {
 import { whyHeld } from './held.ts'
 import { decide, decideWithoutApproval, limitedAs, taintContextOf } from './policy-input.ts'
 import {
+  requireInTime,
   requireNoRunningAction,
   requireNotRefused,
   requireNotStopped,
@@ -190,6 +191,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     if (!tool.withoutQuorum && !prepared.withoutQuorum) await requireQuorum(site.proxmox)
     // Check again: nothing is awaited between here and the claim, so no other call can get in
     // between.
+    requireInTime(caller)
     requireRights(tool, caller, options.rights)
     requireNotStopped(stop)
     requireFree(tool, key, prepared)

@@ -68,6 +68,16 @@ export const requireNotStopped = (stop: Pick<KillSwitch, 'state'>): void => {
   if (state.pressed) throw stopError(state)
 }
 
+export const requireInTime = ({ hasTimedOut }: Requester): void => {
+  if (hasTimedOut?.())
+    throw refusal(
+      'too-late',
+      'timeout',
+      'The plan took longer than its request could wait, so nothing was changed.',
+      'Try again.',
+    )
+}
+
 export const requireNoRunningAction = (
   tool: ActionTool,
   other: Action | undefined,

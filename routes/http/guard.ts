@@ -230,6 +230,8 @@ const limitTime =
   ({ clock }: AppContext, failures: Failures) =>
   async (c: Ctx, work: () => Promise<unknown>): Promise<void> => {
     let late = false
+    const caller = c.get('caller')
+    if (caller) c.set('caller', { ...caller, hasTimedOut: () => late })
     let cancel = () => {}
     const timeUp = new Promise<void>((resolve) => {
       cancel = clock.after(timeLimitOf(c.get('route')), () => {
@@ -253,7 +255,7 @@ const tooSlow = async (c: Ctx, failures: Failures) => {
   return failures.answer(
     c,
     new AppError('timeout', 'That took too long, so I stopped waiting for it.', {
-      next: 'It may still come to its end; look before you ask again.',
+      next: 'An action that has not begun will not run. Other work may still finish, so look before you ask again.',
     }),
   )
 }
