@@ -31,6 +31,7 @@ import { asksForNoChange, plainOf } from './intents/loose-orders.ts'
 import { readMemoryOrder } from './intents/memory-orders.ts'
 import { NO_ORDER, NOT_PLANNED, UNCHANGED } from './intents/order-replies.ts'
 import { type OrderReading, readOrder } from './intents/orders.ts'
+import { refuseWrongDisk } from './intents/other-disk.ts'
 import { type Page, pageNamedIn } from './intents/pages.ts'
 import {
   isOnly,
@@ -190,7 +191,7 @@ export const createIntents = (
         (environments && readEnvironmentOrder(message, environments))
       if (call) return { intent: 'order', text: '', tainted: false, call }
       const order = readOrder(message, snapshot, world.services)
-      if (order) return answerOrder(order)
+      if (order) return (order.call && refuseWrongDisk(order.call, world)) ?? answerOrder(order)
       if (YES.test(message) && earlier?.length) {
         const [last, then] = [earlier.at(-1)!.question, { ...world, earlier: earlier.slice(0, -1) }]
         const offer = intents.order(last, then) ?? intents.answer(last, then)

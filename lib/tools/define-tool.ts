@@ -131,6 +131,8 @@ export type Plan = {
   /** What is lost or interrupted. The card never folds it, nor the warnings. */
   goes?: string | undefined
   warnings?: string[] | undefined
+  /** What cannot be undone, unless `goes` says it. The card shows it as its first warning. */
+  permanent?: string | undefined
   /** What remains and what was checked, for the details of the card. */
   stays?: string | undefined
   checked?: string[] | undefined

@@ -36,7 +36,10 @@ export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
     showsWhy: a.rule !== 'tier' || !goes,
     isRaised: a.rule !== 'tier',
     summary: said(plan.summary ?? plan.expected) ?? '',
-    warnings: (plan.warnings ?? []).map((warning) => shown(warning)).concat(isRisky ? leaning : []),
+    warnings: [plan.permanent ?? [], plan.warnings ?? []]
+      .flat()
+      .map((warning) => shown(warning))
+      .concat(isRisky ? leaning : []),
     goes,
     stays,
     checked: [

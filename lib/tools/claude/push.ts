@@ -58,6 +58,7 @@ export const claudePush = defineActionTool({
         expected: `The commits are on ${place}.`,
         summary: `Jarvis pushes them to ${place}.`,
         undo: 'none',
+        permanent: 'Jarvis cannot take a push back',
         isHarmless: !isDefault,
         keepsData: true,
         warnings: isDefault

@@ -60,6 +60,7 @@ export const sendMail = defineActionTool({
         expected: 'The mail server takes it.',
         showsCalls: true,
         undo: 'none: a sent mail cannot be called back',
+        permanent: 'A sent mail cannot be called back',
       },
       whyNot: undefined,
       async run() {

@@ -7,7 +7,7 @@ import type { GuestConfig } from '../../proxmox/guest-decode.ts'
 import { diskIn, GiB, growableDisks, MiB, memoryIn } from '../../proxmox/guest-sizes.ts'
 import { stepFor } from '../../space/grow/plan.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
-import { roomToGrow } from '../guests/disk-room.ts'
+import { NEVER_SHRINKS, nameDisk, roomToGrow } from '../guests/disk-room.ts'
 import { type GuestTarget, guestTarget, vmidInput } from '../guests/target.ts'
 import { readUntilExpected } from '../verify.ts'
 import { requireSsh, runAll } from './node-cure.ts'
@@ -20,6 +20,8 @@ type Growth = {
   to: number
   words: string[]
   undo: string
+  title?: string
+  permanent?: string
   whyNot?: string | undefined
   checked?: string[] | undefined
   warnings?: string[] | undefined
@@ -53,9 +55,20 @@ const growth = async (
   const ssh = requireSsh(context)
   const { proxmox, clock } = context
   const { ref, label } = target
-  const { what, from, to, words, undo, whyNot, checked, warnings, read, whyUnused } = await plan(
-    await proxmox.guests.config(ref),
-  )
+  const {
+    what,
+    from,
+    to,
+    words,
+    undo,
+    title,
+    permanent,
+    whyNot,
+    checked,
+    warnings,
+    read,
+    whyUnused,
+  } = await plan(await proxmox.guests.config(ref))
   const host = ssh.host(ref.node).name
   const says = (size: number) => `${what} of ${label}: ${bytes(size)}.`
   return {
@@ -68,6 +81,8 @@ const growth = async (
       calls: [`ssh ${ref.node} ${words.join(' ')}`],
       expected: says(to),
       undo,
+      title,
+      permanent,
       checked: checked && [`${what} of ${label}: ${bytes(from)}`, ...checked],
       warnings,
       keepsData: true,
@@ -198,6 +213,8 @@ export const guestDiskGrow = defineActionTool({
         to: from + more,
         words: ['pct', 'resize', String(vmid), disk, `+${more / GiB}G`],
         undo: 'none; a disk cannot be made smaller',
+        title: `Enlarge the ${nameDisk({ disk, mount })} of ${label}`,
+        permanent: NEVER_SHRINKS,
         checked: room?.checked,
         warnings: room?.warnings,
         whyNot: found ? room?.whyNot : missing,

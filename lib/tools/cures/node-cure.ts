@@ -75,7 +75,7 @@ type NodeCure<Args extends { node: string }, Read extends Reading> = Pick<
   ActionTool,
   'name' | 'title' | 'description' | 'rules' | 'words' | 'proof' | 'hidden'
 > &
-  Pick<Plan, 'undo' | 'goes' | 'stays'> & {
+  Pick<Plan, 'undo' | 'permanent' | 'goes' | 'stays'> & {
     input(): z.ZodType<Args>
     /** The part of the node that it works on, for limits and for one action at a time. */
     part(args: Args): string
@@ -107,7 +107,7 @@ export const nodeCure = <Args extends { node: string }, Read extends Reading = R
   cure: NodeCure<Args, Read>,
 ): ActionTool => {
   const { input, part, look, commands, rollback, minimum, isForApi, ...described } = cure
-  const { expected, undo, goes, stays, isHarmless, partName, ...tool } = described
+  const { expected, undo, permanent, goes, stays, isHarmless, partName, ...tool } = described
   return defineActionTool<Args>({
     hidden: true,
     ...tool,
@@ -144,6 +144,7 @@ export const nodeCure = <Args extends { node: string }, Read extends Reading = R
           calls: planned.map(({ words }) => `ssh ${clean(node)} ${words.join(' ')}`),
           expected: typeof expected === 'string' ? expected : expected(args),
           undo,
+          permanent,
           goes: now.goes ?? goes,
           isHarmless: isHarmless?.(args),
           stays,

@@ -52,6 +52,7 @@ export const thinTrim = nodeCure<{ node: string }, Reading & ThinPools>({
   isHarmless: () => true,
   expected: 'The pools get back the blocks of deleted files, unless a snapshot holds them.',
   undo: 'none; deleted files can no longer be recovered from the disk',
+  permanent: 'Deleted files can no longer be recovered from the disk afterwards',
   stays: 'All files and snapshots. The guests keep running',
   async look(read, { node }, _, before) {
     const pools = await readProbe(read, thinPools)

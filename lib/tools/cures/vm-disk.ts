@@ -14,7 +14,7 @@ import { type DeadEnd, findDeadEnd, type GrowPlan, planGrowth } from '../../spac
 import { GROW, SIZE_NOT_SEEN } from '../../space/grow/scripts.ts'
 import type { Plan, PreparedAction, ReadBack, Signals, ToolContext } from '../define-tool.ts'
 import { configOf, whyUnchangeable } from '../guests/config-writer.ts'
-import { roomToGrow } from '../guests/disk-room.ts'
+import { NEVER_SHRINKS, nameDisk, roomToGrow } from '../guests/disk-room.ts'
 import type { GuestTarget } from '../guests/target.ts'
 import { readUntilExpected } from '../verify.ts'
 import { nothingToMend, requireSsh, runAll } from './node-cure.ts'
@@ -212,6 +212,8 @@ export const prepareVmGrowth = async (
       calls,
       expected,
       undo: UNDO,
+      title: `Enlarge the ${nameDisk({ disk: disk.disk, mount })} of ${label}`,
+      permanent: more > 0 ? NEVER_SHRINKS : 'Jarvis cannot make the file system smaller again',
       checked: [`${diskOf(layout).path} in the VM is ${disk.disk}`, ...(room?.checked ?? [])],
       warnings: [...warnings, ...(room?.warnings ?? [])],
       listings,

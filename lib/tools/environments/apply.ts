@@ -73,6 +73,11 @@ const prepareApply = (
     removes &&
       'Packages, files and the results of scripts that you have removed from the file stay in the container',
   ]
+  const permanent = [
+    settings.platform.disk > environment.settings.platform.disk &&
+      'The root disk cannot be made smaller again',
+    scripts.length > 0 && 'Jarvis cannot undo what runs in the container',
+  ]
   const start = () => {
     const job = environments.apply(environment, settings, jobRequester(onBehalfOf))
     environments.files.markReviewed(reread.unreviewed)
@@ -92,6 +97,7 @@ const prepareApply = (
           ? 'Jarvis starts the container if it is off, and runs only what is new or changed.'
           : 'Nothing runs in the container.',
       undo: 'change the file back and apply it. That does not undo what a script has done',
+      permanent: permanent.filter(Boolean).join('. ') || undefined,
       keepsData: true,
       warnings: [...plan.warnings!, ...notes.flatMap((note) => note || [])],
     },

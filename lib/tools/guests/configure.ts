@@ -26,7 +26,7 @@ import {
   runInTurn,
   whyUnchangeable,
 } from './config-writer.ts'
-import { roomToGrow } from './disk-room.ts'
+import { nameDisk, roomToGrow } from './disk-room.ts'
 import { guardScheduleTag } from './schedule-tag.ts'
 import { type GuestTarget, guestTarget, vmidInput } from './target.ts'
 
@@ -139,6 +139,9 @@ export const guestConfigure = defineActionTool({
         calls: calls.map(({ text }) => text),
         expected: `${label} has the new settings.${waits ? ' Cores and memory may wait for its next restart.' : ''}`,
         undo: grow ? 'edit it again; a disk cannot be made smaller' : 'edit it again',
+        title:
+          disk && settings.length === 0 ? `Enlarge the ${nameDisk(disk)} of ${label}` : undefined,
+        permanent: disk && `The ${nameDisk(disk)} cannot be made smaller again`,
         goes: lossBy(target, settings),
         stays: 'Its data. It is not restarted',
         checked: room?.checked,

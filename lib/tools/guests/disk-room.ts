@@ -46,3 +46,11 @@ export const roomToGrow = async (
     ? { checked: [free], whyNot: `${short}.` }
     : { checked: [], warnings: [`${short}. If it fills up, none of its guests can write`] }
 }
+
+export const NEVER_SHRINKS = 'A disk cannot be made smaller again'
+
+/** Returns `root disk`, `disk scsi1` or `disk mp0 (/srv)`. */
+export const nameDisk = ({ disk, mount }: Pick<GrowableDisk, 'disk' | 'mount'>): string => {
+  if (disk === 'rootfs') return 'root disk'
+  return mount ? `disk ${disk} (${harmless(mount)})` : `disk ${disk}`
+}

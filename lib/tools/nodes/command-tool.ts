@@ -113,6 +113,7 @@ export const prepareCommand = async (target: CommandTarget): Promise<PreparedAct
       expected: 'The command exits with code 0.',
       showsCalls: true,
       undo: 'unknown; it depends on the command',
+      permanent: 'Jarvis cannot undo a command',
       goes: `What the command does: ${verdict.reason}`,
       stays: 'Everything that the command does not change',
       checked: [`Rule: ${verdict.rule}`, `Time limit: ${duration(RUN_OPTIONS.timeoutMs / 1000)}`],

@@ -113,6 +113,15 @@ test('the chat begins with the incident, keeps its subject, and its button is th
   )
 })
 
+test('the chat does not enlarge the root disk while another one is full', async () => {
+  await open('data-disk-full', '303', 'guest.filesystem')
+  const turn = await ask('grow the disk of 303 (homeassistant) by 10gb')
+  assert.equal(waiting(), [])
+  assert.match(said(turn), '/srv/data')
+  await ask('grow the disk of 300 by 1gb')
+  assert.is(waiting()[0].plan.title, 'Enlarge the root disk of 300 twingate')
+})
+
 test('a complaint gets the outage with its change, and an unknown name is not the last subject', async () => {
   await open('wrong-bridge', '300', 'guest.crashed')
   for (const messages of [

@@ -67,6 +67,7 @@ test('an apply runs only what is new, names what needs a build, and a reset take
   })
   const { plan } = await planOf('environment_apply', { name: 'web' })
   assert.equal(plan.calls, ['in the container: Run second'])
+  assert.match(plan.permanent, /root disk cannot be made smaller.*cannot undo what runs/)
   assert.equal(plan.warnings, ['Only a new build can change platform.template.'])
   const job = await finish('environment_apply', { name: 'web' })
   assert.equal(

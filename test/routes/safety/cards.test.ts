@@ -11,6 +11,7 @@ import { tools } from '../../../lib/tools/registry.ts'
 import { factsOf } from '../../../routes/safety/approval-facts.ts'
 import { type CardFacts, closedCard } from '../../../views/components/approval-card.ts'
 import { guestForm } from '../../../views/components/confirm-power.ts'
+import { questionCard } from '../../../views/safety/question.ts'
 import { call, person } from '../../support/actions.ts'
 import { forEveryAction, NOT_PREPARED } from '../../support/every-action.ts'
 import { scenario } from '../../support/scenario.ts'
@@ -81,6 +82,30 @@ test('losses and warnings come before the buttons, and the request is folded', (
       assert.ok(textOf(facts).includes(text), name)
     assert.match(htmlOf(facts), /<details class="technical">.*<dt>Request/s)
   }
+})
+
+/** These have no way back, because they leave nothing that somebody would want to take back. */
+const NOTHING_TO_UNDO = [
+  'environment_extend',
+  'guest_resume',
+  'guest_unlock',
+  'time_sync',
+  'replication_run',
+  'certificate_renew',
+  'usb_reset',
+]
+
+test('an action without a way back says before its buttons what is lost or permanent', () => {
+  const isSilent = ({ undo, goes, warnings }: CardFacts) =>
+    /^none|^unknown|cannot/.test(undo) && /^(Nothing|$)/.test(goes) && warnings.length === 0
+  assert.equal(those(isSilent), NOTHING_TO_UNDO)
+})
+
+test('the question for a larger disk names the disk, and says that it stays larger', () => {
+  const [question] = String(questionCard(cards.get('guest_disk_grow'), { back: '/' })).split(
+    '<form',
+  )
+  assert.match(question, /Enlarge the root disk of .*cannot be made smaller/s)
 })
 
 test('a command or a text of the requester is not folded', () => {
