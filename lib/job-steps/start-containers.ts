@@ -99,7 +99,7 @@ export const startContainers = async (
     // A start would wake a Docker that its owner has stopped.
     if (!inside.containers) {
       const text = `Docker does not run, so Jarvis has not started these containers: ${someOf(names)}.`
-      return { text, isDown: false }
+      return { text, isDown: true }
     }
     const wanted = inside.containers.filter(({ name }) => names.includes(name))
     // A container that has ended well after its start has done its work, and must not do it twice.

@@ -45,6 +45,11 @@ test('with each way back, a container without a restart policy runs again', asyn
   }
 })
 
+const alterOutput = (ran, alter) => {
+  const recode = (data) => btoa(alter(atob(data)))
+  return { ...ran, stdout: ran.stdout.replace(/(?<="out-data": ?")[^"]*/, recode) }
+}
+
 /** Starts a stopped container of a guest that answers only when `isAnswering` says so. Returns the minutes too. */
 const startInSlowGuest = async ({ isAnswering, readsDisks, alter = (output) => output }) => {
   const stage = await open({ isDemo: true, isIdle: true, marks: {}, pollsRarely: true })
@@ -57,9 +62,7 @@ const startInSlowGuest = async ({ isAnswering, readsDisks, alter = (output) => o
     const isStart = command.includes(START)
     if (!isAnswering(passedMs())) throw new Error('QEMU guest agent is not running')
     isStarted ||= isStart
-    const ran = await site.ssh.exec(host, command, more)
-    const recode = (data) => btoa(alter(atob(data)))
-    return { ...ran, stdout: ran.stdout.replace(/(?<="out-data": ?")[^"]*/, recode) }
+    return alterOutput(await site.ssh.exec(host, command, more), alter)
   }
   const resources = async () => ({
     guests: [{ vmid: 103, diskread: readsDisks ? passedMs() * 1000 : 0 }],
@@ -90,6 +93,23 @@ test('a Docker that does not run is not woken, because its owner may have stoppe
   const found = await startInSlowGuest({ isAnswering: () => true, readsDisks: false, alter })
   assert.equal([found.isStarted, found.minutes], [false, 5])
   assert.match(found.text, 'Docker does not run')
+})
+
+test('a restore after which Docker does not run is an incident, also without a check', async () => {
+  const stage = await open({ isIdle: true, isDemo: true, marks: {}, pollsRarely: true })
+  const { ssh, jobs, incidents, checks, pass } = stage
+  await Promise.all([stage.sites.home.insides.look(103), pass(seconds(10))])
+  const [{ data }] = await Promise.all([
+    approveCall(stage, 'guest_restore_over', { vmid: 103 }),
+    pass(seconds(30)),
+  ])
+  const { exec } = ssh
+  ssh.exec = async (...args) =>
+    alterOutput(await exec(...args), (output) => output.replace(CONTAINERS, ''))
+  await pass(minutes(90), () => jobs.open().length === 0)
+  assert.equal(checks.list(), [])
+  assert.match(jobs.find(data.job).text, 'Docker does not run')
+  assert.ok(incidents.problems().some(({ object }) => object === `job/${data.job}`))
 })
 
 test.run()
