@@ -5,7 +5,7 @@ import type { SiteId } from '../base/sites.ts'
 import type { CheckState } from '../checks/types.ts'
 import type { BackupOwners } from '../cluster/backup-owners.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import type { FileSystem, Inside } from '../cluster/inside/types.ts'
+import type { Connection, FileSystem, Inside } from '../cluster/inside/types.ts'
 import type { Diagnosis } from '../diagnosis/types.ts'
 import type { StepContext } from '../jobs/types.ts'
 import type { Proxmox } from '../proxmox/client.ts'
@@ -41,6 +41,8 @@ export type JobSite = {
   insideOf(vmid: Vmid): Inside | undefined
   /** By the last look into it; undefined without one. */
   hasDocker(vmid: Vmid): boolean | undefined
+  /** Those that the looks of the last week have seen. */
+  connectionsOf(vmid: Vmid): readonly Connection[]
   fileSystemsOf(vmid: Vmid): readonly FileSystem[] | undefined
   /** How often guests ask their registries for newer images. 0: only for an update. */
   imageHours: number

@@ -32,8 +32,8 @@ export const dueIn = (
   if (!plan || now >= windowsAround(timesOf(plan), timeZone, now).last.until) return []
   const lastTest = (vmid: Vmid) => {
     const [last] = tests.of(id, vmid)
-    // One that could not run is tried again the next day.
-    const waitMs = days(last?.outcome === 'not-run' ? 1 : plan.everyDays)
+    // One that could not run is tried again the next day, unless its copy booted and only lacked the network.
+    const waitMs = days(last?.outcome === 'not-run' && !last.proof ? 1 : plan.everyDays)
     return { vmid, dueAt: last ? last.at + waitMs - hours(12) : 0 }
   }
   return coveredBy(plan, cluster.snapshot())

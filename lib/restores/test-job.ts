@@ -20,7 +20,8 @@ import type { GuestRef } from '../proxmox/guests.ts'
 import type { StorageRow } from '../proxmox/types.ts'
 import { listRunningContainers } from './copies/containers.ts'
 import { demandMemory, makeCopy, removeCopyOf, requireCopy, startCopy } from './copies/copies.ts'
-import { insideChecks, tryOut, whyUnchecked } from './copies/try-out.ts'
+import { findDatabaseGuests } from './copies/databases.ts'
+import { FailedChecks, insideChecks, tryOut, whyUnchecked } from './copies/try-out.ts'
 import { foreignBackup, ownerOfBackup, readIdentity } from './ownership.ts'
 import { type Backup, planRestore, type RestorePlan, readBackup } from './plan.ts'
 import { isolate } from './restore.ts'
@@ -76,6 +77,15 @@ const record = (
   services.siteOf(site).cluster.lookAgain()
 }
 
+/** Throws the error on. Checks that fail without the database of their guest do not blame its backup. */
+const excuseBackup = (site: JobSite, { vmid }: GuestRef, thrown: unknown): never => {
+  if (!(thrown instanceof FailedChecks)) throw thrown
+  const servers = findDatabaseGuests(site, vmid)
+  if (servers.length === 0) throw thrown
+  const text = `The copy has no network and cannot reach the database in ${servers.join(', ')}, so the backup may be good. ${thrown.message}`
+  throw new FailedChecks(text, thrown.checks, false)
+}
+
 /** What the plan of a test keeps: its time to recover counts from `began`. */
 type Planned = { plan: RestorePlan; began: number }
 type Phase = (step: StepContext<Common>, backup: Backup, planned: () => Planned) => Promise<string>
@@ -120,7 +130,9 @@ const phasesOf = (services: JobServices): [name: string, run: Phase][] => {
           ? undefined
           : await listRunningContainers(site, ref, step.signal)
         const original = { ref, isBroken, hasAnswered, containers }
-        const tried = await tryOut(site, step, copy(step, backup), checks, original)
+        const tried = await tryOut(site, step, copy(step, backup), checks, original).catch(
+          (thrown) => excuseBackup(site, ref, thrown),
+        )
         const { proof, watchedMs } = tried
         const why =
           proof === 'boot' &&
@@ -144,8 +156,10 @@ const recording =
   (services: JobServices, step: StepContext<Common>, backup: Backup) =>
   (thrown: unknown): never => {
     const { code, message: text } = toAppError(thrown)
-    if (code === 'bad-backup' && !step.signal.aborted)
-      record(services, step, backup, { outcome: 'failed', text })
+    const outcome = code === 'bad-backup' ? 'failed' : 'not-run'
+    const proof = thrown instanceof FailedChecks ? 'boot' : undefined
+    if ((outcome === 'failed' || proof) && !step.signal.aborted)
+      record(services, step, backup, { outcome, proof, text })
     throw thrown
   }
 
@@ -170,11 +184,11 @@ const windUp = async (
   const { original, storage, skip } = input
   const node = untested?.node ?? input.node
   const args = { vmid: original.vmid, backup: untested?.volid, node, storage, skip }
-  return {
-    text: '',
-    isAsBefore: true,
-    followUp: untested && followUpIn(input.site, 'Test it again', 'backup_test', args),
-  }
+  const again = untested && followUpIn(input.site, 'Test it again', 'backup_test', args)
+  if (!(error instanceof FailedChecks)) return { text: '', isAsBefore: true, followUp: again }
+  const fewer = { ...args, backup: backups[0]?.volid, skip: [...skip, ...error.checks] }
+  const followUp = followUpIn(input.site, 'Test without the failing checks', 'backup_test', fewer)
+  return { text: '', isAsBefore: true, followUp }
 }
 
 const onCopy = {
@@ -193,7 +207,9 @@ export const restoreTestJob = (services: JobServices): JobKind<TestInput> =>
     windUp: (context) => windUp(services, context, [context.input.backup]),
     reportsItself({ id, input }, code) {
       const { site, original } = input as TestInput
-      return code === 'bad-backup' && services.tests.latest(site).get(original.vmid)?.job === id
+      const last = services.tests.latest(site).get(original.vmid)
+      const isCutOff = last?.outcome === 'not-run' && last.proof === 'boot'
+      return (code === 'bad-backup' || isCutOff) && last?.job === id
     },
     steps: ({ backup }) => [
       ...phasesOf(services).map(([name, run]) =>
@@ -221,20 +237,28 @@ export const backupSearchJob = (services: JobServices): JobKind<SearchInput> => 
         await run(step, backup, planned).catch(recording(services, step, backup))
       }
     } catch (thrown) {
-      if (toAppError(thrown).code !== 'bad-backup') throw thrown
+      if (toAppError(thrown).code !== 'bad-backup' && !(thrown instanceof FailedChecks))
+        throw thrown
     }
     await removeCopyOf(services, step.job, backup.volid)
     const result = resultOf(services, step, backup)
-    step.report('tested', { hasFailed: result?.outcome === 'failed' })
+    step.report('tested', { hasFailed: result?.outcome !== 'passed' })
     return `${result?.outcome}: ${result?.text}`
   }
   const conclude = async (step: StepContext<SearchInput>): Promise<string> => {
     const { backups } = step.input
     const found = passed(step)
+    const cutOff = backups
+      .map((one) => resultOf(services, step, one))
+      .find((test) => test?.outcome === 'not-run')
     if (!found)
-      throw new AppError('failed', `None of the newest ${count(backups.length, 'backup')} works.`, {
-        next: 'Test an older one, or leave out a check that needs the network.',
-      })
+      throw new AppError(
+        'failed',
+        cutOff?.text ?? `None of the newest ${count(backups.length, 'backup')} works.`,
+        {
+          next: 'Test an older one, or leave out a check that needs the network.',
+        },
+      )
     const lost = count(Math.ceil((services.clock.now() - found.at) / hours(1)), 'hour')
     return `${works(services, found, resultOf(services, step, found))} A restore loses up to ${lost} of data.`
   }

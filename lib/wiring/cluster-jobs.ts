@@ -60,6 +60,7 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
         return undefined
       return inside.containers !== undefined
     },
+    connectionsOf: (vmid) => insides?.connectionsOf(vmid) ?? [],
     fileSystemsOf: (vmid) => insides?.of(vmid)?.fileSystems,
     runsIn: (vmid) => needs.safety.protectionIn(id)?.runsIn.includes(keyOf('guest', vmid)) === true,
     addressOf: guestAddresses.of,

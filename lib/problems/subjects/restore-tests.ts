@@ -10,7 +10,19 @@ import { buildGuestButton } from '../repair.ts'
 import { guestKey, guestName } from '../scene.ts'
 import type { Rule } from '../types.ts'
 
-const ruleFor = (outcome: RestoreTest['outcome'], says: string, nextStep: string): Rule => ({
+/** The next step if the copy has booted, but its checks have not passed. */
+const WITHOUT_NETWORK = {
+  failed:
+    'The copy had no network. If that service needs another machine, leave its check out of the test and the schedule. Otherwise, back the guest up again.',
+  'not-run':
+    'The copy was cut off from its database. Leave that check out of the test and the schedule.',
+}
+
+const ruleFor = (
+  outcome: Exclude<RestoreTest['outcome'], 'passed'>,
+  says: string,
+  nextStep: string,
+): Rule => ({
   reads: 'poll',
   find: ({ restoreTests = new Map(), snapshot, now }) =>
     [...restoreTests].flatMap(([vmid, test]) => {
@@ -19,11 +31,16 @@ const ruleFor = (outcome: RestoreTest['outcome'], says: string, nextStep: string
       const { at, text, backup, backupAt, job } = test
       const newest = snapshot.backups.find((state) => state.vmid === vmid)?.last
       const isReplaced = outcome === 'failed' && newest !== undefined && newest.at > at
+      const usualStep = isReplaced ? 'There is a newer backup. Test it.' : nextStep
+      const isCutOff = test.proof && outcome === 'not-run' && job
       return {
         object: guestKey(guest),
         name: `The backup of ${guestName(guest)}`,
         says,
-        nextStep: isReplaced ? 'There is a newer backup. Test it.' : nextStep,
+        nextStep: test.proof && !isReplaced ? WITHOUT_NETWORK[outcome] : usualStep,
+        button: isCutOff
+          ? { text: 'Show the test', path: paths.job(job), isPage: true }
+          : undefined,
         // The search of a repair has tried it, and that incident has told the owner.
         severity: test.hasWorkingOlder ? 'info' : 'warn',
         since: at,

@@ -4,12 +4,10 @@ import { minutes, seconds, sleep } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
-import type { Check, CheckState } from '../../checks/types.ts'
+import type { CheckState } from '../../checks/types.ts'
 import { askAgent, hasReplied } from '../../cluster/inside/agent.ts'
 import { lookInto } from '../../cluster/inside/look.ts'
 import { isRefusal, OBSTACLES, type Obstacle } from '../../cluster/inside/obstacles.ts'
-import type { Inside, Owner } from '../../cluster/inside/types.ts'
-import { askInside, sendsSecrets } from '../../diagnosis/ask-inside.ts'
 import { watchBoot } from '../../job-steps/boot.ts'
 import { isRunning } from '../../job-steps/power.ts'
 import { readSettings } from '../../job-steps/settings.ts'
@@ -18,6 +16,7 @@ import type { RestoreTest } from '../../problems/history.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import { createContainerStarter } from './containers.ts'
+import { type Asking, type Fault, judgeCheck, namedOwner } from './judge-check.ts'
 import type { Copy } from './store.ts'
 
 /** Without a network, a guest can wait two minutes for DHCP. */
@@ -26,9 +25,6 @@ const BOOT_MS = minutes(5)
 const STARTS_MS = minutes(30)
 /** Of a guest that Jarvis cannot look into. */
 const STAYS_UP_MS = seconds(20)
-
-const namedOwner = ({ check: { unit, container }, owner }: CheckState): Owner | undefined =>
-  unit || container ? owner : undefined
 
 /** Those that have passed once, and name a port or a service of the guest itself. */
 export const insideChecks = (
@@ -58,59 +54,29 @@ export const whyUnchecked = (
     : 'Jarvis does not know the address of the guest'
 }
 
-type Asking = {
-  site: JobSite
-  ssh: NonNullable<JobSite['ssh']>
-  copy: Copy
-  signal: AbortSignal
-}
-
-const stateOf = ({ kind, name }: Owner, { units, containers }: Inside): string | undefined =>
-  (kind === 'unit' ? units : containers)?.find((one) => one.name === name)?.state
-
-type Fault = { text: string; isFinal?: boolean; isStarting?: boolean }
-
-/** What a proxy answers for an application that is dead. */
-const GATEWAY_ERRORS = [502, 503, 504]
-
-/** Undefined: it passes, or the virtual machine has no curl and its open port must do. */
-const askHttp = async ({ ssh, copy, signal }: Asking, check: Check): Promise<Fault | undefined> => {
-  const question = { check, address: check.host, limitS: Math.min(check.timeoutSeconds, 10) }
-  const answer = await askInside({ ssh, guest: copy, signal }, question)
-  if (answer === 'no-program') return undefined
-  const { is, status = 0 } = answer ?? {}
-  if (is === 'passes' || is === 'slow') return undefined
-  if (is === 'no-keyword') return { text: 'keyword not found' }
-  if (is !== 'error') return { text: 'no answer' }
-  if (sendsSecrets(check) && !GATEWAY_ERRORS.includes(status)) return undefined
-  return { text: `HTTP ${status}`, isStarting: status === 503 }
-}
-
-/**
- * `isFinal`: systemd has given up. A DNS server cannot resolve here, so it passes if it runs. Its port
- * may stay closed: the copy gets no address by DHCP, and dnsmasq waits for one.
- */
-const judge = async (asking: Asking, state: CheckState, inside: Inside) => {
-  const { check, owner } = state
-  const named = namedOwner(state)
-  const protocol = check.type === 'dns' ? 'udp' : 'tcp'
-  const isOpen = inside.ports.some((one) => one.port === check.port && one.protocol === protocol)
-  const isActive = owner !== undefined && /^(?:active|running)$/.test(stateOf(owner, inside) ?? '')
-  const isUp = named ? isActive : isOpen || (check.type === 'dns' && isActive)
-  if (!isUp && owner && stateOf(owner, inside) === 'failed')
-    return { text: `${nameOf(owner.name)} has failed`, isFinal: true }
-  if (!isUp) return { text: named ? `${nameOf(named.name)} does not run` : 'its port is closed' }
-  return !named && check.type === 'http' ? askHttp(asking, check) : undefined
-}
-
 /** `watchedMs`: for how long it has worked already. `isBlind`: the text says why nothing was checked. */
 export type Tried = { proof: RestoreTest['proof']; text: string; watchedMs: number; isBlind?: true }
 
-const broken = (text: string): AppError =>
-  new AppError('failed', text, {
-    code: 'bad-backup',
-    next: 'A service that needs the network cannot work in the copy: leave its check out with skip.',
-  })
+const broken = (text: string): AppError => new AppError('failed', text, { code: 'bad-backup' })
+
+/** The copy has booted, but the checks with these names do not pass in it. */
+export class FailedChecks extends AppError {
+  readonly checks: readonly string[]
+  constructor(text: string, checks: readonly string[], blamesBackup = true) {
+    super('failed', text, {
+      code: blamesBackup ? 'bad-backup' : undefined,
+      next: 'A service that needs the network cannot work in the copy: leave its check out with skip.',
+    })
+    this.checks = checks
+  }
+}
+
+const describeBoot = (checks: number, unasked: readonly string[]): string => {
+  if (unasked.length === 0) return 'it boots; no service was checked'
+  const passed =
+    checks > unasked.length ? `${count(checks - unasked.length, 'check')} passed` : 'it boots'
+  return `${passed}; the service of ${unasked.join(', ')} starts, but Jarvis found no port on which to ask it`
+}
 
 const tooSlow = (text: string): AppError =>
   new AppError(
@@ -214,17 +180,23 @@ export const tryOut = async (
     const refusal = typeof found === 'string' && isRefusal(found) && !hasLooked ? found : undefined
     const answers = inside ?? refusal
     const failures: Fault[] = answers ? [] : [{ text: 'it does not answer' }]
+    const failing: string[] = []
+    const unasked: string[] = []
     for (const state of inside ? checks : []) {
-      const fault = await judge({ site, ssh, copy, signal }, state, inside!)
-      if (fault) failures.push({ ...fault, text: `${harmless(state.check.name)}: ${fault.text}` })
+      const { name } = state.check
+      const verdict = await judgeCheck({ site, ssh, copy, signal }, state, inside!)
+      if (verdict === 'starts') unasked.push(harmless(name))
+      if (typeof verdict === 'string') continue
+      failing.push(name)
+      failures.push({ ...verdict, text: `${harmless(name)}: ${verdict.text}` })
     }
     if (answers) upAt ??= clock.monotonic()
-    if (failures.length === 0 && inside && checks.length > 0)
+    if (failures.length === 0 && inside && checks.length > 0 && unasked.length === 0)
       return { proof: 'checks', watchedMs: 0, text: `${count(checks.length, 'check')} passed` }
     if (answers && failures.length === 0 && clock.monotonic() - began >= STAYS_UP_MS) {
       if (refusal) return unchecked(refusal)
       const watchedMs = clock.monotonic() - (upAt ?? began)
-      return { proof: 'boot', watchedMs, text: 'it boots; no service was checked' }
+      return { proof: 'boot', watchedMs, text: describeBoot(checks.length, unasked) }
     }
     const text = failures.map((failure) => failure.text).join('; ')
     // Only the copy of a rehearsal has no original, and only an update calls for a migration.
@@ -244,7 +216,10 @@ export const tryOut = async (
       await demandRunning()
       return unchecked('agent-silent')
     }
-    if (isLate || failures.some(({ isFinal }) => isFinal)) throw broken(`In the copy, ${text}.`)
+    if (isLate || failures.some(({ isFinal }) => isFinal)) {
+      const said = `In the copy, ${text}.`
+      throw failing.length > 0 ? new FailedChecks(said, failing) : broken(said)
+    }
     if (!answers) await demandRunning()
     if (waitedMs > STARTS_MS) throw tooSlow(text)
     report(text ? `waits: ${text}` : 'watches whether it stays up')

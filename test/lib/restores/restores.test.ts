@@ -75,6 +75,57 @@ restores('a DNS server that runs in the copy passes without an address to listen
   assert.match(job.text, 'works: 1 check passed')
 })
 
+const UNIT = 'AdGuardHome.service'
+const ERROR = { conduct: { answers: 500 } }
+
+/** Changes the main service in each copy, and returns the job and its stored result. */
+const testWith = async (t, change, tool = 'backup_test') => {
+  const become = t.world.become
+  t.world.become = (guest, ...rest) => {
+    become(guest, ...rest)
+    if (guest.vmid >= 980_000) Object.assign(insideOf(guest).units[0], change)
+  }
+  const job = await runJob(t.jarvis, tool, { vmid: VMID })
+  const [{ outcome, proof }] = t.jarvis.services.records.tests.of(undefined, VMID)
+  return { job, outcome, proof }
+}
+const addProxiedCheck = (t, unit) =>
+  t.addCheck({ unit, http: `http://${t.world.guest('303').net.ip}:8123/` })
+
+for (const isProxied of [false, true])
+  restores(`a named unit is asked in the copy${isProxied ? ', behind a proxy' : ''}`, async (t) => {
+    await (isProxied ? addProxiedCheck(t, UNIT) : t.addCheck({ unit: UNIT }))
+    assert.is((await testWith(t, {})).proof, 'checks')
+    assert.is((await testWith(t, ERROR)).outcome, 'failed')
+    assert.match(t.problems()[0].nextStep, 'no network')
+    assert.is((await testWith(t, { tcp: [] })).outcome, 'failed')
+  })
+
+restores('a named unit without a port proves only a boot', async (t) => {
+  await addProxiedCheck(t, 'cron.service')
+  const { outcome, proof } = await testWith(t, {})
+  assert.equal([outcome, proof], ['passed', 'boot'])
+})
+
+restores('a copy that lacks the database of another guest is no bad backup', async (t) => {
+  insideOf(t.world.guest('303')).units[1].tcp = [3306]
+  insideOf(t.guest).servers = [{ vmid: 303, port: 3306 }]
+  await t.addCheck()
+  const { job, outcome } = await testWith(t, ERROR)
+  assert.is(outcome, 'not-run')
+  assert.equal(
+    t.problems().map(({ kind }) => kind),
+    ['backup.test-not-run'],
+  )
+  assert.equal(t.jarvis.jobs.needingAttention(), [])
+  const { tool, args } = t.jarvis.jobs.followUp(job)
+  assert.equal(args.skip, ['web'])
+  assert.is((await runJob(t.jarvis, tool, args)).state, 'done')
+  assert.equal(t.problems(), [])
+  await testWith(t, ERROR, 'backup_find_working')
+  assert.equal(t.jarvis.services.records.tests.failedBackups(), [])
+})
+
 restores('a restore does not wait for a check that has no verdict', async (t) => {
   await t.addCheck({ http: 'http://127.0.0.1/', lacksSecrets: true })
   const job = await runJob(t.jarvis, 'guest_restore_over', { vmid: VMID })
