@@ -140,10 +140,11 @@ const restartOld: Work = (_, place) => {
 
 const runUpdater: Work = (_, { guest }) => {
   const application = guest?.data?.application
-  if (guest && application && !application.error && !application.isUntouched) {
+  if (guest && application && (!application.error || application.failsAtItsEnd)) {
     const { name, latest: version, isBad = false } = application
     installPackages(guest, [{ name, version, isBad }])
-    guest.data = { ...guest.data, application: { ...application, version } }
+    if (application.version !== 'unknown')
+      guest.data = { ...guest.data, application: { ...application, version } }
   }
   return { code: 0, log: [application?.error ?? 'Updated successfully!'], plan: [] }
 }
@@ -183,7 +184,7 @@ export const updateScripts: Record<string, Script> = {
       `version ${version}`,
       `latest ${repository && latest}`,
       `error ${run && error}`,
-      ...(run && guest?.data?.application?.isUntouched ? ['untouched yes'] : []),
+      ...(run && guest?.data?.application?.failsAtItsEnd ? ['failed yes'] : []),
       'end',
     )
   },

@@ -115,7 +115,8 @@ export type GuestData = {
     latest: string
     isBad?: boolean
     error?: string
-    isUntouched?: boolean
+    /** Its updater notes the new version, and then fails with `error`. */
+    failsAtItsEnd?: boolean
   }
   /** Default: `debian 13`. */
   release?: string

@@ -60,7 +60,7 @@ const publishUpdate = (scene: Scene, vmid: number, isBad: boolean, choice = 0): 
   publishService(guest, { isBad })
   if (hasUpdater(scene, vmid)) {
     const { version = '1.0' } = guest.data.application ?? {}
-    const how = choice === 1 ? { error: 'The script is disabled', isUntouched: true } : { isBad }
+    const how = choice === 1 ? { error: 'The script is disabled' } : { isBad }
     const latest = `2.${scene.orders.length}`
     guest.data.application = { name: 'App', version, latest, ...how }
   }

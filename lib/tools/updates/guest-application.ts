@@ -64,5 +64,5 @@ export const FOR_APPLICATION = [
   'note which checks, units, ports and containers work',
   'take a snapshot, or else make a backup and prove it in a copy',
   'run /usr/bin/update without questions, and restart the services that still run old code',
-  'check again, and roll back if the updater ends with an error code, or something that worked now fails',
+  'check again, and roll back if the updater fails after it has changed a program, or something that worked now fails',
 ]

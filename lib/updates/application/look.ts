@@ -46,9 +46,9 @@ export const readVersions = async (
   if (!stdout.endsWith('end\n')) throw unreadable(ref, stderr)
   const first = (word: string) => linesAfter(stdout, word).map(versionIn).find(Boolean)
   const error = harmless(linesAfter(stdout, 'error')[0], 300).replace(/[.!]$/, '')
-  const isUntouched = linesAfter(stdout, 'untouched').length > 0
+  const hasFailed = linesAfter(stdout, 'failed').length > 0
   const [version, latest, candidate] = ['version', 'latest', 'candidate'].map(first)
-  return { version, latest, candidate, error, isUntouched, stderr }
+  return { version, latest, candidate, error, hasFailed, stderr }
 }
 
 export const asPackage = ({ name, version, latest }: Application): Package => ({

@@ -47,10 +47,9 @@ export const runUpdater = (
 ): Promise<Failure | undefined> =>
   installOnce(site, step, ref, { script: RUN, name: run, args: [updater] }, prove)
 
-/** `isUntouched`: the updater has changed nothing, so the guest needs neither snapshot nor probation. */
-export type Judged = Pick<UpdateResult, 'outcome' | 'text'> & { isUntouched?: boolean }
+export type Judged = Pick<UpdateResult, 'outcome' | 'text'>
 
-/** After an updater has ended with 0, and the guest works. `download`: the name of that step. */
+/** After an updater has run, and the guest works. `download`: the name of that step. */
 export const judgeApplication = async (
   { site, step, guest }: { site: JobSite; step: Step; guest: GuestUpdate },
   looks: LookStore,
@@ -59,7 +58,7 @@ export const judgeApplication = async (
   const { ref, label, run } = guest
   const before = record.of(step, download).application!
   const read = await readVersions(site, ref, before.key, { run })
-  const { version, error, isUntouched } = read
+  const { version, error, hasFailed } = read
   const inGuest = { site: site.id, vmid: ref.vmid }
   const latest = before.usesApt ? read.candidate : before.latest
   const system = looks.of(inGuest, 'application')?.found?.system
@@ -67,23 +66,18 @@ export const judgeApplication = async (
   looks.set(inGuest, 'application', { at: site.clock.now(), found })
   const what = `${before.name} in ${label}`
   const said = error ? ` Its updater has said: ${error}.` : ''
+  const rest = 'The guest works, so it is not rolled back.'
+  if (hasFailed)
+    return { outcome: 'failed', text: `The update of ${what} has failed: ${error}. ${rest}` }
   if (version && version !== before.version)
     return { outcome: 'updated', text: `${what} is updated to ${version}.${said}` }
   const state = version
     ? `${what} still has version ${version}`
     : `The version of ${what} is unknown`
-  if (error || found.waiting.length > 0) {
-    const rest = isUntouched ? 'Nothing has changed.' : 'The guest works, so it is not rolled back.'
-    return { outcome: 'failed', text: `${state}.${said} ${rest}`, isUntouched }
-  }
+  if (error || found.waiting.length > 0)
+    return { outcome: 'failed', text: `${state}.${said} ${rest}` }
   if (version)
-    return {
-      outcome: 'current',
-      text: `${state}. Its updater has run without an error.`,
-      isUntouched,
-    }
-  const text = isUntouched
-    ? `The updater of ${what} has changed nothing, and Jarvis cannot tell whether it is up to date.`
-    : `Jarvis cannot tell whether ${what} was updated, because its version is unknown. The guest works.`
-  return { outcome: 'unverified', text, isUntouched }
+    return { outcome: 'current', text: `${state}. Its updater has run without an error.` }
+  const text = `Jarvis cannot tell whether ${what} was updated, because its version is unknown. The guest works.`
+  return { outcome: 'unverified', text }
 }

@@ -58,7 +58,7 @@ case $2 in
   ?*) get "$2" | grep -oE '"tag_name": *"[^"]*' | sed 's/.*"/latest /' ;;
 esac
 [ -z "$3" ] || sed 's/^/error /' "${FOLDER}/$3/error"
-[ ! -e "${FOLDER}/$3/untouched" ] || echo untouched yes
+[ ! -e "${FOLDER}/$3/failed" ] || echo failed yes
 echo end`,
 )
 
@@ -72,7 +72,9 @@ const MOST_LOG_BYTES = 5_000_000
  * `$2`: the URL on the card. PHS_SILENT is the updaters' switch for a run without questions, and one that
  * asks all the same has neither input nor a terminal. They end with 75, 113 and 114 before they change
  * anything (tools/pve/update-apps.sh), and often with 0 after an error, which they mark with a cross.
- * The guest is untouched if the same processes run, and no program or setting is newer than the start of the run.
+ * A changed process, program or setting proves a change, but their absence proves nothing: a database may have changed.
+ * So a refusal needs one of those codes and no such sign, and a rollback needs another code and a sign.
+ * Any other failure leaves the file `failed`: the snapshot stays, and the checks decide on the rollback.
  * The engine writes the address of the guest into /etc/motd at each run.
  */
 const WORK = guestScript(
@@ -98,10 +100,11 @@ wait $!; code=$?
 tr '\\r' '\\n' <"$dir/log" | grep -am 1 "$(printf '\\342\\234\\226')" | sed "s/$(printf '\\033')[[][0-9;?]*[A-Za-z]//g; s/^[^A-Za-z]*//" | cut -c -300 >"$dir/error"
 said=$(grep -a . "$dir/error" || echo "The updater has ended with code $code.")
 changed() { find ${PROGRAMS} -xdev -newer "$dir/pid"; find /etc -xdev ! -type d ! -name motd -newer "$dir/pid"; } 2>/dev/null
-[ "$(running)" != "$before" ] || [ -n "$(changed | head -n 1)" ] || : >"$dir/untouched"
 [ $code != 0 ] || finish 0
-case $code in 75|113|114) : >"$dir/untouched"; esac
-if [ -e "$dir/untouched" ]; then finish ${UNCHANGED} "$said"; else finish 1 "$said"; fi`,
+has_changed() { [ "$(running)" != "$before" ] || [ -n "$(changed | head -n 1)" ]; }
+case $code in 75|113|114) has_changed || finish ${UNCHANGED} "$said" ;; *) ! has_changed || finish 1 "$said"; esac
+printf '%s\\n' "$said" >"$dir/error" && touch "$dir/failed" || finish 1 "$said"
+finish 0`,
 )
 
 export const RUN = detachedScript('application-run', WORK)

@@ -24,7 +24,7 @@ export const clearUp = async (
   const { run, ref, mark } = guest
   const notes = notesOf(step, guest)
   const { needsUndo, stillBroken, hadNewer, isOnOldImages } = notes
-  const fault = notes.fault !== undefined || judged?.isUntouched === true
+  const fault = notes.fault !== undefined
   // An updater that has failed may be half done, so all snapshots stay.
   const isUnproven = !fault && judged?.outcome === 'failed'
   const way = notes.way!

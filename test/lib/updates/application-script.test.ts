@@ -19,6 +19,7 @@ const local = (word) =>
     .replaceAll('/usr/bin/update', `${home}/update`)
     .replace(/\/opt \/srv .*?\/installed/, `${home}/opt`)
     .replaceAll('/etc/os-release', `${home}/os-release`)
+    .replace('find /etc ', `find ${home}/etc `)
     .replaceAll(FOLDER, `${home}/runs`)
     .replaceAll('HOME=/root', `HOME=${home}`)
     .replaceAll('PATH=', `PATH=${home}/stubs:`)
@@ -66,7 +67,6 @@ test.after(() => shell.close())
 
 test('a failure needs a rollback only if a program or a process has changed', async () => {
   for (const [body, says, isUnchanged] of [
-    ['read -r answer </dev/tty || read -r answer', 'ended with code 1', true],
     [`touch -d tomorrow ~/opt/new; false`, 'ended with code 1', false],
     [`rm ~/opt/new; touch -d yesterday ~/opt; echo off >~/state; false`, 'with code 1', false],
     ['echo "  ✖️  Too little memory"; exit 113', '(E: Too little memory)', true],
@@ -74,6 +74,20 @@ test('a failure needs a rollback only if a program or a process has changed', as
     const failure = await runWith(body)
     assert.match(failure.text, says)
     assert.is(failure.isUnchanged, isUnchanged)
+  }
+})
+
+test('a failure that is no proven refusal never counts as unchanged', async () => {
+  for (const body of [
+    'read -r answer </dev/tty || read -r answer',
+    'echo migrated >~/wiki.db; false',
+    'echo restarted >~/state; exit 75',
+  ]) {
+    const run = newRunName()
+    assert.is(await runWith(body, run), undefined)
+    const { hasFailed, error } = await readVersions(site, ref, 'wiki', { run })
+    assert.ok(hasFailed)
+    assert.match(error, 'ended with code')
   }
 })
 

@@ -46,14 +46,11 @@ test('a bad version is rolled back, an error with code 0 is no success, and anot
   )
 })
 
-test('an updater that cannot work gets no card, and one that changed nothing no probation', async () => {
+test('an updater that cannot work gets no card, and one that has failed keeps its snapshot', async () => {
   const t = await open()
-  publish(t, '2.0', { error: 'The script is disabled', isUntouched: true })
-  const args = { ...ARGS, probationHours: 24 }
-  const { state, text } = await t.ended(await t.runUntil('Download', 'guest_update', args))
-  assert.match(text, 'Nothing has changed.')
-  const probations = t.scene.jarvis.clusterJobs.probations.all()
-  assert.equal([state, t.snapshots(), probations], ['failed', [], []])
+  publish(t, '2.0', { error: 'The migration has failed', failsAtItsEnd: true })
+  const { state } = await update(t)
+  assert.equal([state, t.snapshots().length, versionIn(t)], ['failed', 1, '2.0'])
   t.world.guest(302).data.release = 'debian 12'
   const refused = await t.plan('guest_update', ARGS).catch((error) => error)
   assert.match(refused.text ?? refused.message, 'needs Debian 13, and the guest has Debian 12')
@@ -74,7 +71,7 @@ test('a password in an unknown /usr/bin/update is not shown', () => {
 
 test('an updater without a version never counts as updated', async () => {
   const t = await open()
-  publish(t, '2.0', { version: 'unknown', isUntouched: true })
+  publish(t, '2.0', { version: 'unknown' })
   const job = await update(t)
   assert.equal([job.state, job.results ?? []], ['done', []])
   assert.match(job.text, 'cannot tell whether')
