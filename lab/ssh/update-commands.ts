@@ -188,6 +188,8 @@ export const updateScripts: Record<string, Script> = {
       'end',
     )
   },
+  'application-advisories': (_, { guest }) =>
+    lines(`answer ${guest?.data?.application?.advisories ?? '[]'}`),
   'application-run': detached(runUpdater),
   'updates-waiting': ([, refresh], place) =>
     refresh && place.guest?.data?.isAptLocked

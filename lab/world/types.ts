@@ -117,6 +117,8 @@ export type GuestData = {
     error?: string
     /** Its updater notes the new version, and then fails with `error`. */
     failsAtItsEnd?: boolean
+    /** The website answers this text when it is asked for breaking changes. */
+    advisories?: string
   }
   /** Default: `debian 13`. */
   release?: string

@@ -31,6 +31,8 @@ export type GuestUpdate = ApprovedGuest & {
   isSubset?: boolean | undefined
   /** The URL of the script that updates its application. */
   updater?: string | undefined
+  /** Its card has shown the advisories with these IDs. */
+  advisories?: string[] | undefined
   /** Jarvis runs in it, so it goes back to its old images in place of a rollback. */
   hasJarvis?: boolean | undefined
   /** Its card has said that a rollback costs all services of the guest their writes. */

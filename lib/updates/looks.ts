@@ -2,6 +2,7 @@
 import { guestRef, type SiteId } from '../base/sites.ts'
 import type { Db } from '../db/db.ts'
 import type { Vmid } from '../proxmox/types.ts'
+import type { Advisory } from './application/advisories.ts'
 import type { ApplicationLook } from './application/look.ts'
 import type { TagLook } from './images/tag-look.ts'
 import type { ImageLook } from './images/types.ts'
@@ -16,6 +17,8 @@ type Findings = {
   /** `outside`: by image, sentences about data that a rollback does not reach. */
   images: ImageLook & { outside: Record<string, string[]> }
   application: ApplicationLook
+  /** The last advisories of the application outlast its looks, because their website forgets them. */
+  advisories: Advisory[]
   tags: TagLook[]
   /** A clause that says why the guest needs a reboot. */
   reboot: string
@@ -43,7 +46,7 @@ export type LookStore = {
   see(guest: InGuest, waiting: readonly Package[], now: number): void
   versionOf(guest: InGuest, update: Package): Version | undefined
   setTried(guest: InGuest, tried: readonly Package[], job: number, now: number): void
-  /** After a rollback, no look holds any more. The versions that were tried stay. */
+  /** After a rollback, no look holds any more. The versions that were tried stay, and so do advisories. */
   outdate(guest: InGuest): void
   /** The next guest with this number is another one. */
   forget(guest: InGuest): void
@@ -81,7 +84,7 @@ export const createLookStore = (db: Db): LookStore => {
       }
     })
   const outdate: LookStore['outdate'] = (guest) => {
-    db.run('delete from update_looks where guest = ?', [guestRef(guest)])
+    db.run("delete from update_looks where guest = ? and topic != 'advisories'", [guestRef(guest)])
     cache.delete(guestRef(guest))
   }
 
@@ -114,7 +117,8 @@ export const createLookStore = (db: Db): LookStore => {
       }),
     outdate,
     forget(guest) {
-      outdate(guest)
+      db.run('delete from update_looks where guest = ?', [guestRef(guest)])
+      cache.delete(guestRef(guest))
       db.run('delete from update_versions where guest = ?', [guestRef(guest)])
     },
   }
@@ -129,6 +133,9 @@ export const keepWaiting = (
 ): void => {
   looks.see(guest, waitingIn(look), look.at)
   looks.set(guest, kind, look)
+  const { at, found } = look
+  const advisories = found && 'application' in found ? found.application?.advisories : undefined
+  if (advisories?.length) looks.set(guest, 'advisories', { at, found: advisories })
 }
 
 /** Returns all that a download leaves. If it has refreshed the lists, it becomes the last look. */

@@ -46,6 +46,7 @@ import { parseDockerUse } from '../../lib/space/offer-images.ts'
 import { parseParts } from '../../lib/space/parts.ts'
 import { parseFrame } from '../../lib/terminals/protocol.ts'
 import { parseContainer } from '../../lib/tools/containers/engine.ts'
+import { parseAdvisories } from '../../lib/updates/application/advisories.ts'
 import { parseUpdater } from '../../lib/updates/application/updater.ts'
 import { causeIn } from '../../lib/updates/detached.ts'
 import { parseInventory } from '../../lib/updates/images/inventory.ts'
@@ -265,6 +266,11 @@ export const readers: Record<string, Reader> = {
       '2026-01-01 10:00:00 upgrade a:amd64 1 2\n2026-01-01 10:00:00 = 1767261600\n',
     ],
     length: LONG_OUTPUT,
+  },
+  advisories: {
+    read: (text) => parseAdvisories(text, '1.0', []),
+    samples: ['answer [{"pr_number":1,"summary":"a","pre_update_steps":["b"]}]\nseen 2\n'],
+    length: OUTPUT,
   },
   updater: {
     read: (text) => parseUpdater('https://example.org/a.sh', text),

@@ -61,7 +61,7 @@ const publishUpdate = (scene: Scene, vmid: number, isBad: boolean, choice = 0): 
   if (hasUpdater(scene, vmid)) {
     const { version = '1.0' } = guest.data.application ?? {}
     const how = choice === 1 ? { error: 'The script is disabled' } : { isBad }
-    const latest = `2.${scene.orders.length}`
+    const latest = `1.${scene.orders.length + 1}`
     guest.data.application = { name: 'App', version, latest, ...how }
   }
   if (scene.traits.includes('images'))

@@ -95,6 +95,8 @@ export const guestUpdateDue = defineActionTool({
     const kind = kindIn({ images, application })
     const { run, item } = requireDue(context, vmid, kind)
     const guest = await (application ? findApplication : readGuest)(context, vmid)
+    // That look is newer than the run's, and may have found an advisory.
+    if (application) requireDue(context, vmid, kind)
     const { ref, settings } = guest
     const label = labelFor(kind, guest.label)
     const { tag } = run.bounds

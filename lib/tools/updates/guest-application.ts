@@ -2,8 +2,9 @@
 import { minutes } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
 import { unlessFull } from '../../db/disk-full.ts'
+import { describeAdvisory } from '../../updates/application/advisories.ts'
 import { asPackage, readApplication } from '../../updates/application/look.ts'
-import { isDowngrade } from '../../updates/application/updater.ts'
+import { isDowngrade, isNewMajor } from '../../updates/application/updater.ts'
 import { keepWaiting } from '../../updates/looks.ts'
 import type { Package } from '../../updates/packages.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
@@ -19,7 +20,8 @@ export const findApplication = async (context: ToolContext, vmid: number): Promi
   const { clusterJobs, site } = clusterJobsOf(context)
   const where = { site: site.id, vmid }
   const last = clusterJobs.looks.of(where, 'application')?.found?.application
-  const found = await readApplication(site, ref, last, last?.fault ? 0 : FRESH_MS)
+  const earlier = clusterJobs.looks.of(where, 'advisories')?.found
+  const found = await readApplication(site, ref, last, last?.fault ? 0 : FRESH_MS, earlier)
   unlessFull(
     () => keepWaiting(clusterJobs.looks, where, 'application', { at: context.clock.now(), found }),
     () => undefined,
@@ -42,6 +44,12 @@ export const findApplication = async (context: ToolContext, vmid: number): Promi
   const warnings = packages
     .filter(isDowngrade)
     .map(({ from, to }) => `${name} ${to} is older than the installed ${from}`)
+  const { advisories = [], hasAllAdvisories } = found.application
+  if (packages.some(isNewMajor))
+    warnings.push(`${name} ${latest} is a new major version, so read its release notes first`)
+  warnings.push(...advisories.map(describeAdvisory))
+  if (!hasAllAdvisories)
+    warnings.push(`Jarvis could not ask community-scripts.org for breaking changes of ${name}`)
   if (helper) warnings.push(`/usr/bin/update first runs a second script as root: ${helper}`)
   return {
     ...guest,
@@ -49,6 +57,7 @@ export const findApplication = async (context: ToolContext, vmid: number): Promi
     warnings,
     wanted: packages,
     updater: url,
+    advisories: advisories.map(({ id }) => id),
     outside: [],
     leftAlone: [],
   }

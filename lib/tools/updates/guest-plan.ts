@@ -47,7 +47,7 @@ export type Found = Guest & {
   leftAlone: string[]
 } & Special
 
-type Special = Pick<GuestUpdate, 'updater' | 'hasJarvis'>
+type Special = Pick<GuestUpdate, 'updater' | 'advisories' | 'hasJarvis'>
 
 export const requireNoMajor = ({ label }: Guest, packages: readonly Package[]): void => {
   const major = whyNoUpdate(packages)
@@ -137,7 +137,7 @@ export const updateOf = (
     coversBackups,
   }: Pick<GuestUpdate, 'coversZfs' | 'coversOthers' | 'coversBackups'>,
 ): GuestUpdate => {
-  const { label, ref, mark, saveTo, room, leftOut, updater, hasJarvis } = planned
+  const { label, ref, mark, saveTo, room, leftOut, updater, advisories, hasJarvis } = planned
   const outside = [...describeBinds(planned), ...(planned.outside ?? [])]
   return {
     label,
@@ -152,6 +152,7 @@ export const updateOf = (
     coversBackups,
     wanted,
     updater,
+    advisories,
     hasJarvis,
     run: newRunName(),
   }

@@ -142,6 +142,7 @@ export const guestUpdate = defineActionTool({
           g.wanted?.map(describePackage),
           images && g.wanted?.map(describeImage),
           ...(g.wanted ?? []).flatMap(({ edit }: Image) => edit?.sums ?? []),
+          ...(g.advisories ?? []),
         ]),
       ].join('|'),
       notForMachines: broke?.rehearsal?.text,

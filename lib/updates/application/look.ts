@@ -7,8 +7,9 @@ import type { GuestRef } from '../../proxmox/guests.ts'
 import { causeIn, runOn } from '../detached.ts'
 import { linesAfter } from '../images/projects.ts'
 import type { Package } from '../packages.ts'
+import { type Advisories, type Advisory, describeAdvisory, parseAdvisories } from './advisories.ts'
 import { describeStrange, findWrongSystem } from './obstacles.ts'
-import { NO_UPDATER, UPDATER, VERSIONS } from './scripts.ts'
+import { ADVISORIES, NO_UPDATER, UPDATER, VERSIONS } from './scripts.ts'
 import { parseUpdater, type Updater, versionIn } from './updater.ts'
 
 export type Application = Updater & {
@@ -22,7 +23,7 @@ export type Application = Updater & {
   helper?: string | undefined
   /** Why Jarvis cannot run the updater in this guest, as sentences. */
   obstacle?: string | undefined
-}
+} & Partial<Advisories>
 
 /** `waiting` has the application if both versions are known and differ, and its updater can run. */
 export type ApplicationLook = {
@@ -69,6 +70,7 @@ export const readApplication = async (
   ref: GuestRef,
   last: Application | undefined,
   freshMs: number | undefined,
+  earlierAdvisories: readonly Advisory[] = [],
 ): Promise<ApplicationLook> => {
   const now = site.clock.now()
   const asks = freshMs !== undefined && !isWithin(last?.askedAt ?? 0, freshMs, now)
@@ -101,6 +103,12 @@ export const readApplication = async (
     else if (releases && !read.latest)
       application.fault = `${nameSource(application)} did not name its latest release (${causeIn(read.stderr)}).`
   }
+  if (script) {
+    const asked = await runOn(site, ref, ADVISORIES, [application.name.replaceAll(' ', '')])
+    Object.assign(application, parseAdvisories(asked.stdout, read.version, earlierAdvisories))
+  }
+  const blocking = application.advisories?.find(({ isBlocking }) => isBlocking)
+  if (blocking) application.obstacle ??= `${describeAdvisory(blocking)}.`
   if (application.usesApt) application.latest = read.candidate
   return lookOf(application, system)
 }

@@ -7,6 +7,7 @@ import type { GuestUpdate } from '../guest-notes.ts'
 import { keepWaiting, type LookStore } from '../looks.ts'
 import type { Package } from '../packages.ts'
 import type { UpdateResult } from '../results.ts'
+import { describeAdvisory } from './advisories.ts'
 import { type Application, asPackage, lookOf, readApplication, readVersions } from './look.ts'
 import { RUN } from './scripts.ts'
 
@@ -16,15 +17,13 @@ const record = defineRecord<{ packages: Package[]; application: Application }>()
 export const confirmApplication = async (
   site: JobSite,
   step: Step,
-  { ref, label, wanted, updater }: GuestUpdate,
+  { ref, label, wanted, updater, advisories = [] }: GuestUpdate,
   looks: LookStore,
 ): Promise<Package[]> => {
   const refuse = (why: string) => new AppError('conflict', `${label} is unchanged. ${why}`)
-  const found = await readApplication(site, ref, undefined, 0)
-  keepWaiting(looks, { site: site.id, vmid: ref.vmid }, 'application', {
-    at: site.clock.now(),
-    found,
-  })
+  const where = { site: site.id, vmid: ref.vmid }
+  const found = await readApplication(site, ref, undefined, 0, looks.of(where, 'advisories')?.found)
+  keepWaiting(looks, where, 'application', { at: site.clock.now(), found })
   const { application } = found
   if (!application || application.url !== updater)
     throw refuse('Its updater has been changed since the approval.')
@@ -32,6 +31,8 @@ export const confirmApplication = async (
   if (obstacle) throw refuse(obstacle)
   if (latest !== wanted?.[0]?.to)
     throw refuse(`Its updater would now install another version of ${name}.`)
+  const unread = application.advisories?.find(({ id }) => !advisories.includes(id))
+  if (unread) throw refuse(`${describeAdvisory(unread)}.`)
   const packages = version && version === latest ? [] : [asPackage(application)]
   record.set(step, 'application', application)
   record.set(step, 'packages', packages)

@@ -62,6 +62,16 @@ esac
 echo end`,
 )
 
+/** `$1` is the name by which the engine asks if `/usr/bin/update` sets none. The script notes nothing as seen. */
+export const ADVISORIES = guestScript(
+  'application-advisories',
+  `${PRELUDE}
+slug=$(setting SCRIPT_SLUG)
+slug=$(printf %s "\${slug:-$1}" | tr '[:upper:] ' '[:lower:]-' | tr -cd 'a-z0-9._+-')
+printf 'answer %s\\n' "$(get "https://community-scripts.org/api/breaking-changes?slug=$slug" | head -c 100000 | tr -d '\\r\\n')"
+sed 's/^/seen /' /usr/local/community-scripts/breaking-changes.seen 2>/dev/null`,
+)
+
 /** Updaters install here. An application that writes here too only makes its guest count as changed. */
 const PROGRAMS =
   '/opt /srv /var/www /usr/local/bin /usr/local/lib /usr/lib/node_modules /var/lib/dpkg/status /lib/apk/db/installed "$HOME/.local"'

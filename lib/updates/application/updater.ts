@@ -1,5 +1,6 @@
 /** What the text of a community script says about its application. Pure. */
 import { harmless } from '../../base/sanitize.ts'
+import { isMajorStep } from '../images/tags.ts'
 import type { Package } from '../packages.ts'
 import { findRefusal } from './obstacles.ts'
 
@@ -127,3 +128,9 @@ export const parseUpdater = (url: string, whole = '', isAlpine = false): Updater
 /** An updater also installs an older version, when a release is withdrawn or its pin is lowered. */
 export const isDowngrade = ({ from, to }: Package): boolean =>
   from !== undefined && to !== undefined && to.localeCompare(from, 'en', { numeric: true }) < 0
+
+/** A name or Debian's epoch may precede the numbers. A version without a dot is a build number or a date. */
+export const isNewMajor = (update: Package): boolean => {
+  const [from, to] = [update.from, update.to].map((version = '') => /\d+\.\d+/.exec(version)?.[0])
+  return from !== undefined && to !== undefined && !isDowngrade(update) && isMajorStep(from, to)
+}

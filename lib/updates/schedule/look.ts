@@ -156,7 +156,9 @@ export const lookWhereDue = async (
     if (isWayDue) looks.set(where, 'way back', await attempt(now, () => readWayBack(site, guest)))
     if (isApplicationDue) {
       const last = application?.found?.application
-      const read = () => readApplication(site, guest, last, isAsked ? RETRY_MS : asksEveryMs)
+      const earlier = looks.of(where, 'advisories')?.found
+      const read = () =>
+        readApplication(site, guest, last, isAsked ? RETRY_MS : asksEveryMs, earlier)
       keepWaiting(looks, where, 'application', await attempt(now, read))
     }
     if (!isDaily && !isForRun) continue

@@ -5,7 +5,8 @@ import { count } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import type { JobSite } from '../../job-steps/types.ts'
-import { isDowngrade } from '../application/updater.ts'
+import type { Application } from '../application/look.ts'
+import { isDowngrade, isNewMajor } from '../application/updater.ts'
 import type { Image, LeftImage } from '../images/types.ts'
 import { describeLeftovers, type KeptPackage, keptFor, listOf } from '../leftovers.ts'
 import { type UpdateKind, waitingIn } from '../looks.ts'
@@ -47,6 +48,18 @@ const namesOf = (updates: readonly Package[]): string =>
     3,
   )
 
+/** Returns a clause if a person has to read about the update of this application first. */
+const findRisk = (application: Application, update: Package): string | undefined => {
+  const name = namesOf([update])
+  if (application.advisories?.length)
+    return `a breaking change is announced for ${name}, so only you can ask for its update`
+  if (isNewMajor(update))
+    return `${name} ${update.to} is a new major version, which only you can ask for`
+  if (!application.hasAllAdvisories)
+    return `${name} waits, because Jarvis could not ask community-scripts.org for breaking changes`
+  return undefined
+}
+
 /** From the last look. */
 export const selectionOf = (
   { looks, clock, probations }: UpdateServices,
@@ -70,6 +83,8 @@ export const selectionOf = (
   const suspects = new Map<Probation, Package[]>()
   let lastJob = 0
   const waiting: Image[] = waitingIn(look)
+  const { application } = (kind === 'application' && looks.of(guest, kind)?.found) || {}
+  const risk = application && waiting[0] && findRisk(application, waiting[0])
   const uncovered = waiting.filter(
     (one) => !bounds.coversCompose && (one.oneShots || one.followers),
   )
@@ -84,6 +99,7 @@ export const selectionOf = (
       held.push(`its files now name ${namesOf([update])}, which only you can ask for`)
     else if (kind === 'application' && isDowngrade(update))
       held.push(`${namesOf([update])} would go back to ${update.to}, which only you can ask for`)
+    else if (risk) held.push(risk)
     else if (outside.length > 0)
       held.push(`${namesOf([update])} has no complete way back. ${outside.join(' ')}`)
     else if (triedIn !== null) tried.push(update)
@@ -120,7 +136,6 @@ export const selectionOf = (
   held.push(...describeLeftovers({ kept, broken }))
   for (const image of images?.left ?? [])
     if (stuck.includes(image) || image.isOutdated) held.push(image.text)
-  const { application } = (kind === 'application' && looks.of(guest, kind)?.found) || {}
   if (application?.obstacle) held.push(application.obstacle)
   else if (application && !(application.version && application.latest))
     held.push(
@@ -136,6 +151,9 @@ export const selectionOf = (
   return {
     due: due.filter((one) => !ahead.includes(one)),
     held,
-    needsPerson: uncovered.length + broken.length + stuck.length > 0 || kept.some(isStuckFix),
+    needsPerson:
+      risk !== undefined ||
+      uncovered.length + broken.length + stuck.length > 0 ||
+      kept.some(isStuckFix),
   }
 }

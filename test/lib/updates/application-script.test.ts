@@ -20,6 +20,7 @@ const local = (word) =>
     .replace(/\/opt \/srv .*?\/installed/, `${home}/opt`)
     .replaceAll('/etc/os-release', `${home}/os-release`)
     .replace('find /etc ', `find ${home}/etc `)
+    .replaceAll('/usr/local/community-scripts', home)
     .replaceAll(FOLDER, `${home}/runs`)
     .replaceAll('HOME=/root', `HOME=${home}`)
     .replaceAll('PATH=', `PATH=${home}/stubs:`)
@@ -39,7 +40,11 @@ var_version="13"
 function update_script() {
   check_for_gh_release "wiki" "a/b"
 }`
-const serve = () => stub('curl', `cat <<'END'\n${SCRIPT}\n"tag_name": "v2.0"\nEND`)
+const serve = () =>
+  stub(
+    'curl',
+    `case $* in *breaking-changes?slug=wiki) exec cat ${home}/advisories; esac\ncat <<'END'\n${SCRIPT}\n"tag_name": "v2.0"\nEND`,
+  )
 const readWith = async (entry) => {
   serve()
   writeFileSync(`${home}/update`, entry)
@@ -116,6 +121,21 @@ test('the current /usr/bin/update is read, with the helper that it runs', async 
   assert.equal(
     [application.url, application.helper, waiting.length],
     [`${OFFICIAL}/ProxmoxVE/main/ct/wiki.sh`, `${OFFICIAL}/core/main/misc/update.sh`, 1],
+  )
+})
+
+test('an advisory blocks with both forms of /usr/bin/update, until the engine has passed it', async () => {
+  const advisory = { pr_number: 7, summary: 'A "new"\ndatabase', action: 'block' }
+  writeFileSync(`${home}/advisories`, JSON.stringify([advisory], null, 2))
+  for (const entry of [`# ${updater}`, currentEntry(OFFICIAL)]) {
+    const { application, waiting } = await readWith(entry)
+    assert.equal([application.advisories.map(({ id }) => id), waiting], [['7'], []])
+  }
+  writeFileSync(`${home}/breaking-changes.seen`, '7\n')
+  const { application, waiting } = await readWith(currentEntry(OFFICIAL))
+  assert.equal(
+    [application.advisories, application.hasAllAdvisories, waiting.length],
+    [[], true, 1],
   )
 })
 

@@ -1,7 +1,7 @@
 /** Applications with an updater of their own, on the simulated cluster. */
 import * as assert from 'uvu/assert'
 import { describeStrange } from '../../../lib/updates/application/obstacles.ts'
-import { parseUpdater } from '../../../lib/updates/application/updater.ts'
+import { isNewMajor, parseUpdater } from '../../../lib/updates/application/updater.ts'
 import { updateSuite } from '../../support/update-scene.ts'
 
 const { test, open } = updateSuite('the update of an application')
@@ -77,18 +77,50 @@ test('an updater without a version never counts as updated', async () => {
   assert.match(job.text, 'cannot tell whether')
 })
 
-test('a schedule runs an updater only if its owner has ticked that, and never downgrades', async () => {
-  for (const [args, version, latest = '2.0'] of [
-    [{}, '1.0'],
-    [{ applications: true }, '2.0'],
-    [{ applications: true }, '1.0', '0.9'],
+const ADVISORY = { pr_number: 7, summary: 'New database', pre_update_steps: ['Export the pages'] }
+const ANNOUNCED = { advisories: JSON.stringify([ADVISORY]) }
+
+test('a schedule runs an updater only if its owner has ticked that, and only for an ordinary update', async () => {
+  for (const [applications, latest, more, version] of [
+    [false, '1.1', {}, '1.0'],
+    [true, '1.1', {}, '1.1'],
+    [true, '0.9', {}, '1.0'],
+    [true, '2.0', {}, '1.0'],
+    [true, '1.1', ANNOUNCED, '1.0'],
+    [true, '1.1', { advisories: '<html>' }, '1.0'],
   ]) {
     const t = await open()
-    publish(t, latest)
+    publish(t, latest, more)
     t.scene.jarvis.clusterJobs.looks.outdate({ vmid: 302 })
-    await t.runSchedule(args)
-    assert.is(versionIn(t), version)
+    const report = await t.runSchedule(applications ? { applications } : {})
+    assert.is(versionIn(t), version, report)
   }
+})
+
+test('an advisory waits for a person, also if it comes after the approval or leaves the website', async () => {
+  const t = await open()
+  publish(t, '1.1')
+  const { state } = await update(t, () => publish(t, '1.1', ANNOUNCED))
+  assert.equal([state, versionIn(t), t.snapshots()], ['failed', '1.0', []])
+  publish(t, '1.1')
+  t.scene.jarvis.clusterJobs.looks.outdate({ vmid: 302 })
+  assert.match(await t.runSchedule({ applications: true }), 'breaking change is announced for Wiki')
+  const { warnings } = (await t.plan('guest_update', ARGS)).plan
+  assert.match(warnings.join(), '"New database". Do this first: "Export the pages"')
+  assert.equal([(await update(t)).state, versionIn(t)], ['done', '1.1'])
+})
+
+test('a major version is known behind a name or an epoch, and a date is none', () => {
+  for (const [from, to, isMajor] of [
+    ['2.9.0', '3.0.0', true],
+    ['0.9.1', '0.10.0', true],
+    ['n8n@1.9.0', 'n8n@2.0.0', true],
+    ['5:28.5.1-1~debian.13', '5:29.0.0-1~debian.13', true],
+    ['0.107.52', '0.107.67', false],
+    ['2026.12.1', '2027.1.0', false],
+    ['b6100', 'b6200', false],
+  ])
+    assert.is(isNewMajor({ name: 'app', from, to }), isMajor, to)
 })
 
 test('the version of a helper is not taken for that of the application', () => {
