@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { systemClock } from '../../lib/base/clock.ts'
 import { FOLDER } from '../../lib/updates/detached.ts'
 
-/** Its name and version, and then lines of its control file. */
+/** Its name and version, and then lines of its control file. A line `/PATH TEXT` adds a file. */
 type Deb = [string, ...string[]]
 
 const FOLDERS =
@@ -41,8 +41,13 @@ Dir::Bin::ischroot "/bin/false"; Dpkg::Options { "--root=${root}"; "--log=/dev/n
   const build = ([title, ...fields]: Deb, folder: string, postinst = '') => {
     const [name, version] = title.split(' ')
     const head = `Package: ${name}\nVersion: ${version}\nArchitecture: all\nMaintainer: a\nDescription: a`
-    const control = `${[head, ...fields].join('\n')}\n`
+    const control = `${[head, ...fields.filter((line) => !line.startsWith('/'))].join('\n')}\n`
     const file = `${name}_${version}.deb`
+    rmSync(join(root, 'deb'), { recursive: true, force: true })
+    for (const line of fields) {
+      const [, path, text] = /^(\/\S+) (.*)/s.exec(line) ?? []
+      if (path) write(`deb${path}`, text)
+    }
     write('deb/DEBIAN/control', control)
     write('deb/DEBIAN/postinst', `#!/bin/sh\n${postinst}`, 0o755)
     mkdirSync(join(root, folder), { recursive: true })

@@ -5,7 +5,7 @@ import type { JobSite, Step } from '../../job-steps/types.ts'
 import { type Failure, follow, installOnce, newRunName } from '../detached.ts'
 import type { GuestUpdate } from '../guest-notes.ts'
 import type { Package } from '../packages.ts'
-import { RUN } from './scripts.ts'
+import { RUN, WOULD_REMOVE } from './scripts.ts'
 import { NEXT_RELEASE, surveyRelease } from './survey.ts'
 
 const record = defineRecord<{ run: string; packages: Package[] }>()
@@ -24,6 +24,14 @@ export const downloadRelease = async (
   if (code !== 0) {
     // A retry needs a run of its own.
     record.set(step, 'run', undefined)
+    if (code === WOULD_REMOVE)
+      throw new AppError(
+        'conflict',
+        `${label} is unchanged, because it would lose packages that run a service or were installed by hand. ${cause.replace(/^E: /, '')}`,
+        {
+          next: 'Remove them if nothing needs them. Otherwise upgrade by hand, and install their successors.',
+        },
+      )
     throw new AppError('conflict', `${label} is unchanged: the download failed (${cause}).`)
   }
   record.set(step, 'packages', [NEXT_RELEASE])

@@ -17,16 +17,25 @@ if command -v apt-get >/dev/null; then
   grep -lsiE '^[^#/]*Default-Release' /etc/apt/apt.conf /etc/apt/apt.conf.d/* | sed 's/^/pin /'
   apt-get indextargets --no-release-info --format 'source $(SITE) $(RELEASE)' 'Created-By: Packages' | sed 's,://[^/ ]*@,://,' | sort -u
   df -Pk / /var/cache/apt | awk 'NR > 1 { print "free", $4 }'
-  find /opt /srv /root /home -xdev -maxdepth 4 -name pyvenv.cfg -exec grep -lsx 'home = /usr/bin' {} + | head -n 5 | sed 's,/pyvenv.cfg$,,; s/^/venv /'
+  find /opt /srv /root /home /var/lib /var/www /usr/local/lib /usr/local/share -xdev -maxdepth 7 \\
+    \\( -path /var/lib/docker -o -path /var/lib/containerd -o -path /var/lib/containers -o -name node_modules -o -name .cache \\) -prune \\
+    -o -name pyvenv.cfg -exec grep -lsxE 'home = (/usr)?/bin' {} + | head -n 5 | sed 's,/pyvenv.cfg$,,; s/^/venv /'
+  find /usr/local/lib/python3.11 /root/.local/lib/python3.11 /home/*/.local/lib/python3.11 -maxdepth 2 \\
+    \\( -name '*.dist-info' -o -name '*.egg*' \\) | sed 's,.*/,,; s/-.*//' | grep -vxE 'pip|setuptools|wheel' | sort -u | sed 's/^/module /'
 fi
 echo end`,
 )
+
+/** The download ends with this code of sysexits.h if the upgrade would remove a package that is in use. */
+export const WOULD_REMOVE = 78
 
 const COPY = '/var/cache/apt/jarvis-release'
 
 /**
  * `download` works on a copy of the sources, so nothing in the guest changes before its snapshot exists.
- * `install` first brings Debian 12 up to date. Debian 13 no longer reads /etc/sysctl.conf (section 5.1).
+ * `install` repeats it, because the plan may have changed, and then brings Debian 12 up to date.
+ * Debian 13 no longer reads /etc/sysctl.conf (section 5.1). It renames many libraries (libssl3 to libssl3t64),
+ * which debootstrap has marked as installed by hand, so that mark does not count for a library.
  */
 const WORK = guestScript(
   'release-work',
@@ -47,17 +56,29 @@ on_copy() {
   get -o Dir::Etc::SourceList=${COPY}/sources.list -o Dir::Etc::SourceParts=${COPY}/sources.list.d \\
     -o Dir::State::Lists=${COPY}/lists -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= "$@"
 }
+is_in_use() {
+  for unit in $(dpkg-query -L "$1" | sed -n 's,.*/systemd/system/\\([^/]*[.]service\\)$,\\1,p'); do
+    systemctl list-units --state=active,activating --plain --no-legend "$(echo "$unit" | sed 's/@/@*/')" | grep -q . && return
+  done
+  case $(dpkg-query -W -f '\${Section}' "$1") in *libs) return 1; esac
+  [ -z "$(apt-mark showauto "$1")" ]
+}
+list_losses() {
+  awk '/^(Remv|Purg) / { print $2 }' "$dir/changes" | while read -r name; do ! is_in_use "$name" || printf '%s, ' "$name"; done
+}
 fetch() {
   mkdir -p ${COPY}/lists/partial ${COPY}/sources.list.d && : >${COPY}/sources.list || return
   for name in sources.list sources.list.d; do [ ! -e /etc/apt/$name ] || cp -rL /etc/apt/$name ${COPY}/ || return; done
   switch ${COPY} && on_copy update || return
   on_copy -s full-upgrade >"$dir/changes" || { cat "$dir/changes"; return 1; }
   grep -q '^Inst base-files [^(]*(13' "$dir/changes" || { echo 'E: The repositories of the guest do not offer Debian 13.'; return 1; }
+  lost=$(list_losses)
+  [ -z "$lost" ] || { echo "E: Debian 13 would remove \${lost%, }."; return ${WOULD_REMOVE}; }
   on_copy --download-only full-upgrade
 }
 download() { rm -rf ${COPY}; fetch; code=$?; rm -rf ${COPY}; [ $code = 0 ] || apt-get clean; return $code; }
 install() {
-  get update || return ${UNCHANGED}
+  download && get update || return ${UNCHANGED}
   get --with-new-pkgs upgrade || return 1
   if grep -qsE '^[[:space:]]*[a-z-]' /etc/sysctl.conf; then cp /etc/sysctl.conf /etc/sysctl.d/98-from-sysctl.conf || return 1; fi
   switch /etc/apt && get update && get upgrade && get full-upgrade || return 1

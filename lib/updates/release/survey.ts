@@ -41,6 +41,10 @@ const whyNotInside = (after: (word: string) => string[]): string | undefined => 
     return `It has ${harmless(system, 40)}, and Jarvis upgrades only Debian 12.`
   if (namesOf('database'))
     return `It has ${namesOf('database')}, whose data has to be converted or reindexed by hand.`
+  if (namesOf('venv'))
+    return `Python changes from 3.11 to 3.13, which would break ${namesOf('venv')}. Upgrade by hand, and then build each environment again.`
+  if (namesOf('module'))
+    return `Python changes from 3.11 to 3.13, and would no longer find ${namesOf('module')} from pip. Upgrade by hand, and then install each module again.`
   if (namesOf('unfinished'))
     return `The installation of ${namesOf('unfinished')} is unfinished. Run: dpkg --configure -a`
   if (namesOf('held')) return `It holds ${namesOf('held')}. Release that with apt-mark unhold.`
@@ -60,10 +64,6 @@ export const judgeSurvey = (output: string): Survey => {
   const warnings: string[] = []
   if (others.length > 0)
     warnings.push(`It also uses other repositories: ${harmless(someOf(others), 400)}`)
-  if (after('venv').length > 0)
-    warnings.push(
-      `Python changes from 3.11 to 3.13, so you have to build ${harmless(someOf(after('venv')), 300)} again`,
-    )
   return { why: whyNotInside(after), warnings }
 }
 

@@ -39,6 +39,15 @@ test('a service that breaks takes the guest back to Debian 12', async () => {
   assert.equal([findRow().verb, findRow().last.outcome], ['release', 'rolled-back'])
 })
 
+test('a container without nesting gets no card', async () => {
+  const t = await begin()
+  const guest = t.world.guest(302)
+  guest.own = { ...guest.own, features: 'keyctl=1,nesting=0' }
+  const refused = await t.plan('guest_update', ARGS).catch((error) => error)
+  assert.is(refused.plan, undefined)
+  assert.match(refused.text ?? refused.message, 'needs nesting')
+})
+
 test('what would not be safe is refused with its reason', () => {
   const judge = (...lines) =>
     judgeSurvey([...lines, 'system debian 12', 'used 500000', 'free 4000000', 'end', ''].join('\n'))
@@ -54,8 +63,8 @@ test('what would not be safe is refused with its reason', () => {
     ['source https://packages.example.org/debian/12/prod bookworm', 'is for Debian 12'],
   ])
     assert.match(judge(line).why, why)
-  const { why, warnings } = judge('source https://example.org/linux/debian bookworm', 'venv /opt/a')
-  assert.equal([why, warnings.length], [undefined, 2])
+  const { why, warnings } = judge('source https://example.org/linux/debian bookworm')
+  assert.equal([why, warnings.length], [undefined, 1])
   assert.match(judgeSurvey('system debian 12\n').why, 'does not understand')
 })
 
