@@ -1,7 +1,7 @@
 /** Docker images in the simulated guests, as the scripts of lib/updates/images/ show them. */
 import { digestOf, type RegistryFault, registryOf } from '../world/images.ts'
 import { DOCKER_IN, insideOf } from '../world/insides.ts'
-import { type Answer, lines, type Place } from '../world/place.ts'
+import { type Answer, failure, lines, type Place } from '../world/place.ts'
 import type { Guest } from '../world/types.ts'
 import type { World } from '../world/world.ts'
 import type { Container } from './docker.ts'
@@ -13,14 +13,16 @@ const serviceOf = (image: string): string => image.replace(/^.*\/|:.*$/g, '')
 const servicesIn = (world: World, { vmid, data }: Guest): Service[] =>
   vmid === DOCKER_IN
     ? world.docker.containers.map((c) => ({ ...c, runs: world.docker.stateOf(c).running }))
-    : [...registryOf(world, vmid).published.keys()].map((image) => ({
-        id: digestOf(image).slice(7),
-        name: `app-${serviceOf(image)}-1`,
-        image,
-        project: 'app',
-        service: serviceOf(image),
-        runs: !data?.images?.[image]?.isBad,
-      }))
+    : (data?.compose ? [data.compose.running] : [...registryOf(world, vmid).published.keys()]).map(
+        (image) => ({
+          id: digestOf(image).slice(7),
+          name: `app-${serviceOf(image)}-1`,
+          image,
+          project: 'app',
+          service: serviceOf(image),
+          runs: !data?.images?.[image]?.isBad,
+        }),
+      )
 
 /** For the look into a guest other than the management VM. */
 export const ownContainerRows = (world: World, guest: Guest): string[] =>
@@ -34,6 +36,7 @@ const ERRORS: Record<RegistryFault, string> = {
   login: 'unauthorized: authentication required',
   'no-room': 'failed to register layer: write /usr/bin/app: no space left on device',
 }
+const sumOf = (text: string): string => digestOf(text).slice(-32)
 const HASH = 'c0ffee'
 const row = (kind: string, ...fields: unknown[]): string => `${kind} ${JSON.stringify(fields)}`
 
@@ -90,6 +93,7 @@ const moveTags = (guest: Guest, world: World, tags?: string): void => {
     data.removedImages = (data.removedImages ?? []).filter((one) => one !== digest)
     if (version?.damagesData) data.isDataDamaged = true
   }
+  if (data.compose) data.compose = { ...data.compose, running: data.compose.filed }
   guest.data = data
   // The check of such a guest asks its main service.
   const isBroken = hasBadImage(guest) || data.isDataDamaged === true
@@ -124,7 +128,10 @@ export const imageScripts: Record<string, Script> = {
   'images-project'([, ids = ''], guest, _, world) {
     const members = servicesIn(world, guest).filter(({ id }) => ids.includes(id))
     const services = Object.fromEntries(
-      members.map(({ service, image }) => [service, { image, network_mode: 'bridge' }]),
+      members.map(({ service, image }) => [
+        service,
+        { image: guest.data?.compose?.filed ?? image, network_mode: 'bridge' },
+      ]),
     )
     return lines(
       `sum ${HASH}`,
@@ -148,10 +155,26 @@ export const imageScripts: Record<string, Script> = {
     runs.set(world, all.set(name, [log, code]))
     return lines(`exit ${code}`, Buffer.from(log).subarray(Number(known)).toString('base64'))
   },
-  'images-filed': () => lines(),
-  // The simulated guests have no files, so theirs count as kept in git.
-  'images-tag-line': ([path, , , file]) =>
-    lines(`line 14 0 ${'0'.repeat(32)} ${'1'.repeat(32)} git ${file}:    image: ${path}:`, 'end'),
+  'images-filed': (_, { data }) =>
+    data?.compose
+      ? lines(`filed 1 ${serviceOf(data.compose.filed)} ${data.compose.filed}`)
+      : lines(),
+  // Other guests have no files, so theirs count as kept in git.
+  'images-tag-line'([path, from = '', to = '', file], { data }) {
+    const keeper = data?.compose ? 'none' : 'git'
+    return lines(
+      `line 14 0 ${sumOf(from)} ${sumOf(to)} ${keeper} ${file}:    image: ${path}:`,
+      'end',
+    )
+  },
+  'images-tag-write'([file, , from, to], guest) {
+    const compose = guest.data?.compose
+    const [, name, tag] = /^(.*):(.*)$/.exec(compose?.filed ?? '') ?? []
+    if (!compose || (tag !== from && tag !== to))
+      return failure(`E: ${file} has been edited since the approval.`, 1)
+    guest.data = { ...guest.data, compose: { ...compose, filed: `${name}:${to}` } }
+    return lines()
+  },
   'images-tags': ([, path, tag = '', file]) =>
     path === 'grafana/grafana'
       ? lines(`line ${file}:14:    image: ${path}:${tag}`, 't 12.3.1', 't 13.0.2', 'status 200')

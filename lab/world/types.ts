@@ -106,6 +106,8 @@ export type GuestData = {
   isDataDamaged?: boolean
   /** The digests of the images that have been removed. */
   removedImages?: string[]
+  /** The guest has one service, whose Compose file Jarvis may edit. These are the images of the file and the container. */
+  compose?: { filed: string; running: string }
   /** A Compose file has been edited since the last update of images. */
   isComposeEdited?: boolean
   /** It is from the community scripts. `error`: its updater prints that, changes nothing and ends with 0. */
