@@ -74,6 +74,7 @@ const needs: Need[] = [
   { path: '/sbin/mkfs.xfs', pack: 'xfsprogs', wantedBy: GROWS_DISKS },
   { path: '/sbin/lvm', pack: 'lvm2', wantedBy: GROWS_DISKS },
   { path: '/usr/bin/gpg-agent', pack: 'gnupg', wantedBy: /test\/lib\/updates\/apt-real/ },
+  { path: '/usr/bin/shellcheck', pack: 'shellcheck', wantedBy: /test\/scripts\// },
   { path: '/usr/bin/jq', pack: 'jq', wantedBy: /test\/lib\/safety\/languages/ },
   {
     path: '/usr/bin/curl',

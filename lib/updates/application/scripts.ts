@@ -8,21 +8,23 @@ export const NO_UPDATER = 69
 const OFFICIAL =
   'https://(raw[.]githubusercontent[.]com|github[.]com|git[.]community-scripts[.]org)/(community-scripts|tteck)/[A-Za-z/]+'
 
-/**
- * The old file has the address of its updater. The new one builds it from exported settings, and runs a
- * helper of the engine first (docs/updates.md of community-scripts/core). Other sources are not understood.
- */
-const PRELUDE = `export HOME=/root
+const HELPERS = `export HOME=/root
 setting() { sed -n "s/^export $1=[\\"']\\\\{0,1\\\\}\\\\([^\\"']*\\\\).*/\\\\1/p" /usr/bin/update 2>/dev/null | head -n 1; }
-script=$(setting UPDATE_SCRIPT_NAME); helper=$(setting COMMUNITY_SCRIPTS_CORE_URL)
-url=$(if [ -n "$script" ]; then echo "$(setting COMMUNITY_SCRIPTS_URL)/ct/$script.sh"; else cat /usr/bin/update 2>/dev/null; fi |
-  grep -aoE '${OFFICIAL}/ct/[A-Za-z0-9._-]+[.]sh' | head -n 1)
-[ -z "$helper" ] || echo "$helper" | grep -qxE '${OFFICIAL}' || url=
 use_proxy() { set -a; [ ! -f /etc/profile.d/90-http-proxy.sh ] || . /etc/profile.d/90-http-proxy.sh; }
 get() (
   use_proxy
   if command -v curl >/dev/null; then curl -fsSL -m 8 "$1"; else timeout 8 wget -qO - "$1"; fi
 )`
+
+/**
+ * The old file has the address of its updater. The new one builds it from exported settings, and runs a
+ * helper of the engine first (docs/updates.md of community-scripts/core). Other sources are not understood.
+ */
+const PRELUDE = `${HELPERS}
+script=$(setting UPDATE_SCRIPT_NAME); helper=$(setting COMMUNITY_SCRIPTS_CORE_URL)
+url=$(if [ -n "$script" ]; then echo "$(setting COMMUNITY_SCRIPTS_URL)/ct/$script.sh"; else cat /usr/bin/update 2>/dev/null; fi |
+  grep -aoE '${OFFICIAL}/ct/[A-Za-z0-9._-]+[.]sh' | head -n 1)
+[ -z "$helper" ] || echo "$helper" | grep -qxE '${OFFICIAL}' || url=`
 
 /** Prints what the guest has, then the URL of the updater, and with `$1` its text. It runs nothing of that. */
 export const UPDATER = guestScript(
@@ -43,7 +45,7 @@ echo "$url"
  */
 export const VERSIONS = guestScript(
   'application-versions',
-  `${PRELUDE}
+  `${HELPERS}
 for file in "$HOME/.$1" $(find /opt -maxdepth 1 -iname "$1_version.txt"); do
   [ ! -f "$file" ] || echo "version $(head -n 1 "$file" | grep -xE '[A-Za-z_@-]{0,20}[0-9]+[.-][0-9][0-9A-Za-z.+_-]{0,30}|v?[0-9]{1,8}')"
 done
@@ -65,7 +67,7 @@ echo end`,
 /** `$1` is the name by which the engine asks if `/usr/bin/update` sets none. The script notes nothing as seen. */
 export const ADVISORIES = guestScript(
   'application-advisories',
-  `${PRELUDE}
+  `${HELPERS}
 slug=$(setting SCRIPT_SLUG)
 slug=$(printf %s "\${slug:-$1}" | tr '[:upper:] ' '[:lower:]-' | tr -cd 'a-z0-9._+-')
 printf 'answer %s\\n' "$(get "https://community-scripts.org/api/breaking-changes?slug=$slug" | head -c 100000 | tr -d '\\r\\n')"
