@@ -117,6 +117,7 @@ wake:
 # /settings/protection shows the result.
 safety:
   # runsIn: guest/103 # the machine that Jarvis runs in, if it does not find it by itself
+  # runsOutside: true # instead, if its container is on a machine outside of the cluster
   roles:
     model: [] # local language model
     dns: [guest/302]

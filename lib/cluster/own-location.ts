@@ -1,5 +1,5 @@
 /**
- * Finds the guest or node in which Jarvis runs, by comparing MAC and IP addresses, so that it stays
+ * Finds the guest or node in which Jarvis runs, by its addresses or the id of its container, so that it stays
  * protected even if it is renamed. If the configuration names another one, both are protected.
  */
 
@@ -9,10 +9,12 @@ import type { Bus } from '../base/event-bus.ts'
 import { keyOf } from '../base/keys.ts'
 import type { Events } from '../events/types.ts'
 import type { Inventory } from './guest-inventory.ts'
+import type { Inside, Insides } from './inside/types.ts'
+import type { OwnContainer } from './own-container.ts'
 import type { NodeState } from './state/types.ts'
 
 /** `guest/103` or `node/pve`, and how it was found. */
-export type OwnLocation = { key: string; by: 'MAC' | 'address' }
+export type OwnLocation = { key: string; by: 'MAC' | 'address' | 'container' }
 
 export type Self = {
   /** Undefined = no guest or node matches this machine. */
@@ -29,21 +31,58 @@ type Options = {
   inventory: Pick<Inventory, 'all' | 'onChange'>
   nodes(): readonly Pick<NodeState, 'name' | 'address'>[]
   told?: string | undefined
+  container?: OwnContainer | undefined
+  insideOf?: Insides['of'] | undefined
   bus: Pick<Bus<Events>, 'emit'>
 }
 
-export const createSelf = ({ interfaces, inventory, nodes, told, bus }: Options): Self => {
+/** `lookAgain` is to be called after each look into a guest. */
+export const createSelf = (options: Options): Self & { lookAgain(): void } => {
+  const { interfaces, inventory, nodes, told, bus, container, insideOf } = options
   let found: OwnLocation | undefined
   let reported: string | undefined
   const disagrees = () => told !== undefined && found !== undefined && found.key !== told
-  inventory.onChange(() => {
+  const findByContainer = (): OwnLocation | undefined => {
+    for (const [vmid] of inventory.all())
+      if (runsContainer(insideOf?.(vmid), container))
+        return { key: keyOf('guest', vmid), by: 'container' }
+    return undefined
+  }
+  const locate = (): void => {
     // Keep the last result if the guest is off or a network card is missing for a while.
-    found = findOwnLocation(interfaces(), inventory.all(), nodes()) ?? found
+    found = findOwnLocation(interfaces(), inventory.all(), nodes()) ?? findByContainer() ?? found
     if (!disagrees() || reported === found?.key) return
     reported = found!.key
     bus.emit('safety.elsewhere', { told: told!, found: found!.key, by: found!.by })
-  })
-  return { found: () => found, told: () => told, disagrees }
+  }
+  inventory.onChange(locate)
+  return {
+    found: () => found,
+    told: () => told,
+    disagrees,
+    lookAgain() {
+      if (container?.id) locate()
+    },
+  }
+}
+
+const runsContainer = (inside: Inside | undefined, own: OwnContainer | undefined): boolean =>
+  own?.id !== undefined &&
+  inside?.containers?.some(({ id, state }) => id === own.id && state === 'running') === true
+
+/**
+ * Whether the container of Jarvis may be in the guest of this look. `isPlaced`: Jarvis has found or was
+ * told where it runs. A guest with its id counts even then, because a clone has the same containers.
+ */
+export const mayHoldJarvis = (
+  inside: Inside | undefined,
+  own: OwnContainer | undefined,
+  isPlaced: boolean,
+): boolean => {
+  if (runsContainer(inside, own)) return true
+  if (!own || isPlaced) return false
+  if (!own.isListed || !inside || inside.isFromAgent) return true
+  return inside.incomplete?.includes('containers') === true
 }
 
 type Guests = ReturnType<Inventory['all']>

@@ -311,6 +311,7 @@ const things = z
 
 const safety = z.strictObject({
   runsIn: thing.optional().meta({ example: 'guest/103' }),
+  runsOutside: z.boolean({ error: 'expected true or false' }).optional().meta({ example: 'true' }),
   roles: z
     .strictObject({
       model: things,

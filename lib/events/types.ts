@@ -52,7 +52,7 @@ type SiteEvents = {
     tookS: number
   }
   /** Jarvis does not run where the configuration says; both objects are protected. */
-  'safety.elsewhere': { told: string; found: string; by: 'MAC' | 'address' }
+  'safety.elsewhere': { told: string; found: string; by: 'MAC' | 'address' | 'container' }
 }
 
 export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: SiteId } } & {

@@ -24,6 +24,8 @@ export type JobSite = {
   ssh: Pick<Ssh, 'exec'> | undefined
   /** Jarvis itself runs in that guest. */
   runsIn(vmid: Vmid): boolean
+  /** Jarvis runs in a container, and cannot rule out that this is in that guest. */
+  mayRunIn(vmid: Vmid): boolean
   hasRole(role: TokenRole): boolean
   addressOf(vmid: Vmid): string | undefined
   /** The checks of a guest that are not paused, without those of an earlier guest with its VMID. */

@@ -6,6 +6,7 @@ import { guestRef, type SiteId, textIn } from '../base/sites.ts'
 import { isDeletionTask } from '../base/task-types.ts'
 import { paths } from '../base/urls.ts'
 import type { CheckState } from '../checks/types.ts'
+import { mayHoldJarvis } from '../cluster/own-location.ts'
 import { tokenFor } from '../config/cluster.ts'
 import { guestKey, nodeKey } from '../job-steps/holds.ts'
 import type { JobSite } from '../job-steps/types.ts'
@@ -22,7 +23,16 @@ import { createScheduleStore } from '../updates/schedule/store.ts'
 import type { Needs } from './services.ts'
 
 type ForClusterJobs = Needs<
-  'config' | 'clock' | 'log' | 'bus' | 'sites' | 'ssh' | 'hasSshKey' | 'probations'
+  | 'self'
+  | 'machines'
+  | 'config'
+  | 'clock'
+  | 'log'
+  | 'bus'
+  | 'sites'
+  | 'ssh'
+  | 'hasSshKey'
+  | 'probations'
 > &
   Needs<
     'checks' | 'records' | 'jobs' | 'stop' | 'incidents' | 'auditLog' | 'db' | 'safety' | 'rights'
@@ -63,6 +73,11 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
     connectionsOf: (vmid) => insides?.connectionsOf(vmid) ?? [],
     fileSystemsOf: (vmid) => insides?.of(vmid)?.fileSystems,
     runsIn: (vmid) => needs.safety.protectionIn(id)?.runsIn.includes(keyOf('guest', vmid)) === true,
+    mayRunIn(vmid) {
+      const { self, machines } = needs
+      const isPlaced = Boolean(self.found() || self.told() || config.safety.runsOutside)
+      return mayHoldJarvis(insides?.of(vmid), machines.ownContainer, isPlaced)
+    },
     addressOf: guestAddresses.of,
     allChecks: () => checks.list().filter((one) => !one.isPaused && !one.isOfEarlierGuest),
     runCheck: checks.runNow,

@@ -5,6 +5,7 @@ import type { Log } from '../base/log.ts'
 import type { Check, Result } from '../checks/types.ts'
 import type { Upstream } from '../claude/relay.ts'
 import type { ClaudeTarget } from '../claude/types.ts'
+import { type OwnContainer, readOwnContainer } from '../cluster/own-container.ts'
 import type { BackupServerConfig } from '../config/backup-servers.ts'
 import type { SiteConfig } from '../config/cluster.ts'
 import type { Config } from '../config/config.ts'
@@ -37,6 +38,8 @@ export type Machines = {
   wol: Wol
   /** Network cards of this machine, to find the guest that Jarvis runs in. */
   networkCards: typeof networkInterfaces
+  /** The container that Jarvis runs in, which hides those cards. */
+  ownContainer?: OwnContainer | undefined
   neighbours: typeof readNeighbours
   /** Where Claude Code can run; by default in the environments that have it. */
   claude?: () => readonly ClaudeTarget[]
@@ -62,6 +65,7 @@ export const configuredMachines = (config: Config, clock: Clock): Machines => ({
   marks: { self: config.safety.runsIn, roles: config.safety.roles },
   wol: createWol({ clock }),
   networkCards: networkInterfaces,
+  ownContainer: readOwnContainer(config.isContainer),
   neighbours: readNeighbours,
 })
 

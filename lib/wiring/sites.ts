@@ -68,7 +68,7 @@ const selfAcross = (all: readonly Site[], told: string | undefined): Self => {
         return here ? [{ ...here, key: keyIn(id, here.key) }] : []
       })
       // Private addresses repeat from site to site.
-      .sort((a, b) => Number(b.by === 'MAC') - Number(a.by === 'MAC'))[0]
+      .sort((a, b) => Number(b.by !== 'address') - Number(a.by !== 'address'))[0]
   return { found, told: () => told, disagrees: () => all.some(({ self }) => self.disagrees()) }
 }
 
@@ -145,7 +145,10 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
           ...{ ...known, ssh, site: id, actions: needs.bus, source: proxmox.guests },
           isWindows: (vmid) => inventory.of(vmid)?.isWindows === true,
           everyMs: minutes(insideMinutes),
-          onRead: cluster.lookAgain,
+          onRead(): void {
+            self.lookAgain()
+            cluster.lookAgain()
+          },
         })
       : undefined
   onStop(() => insides?.close())
@@ -154,6 +157,8 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
   const guestUpdates = hasSsh ? createGuestUpdates({ ...known, ssh, canEnter }) : undefined
   const self = createSelf({
     interfaces: machines.networkCards,
+    container: machines.ownContainer,
+    insideOf: insides?.of,
     inventory,
     nodes: () => snapshot().nodes,
     told: keysOf(id, machines.marks.self ? [machines.marks.self] : [])[0],

@@ -233,7 +233,7 @@ const knownOf = (
 
 /** Where Jarvis runs, and how that is known. */
 const selfOf = (
-  { self }: AppContext,
+  { self, config }: AppContext,
   protection: Protection | undefined,
 ): ProtectionPage['self'] => {
   const [told, found] = [self.told(), self.found()]
@@ -251,6 +251,10 @@ const selfOf = (
       sentence: `I run in ${label(told)}: the configuration says so${proof}.`,
     }
   }
+  if (found?.by === 'container')
+    return { isKnown: true, sentence: `I run in ${label(found.key)}: my container is there.` }
+  if (!found && config.safety.runsOutside)
+    return { isKnown: true, sentence: 'I run outside of the cluster: the configuration says so.' }
   if (found)
     return {
       isKnown: true,

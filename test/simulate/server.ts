@@ -4,6 +4,7 @@ import { connectCluster, createServices, openStorage, serve } from '../../jarvis
 import type { Clock } from '../../lib/base/clock.ts'
 import type { Log } from '../../lib/base/log.ts'
 import type { Check, Result } from '../../lib/checks/types.ts'
+import type { OwnContainer } from '../../lib/cluster/own-container.ts'
 import { loadConfig } from '../../lib/config/config.ts'
 import { type Probes, scheduledProbes } from '../support/probes.ts'
 import type { Cluster } from './cluster.ts'
@@ -22,6 +23,7 @@ export type Machine = {
   /** `safety.roles` of its configuration, which protect guests. */
   roles: Record<string, string[]>
   probes: Probes
+  ownContainer?: OwnContainer
   runCheck(check: Check): Result
 }
 
@@ -73,6 +75,7 @@ const machinesOf = ({ world, tokens, certificates }: Cluster, machine: Machine) 
   marks: { roles: machine.roles },
   wol: { wake: async () => ({ to: 'nobody', port: 9 }) },
   networkCards: () => ({}),
+  ownContainer: machine.ownContainer,
   neighbours: () => '',
   simulateCheck: machine.runCheck,
 })

@@ -57,16 +57,19 @@ const checkOwnGuest = (config: Config, safety: ServerSeen | undefined): Finding 
   if (configured && found && configured !== found)
     return warn(
       'self',
-      `The configuration says that Jarvis runs in ${configured}, but its MAC address belongs to ${found}. Both are protected.`,
+      `The configuration says that Jarvis runs in ${configured}, but it has found itself in ${found}. Both are protected.`,
       `safety.runsIn: ${found}`,
     )
-  if (found) return ok('self', `Jarvis runs in ${found}, found by its MAC address.`)
+  if (found)
+    return ok('self', `Jarvis runs in ${found}, found by its MAC address or its container.`)
   if (configured) return ok('self', `Jarvis runs in ${configured}, according to the configuration.`)
+  if (config.safety.runsOutside)
+    return ok('self', 'Jarvis runs outside of the cluster, according to the configuration.')
   return safety
     ? warn(
         'self',
         'Jarvis does not know which guest it runs in, so that guest is not protected.',
-        'Set it in the configuration, for example safety.runsIn: guest/103',
+        'Set it in the configuration, for example safety.runsIn: guest/103, or safety.runsOutside: true',
       )
     : ok('self', 'safety.runsIn is not set; the server finds its guest by itself.')
 }

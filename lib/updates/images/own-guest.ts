@@ -1,18 +1,10 @@
 /** The guest in which Jarvis runs: what must stay up there, and the way back without a rollback. */
-import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
+import { readOwnContainer } from '../../cluster/own-container.ts'
 import { isSameTag, partsOf } from './registry.ts'
 import type { Container } from './types.ts'
 
-/** Docker mounts /etc/hostname from the folder of the container, also if that has a name of its own. */
-const ownId = (): string => {
-  try {
-    const mounts = readFileSync('/proc/self/mountinfo', 'utf8')
-    return /\/([0-9a-f]{12})[0-9a-f]{52}\/hostname \/etc\/hostname /.exec(mounts)?.[1] ?? hostname()
-  } catch {
-    return hostname()
-  }
-}
+const ownId = (): string => readOwnContainer()?.id?.slice(0, 12) ?? hostname()
 
 /** Proxies, tunnels, name servers and login providers. */
 const ON_THE_WAY =

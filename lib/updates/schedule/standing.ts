@@ -67,6 +67,11 @@ export const lackOf = (
   if (lock) return { text: `it is locked (${harmless(lock, 40)})`, mayPass: true }
   if (condition === 'unknown') return { text: 'its state is unknown', mayPass: true }
   if (condition !== 'running') return { text: 'it is not running' }
+  if (site.mayRunIn(vmid))
+    return {
+      text: 'Jarvis may run in it. Say where it runs, with safety.runsIn or safety.runsOutside in jarvis.yaml',
+      mayPass: site.insideOf(vmid) === undefined,
+    }
   if (checks.every(({ last }) => !last))
     return { text: 'its checks have no result yet', mayPass: true }
   const passes = checks.some(({ last }) => last?.code === 'ok')

@@ -68,6 +68,35 @@ test('a window keeps its local hour when the clocks change', () => {
   assert.is(skipped.from, Date.UTC(2026, 2, 29, 1))
 })
 
+test('a guest in which Jarvis may run is not updated, and the report asks where it runs', async () => {
+  const t = await open()
+  t.scene.machine.ownContainer = { id: 'a'.repeat(64), isListed: false }
+  await t.away(0)
+  await t.scene.pass(minutes(2))
+  t.breakUpdate()
+  await t.schedule()
+  assert.match((await t.report()).text, 'safety.runsIn')
+  assert.equal(t.jobs(), [])
+})
+
+test('Jarvis finds the guest of its container, and rules out the others', async () => {
+  const t = await open()
+  runImage(t.world, 303, IMAGE)
+  const { insides } = t.scene.jarvis.sites.home
+  await t.scene.during(insides.look(303))
+  t.scene.machine.ownContainer = { id: insides.of(303).containers[0].id, isListed: true }
+  await t.away(0)
+  await t.scene.pass(minutes(6))
+  assert.equal(t.scene.jarvis.self.found(), { key: 'guest/303', by: 'container' })
+  assert.equal(t.scene.jarvis.safety.protection().runsIn, ['guest/303'])
+  await t.addCheck(303)
+  for (const vmid of [302, 303]) publishService(t.world.guest(vmid), {})
+  await t.schedule()
+  await t.report()
+  assert.ok(t.tasksOn(302).includes('vzsnapshot'))
+  assert.equal(t.tasksOn(303), [])
+})
+
 test('the card states the bounds, the loss, and what each guest lacks', async () => {
   const t = await open('folder', 'bind')
   await t.addCheck(303)
