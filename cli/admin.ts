@@ -8,7 +8,8 @@ import { createAuditLog } from '../lib/audit/audit-log.ts'
 import { createAuth } from '../lib/auth/auth.ts'
 import { AppError } from '../lib/base/errors.ts'
 import { createLog } from '../lib/base/log.ts'
-import { type Config, loadConfig } from '../lib/config/config.ts'
+import type { Config } from '../lib/config/config.ts'
+import { loadOrLastValid } from '../lib/config/last-valid.ts'
 import { inCopy } from '../lib/db/attachments.ts'
 import { backup } from '../lib/db/backup.ts'
 import { openDb } from '../lib/db/db.ts'
@@ -28,7 +29,7 @@ export const withAdmin = async <T>(
   commandName: string,
   work: (admin: Admin) => Promise<T>,
 ): Promise<T> => {
-  const config = loadConfig({ root: io.root, env: io.env, cwd: io.cwd })
+  const config = loadOrLastValid(io)
   try {
     return await work(overSocket(config.data))
   } catch (error) {
@@ -42,7 +43,7 @@ export const backUp = async (
   io: Io,
   ...[file, options]: Parameters<Admin['backup']>
 ): ReturnType<Admin['backup']> => {
-  const config = loadConfig({ root: io.root, env: io.env, cwd: io.cwd })
+  const config = loadOrLastValid(io)
   try {
     return await overSocket(config.data).backup(file, options)
   } catch (error) {

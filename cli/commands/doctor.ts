@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { type AuditLog, createAuditLog } from '../../lib/audit/audit-log.ts'
 import { clean } from '../../lib/base/log.ts'
 import { type Config, loadConfig } from '../../lib/config/config.ts'
+import { loadOrLastValid } from '../../lib/config/last-valid.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { readMigrations, schemaVersion } from '../../lib/db/migrate.ts'
 import { levels } from '../../lib/safety/levels.ts'
@@ -22,6 +23,7 @@ import type { Brief } from '../../views/cluster/brief.ts'
 import { checkFiles } from '../check-files.ts'
 import { type Args, type Command, textOf } from '../command.ts'
 import { exit, type Io } from '../io.ts'
+import { reasonsNow } from '../service/health.ts'
 import { callServer } from '../socket.ts'
 
 export const command: Command = {
@@ -50,9 +52,11 @@ export const command: Command = {
     if (host) return acceptKey(host, args, io)
     const findings = await runChecks({
       config: () => loadConfig({ root: io.root, env: io.env, cwd: io.cwd }),
+      lastValid: () => loadOrLastValid(io),
       clock: io.clock,
       runtime: runtime(),
       server: ({ data }: Config) => callServer<Brief>(data, 'GET', '/local/status'),
+      readiness: ({ data }) => reasonsNow(data),
       // A broken database is reported by its own finding.
       safety: (config) => safetyOf(config, io).catch(() => undefined),
       files: checkFiles,

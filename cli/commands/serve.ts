@@ -4,6 +4,7 @@ import type { Jarvis } from '../../jarvis.ts'
 import { createLog, type Log } from '../../lib/base/log.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type Config, loadConfig } from '../../lib/config/config.ts'
+import { isUnattended, keepLastValid, loadOrLastValid } from '../../lib/config/last-valid.ts'
 import { isPackage, placesOf } from '../../lib/config/locate.ts'
 import type { Command } from '../command.ts'
 import { exit, type Io } from '../io.ts'
@@ -26,12 +27,19 @@ export const command: Command = {
       const { serveAndWatch } = await import('../watch.ts')
       return serveAndWatch(args.values.json ? ['--json'] : [], io)
     }
-    const reload = () => loadConfig({ root: io.root, env: io.env, cwd: io.cwd })
-    const config = reload()
+    const config = isUnattended(io.env) ? loadOrLastValid(io) : loadConfig(io)
     const log = createLog(io.clock, {
       write: io.err,
       least: io.env.JARVIS_DEBUG ? 'debug' : 'info',
     })
+    if (config.fallback)
+      log.error(`serve: ${config.fallback.reason} Jarvis runs with its last valid configuration.`)
+    if (isUnattended(io.env)) keepLastValid(config, log)
+    const reload = (): Config => {
+      const fresh = loadConfig(io)
+      if (isUnattended(io.env)) keepLastValid(fresh, log)
+      return fresh
+    }
     if (isPackage(io.root))
       log.info('serve: files', { data: config.data, config: placesOf(io).config })
     const stopped = listenForStop(io)

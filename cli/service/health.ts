@@ -13,15 +13,15 @@ const LOOK_EVERY_MS = 250
 
 type Readiness = { reasons: { name: string; ok: boolean; text: string }[] }
 
-const get = (path: string, accept: string): Promise<Response> =>
-  fetchOver(DATA)(`http://localhost${path}`, {
+const get = (path: string, accept: string, data = DATA): Promise<Response> =>
+  fetchOver(data)(`http://localhost${path}`, {
     headers: { accept },
     signal: AbortSignal.timeout(seconds(30)),
   })
 
-const reasonsNow = async (): Promise<Readiness['reasons']> =>
-  ((await (await get(paths.ready(), 'application/json')).json()) as Partial<Readiness>).reasons ??
-  []
+export const reasonsNow = async (data = DATA): Promise<Readiness['reasons']> =>
+  ((await (await get(paths.ready(), 'application/json', data)).json()) as Partial<Readiness>)
+    .reasons ?? []
 
 /** The names of the checks of /readyz that pass; none if the server does not run. */
 export const passingChecks = (): Promise<string[]> =>

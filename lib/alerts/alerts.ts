@@ -3,7 +3,7 @@
  * and reminders until somebody answers. Messages only link to pages; opening a link changes nothing.
  */
 
-import { type Clock, days, seconds } from '../base/clock.ts'
+import { type Clock, days, minutes, seconds } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
@@ -14,10 +14,11 @@ import type { Events } from '../events/types.ts'
 import type { Incident } from '../incidents/store.ts'
 import { listenForAccess } from './access-alerts.ts'
 import { type Channel, createChannelStore, type NewChannel } from './channel-store.ts'
-import { mistakeIn } from './channels/registry.ts'
+import { mistakeIn, typeOf } from './channels/registry.ts'
 import { createDelivery } from './deliver.ts'
 import { type FullDiskOptions, listenForFullDisk } from './full-disk.ts'
 import { createIncidentAlerts, type IncidentAlertsOptions, type Queue } from './incident-alerts.ts'
+import { createKnownAddresses, type ResolveHost } from './known-addresses.ts'
 import { maskedMessage } from './masked-message.ts'
 import { createMissedAlarms } from './missed-alarms.ts'
 import { missedOrderMessage } from './order-alert.ts'
@@ -62,6 +63,8 @@ export type Alerts = {
   quietHours(): QuietHours
   setQuietHours(quiet: QuietHours): void
   latest(limit: number): Alert[]
+  /** Whether alerts have been stuck for a while in every channel for critical ones. */
+  isCutOff(): boolean
   /** Stores the address under which an admin has reached Jarvis, for links. */
   rememberAddress(base: string): void
   /** `base`: the address for links. If it is only a guess, a remembered one is preferred. */
@@ -89,6 +92,9 @@ export type AlertsOptions = Pick<
   bus: Pick<Bus<Events>, 'on'>
   timeZone: string
   problems?: FullDiskOptions['problems']
+  failure?: FullDiskOptions['failure']
+  /** Without it, the addresses of channels are not remembered. */
+  resolveHost?: ResolveHost | undefined
   secret(name: string, usedBy: string): string | undefined
   /** Without it, secret fields stay in the database. */
   storeSecret?: StoreSecret
@@ -100,6 +106,8 @@ export type AlertsOptions = Pick<
 
 /** So long after a start, the poll has told which incidents are over. */
 const START_MS = seconds(15)
+/** A channel that restarts is back sooner. */
+const CUT_OFF_MS = minutes(15)
 const KEEP_MS = days(90)
 
 /** The name of the key pair for push messages in the secret store: `PushKeys` as JSON. */
@@ -136,11 +144,21 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
   const hideSecretFields = () =>
     options.storeSecret && putSecretFieldsAway(store, options.storeSecret)
   const stopLinks = createStopLinks(options)
-  const stopUrl = () =>
-    unlessFull(
-      () => link(paths.stopLink(stopLinks.create())),
-      () => undefined,
-    )
+  const stopUrl = () => {
+    try {
+      return link(paths.stopLink(stopLinks.create()))
+    } catch {
+      return undefined // The alert matters more than its link, which has to be stored.
+    }
+  }
+  const addresses = createKnownAddresses({
+    clock,
+    log: options.log,
+    resolveHost: options.resolveHost,
+    load: () => setting('addresses'),
+    save: (known) => saveSetting('addresses', known),
+    hostOf: (channel) => typeOf(channel.kind)?.hostOf(channel.settings, () => secretOf(channel)),
+  })
   const delivery = createDelivery({
     ...options,
     channels: store,
@@ -148,6 +166,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     services: {
       mailHtml: (message) => options.mailHtml(message, base),
       pushKeys,
+      findFallback: addresses.findFallback,
       pushAgent: options.pushAgent,
     },
     secretOf,
@@ -197,15 +216,6 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     link,
   })
 
-  const sendPastOutbox = (message: Message) => {
-    for (const channel of wanting('critical'))
-      delivery
-        .sendNow(channel, message)
-        .catch((error) =>
-          options.log.warn('alerts: a message was not delivered', { why: messageOf(error) }),
-        )
-  }
-
   /** One transaction, so that a crash cannot cancel a message without storing the one that replaces it. */
   const onIncident = <Kind extends keyof Events & `incident.${string}`>(
     kind: Kind,
@@ -225,6 +235,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
 
   const listen = () => [
     bus.on('cluster.polled', () => unlessFull(sendMissedAlarms, () => undefined)),
+    bus.on('cluster.polled', () => addresses.refresh(store.list)),
     onIncident('incident.opened', incidentAlerts.opened),
     onIncident('incident.changed', (found, change) => incidentAlerts.changed(found, change)),
     onIncident('incident.escalated', (found, { failure, decision }) =>
@@ -233,7 +244,13 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     onIncident('incident.repaired', incidentAlerts.repaired),
     onIncident('incident.ended', incidentAlerts.ended),
     incidentAlerts.close,
-    ...listenForFullDisk({ ...options, link, send: sendPastOutbox }),
+    ...listenForFullDisk({
+      ...options,
+      outbox,
+      link,
+      channels: () => wanting('critical'),
+      send: delivery.sendNow,
+    }),
     bus.on('order.missed', (event) => {
       queue(missedOrderMessage(event, link(paths.conversation(event.conversation))))
     }),
@@ -305,6 +322,12 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     quietHours,
     setQuietHours: (quiet) => saveSetting('quiet', quiet),
     latest: (limit) => outbox.latest(limit).map(maskedMessage),
+    isCutOff() {
+      const channels = wanting('critical')
+      const isStuck = ({ id, failingSince = Infinity }: Channel): boolean =>
+        clock.now() - failingSince >= CUT_OFF_MS && outbox.isRetrying(id)
+      return channels.length > 0 && channels.every(isStuck)
+    },
     rememberAddress(address) {
       if (!isGuess || address === setting('address')) return
       saveSetting('address', address)

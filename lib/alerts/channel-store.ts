@@ -2,6 +2,7 @@
 import { type Clock, hours } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import type { Db } from '../db/db.ts'
+import { unlessFull } from '../db/disk-full.ts'
 import type { OwnFailure } from '../problems/types.ts'
 import type { ChannelSettings, Topic } from './types.ts'
 
@@ -45,10 +46,17 @@ export const createChannelStore = ({ db, clock }: { db: Db; clock: Pick<Clock, '
     const row = db.first<Row>(`select ${COLUMNS} from alert_channels where id = ?`, [id])
     return row && channelOf(row)
   }
+  /** The last list serves if its table is damaged, so that people can be told of that. */
+  let listed: Channel[] = []
   return {
     find,
-    list: (): Channel[] =>
-      db.all<Row>(`select ${COLUMNS} from alert_channels order by id`).map(channelOf),
+    list(): Channel[] {
+      listed = unlessFull(
+        () => db.all<Row>(`select ${COLUMNS} from alert_channels order by id`).map(channelOf),
+        () => listed,
+      )
+      return listed
+    },
     /** Throws `conflict` if the name is taken. */
     add({ kind, name, settings, topics }: NewChannel, madeBy: string): Channel {
       if (db.first('select 1 from alert_channels where name = ?', [name]))
@@ -88,9 +96,13 @@ const FAILS_MS = hours(1)
 
 /** What to tell on the page and in the report, because a channel cannot say that it fails itself. */
 export const failingChannels = (db: Db, now: number): OwnFailure[] => {
-  const failing = db.all<{ name: string; error: string }>(
-    'select name, error from alert_channels where failing_since <= ? order by id',
-    [now - FAILS_MS],
+  const failing = unlessFull(
+    () =>
+      db.all<{ name: string; error: string }>(
+        'select name, error from alert_channels where failing_since <= ? order by id',
+        [now - FAILS_MS],
+      ),
+    () => [],
   )
   const text = failing.map(({ name, error }) => `${name}: ${error}`).join('; ')
   return text === '' ? [] : [{ part: 'mail', text }]

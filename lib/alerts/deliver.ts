@@ -27,7 +27,9 @@ export type DeliverOptions = {
 }
 
 /** Wait after each failed attempt; the last one repeats for a week. */
-const RETRIES_MS = [seconds(30), minutes(2), minutes(10), minutes(30), hours(1)]
+const RETRIES_MS = [seconds(30), minutes(2), minutes(5)]
+/** A refusal may come from the proxy of a server that is down, but frequent wrong logins get banned. */
+const AFTER_REFUSAL_MS = minutes(15)
 const GIVE_UP_MS = hours(24 * 7)
 /** Looks at least this often, in case the clock was changed. */
 const MAX_WAIT_MS = minutes(1)
@@ -69,7 +71,7 @@ export const createDelivery = (options: DeliverOptions): Delivery => {
       if (error instanceof PartialDelivery) return outbox.sent(ids)
       const { isFinal = false, retryAfterMs } = error instanceof DeliveryError ? error : {}
       const tries = Math.max(...alerts.map((a) => a.tries)) + 1
-      const wait = Math.max(retryAfterMs ?? 0, isFinal ? hours(1) : waitAfter(tries))
+      const wait = Math.max(retryAfterMs ?? 0, isFinal ? AFTER_REFUSAL_MS : waitAfter(tries))
       const isOld = (a: Alert) => clock.now() - a.madeAt > GIVE_UP_MS
       outbox.failed(
         alerts.filter(isOld).map((a) => a.id),

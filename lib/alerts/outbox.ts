@@ -191,6 +191,12 @@ export const createOutbox = ({ db, clock, mustWait }: OutboxOptions) => {
     hasAbout: (incident: number, since: number): boolean =>
       db.first('select 1 from alerts where incident = ? and made_at >= ?', [incident, since]) !==
       undefined,
+    /** Whether a message has failed in this channel and is being tried again. */
+    isRetrying: (channel: number): boolean =>
+      db.first(
+        `select 1 from alerts where channel = ? and state in ('waiting', 'sending') and error is not null`,
+        [channel],
+      ) !== undefined,
     /** Whether an alarm about the incident was queued while it was critical. */
     hasCritical: (incident: number): boolean =>
       db.first(`select 1 from alerts where incident = ? and severity = 'crit'`, [incident]) !==

@@ -98,6 +98,8 @@ export type ChannelServices = {
   pushKeys(): PushKeys | undefined
   /** For push services with their own authority. */
   pushAgent?: Agent | undefined
+  /** The last IP address of a host whose name does not resolve now; otherwise undefined. */
+  findFallback?(host: string): Promise<string | undefined>
 }
 
 export type Sending = ChannelServices & {
@@ -115,6 +117,8 @@ export type ChannelType = {
   title: string
   /** What it is good for, in a few words after the title. */
   hint: string
+  /** The host that `send` connects to. The secret is read only on demand, because each use is audited. */
+  hostOf(settings: ChannelSettings, readSecret: () => string | undefined): string | undefined
   fields: readonly ChannelField[]
   secret?: ChannelSecret
   /** Nobody else reads its messages, so that they may have a link that presses STOP. */

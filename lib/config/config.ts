@@ -8,18 +8,20 @@ import { type AcmeConfig, acmeOf } from './acme.ts'
 import { type BackupServerConfig, backupServersOf } from './backup-servers.ts'
 import { type ClusterConfig, clustersOf, type SiteConfig } from './cluster.ts'
 import { llmOf } from './llm.ts'
-import { exists, inContainer, locate } from './locate.ts'
+import { exists, inContainer, lastValidFile, locate } from './locate.ts'
 import { type LoginConfig, loginOf } from './login.ts'
 import { defaults, type FileShape } from './schema.ts'
 import { neededSecrets, secretsOf } from './secrets.ts'
 import { type SshConfig, sshOf } from './ssh.ts'
 import { type TlsFiles, tlsOf } from './tls.ts'
-import { configError, readConfigFile } from './yaml-file.ts'
+import { configError, readConfigFile, readConfigText } from './yaml-file.ts'
 
 export type Config = {
   mode: 'real' | 'lab' | 'setup'
   /** The file it came from, or the one that the set-up will write; undefined in demo mode. */
   file?: string | undefined
+  /** Set if `file` cannot be used, and its last valid `copy` was read. `reason` holds no secret. */
+  fallback?: { copy: string; reason: string } | undefined
   /** The folder of the program: static files, migrations. */
   root: string
   /** Folder for all state; demo mode uses a subfolder. */
@@ -83,13 +85,28 @@ export type LoadOptions = { root: string; env: Environment; cwd?: string }
 
 /** Throws `invalid` with all mistakes, one per line. */
 export const loadConfig = (options: LoadOptions): Config => {
-  const { root, env } = options
-  const { mode, file, data } = locate(options)
-  if (mode === 'setup' && exists(file!)) {
-    const existing = validConfig(options)
-    if (existing) return existing
-  }
-  const reading = file && mode === 'real' ? readConfigFile(file) : undefined
+  const place = locate(options)
+  if (place.mode === 'lab') return buildConfig(options, place)
+  const file = place.file!
+  const copy = lastValidFile(place.data)
+  if (!exists(file) && exists(copy))
+    throw new AppError('invalid', `The configuration ${file} is missing.`, {
+      next: `Its last valid version is ${copy}. Copy that back, or delete it to set Jarvis up anew.`,
+    })
+  // A container keeps its environment when it restarts, so a configuration wins over `JARVIS_SETUP`.
+  // The set-up may replace a placeholder, such as the empty file of a bind mount.
+  const isConfigured = exists(copy) || (exists(file) && NAMES_CLUSTER.test(readConfigText(file)))
+  return buildConfig(options, isConfigured ? { ...place, mode: 'real' } : place)
+}
+
+const NAMES_CLUSTER = /^[^#\n]*\b(?:clusters?|nodes|tokens)\b/im
+
+/** Paths in the copy of a `fallback` are relative to `file`, as they were when it was made. */
+export const buildConfig = (
+  { root, env }: LoadOptions,
+  { mode, file, data, fallback }: Pick<Config, 'mode' | 'file' | 'data' | 'fallback'>,
+): Config => {
+  const reading = file && mode === 'real' ? readConfigFile(fallback?.copy ?? file) : undefined
   const mistakes: Mistake[] = reading?.mistakes ?? []
   const clusters = reading ? clustersOf(reading, file!, env) : []
   const ssh = reading ? sshOf(reading, file!, env, clusters) : { identity: {}, hosts: [] }
@@ -97,6 +114,7 @@ export const loadConfig = (options: LoadOptions): Config => {
   const config: Config = {
     mode,
     file,
+    fallback,
     root,
     isContainer: inContainer(env),
     data,
@@ -134,22 +152,6 @@ export const loadConfig = (options: LoadOptions): Config => {
   }
   if (mistakes.length > 0) throw configError(reading ? file! : 'The environment', mistakes)
   return deepFreeze(config)
-}
-
-/**
- * A container keeps its environment when it restarts, so a valid file wins over `JARVIS_SETUP`. An
- * invalid one does not, so that the set-up can replace it.
- */
-const validConfig = ({ env, ...options }: LoadOptions): Config | undefined => {
-  try {
-    return loadConfig({
-      ...options,
-      env: { ...env, JARVIS_SETUP: undefined, JARVIS_LAB: undefined },
-    })
-  } catch (error) {
-    if (error instanceof AppError) return undefined
-    throw error
-  }
 }
 
 const serverOf = (

@@ -12,9 +12,12 @@ export const locate = ({
   cwd = root,
 }: LoadOptions): Pick<Config, 'mode' | 'file' | 'data'> => {
   const { config, data } = placesOf({ root, env, cwd })
-  const { mode, file } = chooseMode(env, config)
+  const { mode, file } = chooseMode(env, config, data)
   return { mode, file, data: mode === 'lab' ? join(data, 'lab') : data }
 }
+
+/** The copy of the configuration with which a service or container has last started. */
+export const lastValidFile = (data: string): string => join(data, 'jarvis.yaml.last-valid')
 
 /** An installed package, which npm replaces as a whole, as opposed to a checkout. */
 export const isPackage = (root: string): boolean =>
@@ -42,10 +45,14 @@ export const placesOf = ({ root, env, cwd = root }: LoadOptions) => {
 }
 
 /** Decides between a real cluster, demo mode and set-up. */
-const chooseMode = (env: Environment, file: string): { mode: Config['mode']; file?: string } => {
+const chooseMode = (
+  env: Environment,
+  file: string,
+  data: string,
+): { mode: Config['mode']; file?: string } => {
   if (env.JARVIS_SETUP === '1') return { mode: 'setup', file }
   if (env.JARVIS_LAB === '1') return { mode: 'lab' }
-  if (exists(file)) return { mode: 'real', file }
+  if (exists(file) || exists(lastValidFile(data))) return { mode: 'real', file }
   if (env.JARVIS_CONFIG || inContainer(env))
     throw new AppError('invalid', `There is no configuration at ${file}.`, {
       next: 'Create one with jarvis setup, or in the browser with JARVIS_SETUP=1. To try a simulated cluster first, use JARVIS_LAB=1.',

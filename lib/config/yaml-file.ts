@@ -18,12 +18,12 @@ export type FileReading = {
 
 /** Throws `invalid` if the text is not YAML; other errors are returned as `mistakes`. */
 export const readConfigFile = (file: string): FileReading => {
-  const { yaml, said, settings, mistakes } = readSettings(textOf(file), fileShape)
+  const { yaml, said, settings, mistakes } = readSettings(readConfigText(file), fileShape)
   if (yaml.mistakes.length > 0) throw configError(file, yaml.mistakes)
   return { shape: settings, raw: said, where: yaml.where, mistakes }
 }
 
-const textOf = (file: string): string => {
+export const readConfigText = (file: string): string => {
   try {
     return readTextFile(file)
   } catch (cause) {
@@ -42,14 +42,15 @@ const textOf = (file: string): string => {
 
 /** All mistakes in one error: `line 7: server.port: expected a number (for example: 4000)`. */
 export const configError = (source: string, mistakes: Mistake[]): AppError => {
-  const lines = [...mistakes]
-    .sort((a, b) => (a.line ?? 0) - (b.line ?? 0))
-    .map(
-      (m) =>
-        `  ${m.line ? `line ${m.line}: ` : ''}${m.path}: ${m.text}${m.good ? ` (for example: ${m.good})` : ''}`,
-    )
+  const sorted = mistakes.toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0))
+  const line = sorted.find((m) => m.line)?.line
+  const lines = sorted.map(
+    (m) =>
+      `  ${m.line ? `line ${m.line}: ` : ''}${m.path}: ${m.text}${m.good ? ` (for example: ${m.good})` : ''}`,
+  )
   const many = mistakes.length === 1 ? 'one mistake' : `${mistakes.length} mistakes`
   return new AppError('invalid', `${source} has ${many}:\n${lines.join('\n')}`, {
     next: '\nNothing was started. jarvis.example.yaml shows every setting.',
+    ...(line && { details: { line: String(line) } }),
   })
 }

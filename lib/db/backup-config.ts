@@ -21,8 +21,8 @@ export const isConfigFile = ({ path }: Attached): boolean => path.startsWith(PRE
 /** `value`: what is in use, if it may come from a variable. */
 type Named = { setting: string; file?: string | undefined; value?: string | undefined }
 
-const namedBy = ({ file, clusters, backupServers, ssh, server }: Config): Named[] => {
-  const { shape } = readConfigFile(file!)
+const namedBy = ({ file, fallback, clusters, backupServers, ssh, server }: Config): Named[] => {
+  const { shape } = readConfigFile(fallback?.copy ?? file!)
   if (!shape) throw new Error(`${file} has mistakes, which jarvis doctor shows`)
   const at = (name: string | undefined) =>
     name && !name.includes('BEGIN CERTIFICATE') ? resolve(dirname(file!), name) : undefined
@@ -64,7 +64,10 @@ export const configFilesOf = (config: Config): { files: Attached[]; sources: str
     return content ? [{ path: PREFIX + setting, content }] : []
   })
   return {
-    files: [{ path: ITSELF, content: readFileSync(config.file) }, ...files],
+    files: [
+      { path: ITSELF, content: readFileSync(config.fallback?.copy ?? config.file) },
+      ...files,
+    ],
     sources: [config.file, `${config.file}.before`, ...named.flatMap(({ file }) => file ?? [])],
   }
 }

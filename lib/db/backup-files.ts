@@ -9,7 +9,7 @@ const SQLITE = 'SQLite format 3\0'
 
 /** State of a running server, demo mode, earlier backups, and what a restore leaves behind. */
 const NEVER =
-  /^(?:(?:jarvis|lock)\.db[^/]*|jarvis\.pid|control\.(?:sock|path)|backups|lab|lost\+found)(?:\/|$)|\.(?:incoming|replaced(?:-\d+)?)$/
+  /^(?:(?:jarvis|lock)\.db[^/]*|jarvis\.(?:pid|yaml\.last-valid)|control\.(?:sock|path)|backups|lab|lost\+found)(?:\/|$)|\.(?:incoming|replaced(?:-\d+)?)$/
 /** The secret store, keys, and copies of the configuration. The HTTPS switch is no secret. */
 const PRIVATE = /^(?:secrets|ssh_key|jarvis\.ya?ml|\.env|\.ssh\/|tls\/(?!settings\.json$))/
 /** Packed or half-written backups, and the logs of SQLite. */

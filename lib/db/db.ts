@@ -53,10 +53,10 @@ const bindAll = (params: Params): unknown =>
     : Object.fromEntries(Object.entries(params).map(([key, v]) => [key, bindable(v as Value)]))
 
 /**
- * `onFull` is called for every write that failed because the disk is full, `onStored` for every
- * successful one.
+ * `onRefused` is called for every statement that failed because of the disk or the file, `onStored`
+ * for every write that has stored a row.
  */
-export type DbOptions = { onFull?: (appError: AppError) => void; onStored?: () => void }
+export type DbOptions = { onRefused?: (appError: AppError) => void; onStored?: () => void }
 
 /**
  * Opens or creates the file: WAL, foreign keys, waits up to 5 s for a lock. `synchronous = full`,
@@ -76,10 +76,12 @@ export const openDb = async (file: string, options: DbOptions = {}): Promise<Db>
   }
 }
 
-const wrap = (raw: Database.Database, file: string, { onFull, onStored }: DbOptions): Db => {
+const wrap = (raw: Database.Database, file: string, { onRefused, onStored }: DbOptions): Db => {
   raw.exec('pragma journal_mode = wal; pragma synchronous = full; pragma foreign_keys = on')
   const statements = new Map<string, Statement>()
   let depth = 0
+  /** A transaction without changes also commits on a disk that takes no writes. */
+  let hasChanges = false
 
   const prepared = (sql: string): Statement => {
     let statement = statements.get(sql)
@@ -95,7 +97,7 @@ const wrap = (raw: Database.Database, file: string, { onFull, onStored }: DbOpti
       return work()
     } catch (cause) {
       const appError = toDbError(cause, file)
-      if (appError.details?.disk === 'full') onFull?.(appError)
+      if (appError.details?.disk) onRefused?.(appError)
       throw appError
     }
   }
@@ -113,6 +115,7 @@ const wrap = (raw: Database.Database, file: string, { onFull, onStored }: DbOpti
     run: (sql, params = []) =>
       guarded(() => {
         const { changes, lastInsertRowid } = prepared(sql).run(bindAll(params))
+        if (depth > 0 && changes > 0) hasChanges = true
         if (depth === 0 && changes > 0) onStored?.()
         return { changes, id: Number(lastInsertRowid) }
       }),
@@ -125,7 +128,7 @@ const wrap = (raw: Database.Database, file: string, { onFull, onStored }: DbOpti
           throw new AppError('broken', 'A transaction must not wait: its work returned a promise.')
         if (depth === 1) {
           guarded(() => raw.exec('commit'))
-          onStored?.()
+          if (hasChanges) onStored?.()
         }
         return result
       } catch (error) {
@@ -133,6 +136,7 @@ const wrap = (raw: Database.Database, file: string, { onFull, onStored }: DbOpti
         throw error
       } finally {
         depth -= 1
+        if (depth === 0) hasChanges = false
       }
     },
     exec: (sql) => guarded(() => void raw.exec(sql)),
@@ -165,7 +169,7 @@ const rollback = (raw: Database.Database) => {
   }
 }
 
-/** Converts database errors: `busy` for locks, `broken` with the solution for a full disk. */
+/** Converts database errors: `busy` for locks, else `broken`. `details.disk` marks a fault of the disk or the file. */
 export const toDbError = (cause: unknown, file: string): AppError => {
   if (cause instanceof AppError) return cause
   const code = String((cause as { code?: unknown })?.code ?? '')
@@ -174,10 +178,17 @@ export const toDbError = (cause: unknown, file: string): AppError => {
     return new AppError('busy', `The database ${file} is locked by another program.`, { cause })
   if (/FULL/.test(code) || /database or disk is full|No space left/i.test(text))
     return diskFullError(file, cause)
-  if (/NOTADB|CORRUPT/.test(code) || /not a database|malformed/.test(text))
+  if (/NOTADB|CORRUPT/.test(code) || /not a database|disk image is malformed/.test(text))
     return new AppError('broken', `The file ${file} is not a valid database.`, {
       cause,
       next: 'Restore a backup: jarvis restore FILE.',
+      details: { disk: 'damaged' },
+    })
+  if (/READONLY|IOERR|CANTOPEN/.test(code))
+    return new AppError('broken', `The database ${file} cannot be written: ${text}.`, {
+      cause,
+      next: 'Check whether its disk has failed, is read-only or has reached a limit.',
+      details: { disk: 'unwritable' },
     })
   return new AppError('broken', `The database reported an error: ${text}`, { cause })
 }

@@ -1,4 +1,4 @@
-/** Reports that the database refuses writes, until a write succeeds again. Reading still works. */
+/** Reports that the database refuses writes, because its disk is full or for another reason. */
 
 import { AppError, errorText, messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
@@ -18,43 +18,56 @@ export const createWriteFailures = (options: {
 }): WriteFailures => {
   const { log, bus } = options
   let message: string | undefined
-  let full = false
+  let isTold = false
+  let refusals = 0
+  /** A write to another page proves nothing about a damaged one, so this lasts until a restart. */
+  let isDamaged = false
 
   return {
     failure: () => message,
     refused(error) {
-      const first = message === undefined
-      const isFull = error instanceof AppError && error.details?.disk === 'full'
-      message = isFull
-        ? `${messageOf(error)} ${CONSEQUENCE}`
-        : `Nothing can be stored: ${error instanceof AppError ? errorText(error) : messageOf(error)} ${CONSEQUENCE}`
-      if (first) log.error('db: nothing can be stored', { reason: messageOf(error) })
-      if (!isFull || full) return
-      full = true
-      bus.emit('disk.full', { text: messageOf(error) })
+      const disk = error instanceof AppError ? error.details?.disk : undefined
+      const text = error instanceof AppError ? errorText(error) : messageOf(error)
+      message =
+        disk === 'full'
+          ? `${messageOf(error)} ${CONSEQUENCE}`
+          : `Nothing can be stored: ${text} ${CONSEQUENCE}`
+      isDamaged ||= disk === 'damaged'
+      refusals += 1
+      if (refusals === 1) log.error('db: nothing can be stored', { reason: messageOf(error) })
+      if (isTold || (!disk && refusals < LASTING_REFUSALS)) return
+      isTold = true
+      bus.emit('disk.full', { text: disk === 'full' ? messageOf(error) : text })
     },
     stored() {
-      if (message === undefined) return
-      const wasFull = full
+      if (message === undefined || isDamaged) return
+      const wasTold = isTold
       message = undefined
-      full = false
+      isTold = false
+      refusals = 0
       log.info('db: storing again')
-      if (wasFull) bus.emit('disk.back', {})
+      if (wasTold) bus.emit('disk.back', {})
     },
   }
 }
 
+/** A lock of another program may pass, so it counts only after this many refusals in a row. */
+const LASTING_REFUSALS = 6
 const CONSEQUENCE = 'The pages are up to date, but new events are not stored.'
 
-/** The result of a write, or of `instead` if the disk is full: people must still be able to log in and out. */
+/** The result of a write, or of `instead` if the disk is full or takes no writes: people must still be able to log in and out. */
 export const unlessFull = <T>(write: () => T, instead: () => T): T => {
   try {
     return write()
   } catch (thrown) {
-    if (!isDiskFull(thrown)) throw thrown
+    if (!isUnwritable(thrown)) throw thrown
     return instead()
   }
 }
+
+const isUnwritable = (thrown: unknown): boolean =>
+  isDiskFull(thrown) ||
+  (thrown instanceof AppError && (thrown.details?.disk !== undefined || isUnwritable(thrown.cause)))
 
 /** Whether a write to the database or to a file has failed for lack of room. */
 export const isDiskFull = (thrown: unknown): boolean => {

@@ -218,6 +218,7 @@ export type Scene<Own extends string = never> = {
 export type OwnFailure = {
   part:
     | 'disk'
+    | 'configuration'
     | 'audit'
     | 'memory'
     | 'mail'

@@ -3,7 +3,6 @@ import type { AuditLog } from '../audit/audit-log.ts'
 import { type Clock, hours } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
-import { isDiskFull } from '../db/disk-full.ts'
 
 /** `at`: milliseconds since 1970. */
 export type LastUse = { at: number; usedFor: string }
@@ -11,7 +10,7 @@ export type LastUse = { at: number; usedFor: string }
 export type SecretUses = {
   /**
    * Throws if the first use of an hour cannot be recorded: a secret is not given away unseen. Only an
-   * urgent use on a full disk is recorded later.
+   * urgent use is recorded later.
    */
   add(name: string, usedFor: string, isUrgent?: boolean): void
   last(name: string): LastUse | undefined
@@ -55,7 +54,7 @@ export const createSecretUses = ({ clock, log, auditLog }: Options): SecretUses 
     try {
       write(name, { usedFor, uses: more, lastAt: at })
     } catch (error) {
-      if (mayRetry && isDiskFull(error)) counted.set(key, { ...use, end: finishLater(key) })
+      if (mayRetry) counted.set(key, { ...use, end: finishLater(key) })
       log.error('secrets: uses are not in the audit log', { name, more, reason: messageOf(error) })
     }
   }
@@ -71,7 +70,7 @@ export const createSecretUses = ({ clock, log, auditLog }: Options): SecretUses 
         try {
           write(name, { usedFor })
         } catch (error) {
-          if (!isUrgent || !isDiskFull(error)) throw error
+          if (!isUrgent) throw error
           more = 1
         }
         counted.set(key, { ...use, name, more, end: finishLater(key) })

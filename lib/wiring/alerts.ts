@@ -9,7 +9,7 @@ import { failedServiceOf, selectLogLines } from '../problems/failed-service.ts'
 import type { Needs } from './services.ts'
 
 type ForAlerts = Needs<'config' | 'clock' | 'log' | 'db' | 'bus' | 'schedule'> &
-  Needs<'auditLog' | 'secrets' | 'incidents' | 'sites'>
+  Needs<'auditLog' | 'secrets' | 'incidents' | 'sites' | 'failure' | 'machines'>
 
 const logLinesOf = (
   { config, incidents, sites }: ForAlerts,
@@ -41,6 +41,8 @@ export const openAlerts = (
     timeZone: config.timeZone,
     findIncident: incidents.find,
     problems: incidents.problems,
+    failure: needs.failure,
+    resolveHost: needs.machines.resolveHost,
     activeIncidents: incidents.active,
     repairStatus,
     opinionOf,

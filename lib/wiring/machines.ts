@@ -1,4 +1,5 @@
 import { networkInterfaces } from 'node:os'
+import { type ResolveHost, resolveHost } from '../alerts/known-addresses.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import type { Clock } from '../base/clock.ts'
 import type { Log } from '../base/log.ts'
@@ -40,6 +41,8 @@ export type Machines = {
   networkCards: typeof networkInterfaces
   /** The container that Jarvis runs in, which hides those cards. */
   ownContainer?: OwnContainer | undefined
+  /** Asks DNS for the hosts of alert channels; a simulated cluster does without. */
+  resolveHost?: ResolveHost | undefined
   neighbours: typeof readNeighbours
   /** Where Claude Code can run; by default in the environments that have it. */
   claude?: () => readonly ClaudeTarget[]
@@ -66,6 +69,7 @@ export const configuredMachines = (config: Config, clock: Clock): Machines => ({
   wol: createWol({ clock }),
   networkCards: networkInterfaces,
   ownContainer: readOwnContainer(config.isContainer),
+  resolveHost,
   neighbours: readNeighbours,
 })
 

@@ -9,7 +9,7 @@ import type { OwnFailure } from '../problems/types.ts'
 import type { Needs } from './services.ts'
 
 type ForSelfCare = Needs<'config' | 'db' | 'clock' | 'log' | 'schedule' | 'auditLog' | 'secrets'> &
-  Needs<'cluster' | 'incidents' | 'alerts'>
+  Needs<'cluster' | 'incidents' | 'alerts' | 'failure'>
 
 /** A restart or an update is shorter. */
 const OUTAGE_MS = minutes(5)
@@ -20,6 +20,9 @@ export const scheduleSelfCare = (services: ForSelfCare): void => {
   if (services.config.mode !== 'real') return
   if (services.config.backups.count > 0) scheduleBackup(services)
   scheduleHeartbeat(services)
+  const { fallback } = services.config
+  if (fallback)
+    services.incidents.watchOwn(() => [{ part: 'configuration', text: fallback.reason }])
 }
 
 const failureOf = ({ schedule }: ForSelfCare, name: string, part: OwnFailure['part']) => {
@@ -72,6 +75,8 @@ const scheduleHeartbeat = (services: ForSelfCare): void => {
   const beat = async () => {
     reportOutage()
     if (!isPolling() || !secrets.has(HEARTBEAT_URL)) return
+    // The monitor has to raise the alarm that Jarvis may be unable to store or deliver.
+    if (services.failure() !== undefined || alerts.isCutOff()) return
     missed += 1
     await sendHeartbeat(secrets.read(HEARTBEAT_URL, { usedBy: 'heartbeat', isUrgent: true })!)
     missed = 0

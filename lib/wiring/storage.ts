@@ -25,7 +25,10 @@ export const openDatabase = async (
     log.error('bus: a listener failed', { kind, reason: messageOf(error) }),
   )
   const disk = createWriteFailures({ log, bus })
-  const db = await openDb(join(data, 'jarvis.db'), { onFull: disk.refused, onStored: disk.stored })
+  const db = await openDb(join(data, 'jarvis.db'), {
+    onRefused: disk.refused,
+    onStored: disk.stored,
+  })
   onStop(() => db.close())
   logMigration(log, db, migrate(db, readMigrations(join(root, 'migrations'))))
   const buffer = createWriteBuffer(db, { clock, onFailure: disk.refused })

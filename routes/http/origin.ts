@@ -46,7 +46,7 @@ const bareName = (host: string) =>
 export const hostRefused = (host: string): AppError => {
   const name = clean(bareName(host)).slice(0, 100)
   return new AppError('forbidden', `I do not answer to the name ${JSON.stringify(name)}.`, {
-    next: `Use my IP address instead, or add the name to jarvis.yaml: server: { hosts: [${JSON.stringify(name)}] }`,
+    next: `Use my IP address instead, or add the name in jarvis.yaml, below the key server if that exists already: server: { hosts: [${JSON.stringify(name)}] }`,
   })
 }
 

@@ -231,7 +231,8 @@ backups('the gap is told once, the heartbeat needs polls, and a failed backup is
         },
         secrets: { has: () => true, read: () => `${t.url}/ping/abc` },
         cluster: { snapshot: () => ({ parts: { resources } }) },
-        alerts: { tell: (message: Message) => told.push(message) },
+        alerts: { tell: (message: Message) => told.push(message), isCutOff: () => false },
+        failure: () => undefined,
         incidents: { watchOwn: (watcher: () => OwnFailure[]) => watchers.push(watcher) },
       } as unknown as Services)
       await tasks.get(HEARTBEAT)!()

@@ -152,7 +152,11 @@ export const serveTestJarvis = async (options: Options = {}): Promise<ServedJarv
     const started = await startTestJarvis({
       config: { ...config, server: { ...config.server, port } },
       clock,
-      machines: demo ?? configuredMachines(config, clock),
+      machines: demo ?? {
+        ...configuredMachines(config, clock),
+        resolveHost: undefined,
+        ownContainer: undefined,
+      },
       lab: demo?.control,
       version,
     })

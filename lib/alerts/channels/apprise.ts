@@ -3,7 +3,7 @@
  * Apprise fits a message to the limits of each service.
  */
 import { type ChannelType, DeliveryError, PartialDelivery } from '../types.ts'
-import { below, serverMistake } from './http.ts'
+import { below, hostnameOf, serverMistake } from './http.ts'
 
 const types = { info: 'info', warn: 'warning', crit: 'failure' }
 
@@ -42,6 +42,7 @@ export const apprise: ChannelType = {
     isOptional: true,
     isNeededWith: 'user',
   },
+  hostOf: ({ server }) => hostnameOf(server),
   send({ subject, text, severity, topic, url }, { settings, secret = '', post }) {
     const { server, key, tag, user } = settings
     const login = Buffer.from(`${user}:${secret}`).toString('base64')

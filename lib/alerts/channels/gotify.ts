@@ -1,6 +1,6 @@
 /** Messages to a Gotify server (`CreateMessage` in github.com/gotify/server). It has no limit on length. */
 import { type ChannelType, DeliveryError } from '../types.ts'
-import { below, serverMistake } from './http.ts'
+import { below, hostnameOf, serverMistake } from './http.ts'
 
 /** The Android app shows an icon from 1, plays a sound from 4 and vibrates from 8. */
 const priorities = { info: 2, warn: 5, crit: 8 }
@@ -27,6 +27,7 @@ export const gotify: ChannelType = {
         ? undefined
         : 'That is no application token. Create one in Gotify under Apps, not under Clients.',
   },
+  hostOf: ({ server }) => hostnameOf(server),
   send: ({ subject, text, severity, topic, url }, { settings, secret = '', post }) =>
     post({
       url: below(settings.server!, 'message'),

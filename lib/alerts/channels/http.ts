@@ -4,7 +4,8 @@ import { seconds } from '../../base/clock.ts'
 import { percentDecoded } from '../../base/mask/forms.ts'
 import { withoutSecrets } from '../../base/mask/mask.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { DeliveryError, type Post } from '../types.ts'
+import { type ChannelServices, DeliveryError, type Post } from '../types.ts'
+import { type Answer, fetchAt } from './fixed-address.ts'
 
 const TIMEOUT_MS = seconds(10)
 const MAX_BYTES = 20_000
@@ -16,19 +17,23 @@ const MAX_BYTES = 20_000
 export const postJson = async (
   post: Post,
   secrets: readonly (string | undefined)[],
+  findFallback: ChannelServices['findFallback'],
 ): Promise<void> => {
   const { url, body, headers = {}, retryAfter, failureIn } = post
   const masked = (text: string) => withoutSecrets(text, secrets)
-  let answer: Response
+  let answer: Answer
   try {
     const { address, login } = splitLogin(url)
-    answer = await fetch(address, {
+    const fallback = await findFallback?.(address.hostname)
+    const request = {
       method: 'POST',
       headers: { 'content-type': 'application/json', ...login, ...headers },
       body: JSON.stringify(body),
-      redirect: 'manual',
       signal: AbortSignal.timeout(TIMEOUT_MS),
-    })
+    }
+    answer = fallback
+      ? await fetchAt(fallback, address, request)
+      : await fetch(address, { ...request, redirect: 'manual' })
   } catch (cause) {
     throw new DeliveryError(`${hostOf(url)} cannot be reached: ${masked(reasonOf(cause))}`, false)
   }
@@ -63,6 +68,9 @@ export const splitLogin = (url: string): { address: URL; login: Record<string, s
   const authorization = `Basic ${Buffer.from(pair).toString('base64')}`
   return { address, login: pair === ':' ? {} : { authorization } }
 }
+
+export const hostnameOf = (url = ''): string | undefined =>
+  URL.canParse(url) ? new URL(url).hostname : undefined
 
 /** Without the path, which may contain a key. */
 const hostOf = (url: string) => (URL.canParse(url) ? new URL(url).host : 'The address')

@@ -57,9 +57,14 @@ export const mail: ChannelType = {
     isOptional: true,
     isNeededWith: 'user',
   },
-  async send(message, { settings, secret, mailHtml }) {
+  hostOf: (settings) => connectionOf(settings, undefined).host,
+  async send(message, { settings, secret, mailHtml, findFallback }) {
     const { createTransport } = await import('nodemailer')
-    const transport = createTransport(connectionOf(settings, secret))
+    const connection = connectionOf(settings, secret)
+    const fallback = await findFallback?.(connection.host)
+    const transport = createTransport(
+      fallback ? { ...connection, host: fallback, servername: connection.host } : connection,
+    )
     try {
       const { rejected } = await transport.sendMail({
         from: { name: 'Jarvis', address: parseMailAddress(settings.from!)! },

@@ -5,7 +5,7 @@
 
 import type { ChannelType } from '../types.ts'
 import { cutBytes } from './cut.ts'
-import { serverMistake } from './http.ts'
+import { hostnameOf, serverMistake } from './http.ts'
 
 const priorities = { info: 2, warn: 3, crit: 5 }
 const tags = { info: 'information_source', warn: 'warning', crit: 'rotating_light' }
@@ -29,6 +29,7 @@ export const ntfy: ChannelType = {
     },
   ],
   secret: { label: 'Access token', noun: 'token', isOptional: true },
+  hostOf: ({ server }) => hostnameOf(server),
   send: ({ subject, text, severity, topic: about, url }, { settings, secret, post }) =>
     post({
       url: settings.server!,

@@ -3,6 +3,7 @@
  * secret of the channel: who has it and the key of this server can send messages to it.
  */
 
+import { Agent } from 'node:https'
 import * as z from 'zod'
 import { hours, seconds } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
@@ -11,6 +12,8 @@ import { withoutSecrets } from '../../base/mask/mask.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { type ChannelType, DeliveryError, type Message } from '../types.ts'
 import { cutBytes } from './cut.ts'
+import { createFixedLookup } from './fixed-address.ts'
+import { hostnameOf } from './http.ts'
 
 const subscription = z.object({
   endpoint: z.url({ protocol: /^https$/ }),
@@ -43,10 +46,15 @@ export const push: ChannelType = {
     check: (secret) =>
       subscriptionIn(secret) ? undefined : 'This browser sent no address for notifications.',
   },
-  async send(message, { secret = '', pushKeys, pushAgent: agent }) {
+  hostOf: (_, readSecret) => hostnameOf(subscriptionIn(readSecret() ?? '')?.endpoint),
+  async send(message, { secret = '', pushKeys, pushAgent, findFallback }) {
     const to = subscriptionIn(secret)
     const pair = pushKeys()
     if (!to || !pair) throw new DeliveryError('The device must be added again.', true)
+    const fallback = await findFallback?.(new URL(to.endpoint).hostname)
+    const agent = fallback
+      ? new Agent({ ...pushAgent?.options, lookup: createFixedLookup(fallback) })
+      : pushAgent
     const { sendNotification } = exportsOf(await import('web-push'))
     await sendNotification(to, payloadOf(message), {
       vapidDetails: { subject: SUBJECT, ...pair },

@@ -1,7 +1,8 @@
 /** Push messages by Pushover (pushover.net/api). Without `html`, it reads no markup. */
 import { type ChannelType, DeliveryError } from '../types.ts'
-import { below, serverMistake } from './http.ts'
+import { below, hostnameOf, serverMistake } from './http.ts'
 
+const API = 'https://api.pushover.net'
 /** -1 makes no sound; 1 also sounds in Pushover's quiet hours. 2 would repeat, as Jarvis does itself. */
 const priorities = { info: -1, warn: 0, crit: 1 }
 /** In characters. */
@@ -49,9 +50,10 @@ export const pushover: ChannelType = {
         ? undefined
         : 'An API token has 30 letters and digits. Create an application at pushover.net to get one.',
   },
+  hostOf: ({ server }) => hostnameOf(server || API),
   send: ({ subject, text, severity, topic, url }, { settings, secret = '', post }) =>
     post({
-      url: below(settings.server || 'https://api.pushover.net', '1/messages.json'),
+      url: below(settings.server || API, '1/messages.json'),
       body: {
         token: secret.trim(),
         user: settings.user,

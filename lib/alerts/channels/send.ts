@@ -19,7 +19,10 @@ export const sendBy = async (
     )
   const secrets = [secret, ...fields.map(({ name }) => settings[name])]
   try {
-    await type.send(message, { ...given, post: (post) => postJson(post, secrets) })
+    await type.send(message, {
+      ...given,
+      post: (post) => postJson(post, secrets, given.findFallback),
+    })
   } catch (error) {
     // Not the fields: one may be a plain word that is also in the name of the server.
     if (error instanceof Error) error.message = withoutSecrets(error.message, [secret])

@@ -3,8 +3,9 @@
 import { seconds } from '../../base/clock.ts'
 import type { ChannelType } from '../types.ts'
 import { cut } from './cut.ts'
-import { serverMistake } from './http.ts'
+import { hostnameOf, serverMistake } from './http.ts'
 
+const API = 'https://api.telegram.org'
 const MAX_LENGTH = 4000
 /** Links call the topic "General" 1, but the API refuses that id (tdlib/telegram-bot-api#798). */
 const GENERAL = '1'
@@ -44,9 +45,10 @@ export const telegram: ChannelType = {
     },
   ],
   secret: { label: 'Token of the bot', noun: 'token' },
+  hostOf: ({ server }) => hostnameOf(server || API),
   send: ({ subject, text, url }, { settings: { chat, thread, server }, secret = '', post }) =>
     post({
-      url: `${server || 'https://api.telegram.org'}/bot${secret}/sendMessage`,
+      url: `${server || API}/bot${secret}/sendMessage`,
       // Plain text: names from the cluster must not become markup.
       body: {
         chat_id: chat,

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import type { ChannelType, Message } from '../types.ts'
 import { cut } from './cut.ts'
-import { urlMistake } from './http.ts'
+import { hostnameOf, urlMistake } from './http.ts'
 
 export const webhook: ChannelType = {
   kind: 'webhook',
@@ -12,6 +12,7 @@ export const webhook: ChannelType = {
   fields: [],
   // The address itself often contains the key.
   secret: { label: 'Address', noun: 'address', check: urlMistake },
+  hostOf: (_, readSecret) => hostnameOf(readSecret()),
   send: async (message, { secret: url = '', post }) => {
     const mistake = urlMistake(url)
     if (mistake) throw new Error(mistake)

@@ -14,8 +14,12 @@ type Words = Pick<Finding, 'says' | 'nextStep' | 'button'> & { isCritical?: true
 const WORDS: Record<OwnFailure['part'], Words> = {
   disk: {
     says: 'cannot save anything',
-    nextStep: 'Make room on the disk with its data folder.',
+    nextStep: 'Make room on the disk with its data folder. If there is room, run jarvis doctor.',
     isCritical: true,
+  },
+  configuration: {
+    says: 'runs with its last valid configuration',
+    nextStep: 'Run jarvis doctor for the details, correct the file, and restart Jarvis.',
   },
   audit: {
     says: 'found a changed entry in the audit log',

@@ -23,11 +23,15 @@ import { checkSsh } from './ssh.ts'
 export type DoctorOptions = {
   /** Loads the configuration; throws if it is invalid. */
   config: () => Config
+  /** Loads the copy that a service or container falls back to; throws if there is none. */
+  lastValid?: () => Config
   clock: Clock
   /** For example node, v20.20.2. */
   runtime: { name: string; version: string }
   /** The server that runs on this data folder; undefined = none. */
   server: (config: Config) => Promise<{ pid: number; safety?: ServerSeen } | undefined>
+  /** The reasons of `/readyz`, because only the server knows whether its own writes fail. */
+  readiness?: (config: Config) => Promise<{ name: string; ok: boolean; text: string }[]>
   /**
    * Level and circuit breaker from the database; undefined if its schema is not the current one.
    */
@@ -45,14 +49,22 @@ export type DoctorOptions = {
 /** Returns all findings, in the order in which to fix them. */
 export const runChecks = async (options: DoctorOptions): Promise<Finding[]> => {
   const runtime = await checked('runtime', () => checkRuntime(options.runtime))
-  const { config, error: appError } = await tryConfig(options)
-  if (!config) return [...runtime, bad('configuration', appError.message, appError.next)]
+  const { config, error: appError } = await tryConfig(options.config)
+  if (!config) {
+    const copy = options.lastValid && (await tryConfig(options.lastValid)).config?.fallback?.copy
+    const mend = copy
+      ? `Correct the file and restart Jarvis. Until then, the service or container uses the last valid configuration, ${copy}.`
+      : appError.next
+    return [...runtime, bad('configuration', appError.message, mend)]
+  }
   const server = await options.server(config).catch(() => undefined)
+  const reasons = server && (await options.readiness?.(config).catch(() => undefined))
+  const refusal = reasons?.find((one) => one.name === 'database' && !one.ok)
   return [
     ...runtime,
     configuration(config),
     ...(await checked('data folder', () => checkFolder(config, server))),
-    ...(await checkDatabase(config, options)),
+    ...(refusal ? [bad('database', refusal.text)] : await checkDatabase(config, options)),
     ...(await checked('files', () => options.files?.(config) ?? [])),
     ...(await checked('secrets', () => checkSecrets(config))),
     ...(await checked('level', () => checkSafety(config, server, options))),
@@ -70,10 +82,10 @@ export const runChecks = async (options: DoctorOptions): Promise<Finding[]> => {
 }
 
 const tryConfig = async (
-  options: DoctorOptions,
+  load: () => Config,
 ): Promise<{ config: Config; error?: undefined } | { config?: undefined; error: AppError }> => {
   try {
-    return { config: options.config() }
+    return { config: load() }
   } catch (error) {
     return { error: toAppError(error) }
   }

@@ -38,7 +38,15 @@ export const checkFolder = async (
   if (!existsSync(data)) return missingFolder(data)
   try {
     accessSync(data, constants.R_OK | constants.W_OK | constants.X_OK)
-  } catch {
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EROFS')
+      return [
+        bad(
+          'data folder',
+          `The file system of ${data} is read-only.`,
+          'Look for disk errors with dmesg.',
+        ),
+      ]
     return [bad('data folder', `Jarvis cannot write to ${data}.`, `chown -R $(id -un) ${data}`)]
   }
   return [folderRights(data), freeSpace(data), await checkServer(data, server)]

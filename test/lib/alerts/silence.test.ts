@@ -239,6 +239,15 @@ silence('a full disk is told past the outbox, and what waits leaves afterwards',
   ])
 })
 
+silence('a disk that fails for the second time in a day is told again', async (t) => {
+  for (const told of [1, 2]) {
+    t.bus.emit('disk.full', { text: 'The disk is full.' })
+    await pass(t, minutes(6))
+    await until(() => t.mailbox.mails.length === told)
+    t.bus.emit('disk.back', {})
+  }
+})
+
 silence('an order with a time that did not run is told', async (t) => {
   t.bus.emit('order.missed', { conversation: 1, order: 'back up 302 tonight', why: 'No room.' })
   assert.equal(await pass(t, minutes(2)), ['Not carried out: back up 302 tonight'])

@@ -117,12 +117,13 @@ db('a transaction takes the lock at its start, not at its first write', async ({
 db('a full disk is reported, and so is the first write that works again', async ({ dir }) => {
   const heard: string[] = []
   const told = await openDb(join(dir, 'told.db'), {
-    onFull: () => heard.push('full'),
+    onRefused: () => heard.push('full'),
     onStored: () => heard.push('stored'),
   })
   told.exec('create table t (v)')
   told.exec('pragma max_page_count = 3')
   assert.throws(() => told.run('insert into t values (?)', [Buffer.alloc(50_000)]), /disk is full/)
+  told.tx(() => told.all('select * from t'))
   told.exec('pragma max_page_count = 1000')
   told.run('insert into t values (1)')
   assert.equal(heard, ['full', 'stored'])

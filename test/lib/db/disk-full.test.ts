@@ -35,18 +35,18 @@ refusals('a full disk is told as one, once, and so is its end', () => {
   assert.equal(kinds, ['disk.full', 'disk.back'])
 })
 
-refusals('another refusal is no full disk: its own words, and nothing about the disk', () => {
-  for (const [code, text] of [
-    ['SQLITE_BUSY', 'database is locked'],
-    ['SQLITE_READONLY', 'attempt to write a readonly database'],
-    ['SQLITE_NOTADB', 'file is not a database'],
+refusals('other refusals have their own words, and a write does not heal a damaged file', () => {
+  for (const [code, text, events] of [
+    ['SQLITE_BUSY', 'database is locked', []],
+    ['SQLITE_READONLY', 'attempt to write a readonly database', ['disk.full', 'disk.back']],
+    ['SQLITE_NOTADB', 'file is not a database', ['disk.full']],
   ] as const) {
     const { room: it, kinds } = room()
     it.refused(refusal(code, text))
     assert.match(it.failure() ?? '', /^Nothing can be stored: /)
     assert.not.match(it.failure() ?? '', /disk is full/i)
     it.stored()
-    assert.equal(kinds, [], code)
+    assert.equal(kinds, events, code)
   }
 })
 
@@ -56,6 +56,12 @@ refusals('a disk that fills up while something else is wrong is told all the sam
   it.refused(refusal('SQLITE_FULL', 'database or disk is full'))
   assert.equal(kinds, ['disk.full'])
   assert.match(it.failure() ?? '', 'own disk is full')
+})
+
+refusals('a lock that lasts is told', () => {
+  const { room: it, kinds } = room()
+  for (let i = 0; i < 10; i++) it.refused(refusal('SQLITE_BUSY', 'database is locked'))
+  assert.equal(kinds, ['disk.full'])
 })
 
 refusals.run()
