@@ -52,7 +52,7 @@ const durations = openDurations(join(here, 'durations.json'), join(output, 'dura
 const USAGE = `Usage: npm test -- [--all | --system] [--expected-skips PATTERN] [WORD…]
   WORD              only the files whose path contains it
   --all             also the system tests and the long ones; installs what they need
-  --system          only the system tests, with one of the long files in turn
+  --system          only the slower tests, with one of the long files in turn
   --expected-skips  a skip whose reason does not match the pattern is a failure`
 
 const refuse = (why: string): never => {
@@ -234,6 +234,8 @@ console.log(summariseCpu(outcomes))
 for (const { file, text } of outcomes.filter((o) => o.failed))
   console.log(failuresIn(file, withSourcePositions(text)))
 if (words.length === 0 && !flags.all && !flags.system)
-  console.log('npm run test:all adds the browser suites, real daemons, the package and the manual.')
+  console.log(
+    `These were the ${files.length} quick files of ${testFiles().length}. Run the rest as CI does with: npm run test:system`,
+  )
 console.log(`${passed} passed, ${failed} failed${skipped ? `, ${skipped} skipped` : ''}`)
 process.exit(failed ? 1 : 0)

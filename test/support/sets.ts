@@ -1,5 +1,5 @@
-/** The test files, and which of them `npm test` leaves to `npm run test:all`. */
-import { readdirSync } from 'node:fs'
+/** The test files, and which of them `npm test` leaves to `npm run test:system`. */
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** As paths from the root. */
@@ -9,8 +9,12 @@ export const testFiles = (): string[] =>
     .map((name) => join('test', name))
     .sort()
 
-/** The one browser test of `npm test`. */
-const FIRST_REPAIR = 'test/browser/first-repair.test.ts'
+/** `npm test` takes one story each of a repair, an update and a restore, however long it is. */
+const STORIES = ['test/browser/first-repair.test.ts', 'test/stories.test.ts']
+
+/** A file that durations.json does not list yet counts as quick. */
+const SECONDS = JSON.parse(readFileSync(join(import.meta.dirname, '../durations.json'), 'utf8'))
+const QUICK_S = 2
 
 /** Test files that may start Chromium. */
 export const BROWSES = /^test\/(browser\/|views\/(hud|page-|wall-browser))/
@@ -57,4 +61,5 @@ export const isLongTest = (file: string): boolean =>
   LONG_TESTS.some((pattern) => pattern.test(file))
 
 export const isSystemTest = (file: string): boolean =>
-  file !== FIRST_REPAIR && SYSTEM_TESTS.some((pattern) => pattern.test(file))
+  !STORIES.includes(file) &&
+  (SECONDS[file] >= QUICK_S || SYSTEM_TESTS.some((pattern) => pattern.test(file)))
