@@ -150,6 +150,17 @@ const unitRestart: Script = ([name], guest, _, world) => {
     : { takes: 1000 }
 }
 
+const unitFiles: Script = (files, guest) => {
+  const { units } = insideOf(guest)
+  const fileOf = ({ name }: LabUnit): string => `/usr/lib/systemd/system/${name}`
+  const gone = files.filter((file) => !units.some((unit) => fileOf(unit) === file))
+  const running = units.filter(({ state }) => state === 'active')
+  return lines(
+    ...gone.map((file) => `gone ${file}`),
+    ...running.map((unit) => `Id=${unit.name}\nSubState=running\nFragmentPath=${fileOf(unit)}\n`),
+  )
+}
+
 const mountState: Script = ([path = ''], guest) =>
   lines(insideOf(guest).unmounted.has(path) ? 'empty' : 'mounted')
 
@@ -186,6 +197,7 @@ const scripts = new Map<string | undefined, Script>([
         ),
       ),
   ],
+  ['updates-unit-files', unitFiles],
   ['mount-state', mountState],
   ['mount', mount],
   ['docker', docker],

@@ -88,7 +88,8 @@ export const diagnoseUnmetNeed = (
   const [detail] = listUnmetNeeds(inside, service)
   if (!detail) return undefined
   const isDevice = detail.startsWith('/dev/') || detail.endsWith('.device')
-  return { reason: isDevice && reason === 'needs-failed' ? 'device-gone' : reason, detail }
+  if (!isDevice) return { reason, detail }
+  return { reason: reason === 'needs-failed' ? 'device-gone' : 'lacks-device', detail }
 }
 
 /** Lists the containers that answer for a service, and have lost the network that they share. */

@@ -16,8 +16,15 @@ export const causes = [
 /** `blocked`: the way to the service is broken. `dependency`: something that it needs has failed. */
 export type Cause = (typeof causes)[number]
 
+/**
+ * What a reason says about an update that has just been installed. Only `broken` rolls it back unasked, and
+ * `stopped` if the service has not run since. With the others, Jarvis waits and then asks.
+ */
+export type Blame = 'broken' | 'stopped' | 'starting' | 'unready' | 'outside' | 'elsewhere'
+
 type Meaning = {
   cause: Cause
+  blame: Blame
   /** A sentence without its full stop. `{service}` is "Its service", `{check}` "The check", `{detail}` that of the diagnosis. */
   says: string
   /** For the line "Cause", where the usual words of its cause would be untrue. */
@@ -44,6 +51,7 @@ const WAIT = 'Give it time: a restart would interrupt its work.'
 
 const crashed = (says: string): Meaning => ({
   cause: 'crashed',
+  blame: 'broken',
   says,
   advice: READ_LOG,
   step: 'start',
@@ -53,22 +61,25 @@ const crashed = (says: string): Meaning => ({
 })
 const hangs = (says: string): Meaning => ({
   cause: 'hangs',
+  blame: 'broken',
   says,
   advice: READ_LOG,
   step: 'restart',
   when: 'unasked',
   isBroken: true,
 })
-const atWork = (cause: 'starting' | 'busy', says: string): Meaning => ({
+const atWork = (cause: 'starting' | 'busy', blame: Blame, says: string): Meaning => ({
   cause,
+  blame,
   says,
   advice: WAIT,
   step: 'restart',
   when: 'anyway',
   mayBeStuck: true,
 })
-const stuck = (cause: 'hangs' | 'unknown', says: string): Meaning => ({
+const stuck = (cause: 'hangs' | 'unknown', blame: Blame, says: string): Meaning => ({
   cause,
+  blame,
   says,
   advice: READ_LOG,
   step: 'restart',
@@ -120,6 +131,7 @@ const meanings = {
   },
   'crash-loop': {
     cause: 'crashed',
+    blame: 'broken',
     says: '{service} crashes again after each start',
     advice: 'Read its log and remove the cause. A restart helps only after that.',
     isBroken: true,
@@ -127,6 +139,7 @@ const meanings = {
   },
   'keeps-crashing': {
     cause: 'crashed',
+    blame: 'broken',
     says: '{service} has crashed {detail} times within six hours',
     advice: 'systemd starts it again each time. Read its log to find the cause.',
     ...RESTART_ANYWAY,
@@ -134,6 +147,7 @@ const meanings = {
   },
   'keeps-running-out': {
     cause: 'crashed',
+    blame: 'broken',
     says: '{service} keeps running out of memory: {detail} times within six hours',
     causeWords: 'It was killed for lack of memory',
     advice: 'systemd starts it again each time. Give its guest more memory, or let it use less.',
@@ -143,47 +157,65 @@ const meanings = {
 
   frozen: hangs('{service} hangs: a signal has stopped its processes'),
   deadlocked: hangs('{service} hangs: it answers nothing inside its guest, and does no work'),
-  spinning: stuck('hangs', '{service} uses the processor, but neither answers nor makes progress'),
+  spinning: stuck(
+    'hangs',
+    'starting',
+    '{service} uses the processor, but neither answers nor makes progress',
+  ),
   'application-silent': stuck(
     'hangs',
+    'broken',
     '{service} runs, but does not answer the web server in front of it',
   ),
   'memory-full': {
-    ...stuck('hangs', 'The memory of the guest is full'),
+    ...stuck('hangs', 'unready', 'The memory of the guest is full'),
     advice: 'Give the guest more memory. A restart or a reboot frees it only for a while.',
   },
   'vm-frozen': {
     cause: 'hangs',
+    blame: 'unready',
     says: 'The VM is frozen: its guest agent and all its services have fallen silent',
     advice: 'Look at its console, then force it off and start it again.',
   },
 
-  starting: atWork('starting', '{service} is starting'),
+  starting: atWork('starting', 'starting', '{service} is starting'),
   migrating: {
-    ...atWork('starting', '{service} is still starting, and reads or writes data all the time'),
+    ...atWork(
+      'starting',
+      'starting',
+      '{service} is still starting, and reads or writes data all the time',
+    ),
     advice: 'Leave it alone: it may be migrating or repairing its data.',
   },
   'just-started': atWork(
     'starting',
+    'unready',
     '{service} has just started, and does not answer properly yet',
   ),
-  'just-updated': atWork('starting', 'The guest was updated recently'),
-  installing: { cause: 'starting', says: 'The guest is installing packages', advice: WAIT },
-  working: atWork('busy', '{service} is busy, and makes progress'),
+  'just-updated': atWork('starting', 'unready', 'The guest was updated recently'),
+  installing: {
+    cause: 'starting',
+    blame: 'starting',
+    says: 'The guest is installing packages',
+    advice: WAIT,
+  },
+  working: atWork('busy', 'starting', '{service} is busy, and makes progress'),
   slow: {
     cause: 'busy',
+    blame: 'starting',
     says: '{service} answers, but too slowly',
     advice: WAIT,
     ...RESTART_ANYWAY,
   },
-  unavailable: atWork('busy', '{service} says that it is unavailable for now'),
+  unavailable: atWork('busy', 'starting', '{service} says that it is unavailable for now'),
   maintenance: {
-    ...atWork('busy', '{service} says that it is in maintenance mode'),
+    ...atWork('busy', 'starting', '{service} says that it is in maintenance mode'),
     causeWords: 'Maintenance mode',
     advice: 'If no update or backup is running, switch that mode off in the application.',
   },
   'guest-overloaded': {
     cause: 'busy',
+    blame: 'starting',
     says: 'The guest has no processor time left',
     advice: 'See what keeps it busy, or give it more cores.',
     ...RESTART_ANYWAY,
@@ -191,45 +223,60 @@ const meanings = {
 
   stopped: {
     cause: 'stopped',
+    blame: 'stopped',
     says: '{service} has been stopped',
     advice: 'Start it, or pause the check if it is meant to be off.',
     step: 'start',
   },
   asleep: {
     cause: 'stopped',
+    blame: 'elsewhere',
     says: 'The VM has gone to sleep',
     causeWords: 'Its power settings have suspended it',
     advice: 'Resume it, and switch off sleep in its power settings.',
     isCertain: true,
   },
+  'vm-paused': {
+    cause: 'stopped',
+    blame: 'elsewhere',
+    says: 'The VM is paused',
+    causeWords: 'Its VM is paused',
+    advice: 'Resume the VM, or pause the check if that is intended.',
+  },
   paused: {
     cause: 'stopped',
+    blame: 'outside',
     says: '{service} has been paused',
     advice: 'Resume it with docker unpause, or pause the check.',
   },
   removed: {
     cause: 'stopped',
+    blame: 'broken',
     says: '{service} has been removed',
     advice: 'Create it again, or delete the check.',
   },
 
   'works-inside': {
     cause: 'blocked',
+    blame: 'outside',
     says: '{service} runs, but cannot be reached over the network',
     advice: 'Check what lies between Jarvis and the service: a proxy, a firewall or a bridge.',
   },
   'local-only': {
     cause: 'blocked',
+    blame: 'broken',
     says: 'The service works inside its guest, but listens on loopback only',
     advice: 'Let it listen on the address of its guest, or check the proxy in front of it.',
   },
   filtered: {
     cause: 'blocked',
+    blame: 'outside',
     says: '{service} listens, but no connection reaches it inside its guest either',
     advice: 'Check the firewall inside the guest, and the address on which the service listens.',
   },
   'no-link': {
     cause: 'blocked',
+    blame: 'outside',
     says: 'The network card of the guest is disconnected',
     advice:
       'Clear "Disconnect" on its network device in Proxmox, or bring the interface up inside.',
@@ -237,6 +284,7 @@ const meanings = {
   },
   'address-changed': {
     cause: 'blocked',
+    blame: 'outside',
     says: 'The address of the guest has changed {detail}',
     advice:
       'Reserve the old address for it in your DHCP server, or use the new address wherever you used the old one.',
@@ -244,75 +292,95 @@ const meanings = {
   },
   'no-address': {
     cause: 'blocked',
+    blame: 'outside',
     says: 'The guest has no IP address',
     advice: 'Check your DHCP server. A reboot makes the guest ask it again.',
   },
   'lost-network': {
     cause: 'blocked',
+    blame: 'outside',
     says: '{service} lost its network when {detail} restarted',
     advice: 'Restart it, so that it joins that network again.',
     step: 'restart',
   },
   'proxy-dead': {
     cause: 'blocked',
+    blame: 'outside',
     says: 'The proxy {detail} does not pass requests on',
     advice: 'Check the proxy.',
   },
   'no-name': {
     cause: 'blocked',
+    blame: 'outside',
     says: 'The host name does not resolve',
     advice: 'Check its DNS record, and the DNS server that Jarvis uses.',
   },
 
   'disk-failed': {
     cause: 'dependency',
+    blame: 'elsewhere',
     says: 'In the guest, {detail}',
     advice: 'Repair that first. Until then, a restart does not help.',
     ...RESTART_ANYWAY,
   },
   'needs-failed': {
     cause: 'dependency',
+    blame: 'broken',
     says: '{service} needs {detail}, which is not available',
     advice: 'Bring {detail} back first.',
   },
   'lacks-need': {
     cause: 'dependency',
+    blame: 'unready',
+    says: '{service} runs, but it needs {detail}, which is not available',
+    advice: 'Bring {detail} back first.',
+    ...RESTART_ANYWAY,
+  },
+  'lacks-device': {
+    cause: 'dependency',
+    blame: 'elsewhere',
     says: '{service} runs, but it needs {detail}, which is not available',
     advice: 'Bring {detail} back first.',
     ...RESTART_ANYWAY,
   },
   'device-gone': {
     cause: 'dependency',
+    blame: 'elsewhere',
     says: '{service} needs the device {detail}, which is gone',
     advice:
       'Plug it in again, and check that the guest still gets it: its name or USB port may have changed.',
   },
   'neighbour-failed': {
     cause: 'dependency',
+    blame: 'broken',
     says: 'In the guest, {detail} has failed at the same time',
     advice: 'Bring {detail} back first.',
     ...RESTART_ANYWAY,
   },
   'waits-for': {
     cause: 'dependency',
+    blame: 'unready',
     says: '{service} is idle, and seems to wait for {detail}, which does not answer',
     advice: 'Check that service first.',
     ...RESTART_ANYWAY,
   },
   'no-docker': {
     cause: 'dependency',
+    blame: 'broken',
     says: 'Docker does not run in the guest',
     advice: 'Start Docker.',
     step: 'start',
   },
   'behind-it': {
     cause: 'dependency',
+    blame: 'unready',
     says: '{service} runs, but gets no answer from the application behind it',
     advice: 'Check that application. If the check names its unit or container, Jarvis examines it.',
     ...RESTART_ANYWAY,
   },
   'behind-is-new': {
     cause: 'dependency',
+    blame: 'unready',
     says: '{service} gets no answer from the application behind it, and {detail} was started anew just before',
     causeWords: 'The application may still be starting, or have a new address',
     advice:
@@ -322,6 +390,7 @@ const meanings = {
   // Some resolvers stay without their upstream servers until they are restarted.
   'no-upstream': {
     cause: 'dependency',
+    blame: 'elsewhere',
     says: '{service} runs, but cannot resolve names through its upstream servers',
     causeWords: 'The internet connection or the upstream DNS servers may be down',
     advice: 'Check the internet connection, and the upstream servers in its settings.',
@@ -331,6 +400,7 @@ const meanings = {
   // Its workers may just as well be stuck themselves.
   'silent-server': {
     cause: 'dependency',
+    blame: 'unready',
     says: '{service} takes requests, and seems to wait for the application behind it',
     advice: 'Check that application. If the check names its unit or container, Jarvis examines it.',
     ...RESTART_ANYWAY,
@@ -339,27 +409,32 @@ const meanings = {
 
   'never-passed': {
     cause: 'wrong-check',
+    blame: 'outside',
     says: '{check} has never passed',
     advice: 'Compare its address and port with those of the service.',
   },
   'no-such-unit': {
     cause: 'wrong-check',
+    blame: 'broken',
     says: 'The guest has no service {detail}',
     advice: 'Correct the unit of the check.',
   },
   'earlier-guest': {
     cause: 'wrong-check',
+    blame: 'outside',
     says: '{check} belongs to an earlier guest with the VMID {detail}',
     advice: 'Delete the check, or give it its new guest.',
   },
   'guest-gone': {
     cause: 'wrong-check',
+    blame: 'outside',
     says: 'The guest {detail} no longer exists',
     advice: 'Delete the check, or give it its new guest.',
   },
 
   'timed-out': {
     cause: 'unknown',
+    blame: 'broken',
     says: '{service} took too long to start or to stop, and systemd has ended it',
     advice: READ_LOG,
     step: 'start',
@@ -367,6 +442,7 @@ const meanings = {
   },
   watching: {
     cause: 'unknown',
+    blame: 'unready',
     says: '{service} runs, but does not answer',
     advice: READ_LOG,
     step: 'restart',
@@ -374,18 +450,21 @@ const meanings = {
   },
   unexamined: {
     cause: 'unknown',
+    blame: 'unready',
     says: '{service} runs, but Jarvis could not see yet whether it is at work',
     advice: 'Read its log before you restart it.',
     ...RESTART_ANYWAY,
   },
   recovering: {
     cause: 'unknown',
+    blame: 'unready',
     says: '{service} seems to be recovering',
     advice: 'Wait for the next run of the check.',
   },
   // It may still be a slow start, which is no reason for a reboot or a restore.
   'idle-since-start': {
     cause: 'unknown',
+    blame: 'unready',
     says: '{service} has been idle since its start, and does not answer properly',
     advice: READ_LOG,
     ...RESTART_ANYWAY,
@@ -393,28 +472,33 @@ const meanings = {
   },
   'fails-inside': stuck(
     'unknown',
+    'broken',
     '{service} runs, but does not answer properly, even from inside the guest',
   ),
-  'not-recovered': stuck('unknown', '{service} has not recovered since {detail}'),
+  'not-recovered': stuck('unknown', 'broken', '{service} has not recovered since {detail}'),
   unproven: {
     cause: 'unknown',
+    blame: 'unready',
     says: '{service} runs, but Jarvis could not find out whether it works',
     advice: READ_LOG,
     step: 'restart',
   },
   'not-booted': {
     cause: 'unknown',
+    blame: 'unready',
     says: 'The VM is on, but nothing in it has answered since its start',
     causeWords: 'Its system may not have booted',
     advice: 'Look at its console.',
   },
   // For these three, the result of the check says all that is known.
-  certificate: { cause: 'certificate', says: '', advice: '' },
-  'wrong-answer': { cause: 'unknown', says: '', advice: '', ...RESTART_ANYWAY },
-  unseen: { cause: 'unknown', says: '', advice: '' },
+  certificate: { cause: 'certificate', blame: 'outside', says: '', advice: '' },
+  'wrong-answer': { cause: 'unknown', blame: 'broken', says: '', advice: '', ...RESTART_ANYWAY },
+  unseen: { cause: 'unknown', blame: 'unready', says: '', advice: '' },
 } satisfies Record<string, Meaning>
 
 export type Reason = keyof typeof meanings
+
+export const reasons = Object.keys(meanings) as Reason[]
 
 export const meaningOf = (reason: Reason): Meaning => meanings[reason]
 

@@ -1,4 +1,5 @@
 /** What worked in a guest before its update. */
+
 import { seconds, sleep } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
@@ -12,6 +13,7 @@ import type { Vmid } from '../proxmox/types.ts'
 import { INSPECT, type Inspected, withDetails } from './container-health.ts'
 import { runOn } from './detached.ts'
 import { relatedChecks } from './verdict/related-checks.ts'
+import { listVanished, parseUnitFiles, UNIT_FILES, type UnitFiles } from './verdict/unit-files.ts'
 import { parseRestarts, type Restarts, UNIT_RESTARTS } from './verdict/unit-restarts.ts'
 
 /** Names of passing checks, active units and running Docker containers, and open TCP ports. */
@@ -28,6 +30,7 @@ export type Health = {
   /** By port. */
   owners?: Record<number, Owner | undefined>
   restarts?: Restarts | undefined
+  unitFiles?: UnitFiles
   /** Those that were missing, silent or read-only already. */
   badMounts?: string[]
 }
@@ -78,6 +81,32 @@ export const readRestarts = async (
   return ran?.code === 0 ? parseRestarts(ran.stdout) : undefined
 }
 
+const readUnitFiles = async (
+  site: JobSite,
+  { signal }: Pick<Step, 'signal'>,
+  ref: GuestRef,
+  files: string[],
+): Promise<string> => {
+  const ran = await runOn(site, ref, UNIT_FILES, files, signal).catch(() => undefined)
+  return ran?.code === 0 ? ran.stdout : ''
+}
+
+/** Names the units that ran before, and no longer exist. A unit whose port has passed to another unit was renamed. */
+export const findVanished = async (
+  site: JobSite,
+  step: Pick<Step, 'signal'>,
+  ref: GuestRef,
+  { unitFiles = {}, owners = {} }: Health,
+  inside: Inside,
+): Promise<string[]> => {
+  const files = Object.values(unitFiles)
+  if (files.length === 0) return []
+  const isRenamed = (name: string): boolean =>
+    inside.ports.some(({ port, owner }) => owners[port]?.name === name && owner?.name !== name)
+  const vanished = listVanished(unitFiles, await readUnitFiles(site, step, ref, files))
+  return vanished.filter((name) => !isRenamed(name))
+}
+
 /** Runs those of the guest and those that are tied to them. A copy has none. */
 export const runChecks = async (site: JobSite, vmid: Vmid) => {
   const read = () => {
@@ -120,6 +149,7 @@ export const readHealth = async (site: JobSite, step: Step, ref: GuestRef): Prom
     dependants: passingOf(checks.dependants.filter(canJudge)),
     owners: Object.fromEntries(listeners.map(({ port, owner }) => [port, owner])),
     restarts: await readRestarts(site, step, ref),
+    unitFiles: parseUnitFiles(await readUnitFiles(site, step, ref, [])),
     badMounts: badMountsIn(inside),
   }
 }

@@ -2,7 +2,7 @@
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { CheckState } from '../../checks/types.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
-import type { Reason } from '../../diagnosis/reasons.ts'
+import { meaningOf } from '../../diagnosis/reasons.ts'
 import type { Diagnosis } from '../../diagnosis/types.ts'
 import { badMountsIn, type Health, portsIn } from '../health.ts'
 
@@ -28,32 +28,11 @@ const KINDS = [
 ] as const
 
 export type FaultKind = (typeof KINDS)[number]
-/** `text` is a clause. */
-export type Fault = { text: string; kind: FaultKind }
+/** `text` is a clause. `isOwnCheck`: a check of the guest itself fails. */
+export type Fault = { text: string; kind: FaultKind; isOwnCheck?: boolean }
 
 export const decidingKind = (faults: readonly Fault[]): FaultKind | undefined =>
   KINDS.find((kind) => faults.some((fault) => fault.kind === kind))
-
-/** Those that their cause does not settle. */
-const BY_REASON: Partial<Record<Reason, FaultKind>> = {
-  'just-started': 'unready',
-  'just-updated': 'unready',
-  'idle-since-start': 'unready',
-  spinning: 'starting',
-  'memory-full': 'unready',
-  'vm-frozen': 'unready',
-  watching: 'unready',
-  unexamined: 'unready',
-  recovering: 'unready',
-  unproven: 'unready',
-  'behind-it': 'unready',
-  'behind-is-new': 'unready',
-  'silent-server': 'unready',
-  'waits-for': 'unready',
-  'disk-failed': 'elsewhere',
-  'local-only': 'broken',
-  stopped: 'stopped',
-}
 
 /** RFC 9110, 15.6, and RFC 6585, 4. */
 const TRY_LATER: readonly (number | undefined)[] = [429, 503]
@@ -67,10 +46,7 @@ const kindOf = ({ last, isRetrying }: CheckState, diagnosis: Diagnosis | undefin
     if (TRY_LATER.includes(last.status)) return 'starting'
     return NO_ANSWER.includes(last.status) && last.code !== 'keyword' ? 'unready' : 'broken'
   }
-  const { cause, reason } = diagnosis
-  if (BY_REASON[reason]) return BY_REASON[reason]
-  if (cause === 'starting' || cause === 'busy') return 'starting'
-  return cause === 'blocked' ? 'outside' : 'broken'
+  return meaningOf(diagnosis.reason).blame
 }
 
 const failingOf = (states: readonly CheckState[], names: readonly string[] = []): CheckState[] =>
@@ -85,6 +61,7 @@ export const faultsOfChecks = (
   const add = ({ check, last }: CheckState, kind: FaultKind, which = ''): void =>
     void faults.push({
       kind,
+      isOwnCheck: before.checks.includes(check.name),
       text: `the check ${harmless(check.name)}${which} fails (${last?.text})`,
     })
   // The update may have broken a neighbour or a dependant too, so only another failure excuses it.

@@ -1,14 +1,14 @@
 /** Watches a guest after its update or rollback, until it works or its time is up. */
 import { hours, minutes, seconds, sleep } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
-import { harmless } from '../../base/sanitize.ts'
+import { harmless, nameOf } from '../../base/sanitize.ts'
 import { isRunning } from '../../job-steps/power.ts'
 import { START } from '../../job-steps/start-containers.ts'
 import type { JobSite, Step } from '../../job-steps/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import { watchContainers } from '../container-health.ts'
 import { runOn } from '../detached.ts'
-import { type Health, inspect, look, readRestarts, runChecks } from '../health.ts'
+import { findVanished, type Health, inspect, look, readRestarts, runChecks } from '../health.ts'
 import { decidingKind, type Fault, type FaultKind, faultsInside, faultsOfChecks } from './faults.ts'
 import { watchRestarts } from './unit-restarts.ts'
 
@@ -58,9 +58,11 @@ const watchFaults = (site: JobSite, step: Pick<Step, 'signal'>, ref: GuestRef, b
       const kind = needsMs ? 'starting' : ofEnded
       faults.push({ text, kind: inside.incomplete?.includes('containers') ? 'unseen' : kind })
     }
+    for (const name of await findVanished(site, step, ref, before, inside))
+      faults.push({ text: `${nameOf(name)} no longer exists`, kind: 'broken' })
     faults.push(...ofChecks)
     // A fault of something else does not matter while the guest works.
-    return faults.every(({ kind }) => kind === 'elsewhere') ? [] : faults
+    return faults.every(({ kind, isOwnCheck }) => kind === 'elsewhere' && !isOwnCheck) ? [] : faults
   }
 }
 

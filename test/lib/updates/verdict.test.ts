@@ -1,8 +1,10 @@
 /** An update is rolled back only for its own fault, and only while little is lost. */
+
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
-import { faultsInside } from '../../../lib/updates/verdict/faults.ts'
+import { meaningOf, reasons } from '../../../lib/diagnosis/reasons.ts'
+import { faultsInside, faultsOfChecks } from '../../../lib/updates/verdict/faults.ts'
 import { updateSuite } from '../../support/update-scene.ts'
 
 const { test, open } = updateSuite('the verdict on an update')
@@ -132,6 +134,42 @@ test('neither a lost share nor a firewall on the way is the fault of the update'
     assert.match((await t.update('2', {}, () => fault(insideOf(t.world.guest(302))))).text, says)
     assert.not.ok(hasRolledBack(t))
   }
+})
+
+test('a device that is gone for a while neither blames the update nor counts as working', async () => {
+  const t = await open()
+  const id = await t.install('2', {}, () =>
+    Object.assign(t.unit(), { lacks: '/dev/ttyUSB0', conduct: { answers: 500 } }),
+  )
+  await t.scene.pass(minutes(5))
+  assert.is(t.scene.jarvis.jobs.find(id).state, 'running')
+  Object.assign(t.unit(), { lacks: undefined, conduct: undefined })
+  assert.equal([(await t.ended(id)).state, hasRolledBack(t)], ['done', false])
+})
+
+test('of the reasons outside a service, only those that an update can cause blame it', () => {
+  const state = { check: { name: 'a' }, last: { code: 'refused' } }
+  const blaming = reasons
+    .filter((reason) => !['crashed', 'hangs', 'unknown'].includes(meaningOf(reason).cause))
+    .filter(
+      (reason) =>
+        faultsOfChecks([state], { checks: ['a'] }, () => ({ reason }))[0].kind === 'broken',
+    )
+  assert.equal(blaming.sort(), [
+    'local-only',
+    'needs-failed',
+    'neighbour-failed',
+    'no-docker',
+    'no-such-unit',
+    'removed',
+  ])
+})
+
+test('a unit without a port that the update has removed is a fault', async () => {
+  const t = await open()
+  const job = await t.update('2', {}, () => insideOf(t.world.guest(302)).units.splice(2, 1))
+  assert.match(job.text, 'cron.service no longer exists')
+  assert.ok(hasRolledBack(t))
 })
 
 test('an update is not called good while a guest that depends on it fails', async () => {
