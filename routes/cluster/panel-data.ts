@@ -15,6 +15,7 @@ import { whyNot } from '../../lib/proxmox/guest-actions.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
 import { riskOf } from '../../lib/safety/risk.ts'
 import type { Safety } from '../../lib/safety/safety.ts'
+import { selectDown } from '../../views/checks/down.ts'
 import type {
   GuestQuery,
   GuestVerb,
@@ -112,6 +113,7 @@ export const extraOf = (
     costs: app.llm.costs(),
     environments: () => rowsOf(app),
     claude: () => claudeOf(app),
+    downChecks: selectDown(app.checks.list()),
     checks: lazy(() =>
       app.checks.list().map((one) => ({ ...one, day: app.checks.day(one.check.name) })),
     ),

@@ -1,7 +1,9 @@
 /** `/report`: the daily report now. The same report is sent once a day. */
+
 import { days } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { EventKind } from '../../lib/events/types.ts'
+import { selectDown } from '../../views/checks/down.ts'
 import { wordsOf } from '../../views/panels/event-sentences.ts'
 import { type Report, reportOf, reportText } from '../../views/report/daily.ts'
 import { reportMail } from '../../views/report/mail.ts'
@@ -14,6 +16,7 @@ import * as schemas from './schemas.ts'
 
 export type ReportContext = Pick<
   AppContext,
+  | 'checks'
   | 'cluster'
   | 'incidents'
   | 'safety'
@@ -41,6 +44,7 @@ export const reportNow = (app: ReportContext): Report => {
   return reportOf({
     snapshot: cluster.snapshot(),
     problems: incidents.problems(),
+    downChecks: selectDown(app.checks.list()),
     ended: incidents.ended({ endedSince: since, limit: 100 }),
     changes: events
       .query({ since, kinds: CHANGES, limit: 1000 })

@@ -2,12 +2,15 @@
  * The headline: the worst problem, or that all is well; then what waits for a person. The rest fills
  * the second line. Pure: the same data at the same time gives the same headline.
  */
+
 import { problemSentence } from '../../lib/base/account/problem.ts'
 import { isFresh } from '../../lib/base/clock.ts'
 import { age, capitalised, count, timeOfDay, withStop } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { CheckState } from '../../lib/checks/types.ts'
 import type { ClusterSnapshot, NodeState, Part } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
+import { describeDown } from '../checks/down.ts'
 import { moment } from '../components/labels.ts'
 import type { Lead } from '../components/navigation.ts'
 import { shown } from '../components/safe-text.ts'
@@ -30,6 +33,7 @@ export type Besides = {
   timeZone: string
   /** The most urgent first. */
   problems?: readonly PresentProblem[] | undefined
+  downChecks?: readonly CheckState[] | undefined
   /** STOP is pressed. */
   stopped?: { by: string; at: number } | undefined
   /** Requests that wait for approval. */
@@ -50,7 +54,11 @@ export const sentenceOf = (
   const unseen = unseenOf(snapshot, besides)
   if (unseen) return withOwn(unseen, besides)
   const [worst, ...others] = (besides.problems ?? []).filter((p) => p.severity !== 'info')
-  const said = [worst ? saidOf(worst) : '', stopped(besides), waitingFor(besides)].filter(Boolean)
+  const said = [
+    worst ? saidOf(worst) : describeDown(besides.downChecks),
+    stopped(besides),
+    waitingFor(besides),
+  ].filter(Boolean)
   const first = worst
     ? said
     : [stateOf(snapshot), ...(said.length > 0 ? said : ['No pending approvals.'])]
@@ -76,7 +84,12 @@ export const headlineOf = (snapshot: ClusterSnapshot, besides: Besides): Headlin
   const name = `${numberWord(length)} open ${length === 1 ? 'problem' : 'problems'}`
   return {
     sentence: joined([`${name}.`, stopped(besides), waitingFor(besides)]),
-    rest: joined([stoppedBy(besides), stateOf(snapshot), running(snapshot)]),
+    rest: joined([
+      describeDown(besides.downChecks),
+      stoppedBy(besides),
+      stateOf(snapshot),
+      running(snapshot),
+    ]),
     lead: { name, sign: signOfProblem(problem), href: paths.incidents() },
   }
 }
@@ -91,15 +104,24 @@ const joined = (parts: readonly string[]) => parts.filter(Boolean).join(' ')
 
 const saidOf = (problem: PresentProblem): string => shown(problemSentence(problem))
 
-const toneOf = (worst: PresentProblem | undefined, { waiting, stopped: stop }: Besides): Tone => {
+const toneOf = (
+  worst: PresentProblem | undefined,
+  { waiting, stopped: stop, downChecks }: Besides,
+): Tone => {
   if (worst?.severity === 'crit') return 'lost'
-  return worst || waiting?.length || stop ? 'attention' : 'well'
+  return worst || downChecks?.length || waiting?.length || stop ? 'attention' : 'well'
 }
 
 /** STOP and a full disk matter also when the cluster cannot be seen. */
 const withOwn = (sentence: Sentence, besides: Besides): Sentence => {
   const own = (besides.problems ?? []).filter((p) => p.object === 'jarvis').map(saidOf)
-  const rest = joined([sentence.rest, stopped(besides), ...own, waitingFor(besides)])
+  const rest = joined([
+    sentence.rest,
+    describeDown(besides.downChecks),
+    stopped(besides),
+    ...own,
+    waitingFor(besides),
+  ])
   return { ...sentence, rest }
 }
 

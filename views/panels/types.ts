@@ -3,6 +3,7 @@
 import type { Risk } from '../../lib/base/display-names.ts'
 import type { PanelTopic } from '../../lib/base/topic-words.ts'
 import type { PanelName } from '../../lib/base/urls.ts'
+import type { CheckState } from '../../lib/checks/types.ts'
 import type { Run } from '../../lib/claude/types.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import type { Episode } from '../../lib/events/episodes.ts'
@@ -131,6 +132,7 @@ export type PanelData = Moment & {
   costs?: Costs | undefined
   /** A function, because it reads the database and only one panel needs it. */
   environments?: (() => readonly EnvironmentRow[]) | undefined
+  downChecks?: readonly CheckState[] | undefined
   checks?: (() => readonly ShownCheck[]) | undefined
   /** Logins and the newest runs of Claude Code, as viewers may see them. */
   claude?: (() => { logins: readonly Login[]; runs: readonly Run[] }) | undefined

@@ -10,10 +10,12 @@ import { count, dollars, percent, withStop } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { hasSeveralSites } from '../../lib/base/site-rows.ts'
 import { guestRef } from '../../lib/base/sites.ts'
+import type { CheckState } from '../../lib/checks/types.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { ProjectChange } from '../../lib/projects/types.ts'
+import { describeDown } from '../checks/down.ts'
 import { part } from '../components/labels.ts'
 import { shown } from '../components/safe-text.ts'
 import { columns, type TextColumn } from '../components/text-table.ts'
@@ -23,6 +25,7 @@ export type ReportInput = {
   snapshot: ClusterSnapshot
   /** The most urgent first. */
   problems: readonly PresentProblem[]
+  downChecks?: readonly CheckState[]
   /** Incidents that ended within the last day. */
   ended: readonly Incident[]
   /** Guests and nodes that came, went, moved or were renamed within the last day, as sentences. */
@@ -73,22 +76,26 @@ export const figureText = ([figure, words]: Report['figures'][number]): string =
   figure === 'unknown' ? `${words}: unknown` : `${figure} ${words}`
 
 export const reportOf = (input: ReportInput): Report => {
-  const { snapshot, problems, ended } = input
+  const { snapshot, problems, ended, downChecks = [] } = input
   const down = problems.filter((p) => p.severity === 'crit')
   const others = problems.filter((p) => p.severity !== 'crit')
   const name = hasSeveralSites(snapshot) ? 'All sites' : shown(snapshot.cluster.name, 'Cluster')
   const [calm, calmSentence] = isKnown(snapshot)
     ? ['nothing is down', 'Nothing is down.']
     : ['state unknown', 'The state of the cluster is unknown.']
-  const state = down.length === 0 ? calm : count(down.length, 'critical problem')
+  const worst = down.slice(0, 3)
+  const unnamed = downChecks.filter(({ check }) => !worst.some((one) => one.name === check.name))
+  const outages = [...worst.map(sentenceOf), describeDown(unnamed)].join(' ').trim()
+  const ofChecks = downChecks.length === 0 ? calm : `${count(downChecks.length, 'check')} down`
+  const state = down.length === 0 ? ofChecks : count(down.length, 'critical problem')
   const look =
     others.length === 0
       ? ''
       : `, ${count(others.length, down.length === 0 ? 'open problem' : 'other problem')}`
   return {
     subject: `${name}: ${state}${look}`,
-    first: down.length === 0 ? calmSentence : down.slice(0, 3).map(sentenceOf).join(' '),
-    isDown: down.length > 0,
+    first: outages || calmSentence,
+    isDown: outages !== '',
     lead: leadOf(others.length, ended.length),
     figures: figuresOf(snapshot, ended),
     lookAt: linesOf(

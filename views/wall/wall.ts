@@ -71,8 +71,8 @@ export const headOf = (snapshot: ClusterSnapshot, extra: PanelData): WallHead =>
 }
 
 const headNaming = (named: number, snapshot: ClusterSnapshot, extra: PanelData): WallHead => {
-  const { now, timeZone, stopped, problems } = extra
-  const sentence = sentenceOf(snapshot, { now, timeZone, stopped, problems }, named)
+  const { now, timeZone, stopped, problems, downChecks } = extra
+  const sentence = sentenceOf(snapshot, { now, timeZone, stopped, problems, downChecks }, named)
   const { headline, left } = splitOf(sentence)
   // A time of day stays true without a script that updates it; an age does not.
   const since = isSilent(snapshot, now)
@@ -117,13 +117,22 @@ const sentences = (text: string) => text.split(/(?<=[.!?]) +/).filter(Boolean)
 
 const namesOf = (snapshot: ClusterSnapshot, extra: PanelData, signs: Signs): WallName[] => {
   const silent = isSilent(snapshot, extra.now)
-  const guests = byImportance(snapshot.guests, extra).map((g) => ({
-    text: `${cut(shown(g.name, String(g.vmid)), 30)}${g.site ? ` (${g.site})` : ''}`,
-    sign: guestSign(g, silent, signs),
-  }))
+  const { downChecks = [] } = extra
+  const hasDownCheck = (guest: GuestState): boolean =>
+    guest.condition === 'running' && downChecks.some(({ check }) => check.guest === guestRef(guest))
+  const checks = downChecks.map(
+    ({ check }): WallName => ({ text: cut(shown(check.name), 30), sign: 'failed' }),
+  )
+  const guests = byImportance(snapshot.guests, extra).map(
+    (g): WallName => ({
+      text: `${cut(shown(g.name, String(g.vmid)), 30)}${g.site ? ` (${g.site})` : ''}`,
+      sign: hasDownCheck(g) ? 'failed' : guestSign(g, silent, signs),
+    }),
+  )
   const storage = fullest(snapshot, silent, signs)
   const room = MOST_NAMES - (storage ? 1 : 0)
-  const fitted = guests.length <= room ? byNeed(guests) : chosen(guests, room)
+  const all = [...checks, ...guests.filter(({ text }) => !checks.some((one) => one.text === text))]
+  const fitted = all.length <= room ? byNeed(all) : chosen(all, room)
   return storage ? [...fitted, storage] : fitted
 }
 

@@ -54,7 +54,9 @@ const PLEASANTRIES: readonly (readonly [RegExp, string])[] = [
 const describeState = ({ problems = [], snapshot: { parts, now } }: IntentContext): string => {
   const down = problems.filter(({ severity }) => severity === 'crit').length
   if (down > 0) return `I am afraid that we have ${count(down, 'critical problem')}.`
-  return isFresh(parts.resources, now) ? 'Nothing is down.' : 'I cannot see the cluster at present.'
+  return isFresh(parts.resources, now)
+    ? 'No problem is critical.'
+    : 'I cannot see the cluster at present.'
 }
 
 /** `text` is in lower case. Returns undefined for any other message. */
