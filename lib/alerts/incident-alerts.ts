@@ -77,6 +77,12 @@ const REMINDERS_MS = [minutes(10), minutes(30)]
 const FLAPS_FROM = 3
 const FLAP_MS = minutes(31)
 
+/** The repair of a service without a check takes a minute longer to prove. */
+const findRepairWait = ({ kind, severity }: Incident): number => {
+  const isUnchecked = kind === 'guest.unit-failed' || kind === 'guest.docker-down'
+  return isUnchecked && severity !== 'crit' ? REPAIR_MS + minutes(1) : REPAIR_MS
+}
+
 /** The first repairs of a problem are each reported at once. After those, it flaps. */
 const findRepairDelay = ({ times }: Incident): number => (times > FLAPS_FROM ? FLAP_MS : 0)
 
@@ -158,7 +164,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     const knows = (channel: Channel) =>
       !isWorse && recovery.has(channel.id) && (last.get(channel.id) ?? 'over') !== 'over'
     const status = statusOf(id)
-    const delay = status?.is === 'repairing' ? REPAIR_MS : 0
+    const delay = status?.is === 'repairing' ? findRepairWait(incident) : 0
     const to = wanting(topicsOf(incident)).filter((channel) => !knows(channel))
     send(incident, alarmOf(incident, status), { to, delay })
     if (delay === 0 || to.length === 0) return

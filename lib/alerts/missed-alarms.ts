@@ -23,8 +23,9 @@ export const createMissedAlarms = (options: Options): (() => void) => {
   /** For each incident that needs no further look: when its problem began (ms). */
   const checked = new Map<number, number>()
   return () => {
-    for (const { kind, incident: id, since } of options.problems?.() ?? []) {
-      if (kind !== 'job.failed' && !AFTER_BOOT.includes(kind)) continue
+    for (const { kind, incident: id, since, affected, state } of options.problems?.() ?? []) {
+      const isOwed = kind === 'job.failed' || AFTER_BOOT.includes(kind) || affected !== undefined
+      if (!isOwed || state === 'dismissed') continue
       const incident = checked.get(id) === since ? undefined : findIncident(id)
       if (!incident) continue
       const storyEnd = storyEndOf?.(incident) ?? 0

@@ -90,8 +90,9 @@ export const createOutbox = ({ db, clock, mustWait }: OutboxOptions) => {
       `update alerts set state = 'cancelled', ended_at = :now, error = 'answered or over'
        where channel = :channel and state = 'waiting' and due_at <= :now and not exists (
          select 1 from incidents i where i.id = alerts.incident and case only_while
-           when 'present' then i.state not in ('dismissed', 'resolved') or alerts.tries > 0
-           else i.state in ('open', 'escalated') end)
+           when 'present' then alerts.tries > 0
+             or (i.state != 'resolved' and alerts.made_at > coalesce(i.acknowledged_at, 0))
+           else i.state in ('open', 'escalated') and i.acknowledged_at is null end)
          and only_while is not null`,
       { channel, now },
     )

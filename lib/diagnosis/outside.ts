@@ -37,6 +37,7 @@ const hasNotBooted = ({ guest, state, isGuestSilent, now }: Evidence): boolean =
 /** Finds what the node can tell about a guest that Jarvis could not look into. */
 export const diagnoseGuest = (evidence: Evidence): Found | undefined => {
   if (evidence.guest?.word === 'suspended') return { reason: 'asleep' }
+  if (evidence.guest?.word === 'paused') return { reason: 'vm-paused' }
   if (evidence.isVmSilent) return { reason: 'vm-frozen' }
   if (hasNotBooted(evidence)) return { reason: 'not-booted' }
   // A container without memory is too slow for a look.

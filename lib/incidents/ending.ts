@@ -13,7 +13,7 @@ export const mayHaveHelped = ({ outcome }: { outcome: Progress }): boolean =>
 const ONLY_LOOK = ['backup_find_working', 'guest_update_rehearse']
 
 /** The last repair or remedy that went well, or nobody. `entries`: those since the problem came. */
-export const causeOfEnd = ({ state }: Incident, entries: readonly LogEntry[]): EndCause => {
+export const causeOfEnd = ({ stage }: Incident, entries: readonly LogEntry[]): EndCause => {
   const actions = joinActions(entries)
     .flatMap(({ who = '', action }) => (action ? { who, ...action } : []))
     .filter(({ tool = '' }) => !ONLY_LOOK.includes(tool))
@@ -24,7 +24,7 @@ export const causeOfEnd = ({ state }: Incident, entries: readonly LogEntry[]): E
   const last = helpful.at(-1)
   // A repair leaves a note only if the problem has outlasted it.
   const isOutlasted = entries.findLast(({ who }) => who === 'Jarvis')?.what === 'note'
-  const isInVain = last?.who === 'Jarvis' && (state === 'escalated' || isOutlasted)
+  const isInVain = last?.who === 'Jarvis' && (stage === 'escalated' || isOutlasted)
   // A remedy whose end nobody saw may have done it, so "no repair" would be a guess.
   if (!last && actions.some(({ outcome, isRemedy }) => isRemedy && outcome === 'unknown'))
     return { is: 'itself' }

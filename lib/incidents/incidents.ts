@@ -20,6 +20,7 @@ import type { RecentUpdate } from '../problems/history.ts'
 import { findStoryEnd } from '../problems/node-restart.ts'
 import { lookForProblems, type NextStep, type Problem } from '../problems/problems.ts'
 import type { FailedJob, OwnFailure, Scene } from '../problems/types.ts'
+import { isAccepted } from './acknowledged.ts'
 import { isOutageInMaintenance } from './check-maintenance.ts'
 import { hasLostItsGuest, isBack } from './ending.ts'
 import { followActions } from './follow-actions.ts'
@@ -34,6 +35,7 @@ import {
   createWatch,
   identityOf,
   idIn,
+  listReported,
   nodeOf,
   openIn,
   readingsOf,
@@ -47,7 +49,7 @@ import { createThresholds, type ThresholdSettings } from './thresholds.ts'
 import { presentProblems, type Tracked, track } from './track.ts'
 
 export type Incidents = {
-  /** What is wrong now, the most urgent first, without what is muted or dismissed. */
+  /** What is wrong now, the most urgent first, without what is muted, and without accepted advice. */
   problems(): readonly PresentProblem[]
   /** The same for one site, in its own names. */
   problemsIn(site: SiteId): readonly PresentProblem[]
@@ -77,7 +79,7 @@ export type Incidents = {
   suspectUpdates(): RecentUpdate[]
   /** Looks again now, for example after an action. */
   check(): void
-  /** A person accepts the problem until it is over. Returns false if it is over already. */
+  /** A person acknowledges the incident, which ends its reminders. Returns false if it is over already. */
   dismiss(id: number, by: string): boolean
   /** A person says that the guest of the incident is meant to be off. Returns false for others. */
   acceptOff(id: number, by: string): boolean
@@ -165,6 +167,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const watches = sites.map((site) => createWatch(db, site))
   for (const [id, incident] of active())
     watchOf(incident.object)?.tracked.set(id, trackedOf(incident, clock.monotonic()))
+  for (const watch of watches) watch.examine?.((vmid) => listReported(watch, vmid))
   recorder.endAll(({ object }) => !watchOf(object), { is: 'moot', why: 'its site was removed' })
   let readProtected = (): readonly string[] => []
   /** Read at most once for each poll, because that builds the dependency graph. */
@@ -249,7 +252,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     const whole = partOf ? active().get(idIn(watch, partOf)) : undefined
     const part = whole && active().get(idIn(watch, id))
     // A wake-up proves itself, and takes longer than its alert waits.
-    if (!part || (part.state === 'acting' && part.kind !== 'node.lost')) return
+    if (!part || (part.stage === 'acting' && part.kind !== 'node.lost')) return
     try {
       recorder.endAll((one) => one === part, { is: 'merged', into: whole.id })
       watch.tracked.delete(part.problem)
@@ -305,7 +308,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     return watch ? findStoryEnd({ kind, object, seenAt: beganAt(incident) }, sceneOf(watch)) : 0
   }
   const isQuiet = ({ problem }: Tracked): boolean =>
-    active().get(problem.id)?.state === 'dismissed' || isOnHold(problem)
+    isAccepted(active().get(problem.id)) || isOnHold(problem)
 
   const shown = (entries: readonly Tracked[] = []): PresentProblem[] =>
     entries
@@ -381,7 +384,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       const incident = store.find(id)
       if (!incident || incident.endedAt !== undefined) return false
       db.tx(() => {
-        store.setState(id, 'dismissed')
+        store.acknowledge(id, clock.now())
         store.log(id, { at: clock.now(), what: 'state', text: 'dismissed', who: by })
       })
       reload(id)

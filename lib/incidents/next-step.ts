@@ -15,7 +15,7 @@ export const withNextStep = (
   const advice = found.step ? found.step.advice : found.nextStep
   const problem = { ...found, nextStep: advice }
   // What a repair has just started again is only on its way back.
-  const isRepaired = incident?.state === 'acting' || incident?.state === 'verifying'
+  const isRepaired = incident?.stage === 'acting' || incident?.stage === 'verifying'
   const isOnItsWay =
     isRepaired && ['starting', 'unknown'].includes(found.diagnoses?.[0]?.cause ?? '')
   const isRecovering = found.diagnoses?.[0]?.reason === 'recovering'

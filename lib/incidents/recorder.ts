@@ -12,6 +12,7 @@ import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import { byUrgency, downToo, sentenceOf } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
+import { isAccepted } from './acknowledged.ts'
 import { causeOfEnd, mayHaveHelped } from './ending.ts'
 import { canEnd } from './related-actions.ts'
 import type { Incident, IncidentStore, LogEntry } from './store.ts'
@@ -149,8 +150,8 @@ export const createRecorder = (options: Options): Recorder => {
     }
   }
 
-  const hasOutlastedAction = ({ id, state }: Incident, { phase }: Tracked): boolean =>
-    state === 'verifying' &&
+  const hasOutlastedAction = ({ id, stage }: Incident, { phase }: Tracked): boolean =>
+    stage === 'verifying' &&
     phase === 'present' &&
     !store
       .entries(id)
@@ -172,15 +173,14 @@ export const createRecorder = (options: Options): Recorder => {
       const faults = newFaults(incident, entry)
       const isWorse = byUrgency(entry.problem, incident) < 0 || faults.length > 0
       const victims = newVictims(incident, entry)
-      // A person has accepted the problem as it was.
-      const isOpenAgain =
-        incident.state === 'dismissed'
-          ? isWorse || victims.length > 0
-          : hasOutlastedAction(incident, entry)
+      // A person has acknowledged the problem as it was.
+      const hasOutgrown = incident.state === 'dismissed' && (isWorse || victims.length > 0)
+      const isOpenAgain = hasOutgrown || hasOutlastedAction(incident, entry)
       const isNews = isWorse || victims.length > 0 || hasChanged(incident, entry)
       if (!isOpenAgain && !isNews && !hasOtherAdvice(incident, entry)) continue
       const end = entry.phase === 'clearing' ? endOf(incident) : undefined
       store.update(incident.id, entry.problem, entry.phase, end)
+      if (hasOutgrown) store.acknowledge(incident.id, undefined)
       if (isOpenAgain) store.setState(incident.id, 'open')
       if ((isOpenAgain && isWorse) || faults.length > 0)
         store.log(incident.id, {
@@ -243,7 +243,7 @@ export const createRecorder = (options: Options): Recorder => {
     recordOne: (entry) => void record(new Map([[entry.problem.id, entry]]), () => false),
     follow({ target, by, ...logged }, isRelated, isOfOtherService) {
       const { id: action, tool, outcome: state } = logged
-      const open = [...active.values()].filter((i) => i.state !== 'dismissed')
+      const open = [...active.values()].filter((i) => !isAccepted(i))
       const onTarget = open.filter((one) => one.object === target && !isOfOtherService(one))
       // Beside a fault, an action is not meant for advice such as a missing backup.
       const faults = onTarget.filter(({ severity }) => severity !== 'info')
@@ -261,7 +261,7 @@ export const createRecorder = (options: Options): Recorder => {
       }
       if (state === 'running') followers.set(action, found)
       else followers.delete(action)
-      for (const { id, state: now } of own) {
+      for (const { id, stage: now } of own) {
         // The end of an action does not take an incident back from the person who has it now.
         if (now !== 'escalated')
           store.setState(

@@ -5,12 +5,14 @@ import { keyOf, parseKey } from '../base/keys.ts'
 import { lazy } from '../base/lazy.ts'
 import { keyIn, type SiteId, splitKey } from '../base/sites.ts'
 import type { History } from '../cluster/history/history.ts'
+import type { Insides, Owner } from '../cluster/inside/types.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import { createKnownPools, type KnownPools } from '../cluster/state/known-pools.ts'
 import { createOwnDisks, type OwnDisks } from '../cluster/state/own-disks.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
+import { failedServiceOf } from '../problems/failed-service.ts'
 import { detailOf, type Problem } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { DiagnosisReaders, Scene } from '../problems/types.ts'
@@ -29,6 +31,7 @@ export type WatchedSite = {
   reportOf?: Scene['reportOf']
   storageReasonOf?: Scene['storageReasonOf']
   inside?: Scene['inside']
+  examine?: Insides['examine'] | undefined
   diagnosis?: DiagnosisReaders
   storagesOf?: Scene['storagesOf']
   hardwareOf?: Scene['hardwareOf']
@@ -102,6 +105,13 @@ export const readingsOf = (watch: Watch): Omit<Scene, 'now' | 'thresholds' | 'ow
       .map(({ problem }) => problem)
       .filter((problem) => problem.object === keyIn(watch.id, object)),
 })
+
+/** The services of a guest that have an incident of their own, and so have to prove their recovery. */
+export const listReported = (watch: Watch, vmid: number): Owner[] =>
+  [...watch.tracked.values()]
+    .map(({ problem }) => problem)
+    .filter(({ object }) => object === keyIn(watch.id, keyOf('guest', vmid)))
+    .flatMap((problem) => failedServiceOf(identityOf(problem)) ?? [])
 
 /** Long enough for a service that restarts; the new reading still arrives before the problem counts. */
 const RECHECK_MS = seconds(10)

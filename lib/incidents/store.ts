@@ -11,7 +11,7 @@ import type { Phase, Tracked } from './track.ts'
 
 /**
  * `open` → `acting` (something runs on the object) → `verifying` → `resolved`. `escalated`: it needs a
- * person. `dismissed`: a person accepts it until it is over.
+ * person. `dismissed`: a person has acknowledged it, which ends its reminders.
  */
 export type IncidentState = 'open' | 'acting' | 'verifying' | 'escalated' | 'dismissed' | 'resolved'
 
@@ -29,6 +29,8 @@ export type Incident = {
   /** That of its rule, without what repairs have added. */
   advice?: string | undefined
   state: IncidentState
+  /** The state without the acknowledgement. Repairs go by this. */
+  stage: Exclude<IncidentState, 'dismissed'>
   /** `uncertain`: its object cannot be seen now. */
   phase: Exclude<Phase, 'pending'>
   /** Since when the problem was seen, at its latest return (ms). */
@@ -62,7 +64,9 @@ type Row = Omit<Incident, 'evidence' | 'nextStep' | 'advice' | 'end' | 'endedAt'
   endedBy: string | null
 }
 
-const COLUMNS = `id, problem, kind, object, name, says, severity, evidence, next_step as nextStep, state,
+const COLUMNS = `id, problem, kind, object, name, says, severity, evidence, next_step as nextStep,
+  iif(acknowledged_at is not null and ended_at is null, 'dismissed', state) as state,
+  iif(state = 'dismissed', 'open', state) as stage,
   phase, seen_since as seenSince, opened_at as openedAt, ended_at as endedAt, ended_by as endedBy, times,
   coalesce(advice, next_step) as advice, ending as "end"`
 
@@ -198,8 +202,12 @@ export const createIncidentStore = (db: Db) => {
         { ...shownOf(problem), phase, id, end: JSON.stringify(end) },
       )
     },
-    setState(id: number, state: Exclude<IncidentState, 'resolved'>) {
+    setState(id: number, state: Exclude<Incident['stage'], 'resolved'>) {
       db.run('update incidents set state = ? where id = ? and ended_at is null', [state, id])
+    },
+    /** Without a time (ms), the acknowledgement is taken back. */
+    acknowledge(id: number, at: number | undefined) {
+      db.run('update incidents set acknowledged_at = ? where id = ?', [at, id])
     },
     end(id: number, now: number, end: IncidentEnd) {
       const text = endedByOf(end.cause)
@@ -260,7 +268,7 @@ const reopen = (db: Db, id: number, problem: Problem, since: number): number => 
   db.run(
     `update incidents set state = 'open', phase = 'present', ended_at = null, ended_by = null,
        seen_since = :since, times = times + 1, name = :name, says = :says, severity = :severity, evidence = :evidence,
-       next_step = :nextStep, advice = :advice, ending = null where id = :id`,
+       next_step = :nextStep, advice = :advice, ending = null, acknowledged_at = null where id = :id`,
     { ...shownOf(problem), id, since },
   )
   return id

@@ -10,18 +10,30 @@ const BOOT_S = 180
 /** A guest that is off for less than this may be between the stop and the start of one repair. */
 const STAYS_OFF_MS = seconds(30)
 
-/** True if the guest is off, or a task or job works on it. No task sends a VM to sleep, so that excuses nothing. */
-export const isUnderMaintenance = (
+export const isWorkedOnByTask = (
   guest: GuestState,
   { snapshot: { tasks }, isWorkedOn }: Scene,
 ): boolean =>
   isWorkedOn?.(guest.vmid) === true ||
-  (guest.condition !== 'running' && guest.word !== 'suspended') ||
   (guest.lock !== undefined && !hasStaleLock(guest, tasks)) ||
   tasks.some(
     ({ object, outcome, type }) =>
       outcome === 'running' && object === String(guest.vmid) && !/proxy|shell/.test(type),
   )
+
+/** True if the guest is off, or a task or job works on it. A VM that sleeps or is paused has no such excuse. */
+export const isUnderMaintenance = (guest: GuestState, scene: Scene): boolean =>
+  isWorkedOnByTask(guest, scene) ||
+  (guest.condition !== 'running' && guest.word !== 'suspended' && guest.word !== 'paused')
+
+/** The newest task that pauses, resumes or starts the VM tells whether somebody wanted the pause. */
+export const isPausedOnPurpose = ({ vmid }: GuestState, { snapshot }: Scene): boolean => {
+  const [newest] = snapshot.tasks
+    .filter(({ object, outcome }) => object === String(vmid) && outcome !== 'failed')
+    .filter(({ type }) => ['qmpause', 'qmsuspend', 'qmresume', 'qmstart'].includes(type))
+    .sort((a, b) => b.start - a.start)
+  return newest?.type === 'qmpause' || newest?.type === 'qmsuspend'
+}
 
 export const isBooting = ({ uptime = BOOT_S }: GuestState): boolean => uptime < BOOT_S
 

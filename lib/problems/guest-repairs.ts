@@ -184,7 +184,7 @@ export const rebootGuest: Repair = {
 export const forceRestart: Repair = {
   name: 'force-restart',
   title: 'Force stop and start',
-  when: 'A VM is frozen, or the reboot of a guest has failed. It waits for a click, unless a reboot would not.',
+  when: 'A VM is frozen, or the reboot of a guest has failed. It waits for a click, unless the VM is frozen and its check allows a reboot.',
   tools: ['guest_stop_frozen', 'guest_start'],
   steps(problem, { tried = [] }) {
     const hasRebootFailed = tried.some(
@@ -201,7 +201,7 @@ export const forceRestart: Repair = {
   stance(problem, scene) {
     const objections = listObjections(problem, scene)
     if (objections.length > 0) return { whyAsk: objections.join(' ') }
-    return problem.mayReboot && !isBrokenInside(problem)
+    return problem.mayReboot && isFrozen(problem)
       ? {}
       : { whyAsk: 'That loses what it has not saved, so Jarvis waits for you.' }
   },

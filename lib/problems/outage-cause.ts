@@ -14,6 +14,7 @@ import type { Answer, Diagnosis, Evidence as Facts } from '../diagnosis/types.ts
 import { checksOf, diagnosisOf, evidenceFor } from './evidence.ts'
 import {
   isBooting,
+  isPausedOnPurpose,
   isShutDownOnPurpose,
   isUnderMaintenance,
   outlastsBackupExcuse,
@@ -116,13 +117,14 @@ const factsOf = ({ service, suspectedNeed }: Diagnosis, facts: Facts, scene: Sce
   return Object.entries(rows).flatMap(([label, value]) => (value ? { label, value } : []))
 }
 
-/** A person has stopped its container through Jarvis, and needs no alert about that. */
+/** A person has paused its VM, or stopped its container through Jarvis, and needs no alert about that. */
 const isStoppedOnRequest = (
   { reason, service }: Diagnosis,
   { guest, inside }: Facts,
   scene: Scene,
   wasQuiet: boolean,
 ): boolean => {
+  if (guest && reason === 'vm-paused') return wasQuiet || isPausedOnPurpose(guest, scene)
   if (!guest || reason !== 'stopped' || service?.kind !== 'container') return false
   const endedAt = inside?.containers?.find(({ name }) => name === service.name)?.end?.at
   // Jarvis forgets the request when it restarts, and then goes by the incident.
@@ -181,7 +183,8 @@ export const explain = ({ id, states }: Outage, scene: Scene): Explanation | und
     return DURING_BACKUP
   if (isExcused && !isOpen) return undefined
   if (guest && isShutDownOnPurpose(guest, scene)) return explainShutdown(guest, scene)
-  if (isExcused && severity === 'info') return { severity, keepsWords: true, mayRepair: false }
+  if (isExcused && severity && severity !== 'crit')
+    return { severity, keepsWords: true, mayRepair: false }
   if (!diagnosis || !meaning) return { keepsWords: isExcused }
 
   // Each sentence reads all checks, and hundreds may fail alike.
@@ -247,6 +250,7 @@ export const explain = ({ id, states }: Outage, scene: Scene): Explanation | und
     scene.restartPolicy?.(guest.vmid) !== 'no' &&
     hasPassed === true &&
     diagnosis.reason !== 'wrong-answer' &&
+    diagnosis.reason !== 'vm-paused' &&
     check.origin !== 'environment'
   return {
     ...explanation,

@@ -2,6 +2,7 @@
  * What is wrong with the cluster at a moment. The headline, the wall, `jarvis status`, answers,
  * metrics, alerts and runbooks all draw from this list.
  */
+
 import { isFresh } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
@@ -10,6 +11,7 @@ import { withoutHarmfulAdvice } from './backup-advice.ts'
 import { withOneCause } from './causes.ts'
 import { withCausesInGuests } from './causes-in-guests.ts'
 import { list } from './fact-rules.ts'
+import { withOverdueChecks } from './guards/silence.ts'
 import { withLostVotes } from './lost-votes.ts'
 import { withRestartStory } from './node-restart.ts'
 import { withPoolCauses } from './pool-causes.ts'
@@ -71,6 +73,7 @@ const MERGES = [
   // The next two merge the problems of storages, which have got their failed checks by then.
   withPoolCauses,
   withSharedCauses,
+  withOverdueChecks,
   // The restart of a node lists what is left.
   withRestartStory,
 ]
@@ -100,8 +103,16 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
     const rule = working.get(kind)
     return rule?.sees(scene, object) === true && rule.seesPart?.(scene, object, detail) !== false
   }
+  let merged = problems
+  for (const merge of MERGES) {
+    try {
+      merged = merge(merged, scene)
+    } catch (error) {
+      broken.push({ kind: 'check.down', why: messageOf(error) })
+    }
+  }
   return {
-    problems: MERGES.reduce((found, merge) => merge(found, scene), problems)
+    problems: merged
       .map((problem) => withRecentUpdate(withoutHarmfulAdvice(problem, scene), scene))
       .sort(byUrgency),
     isOver: (problem) => canJudge(problem, scene) && isSeen(problem) && !successorOf(problem),

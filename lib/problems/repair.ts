@@ -62,6 +62,8 @@ export type Stance = {
   isDiscouraged?: boolean | undefined
   /** It only starts what is down, so Jarvis repeats it with growing pauses. Default: that of its repair. */
   losesNothing?: boolean | undefined
+  /** Jarvis takes the step at most this often by itself. */
+  mostTries?: number | undefined
   /** Jarvis takes it by itself from this time on (ms), also if it is discouraged until then. */
   notBefore?: number | undefined
   /** Why Jarvis waits, as a sentence. It takes the place of the sentence that names the time. */

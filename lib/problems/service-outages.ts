@@ -23,6 +23,7 @@ const OF_THE_GUEST: readonly Reason[] = [
   'not-booted',
   'docker-broken',
   'asleep',
+  'vm-paused',
   'vm-frozen',
   'memory-full',
   'guest-overloaded',

@@ -63,8 +63,13 @@ export const outcomeOf = ({ diagnoses = [] }: Finding, steps: readonly AnyStep[]
     ({ service }) => names.length === 0 || names.includes(service?.name ?? ''),
   )
   if (diagnoses.some(({ reason }) => reason === 'recovering')) return undefined
+  const isOnlyStart = steps.every(({ tool, args }) => args.ifDown || tool === 'guest_docker_start')
+  // A restart has not helped if the reason for a restart is still there.
   const left = own.filter(
-    ({ cause, reason }) => !ELSEWHERE.includes(cause) || reason === 'lost-network',
+    ({ cause, reason }) =>
+      !ELSEWHERE.includes(cause) ||
+      reason === 'lost-network' ||
+      (!isOnlyStart && meaningOf(reason).mayBeStuck),
   )
   // What was stopped may only look so because the next look into the guest is still to come.
   if (left.length === 0)
@@ -72,9 +77,7 @@ export const outcomeOf = ({ diagnoses = [] }: Finding, steps: readonly AnyStep[]
       ? 'other-cause'
       : undefined
   // Without a sign of work, a service that hung may just as well hang again.
-  const wasStart =
-    steps.every(({ tool, args }) => args.ifDown || tool === 'guest_docker_start') ||
-    left.every(({ reason }) => reason !== 'just-started')
+  const wasStart = isOnlyStart || left.every(({ reason }) => reason !== 'just-started')
   return left.every(({ cause }) => cause === 'starting') && wasStart ? 'starting' : undefined
 }
 

@@ -59,6 +59,8 @@ export type Finding = {
   guests?: readonly Vmid[] | undefined
   /** False: its runbook runs only when a person starts it. */
   mayRepair?: boolean | undefined
+  /** Its container may be a job that has failed, and not a service. */
+  mayBeJob?: boolean | undefined
   /** It is confirmed, so it counts at once, without the wait of its kind. */
   isCertain?: boolean | undefined
   /** A command line that shows the failure of a check. */

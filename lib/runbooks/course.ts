@@ -70,8 +70,11 @@ const MEMORY_MS = hours(1)
 /** After a refusal, the harsher step has the main button for this long. The obstacle may be gone by then. */
 const REFUSED_MS = minutes(10)
 
-const selectAttempts = (plan: RunbookPlan, { attempts }: Situation): Attempt[] =>
-  attempts.filter((one) => isAttemptOf(one, plan) && one.job.startedAt >= (plan.countsFrom ?? 0))
+/** An attempt lies in the future after the clock was set back, and must not keep the next one waiting. */
+const selectAttempts = (plan: RunbookPlan, { attempts, now }: Situation): Attempt[] =>
+  attempts
+    .filter((one) => isAttemptOf(one, plan))
+    .filter(({ job }) => job.startedAt >= (plan.countsFrom ?? 0) && job.startedAt <= now)
 
 const wasJustRefused = (plan: RunbookPlan, situation: Situation): boolean => {
   const [{ result, job, isOfThisOutage } = {}] = selectAttempts(plan, situation)
@@ -108,6 +111,7 @@ const selectTries = (plan: RunbookPlan, situation: Situation): Attempt[] =>
 
 const isSpent = (plan: RunbookPlan, situation: Situation): boolean => {
   const tries = selectTries(plan, situation)
+  if (plan.mostTries !== undefined) return tries.length >= plan.mostTries
   if (plan.losesNothing) return tries.length > PAUSES_MS.length
   const failures = tries.filter(({ result }) => result !== 'done')
   return tries.length >= MOST_TRIES || failures.length >= MOST_FAILURES

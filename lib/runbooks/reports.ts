@@ -4,6 +4,7 @@ import { isMerged } from '../base/account/facts.ts'
 import type { OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Events } from '../events/types.ts'
+import { isAccepted } from '../incidents/acknowledged.ts'
 import { publicName } from '../incidents/follow-actions.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { Incident } from '../incidents/store.ts'
@@ -45,7 +46,8 @@ const whyNotRepaired = (job: Job, last: Action | undefined): string => {
   return last?.state === 'failed' ? `${job.text}` : `${title}: ${job.text}`
 }
 
-const isOver = ({ state }: Incident): boolean => state === 'resolved' || state === 'dismissed'
+const isOver = (incident: Incident): boolean =>
+  incident.state === 'resolved' || isAccepted(incident)
 
 const isAlerted = ({ severity, kind }: Incident): boolean =>
   severity !== 'info' && !kindInfo(kind).isAdvice
@@ -97,7 +99,7 @@ export const createReports = (options: ReportOptions, { attempts, findCourse }: 
     if (inputOf(job).isPreparation) return true
     if (course.plans.length === 0 && !course.spent) return attempt.result === 'failed'
     if (!course.automatic) return true
-    return course.automatic.losesNothing === true && incident.state !== 'escalated'
+    return course.automatic.losesNothing === true && incident.stage !== 'escalated'
   }
 
   /** Reports a problem that is still there: after a failure, or after a step that only prepares the next one. */
@@ -113,7 +115,7 @@ export const createReports = (options: ReportOptions, { attempts, findCourse }: 
       const isError = job.state !== 'done' && code !== 'persists'
       const isVeto = code === 'cancelled' || code === 'denied'
       escalate(id, object, { text, failure: isError ? text : doubtOf(job), isVeto })
-    } else if (hasOtherCause || incident.state !== 'escalated') incidents.setState(id, 'open')
+    } else if (hasOtherCause || incident.stage !== 'escalated') incidents.setState(id, 'open')
   }
 
   return {

@@ -11,6 +11,7 @@ import { isKeyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
 import { refIn, type SiteId, siteOfKey, splitKey } from '../base/sites.ts'
 import type { Events } from '../events/types.ts'
+import { isAccepted } from '../incidents/acknowledged.ts'
 import type { Incidents, PresentProblem } from '../incidents/incidents.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { Job, JobRequester } from '../jobs/types.ts'
@@ -143,6 +144,8 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const isResume = plan.steps.every(({ tool }) => tool === 'guest_resume')
     if (last?.whoKind !== 'person' || plan.runbook.isPreparation || isResume) return 0
     const { endedAt = clock.now() } = last
+    // The clock was set back since that action.
+    if (endedAt > clock.now()) return 0
     const { since = clock.now(), mayRepair } = problem
     // What goes down after a person has acted is started as usual.
     const hasFailedSince = last.state !== 'running' && since > endedAt
@@ -180,7 +183,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
         mayRepair() &&
         (problem.mayRepair !== false || plan.runbook.isPreparation === true) &&
         incident?.phase !== 'uncertain' &&
-        incident?.state !== 'dismissed' &&
+        !isAccepted(incident) &&
         !incidents.isOnHold(problem) &&
         !isOff(problem, plan),
       heldUntil: (plan) =>
@@ -314,10 +317,10 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   }
 
   const reportSpentTries = (
-    { incident, object, state }: PresentProblem,
+    { incident, object }: PresentProblem,
     { runbook }: RunbookPlan,
   ): void => {
-    if (state === 'escalated') return
+    if (incidents.find(incident)?.stage === 'escalated') return
     const text = `${runbook.title}: the problem is back after all attempts of this hour.`
     incidents.note(incident, text, RUNBOOK_CALLER.name)
     reports.escalate(incident, object, { text, failure: text })

@@ -78,6 +78,7 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
     reportOf: reports.of,
     storageReasonOf: createStorageReasons({ clock, log, journal }),
     inside: site.insides?.of,
+    examine: site.insides?.examine,
     diagnosis: openDiagnosis(watched, site, onStop),
     checks: () => checksIn(watched, site),
     checkNames: () => new Set(watched.checks.list().map(({ check }) => check.name.toLowerCase())),

@@ -189,7 +189,7 @@ export const changed = (c: Ctx, app: AppContext, given: string) => {
 export const dismiss = route(
   {
     ...change('dismiss'),
-    summary: 'Accepts the problem: nothing is said about it until it is over.',
+    summary: 'Acknowledges the incident, which ends its reminders. Its repairs go on.',
   },
   ({ c, params, done }, app) => {
     const incident = find(app, params.id)

@@ -7,6 +7,7 @@ import { parseTimeOfDay } from '../../lib/base/input/values.ts'
 import { keyOf, parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { idOf } from '../../lib/checks/define.ts'
+import { isAccepted } from '../../lib/incidents/acknowledged.ts'
 import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import { ALL, DEFAULTS, isThreshold } from '../../lib/incidents/thresholds.ts'
 import { thresholds as definitions, type ThresholdName } from '../../lib/problems/registry.ts'
@@ -39,7 +40,7 @@ export const problemsOf = (
 ): ObjectProblems => ({
   object,
   guest: recoveryOf({ incidents, cluster, sites }, object),
-  open: incidents.active().filter((i) => i.object === object && i.state !== 'dismissed'),
+  open: incidents.active().filter((i) => i.object === object && !isAccepted(i)),
   approval: (incident) => awaitedApproval(callerIn(c), { runbooks, safety }, incident),
   repairOf: repairOffers({ incidents }),
   hold: incidents.mutes

@@ -77,7 +77,7 @@ const machinesOf = ({ world, tokens, certificates }: Cluster, machine: Machine) 
   networkCards: () => ({}),
   ownContainer: machine.ownContainer,
   neighbours: () => '',
-  simulateCheck: machine.runCheck,
+  simulateCheck: (check) => machine.runCheck(check),
 })
 
 type Options = { cluster: Cluster; network: Traffic; machine: Machine; clock: Clock; log: Log }

@@ -205,7 +205,7 @@ ${fold('silence', 'Acknowledge or mute', html`${acknowledgeForm(i)}${holdForm(m)
 }
 
 const acknowledgeForm = ({ id }: Incident): Html =>
-  html`<form class="steps" method="post" action="${paths.incidentAction(id, 'dismiss')}">${button({ text: 'Acknowledge', label: 'Acknowledge: no more alerts until it is resolved' })}<span class="note">Jarvis sends no more alerts until it is resolved.</span></form>`
+  html`<form class="steps" method="post" action="${paths.incidentAction(id, 'dismiss')}">${button({ text: 'Acknowledge', label: 'Acknowledge: no more reminders' })}<span class="note">Jarvis sends no more reminders. The repair of a failure goes on.</span></form>`
 
 const removalForm = (incident: Incident): Html =>
   html`<form method="post" action="${paths.incidentAction(incident.id, 'removed')}">${button({ text: 'Removed on purpose', label: 'Removed on purpose: close this incident' })}</form>`

@@ -125,7 +125,7 @@ export const CLEARING = 'No action needed. The incident resolves if the problem 
 export const signOf = ({ severity, endedAt, end, state, phase }: Incident): [State, string] => {
   if (endedAt !== undefined) return isMerged({ end }) ? ['off', 'merged'] : ['proven', 'resolved']
   if (isClearing({ phase, endedAt })) return ['working', 'recovered, monitoring']
-  if (state === 'dismissed') return ['off', 'acknowledged']
+  if (state === 'dismissed') return [severity === 'crit' ? 'failed' : 'off', 'acknowledged']
   if (phase === 'uncertain') return ['unknown', 'no data']
   return severity === 'crit' ? ['failed', 'critical'] : ['attention', 'warning']
 }

@@ -1,4 +1,5 @@
 /** Looks into each running guest at intervals, soon after its start, and on request. */
+
 import { type Clock, hours, isWithin, minutes } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Bus } from '../../base/event-bus.ts'
@@ -16,10 +17,11 @@ import { askAgent, hasReplied, readSigns } from './agent.ts'
 import { parseAgentLook } from './agent-look.ts'
 import { createConnectionMemory } from './connections.ts'
 import { downUnitsOf, failedUnits, isFull, isMissed } from './faults.ts'
+import { createPortMemory } from './former-ports.ts'
 import { findSystem, lookInto } from './look.ts'
 import { isRefusal, type Obstacle } from './obstacles.ts'
 import { followSigns, type Stillness } from './stillness.ts'
-import type { GuestContainer, Inside, Insides, Owner } from './types.ts'
+import { type GuestContainer, type Inside, type Insides, LASTS_MS, type Owner } from './types.ts'
 
 export type InsidesOptions = {
   clock: Pick<Clock, 'now'>
@@ -96,6 +98,13 @@ const failuresIn = (inside: Inside | undefined): string =>
 const mayHaveRecovered = ({ containers = [] }: Inside): boolean =>
   containers.some(({ isLooping, state }) => isLooping && state === 'running')
 
+/** The next looks tell whether a service that had failed lasts, and opens its ports. */
+const hasJustStarted = ({ at, examined }: Inside): boolean =>
+  (examined?.services ?? []).some(
+    ({ startedAt = 0, closedPorts = [] }) =>
+      at - startedAt < (closedPorts.length > 0 ? minutes(10) : LASTS_MS),
+  )
+
 /** That is critical, so somebody is about to make room and waits for the incident to end. */
 const hasFullFileSystem = ({ fileSystems = [] }: Inside): boolean =>
   fileSystems.some(({ bytes, inodes }) => isFull(bytes) || isFull(inodes))
@@ -119,7 +128,9 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
   /** The Docker containers that were seen running. They outlast a restart of their guest. */
   const ran = new Map<Vmid, Set<string | undefined>>()
   const connections = createConnectionMemory()
-  let suspectsIn = (_: Vmid): readonly Owner[] => []
+  const ports = createPortMemory()
+  const sources: ((vmid: Vmid) => readonly Owner[])[] = []
+  const suspectsIn = (vmid: Vmid): Owner[] => sources.flatMap((list) => list(vmid))
 
   const entryOf = ({ vmid, node, uptime = 0 }: GuestState): Entry => {
     if (!entries.has(vmid)) entries.set(vmid, { node, uptime, failures: 0 })
@@ -185,9 +196,10 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
       markWhatRan(guest.vmid, inside)
       inside.lastActiveAt = findGoneUnits(entry.last, inside)
       connections.remember(guest.vmid, inside)
+      ports.compare(guest.vmid, inside)
       // A second look confirms what is new before it counts as a problem.
       isSoon ||= failuresIn(inside) !== failuresIn(entry.last)
-      isSoon ||= mayHaveRecovered(inside) || hasFullFileSystem(inside)
+      isSoon ||= mayHaveRecovered(inside) || hasJustStarted(inside) || hasFullFileSystem(inside)
       isSoon ||= Boolean(inside.readOnlyMounts?.length)
       Object.assign(entry, { last: inside, failures: 0 })
     } catch (error) {
@@ -254,6 +266,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     options.bus.on('guest.vanished', ({ vmid }) => {
       ran.delete(vmid)
       connections.forget(vmid)
+      ports.forget(vmid)
     }),
     options.actions.on('action.finished', ({ tool, target }) => {
       const { site, key } = splitKey(target)
@@ -276,9 +289,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     connectionsOf: connections.of,
     hasAnswered: (vmid) => entries.get(vmid)?.last !== undefined,
     look,
-    examine(given) {
-      suspectsIn = given
-    },
+    examine: (source) => void sources.push(source),
     close() {
       closing.abort()
       for (const stop of stopListening) stop()

@@ -82,6 +82,9 @@ export type Processes = {
   bytes: number
 }
 
+/** A service that fails at its start does so within this time (ms). */
+export const LASTS_MS = 60_000
+
 /** A service that a look was asked to examine. */
 export type ExaminedService = Owner & {
   /** The guest has no unit of this name. */
@@ -96,6 +99,8 @@ export type ExaminedService = Owner & {
   processes: Processes | undefined
   /** Its ports on which connections or packets wait. Those of a container are not the ones that it publishes. */
   queuedPorts: readonly number[]
+  /** The ports on which it listened while all was well, and no longer does. */
+  closedPorts?: readonly number[] | undefined
   /** Units and devices that it requires, and that are not there. */
   unmetNeeds: readonly string[]
   /** The units that it requires, and that are active. */

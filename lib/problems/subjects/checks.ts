@@ -246,7 +246,7 @@ const blind: Rule = {
 }
 
 /** The guest may run Windows, or nothing at all. */
-const CANNOT_ENTER: readonly Reason[] = ['unseen', 'vm-frozen', 'not-booted', 'asleep']
+const CANNOT_ENTER: readonly Reason[] = ['unseen', 'vm-frozen', 'not-booted', 'asleep', 'vm-paused']
 
 const examine: Reasoned = ({ problem, vmid, cli }) => {
   const { object, cause, command, diagnoses = [] } = problem

@@ -1,10 +1,12 @@
 /** Docker containers in guests that have worked and no longer do. What has ended cleanly stays quiet. */
+
 import { minutes } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { type ContainerFault, faultOf, isMissed } from '../../cluster/inside/faults.ts'
 import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import type { GuestContainer } from '../../cluster/inside/types.ts'
 import { failure, subject } from '../define.ts'
+import { findUnproven, judgeProof } from '../guards/service-proof.ts'
 import { revertImages, rollBackUpdate } from '../guest-repairs.ts'
 import {
   CONFIRMED,
@@ -38,9 +40,12 @@ const WORDS: Record<ContainerFault, { says: string; advice: string }> = {
   },
 }
 
+/** `docker compose run` names its containers in this way. */
+const ONE_OFF = /[-_]run[-_][0-9a-f]{12}$/
+
 /** A container without a restart policy or a port may be a job, which must not run twice. */
-const isService = ({ wasRunning, end, member }: GuestContainer): boolean => {
-  if (end?.isByHand !== false) return false
+const isService = ({ name, wasRunning, end, member }: GuestContainer): boolean => {
+  if (end?.isByHand !== false || ONE_OFF.test(name)) return false
   // After a power cut, Jarvis has seen none of them run.
   if (!wasRunning) return end.hasPolicy && end.isWithDocker
   // `docker compose up` would run an interrupted job of its project again, too.
@@ -62,6 +67,7 @@ const ended = (
   nextStep: WORDS[fault].advice,
   detail: container.name,
   cause: fault,
+  mayBeJob: fault !== 'not-back' && !container.end?.hasPolicy,
   mayRepair: mayStart && isService(container) ? undefined : false,
 })
 
@@ -91,10 +97,10 @@ const judgeEach: Judge = (inside, guest, scene) =>
         fault,
         !failsWithMount(`${KIND} ${guestKey(guest)} ${container.name}`, inside, guest, scene),
       )
-    const isUnhealthy = container.health === 'unhealthy' && container.state === 'running'
-    return isUnhealthy && !container.isLooping && !isOnHost(container, scene)
-      ? unhealthy(container)
-      : []
+    const isUnhealthy = container.health === 'unhealthy'
+    if (container.state !== 'running' || container.isLooping) return []
+    if (isUnhealthy) return isOnHost(container, scene) ? [] : unhealthy(container)
+    return findUnproven({ kind: 'container', name: container.name }, inside, guest, scene) ?? []
   })
 
 /** The Supervisor of Home Assistant decides what runs after a boot, and only it may change a container. */
@@ -113,6 +119,9 @@ export const DOWN_CONTAINERS: Repeated = {
   judge,
 }
 
+const isRunning = (cause: string | undefined): boolean =>
+  cause === 'unhealthy' || cause === 'port-closed'
+
 const startContainer: Repair = {
   name: 'start-guest-container',
   title: 'Start container',
@@ -120,18 +129,22 @@ const startContainer: Repair = {
   tools: ['guest_docker_start', 'guest_docker_restart'],
   steps: (problem) => [
     {
-      tool: problem.cause === 'unhealthy' ? 'guest_docker_restart' : 'guest_docker_start',
+      tool: isRunning(problem.cause) ? 'guest_docker_restart' : 'guest_docker_start',
       args: { vmid: vmidOf(problem), container: problem.detail },
     },
   ],
   words: ({ cause, detail }) => ({
-    action: `${cause === 'unhealthy' ? 'Restart' : 'Start'} ${nameOf(detail)}`,
+    action: `${isRunning(cause) ? 'Restart' : 'Start'} ${nameOf(detail)}`,
     why:
       cause === 'unhealthy'
         ? 'Read its log first: it may be at work, as after an update.'
         : undefined,
   }),
-  stance: ({ cause }) => ({ losesNothing: cause !== 'unhealthy' }),
+  stance: ({ cause, mayBeJob }) => ({
+    losesNothing: !isRunning(cause),
+    mostTries: mayBeJob ? 1 : undefined,
+  }),
+  outcome: judgeProof,
   overWithinMs: minutes(2),
   onRealNode: 'yes',
 }

@@ -1,4 +1,5 @@
 /** What a look inside guests finds: failed units and Docker restart loops. */
+
 import { minutes } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
@@ -11,6 +12,7 @@ import {
 import type { GuestContainer, GuestUnit } from '../../cluster/inside/types.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { FACT, failure, subject } from '../define.ts'
+import { findUnproven, judgeProof } from '../guards/service-proof.ts'
 import { findWorkingBackup, restoreBackup, revertImages, rollBackUpdate } from '../guest-repairs.ts'
 import {
   CONFIRMED,
@@ -89,7 +91,7 @@ const nounOf = ({ state, end }: GuestUnit): string => {
   return end?.result === 'stopped' ? 'service that should run, but is stopped' : 'failed service'
 }
 
-const judgeUnits: Judge = (inside, guest, scene) =>
+const judgeFailedUnits: Judge = (inside, guest, scene) =>
   failedUnits(inside, guest.kind).flatMap((unit): Assessment | [] => {
     const { name } = unit
     const needsNesting = hasNoSandbox(unit) && lacksNesting(guest, scene)
@@ -112,6 +114,13 @@ const judgeUnits: Judge = (inside, guest, scene) =>
       mayRepair: shouldRestart(unit) && !needsNesting && !lacksMount ? undefined : false,
     }
   })
+
+const judgeUnits: Judge = (inside, guest, scene) => {
+  const unproven = (inside.examined ? (inside.units ?? []) : [])
+    .filter(({ state, end }) => state !== 'failed' && !end)
+    .flatMap(({ name }) => findUnproven({ kind: 'unit', name }, inside, guest, scene) ?? [])
+  return [...judgeFailedUnits(inside, guest, scene), ...unproven]
+}
 
 export const loopOf = ({ exitCode }: GuestContainer) => ({
   // Docker tells the code only while the container waits for its next start.
@@ -185,6 +194,7 @@ const restartUnit: Repair = {
     ]
   },
   losesNothing: true,
+  outcome: judgeProof,
   overWithinMs: minutes(2),
   onRealNode: 'in part: in a real LXC container, without Proxmox',
 }

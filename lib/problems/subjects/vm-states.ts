@@ -38,6 +38,10 @@ const untilSeen = (rule: Rule): Rule => ({
   },
 })
 
+/** A failed check ends the wait of other problems, but a short freeze fails checks too. */
+const isJustFrozen = ({ vmid }: GuestState, { now, seenAtOf }: Scene): boolean =>
+  now - (seenAtOf?.(`guest.frozen-disks guest/${vmid}`) ?? now) < FROZEN.opensAfter
+
 const frozen = guestRule((guest, scene) =>
   scene.obstacleOf?.(guest.vmid) !== 'frozen' || isUnderMaintenance(guest, scene)
     ? undefined
@@ -46,6 +50,7 @@ const frozen = guestRule((guest, scene) =>
         severity: 'crit',
         evidence: [{ label: 'Likely cause', value: 'A backup or a snapshot has not thawed them' }],
         nextStep: 'Thaw its file systems.',
+        isWaiting: isJustFrozen(guest, scene),
       },
 )
 

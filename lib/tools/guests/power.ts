@@ -204,14 +204,14 @@ export const guestStop = guestPowerTool({
   run: (guests, ref, options) => guests.stop(ref, options),
 })
 
-/** The owner allows a forced stop in advance with `mayReboot`, for a guest of which nothing answers. */
+/** The owner allows a forced stop in advance with `mayReboot`, for a VM that is proved to be frozen. */
 const isStopAllowed = ({ problems }: ToolContext, vmid: number): boolean =>
   problems().some(
     ({ object, mayReboot, stillWorking, diagnoses }) =>
       object === keyOf('guest', vmid) &&
       mayReboot === true &&
       stillWorking?.length === 0 &&
-      diagnoses?.every(({ reason }) => reason === 'vm-frozen' || reason === 'unseen'),
+      diagnoses?.every(({ reason }) => reason === 'vm-frozen'),
   )
 
 export const guestStopFrozen = defineActionTool({

@@ -1,14 +1,21 @@
 /** What the look tells about ends and needs, with the real systemd, Docker and Compose. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { faultOf } from '../../../lib/cluster/inside/faults.ts'
+import { createPortMemory } from '../../../lib/cluster/inside/former-ports.ts'
 import { parseLook } from '../../../lib/cluster/inside/parse.ts'
 import { LOOK } from '../../../lib/cluster/inside/script.ts'
 import { examinedIn } from '../../../lib/diagnosis/target.ts'
 import { selectLogLines } from '../../../lib/problems/failed-service.ts'
 import { MOUNT, MOUNT_STATE } from '../../../lib/tools/inside/mount.ts'
+import {
+  listVanished,
+  parseUnitFiles,
+  UNIT_FILES,
+} from '../../../lib/updates/verdict/unit-files.ts'
 import { noDocker, startDocker } from '../../support/real-docker.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
 import { bootSystem, noSystemd } from '../../support/systemd.ts'
@@ -80,6 +87,39 @@ systemctl stop stopped; systemctl enable idle`)
     services.map(({ hasNeverRun }) => hasNeverRun),
     [true, false],
   )
+})
+
+units('a removed unit has vanished, and a stopped one has not', async ({ system, shared }) => {
+  writeFileSync(join(shared, 'unit-files'), UNIT_FILES)
+  await system.sh(`for name in removed resting; do cp /mnt/killed.service /etc/systemd/system/$name.service; done
+systemctl start removed resting`)
+  const before = parseUnitFiles((await system.sh('sh /mnt/unit-files')).said)
+  await system.sh(
+    'systemctl stop removed resting; rm /etc/systemd/system/removed.service; systemctl mask removed',
+  )
+  const { said } = await system.sh(`sh /mnt/unit-files ${Object.values(before).join(' ')}`)
+  assert.equal(listVanished(before, said), ['removed.service'])
+})
+
+units('a restart by systemd is a new run, and a lost port is seen', async ({ system, shared }) => {
+  const listen = "require('net').createServer().listen(8384)"
+  writeFileSync(
+    join(shared, 'sync'),
+    `[ -e /run/taken ] && exec sleep 999; exec node -e "${listen}"`,
+  )
+  await system.sh('systemd-run --unit=sync -p Restart=always -p RestartSec=1 /bin/sh /mnt/sync')
+  const memory = createPortMemory()
+  const look = async (suspect = '') => {
+    const inside = parseLook(`${(await system.sh(`sh /mnt/look ${suspect}`)).said}\n`, 0)
+    memory.compare(1, inside)
+    return inside
+  }
+  const examine = async () => (await look('unit:sync.service')).examined.services[0]
+  await until(async () => (await look()).ports.some(({ port }) => port === 8384))
+  const before = await examine()
+  await system.sh('touch /run/taken; systemctl kill -s KILL sync')
+  await until(async () => (await examine()).run > before.run)
+  assert.equal([before.closedPorts, (await examine()).closedPorts], [[], [8384]])
 })
 
 units('the frames of a stack do not push the error out of the log', async ({ examine }) => {

@@ -120,6 +120,7 @@ export const LASTING: Record<string, LastingFault> = {
   'sleeping VM': { cure: 'unasked', fits: isInVm, begin: halt('suspended') },
 
   'frozen VM': { cure: 'click', fits: isInVm, begin: halt('frozen') },
+  'paused VM': { cure: 'click', fits: isInVm, begin: halt('paused') },
   stop: { cure: 'click', begin: stop },
   'full volume': {
     cure: 'click',

@@ -49,6 +49,7 @@ export const livenessHistoryOf = (seed: number) => {
     /** A container on `local` has no snapshots, so its update is undone from a backup. */
     storage: pick(['local', 'local-lvm']),
     restartsJarvisAtMs: random() < 0.15 ? minutes(pick([2, 5, 9])) : undefined,
+    acknowledges: random() < 0.3,
   }
 }
 

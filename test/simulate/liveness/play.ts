@@ -1,4 +1,5 @@
 /** Plays one history of lasting faults: every outage must end, and nothing that works may be interrupted. */
+
 import { owner } from '../../../cli/drills/owner.ts'
 import { answerOn } from '../../../lab/world/listeners.ts'
 import { publishPackage } from '../../../lab/world/packages.ts'
@@ -14,6 +15,7 @@ import {
   type Service,
   serviceNamed,
 } from '../outages/services.ts'
+import { createSilenceJudge } from '../outages/silence.ts'
 import { openScene } from '../play.ts'
 import { LASTING, targetOf, UPDATE } from './faults.ts'
 import type { LastingPlan, LivenessHistory } from './history.ts'
@@ -179,6 +181,7 @@ const run = async (scene, history: LivenessHistory) => {
   const { clock, machine, world } = scene
   const person = createPerson(scene)
   const truth = createTruth(scene, history, person)
+  const judgeSilence = createSilenceJudge(scene)
   machine.hasSshKey = true
   machine.runCheck = ({ name }) => askDirectly(world, serviceNamed(name))
   await scene.start(({ checks, safety }) => {
@@ -204,6 +207,8 @@ const run = async (scene, history: LivenessHistory) => {
       if (clock.now() - from >= OWNER_MS) person.pressAll(`guest/${service.vmid}`)
     await scene.pass(STEP_MS)
     truth.follow()
+    judgeSilence()
+    if (history.acknowledges) person.acknowledgeAll()
   }
   const down = truth.listDown().map(({ name }) => name)
   const advice = scene.jarvis.incidents.problems().filter(({ severity }) => severity === 'crit')

@@ -27,6 +27,15 @@ export const createPerson = (scene) => {
         if (problem.severity !== 'info' && (object ?? problem.object) === problem.object)
           press(scene.jarvis, problem).catch(({ message }) => scene.note(`  refused: ${message}`))
     },
+    /** He acknowledges each incident as soon as he has its alert. */
+    acknowledgeAll() {
+      for (const { id, object, kind, state } of scene.jarvis?.incidents.active() ?? []) {
+        const alert = scene.alerts.findLast((one) => one.object === object && one.kind === kind)
+        if (state === 'dismissed' || alert?.topic !== 'critical') continue
+        scene.jarvis.incidents.dismiss(id, owner.name)
+        scene.count('acknowledged')
+      }
+    },
     hasAskedFor(vmid: number): boolean {
       const objects = [`guest/${vmid}`, `node/${scene.world.guest(vmid)?.node}`]
       const isOpen = (id: number) => !scene.jarvis || scene.jarvis.jobs.find(id).state === 'running'

@@ -1,4 +1,5 @@
 /** Plays one history of outages against the whole product, and returns what it has violated. */
+
 import { owner } from '../../../cli/drills/owner.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { openScene } from '../play.ts'
@@ -9,6 +10,7 @@ import { createNamingJudge } from './naming.ts'
 import { createPerson } from './person.ts'
 import { createRepairJudge } from './repairs.ts'
 import { castOf, definitionOf } from './services.ts'
+import { createSilenceJudge } from './silence.ts'
 import { createTruth } from './truth.ts'
 
 /** Every check has passed, and Jarvis has looked into the guests. */
@@ -73,6 +75,7 @@ const run = async (scene, history: OutageHistory) => {
   const truth = createTruth(scene, history)
   const person = createPerson(scene)
   const judge = createJudge(scene, history, truth, person)
+  const judgeSilence = createSilenceJudge(scene)
   prepare(scene, history, truth)
   await scene.start(({ checks, safety }) => {
     safety.settings.set({ level: history.level }, owner.name)
@@ -108,6 +111,7 @@ const run = async (scene, history: OutageHistory) => {
     if (history.pressesButtons && ms % PRESS_MS === 0) person.pressAll()
     await scene.pass(LOOK_MS)
     judge.look()
+    judgeSilence()
   }
   judge.count(history)
 }
