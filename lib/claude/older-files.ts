@@ -30,7 +30,7 @@ export const findOlderFiles = (starts: readonly Start[]): string => {
     START=$2 perl -0ne '($born, $written, $path) = split / /, $_, 3;
       print $path if $written < $ENV{START} || ($born > 0 && $born < $ENV{START})' >>"$v/older"
 }
-xargs -0r git --literal-pathspecs diff-tree -r -z --name-only --diff-filter=A "$from" "$to" -- >"$v/older" || exit 1
+xargs -0r env git --literal-pathspecs diff-tree -r -z --name-only --diff-filter=A "$from" "$to" -- >"$v/older" || exit 1
 ${byAge.join('\n')}
 `
 }

@@ -146,7 +146,7 @@ export const claudeDiscard = defineActionTool({
       },
       async run() {
         await claude.review.discard(id)
-        return { text: 'The changes of the run are discarded.' }
+        return { text: 'The changes of the run are discarded. You can undo that in its review.' }
       },
     })
   },
