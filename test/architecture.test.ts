@@ -48,8 +48,7 @@ const arrows: Record<string, string[]> = {
   cluster: ['base', 'db', 'events', 'proxmox', 'ssh'],
   changes: ['base', 'db', 'cluster', 'safety'],
   checks: ['base', 'db'],
-  diagnosis: ['base', 'cluster', 'checks'],
-  problems: ['base', 'cluster', 'checks', 'diagnosis'],
+  problems: ['base', 'cluster', 'checks'],
   incidents: ['base', 'db', 'cluster', 'events', 'problems'],
   alerts: ['base', 'db', 'incidents', 'problems'],
   sites: ['base', 'ssh'],
@@ -79,13 +78,13 @@ const arrows: Record<string, string[]> = {
   ],
   space: ['base', 'proxmox', 'cluster', 'problems', 'jobs', 'job-steps', 'restores', 'updates'],
   'job-steps': ['base', 'proxmox', 'cluster', 'jobs'],
-  restores: ['base', 'db', 'proxmox', 'cluster', 'diagnosis', 'jobs', 'job-steps', 'schedules'],
+  restores: ['base', 'db', 'proxmox', 'cluster', 'problems', 'jobs', 'job-steps', 'schedules'],
   updates: [
     'base',
     'db',
     'proxmox',
     'cluster',
-    'diagnosis',
+    'problems',
     'jobs',
     'job-steps',
     'restores',
@@ -108,10 +107,14 @@ const arrows: Record<string, string[]> = {
 
 /** Folders with more files than this are split by noun. */
 const MOST_FILES = 35
+/** These folders are lists, with one file for each entry. */
+const LISTS = ['lib/problems/subjects', 'lib/alerts/channels', 'cli/commands', 'views/panels']
 
 /** The module of a file: its folder in lib/, or its top folder. Configuration and former names belong to the base. */
 const moduleOf = (file: string): string => {
   const [top = '', folder = ''] = file.split('/')
+  // Outages are the problems of services, and use the same scenes and repairs.
+  if (top === 'lib' && folder === 'outages') return 'problems'
   if (top === 'lib') return ['config', 'compat'].includes(folder) ? 'base' : folder
   return file.includes('/') ? top : 'jarvis'
 }
@@ -233,7 +236,7 @@ architecture('lib has no loose files, and no folder has too many', () => {
   const sizes = new Map<string, number>()
   for (const file of sources) sizes.set(dirname(file), (sizes.get(dirname(file)) ?? 0) + 1)
   assert.equal(
-    [...sizes].filter(([, files]) => files > MOST_FILES),
+    [...sizes].filter(([folder, files]) => files > MOST_FILES && !LISTS.includes(folder)),
     [],
   )
 })

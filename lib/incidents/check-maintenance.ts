@@ -1,5 +1,5 @@
-import { groupByObject } from '../problems/outages.ts'
-import { isListedIn } from '../problems/service-outages.ts'
+import { groupByObject } from '../outages/evidence/failing-checks.ts'
+import { isListedIn } from '../outages/evidence/groups.ts'
 import type { Evidence, Scene } from '../problems/types.ts'
 
 /**

@@ -8,8 +8,6 @@ import { keyOf } from '../base/keys.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { CheckState, ResultCode } from '../checks/types.ts'
 import type { GuestState } from '../cluster/state/types.ts'
-import { parentIn, serviceOf } from '../diagnosis/target.ts'
-import { withOneBrokenWay } from './broken-way.ts'
 import {
   checksOf,
   checksThrough,
@@ -19,12 +17,14 @@ import {
   isOfSameOutage,
   problemOfService,
   proxyGuestOf,
-} from './evidence.ts'
-import { guestOf, isTroubled, namesOf } from './outages.ts'
+} from '../outages/evidence/collect.ts'
+import { guestOf, isTroubled, namesOf } from '../outages/evidence/failing-checks.ts'
+import { type CheckGroup, groupFailingChecks } from '../outages/evidence/groups.ts'
+import { parentIn, serviceOf } from '../outages/evidence/target.ts'
+import { withOneBrokenWay } from './broken-way.ts'
 import { asPartOf } from './part-of.ts'
 import type { Problem } from './problems.ts'
 import { guestKey, shareOf, storageKey } from './scene.ts'
-import { listOutages, type Outage } from './service-outages.ts'
 import { findingOf } from './subjects/checks.ts'
 import type { Finding, Scene } from './types.ts'
 
@@ -48,7 +48,7 @@ const isSilent = ({ status, last }: CheckState): boolean =>
 export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
   const { checks = [] } = scene
   if (checks.length === 0) return problems
-  const outages = listOutages(scene)
+  const outages = groupFailingChecks(scene)
   const isCutOff = isOwnNetworkDown(checks, scene)
   const watched = watchedIn(scene)
   const candidates = problems.filter(({ id }) => !watched.has(id))
@@ -212,7 +212,7 @@ const findFirstWithCertificate = (
 const createCauses = (
   problems: readonly Problem[],
   scene: Scene,
-  outages: readonly Outage[],
+  outages: readonly CheckGroup[],
   isCutOff: boolean,
 ) => {
   const { checks = [], snapshot, probes } = scene

@@ -1,13 +1,13 @@
 /** Names an update on probation in the failures of what worked before it. Pure. */
 import { dateTime } from '../base/format.ts'
 import { keyOf } from '../base/keys.ts'
-import { meaningOf } from '../diagnosis/reasons.ts'
+import { groupFailingChecks } from '../outages/evidence/groups.ts'
+import { meaningOf } from '../outages/reasons.ts'
 import { failedServiceOf } from './failed-service.ts'
 import type { RecentUpdate } from './history.ts'
 import type { Problem } from './problems.ts'
 import type { ProblemKind } from './registry.ts'
 import type { Step } from './repair.ts'
-import { listOutages } from './service-outages.ts'
 import type { Scene } from './types.ts'
 
 const OF_THE_GUEST: readonly ProblemKind[] = ['guest.crashed', 'guest.crash-loop', 'guest.panicked']
@@ -15,7 +15,7 @@ const OF_THE_GUEST: readonly ProblemKind[] = ['guest.crashed', 'guest.crash-loop
 const isAfter = (update: RecentUpdate, problem: Problem, scene: Scene): boolean => {
   const { checks, services } = update.worked
   if (problem.kind === 'check.down')
-    return listOutages(scene).some(
+    return groupFailingChecks(scene).some(
       ({ id, states }) =>
         id === problem.id && states.some(({ check }) => checks.includes(check.name)),
     )

@@ -1,7 +1,7 @@
 /** Finds the guest that serves a storage, as a NAS in a VM does. Pure. */
 import { hostOf } from '../base/address.ts'
 import type { GuestState, StorageState } from '../cluster/state/types.ts'
-import { guestOf } from './outages.ts'
+import { guestOf } from '../outages/evidence/failing-checks.ts'
 import { storageConfigOf } from './scene.ts'
 import type { Scene } from './types.ts'
 

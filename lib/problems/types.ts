@@ -13,7 +13,7 @@ import type { OwnProbe } from '../cluster/probes/command.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import type { ClusterFacts, NodeFacts } from '../cluster/probes/topics.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
-import type { Diagnosis, Examination } from '../diagnosis/types.ts'
+import type { Diagnosis, Examination } from '../outages/evidence/types.ts'
 import type { BackupServerState } from '../pbs/types.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
 import type {

@@ -1,35 +1,12 @@
 /** Reads from the jobs of runbooks what has been tried for a problem, and how each try ended. */
-import { isDeepStrictEqual } from 'node:util'
+
 import type { Incident } from '../incidents/store.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Job } from '../jobs/types.ts'
+import { type Attempt, type AttemptResult, inputOf, isRequested } from '../outages/plan.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import { RUNBOOK_JOB } from './job.ts'
 import { actionOf, approvalOf, hasActed, wasHeld } from './tool-step.ts'
-import type { RunbookInput, RunbookPlan } from './types.ts'
-
-export const inputOf = (job: Job) => job.input as RunbookInput
-
-/**
- * - `done`: its steps have run, and nothing says that they have not helped.
- * - `persists`: its steps have worked, and the problem is still there.
- * - `failed`: one of its steps has failed.
- * - `refused`: it could not run, or may not have, which is no reason for a harsher step.
- * - `declined`: a person has denied or cancelled it, or has not answered its request.
- */
-export type AttemptResult = 'running' | 'done' | 'persists' | 'failed' | 'refused' | 'declined'
-
-/** `isOfThisOutage`: it was made since the problem last came. */
-export type Attempt = { job: Job; result: AttemptResult; isOfThisOutage: boolean }
-
-export const wasInVain = ({ result }: Attempt): boolean =>
-  result === 'persists' || result === 'failed'
-
-/** Whether a script or a model has asked for it. */
-export const isRequested = (job: Job): boolean => inputOf(job).requestedIn !== undefined
-
-export const isAttemptOf = ({ job }: Attempt, { runbook, steps }: RunbookPlan): boolean =>
-  inputOf(job).runbook === runbook.name && isDeepStrictEqual(inputOf(job).steps, steps)
 
 type Options = { jobs: Jobs; tools: Pick<ToolExecutor, 'action'> }
 

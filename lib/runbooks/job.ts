@@ -10,6 +10,7 @@ import { type SiteId, siteOfKey } from '../base/sites.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { Incident } from '../incidents/store.ts'
 import { defineJob, type Job, type JobKind, type JobStep } from '../jobs/types.ts'
+import type { RunbookInput } from '../outages/plan.ts'
 import type { Outcome } from '../problems/repair.ts'
 import {
   actionOf,
@@ -21,7 +22,6 @@ import {
   type ToolStepOptions,
   withdrawRequest,
 } from './tool-step.ts'
-import type { RunbookInput } from './types.ts'
 
 export const RUNBOOK_JOB = 'runbook'
 export const PROOF = 'Check that the problem is over'

@@ -5,14 +5,14 @@ import { capitalised, timeOfDay } from '../base/format.ts'
 import { parseKey } from '../base/keys.ts'
 import { paths } from '../base/urls.ts'
 import type { Job } from '../jobs/types.ts'
+import type { Course } from '../outages/course.ts'
+import type { RunbookPlan } from '../outages/plan.ts'
+import { type AttemptResult, inputOf, isAttemptOf } from '../outages/plan.ts'
 import { list } from '../problems/fact-rules.ts'
 import type { NextStep, Problem } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { FindingButton } from '../problems/types.ts'
-import { type AttemptResult, inputOf, isAttemptOf } from './attempts.ts'
-import type { Course } from './course.ts'
 import { PROOF } from './job.ts'
-import type { RunbookPlan } from './types.ts'
 
 /** A step that interrupts is not offered again for this long, unless a person has the problem checked again. */
 const REST_MS = minutes(10)

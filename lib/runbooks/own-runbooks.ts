@@ -18,10 +18,11 @@ import { readSettings } from '../base/yaml/read-settings.ts'
 import { saysOrSaid } from '../compat/former-sentences.ts'
 import { lookUp } from '../config/cluster-names.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
+import type { ToolStep } from '../outages/plan.ts'
 import { isFromLog, kinds, problemKinds } from '../problems/registry.ts'
 import { toolNamed, tools } from '../tools/registry.ts'
 import { siteOfArgs } from '../tools/site-arguments.ts'
-import type { Runbook, RunbookScene, ToolStep } from './types.ts'
+import type { Runbook, RunbookScene } from './types.ts'
 
 export type OwnRunbook = {
   /** The name of the file, without `.yaml`. */

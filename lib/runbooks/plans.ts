@@ -4,13 +4,14 @@ import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import { asItsSiteSees } from '../incidents/in-site.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { Incident } from '../incidents/store.ts'
+import type { RunbookPlan } from '../outages/plan.ts'
+import { type Attempt, inputOf, wasInVain } from '../outages/plan.ts'
 import type { Problem } from '../problems/problems.ts'
 import type { GuestFacts } from '../problems/repair.ts'
-import { type Attempt, inputOf, wasInVain } from './attempts.ts'
 import type { OwnRunbooks } from './own-runbooks.ts'
 import { runbooksFor } from './registry.ts'
 import { stepIn } from './step-in-site.ts'
-import type { Runbook, RunbookPlan, RunbookScene } from './types.ts'
+import type { Runbook, RunbookScene } from './types.ts'
 
 export type PlanOptions = {
   incidents: Pick<Incidents, 'problemsOf'>

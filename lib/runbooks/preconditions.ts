@@ -5,9 +5,9 @@
 import { type Clock, minutes, seconds } from '../base/clock.ts'
 import { messageOf, toAppError } from '../base/errors.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
+import type { ToolStep } from '../outages/plan.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import { RUNBOOK_CALLER } from './tool-step.ts'
-import type { ToolStep } from './types.ts'
 
 type Options = {
   tools: Pick<ToolExecutor, 'dryRun'>

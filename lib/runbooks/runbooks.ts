@@ -15,13 +15,15 @@ import { isAccepted } from '../incidents/acknowledged.ts'
 import type { Incidents, PresentProblem } from '../incidents/incidents.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { Job, JobRequester } from '../jobs/types.ts'
+import { type Course, deriveCourse } from '../outages/course.ts'
+import type { RunbookInput, RunbookPlan } from '../outages/plan.ts'
+import { inputOf, isAttemptOf, isRequested } from '../outages/plan.ts'
 import { type NextStep, type Problem, sentenceOf } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { Outcome } from '../problems/repair.ts'
 import type { Level } from '../safety/levels.ts'
 import type { ToolExecutor } from '../tools/types.ts'
-import { createAttempts, inputOf, isAttemptOf, isRequested } from './attempts.ts'
-import { type Course, deriveCourse } from './course.ts'
+import { createAttempts } from './attempts.ts'
 import { createRunbookJob, RUNBOOK_JOB } from './job.ts'
 import { switchedOff } from './names.ts'
 import { describeCourse, plainButton } from './next-step.ts'
@@ -36,7 +38,7 @@ import {
   type ToolStepOptions,
   withdrawRequest,
 } from './tool-step.ts'
-import type { Runbook, RunbookInput, RunbookPlan } from './types.ts'
+import type { Runbook } from './types.ts'
 
 /** `repairing`: a repair is being checked or runs. */
 export type RepairStatus = { is: 'repairing' } | { is: 'approval'; approval: number }

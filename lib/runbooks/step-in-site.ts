@@ -1,7 +1,7 @@
 import type { SiteId } from '../base/sites.ts'
+import type { ToolStep } from '../outages/plan.ts'
 import { toolNamed } from '../tools/registry.ts'
 import { takeSite } from '../tools/site-arguments.ts'
-import type { ToolStep } from './types.ts'
 
 /** A step about a problem runs in the site of that problem, unless it names another. */
 export const stepIn = (site: SiteId, step: ToolStep): ToolStep =>

@@ -10,11 +10,11 @@ import type { Incidents } from '../incidents/incidents.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import { mayPass, patiently } from '../jobs/patience.ts'
 import type { JobStep, StepContext } from '../jobs/types.ts'
+import type { RunbookInput, ToolStep } from '../outages/plan.ts'
 import type { Approval, Approvals } from '../safety/approvals.ts'
 import type { Requester } from '../tools/action-store.ts'
 import { toolNamed } from '../tools/registry.ts'
 import type { ToolExecutor, ToolRequest } from '../tools/types.ts'
-import type { RunbookInput, ToolStep } from './types.ts'
 
 export type ToolStepOptions = {
   tools: Pick<ToolExecutor, 'call' | 'action' | 'since'>

@@ -11,7 +11,7 @@ import {
   onlyServiceIn,
   ownerOfPort,
   serviceOf,
-} from '../diagnosis/target.ts'
+} from '../outages/evidence/target.ts'
 import type { Site } from '../sites/types.ts'
 import type { Needs } from './services.ts'
 

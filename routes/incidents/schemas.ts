@@ -1,6 +1,6 @@
 /** JSON responses of the routes for incidents. */
 import * as z from 'zod'
-import { causes } from '../../lib/diagnosis/reasons.ts'
+import { causes } from '../../lib/outages/reasons.ts'
 import { moment } from '../http/schemas.ts'
 
 export const incident = () =>

@@ -1,9 +1,9 @@
 /** What a model found out about an incident: its words, the readings behind them, and its plan. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
+import type { ToolStep } from '../../lib/outages/plan.ts'
 import type { Diagnosis, Reading } from '../../lib/runbooks/investigations/diagnosis.ts'
 import type { Investigation } from '../../lib/runbooks/investigations/investigations.ts'
-import type { ToolStep } from '../../lib/runbooks/types.ts'
 import { block } from '../account/block.ts'
 import { button } from '../components/button.ts'
 import { field } from '../components/field.ts'

@@ -7,8 +7,16 @@ import { harmless } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
 import { withParts } from '../../checks/names.ts'
 import type { Check, CheckState, ResultCode } from '../../checks/types.ts'
-import type { Reason } from '../../diagnosis/reasons.ts'
-import { advice, FACT, failure, lasting, subject } from '../define.ts'
+import {
+  applicationsIn,
+  namesOf,
+  ownObjectOf,
+  resultsOf,
+  WAIT_FOR_CAUSE_MS,
+} from '../../outages/evidence/failing-checks.ts'
+import { type CheckGroup, groupFailingChecks, isListedIn } from '../../outages/evidence/groups.ts'
+import { explain } from '../../outages/explain.ts'
+import type { Reason } from '../../outages/reasons.ts'
 import {
   findWorkingBackup,
   forceRestart,
@@ -17,12 +25,10 @@ import {
   revertChange,
   revertImages,
   rollBackUpdate,
-} from '../guest-repairs.ts'
+} from '../../outages/steps/guest.ts'
+import { restartService } from '../../outages/steps/service.ts'
+import { advice, FACT, failure, lasting, subject } from '../define.ts'
 import { type Reasoned, sh } from '../manual.ts'
-import { explain } from '../outage-cause.ts'
-import { applicationsIn, namesOf, ownObjectOf, resultsOf, WAIT_FOR_CAUSE_MS } from '../outages.ts'
-import { isListedIn, listOutages, type Outage } from '../service-outages.ts'
-import { restartService } from '../service-repairs.ts'
 import type { Finding, Rule, Scene } from '../types.ts'
 import { JARVIS_HOST } from './access.ts'
 import { resumeGuest } from './guests.ts'
@@ -77,7 +83,7 @@ const commandOf = (check: Check): string => {
 const staysDown = ({ status, since }: CheckState, { now }: Scene): boolean =>
   status === 'down' && now - since >= WAIT_FOR_CAUSE_MS
 
-export const findingOf = (outage: Outage, scene: Scene): Finding[] => {
+export const findingOf = (outage: CheckGroup, scene: Scene): Finding[] => {
   const { object, states } = outage
   const [first] = states as [CheckState]
   const { code = 'ok' } = first.last ?? {}
@@ -157,7 +163,7 @@ const hasOwnResults: NonNullable<Rule['seesPart']> = (scene, object, detail) => 
 
 const down: Rule = {
   reads: 'checks',
-  find: (scene) => listOutages(scene).flatMap((outage) => findingOf(outage, scene)),
+  find: (scene) => groupFailingChecks(scene).flatMap((outage) => findingOf(outage, scene)),
   sees: () => true,
   seesPart: hasOwnResults,
 }

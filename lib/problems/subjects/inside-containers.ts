@@ -5,9 +5,9 @@ import { nameOf } from '../../base/sanitize.ts'
 import { type ContainerFault, faultOf, isMissed } from '../../cluster/inside/faults.ts'
 import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import type { GuestContainer } from '../../cluster/inside/types.ts'
+import { findUnproven, judgeProof } from '../../outages/diagnosis/unchecked.ts'
+import { revertImages, rollBackUpdate } from '../../outages/steps/guest.ts'
 import { failure, subject } from '../define.ts'
-import { findUnproven, judgeProof } from '../guards/service-proof.ts'
-import { revertImages, rollBackUpdate } from '../guest-repairs.ts'
 import {
   CONFIRMED,
   enter,

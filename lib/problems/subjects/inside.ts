@@ -11,9 +11,14 @@ import {
 } from '../../cluster/inside/faults.ts'
 import type { GuestContainer, GuestUnit } from '../../cluster/inside/types.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
+import { findUnproven, judgeProof } from '../../outages/diagnosis/unchecked.ts'
+import {
+  findWorkingBackup,
+  restoreBackup,
+  revertImages,
+  rollBackUpdate,
+} from '../../outages/steps/guest.ts'
 import { FACT, failure, subject } from '../define.ts'
-import { findUnproven, judgeProof } from '../guards/service-proof.ts'
-import { findWorkingBackup, restoreBackup, revertImages, rollBackUpdate } from '../guest-repairs.ts'
 import {
   CONFIRMED,
   enter,

@@ -1,8 +1,8 @@
 /** Finds the databases in other guests, which the copy of a guest cannot reach. */
 import { nameOf } from '../../base/sanitize.ts'
 import { guestRef } from '../../base/sites.ts'
-import { parentIn } from '../../diagnosis/target.ts'
 import type { JobSite } from '../../job-steps/types.ts'
+import { parentIn } from '../../outages/evidence/target.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 
 /** These are the usual ports of SQL Server, MySQL, PostgreSQL, Redis and MongoDB. */

@@ -3,9 +3,9 @@ import { nameOf } from '../../base/sanitize.ts'
 import { parseRef } from '../../base/sites.ts'
 import type { Check, CheckState } from '../../checks/types.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
-import { askInside, sendsSecrets } from '../../diagnosis/ask-inside.ts'
-import { isSameService, portsToAsk } from '../../diagnosis/target.ts'
 import type { JobSite } from '../../job-steps/types.ts'
+import { askInside, sendsSecrets } from '../../outages/evidence/ask-inside.ts'
+import { isSameService, portsToAsk } from '../../outages/evidence/target.ts'
 import type { Copy } from './store.ts'
 
 export type Asking = {

@@ -4,10 +4,10 @@ import { AppError } from '../../base/errors.ts'
 import { disarmed } from '../../base/sanitize.ts'
 import type { SiteId } from '../../base/sites.ts'
 import type { ToolName } from '../../base/tools/generated.ts'
+import type { ToolStep } from '../../outages/plan.ts'
 import type { Tool } from '../../tools/define-tool.ts'
 import { tools } from '../../tools/registry.ts'
 import { stepIn } from '../step-in-site.ts'
-import type { ToolStep } from '../types.ts'
 
 /** A call of a read-only tool and its result, as Jarvis recorded them. Numbers start at 1. */
 export type Reading = ToolStep & { number: number; text: string }

@@ -6,11 +6,11 @@ import type { SiteId } from '../../base/sites.ts'
 import type { StepContext } from '../../jobs/types.ts'
 import type { Llm } from '../../llm/llm.ts'
 import type { LlmRequest, Message, ToolCall, ToolResult, ToolSpec } from '../../llm/types.ts'
+import type { ToolStep } from '../../outages/plan.ts'
 import type { Requester } from '../../tools/action-store.ts'
 import { schemaForModels } from '../../tools/find-tools.ts'
 import type { ToolExecutor } from '../../tools/types.ts'
 import { stepIn } from '../step-in-site.ts'
-import type { ToolStep } from '../types.ts'
 import {
   type Diagnosis,
   parseReport,

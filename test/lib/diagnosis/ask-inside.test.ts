@@ -6,7 +6,7 @@ import { createServer } from 'node:http'
 import { createServer as createTcpServer } from 'node:net'
 import * as assert from 'uvu/assert'
 import { checkOf } from '../../../lib/checks/define.ts'
-import { askInside } from '../../../lib/diagnosis/ask-inside.ts'
+import { askInside } from '../../../lib/outages/evidence/ask-inside.ts'
 import { missing, suiteNeeding } from '../../support/requirements.ts'
 
 const test = suiteNeeding('a question from inside a guest', missing('curl') || missing('perl'))

@@ -4,8 +4,8 @@ import * as assert from 'uvu/assert'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { checkOf } from '../../../lib/checks/define.ts'
 import { parseLook } from '../../../lib/cluster/inside/parse.ts'
-import { diagnose } from '../../../lib/diagnosis/diagnose.ts'
-import { examinedIn, ownerOfPort, stalledIn } from '../../../lib/diagnosis/target.ts'
+import { diagnose } from '../../../lib/outages/diagnosis/diagnose.ts'
+import { examinedIn, ownerOfPort, stalledIn } from '../../../lib/outages/evidence/target.ts'
 import { recorded } from '../../support/recordings.ts'
 
 const test = suite('the diagnosis')

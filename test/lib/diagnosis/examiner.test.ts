@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { minutes, seconds, sleep } from '../../../lib/base/clock.ts'
-import { createExaminer } from '../../../lib/diagnosis/examiner.ts'
+import { createExaminer } from '../../../lib/outages/evidence/examiner.ts'
 import { fakeClock } from '../../support/clock.ts'
 
 const test = suite('the examiner')

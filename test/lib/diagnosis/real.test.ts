@@ -8,7 +8,7 @@ import { faultOf } from '../../../lib/cluster/inside/faults.ts'
 import { createPortMemory } from '../../../lib/cluster/inside/former-ports.ts'
 import { parseLook } from '../../../lib/cluster/inside/parse.ts'
 import { LOOK } from '../../../lib/cluster/inside/script.ts'
-import { examinedIn } from '../../../lib/diagnosis/target.ts'
+import { examinedIn } from '../../../lib/outages/evidence/target.ts'
 import { selectLogLines } from '../../../lib/problems/failed-service.ts'
 import { MOUNT, MOUNT_STATE } from '../../../lib/tools/inside/mount.ts'
 import {

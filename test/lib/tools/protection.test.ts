@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
-import { causes } from '../../../lib/diagnosis/reasons.ts'
+import { causes } from '../../../lib/outages/reasons.ts'
 import type { Requester } from '../../../lib/tools/action-store.ts'
 import { isProvedToHang } from '../../../lib/tools/inside/hanging.ts'
 import { allow, butler, call, person } from '../../support/actions.ts'

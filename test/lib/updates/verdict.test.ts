@@ -3,7 +3,7 @@
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
-import { meaningOf, reasons } from '../../../lib/diagnosis/reasons.ts'
+import { meaningOf, reasons } from '../../../lib/outages/reasons.ts'
 import { faultsInside, faultsOfChecks } from '../../../lib/updates/verdict/faults.ts'
 import { updateSuite } from '../../support/update-scene.ts'
 

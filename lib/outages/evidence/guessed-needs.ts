@@ -1,13 +1,13 @@
 /** Guesses what a failing service needs, because owners rarely write `dependsOn`. A guess only delays a restart. Pure. */
-import { minutes, seconds } from '../base/clock.ts'
-import { harmless } from '../base/sanitize.ts'
-import type { CheckState } from '../checks/types.ts'
-import type { GuestState } from '../cluster/state/types.ts'
-import { isSameService, parentIn, serviceOf } from '../diagnosis/target.ts'
-import type { Evidence } from '../diagnosis/types.ts'
-import { guestOf } from './outages.ts'
-import { guestName } from './scene.ts'
-import type { Scene } from './types.ts'
+import { minutes, seconds } from '../../base/clock.ts'
+import { harmless } from '../../base/sanitize.ts'
+import type { CheckState } from '../../checks/types.ts'
+import type { GuestState } from '../../cluster/state/types.ts'
+import { guestName } from '../../problems/scene.ts'
+import type { Scene } from '../../problems/types.ts'
+import { guestOf } from './failing-checks.ts'
+import { isSameService, parentIn, serviceOf } from './target.ts'
+import type { Evidence } from './types.ts'
 
 /** Checks that run once a minute see one outage within this time. */
 const TOGETHER_MS = minutes(2)

@@ -1,8 +1,8 @@
 /** Collects from a scene what the diagnosis of a failed check goes by. Pure. */
 import { isIP, isIPv4, isIPv6 } from 'node:net'
-import { minutes, seconds } from '../base/clock.ts'
-import { nameOf } from '../base/sanitize.ts'
-import type { CheckState } from '../checks/types.ts'
+import { minutes, seconds } from '../../base/clock.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import type { CheckState } from '../../checks/types.ts'
 import {
   failedUnits,
   isFull,
@@ -10,17 +10,17 @@ import {
   listMountFaults,
   type MountFault,
   mayBeStopped,
-} from '../cluster/inside/faults.ts'
-import type { Inside, Owner } from '../cluster/inside/types.ts'
-import type { GuestState } from '../cluster/state/types.ts'
+} from '../../cluster/inside/faults.ts'
+import type { Inside, Owner } from '../../cluster/inside/types.ts'
+import type { GuestState } from '../../cluster/state/types.ts'
+import { guestKey, guestName, seesGuest, shareOf } from '../../problems/scene.ts'
+import type { Scene } from '../../problems/types.ts'
 import { diagnose } from '../diagnosis/diagnose.ts'
 import { findProject, isInSameProject } from '../diagnosis/needs.ts'
-import { isSameService, parentIn, serviceOf, stalledIn } from '../diagnosis/target.ts'
-import type { Diagnosis, DiskFault, Evidence, ReverseProxy } from '../diagnosis/types.ts'
+import { guestOf, ownObjectOf } from './failing-checks.ts'
 import { guessNeeds } from './guessed-needs.ts'
-import { guestOf, ownObjectOf } from './outages.ts'
-import { guestKey, guestName, seesGuest, shareOf } from './scene.ts'
-import type { Scene } from './types.ts'
+import { isSameService, parentIn, serviceOf, stalledIn } from './target.ts'
+import type { Diagnosis, DiskFault, Evidence, ReverseProxy } from './types.ts'
 
 /** A problem that is older than this when a check fails was reported without it, and may be acknowledged. */
 export const SAME_OUTAGE_MS = minutes(10)

@@ -3,10 +3,10 @@ import { days, minutes } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { type Inside, LASTS_MS, type Owner } from '../../cluster/inside/types.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
-import { examinedIn } from '../../diagnosis/target.ts'
-import { problemOfService } from '../evidence.ts'
-import type { Outcome } from '../repair.ts'
-import type { Assessment, Finding, Scene } from '../types.ts'
+import type { Outcome } from '../../problems/repair.ts'
+import type { Assessment, Finding, Scene } from '../../problems/types.ts'
+import { problemOfService } from '../evidence/collect.ts'
+import { examinedIn } from '../evidence/target.ts'
 
 /** A slow application opens its ports within this time. */
 const OPENS_MS = minutes(5)

@@ -1,7 +1,8 @@
 /** Recognises a service that systemd or Docker starts again after each crash. Pure. */
-import { meaningOf } from './reasons.ts'
-import { examinedIn, serviceOf } from './target.ts'
-import type { Evidence, Found } from './types.ts'
+
+import { examinedIn, serviceOf } from '../evidence/target.ts'
+import type { Evidence, Found } from '../evidence/types.ts'
+import { meaningOf } from '../reasons.ts'
 
 const REPEATED_FROM = 3
 

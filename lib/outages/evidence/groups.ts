@@ -1,16 +1,16 @@
 /** Splits the failing checks of a guest into outages: one for each service, unless they share a cause. Pure. */
-import { isKeyOf } from '../base/keys.ts'
-import { harmless, nameOf } from '../base/sanitize.ts'
-import type { CheckState } from '../checks/types.ts'
-import type { Reason } from '../diagnosis/reasons.ts'
-import { isSameService, serviceOf } from '../diagnosis/target.ts'
-import { checksOf, diagnosisOf } from './evidence.ts'
+import { isKeyOf } from '../../base/keys.ts'
+import { harmless, nameOf } from '../../base/sanitize.ts'
+import type { CheckState } from '../../checks/types.ts'
+import type { Finding, Scene } from '../../problems/types.ts'
+import type { Reason } from '../reasons.ts'
+import { checksOf, diagnosisOf } from './collect.ts'
 import { isExcused } from './excuses.ts'
-import { groupByObject, guestOf } from './outages.ts'
-import type { Finding, Scene } from './types.ts'
+import { groupByObject, guestOf } from './failing-checks.ts'
+import { isSameService, serviceOf } from './target.ts'
 
 /** `id` is that of its problem, and ends with `detail`. */
-export type Outage = {
+export type CheckGroup = {
   id: string
   object: string
   detail: string | undefined
@@ -80,7 +80,7 @@ const nameService = (state: CheckState, scene: Scene): string | undefined => {
   return first === all[0] ? undefined : harmless((first ?? state).check.name).replace(/\s/g, '_')
 }
 
-const createOutage = (object: string, detail: string | undefined): Outage => ({
+const createGroup = (object: string, detail: string | undefined): CheckGroup => ({
   id: `check.down ${object}${detail ? ` ${detail}` : ''}`,
   object,
   detail,
@@ -88,10 +88,10 @@ const createOutage = (object: string, detail: string | undefined): Outage => ({
 })
 
 /** A check stays in the open incident that lists it, whatever is learnt about it later. */
-const splitByService = (object: string, states: CheckState[], scene: Scene): Outage[] => {
-  const outages: Outage[] = []
+const splitByService = (object: string, states: CheckState[], scene: Scene): CheckGroup[] => {
+  const outages: CheckGroup[] = []
   const add = (state: CheckState, detail: string | undefined): void => {
-    if (!outages.some((one) => one.detail === detail)) outages.push(createOutage(object, detail))
+    if (!outages.some((one) => one.detail === detail)) outages.push(createGroup(object, detail))
     outages.find((one) => one.detail === detail)!.states.push(state)
   }
   const open = scene.openOn?.('check.down', object) ?? []
@@ -112,14 +112,14 @@ const splitByService = (object: string, states: CheckState[], scene: Scene): Out
   return outages
 }
 
-const known = new WeakMap<Scene, Outage[]>()
+const known = new WeakMap<Scene, CheckGroup[]>()
 
-export const listOutages = (scene: Scene): Outage[] => {
+export const groupFailingChecks = (scene: Scene): CheckGroup[] => {
   if (!known.has(scene)) {
     const outages = [...groupByObject(scene)].flatMap(([object, states]) =>
       isKeyOf('guest', object)
         ? splitByService(object, states, scene)
-        : { ...createOutage(object, undefined), states },
+        : { ...createGroup(object, undefined), states },
     )
     known.set(scene, outages)
   }

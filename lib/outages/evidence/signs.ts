@@ -1,7 +1,7 @@
 /** Decides when Jarvis restarts a service that runs and fails. Pure. */
-import { isWithin, minutes } from '../base/clock.ts'
-import { describeLacks } from './needs.ts'
-import { meaningOf, type Reason } from './reasons.ts'
+import { isWithin, minutes } from '../../base/clock.ts'
+import { describeLacks } from '../diagnosis/needs.ts'
+import { meaningOf, type Reason } from '../reasons.ts'
 import { FRESH_MS, isMakingProgress, isSeenTwice } from './samples.ts'
 import { examinedIn, serviceOf, stalledIn } from './target.ts'
 import type { Evidence, RestartTime, Sample } from './types.ts'

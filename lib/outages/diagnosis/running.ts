@@ -1,16 +1,8 @@
 /** Why a check fails although its service runs, or is unknown. Pure. */
-import { isWithin, minutes, seconds } from '../base/clock.ts'
-import { nameOf } from '../base/sanitize.ts'
-import { isWebServer } from '../checks/names.ts'
-import type { ExaminedService, Inside, Owner } from '../cluster/inside/types.ts'
-import { keepsRestarting } from './crashes.ts'
-import {
-  diagnoseLostNetwork,
-  diagnoseUnmetNeed,
-  findApplicationBehind,
-  listStartedSince,
-} from './needs.ts'
-import { diagnoseFromOutside, isMemoryFull, isOutage } from './outside.ts'
+import { isWithin, minutes, seconds } from '../../base/clock.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import { isWebServer } from '../../checks/names.ts'
+import type { ExaminedService, Inside, Owner } from '../../cluster/inside/types.ts'
 import {
   activityIn,
   FRESH_MS,
@@ -23,9 +15,17 @@ import {
   isSilent,
   spanOf,
   streakOf,
-} from './samples.ts'
-import { examinedIn, isSameService, stalledIn } from './target.ts'
-import type { Evidence, Found, Sample } from './types.ts'
+} from '../evidence/samples.ts'
+import { examinedIn, isSameService, stalledIn } from '../evidence/target.ts'
+import type { Evidence, Found, Sample } from '../evidence/types.ts'
+import { keepsRestarting } from './crashes.ts'
+import {
+  diagnoseLostNetwork,
+  diagnoseUnmetNeed,
+  findApplicationBehind,
+  listStartedSince,
+} from './needs.ts'
+import { diagnoseFromOutside, isMemoryFull, isOutage } from './outside.ts'
 
 /** For this long after a start or an update, silence proves no hang: migrations take 5 to 30 minutes. */
 const STARTS_WITHIN_MS = minutes(30)

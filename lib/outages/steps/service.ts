@@ -1,12 +1,10 @@
 /** The mildest repair of a checked service: its unit or container is started or restarted. */
 import { isDeepStrictEqual } from 'node:util'
-import { minutes, seconds } from '../base/clock.ts'
-import { timeOfDay } from '../base/format.ts'
-import { nameOf } from '../base/sanitize.ts'
-import { findGuest } from '../cluster/state/find-guest.ts'
-import { type Cause, meaningOf } from '../diagnosis/reasons.ts'
-import type { Diagnosis } from '../diagnosis/types.ts'
-import { list } from './fact-rules.ts'
+import { minutes, seconds } from '../../base/clock.ts'
+import { timeOfDay } from '../../base/format.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import { findGuest } from '../../cluster/state/find-guest.ts'
+import { list } from '../../problems/fact-rules.ts'
 import {
   type AnyStep,
   type Outcome,
@@ -15,8 +13,10 @@ import {
   type Stance,
   type Step,
   vmidOf,
-} from './repair.ts'
-import type { Finding } from './types.ts'
+} from '../../problems/repair.ts'
+import type { Finding } from '../../problems/types.ts'
+import type { Diagnosis } from '../evidence/types.ts'
+import { type Cause, meaningOf } from '../reasons.ts'
 
 /** Selects one diagnosis for each service to repair. The first one decides, and takes those along that allow the same. */
 const selectToRepair = ({ diagnoses = [] }: Finding): Diagnosis[] => {

@@ -4,8 +4,8 @@
  */
 import { days, hours, minutes, seconds } from '../base/clock.ts'
 import type { Job } from '../jobs/types.ts'
-import { type Attempt, inputOf, isAttemptOf, isRequested, wasInVain } from './attempts.ts'
-import type { RunbookPlan } from './types.ts'
+import type { RunbookPlan } from './plan.ts'
+import { type Attempt, inputOf, isAttemptOf, isRequested, wasInVain } from './plan.ts'
 
 /** All that the course depends on. Times in ms. */
 export type Situation = {

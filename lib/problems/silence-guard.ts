@@ -1,13 +1,13 @@
 /** The last guard against silence: a check that stays down gets an incident, whatever has excused it. Pure. */
-import { minutes, seconds } from '../../base/clock.ts'
-import { harmless } from '../../base/sanitize.ts'
-import { isStartTask } from '../../base/task-types.ts'
-import type { CheckState } from '../../checks/types.ts'
-import { isShutDownOnPurpose, isWorkedOnByTask } from '../excuses.ts'
-import { applicationsIn, guestOf, namesOf, resultsOf } from '../outages.ts'
-import type { Problem } from '../problems.ts'
-import { listOutages, type Outage } from '../service-outages.ts'
-import type { Scene } from '../types.ts'
+import { minutes, seconds } from '../base/clock.ts'
+import { harmless } from '../base/sanitize.ts'
+import { isStartTask } from '../base/task-types.ts'
+import type { CheckState } from '../checks/types.ts'
+import { isShutDownOnPurpose, isWorkedOnByTask } from '../outages/evidence/excuses.ts'
+import { applicationsIn, guestOf, namesOf, resultsOf } from '../outages/evidence/failing-checks.ts'
+import { type CheckGroup, groupFailingChecks } from '../outages/evidence/groups.ts'
+import type { Problem } from './problems.ts'
+import type { Scene } from './types.ts'
 
 /** With the wait of the problem and a poll, the alert leaves within 15 minutes. */
 const OVERDUE_MS = minutes(13)
@@ -41,7 +41,7 @@ const tellsOf = (problem: Problem, { check }: CheckState, scene: Scene): boolean
   return isListed && isOpen && (severity !== 'info' || QUIET_ON_PURPOSE.includes(kind))
 }
 
-const report = ({ id, object, detail, states }: Outage, scene: Scene): Problem => {
+const report = ({ id, object, detail, states }: CheckGroup, scene: Scene): Problem => {
   const guest = guestOf(states[0]!, scene)
   const isWorkedOn = guest !== undefined && isWorkedOnByTask(guest, scene)
   const is = applicationsIn(states).length > 1 ? 'are' : 'is'
@@ -64,7 +64,7 @@ const report = ({ id, object, detail, states }: Outage, scene: Scene): Problem =
 export const withOverdueChecks = (problems: Problem[], scene: Scene): Problem[] => {
   const isUntold = (state: CheckState): boolean =>
     isOverdue(state, scene) && !problems.some((problem) => tellsOf(problem, state, scene))
-  const overdue = listOutages(scene)
+  const overdue = groupFailingChecks(scene)
     .filter(({ states }) => states.some(isUntold))
     .map((outage): Problem => {
       const waiting = problems.find(({ id, partOf }) => id === outage.id && !partOf)

@@ -7,23 +7,23 @@ import { paths } from '../base/urls.ts'
 import { isMovable } from '../checks/move.ts'
 import type { CheckState } from '../checks/types.ts'
 import type { GuestState } from '../cluster/state/types.ts'
-import { listStartedSince } from '../diagnosis/needs.ts'
-import { CAUSE_WORDS, meaningOf } from '../diagnosis/reasons.ts'
-import { examinedIn, isSameService, serviceOf } from '../diagnosis/target.ts'
-import type { Answer, Diagnosis, Evidence as Facts } from '../diagnosis/types.ts'
-import { checksOf, diagnosisOf, evidenceFor } from './evidence.ts'
+import { buildGuestButton } from '../problems/repair.ts'
+import { guestName } from '../problems/scene.ts'
+import type { Assessment, Evidence, Scene } from '../problems/types.ts'
+import { listStartedSince } from './diagnosis/needs.ts'
+import { checksOf, diagnosisOf, evidenceFor } from './evidence/collect.ts'
 import {
   isBooting,
   isPausedOnPurpose,
   isShutDownOnPurpose,
   isUnderMaintenance,
   outlastsBackupExcuse,
-} from './excuses.ts'
-import { applicationsIn, namesOf } from './outages.ts'
-import { buildGuestButton } from './repair.ts'
-import { guestName } from './scene.ts'
-import type { Outage } from './service-outages.ts'
-import type { Assessment, Evidence, Scene } from './types.ts'
+} from './evidence/excuses.ts'
+import { applicationsIn, namesOf } from './evidence/failing-checks.ts'
+import type { CheckGroup } from './evidence/groups.ts'
+import { examinedIn, isSameService, serviceOf } from './evidence/target.ts'
+import type { Answer, Diagnosis, Evidence as Facts } from './evidence/types.ts'
+import { CAUSE_WORDS, meaningOf } from './reasons.ts'
 
 /** The first alert waits this long at most for the examination. */
 const EXAMINED_MS = minutes(2)
@@ -162,7 +162,7 @@ const explainShutdown = ({ vmid }: GuestState, scene: Scene): Explanation => ({
 })
 
 /** Explains the checks of one outage. Returns undefined while their failure is no alarm. */
-export const explain = ({ id, states }: Outage, scene: Scene): Explanation | undefined => {
+export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation | undefined => {
   const severity = scene.severityOf?.(id)
   const isOpen = scene.sinceOf?.(id) !== undefined
   const all = states

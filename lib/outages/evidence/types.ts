@@ -1,8 +1,8 @@
 /** What is known about a check that fails, and what follows from it. Times in ms since 1970. */
-import type { CheckState } from '../checks/types.ts'
-import type { ExaminedService, Inside, Owner } from '../cluster/inside/types.ts'
-import type { GuestState } from '../cluster/state/types.ts'
-import type { Cause, Reason } from './reasons.ts'
+import type { CheckState } from '../../checks/types.ts'
+import type { ExaminedService, Inside, Owner } from '../../cluster/inside/types.ts'
+import type { GuestState } from '../../cluster/state/types.ts'
+import type { Cause, Reason } from '../reasons.ts'
 
 /**
  * From inside the guest. `silent`: it takes the request, and says nothing. `closed`: no connection comes

@@ -1,17 +1,17 @@
 /** What a look into its guest proves that a service needs, and lacks. Pure. */
-import { minutes, seconds } from '../base/clock.ts'
-import { nameOf } from '../base/sanitize.ts'
-import { isWebServer } from '../checks/names.ts'
+import { minutes, seconds } from '../../base/clock.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import { isWebServer } from '../../checks/names.ts'
 import {
   findFailedNeed,
   listCutOffBy,
   listMountFaults,
   type MountFault,
-} from '../cluster/inside/faults.ts'
-import type { GuestContainer, Inside, Owner } from '../cluster/inside/types.ts'
-import type { GuestKind } from '../proxmox/types.ts'
-import { examinedIn, isSameService } from './target.ts'
-import type { Evidence, Found } from './types.ts'
+} from '../../cluster/inside/faults.ts'
+import type { GuestContainer, Inside, Owner } from '../../cluster/inside/types.ts'
+import type { GuestKind } from '../../proxmox/types.ts'
+import { examinedIn, isSameService } from '../evidence/target.ts'
+import type { Evidence, Found } from '../evidence/types.ts'
 
 const findContainer = (inside: Inside, service: Owner | undefined): GuestContainer | undefined =>
   service?.kind === 'container'

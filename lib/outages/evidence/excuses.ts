@@ -1,9 +1,9 @@
 /** Tells when the failing checks of a guest are no alarm. Pure. */
-import { minutes, seconds } from '../base/clock.ts'
-import type { CheckState } from '../checks/types.ts'
-import { hasStaleLock } from '../cluster/state/locks.ts'
-import type { GuestState } from '../cluster/state/types.ts'
-import type { Scene } from './types.ts'
+import { minutes, seconds } from '../../base/clock.ts'
+import type { CheckState } from '../../checks/types.ts'
+import { hasStaleLock } from '../../cluster/state/locks.ts'
+import type { GuestState } from '../../cluster/state/types.ts'
+import type { Scene } from '../../problems/types.ts'
 
 /** After the start of a guest, its services get this long to come up. */
 const BOOT_S = 180

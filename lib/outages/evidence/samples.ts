@@ -1,5 +1,5 @@
 /** What the samples of a service tell about its answers and its work. Pure. */
-import { minutes } from '../base/clock.ts'
+import { minutes } from '../../base/clock.ts'
 import type { Sample } from './types.ts'
 
 /** A service hangs once it has been silent and idle for this long. */

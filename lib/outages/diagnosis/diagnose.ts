@@ -1,9 +1,13 @@
 /** Turns the evidence about a failed check into its cause. Pure. What is not proved is unknown. */
-import { minutes, seconds } from '../base/clock.ts'
-import { nameOf } from '../base/sanitize.ts'
-import { faultOf, mayBeStopped } from '../cluster/inside/faults.ts'
-import { hasSupervisor } from '../cluster/inside/home-assistant.ts'
-import type { Inside, Owner } from '../cluster/inside/types.ts'
+import { minutes, seconds } from '../../base/clock.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import { faultOf, mayBeStopped } from '../../cluster/inside/faults.ts'
+import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
+import type { Inside, Owner } from '../../cluster/inside/types.ts'
+import { findRestartTime } from '../evidence/signs.ts'
+import { examinedIn, serviceOf } from '../evidence/target.ts'
+import type { Diagnosis, Evidence, Found } from '../evidence/types.ts'
+import { meaningOf } from '../reasons.ts'
 import { diagnoseRepeatedCrashes, keepsRestarting } from './crashes.ts'
 import {
   diagnoseDocker,
@@ -13,11 +17,7 @@ import {
   listStoppedWith,
 } from './needs.ts'
 import { diagnoseAddress, diagnoseFromOutside, diagnoseGuest, isOutage } from './outside.ts'
-import { meaningOf } from './reasons.ts'
-import { findRestartTime } from './restart-time.ts'
 import { diagnoseRunning } from './running.ts'
-import { examinedIn, serviceOf } from './target.ts'
-import type { Diagnosis, Evidence, Found } from './types.ts'
 
 export const diagnose = (evidence: Evidence): Diagnosis => {
   const wrong = diagnoseWrongGuest(evidence)

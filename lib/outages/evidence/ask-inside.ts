@@ -1,10 +1,10 @@
 /** Asks a service from inside the network of its guest, where no proxy, bridge or firewall of a node is in the way. */
 import { isIPv4 } from 'node:net'
-import { seconds } from '../base/clock.ts'
-import type { Check } from '../checks/types.ts'
-import { guestScript, runInside } from '../cluster/inside/run.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
-import type { Ssh } from '../ssh/ssh.ts'
+import { seconds } from '../../base/clock.ts'
+import type { Check } from '../../checks/types.ts'
+import { guestScript, runInside } from '../../cluster/inside/run.ts'
+import type { GuestRef } from '../../proxmox/guests.ts'
+import type { Ssh } from '../../ssh/ssh.ts'
 import type { Answer } from './types.ts'
 
 const NO_PROGRAM = 69

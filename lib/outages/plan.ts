@@ -1,0 +1,61 @@
+/** A repair with its steps for one problem, and the attempts to carry it out. */
+import { isDeepStrictEqual } from 'node:util'
+import type { Job } from '../jobs/types.ts'
+import type { Repair, RepairWords, Stance } from '../problems/repair.ts'
+
+export type ToolStep = { tool: string; args: Record<string, unknown>; isDetached?: boolean }
+
+export type RunbookPlan = Stance & {
+  runbook: Omit<Repair, 'tools' | 'when' | 'steps' | 'onRealNode'>
+  steps: ToolStep[]
+  words?: RepairWords | undefined
+}
+
+/** What the job of a runbook stores. */
+export type RunbookInput = {
+  runbook: string
+  title: string
+  /** The text of its button, if that differs from the title. */
+  action?: string | undefined
+  incident: number
+  /** How often the incident had come when the job started. */
+  times?: number | undefined
+  /** Id of the problem, and key of its object. */
+  problem: string
+  object: string
+  /** The job runs beside another on the same object: one that it starts, or that waits for an approval. */
+  isBeside?: boolean | undefined
+  /** The problem as a sentence. */
+  text: string
+  steps: ToolStep[]
+  overWithinMs?: number | undefined
+  isPreparation?: boolean | undefined
+  startsJob?: boolean | undefined
+  /** A person has chosen it against the advice of Jarvis. */
+  isDiscouraged?: boolean | undefined
+  /** Set if a script or a model has requested it: the context whose taint counts. */
+  requestedIn?: string | undefined
+}
+
+export const inputOf = (job: Job) => job.input as RunbookInput
+
+/**
+ * - `done`: its steps have run, and nothing says that they have not helped.
+ * - `persists`: its steps have worked, and the problem is still there.
+ * - `failed`: one of its steps has failed.
+ * - `refused`: it could not run, or may not have, which is no reason for a harsher step.
+ * - `declined`: a person has denied or cancelled it, or has not answered its request.
+ */
+export type AttemptResult = 'running' | 'done' | 'persists' | 'failed' | 'refused' | 'declined'
+
+/** `isOfThisOutage`: it was made since the problem last came. */
+export type Attempt = { job: Job; result: AttemptResult; isOfThisOutage: boolean }
+
+export const wasInVain = ({ result }: Attempt): boolean =>
+  result === 'persists' || result === 'failed'
+
+/** Whether a script or a model has asked for it. */
+export const isRequested = (job: Job): boolean => inputOf(job).requestedIn !== undefined
+
+export const isAttemptOf = ({ job }: Attempt, { runbook, steps }: RunbookPlan): boolean =>
+  inputOf(job).runbook === runbook.name && isDeepStrictEqual(inputOf(job).steps, steps)
