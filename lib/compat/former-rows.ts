@@ -40,3 +40,16 @@ export const formerEndCause = (endedBy: string): EndCause => {
   const [, who, action] = /^(.+?): (.+)$/.exec(endedBy) ?? []
   return who && action ? { is: 'action', who, actions: [action] } : { is: 'moot', why: endedBy }
 }
+
+/** Up to schema 55, the checks of an outage were the labels of the first lines of its evidence. */
+export const formerOutage = (
+  kind: string,
+  evidence: readonly { label: string }[],
+): { checks: string[]; diagnoses: [] } | undefined => {
+  if (kind !== 'check.down') return undefined
+  const labels = evidence.map(({ label }) => label)
+  const end = labels.findIndex((label) =>
+    ['Cause', 'Runs as', 'Affected services', 'Recent update', 'Same name'].includes(label),
+  )
+  return { checks: end < 0 ? labels : labels.slice(0, end), diagnoses: [] }
+}

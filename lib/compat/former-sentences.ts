@@ -32,14 +32,22 @@ type Said = {
   says: string
   detail?: string | undefined
   evidence?: readonly { label: string; value: string }[]
-  diagnoses?:
-    | readonly { cause: string; reason: string; service?: { kind: string } | undefined }[]
+  outage?:
+    | {
+        checks: readonly string[]
+        diagnoses: readonly {
+          cause: string
+          reason: string
+          service?: { kind: string } | undefined
+        }[]
+      }
     | undefined
 }
 
 /** Before failed checks had a cause, their sentence had their results, or the state of their service. */
-const beforeCauses = ({ evidence = [], diagnoses: [first] = [] }: Said): string[] => {
-  if (!first) return []
+const beforeCauses = ({ evidence = [], outage }: Said): string[] => {
+  const first = outage?.diagnoses[0]
+  if (!first || outage.checks.length === 0) return []
   const { cause, reason, service } = first
   const results = evidence.slice(
     0,

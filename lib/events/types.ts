@@ -153,6 +153,8 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
   'safety.changed': { key: string; by: string }
   /** A conversation changed; turn 0 = the conversation itself. */
   /** A check was added or removed, or its status has changed. */
+  /** The rules have judged a site. Its incidents are stored once all listeners have run. */
+  'problems.found': { site: SiteId }
   'checks.changed': Record<string, never>
   'chat.changed': { conversation: number; turn: number }
   /** An order with a time was skipped, or has failed. `order`: as it was typed. */
@@ -195,6 +197,7 @@ export const passing: ReadonlySet<EventKind> = new Set<EventKind>([
   'llm.booked',
   'chat.changed',
   'checks.changed',
+  'problems.found',
   'incident.changed',
 ])
 

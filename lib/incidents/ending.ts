@@ -1,7 +1,9 @@
 /** What has ended a problem, and whether its object works again. Pure. */
+
 import { type EndCause, joinActions, type Progress } from '../base/account/facts.ts'
 import { parseKey } from '../base/keys.ts'
 import { splitKey } from '../base/sites.ts'
+import { isListedIn } from '../outages/evidence/groups.ts'
 import type { WatchedSite } from './site-watch.ts'
 import type { Incident, LogEntry } from './store.ts'
 
@@ -35,7 +37,7 @@ export const causeOfEnd = ({ stage }: Incident, entries: readonly LogEntry[]): E
 }
 
 /** For outages: whether what was down is seen to be up. */
-export const isBack = ({ kind, object, evidence }: Incident, site: WatchedSite): boolean => {
+export const isBack = ({ kind, object, outage }: Incident, site: WatchedSite): boolean => {
   const { cluster, nodes, guests } = site.snapshot()
   const { ref } = parseKey(splitKey(object).key)
   if (kind === 'quorum.lost') return cluster.quorate === true
@@ -44,9 +46,7 @@ export const isBack = ({ kind, object, evidence }: Incident, site: WatchedSite):
   if (kind === 'guest.crashed' || kind === 'guest.stopped')
     return guests.some(({ vmid, condition }) => `${vmid}` === ref && condition === 'running')
   if (kind !== 'check.down') return false
-  const failed = site
-    .checks?.()
-    ?.filter(({ check }) => evidence.some((e) => e.label === check.name))
+  const failed = site.checks?.()?.filter((state) => isListedIn({ outage }, state))
   return failed !== undefined && failed.length > 0 && failed.every(({ status }) => status === 'up')
 }
 

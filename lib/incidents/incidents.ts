@@ -13,7 +13,7 @@ import { keyIn, type SiteId, splitKey } from '../base/sites.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import { diagnosisOf } from '../outages/evidence/collect.ts'
-import type { Diagnosis } from '../outages/evidence/types.ts'
+import type { Diagnosis } from '../outages/record.ts'
 import { failedServiceOf } from '../problems/failed-service.ts'
 import { type Disk, disksIn } from '../problems/full-disks.ts'
 import type { RecentUpdate } from '../problems/history.ts'
@@ -27,7 +27,7 @@ import { followActions } from './follow-actions.ts'
 import { asItsSiteSees, problemIn } from './in-site.ts'
 import { createKeptNotes, type KeptNotes } from './kept-notes.ts'
 import { createMutes, type Mutes } from './mutes.ts'
-import { type StepSource, withNextStep } from './next-step.ts'
+import { type StepOf, withKeptWords, withNextStep } from './next-step.ts'
 import { createRecorder } from './recorder.ts'
 import { goesWith, mayBeRemoved } from './removal.ts'
 import { createRestartPolicies, type RestartPolicies } from './restart-policies.ts'
@@ -65,12 +65,12 @@ export type Incidents = {
   entries: IncidentStore['entries']
   /** When its problem last came (ms). An incident that comes back keeps its first beginning. */
   beganAt(incident: Incident): number
-  /** Runbooks are created later. They name the next step of each problem, after each poll. */
-  takeStepsFrom(source: StepSource): void
-  /** They also tell which problems the owner has written a runbook for. */
+  /** Gives each problem of a site its next step. Call it on `problems.found`, so that the steps are stored with them. */
+  setSteps(site: SiteId, stepOf: StepOf): void
+  /** Runbooks are created later. They tell which problems the owner has written a runbook for. */
   watchOwnRunbooks(fits: (problem: Problem) => boolean): void
   /** Names the next step of one incident again, between two polls. */
-  reviewStep(id: number): NextStep | undefined
+  setStep(id: number, stepOf: StepOf): NextStep | undefined
   /** Why a check is down, also while a job keeps that from being a problem. */
   diagnose(site: SiteId, check: string): Diagnosis | undefined
   /** The disk that an incident reports as full; undefined without a current reading. */
@@ -91,7 +91,7 @@ export type Incidents = {
   keptNotes: KeptNotes
   mutes: Mutes
   /** Whether a mute covers the problem: one of its object, or of the node that this is on. */
-  isOnHold(problem: Pick<Problem, 'kind' | 'object'> & Partial<Pick<Problem, 'evidence'>>): boolean
+  isOnHold(problem: Pick<Problem, 'kind' | 'object'> & Partial<Pick<Problem, 'outage'>>): boolean
   /** Until when (ms) the restart of a node sends the messages about this incident; 0 if it never has. */
   storyEndOf(incident: Incident): number
   /** Adds a part of Jarvis that is created later to those whose failures are problems. */
@@ -156,7 +156,6 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   })
   const { active, reload } = recorder
   const ownParts = [options.own]
-  let stepSource: StepSource | undefined
   let hasOwnRunbook = (_: Problem): boolean => false
   let failedJobs = (): readonly FailedJob[] => []
   /** Undefined for an object of a site that was removed. */
@@ -233,10 +232,11 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     watch.tracked = track(watch.tracked, seen, clock.now(), clock.monotonic()).tracked
     index = undefined
     protectedKeys = undefined
-    nameSteps([...watch.tracked.values()])
-    const opened = recorder.record(watch.tracked, isOwn)
-    // A button needs the number of its incident.
-    for (const { id } of opened) reviewStep(id)
+    for (const entry of watch.tracked.values())
+      if (entry.phase === 'present' || entry.phase === 'uncertain')
+        entry.problem = withKeptWords(entry.problem, active().get(entry.problem.id))
+    bus.emit('problems.found', { site: watch.id })
+    recorder.record(watch.tracked, isOwn)
     for (const problem of look.problems) merge(watch, problem)
     for (const { problem, phase } of [...watch.tracked.values()])
       if (phase === 'uncertain')
@@ -263,8 +263,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   }
 
   /** Entries are changed in place, so the index stays valid. */
-  const nameSteps = (entries: readonly Tracked[]): void => {
-    const stepOf = stepSource?.()
+  const nameSteps = (entries: readonly Tracked[], stepOf: StepOf): void => {
     for (const entry of entries) {
       if (entry.phase !== 'present' && entry.phase !== 'uncertain') continue
       const { problem } = entry
@@ -276,12 +275,12 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       }
     }
   }
-  const reviewStep: Incidents['reviewStep'] = (id) => {
+  const setStep: Incidents['setStep'] = (id, stepOf) => {
     const incident = store.find(id)
     const isOpen = incident && incident.endedAt === undefined
     const entry = isOpen ? watchOf(incident.object)?.tracked.get(incident.problem) : undefined
     if (!entry) return undefined
-    nameSteps([entry])
+    nameSteps([entry], stepOf)
     recorder.recordOne(entry)
     return entry.problem.step
   }
@@ -294,7 +293,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     if (
       watch &&
       problem.kind === 'check.down' &&
-      isOutageInMaintenance(sceneOf(watch), key, problem.evidence)
+      isOutageInMaintenance(sceneOf(watch), key, problem)
     )
       return true
     const node = watch && nodeOf(watch.snapshot(), key)
@@ -325,7 +324,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const serviceOf = ({ object, problem }: Incident): string | undefined => {
     const found = watchOf(object)?.tracked.get(problem)?.problem
     // An outage of several services may be ended by an action on any of them.
-    const isOfOne = new Set(found?.diagnoses?.map(({ service }) => service?.name)).size <= 1
+    const isOfOne = new Set(found?.outage?.diagnoses.map(({ service }) => service?.name)).size <= 1
     return found && isOfOne ? failedServiceOf(found)?.name : undefined
   }
 
@@ -354,13 +353,14 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     endedCounts: store.endedCounts,
     entries: store.entries,
     beganAt,
-    takeStepsFrom(source) {
-      stepSource = source
+    setSteps(site, stepOf) {
+      const watch = watches.find(({ id }) => id === site)
+      if (watch) nameSteps([...watch.tracked.values()], stepOf)
     },
     watchOwnRunbooks(fits) {
       hasOwnRunbook = fits
     },
-    reviewStep,
+    setStep,
     diagnose(site, name) {
       const watch = watches.find(({ id }) => id === site)
       const scene = watch && sceneOf(watch)

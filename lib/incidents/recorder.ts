@@ -25,8 +25,8 @@ type FollowedAction = LoggedAction & { id: number; tool: string; target: string;
 export type Recorder = {
   /** Incidents that are not over, by the id of their problem. */
   active(): ReadonlyMap<string, Incident>
-  /** Stores what changed among the incidents of one site, emits the events, and returns the new ones. Never throws. */
-  record(tracked: ReadonlyMap<string, Tracked>, isOwn: Filter): Incident[]
+  /** Stores what changed among the incidents of one site, and emits the events. Never throws. */
+  record(tracked: ReadonlyMap<string, Tracked>, isOwn: Filter): void
   /** The same for the problem of one open incident. */
   recordOne(entry: Tracked): void
   /** Ends incidents that nobody looks at any more. No event tells that they are resolved. */
@@ -135,17 +135,17 @@ export const createRecorder = (options: Options): Recorder => {
 
   /** By incident: its victims at the last look. */
   const victimsOf = new Map<number, Set<string>>()
-  /** After a restart, the evidence of the incident tells which ones it had. */
-  const newVictims = ({ id, evidence }: Incident, { problem }: Tracked): string[] => {
-    const known = victimsOf.get(id) ?? new Set(evidence.map(({ label }) => label))
+  /** After a restart, the record of the incident tells which ones it had. */
+  const newVictims = ({ id, outage }: Incident, { problem }: Tracked): string[] => {
+    const known = victimsOf.get(id) ?? new Set(outage?.checks)
     return problem.victims?.filter((name) => !known.has(name)) ?? []
   }
   const rememberVictims = (tracked: ReadonlyMap<string, Tracked>): void => {
     for (const [problem, entry] of tracked) {
       const id = active.get(problem)?.id
-      const { kind, victims, evidence } = entry.problem
+      const { victims, outage } = entry.problem
       // Two checks of one service are one victim. If one recovers first, the other is no news.
-      const checks = kind === 'check.down' ? evidence.map(({ label }) => label) : []
+      const checks = outage?.checks ?? []
       if (id && victims) victimsOf.set(id, new Set([...victims, ...checks]))
     }
   }
@@ -177,7 +177,13 @@ export const createRecorder = (options: Options): Recorder => {
       const hasOutgrown = incident.state === 'dismissed' && (isWorse || victims.length > 0)
       const isOpenAgain = hasOutgrown || hasOutlastedAction(incident, entry)
       const isNews = isWorse || victims.length > 0 || hasChanged(incident, entry)
-      if (!isOpenAgain && !isNews && !hasOtherAdvice(incident, entry)) continue
+      if (
+        !isOpenAgain &&
+        !isNews &&
+        !hasOtherAdvice(incident, entry) &&
+        !hasOtherChecks(incident, entry)
+      )
+        continue
       const end = entry.phase === 'clearing' ? endOf(incident) : undefined
       store.update(incident.id, entry.problem, entry.phase, end)
       if (hasOutgrown) store.acknowledge(incident.id, undefined)
@@ -224,10 +230,8 @@ export const createRecorder = (options: Options): Recorder => {
       remember(changes)
       rememberVictims(tracked)
       emit(changes)
-      return changes.opened
     } catch (error) {
       log.error('incidents: changes could not be stored', { why: messageOf(error) })
-      return []
     }
   }
 
@@ -240,7 +244,7 @@ export const createRecorder = (options: Options): Recorder => {
       }
     },
     record,
-    recordOne: (entry) => void record(new Map([[entry.problem.id, entry]]), () => false),
+    recordOne: (entry) => record(new Map([[entry.problem.id, entry]]), () => false),
     follow({ target, by, ...logged }, isRelated, isOfOtherService) {
       const { id: action, tool, outcome: state } = logged
       const open = [...active.values()].filter((i) => !isAccepted(i))
@@ -297,6 +301,10 @@ const hasChanged = (
   { problem, phase: now }: Tracked,
 ): boolean =>
   name !== problem.name || says !== problem.says || severity !== problem.severity || phase !== now
+
+/** The name of an outage leaves out the checks after the third. */
+const hasOtherChecks = ({ outage }: Incident, { problem }: Tracked): boolean =>
+  outage?.checks.join() !== (problem.recorded ?? problem.outage)?.checks.join()
 
 /** Figures in the advice of a rule may change with each poll, and are not worth a write. */
 const hasOtherAdvice = ({ nextStep = '' }: Incident, { problem }: Tracked): boolean =>

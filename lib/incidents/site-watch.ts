@@ -166,8 +166,22 @@ export const trackedOf = (incident: Incident, phaseSince: number): Tracked => {
     phase,
     seenSince,
   } = incident
+  // No step may rest on a diagnosis from before the start of Jarvis.
+  const recorded = incident.outage
+  const outage = recorded && { checks: recorded.checks, diagnoses: [] }
   return {
-    problem: { id: incident.problem, kind, object, name, says, severity, evidence, nextStep },
+    problem: {
+      id: incident.problem,
+      kind,
+      object,
+      name,
+      says,
+      severity,
+      evidence,
+      nextStep,
+      outage,
+      recorded,
+    },
     phase,
     since: seenSince,
     phaseSince,

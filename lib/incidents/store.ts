@@ -2,8 +2,9 @@
 
 import type { EndCause, IncidentEnd, LoggedAction } from '../base/account/facts.ts'
 import { endedByOf } from '../base/account/incidents.ts'
-import { formerEndCause, formerLoggedAction } from '../compat/former-rows.ts'
+import { formerEndCause, formerLoggedAction, formerOutage } from '../compat/former-rows.ts'
 import type { Db } from '../db/db.ts'
+import type { Outage } from '../outages/record.ts'
 import type { Problem } from '../problems/problems.ts'
 import { kindInfo, type ProblemKind } from '../problems/registry.ts'
 import type { Evidence, ProblemSeverity } from '../problems/types.ts'
@@ -25,6 +26,8 @@ export type Incident = {
   says: string
   severity: ProblemSeverity
   evidence: Evidence[]
+  /** Of the incident of a service, as it was at the last change of its reason, its words or its next step. */
+  outage?: Outage | undefined
   nextStep?: string | undefined
   /** That of its rule, without what repairs have added. */
   advice?: string | undefined
@@ -55,8 +58,12 @@ export type LogEntry = {
   cause?: EndCause | undefined
 }
 
-type Row = Omit<Incident, 'evidence' | 'nextStep' | 'advice' | 'end' | 'endedAt' | 'endedBy'> & {
+type Row = Omit<
+  Incident,
+  'evidence' | 'outage' | 'nextStep' | 'advice' | 'end' | 'endedAt' | 'endedBy'
+> & {
   evidence: string
+  outage: string | null
   nextStep: string | null
   advice: string | null
   end: string | null
@@ -68,7 +75,7 @@ const COLUMNS = `id, problem, kind, object, name, says, severity, evidence, next
   iif(acknowledged_at is not null and ended_at is null, 'dismissed', state) as state,
   iif(state = 'dismissed', 'open', state) as stage,
   phase, seen_since as seenSince, opened_at as openedAt, ended_at as endedAt, ended_by as endedBy, times,
-  coalesce(advice, next_step) as advice, ending as "end"`
+  coalesce(advice, next_step) as advice, outage, ending as "end"`
 
 const endOf = ({ kind, end, endedBy, endedAt, seenSince, times }: Row): IncidentEnd | undefined => {
   if (end) return JSON.parse(end)
@@ -95,6 +102,7 @@ const RECENT_ENTRIES = 2000
 const incidentOf = (row: Row): Incident => ({
   ...row,
   evidence: JSON.parse(row.evidence) as Evidence[],
+  outage: row.outage ? JSON.parse(row.outage) : formerOutage(row.kind, JSON.parse(row.evidence)),
   nextStep: row.nextStep ?? undefined,
   advice: row.advice || undefined,
   end: endOf(row),
@@ -198,7 +206,7 @@ export const createIncidentStore = (db: Db) => {
       db.run(
         `update incidents set name = :name, says = :says, severity = :severity,
            evidence = :evidence, next_step = :nextStep, advice = :advice, phase = :phase,
-           ending = :end where id = :id`,
+           outage = :outage, ending = :end where id = :id`,
         { ...shownOf(problem), phase, id, end: JSON.stringify(end) },
       )
     },
@@ -239,11 +247,21 @@ export const createIncidentStore = (db: Db) => {
   }
 }
 
-const shownOf = ({ name, says, severity, evidence, nextStep, step }: Problem) => ({
+const shownOf = ({
+  name,
+  says,
+  severity,
+  evidence,
+  nextStep,
+  step,
+  outage,
+  recorded,
+}: Problem) => ({
   name,
   says,
   severity,
   evidence: JSON.stringify(evidence),
+  outage: JSON.stringify(recorded ?? outage),
   nextStep,
   advice: (step ? step.advice : nextStep) ?? '',
 })
@@ -251,9 +269,9 @@ const shownOf = ({ name, says, severity, evidence, nextStep, step }: Problem) =>
 const insert = (db: Db, problem: Problem, since: number, now: number): number =>
   db.run(
     `insert into incidents (problem, kind, object, name, says, severity, evidence, next_step, state,
-       phase, seen_since, opened_at, advice)
+       phase, seen_since, opened_at, advice, outage)
      values (:problem, :kind, :object, :name, :says, :severity, :evidence, :nextStep, 'open',
-       'present', :since, :now, :advice)`,
+       'present', :since, :now, :advice, :outage)`,
     {
       ...shownOf(problem),
       problem: problem.id,
@@ -268,7 +286,7 @@ const reopen = (db: Db, id: number, problem: Problem, since: number): number => 
   db.run(
     `update incidents set state = 'open', phase = 'present', ended_at = null, ended_by = null,
        seen_since = :since, times = times + 1, name = :name, says = :says, severity = :severity, evidence = :evidence,
-       next_step = :nextStep, advice = :advice, ending = null, acknowledged_at = null where id = :id`,
+       next_step = :nextStep, advice = :advice, outage = :outage, ending = null, acknowledged_at = null where id = :id`,
     { ...shownOf(problem), id, since },
   )
   return id

@@ -5,6 +5,7 @@
 
 import { isKeyOf, keyOf } from '../base/keys.ts'
 import { keyIn, siteOfKey } from '../base/sites.ts'
+import { meaningOf } from '../outages/reasons.ts'
 import { byUrgency, type Problem } from '../problems/problems.ts'
 import { kindInfo, type ProblemKind } from '../problems/registry.ts'
 
@@ -22,7 +23,7 @@ export type Tracked = {
   /** Since when it has been in this phase (monotonic ms). */
   phaseSince: number
   /** While services come back: the problem as it was before. The incident ends with its words. */
-  outage?: Problem | undefined
+  atWorst?: Problem | undefined
 }
 
 export type Progress = {
@@ -81,23 +82,22 @@ const whenSeen = (
   const phase = isOpen || (counts && !problem.isWaiting) ? 'present' : 'pending'
   const phaseSince = before?.phase === phase ? pendingSince : monotonic
   const next: Tracked = { problem, phase, since, phaseSince }
-  const outage = before?.outage ?? before?.problem
-  if (isOpen && outage && isReceding(outage, problem)) next.outage = outage
+  const atWorst = before?.atWorst ?? before?.problem
+  if (isOpen && atWorst && isReceding(atWorst, problem)) next.atWorst = atWorst
   return next
 }
 
 /** Some of its checks pass again, or its service is on its way back, and nothing else has failed. */
-const isReceding = (outage: Problem, { checks, diagnoses, stillWorking }: Problem): boolean => {
-  const [was, is] = [outage.diagnoses?.[0], diagnoses?.[0]]
-  if (!was || !is || !checks?.every((name) => outage.checks?.includes(name))) return false
-  const gone = outage.checks?.filter((name) => !checks.includes(name)) ?? []
+const isReceding = ({ outage: before }: Problem, { outage: now }: Problem): boolean => {
+  const [was, is] = [before?.diagnoses[0], now?.diagnoses[0]]
+  if (!before || !now || !was || !is) return false
+  if (!now.checks.every((name) => before.checks.includes(name))) return false
+  const gone = before.checks.filter((name) => !now.checks.includes(name))
   // A check that was paused, or that another incident lists now, has not come back.
-  if (!gone.every((name) => stillWorking?.includes(name))) return false
-  const isOnItsWay =
-    is.cause === 'starting' ||
-    ['recovering', 'watching', 'unseen', 'not-booted'].includes(is.reason)
+  if (!gone.every((name) => now.stillWorking?.includes(name))) return false
+  const isOnItsWay = is.cause === 'starting' || meaningOf(is.reason).isPassing === true
   if (gone.length === 0) return isOnItsWay && was.cause !== 'unknown'
-  return isOnItsWay || outage.diagnoses?.some(({ reason }) => reason === is.reason) === true
+  return isOnItsWay || before.diagnoses.some(({ reason }) => reason === is.reason)
 }
 
 const whenMissing = (before: Tracked, isOver: boolean, now: number): Tracked | undefined => {
@@ -108,9 +108,14 @@ const whenMissing = (before: Tracked, isOver: boolean, now: number): Tracked | u
   const phaseSince = before.phase === phase && before.phaseSince <= now ? before.phaseSince : now
   const wait = kindInfo(before.problem.kind).closesAfter
   if (isOver && hasLasted(phaseSince, wait, now)) return undefined
-  if (!isOver || !before.outage) return { ...before, phase, phaseSince }
-  const { name, says, evidence } = before.outage
-  return { ...before, problem: { ...before.problem, name, says, evidence }, phase, phaseSince }
+  if (!isOver || !before.atWorst) return { ...before, phase, phaseSince }
+  const { name, says, evidence, outage, recorded = outage } = before.atWorst
+  return {
+    ...before,
+    problem: { ...before.problem, name, says, evidence, recorded },
+    phase,
+    phaseSince,
+  }
 }
 
 /** The problems that count now, the one that hurts most first. `isProtected` takes the key of a guest. */

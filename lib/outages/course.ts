@@ -2,9 +2,11 @@
  * Derives where the repair of a problem stands: its state, its next step and its deadline. Pages, alerts
  * and the start of repairs all go by this. Pure.
  */
+
 import { days, hours, minutes, seconds } from '../base/clock.ts'
 import type { Job } from '../jobs/types.ts'
-import type { RunbookPlan } from './plan.ts'
+import { isUnasked } from './decide.ts'
+import type { DecidedPlan } from './plan.ts'
 import { type Attempt, inputOf, isAttemptOf, isRequested, wasInVain } from './plan.ts'
 
 /** All that the course depends on. Times in ms. */
@@ -13,15 +15,15 @@ export type Situation = {
   /** When the problem last came. */
   since: number
   /** The plans that fit the evidence, the mildest first. */
-  plans: readonly RunbookPlan[]
+  plans: readonly DecidedPlan[]
   /** The newest first. */
   attempts: readonly Attempt[]
   /** The approval that a running job waits for. */
   approvalOf(job: Job): number | undefined
-  /** False if the level, a setting or the evidence leaves this plan to a person. */
-  isAllowed(plan: RunbookPlan): boolean
-  /** The time until which a person or another repair keeps this plan waiting. */
-  heldUntil(plan: RunbookPlan): number
+  /** False if the level, STOP, a mute or `repairs.off` leaves this plan to a person. */
+  isAllowed(plan: DecidedPlan): boolean
+  /** The time until which another job on the object keeps every plan waiting. */
+  heldUntil(): number
   /** Why the plan that is due cannot run, as a sentence. */
   findObstacle(): string | undefined
 }
@@ -44,18 +46,18 @@ export type CourseState =
 export type Course = {
   state: CourseState
   /** The mildest step that has not failed, and a step that a person can take in its place. */
-  next: RunbookPlan | undefined
-  other: RunbookPlan | undefined
-  automatic?: RunbookPlan
+  next: DecidedPlan | undefined
+  other: DecidedPlan | undefined
+  automatic?: DecidedPlan
   deadline?: number
   obstacle?: string
   job?: Job
   approval?: number
   /** Jarvis would have taken this plan by itself, but has used up its tries. */
-  spent?: RunbookPlan | undefined
+  spent?: DecidedPlan | undefined
   /** The step that ended this problem within the hour before it came back. */
   didNotHold: Job | undefined
-  plans: readonly RunbookPlan[]
+  plans: readonly DecidedPlan[]
   /** The attempts since the problem last came, the newest first. */
   attempts: readonly Attempt[]
 }
@@ -71,37 +73,36 @@ const MEMORY_MS = hours(1)
 const REFUSED_MS = minutes(10)
 
 /** An attempt lies in the future after the clock was set back, and must not keep the next one waiting. */
-const selectAttempts = (plan: RunbookPlan, { attempts, now }: Situation): Attempt[] =>
+const selectAttempts = (plan: DecidedPlan, { attempts, now }: Situation): Attempt[] =>
   attempts
     .filter((one) => isAttemptOf(one, plan))
     .filter(({ job }) => job.startedAt >= (plan.countsFrom ?? 0) && job.startedAt <= now)
 
-const wasJustRefused = (plan: RunbookPlan, situation: Situation): boolean => {
+const wasJustRefused = (plan: DecidedPlan, situation: Situation): boolean => {
   const [{ result, job, isOfThisOutage } = {}] = selectAttempts(plan, situation)
   const isRecent = situation.now - (job?.endedAt ?? 0) < REFUSED_MS
   return result === 'refused' && job?.by.kind === 'person' && isOfThisOutage === true && isRecent
 }
 
-const hasGivenWay = (plan: RunbookPlan, situation: Situation): boolean =>
+const hasGivenWay = (plan: DecidedPlan, situation: Situation): boolean =>
   plan.runbook.isTriedOnce === true &&
   !plan.staysNext &&
   (wasJustRefused(plan, situation) ||
     selectAttempts(plan, situation).some((one) => one.isOfThisOutage && wasInVain(one)))
 
 /** A service that comes back by itself now and then would otherwise be interrupted each time. */
-const recallFailure = (plan: RunbookPlan, situation: Situation): RunbookPlan => {
-  if (plan.whyAsk || plan.losesNothing || !plan.runbook.isTriedOnce || !plan.runbook.stance)
-    return plan
+const recallFailure = (plan: DecidedPlan, situation: Situation): DecidedPlan => {
+  if (!isUnasked(plan.decision) || plan.losesNothing || !plan.runbook.isTriedOnce) return plan
   const hasFailedToday = selectAttempts(plan, situation).some(
     (one) => wasInVain(one) && situation.now - one.job.startedAt < days(1),
   )
-  const whyAsk =
-    'This did not help the last time, so Jarvis does not repeat it by itself within a day.'
-  return hasFailedToday ? { ...plan, whyAsk } : plan
+  if (!hasFailedToday) return plan
+  const { isDiscouraged } = plan.decision
+  return { ...plan, decision: { when: 'click', code: 'failed-today', isDiscouraged } }
 }
 
 /** The clicks of a person and the requests of a script use up no tries. */
-const selectTries = (plan: RunbookPlan, situation: Situation): Attempt[] =>
+const selectTries = (plan: DecidedPlan, situation: Situation): Attempt[] =>
   selectAttempts(plan, situation).filter(
     ({ job }) =>
       job.by.kind === 'machine' &&
@@ -109,7 +110,7 @@ const selectTries = (plan: RunbookPlan, situation: Situation): Attempt[] =>
       job.startedAt >= situation.since - MEMORY_MS,
   )
 
-const isSpent = (plan: RunbookPlan, situation: Situation): boolean => {
+const isSpent = (plan: DecidedPlan, situation: Situation): boolean => {
   const tries = selectTries(plan, situation)
   if (plan.mostTries !== undefined) return tries.length >= plan.mostTries
   if (plan.losesNothing) return tries.length > PAUSES_MS.length
@@ -117,9 +118,8 @@ const isSpent = (plan: RunbookPlan, situation: Situation): boolean => {
   return tries.length >= MOST_TRIES || failures.length >= MOST_FAILURES
 }
 
-const mayRunUnasked = (plan: RunbookPlan, situation: Situation): boolean => {
-  if (plan.runbook.needsClick || plan.whyAsk || !situation.isAllowed(plan)) return false
-  if (plan.isDiscouraged && plan.notBefore === undefined) return false
+const mayRunUnasked = (plan: DecidedPlan, situation: Situation): boolean => {
+  if (!isUnasked(plan.decision) || !situation.isAllowed(plan)) return false
   return !situation.attempts.some((attempt) => {
     if (!attempt.isOfThisOutage) return false
     const isOwn = inputOf(attempt.job).runbook === plan.runbook.name
@@ -130,25 +130,29 @@ const mayRunUnasked = (plan: RunbookPlan, situation: Situation): boolean => {
   })
 }
 
-const findStartTime = (plan: RunbookPlan, situation: Situation): number => {
+const findStartTime = (plan: DecidedPlan, situation: Situation): number => {
   const tries = plan.losesNothing ? selectTries(plan, situation) : []
   const afterPause = (tries[0]?.job.endedAt ?? 0) + (PAUSES_MS[tries.length - 1] ?? 0)
-  return Math.max(plan.notBefore ?? 0, afterPause, situation.heldUntil(plan))
+  const decidedAt = plan.decision.when === 'at' ? plan.decision.at : 0
+  return Math.max(decidedAt, afterPause, situation.heldUntil())
 }
 
-const chooseSteps = (plans: readonly RunbookPlan[], situation: Situation) => {
+const chooseSteps = (plans: readonly DecidedPlan[], situation: Situation) => {
   const left = plans.filter((plan) => !hasGivenWay(plan, situation))
-  const next = left.find(({ isDiscouraged }) => !isDiscouraged)
+  const next = left.find(({ decision }) => !decision.isDiscouraged)
   const others = plans.filter((plan) => plan !== next)
   const other =
     others.find((plan) => left.includes(plan) && plan.runbook.isAlternative) ??
     others.find((plan) => wasJustRefused(plan, situation)) ??
-    others.find((plan) => left.includes(plan) && plan.isDiscouraged) ??
+    others.find((plan) => left.includes(plan) && plan.decision.isDiscouraged) ??
     others.find((plan) => plan.losesNothing) ??
     others.find((plan) => next?.runbook.isAlternative && left.includes(plan))
   // A harsher step never starts by itself while a milder one waits for its time.
-  const first = left.find((plan) => !plan.isDiscouraged || plan.notBefore !== undefined)
-  const isRepeated = (plan: RunbookPlan): boolean =>
+  const first = left.find(
+    ({ decision }) =>
+      !decision.isDiscouraged || decision.when === 'at' || decision.code === 'failed-today',
+  )
+  const isRepeated = (plan: DecidedPlan): boolean =>
     plan.losesNothing === true && !left.includes(plan)
   return { next, other, candidates: plans.filter((plan) => plan === first || isRepeated(plan)) }
 }

@@ -1,60 +1,31 @@
-/** What the incident of failed checks says about their cause, and what it allows. Pure. */
+/** What the incident of failed checks says about their cause, and how urgent it is. Pure. */
+
 import { minutes, seconds } from '../base/clock.ts'
 import { timeOfDay } from '../base/format.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
 import { refIn } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
 import { isMovable } from '../checks/move.ts'
-import type { CheckState } from '../checks/types.ts'
 import type { GuestState } from '../cluster/state/types.ts'
 import { buildGuestButton } from '../problems/repair.ts'
 import { guestName } from '../problems/scene.ts'
 import type { Assessment, Evidence, Scene } from '../problems/types.ts'
 import { listStartedSince } from './diagnosis/needs.ts'
-import { checksOf, diagnosisOf, evidenceFor } from './evidence/collect.ts'
-import {
-  isBooting,
-  isPausedOnPurpose,
-  isShutDownOnPurpose,
-  isUnderMaintenance,
-  outlastsBackupExcuse,
-} from './evidence/excuses.ts'
+import { checksOf } from './evidence/collect.ts'
+import { isPausedOnPurpose, isShutDownOnPurpose, outlastsBackupExcuse } from './evidence/excuses.ts'
 import { applicationsIn, namesOf } from './evidence/failing-checks.ts'
 import type { CheckGroup } from './evidence/groups.ts'
 import { examinedIn, isSameService, serviceOf } from './evidence/target.ts'
-import type { Answer, Diagnosis, Evidence as Facts } from './evidence/types.ts'
+import type { Answer, Evidence as Facts } from './evidence/types.ts'
+import { type Diagnosed, recordChecked } from './outages.ts'
 import { CAUSE_WORDS, meaningOf } from './reasons.ts'
+import type { Diagnosis, Outage } from './record.ts'
 
 /** The first alert waits this long at most for the examination. */
 const EXAMINED_MS = minutes(2)
 
-/** A service that Jarvis cannot examine gets this long to come back before a reboot that its owner allows. */
-const UNSEEN_REBOOT_MS = minutes(5)
-
 /** `reason` follows "is down", with its punctuation. `facts` follow the results of the checks. */
 export type Explanation = Partial<Assessment> & { reason?: string | undefined; facts?: Evidence[] }
-
-type Diagnosed = { state: CheckState; diagnosis: Diagnosis }
-
-/** What Jarvis can repair comes first, then what a person can, then what only explains. */
-const rankOf = ({ diagnosis }: Diagnosed): number => {
-  const { step, when, says } = meaningOf(diagnosis.reason)
-  if (step && when !== 'anyway') return when === 'unasked' ? 0 : 1
-  return says ? 2 : 3
-}
-
-/** Replaces the guess that a service has just started, if another of its checks has found the port filtered. */
-const preferFirewallDiagnosis = (
-  one: Diagnosed,
-  _: number,
-  all: readonly Diagnosed[],
-): Diagnosed => {
-  const { reason, service } = one.diagnosis
-  const filtered = all.find(
-    ({ diagnosis }) => diagnosis.reason === 'filtered' && isSameService(diagnosis.service, service),
-  )
-  return filtered && reason === 'just-started' ? { ...one, diagnosis: filtered.diagnosis } : one
-}
 
 /** `Its service has failed`. The service is named if some of the checks belong to another one. */
 const sentenceOf = (
@@ -165,20 +136,11 @@ const explainShutdown = ({ vmid }: GuestState, scene: Scene): Explanation => ({
 export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation | undefined => {
   const severity = scene.severityOf?.(id)
   const isOpen = scene.sinceOf?.(id) !== undefined
-  const all = states
-    .flatMap((state): Diagnosed | [] => {
-      const diagnosis = diagnosisOf(state, scene)
-      return diagnosis ? { state, diagnosis } : []
-    })
-    .map(preferFirewallDiagnosis)
-    .sort((a, b) => rankOf(a) - rankOf(b) || b.state.since - a.state.since)
-  const facts = evidenceFor(all[0]?.state ?? states[0]!, scene)
+  const { outage, diagnosed: all, evidence: facts } = recordChecked(states, scene)
   const guest = facts.state.check.type === 'push' ? undefined : facts.guest
   const diagnosis = all[0]?.diagnosis
   const meaning = diagnosis && meaningOf(diagnosis.reason)
-  const isExcused =
-    guest !== undefined &&
-    (isUnderMaintenance(guest, scene) || (isBooting(guest) && !meaning?.isCertain))
+  const isExcused = outage.restraint === 'guest-busy'
   if (guest && severity !== 'crit' && outlastsBackupExcuse(guest, facts.state, scene))
     return DURING_BACKUP
   if (isExcused && !isOpen) return undefined
@@ -196,7 +158,7 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
   )
   const [sentence, ...others] = sentences
   const explanation: Explanation = {
-    diagnoses: all.map((one) => one.diagnosis),
+    outage,
     reason: sentence && `. ${sentence}`,
     facts: [
       ...(guest || sentence
@@ -236,33 +198,22 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
   if (all.every((one) => isStoppedOnRequest(one.diagnosis, facts, scene, severity === 'info')))
     explanation.severity = 'info'
 
-  // An application that waits for its database looks like one that hangs.
-  const isAtWork = ({ diagnosis: { cause } }: Diagnosed): boolean =>
-    cause === 'starting' || cause === 'busy'
-  const mayBeWaiting = diagnosis.reason === 'deadlocked' && all.some(isAtWork)
-  const { hasPassed, check, since } = facts.state
-  // A look that is merely old, as after a pause of Jarvis, is about to be repeated.
-  const isUnseenForGood = facts.inside !== undefined || scene.whyUnseen?.(guest.vmid) !== undefined
-  const isLongUnseen = isUnseenForGood && scene.now - since >= UNSEEN_REBOOT_MS
-  const isLongWithoutAddress =
-    diagnosis.reason === 'no-address' && scene.now - since >= UNSEEN_REBOOT_MS
-  const isWanted =
-    scene.restartPolicy?.(guest.vmid) !== 'no' &&
-    hasPassed === true &&
-    diagnosis.reason !== 'wrong-answer' &&
-    diagnosis.reason !== 'vm-paused' &&
-    check.origin !== 'environment'
+  explanation.isWaiting = all.every((one) => isBeingExamined(one, guest, scene))
+  explanation.mayRepair = outage.restraint === undefined
+  return explanation
+}
+
+/** Keeps the open incident of a service without a check that runs again, until it has proved to work. */
+export const explainRecovery = (outage: Outage): Assessment => {
+  const { reason, cause, service, detail = '' } = outage.diagnoses[0]!
+  const { says, advice } = meaningOf(reason)
   return {
-    ...explanation,
-    isWaiting: all.every((one) => isBeingExamined(one, guest, scene)),
-    stillWorking: checksOf(guest, scene)
-      .filter(({ status }) => status === 'up')
-      .map((one) => harmless(one.check.name)),
-    mayReboot:
-      states.every((state) => state.check.mayReboot) &&
-      (meaning.isBroken || isLongUnseen || isLongWithoutAddress),
-    passedAt: facts.state.passedAt,
-    hasDiskFault: facts.diskFaults.length > 0,
-    mayRepair: isWanted && !isExcused && !mayBeWaiting,
+    outage,
+    detail: service?.name,
+    says: `${says.replace('{service}', 'has a service that').replace('{detail}', detail)} (${nameOf(service?.name)})`,
+    evidence: [],
+    nextStep: advice.replace('{detail}', detail),
+    keepsWords: cause === 'starting',
+    mayRepair: false,
   }
 }

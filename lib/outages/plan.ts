@@ -1,15 +1,21 @@
 /** A repair with its steps for one problem, and the attempts to carry it out. */
+
 import { isDeepStrictEqual } from 'node:util'
 import type { Job } from '../jobs/types.ts'
-import type { Repair, RepairWords, Stance } from '../problems/repair.ts'
+import type { Repair, RepairWords, Tries } from '../problems/repair.ts'
+import type { Decision } from './decide.ts'
 
 export type ToolStep = { tool: string; args: Record<string, unknown>; isDetached?: boolean }
 
-export type RunbookPlan = Stance & {
+export type RunbookPlan = Tries & {
   runbook: Omit<Repair, 'tools' | 'when' | 'steps' | 'onRealNode'>
   steps: ToolStep[]
   words?: RepairWords | undefined
+  /** A plan that a person has put together has none. */
+  decision?: Decision
 }
+
+export type DecidedPlan = RunbookPlan & { decision: Decision }
 
 /** What the job of a runbook stores. */
 export type RunbookInput = {
@@ -31,6 +37,8 @@ export type RunbookInput = {
   overWithinMs?: number | undefined
   isPreparation?: boolean | undefined
   startsJob?: boolean | undefined
+  /** Why it was due, or why it had waited for a click. */
+  decided?: Decision['code'] | undefined
   /** A person has chosen it against the advice of Jarvis. */
   isDiscouraged?: boolean | undefined
   /** Set if a script or a model has requested it: the context whose taint counts. */

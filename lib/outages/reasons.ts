@@ -1,4 +1,4 @@
-/** Every reason that a diagnosis can give: its cause, its words, and what may be done about it. */
+/** Every reason that a diagnosis can give: its cause, its blame, its steps and its words. */
 
 export const causes = [
   'crashed',
@@ -16,11 +16,38 @@ export const causes = [
 /** `blocked`: the way to the service is broken. `dependency`: something that it needs has failed. */
 export type Cause = (typeof causes)[number]
 
+/** With these causes, the service itself is not at fault. */
+export const liesElsewhere = (cause: Cause): boolean =>
+  ['blocked', 'certificate', 'dependency', 'stopped', 'wrong-check'].includes(cause)
+
 /**
  * What a reason says about an update that has just been installed. Only `broken` rolls it back unasked, and
  * `stopped` if the service has not run since. With the others, Jarvis waits and then asks.
  */
 export type Blame = 'broken' | 'stopped' | 'starting' | 'unready' | 'outside' | 'elsewhere'
+
+type ServiceStep = {
+  does: 'start' | 'restart'
+  /**
+   * `at-once`: the evidence proves that the step interrupts nothing. `when-stalled`: the service must have failed
+   * inside its guest without progress for a while. `when-quiet`: a short time without progress is enough.
+   */
+  runs: 'at-once' | 'when-stalled' | 'when-quiet' | 'on-click'
+  /** Until its time has come, the step is unlikely to help, and has the second button. */
+  isDiscouraged?: true
+}
+
+const START: ServiceStep = { does: 'start', runs: 'at-once' }
+const START_ON_CLICK: ServiceStep = { does: 'start', runs: 'on-click' }
+const RESTART: ServiceStep = { does: 'restart', runs: 'at-once' }
+const RESTART_ON_CLICK: ServiceStep = { does: 'restart', runs: 'on-click' }
+const RESTART_WHEN_STALLED: ServiceStep = { does: 'restart', runs: 'when-stalled' }
+const WAIT_THEN_RESTART: ServiceStep = {
+  does: 'restart',
+  runs: 'when-stalled',
+  isDiscouraged: true,
+}
+const RESTART_ANYWAY: ServiceStep = { does: 'restart', runs: 'on-click', isDiscouraged: true }
 
 type Meaning = {
   cause: Cause
@@ -32,14 +59,18 @@ type Meaning = {
   /** For the owner, where no repair is offered. */
   advice: string
   /** The step that would bring its service back. */
-  step?: 'start' | 'restart'
+  step?: ServiceStep
+  /** The step for its whole guest that fits this reason in particular. */
+  guestStep?: 'resume' | 'more-memory' | 'reboot' | 'force-stop'
   /**
-   * `unasked`: the evidence proves that the step interrupts nothing. `anyway`: the step is not advised yet,
-   * and has the second button. Without it, the step waits for a click or for `mayBeStuck`.
+   * Where the fault lies, if not in one service. All services of a `guest` share one incident, and all guests
+   * with a broken `way`. A `closed-guest` runs no command.
    */
-  when?: 'unasked' | 'anyway'
-  /** The service fails inside its guest, so Jarvis restarts it once it has made no progress for a while. */
-  mayBeStuck?: true
+  lies?: 'guest' | 'closed-guest' | 'way'
+  /** Nothing is known of the service, so a reboot may help, and after that a way back. */
+  isUnseen?: true
+  /** A service shows this reason for a while on its way back, so its incident keeps the reason before. */
+  isPassing?: true
   /** It is seen to fail inside its guest, so a reboot may help, and after that a way back. */
   isBroken?: true
   /** No lost node or storage that is still to be reported could explain it better. */
@@ -54,8 +85,7 @@ const crashed = (says: string): Meaning => ({
   blame: 'broken',
   says,
   advice: READ_LOG,
-  step: 'start',
-  when: 'unasked',
+  step: START,
   isBroken: true,
   isCertain: true,
 })
@@ -64,8 +94,7 @@ const hangs = (says: string): Meaning => ({
   blame: 'broken',
   says,
   advice: READ_LOG,
-  step: 'restart',
-  when: 'unasked',
+  step: RESTART,
   isBroken: true,
 })
 const atWork = (cause: 'starting' | 'busy', blame: Blame, says: string): Meaning => ({
@@ -73,21 +102,16 @@ const atWork = (cause: 'starting' | 'busy', blame: Blame, says: string): Meaning
   blame,
   says,
   advice: WAIT,
-  step: 'restart',
-  when: 'anyway',
-  mayBeStuck: true,
+  step: WAIT_THEN_RESTART,
 })
 const stuck = (cause: 'hangs' | 'unknown', blame: Blame, says: string): Meaning => ({
   cause,
   blame,
   says,
   advice: READ_LOG,
-  step: 'restart',
-  mayBeStuck: true,
+  step: RESTART_WHEN_STALLED,
   isBroken: true,
 })
-/** A restart is unlikely to help, but it is the owner's choice. */
-const RESTART_ANYWAY = { step: 'restart', when: 'anyway' } as const
 
 const meanings = {
   failed: crashed('{service} has failed'),
@@ -100,10 +124,12 @@ const meanings = {
   'docker-broken': {
     ...crashed('Docker cannot start {detail} containers of the guest'),
     causeWords: 'Docker reports an error at each start',
+    lies: 'guest',
   },
   'docker-not-back': {
     ...crashed('Docker has not come back after a package upgrade'),
     causeWords: 'The upgrade has not started it again',
+    lies: 'guest',
   },
   'not-back': {
     ...crashed('{service} has not come back after a restart of Docker or its guest'),
@@ -127,7 +153,7 @@ const meanings = {
   },
   'no-process': {
     ...crashed('{service} counts as active, but has no process left'),
-    step: 'restart',
+    step: RESTART,
   },
   'crash-loop': {
     cause: 'crashed',
@@ -135,15 +161,14 @@ const meanings = {
     says: '{service} crashes again after each start',
     advice: 'Read its log and remove the cause. A restart helps only after that.',
     isBroken: true,
-    ...RESTART_ANYWAY,
+    step: RESTART_ANYWAY,
   },
   'keeps-crashing': {
     cause: 'crashed',
     blame: 'broken',
     says: '{service} has crashed {detail} times within six hours',
     advice: 'systemd starts it again each time. Read its log to find the cause.',
-    ...RESTART_ANYWAY,
-    mayBeStuck: true,
+    step: WAIT_THEN_RESTART,
   },
   'keeps-running-out': {
     cause: 'crashed',
@@ -151,8 +176,7 @@ const meanings = {
     says: '{service} keeps running out of memory: {detail} times within six hours',
     causeWords: 'It was killed for lack of memory',
     advice: 'systemd starts it again each time. Give its guest more memory, or let it use less.',
-    ...RESTART_ANYWAY,
-    mayBeStuck: true,
+    step: WAIT_THEN_RESTART,
   },
 
   frozen: hangs('{service} hangs: a signal has stopped its processes'),
@@ -170,12 +194,16 @@ const meanings = {
   'memory-full': {
     ...stuck('hangs', 'unready', 'The memory of the guest is full'),
     advice: 'Give the guest more memory. A restart or a reboot frees it only for a while.',
+    lies: 'guest',
+    guestStep: 'more-memory',
   },
   'vm-frozen': {
     cause: 'hangs',
     blame: 'unready',
     says: 'The VM is frozen: its guest agent and all its services have fallen silent',
     advice: 'Look at its console, then force it off and start it again.',
+    lies: 'closed-guest',
+    guestStep: 'force-stop',
   },
 
   starting: atWork('starting', 'starting', '{service} is starting'),
@@ -198,6 +226,7 @@ const meanings = {
     blame: 'starting',
     says: 'The guest is installing packages',
     advice: WAIT,
+    lies: 'guest',
   },
   working: atWork('busy', 'starting', '{service} is busy, and makes progress'),
   slow: {
@@ -205,7 +234,7 @@ const meanings = {
     blame: 'starting',
     says: '{service} answers, but too slowly',
     advice: WAIT,
-    ...RESTART_ANYWAY,
+    step: RESTART_ANYWAY,
   },
   unavailable: atWork('busy', 'starting', '{service} says that it is unavailable for now'),
   maintenance: {
@@ -218,7 +247,8 @@ const meanings = {
     blame: 'starting',
     says: 'The guest has no processor time left',
     advice: 'See what keeps it busy, or give it more cores.',
-    ...RESTART_ANYWAY,
+    step: RESTART_ANYWAY,
+    lies: 'guest',
   },
 
   stopped: {
@@ -226,7 +256,7 @@ const meanings = {
     blame: 'stopped',
     says: '{service} has been stopped',
     advice: 'Start it, or pause the check if it is meant to be off.',
-    step: 'start',
+    step: START_ON_CLICK,
   },
   asleep: {
     cause: 'stopped',
@@ -235,6 +265,8 @@ const meanings = {
     causeWords: 'Its power settings have suspended it',
     advice: 'Resume it, and switch off sleep in its power settings.',
     isCertain: true,
+    lies: 'closed-guest',
+    guestStep: 'resume',
   },
   'vm-paused': {
     cause: 'stopped',
@@ -242,6 +274,8 @@ const meanings = {
     says: 'The VM is paused',
     causeWords: 'Its VM is paused',
     advice: 'Resume the VM, or pause the check if that is intended.',
+    lies: 'closed-guest',
+    guestStep: 'resume',
   },
   paused: {
     cause: 'stopped',
@@ -261,6 +295,7 @@ const meanings = {
     blame: 'outside',
     says: '{service} runs, but cannot be reached over the network',
     advice: 'Check what lies between Jarvis and the service: a proxy, a firewall or a bridge.',
+    lies: 'way',
   },
   'local-only': {
     cause: 'blocked',
@@ -273,6 +308,7 @@ const meanings = {
     blame: 'outside',
     says: '{service} listens, but no connection reaches it inside its guest either',
     advice: 'Check the firewall inside the guest, and the address on which the service listens.',
+    lies: 'guest',
   },
   'no-link': {
     cause: 'blocked',
@@ -281,6 +317,7 @@ const meanings = {
     advice:
       'Clear "Disconnect" on its network device in Proxmox, or bring the interface up inside.',
     isCertain: true,
+    lies: 'guest',
   },
   'address-changed': {
     cause: 'blocked',
@@ -289,31 +326,36 @@ const meanings = {
     advice:
       'Reserve the old address for it in your DHCP server, or use the new address wherever you used the old one.',
     isCertain: true,
+    lies: 'guest',
   },
   'no-address': {
     cause: 'blocked',
     blame: 'outside',
     says: 'The guest has no IP address',
     advice: 'Check your DHCP server. A reboot makes the guest ask it again.',
+    lies: 'guest',
+    guestStep: 'reboot',
   },
   'lost-network': {
     cause: 'blocked',
     blame: 'outside',
     says: '{service} lost its network when {detail} restarted',
     advice: 'Restart it, so that it joins that network again.',
-    step: 'restart',
+    step: { does: 'restart', runs: 'when-quiet' },
   },
   'proxy-dead': {
     cause: 'blocked',
     blame: 'outside',
     says: 'The proxy {detail} does not pass requests on',
     advice: 'Check the proxy.',
+    lies: 'way',
   },
   'no-name': {
     cause: 'blocked',
     blame: 'outside',
     says: 'The host name does not resolve',
     advice: 'Check its DNS record, and the DNS server that Jarvis uses.',
+    lies: 'way',
   },
 
   'disk-failed': {
@@ -321,7 +363,8 @@ const meanings = {
     blame: 'elsewhere',
     says: 'In the guest, {detail}',
     advice: 'Repair that first. Until then, a restart does not help.',
-    ...RESTART_ANYWAY,
+    step: RESTART_ANYWAY,
+    lies: 'guest',
   },
   'needs-failed': {
     cause: 'dependency',
@@ -334,14 +377,14 @@ const meanings = {
     blame: 'unready',
     says: '{service} runs, but it needs {detail}, which is not available',
     advice: 'Bring {detail} back first.',
-    ...RESTART_ANYWAY,
+    step: RESTART_ANYWAY,
   },
   'lacks-device': {
     cause: 'dependency',
     blame: 'elsewhere',
     says: '{service} runs, but it needs {detail}, which is not available',
     advice: 'Bring {detail} back first.',
-    ...RESTART_ANYWAY,
+    step: RESTART_ANYWAY,
   },
   'device-gone': {
     cause: 'dependency',
@@ -355,28 +398,29 @@ const meanings = {
     blame: 'broken',
     says: 'In the guest, {detail} has failed at the same time',
     advice: 'Bring {detail} back first.',
-    ...RESTART_ANYWAY,
+    step: RESTART_ANYWAY,
   },
   'waits-for': {
     cause: 'dependency',
     blame: 'unready',
     says: '{service} is idle, and seems to wait for {detail}, which does not answer',
     advice: 'Check that service first.',
-    ...RESTART_ANYWAY,
+    step: RESTART_ANYWAY,
   },
   'no-docker': {
     cause: 'dependency',
     blame: 'broken',
     says: 'Docker does not run in the guest',
     advice: 'Start Docker.',
-    step: 'start',
+    step: START_ON_CLICK,
+    lies: 'guest',
   },
   'behind-it': {
     cause: 'dependency',
     blame: 'unready',
     says: '{service} runs, but gets no answer from the application behind it',
     advice: 'Check that application. If the check names its unit or container, Jarvis examines it.',
-    ...RESTART_ANYWAY,
+    step: RESTART_ANYWAY,
   },
   'behind-is-new': {
     cause: 'dependency',
@@ -385,7 +429,7 @@ const meanings = {
     causeWords: 'The application may still be starting, or have a new address',
     advice:
       'Give {detail} time while it is starting. If it works, restart the proxy, which then finds it again.',
-    ...RESTART_ANYWAY,
+    step: RESTART_ANYWAY,
   },
   // Some resolvers stay without their upstream servers until they are restarted.
   'no-upstream': {
@@ -394,8 +438,7 @@ const meanings = {
     says: '{service} runs, but cannot resolve names through its upstream servers',
     causeWords: 'The internet connection or the upstream DNS servers may be down',
     advice: 'Check the internet connection, and the upstream servers in its settings.',
-    ...RESTART_ANYWAY,
-    mayBeStuck: true,
+    step: WAIT_THEN_RESTART,
   },
   // Its workers may just as well be stuck themselves.
   'silent-server': {
@@ -403,8 +446,7 @@ const meanings = {
     blame: 'unready',
     says: '{service} takes requests, and seems to wait for the application behind it',
     advice: 'Check that application. If the check names its unit or container, Jarvis examines it.',
-    ...RESTART_ANYWAY,
-    mayBeStuck: true,
+    step: WAIT_THEN_RESTART,
   },
 
   'never-passed': {
@@ -424,12 +466,14 @@ const meanings = {
     blame: 'outside',
     says: '{check} belongs to an earlier guest with the VMID {detail}',
     advice: 'Delete the check, or give it its new guest.',
+    lies: 'guest',
   },
   'guest-gone': {
     cause: 'wrong-check',
     blame: 'outside',
     says: 'The guest {detail} no longer exists',
     advice: 'Delete the check, or give it its new guest.',
+    lies: 'guest',
   },
 
   'timed-out': {
@@ -437,7 +481,7 @@ const meanings = {
     blame: 'broken',
     says: '{service} took too long to start or to stop, and systemd has ended it',
     advice: READ_LOG,
-    step: 'start',
+    step: START_ON_CLICK,
     isBroken: true,
   },
   watching: {
@@ -445,21 +489,22 @@ const meanings = {
     blame: 'unready',
     says: '{service} runs, but does not answer',
     advice: READ_LOG,
-    step: 'restart',
-    mayBeStuck: true,
+    step: RESTART_WHEN_STALLED,
+    isPassing: true,
   },
   unexamined: {
     cause: 'unknown',
     blame: 'unready',
     says: '{service} runs, but Jarvis could not see yet whether it is at work',
     advice: 'Read its log before you restart it.',
-    ...RESTART_ANYWAY,
+    step: RESTART_ANYWAY,
   },
   recovering: {
     cause: 'unknown',
     blame: 'unready',
     says: '{service} seems to be recovering',
     advice: 'Wait for the next run of the check.',
+    isPassing: true,
   },
   // It may still be a slow start, which is no reason for a reboot or a restore.
   'idle-since-start': {
@@ -467,8 +512,7 @@ const meanings = {
     blame: 'unready',
     says: '{service} has been idle since its start, and does not answer properly',
     advice: READ_LOG,
-    ...RESTART_ANYWAY,
-    mayBeStuck: true,
+    step: WAIT_THEN_RESTART,
   },
   'fails-inside': stuck(
     'unknown',
@@ -481,7 +525,7 @@ const meanings = {
     blame: 'unready',
     says: '{service} runs, but Jarvis could not find out whether it works',
     advice: READ_LOG,
-    step: 'restart',
+    step: RESTART_ON_CLICK,
   },
   'not-booted': {
     cause: 'unknown',
@@ -489,11 +533,53 @@ const meanings = {
     says: 'The VM is on, but nothing in it has answered since its start',
     causeWords: 'Its system may not have booted',
     advice: 'Look at its console.',
+    lies: 'closed-guest',
+    isUnseen: true,
+    isPassing: true,
+  },
+  // Only a service without a check has the next four reasons.
+  unhealthy: {
+    cause: 'hangs',
+    blame: 'unready',
+    says: '{service} fails its health check',
+    advice: 'Read its log. Restart it unless it is at work, as after an update.',
+    step: RESTART_ON_CLICK,
+    isBroken: true,
+  },
+  'on-trial': {
+    cause: 'starting',
+    blame: 'unready',
+    says: '{service} has just started again',
+    advice: 'It has started again, but has not yet run for a minute.',
+    step: RESTART_ON_CLICK,
+  },
+  opening: {
+    cause: 'starting',
+    blame: 'unready',
+    says: '{service} has just started again',
+    advice: 'It has started again, but does not listen on port {detail} yet.',
+    step: RESTART_ON_CLICK,
+  },
+  'port-closed': {
+    cause: 'unknown',
+    blame: 'unready',
+    says: '{service} runs, but no longer listens on port {detail}',
+    advice: 'Read its log. Another program may have taken the port.',
+    step: RESTART_ON_CLICK,
+    isBroken: true,
   },
   // For these three, the result of the check says all that is known.
   certificate: { cause: 'certificate', blame: 'outside', says: '', advice: '' },
-  'wrong-answer': { cause: 'unknown', blame: 'broken', says: '', advice: '', ...RESTART_ANYWAY },
-  unseen: { cause: 'unknown', blame: 'unready', says: '', advice: '' },
+  'wrong-answer': { cause: 'unknown', blame: 'broken', says: '', advice: '', step: RESTART_ANYWAY },
+  unseen: {
+    cause: 'unknown',
+    blame: 'unready',
+    says: '',
+    advice: '',
+    lies: 'closed-guest',
+    isUnseen: true,
+    isPassing: true,
+  },
 } satisfies Record<string, Meaning>
 
 export type Reason = keyof typeof meanings
@@ -501,6 +587,13 @@ export type Reason = keyof typeof meanings
 export const reasons = Object.keys(meanings) as Reason[]
 
 export const meaningOf = (reason: Reason): Meaning => meanings[reason]
+
+/** What Jarvis can repair comes first, then what a person can, then what only explains. */
+export const rankReason = (reason: Reason): number => {
+  const { step, says } = meaningOf(reason)
+  if (step && !step.isDiscouraged) return step.runs === 'at-once' ? 0 : 1
+  return says ? 2 : 3
+}
 
 /** For the line "Cause" of an incident. */
 export const CAUSE_WORDS: Record<Cause, string> = {

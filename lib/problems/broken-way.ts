@@ -1,32 +1,34 @@
 /** Services of several guests or hosts that work, and cannot be reached, are one problem. Pure. */
+
 import { minutes } from '../base/clock.ts'
 import { isKeyOf } from '../base/keys.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { CheckState } from '../checks/types.ts'
 import { diagnosisOf } from '../outages/evidence/collect.ts'
 import { namesOf, resultsOf, WAIT_FOR_CAUSE_MS } from '../outages/evidence/failing-checks.ts'
-import { CAUSE_WORDS, meaningOf, type Reason } from '../outages/reasons.ts'
+import { isListedIn } from '../outages/evidence/groups.ts'
+import { CAUSE_WORDS, meaningOf } from '../outages/reasons.ts'
+import { listDiagnoses } from '../outages/record.ts'
 import { asPartOf } from './part-of.ts'
 import type { Problem } from './problems.ts'
 import { vmidOf } from './repair.ts'
 import type { Scene } from './types.ts'
 
 const ID = 'check.down jarvis way'
-/** The others of this cause lie in a single guest. */
-const SHARED: readonly (Reason | undefined)[] = ['works-inside', 'proxy-dead', 'no-name']
 /** One that is examined first waits this long at most for those that have failed with it. */
 const TOGETHER_MS = minutes(2)
 
 /** A check whose service is unknown follows the others of its guest. */
-const isShared = ({ diagnoses = [] }: Problem): boolean => {
-  const seen = diagnoses.filter(({ reason }) => reason !== 'unseen')
-  return seen.length > 0 && seen.every(({ reason }) => SHARED.includes(reason))
+const isShared = (problem: Problem): boolean => {
+  const seen = listDiagnoses(problem).filter(({ reason }) => reason !== 'unseen')
+  return seen.length > 0 && seen.every(({ reason }) => meaningOf(reason).lies === 'way')
 }
 
 /** A guest that does not answer its own node in time may be at fault itself. */
 const isSilentAndUnseen = (problem: Problem, scene: Scene): boolean =>
   (problem.cause === 'timeout' || problem.cause === 'unreachable') &&
-  problem.diagnoses?.every(({ reason }) => reason === 'unseen') === true &&
+  listDiagnoses(problem).length > 0 &&
+  listDiagnoses(problem).every(({ reason }) => reason === 'unseen') &&
   isKeyOf('guest', problem.object) &&
   scene.whyUnseen?.(vmidOf(problem)) !== undefined &&
   scene.obstacleOf?.(vmidOf(problem)) !== 'no-answer'
@@ -46,7 +48,7 @@ const problemOf = (
   states: readonly CheckState[],
   scene: Scene,
 ): Problem => {
-  const diagnoses = parts.flatMap((part) => part.diagnoses ?? [])
+  const diagnoses = parts.flatMap(listDiagnoses)
   const [first] = diagnoses
   const isAlike = diagnoses.every(
     ({ reason, detail }) => reason === first?.reason && detail === first.detail,
@@ -80,8 +82,7 @@ const problemOf = (
     ],
     nextStep: advice,
     command: parts[0]?.command,
-    diagnoses,
-    checks: states.map(({ check }) => harmless(check.name)),
+    outage: { checks: states.map(({ check }) => harmless(check.name)), diagnoses },
     victims: states.map(({ check }) => harmless(check.name)),
     services: parts.reduce((sum, { services = 0 }) => sum + services, 0),
     isCertain: scene.now - since >= WAIT_FOR_CAUSE_MS,
@@ -90,10 +91,9 @@ const problemOf = (
 
 /** It has not recovered while its checks fail for another cause, so it becomes a part of that. */
 const handedOver = (scene: Scene, problemBehind: ProblemBehind): Problem[] => {
-  const { evidence = [] } = scene.openOn?.('check.down', 'jarvis').find(({ id }) => id === ID) ?? {}
+  const open = scene.openOn?.('check.down', 'jarvis').find(({ id }) => id === ID) ?? {}
   const states = (scene.checks ?? []).filter(
-    ({ check, status }) =>
-      status === 'down' && evidence.some(({ label }) => label === harmless(check.name)),
+    (state) => state.status === 'down' && isListedIn(open, state),
   )
   const cause = states.map(problemBehind).find(Boolean)
   return cause ? asPartOf({ ...problemOf([], states, scene), keepsWords: true }, cause, scene) : []

@@ -26,7 +26,8 @@ const explains = (cause: Problem, problem: Problem, scene: Scene): boolean => {
     return (
       cause.severity === 'crit' && problem.kind === 'guest.docker-loop' && !scene.isMuted?.(cause)
     )
-  const isDockerBroken = cause.diagnoses?.[0]?.reason === 'docker-broken'
+  const isDockerBroken =
+    cause.kind === 'check.down' && cause.outage?.diagnoses[0]?.reason === 'docker-broken'
   return isDockerBroken && (problem.cause === 'not-startable' || problem.detail === 'down')
 }
 

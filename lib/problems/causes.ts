@@ -88,8 +88,8 @@ export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
     const ofGuest = problems.filter(
       ({ kind, object }) => kind === 'check.down' && object === problem.object,
     )
-    const outage = ofGuest.find(({ diagnoses }) =>
-      diagnoses?.some(({ service }) => service?.name === problem.detail),
+    const outage = ofGuest.find((one) =>
+      one.outage?.diagnoses.some(({ service }) => service?.name === problem.detail),
     )
     if (outage) return asPartOf(problem, outage, scene)
     // A passing check says nothing about Docker's own test, which may ask for more.
@@ -99,8 +99,7 @@ export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
   // The outage of a guest without memory offers more memory itself.
   const judgeMemory = (problem: Problem): Problem[] => {
     const outage = problems.find(
-      ({ object, diagnoses }) =>
-        object === problem.object && diagnoses?.[0]?.reason === 'memory-full',
+      (one) => one.object === problem.object && one.outage?.diagnoses[0]?.reason === 'memory-full',
     )
     return outage ? asPartOf(problem, outage, scene) : [problem]
   }
@@ -116,7 +115,9 @@ export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
   if (outages.length === 0) return judged
   const doubtful = doubtfulIn(scene).map(({ check }) => harmless(check.name))
   return withOneBrokenWay(judged, unexplained, scene, problemBehind).map((problem) =>
-    problem.checks?.every((name) => doubtful.includes(name)) && !problem.mayRepair
+    problem.kind === 'check.down' &&
+    problem.outage?.checks.every((name) => doubtful.includes(name)) &&
+    !problem.mayRepair
       ? { ...problem, isWaiting: true }
       : problem,
   )

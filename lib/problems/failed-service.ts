@@ -5,12 +5,12 @@ import type { Problem } from './problems.ts'
 export const failedServiceOf = ({
   kind,
   detail,
-  diagnoses,
-}: Pick<Problem, 'kind' | 'detail' | 'diagnoses'>): Owner | undefined => {
+  outage,
+}: Pick<Problem, 'kind' | 'detail' | 'outage'>): Owner | undefined => {
   if (detail && kind === 'guest.unit-failed') return { kind: 'unit', name: detail }
   if (detail && (kind === 'guest.docker-down' || kind === 'guest.docker-loop'))
     return { kind: 'container', name: detail }
-  return diagnoses?.[0]?.service
+  return outage?.diagnoses[0]?.service
 }
 
 const ERROR = /\b(?:error|fatal|panic|exception|cannot|denied|failed)\b/i

@@ -1,10 +1,13 @@
 /** What the rules about the inside of guests share. */
+
 import { minutes, seconds } from '../base/clock.ts'
 import { parseKey } from '../base/keys.ts'
 import { missingMountsOf } from '../cluster/inside/faults.ts'
 import type { Inside, InsidePart } from '../cluster/inside/types.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import type { GuestState } from '../cluster/state/types.ts'
+import { decideStep, isUnasked } from '../outages/decide.ts'
+import type { Outage } from '../outages/record.ts'
 import { lasting } from './define.ts'
 import { sh, type Target } from './manual.ts'
 import { guestKey, guestName, seesGuest } from './scene.ts'
@@ -92,3 +95,7 @@ export const failsWithMount = (
       sinceOf(`guest.mount-missing ${guestKey(guest)} ${path}`) > sinceOf(problem) - TOGETHER_MS,
   )
 }
+
+/** A runbook of the owner may run unasked only where Jarvis would start the service itself. */
+export const allowRepair = (outage: Outage, { now }: Scene): Finding['mayRepair'] =>
+  isUnasked(decideStep('service', { now, outage })) ? undefined : false

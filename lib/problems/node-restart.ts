@@ -87,7 +87,7 @@ const tellStory = (restart: Problem, problems: readonly Problem[], scene: Scene)
   const down = following.filter(({ id, partOf }) => severityOf?.(id) && !partOf)
 
   const wasDownBefore = ({ check }: CheckState): boolean =>
-    problems.some((one) => one.checks?.includes(check.name) && !isOfRestart(one))
+    problems.some((one) => one.outage?.checks.includes(check.name) && !isOfRestart(one))
   const awaitsAnswer = (state: CheckState): boolean => {
     const guest = guestOf(state, scene)
     if (guest?.node !== node || guest.condition !== 'running') return false

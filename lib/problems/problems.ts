@@ -42,6 +42,8 @@ export type Problem = Finding & {
   services?: number | undefined
   /** The id of the problem that explains it. Its open incident is merged into that one's. */
   partOf?: string | undefined
+  /** The record that its incident stores, where the problem keeps the words of an earlier reason. */
+  recorded?: Finding['outage']
   /** Set by its incident, which also puts its text into `nextStep`. `advice`: what the rule had there. */
   step?: (NextStep & { advice: string | undefined }) | undefined
 }

@@ -26,16 +26,12 @@ const isAfter = (update: RecentUpdate, problem: Problem, scene: Scene): boolean 
 }
 
 /** An update is a suspect only for what is seen to fail inside its guest, and has no other cause. */
-const isEvidenceAgainstUpdate = ({
-  diagnoses,
-  hasDiskFault,
-  partOf,
-  keepsWords,
-}: Problem): boolean =>
-  !hasDiskFault &&
-  !partOf &&
-  !keepsWords &&
-  (diagnoses?.some(({ reason }) => meaningOf(reason).isBroken) ?? true)
+const isEvidenceAgainstUpdate = ({ outage, partOf, keepsWords }: Problem): boolean => {
+  const { checks = [], diagnoses = [], hasDiskFault } = outage ?? {}
+  if (hasDiskFault || partOf || keepsWords) return false
+  const isExamined = checks.length > 0 && diagnoses.length > 0
+  return !isExamined || diagnoses.some(({ reason }) => meaningOf(reason).isBroken)
+}
 
 const describe = (
   { label, what, at, snapshot, backup, oldImages }: RecentUpdate,

@@ -1,10 +1,12 @@
 /** The runbook that comes with a problem: fixed steps, each an ordinary tool call. */
+
 import { parseKey } from '../base/keys.ts'
 import { parseRef } from '../base/sites.ts'
 import type { ToolName } from '../base/tools/generated.ts'
 import { paths } from '../base/urls.ts'
 import type { SettingChange } from '../changes/types.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
+import type { Decision, StepKind } from '../outages/decide.ts'
 import type { Finding, FindingButton } from './types.ts'
 
 type Found = Finding & { kind: string }
@@ -42,6 +44,10 @@ export type GuestFacts = {
 /** What a runbook may look at besides its problem. */
 export type RepairScene<Problem = Found> = {
   snapshot: ClusterSnapshot
+  /** In ms. Default: the time of the snapshot. */
+  now?: number
+  /** The last action on the object, if a person has taken it. `endedAt` (ms) is the present while it runs. */
+  personsAction?: { endedAt: number; isRunning: boolean } | undefined
   /** Everything that is wrong now with the same object. */
   problems: readonly Problem[]
   problemsOf?: ((object: string) => readonly Problem[]) | undefined
@@ -54,20 +60,12 @@ export type RepairScene<Problem = Found> = {
 
 export type RepairWords = { action: string; why?: string | undefined }
 
-/** How a repair stands to the cause of its problem. */
-export type Stance = {
-  /** Why it must not start by itself now, as a sentence. */
-  whyAsk?: string | undefined
-  /** It would probably do harm, so it is no next step. A person can still choose it. */
-  isDiscouraged?: boolean | undefined
-  /** It only starts what is down, so Jarvis repeats it with growing pauses. Default: that of its repair. */
+/** How the tries of a repair are counted. */
+export type Tries = {
+  /** It only starts what is down, so Jarvis repeats it with growing pauses. */
   losesNothing?: boolean | undefined
   /** Jarvis takes the step at most this often by itself. */
   mostTries?: number | undefined
-  /** Jarvis takes it by itself from this time on (ms), also if it is discouraged until then. */
-  notBefore?: number | undefined
-  /** Why Jarvis waits, as a sentence. It takes the place of the sentence that names the time. */
-  whyWait?: string | undefined
   /** Tries before this time (ms) met other conditions, so they do not count. */
   countsFrom?: number | undefined
   /** It stays the next step although it has failed, because the harsher ones cannot help yet. */
@@ -100,14 +98,17 @@ export type Repair = {
    */
   overWithinMs?: number | undefined
   /** `action` names its result, on its button; `why` is a sentence. Without them, the rule advises. */
-  words?(problem: Found, scene: RepairScene): RepairWords | undefined
+  words?(problem: Found, scene: RepairScene, decision?: Decision): RepairWords | undefined
   /** It never starts by itself. */
   needsClick?: boolean | undefined
   /** It only starts what is down, so Jarvis repeats it with growing pauses. */
   losesNothing?: boolean | undefined
   /** It has a second button while a milder repair is the next step. */
   isAlternative?: boolean | undefined
-  stance?(problem: Found, scene: RepairScene): Stance
+  /** What lib/outages/decide.ts goes by. Default: `choice` with `needsClick`, and else `routine`. */
+  does?: StepKind | ((problem: Finding) => StepKind)
+  /** It takes the place of `losesNothing`. */
+  tries?(problem: Found, scene: RepairScene): Tries
   outcome?(problem: Finding, steps: readonly AnyStep[]): Outcome
   /** Once it has run in vain, the next repair takes its place. */
   isTriedOnce?: boolean | undefined

@@ -35,8 +35,8 @@ const isOverdue = (state: CheckState, scene: Scene): boolean => {
 const QUIET_ON_PURPOSE = ['check.down', 'node.down']
 
 const tellsOf = (problem: Problem, { check }: CheckState, scene: Scene): boolean => {
-  const { id, kind, severity, partOf, checks = [], affected = [] } = problem
-  const isListed = checks.includes(harmless(check.name)) || affected.includes(check.name)
+  const { id, kind, severity, partOf, outage, affected = [] } = problem
+  const isListed = outage?.checks.includes(harmless(check.name)) || affected.includes(check.name)
   const isOpen = scene.severityOf?.(id) !== undefined && !partOf
   return isListed && isOpen && (severity !== 'info' || QUIET_ON_PURPOSE.includes(kind))
 }
@@ -55,7 +55,7 @@ const report = ({ id, object, detail, states }: CheckGroup, scene: Scene): Probl
     severity: isWorkedOn ? 'warn' : 'crit',
     since: Math.min(...states.map(({ since }) => since)),
     evidence: resultsOf(states),
-    checks: states.map(({ check }) => harmless(check.name)),
+    outage: { checks: states.map(({ check }) => harmless(check.name)), diagnoses: [] },
     nextStep: 'Look at the guest and its tasks.',
     mayRepair: false,
   }

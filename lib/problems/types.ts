@@ -13,7 +13,8 @@ import type { OwnProbe } from '../cluster/probes/command.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import type { ClusterFacts, NodeFacts } from '../cluster/probes/topics.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
-import type { Diagnosis, Examination } from '../outages/evidence/types.ts'
+import type { Examination } from '../outages/evidence/types.ts'
+import type { Outage } from '../outages/record.ts'
 import type { BackupServerState } from '../pbs/types.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
 import type {
@@ -59,30 +60,18 @@ export type Finding = {
   guests?: readonly Vmid[] | undefined
   /** False: its runbook runs only when a person starts it. */
   mayRepair?: boolean | undefined
-  /** Its container may be a job that has failed, and not a service. */
-  mayBeJob?: boolean | undefined
   /** It is confirmed, so it counts at once, without the wait of its kind. */
   isCertain?: boolean | undefined
   /** A command line that shows the failure of a check. */
   command?: string | undefined
   /** It does not count yet, however long it has lasted: its cause is about to be known. */
   isWaiting?: boolean | undefined
-  /** Of its failed checks. The first one decides the next step. */
-  diagnoses?: readonly Diagnosis[] | undefined
-  /** When the check of the first one last passed, if that was since the start of Jarvis. */
-  passedAt?: number | undefined
-  /** The owner of its checks allows a reboot of their guest without a question. */
-  mayReboot?: boolean | undefined
-  /** A file system of its guest is full, read-only or missing. */
-  hasDiskFault?: boolean | undefined
+  /** Of the problem of a service. */
+  outage?: Outage | undefined
   /** The updates on probation that may have caused it, the newest first. */
   suspectUpdates?: readonly RecentUpdate[] | undefined
-  /** Its own failed checks, by name. */
-  checks?: readonly string[] | undefined
   /** The other checks that it explains, by name. */
   affected?: readonly string[] | undefined
-  /** The checks of its guest that pass, by name. */
-  stillWorking?: readonly string[] | undefined
   /** The services that are down, by name. Each new one is worth a message. */
   victims?: readonly string[] | undefined
   /**
@@ -158,7 +147,7 @@ export type Scene<Own extends string = never> = {
   /** Of the open incident of the problem with this id. */
   severityOf?: ((problem: string) => ProblemSeverity | undefined) | undefined
   /** The open incidents of this kind on the object, as the last look or, after a restart, the database has them. */
-  openOn?(kind: string, object: string): (Pick<Finding, 'evidence' | 'checks'> & { id: string })[]
+  openOn?(kind: string, object: string): (Pick<Finding, 'evidence' | 'outage'> & { id: string })[]
   /** The problems whose repair has steps left, as their rules last found them. They stay until it has ended. */
   unfinished?: readonly (Finding & { id: string; kind: string })[] | undefined
   /** Whether the object has had an incident of this kind that was still open at this time (ms), or later. */

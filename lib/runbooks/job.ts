@@ -33,6 +33,7 @@ export type RunbookJobOptions = ToolStepOptions & {
   /** Repeats the reading behind an incident, which may not be due for hours. */
   readAgain(incident: Incident): Promise<void>
   stillFits: StillFits
+  reviewStep(incident: number): void
   outcomeOf(input: RunbookInput): Outcome
   onEnd(job: Job, code?: OutcomeCode): void
   reportsItself(job: Job, code?: OutcomeCode): boolean
@@ -50,7 +51,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
   const { clock, incidents } = options
   // A problem that was dismissed or put on hold is still there.
   const isOver = (problem: string) => !incidents.active().some((i) => i.problem === problem)
-  const toolStep = createToolSteps(options, options.awaited, options.stillFits)
+  const toolStep = createToolSteps(options, options.awaited, options.stillFits, options.reviewStep)
 
   const hasFailedTask = (saved: unknown): boolean => {
     const action = options.tools.action(actionOf(saved) ?? 0)

@@ -1,4 +1,5 @@
 /** Puts the course of a repair into a sentence and buttons. Pure. */
+
 import { inTense } from '../base/action-names.ts'
 import { minutes } from '../base/clock.ts'
 import { capitalised, timeOfDay } from '../base/format.ts'
@@ -6,6 +7,7 @@ import { parseKey } from '../base/keys.ts'
 import { paths } from '../base/urls.ts'
 import type { Job } from '../jobs/types.ts'
 import type { Course } from '../outages/course.ts'
+import { explainClick, explainWait, type Setting } from '../outages/decision-words.ts'
 import type { RunbookPlan } from '../outages/plan.ts'
 import { type AttemptResult, inputOf, isAttemptOf } from '../outages/plan.ts'
 import { list } from '../problems/fact-rules.ts'
@@ -18,12 +20,11 @@ import { PROOF } from './job.ts'
 const REST_MS = minutes(10)
 
 /** `incident`: undefined while it is being opened. `checkedAt`: when a person last had it checked again (ms). */
-export type Occasion = {
+export type Occasion = Setting & {
   problem: Problem
   incident: number | undefined
   now: number
   checkedAt: number
-  timeZone: string
 }
 
 const nameStep = ({ runbook, words }: RunbookPlan): string => words?.action ?? runbook.title
@@ -65,11 +66,13 @@ const describeAttempts = ({ attempts, didNotHold }: Course): string => {
 }
 
 /** Says what Jarvis is going to do by itself, and when. */
-const describeIntent = (course: Course, { timeZone, now }: Occasion): string | undefined => {
+const describeIntent = (course: Course, occasion: Occasion): string | undefined => {
+  const { timeZone, now } = occasion
   const { state, automatic, deadline = 0, attempts } = course
   if (state === 'blocked') return `Jarvis cannot do that by itself now. ${course.obstacle}`
   if (state !== 'waiting' || !automatic) return undefined
-  if (automatic.whyWait) return automatic.whyWait
+  const wait = explainWait(automatic.decision, occasion)
+  if (wait) return wait
   const when =
     deadline - now < minutes(1) ? 'within a minute' : `at ${timeOfDay(deadline, timeZone)}`
   const what = phrase(nameStep(automatic).replace(/ anyway$/, ''), 'plain')
@@ -125,7 +128,7 @@ export const describeCourse = (course: Course, occasion: Occasion): NextStep => 
   }
   const intent = describeIntent(course, occasion)
   const otherButton = offer(other)
-  if (!next && plans.every(({ isDiscouraged }) => isDiscouraged))
+  if (!next && plans.every(({ decision }) => decision.isDiscouraged))
     return {
       text: tried || intent ? sentences(problem.nextStep, tried, intent) : undefined,
       otherButton,
@@ -137,7 +140,7 @@ export const describeCourse = (course: Course, occasion: Occasion): NextStep => 
         intent ?? 'Jarvis has nothing else to try.',
         'Read the log of the guest.',
       ),
-      button: offer(plans.find(({ isDiscouraged }) => !isDiscouraged)),
+      button: offer(plans.find(({ decision }) => !decision.isDiscouraged)),
     }
   const or =
     other?.runbook.isAlternative && !isResting(other, course, occasion)
@@ -152,7 +155,7 @@ export const describeCourse = (course: Course, occasion: Occasion): NextStep => 
     `Next step: ${nameStep(next)}.`,
     next.words.why,
     tried,
-    next.whyAsk,
+    explainClick(next.decision, occasion),
     intent,
     or,
   )

@@ -1,19 +1,25 @@
 /** Finds the runbooks that fit a problem, with their steps. */
+
+import type { Clock } from '../base/clock.ts'
 import { keyIn, refIn, type SiteId, siteOfKey } from '../base/sites.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import { asItsSiteSees } from '../incidents/in-site.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { Incident } from '../incidents/store.ts'
-import type { RunbookPlan } from '../outages/plan.ts'
+import { decideSteps } from '../outages/outages.ts'
+import type { DecidedPlan } from '../outages/plan.ts'
 import { type Attempt, inputOf, wasInVain } from '../outages/plan.ts'
 import type { Problem } from '../problems/problems.ts'
 import type { GuestFacts } from '../problems/repair.ts'
+import type { ToolExecutor } from '../tools/types.ts'
 import type { OwnRunbooks } from './own-runbooks.ts'
 import { runbooksFor } from './registry.ts'
 import { stepIn } from './step-in-site.ts'
 import type { Runbook, RunbookScene } from './types.ts'
 
 export type PlanOptions = {
+  clock: Pick<Clock, 'now'>
+  tools: Pick<ToolExecutor, 'last'>
   incidents: Pick<Incidents, 'problemsOf'>
   snapshot(site: SiteId): ClusterSnapshot
   /** By the ref of the node. */
@@ -24,7 +30,14 @@ export type PlanOptions = {
 }
 
 export const createPlanner = (options: PlanOptions) => {
-  const { incidents, snapshot } = options
+  const { clock, tools, incidents, snapshot } = options
+
+  const findPersonsAction = (object: string): RunbookScene['personsAction'] => {
+    const { whoKind, state, endedAt = clock.now() } = tools.last(object) ?? {}
+    // An action lies in the future after the clock was set back.
+    if (whoKind !== 'person' || endedAt > clock.now()) return undefined
+    return { endedAt, isRunning: state === 'running' }
+  }
 
   const sceneOf = (
     problem: Problem,
@@ -35,7 +48,9 @@ export const createPlanner = (options: PlanOptions) => {
     const problemsOf = (object: string) =>
       incidents.problemsOf(keyIn(site, object)).map(asItsSiteSees)
     return {
+      now: clock.now(),
       snapshot: snapshot(site),
+      personsAction: findPersonsAction(problem.object),
       problems: incidents.problemsOf(problem.object).map(asItsSiteSees),
       problemsOf,
       macOf: (node: string) => options.macOf?.(refIn(site, node)),
@@ -49,17 +64,17 @@ export const createPlanner = (options: PlanOptions) => {
     } satisfies RunbookScene
   }
 
-  const planOf = (runbook: Runbook, problem: Problem, scene: RunbookScene): RunbookPlan[] => {
+  const plan = (
+    runbooks: readonly Runbook[],
+    problem: Problem,
+    scene: RunbookScene,
+  ): DecidedPlan[] => {
     const site = siteOfKey(problem.object)
-    const own = asItsSiteSees(problem)
-    const steps = (runbook.isForSite?.(site) ?? true) ? runbook.steps(own, scene) : undefined
-    if (!steps) return []
-    const words = runbook.words?.(own, scene)
-    const stance = runbook.stance?.(own, scene)
-    const { losesNothing } = runbook
-    return [
-      { runbook, steps: steps.map((step) => stepIn(site, step)), words, losesNothing, ...stance },
-    ]
+    const ofSite = runbooks.filter((runbook) => runbook.isForSite?.(site) ?? true)
+    return decideSteps(ofSite, asItsSiteSees(problem), scene).map((one) => ({
+      ...one,
+      steps: one.steps.map((step) => stepIn(site, step)),
+    }))
   }
 
   const ownRunbooks = (): Runbook[] => options.own.all().flatMap(({ runbook }) => runbook ?? [])
@@ -75,23 +90,17 @@ export const createPlanner = (options: PlanOptions) => {
     incident: Incident | undefined,
     attempts: readonly Attempt[],
     written: readonly Runbook[],
-  ): RunbookPlan[] => {
+  ): DecidedPlan[] => {
     const scene = sceneOf(problem, incident, attempts)
-    const fitting = (runbooks: readonly Runbook[]) =>
-      runbooks.flatMap((runbook) => planOf(runbook, problem, scene))
     // The owner knows best, so what they wrote takes the place of everything else.
-    const [first] = fitting(selectOwn(problem, written))
-    return first ? [first] : fitting(runbooksFor(problem.kind))
+    const [first] = plan(selectOwn(problem, written), problem, scene)
+    return first ? [first] : plan(runbooksFor(problem.kind), problem, scene)
   }
 
-  const hasOwnRunbook = (problem: Problem): boolean =>
-    ownRunbooks()
-      .filter(({ kinds }) => kinds.includes(problem.kind))
-      .some(
-        (runbook) =>
-          planOf(runbook, problem, { snapshot: snapshot(siteOfKey(problem.object)), problems: [] })
-            .length > 0,
-      )
+  const hasOwnRunbook = (problem: Problem): boolean => {
+    const scene = { snapshot: snapshot(siteOfKey(problem.object)), problems: [] }
+    return plan(selectOwn(problem, ownRunbooks()), problem, scene).length > 0
+  }
 
   return { hasRunbook, listPlans, ownRunbooks, hasOwnRunbook }
 }

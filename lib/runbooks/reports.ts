@@ -12,6 +12,7 @@ import type { Jobs } from '../jobs/jobs.ts'
 import type { Job } from '../jobs/types.ts'
 import type { Course } from '../outages/course.ts'
 import { inputOf } from '../outages/plan.ts'
+import type { NextStep } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { Action } from '../tools/action-store.ts'
 import type { ToolExecutor } from '../tools/types.ts'
@@ -22,12 +23,13 @@ import { actionOf, RUNBOOK_CALLER } from './tool-step.ts'
 export type ReportOptions = {
   jobs: Jobs
   tools: Pick<ToolExecutor, 'action'>
-  incidents: Pick<Incidents, 'find' | 'setState' | 'note' | 'reviewStep' | 'creditTo'>
+  incidents: Pick<Incidents, 'find' | 'setState' | 'note' | 'creditTo'>
   bus: Pick<Bus<Events>, 'emit'>
 }
 
 type Needs = {
   attempts: AttemptReader
+  reviewStep(incident: number): NextStep | undefined
   /** Undefined while the problem of the incident is gone, muted or has no runbook. */
   findCourse(incident: Incident): Course | undefined
 }
@@ -53,13 +55,16 @@ const isOver = (incident: Incident): boolean =>
 const isAlerted = ({ severity, kind }: Incident): boolean =>
   severity !== 'info' && !kindInfo(kind).isAdvice
 
-export const createReports = (options: ReportOptions, { attempts, findCourse }: Needs) => {
+export const createReports = (
+  options: ReportOptions,
+  { attempts, findCourse, reviewStep }: Needs,
+) => {
   const { jobs, incidents, bus } = options
 
   const escalate = (incident: number, target: string, ending: Ending): void => {
     const { text, failure, isVeto } = ending
     incidents.setState(incident, 'escalated')
-    const decision = incidents.reviewStep(incident)?.button?.text
+    const decision = reviewStep(incident)?.button?.text
     bus.emit('incident.changed', { incident, target, text })
     if (!isVeto) bus.emit('incident.escalated', { incident, target, text, failure, decision })
   }
@@ -125,7 +130,7 @@ export const createReports = (options: ReportOptions, { attempts, findCourse }: 
       const isHalfway = inputOf(job).isPreparation || jobs.saved(job.id, PROOF) === 'other-cause'
       if (job.state === 'done' && !isHalfway) reportRepair(job)
       else goOn(job, code)
-      incidents.reviewStep(inputOf(job).incident)
+      reviewStep(inputOf(job).incident)
     },
     /** Its incident has the failure in its timeline, and sends the alerts. */
     reportsItself(job: Job, code?: OutcomeCode): boolean {

@@ -4,7 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
-import { minutes, seconds } from '../base/clock.ts'
+import { seconds } from '../base/clock.ts'
 import { AppError, messageOf, type OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
@@ -13,6 +13,7 @@ import { refIn, type SiteId, siteOfKey, splitKey } from '../base/sites.ts'
 import type { Events } from '../events/types.ts'
 import { isAccepted } from '../incidents/acknowledged.ts'
 import type { Incidents, PresentProblem } from '../incidents/incidents.ts'
+import type { StepOf } from '../incidents/next-step.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { Job, JobRequester } from '../jobs/types.ts'
 import { type Course, deriveCourse } from '../outages/course.ts'
@@ -54,6 +55,8 @@ export type Runbooks = {
    * context that holds its taint. Throws `conflict`.
    */
   start(incident: number, by: JobRequester, plan?: RunbookPlan, requestedIn?: string): Job
+  /** Names the next step of one incident again, between two polls. */
+  reviewStep(incident: number): NextStep | undefined
   /** The newest job that worked on an incident. */
   jobOf(incident: number): Job | undefined
   /** What runbooks do about an incident now; undefined = nothing. */
@@ -70,7 +73,7 @@ export type RunbooksOptions = ToolStepOptions &
   ReportOptions & {
     incidents: Pick<
       Incidents,
-      'problems' | 'active' | 'isOnHold' | 'takeStepsFrom' | 'watchOwnRunbooks'
+      'problems' | 'active' | 'isOnHold' | 'setSteps' | 'setStep' | 'watchOwnRunbooks'
     >
     tools: Pick<ToolExecutor, 'dryRun' | 'last'>
     log: Log
@@ -91,9 +94,6 @@ export type RunbooksOptions = ToolStepOptions &
     off: readonly string[]
   }
 
-/** While a person acts on an object, runbooks leave it alone. */
-const PERSON_MS = minutes(5)
-
 /** A repair that waits for another one on its object is considered again with the next poll. */
 const NEXT_POLL_MS = seconds(1)
 
@@ -104,7 +104,7 @@ const hasStepsLeft = (job: Job): boolean =>
   job.steps.slice(0, inputOf(job).steps.length).some(({ state }) => state !== 'done')
 
 export const createRunbooks = (options: RunbooksOptions): Runbooks => {
-  const { jobs, incidents, tools, clock, log, bus } = options
+  const { jobs, incidents, clock, log, bus } = options
 
   const placeOf = (object: string): string => {
     const { site, key } = splitKey(object)
@@ -140,20 +140,6 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     })
   }
 
-  const findEndOfPersonsTurn = (problem: Problem, plan: RunbookPlan): number => {
-    const last = tools.last(problem.object)
-    // The owner of a VM that stands on a full storage has nearly always just made room.
-    const isResume = plan.steps.every(({ tool }) => tool === 'guest_resume')
-    if (last?.whoKind !== 'person' || plan.runbook.isPreparation || isResume) return 0
-    const { endedAt = clock.now() } = last
-    // The clock was set back since that action.
-    if (endedAt > clock.now()) return 0
-    const { since = clock.now(), mayRepair } = problem
-    // What goes down after a person has acted is started as usual.
-    const hasFailedSince = last.state !== 'running' && since > endedAt
-    return hasFailedSince && (mayRepair || plan.losesNothing) ? 0 : endedAt + PERSON_MS
-  }
-
   /** An owner who switches off the usual repair of a problem wants none of the harsher ones either. */
   const isOff = ({ kind }: Problem, { runbook }: RunbookPlan): boolean => {
     if (options.off.length === 0) return false
@@ -180,19 +166,13 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
       plans: planner.listPlans(problem, incident, tried, written),
       attempts: tried,
       approvalOf: ({ id }) => awaited.get(id),
-      // A preparation leaves the guest alone, so it need not wait for its boot.
       isAllowed: (plan) =>
         mayRepair() &&
-        (problem.mayRepair !== false || plan.runbook.isPreparation === true) &&
         incident?.phase !== 'uncertain' &&
         !isAccepted(incident) &&
         !incidents.isOnHold(problem) &&
         !isOff(problem, plan),
-      heldUntil: (plan) =>
-        Math.max(
-          findEndOfPersonsTurn(problem, plan),
-          isTaken(problem, incident, leftOut) ? now + NEXT_POLL_MS : 0,
-        ),
+      heldUntil: () => (isTaken(problem, incident, leftOut) ? now + NEXT_POLL_MS : 0),
       findObstacle() {
         if (options.isBreakerTripped()) return TRIPPED
         if (!options.canOperate(siteOfKey(problem.object))) return NO_TOKEN
@@ -235,6 +215,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
       now: clock.now(),
       checkedAt: checkedAt.get(incident?.id ?? 0) ?? 0,
       timeZone: options.timeZone,
+      whyProtected: () => options.guestFacts?.(problem.object, incident)?.whyProtected(),
     })
     const { job, approval } = course
     // A problem that ends while the first step waits for its approval needs no repair.
@@ -244,12 +225,13 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     return step
   }
   incidents.watchOwnRunbooks(planner.hasOwnRunbook)
-  incidents.takeStepsFrom(() => {
+  const createStepOf = (): StepOf => {
     const written = planner.ownRunbooks()
     return (problem, incident) => describeStep(problem, incident, written)
-  })
+  }
+  const reviewStep: Runbooks['reviewStep'] = (id) => incidents.setStep(id, createStepOf())
 
-  const reports = createReports(options, { attempts, findCourse: findCourseOfIncident })
+  const reports = createReports(options, { attempts, findCourse: findCourseOfIncident, reviewStep })
   const onEnd = (job: Job, code?: OutcomeCode) => {
     const others = code === 'held' ? jobs.open().map(({ id }) => id) : []
     if (others.length > 0) holders.set(inputOf(job).incident, others)
@@ -262,11 +244,11 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   /** While a guest is worked on or cannot be seen, its problem has no diagnosis to go by. */
   const stillFits: StillFits = (input) => {
     const problem = problemOf(input)
-    if (!problem?.diagnoses || problem.keepsWords || !builtInOf(input)) return true
+    if (!problem?.outage?.diagnoses.length || problem.keepsWords || !builtInOf(input)) return true
     const plan = courseOf(problem)?.plans.find(({ runbook }) => runbook.name === input.runbook)
     return (
       isDeepStrictEqual(plan?.steps, input.steps) &&
-      (!plan?.isDiscouraged || input.isDiscouraged === true)
+      (!plan?.decision.isDiscouraged || input.isDiscouraged === true)
     )
   }
   const outcomeOf = (input: RunbookInput): Outcome => {
@@ -276,6 +258,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   const kind = createRunbookJob({
     ...options,
     onEnd,
+    reviewStep,
     stillFits,
     outcomeOf,
     reportsItself: reports.reportsItself,
@@ -309,12 +292,13 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
         overWithinMs: runbook.overWithinMs,
         isPreparation: runbook.isPreparation,
         startsJob: runbook.startsJob,
-        isDiscouraged: plan.isDiscouraged,
+        decided: plan.decision?.code,
+        isDiscouraged: plan.decision?.isDiscouraged,
         requestedIn,
       },
       by,
     )
-    incidents.reviewStep(problem.incident)
+    reviewStep(problem.incident)
     return job
   }
 
@@ -360,7 +344,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     if (!obstacle) return void run(present, plan, RUNBOOK_CALLER)
     if (obstacle.isNew)
       incidents.note(incident, `The repair waits: ${obstacle.why}`, RUNBOOK_CALLER.name)
-    incidents.reviewStep(incident)
+    reviewStep(incident)
   }
 
   const look = ({ site }: Events['cluster.polled']) => {
@@ -377,6 +361,9 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   }
 
   const stopListening = [
+    bus.on('problems.found', ({ site }) => incidents.setSteps(site, createStepOf())),
+    // A button needs the number of its incident.
+    bus.on('incident.opened', ({ incident }) => reviewStep(incident)),
     bus.on('cluster.polled', look),
     bus.on('incident.ended', ({ incident }) => {
       preconditions.forget(incident)
@@ -393,13 +380,14 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const { plans = [], next } = courseOf(problem) ?? {}
     return name
       ? plans.find(({ runbook }) => runbook.name === name)
-      : (next ?? plans.find(({ isDiscouraged }) => !isDiscouraged))
+      : (next ?? plans.find(({ decision }) => !decision.isDiscouraged))
   }
 
   return {
     all: () => allRunbooks,
     own: options.own.all,
     planFor,
+    reviewStep,
     start(incident, by, given, requestedIn) {
       const problem = incidents.problems().find((p) => p.incident === incident)
       const plan = problem && (given ?? planFor(problem))

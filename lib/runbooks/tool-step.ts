@@ -19,7 +19,7 @@ import type { ToolExecutor, ToolRequest } from '../tools/types.ts'
 export type ToolStepOptions = {
   tools: Pick<ToolExecutor, 'call' | 'action' | 'since'>
   approvals: Pick<Approvals, 'current' | 'withdraw' | 'markReported'>
-  incidents: Pick<Incidents, 'problemsOf' | 'reviewStep'>
+  incidents: Pick<Incidents, 'problemsOf'>
   jobs: Pick<Jobs, 'find' | 'cancel'>
   bus: Pick<Bus<Events>, 'emit'>
   clock: Clock
@@ -106,6 +106,7 @@ export const createToolSteps = (
   { tools, approvals, incidents, jobs, bus, clock }: ToolStepOptions,
   awaited: Map<number, number>,
   stillFits: StillFits,
+  reviewStep: (incident: number) => void,
 ) => {
   /** A runbook that has changed something goes on to its end: a stop may need its start. */
   const hasBegun = ({ input, savedBy }: Context): boolean =>
@@ -171,7 +172,7 @@ export const createToolSteps = (
       const id = approval?.id ?? first
       if (awaited.get(context.job) !== id) {
         awaited.set(context.job, id)
-        incidents.reviewStep(context.input.incident)
+        reviewStep(context.input.incident)
         context.report(`waits for approval #${id}`, { approval: id })
       }
       if (approval?.action !== undefined) return approval.action

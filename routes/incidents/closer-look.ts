@@ -38,8 +38,8 @@ const serviceOf = ({ incidents }: BeforeChat, incident: Incident): Logging | und
     return { kind: 'container', host, name }
   }
   if (what !== 'guest') return undefined
-  const diagnoses = incidents.problemsOf(object).find((one) => one.incident === id)?.diagnoses
-  const service = failedServiceOf({ kind, detail: problem.split(' ')[2], diagnoses })
+  const outage = incidents.problemsOf(object).find((one) => one.incident === id)?.outage
+  const service = failedServiceOf({ kind, detail: problem.split(' ')[2], outage })
   return service && { ...service, guest: refIn(site, ref) }
 }
 

@@ -132,7 +132,7 @@ export const buildPage = (
     closerLook: mayAct ? closerLookAt(app, incident) : undefined,
     manual: manualFix(app, incident, mayAct && reader.kind === 'person'),
     step: problem?.step,
-    cause: problem?.diagnoses?.[0]?.cause,
+    cause: problem?.outage?.diagnoses[0]?.cause,
     isTemporary: kindInfo(incident.kind).persist !== undefined,
     ...repairOf(app, incident),
   }

@@ -21,7 +21,7 @@ const startOffered = (app: AppContext, incident: Incident, name: string, by: Job
   const problem = app.incidents.problemsOf(object).find((p) => p.incident === id)
   const next = `Open the incident again: ${paths.incident(id)}`
   if (!problem) throw new AppError('conflict', 'The problem is over or muted.', { next })
-  const step = app.incidents.reviewStep(id)
+  const step = app.runbooks.reviewStep(id)
   const isOffered = [step?.button, step?.otherButton].some(
     (button) => button?.path === paths.incidentRepair(id, name),
   )

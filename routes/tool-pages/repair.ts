@@ -24,7 +24,7 @@ const findStep = (app: RouteServices, incident: Incident, name: string): Step =>
   const { id, endedAt, nextStep } = incident
   if (endedAt !== undefined)
     throw refusal('state', 'conflict', `Incident ${id} is resolved, so nothing was changed.`)
-  app.incidents.reviewStep(id)
+  app.runbooks.reviewStep(id)
   const { steps } = listOffer(app, incident)
   const step = steps.find((one) => one.name === name)
   if (step) return step

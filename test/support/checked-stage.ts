@@ -45,7 +45,7 @@ export const openChecked = async (
       sent().filter(
         ({ state, subject }) => state === 'sent' && !/^Ongoing|usb-|backup|too hot/.test(subject),
       ),
-    cause: () => outages()[0]?.diagnoses?.[0].cause,
+    cause: () => outages()[0]?.outage?.diagnoses[0].cause,
     step: () => outages()[0]?.step,
     async until(isReached, ms = minutes(6)) {
       assert.ok(await stage.pass(ms, isReached), `${isReached}: ${JSON.stringify(outages())}`)

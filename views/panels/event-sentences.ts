@@ -92,6 +92,7 @@ export const eventWords: Words = {
       : `${shown(e.by)} changed the automation settings (${shown(e.key)}).`,
   'safety.elsewhere': (e) =>
     `By its ${e.by} Jarvis runs in ${shown(e.found)}; the configuration says ${shown(e.told)}. Both are protected.`,
+  'problems.found': () => 'Jarvis looked for problems.',
   'checks.changed': () => 'Checks changed.',
   'chat.changed': (e) => `New messages in conversation ${e.conversation}.`,
   'stop.pressed': (e) =>

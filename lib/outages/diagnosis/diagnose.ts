@@ -4,10 +4,11 @@ import { nameOf } from '../../base/sanitize.ts'
 import { faultOf, mayBeStopped } from '../../cluster/inside/faults.ts'
 import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
-import { findRestartTime } from '../evidence/signs.ts'
+import { readSigns } from '../evidence/signs.ts'
 import { examinedIn, serviceOf } from '../evidence/target.ts'
-import type { Diagnosis, Evidence, Found } from '../evidence/types.ts'
+import type { Evidence, Found } from '../evidence/types.ts'
 import { meaningOf } from '../reasons.ts'
+import type { Diagnosis } from '../record.ts'
 import { diagnoseRepeatedCrashes, keepsRestarting } from './crashes.ts'
 import {
   diagnoseDocker,
@@ -30,9 +31,9 @@ export const diagnose = (evidence: Evidence): Diagnosis => {
   const service =
     reason === 'memory-full' && evidence.isSluggish ? undefined : (found.service ?? own)
   const { suspectedNeed, needBackAt } = evidence
-  const restart = service && findRestartTime(reason, evidence)
+  const signs = service && readSigns(evidence)
   const { cause } = meaningOf(reason)
-  return { cause, reason, service, detail, stoppedWith, restart, suspectedNeed, needBackAt }
+  return { cause, reason, service, detail, stoppedWith, signs, suspectedNeed, needBackAt }
 }
 
 const diagnoseWrongGuest = ({ state, isGuestGone }: Evidence): Found | undefined => {
@@ -62,13 +63,16 @@ const diagnoseService = (evidence: Evidence, service: Owner | undefined): Found 
     if (!isOutage(evidence)) return diagnoseFromOutside(evidence) ?? { reason: 'wrong-answer' }
     return diagnoseFromOutside(evidence) ?? { reason: state.hasPassed ? 'unseen' : 'never-passed' }
   }
-  const end =
-    service && (service.kind === 'unit' ? diagnoseUnit : diagnoseContainer)(service, inside)
+  const end = service && diagnoseState(service, inside)
   if (end) return diagnoseEnded(end, evidence, inside, service)
   if (inside.hasLink === false)
     return { reason: isJustBooted(evidence, inside) ? 'just-started' : 'no-link' }
   return diagnoseAddress(evidence) ?? diagnoseRunning(evidence, inside, service)
 }
+
+/** Reads the state of a unit or container, with or without a check. Returns undefined while it runs. */
+export const diagnoseState = (service: Owner, inside: Inside): Found | undefined =>
+  service.kind === 'unit' ? diagnoseUnit(service, inside) : diagnoseContainer(service, inside)
 
 /** Returns undefined while the unit is active, and if its state is unknown. */
 const diagnoseUnit = (service: Owner, inside: Inside): Found | undefined => {

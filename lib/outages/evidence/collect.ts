@@ -17,10 +17,11 @@ import { guestKey, guestName, seesGuest, shareOf } from '../../problems/scene.ts
 import type { Scene } from '../../problems/types.ts'
 import { diagnose } from '../diagnosis/diagnose.ts'
 import { findProject, isInSameProject } from '../diagnosis/needs.ts'
+import type { Diagnosis } from '../record.ts'
 import { guestOf, ownObjectOf } from './failing-checks.ts'
 import { guessNeeds } from './guessed-needs.ts'
 import { isSameService, parentIn, serviceOf, stalledIn } from './target.ts'
-import type { Diagnosis, DiskFault, Evidence, ReverseProxy } from './types.ts'
+import type { DiskFault, Evidence, ReverseProxy } from './types.ts'
 
 /** A problem that is older than this when a check fails was reported without it, and may be acknowledged. */
 export const SAME_OUTAGE_MS = minutes(10)

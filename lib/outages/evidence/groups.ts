@@ -1,9 +1,11 @@
 /** Splits the failing checks of a guest into outages: one for each service, unless they share a cause. Pure. */
+
 import { isKeyOf } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { CheckState } from '../../checks/types.ts'
-import type { Finding, Scene } from '../../problems/types.ts'
-import type { Reason } from '../reasons.ts'
+import type { Scene } from '../../problems/types.ts'
+import { meaningOf } from '../reasons.ts'
+import type { WithOutage } from '../record.ts'
 import { checksOf, diagnosisOf } from './collect.ts'
 import { isExcused } from './excuses.ts'
 import { groupByObject, guestOf } from './failing-checks.ts'
@@ -17,43 +19,14 @@ export type CheckGroup = {
   states: CheckState[]
 }
 
-/** These reasons lie in the guest or on the way to it, or leave the service unknown. */
-const OF_THE_GUEST: readonly Reason[] = [
-  'unseen',
-  'not-booted',
-  'docker-broken',
-  'asleep',
-  'vm-paused',
-  'vm-frozen',
-  'memory-full',
-  'guest-overloaded',
-  'installing',
-  'works-inside',
-  'filtered',
-  'no-link',
-  'address-changed',
-  'no-address',
-  'proxy-dead',
-  'no-name',
-  'disk-failed',
-  'no-docker',
-  'docker-not-back',
-  'earlier-guest',
-  'guest-gone',
-]
-
-/** After a restart of Jarvis, only the evidence of an incident tells which checks it has. */
-export const isListedIn = (
-  { checks = [], evidence }: Pick<Finding, 'checks' | 'evidence'>,
-  { check }: CheckState,
-): boolean => {
-  const name = harmless(check.name)
-  return checks.includes(name) || evidence.some(({ label }) => label === name)
-}
+export const isListedIn = ({ outage }: WithOutage, { check }: CheckState): boolean =>
+  outage?.checks.includes(harmless(check.name)) === true
 
 const hasCauseInGuest = (state: CheckState, scene: Scene): boolean => {
   const diagnosis = diagnosisOf(state, scene)
-  return !serviceOf(state) || (diagnosis !== undefined && OF_THE_GUEST.includes(diagnosis.reason))
+  return (
+    !serviceOf(state) || (diagnosis !== undefined && meaningOf(diagnosis.reason).lies !== undefined)
+  )
 }
 
 const isWaitingFor = (state: CheckState, other: CheckState, scene: Scene): boolean => {

@@ -1,8 +1,9 @@
 /** What is known about a check that fails, and what follows from it. Times in ms since 1970. */
+
 import type { CheckState } from '../../checks/types.ts'
 import type { ExaminedService, Inside, Owner } from '../../cluster/inside/types.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
-import type { Cause, Reason } from '../reasons.ts'
+import type { Diagnosis } from '../record.ts'
 
 /**
  * From inside the guest. `silent`: it takes the request, and says nothing. `closed`: no connection comes
@@ -87,27 +88,6 @@ export type Evidence = {
   move?: { from: string; to: string | undefined } | undefined
 }
 
-/** `detail`: what the words of its reason need, such as a name, a code or a path. */
-export type Found = {
-  reason: Reason
-  detail?: string | undefined
-  /** The service to repair, if that is not the service of the check. */
-  service?: Owner | undefined
-  /** The services of the same application that were stopped together with it. */
-  stoppedWith?: readonly Owner[] | undefined
-}
-
-/** When Jarvis restarts a service by itself, and what that time rests on. */
-export type RestartTime = {
-  at: number
-  /** `progress`: the time moves on while that lasts. `need`: it is put off for the `suspectedNeed`. */
-  waitsFor?: 'progress' | 'need' | undefined
-}
-
-export type Diagnosis = Found &
-  Pick<Evidence, 'suspectedNeed' | 'needBackAt'> & {
-    cause: Cause
-    service: Owner | undefined
-    /** Undefined if Jarvis does not restart the service by itself. */
-    restart?: RestartTime | undefined
-  }
+/** `service` is given only if it is not the service of the check. */
+export type Found = Pick<Diagnosis, 'reason' | 'detail' | 'stoppedWith'> &
+  Partial<Pick<Diagnosis, 'service'>>

@@ -4,7 +4,7 @@ import { isNeverBackedUp } from '../../base/backups/condition.ts'
 import { hours, minutes, seconds } from '../../base/clock.ts'
 import type { ReasonCode } from '../../base/failures/reasons.ts'
 import { dateTime, dayName, lostTime, someOf, timeOfDay } from '../../base/format.ts'
-import { isKeyOf, keyOf } from '../../base/keys.ts'
+import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { SettingChange } from '../../changes/types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
@@ -14,7 +14,9 @@ import { revertOf, rollbackOf } from '../../problems/recent-updates.ts'
 import { type GuestChange, type Repair, type RepairScene, vmidOf } from '../../problems/repair.ts'
 import { guestName } from '../../problems/scene.ts'
 import type { Finding } from '../../problems/types.ts'
-import { meaningOf, type Reason } from '../reasons.ts'
+import { isBrokenInside } from '../decide.ts'
+import { meaningOf } from '../reasons.ts'
+import { listDiagnoses } from '../record.ts'
 import { outcomeOf } from './service.ts'
 
 const NETWORK = /^(?:net|ipconfig)\d+$/
@@ -25,7 +27,6 @@ const BEHIND_START: Partial<Record<ReasonCode | 'unknown', RegExp>> = {
   'no-memory': MEMORY,
   'cpu-too-small': /^(?:cores|sockets|vcpus|cpu)$/,
 }
-const UNSEEN: readonly Reason[] = ['unseen', 'not-booted']
 const SILENCE = ['unreachable', 'timeout']
 /** A service that has worked for longer than this after a change does not fail because of it. */
 const SUSPECT_MS = hours(1)
@@ -33,44 +34,18 @@ const SUSPECT_MS = hours(1)
 const TAKES_EFFECT_MS = seconds(30)
 
 /** Its service may be well, and only out of reach. */
-const mayBeCutOff = ({ diagnoses = [], cause = '' }: Finding): boolean =>
-  diagnoses.some(
+const mayBeCutOff = ({ outage, cause = '' }: Finding): boolean =>
+  listDiagnoses({ outage }).some(
     ({ cause: found, reason }) =>
       reason === 'no-link' ||
-      ((found === 'blocked' || UNSEEN.includes(reason)) && SILENCE.includes(cause)),
+      ((found === 'blocked' || meaningOf(reason).isUnseen) && SILENCE.includes(cause)),
   )
-
-/** A service is seen to fail inside, and none is at work that would be interrupted. */
-const isBrokenInside = ({ diagnoses = [] }: Finding): boolean =>
-  diagnoses.some(({ reason }) => meaningOf(reason).isBroken) &&
-  !diagnoses.some(({ cause }) => cause === 'starting' || cause === 'busy')
-
-const isUnseen = ({ object, diagnoses }: Finding): boolean =>
-  isKeyOf('guest', object) && diagnoses?.every(({ reason }) => UNSEEN.includes(reason)) === true
-
-const isFrozen = ({ diagnoses, kind }: Finding & { kind?: string }): boolean =>
-  diagnoses?.[0]?.reason === 'vm-frozen' || kind === 'guest.unresponsive'
-
-const lacksAddress = ({ diagnoses }: Finding): boolean => diagnoses?.[0]?.reason === 'no-address'
-
-/** Only a check can tell whether a backup works, and a loop is critical once it takes a check down. */
-const isLoopOfCheckedService = ({ kind, severity }: Finding & { kind: string }): boolean =>
-  kind === 'guest.docker-loop' && severity === 'crit'
-
-/** True if the data of the guest may be at fault. A guest that Jarvis cannot enter may no longer boot. */
-const mayNeedWayBack = (problem: Finding & { kind: string }): boolean =>
-  (isBrokenInside(problem) ||
-    isUnseen(problem) ||
-    isFrozen(problem) ||
-    isLoopOfCheckedService(problem)) &&
-  !problem.hasDiskFault &&
-  !problem.diagnoses?.some(({ cause }) => cause === 'blocked')
 
 /** A change of the network takes effect at once, or with the next start. */
 const hasWorkedWith = (change: GuestChange, problem: Finding, scene: RepairScene): boolean => {
   const { uptime = 0 } = findGuest(scene.snapshot, vmidOf(problem)) ?? {}
   const startedAt = scene.guest!.now - seconds(uptime)
-  return (problem.passedAt ?? 0) > Math.max(change.at, startedAt) + TAKES_EFFECT_MS
+  return (problem.outage?.passedAt ?? 0) > Math.max(change.at, startedAt) + TAKES_EFFECT_MS
 }
 
 const suspectOf = (problem: Finding, scene: RepairScene): GuestChange | undefined => {
@@ -86,7 +61,9 @@ const suspectOf = (problem: Finding, scene: RepairScene): GuestChange | undefine
   }
   const cutOff = mayBeCutOff(problem) ? newest(NETWORK, SUSPECT_MS) : undefined
   if (cutOff && !hasWorkedWith(cutOff, problem, scene)) return cutOff
-  return isBrokenInside(problem) && tried.length > 0 ? newest(MEMORY, SUSPECT_MS) : undefined
+  return problem.outage && isBrokenInside(problem.outage) && tried.length > 0
+    ? newest(MEMORY, SUSPECT_MS)
+    : undefined
 }
 
 const nameIn = (problem: Finding, { snapshot }: RepairScene): string => {
@@ -133,19 +110,12 @@ export const revertChange: Repair = {
   onRealNode: 'in part: its tool',
 }
 
-/** Lists why a guest must not go down unasked, although its checks allow that. */
-const listObjections = ({ stillWorking = [] }: Finding, { guest }: RepairScene): string[] => {
-  const why = guest?.whyProtected()
-  const objections = why ? [`The guest is protected: ${why}.`] : []
-  if (stillWorking.length > 0) objections.push(`A reboot would interrupt ${list(stillWorking)}.`)
-  return objections
-}
-
 const explainReboot = (problem: Finding): string | undefined => {
-  if (lacksAddress(problem)) return 'It then asks your DHCP server for an address again.'
-  if (problem.diagnoses?.[0]?.reason === 'not-booted')
+  if (problem.outage?.diagnoses[0]?.reason === 'no-address')
+    return 'It then asks your DHCP server for an address again.'
+  if (problem.outage?.diagnoses[0]?.reason === 'not-booted')
     return 'Look at its console first: it may still be booting, or wait there with an error.'
-  return problem.diagnoses?.[0]?.cause === 'crashed'
+  return problem.outage?.diagnoses[0]?.cause === 'crashed'
     ? 'A reboot is the next thing to try, in case the service lacks a device or a share.'
     : undefined
 }
@@ -155,26 +125,12 @@ export const rebootGuest: Repair = {
   title: 'Reboot guest',
   when: 'A restart of the service has not helped, or Jarvis cannot examine it. It waits for a click, unless the check allows a reboot, the guest is not protected, and none of its checks passes.',
   tools: ['guest_reboot'],
-  steps(problem) {
-    // Unasked, even a VM that seems frozen first gets the chance to shut down cleanly.
-    const mayHelp =
-      isBrokenInside(problem) ||
-      isUnseen(problem) ||
-      lacksAddress(problem) ||
-      (isFrozen(problem) && problem.mayReboot)
-    return mayHelp ? [{ tool: 'guest_reboot', args: { vmid: vmidOf(problem) } }] : undefined
-  },
+  does: 'reboot',
+  steps: (problem) => [{ tool: 'guest_reboot', args: { vmid: vmidOf(problem) } }],
   words: (problem, scene) => ({
     action: `Reboot ${nameIn(problem, scene)}`,
     why: explainReboot(problem),
   }),
-  stance(problem, scene) {
-    const objections = listObjections(problem, scene)
-    if (!problem.mayReboot && isUnseen(problem))
-      objections.push('Jarvis cannot tell whether the service is at fault.')
-    if (objections.length > 0) return { whyAsk: objections.join(' ') }
-    return problem.mayReboot ? {} : { whyAsk: 'Jarvis does not reboot a guest by itself.' }
-  },
   outcome: outcomeOf,
   overWithinMs: minutes(2),
   isTriedOnce: true,
@@ -186,11 +142,8 @@ export const forceRestart: Repair = {
   title: 'Force stop and start',
   when: 'A VM is frozen, or the reboot of a guest has failed. It waits for a click, unless the VM is frozen and its check allows a reboot.',
   tools: ['guest_stop_frozen', 'guest_start'],
-  steps(problem, { tried = [] }) {
-    const hasRebootFailed = tried.some(
-      ({ runbook, hasFailed }) => runbook === rebootGuest.name && hasFailed,
-    )
-    if (!isFrozen(problem) && !(hasRebootFailed && mayNeedWayBack(problem))) return undefined
+  does: 'force-stop',
+  steps(problem) {
     const args = { vmid: vmidOf(problem) }
     return [
       { tool: 'guest_stop_frozen', args },
@@ -198,13 +151,6 @@ export const forceRestart: Repair = {
     ]
   },
   words: (problem, scene) => ({ action: `Force stop and start ${nameIn(problem, scene)}` }),
-  stance(problem, scene) {
-    const objections = listObjections(problem, scene)
-    if (objections.length > 0) return { whyAsk: objections.join(' ') }
-    return problem.mayReboot && isFrozen(problem)
-      ? {}
-      : { whyAsk: 'That loses what it has not saved, so Jarvis waits for you.' }
-  },
   outcome: outcomeOf,
   overWithinMs: minutes(5),
   isTriedOnce: true,
@@ -222,12 +168,11 @@ const hasRestartFailed = (
 ): boolean =>
   tried.length > 0 ||
   problem.kind === 'guest.crash-loop' ||
-  problem.kind === 'guest.docker-loop' ||
-  problem.diagnoses?.[0]?.reason === 'crash-loop'
+  problem.outage?.diagnoses[0]?.reason === 'crash-loop'
 
 /** An older update comes into question only if the failing container is one of its own. */
 const findImageUpdate = (problem: Finding & { kind: string }): RecentUpdate | undefined => {
-  const failed = problem.diagnoses?.[0]?.service?.name ?? problem.detail ?? ''
+  const failed = problem.outage?.diagnoses[0]?.service?.name ?? problem.detail ?? ''
   return problem.suspectUpdates?.find(
     ({ oldImages }, index) => oldImages && (index === 0 || oldImages.members.includes(failed)),
   )
@@ -292,21 +237,12 @@ export const findWorkingBackup: Repair = {
   title: 'Find a working backup',
   when: 'A service fails inside its guest, and neither a restart nor a reboot has helped. Backups are tried in a copy without a network, the newest first.',
   tools: ['backup_find_working'],
+  does: 'search',
   steps: (problem, scene) =>
-    mayNeedWayBack(problem) &&
-    scene.guest &&
-    !scene.guest.workingBackup() &&
-    !hasNoBackup(problem, scene)
+    scene.guest && !scene.guest.workingBackup() && !hasNoBackup(problem, scene)
       ? [{ tool: 'backup_find_working', args: { vmid: vmidOf(problem) } }]
       : undefined,
   words: () => ({ action: 'Find the newest backup that works' }),
-  stance: (problem) =>
-    isLoopOfCheckedService(problem)
-      ? {
-          whyAsk:
-            'Read the log of the container first: a backup helps only if its data is damaged.',
-        }
-      : {},
   isTriedOnce: true,
   isPreparation: true,
   startsJob: true,
@@ -318,8 +254,9 @@ export const restoreBackup: Repair = {
   title: 'Restore backup',
   when: 'The checks of the guest have passed in a copy of a backup since its service went down.',
   tools: ['guest_restore_over'],
+  does: 'restore',
   steps(problem, { guest }) {
-    const backup = mayNeedWayBack(problem) && !guest?.isVital() && guest?.workingBackup()?.volid
+    const backup = !guest?.isVital() && guest?.workingBackup()?.volid
     return backup
       ? [{ tool: 'guest_restore_over', args: { vmid: vmidOf(problem), backup } }]
       : undefined

@@ -1,7 +1,6 @@
-/** The mildest repair of a checked service: its unit or container is started or restarted. */
-import { isDeepStrictEqual } from 'node:util'
+/** The mildest repair of a service: its unit or container is started or restarted. */
+
 import { minutes, seconds } from '../../base/clock.ts'
-import { timeOfDay } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import { list } from '../../problems/fact-rules.ts'
@@ -10,28 +9,16 @@ import {
   type Outcome,
   type Repair,
   type RepairScene,
-  type Stance,
   type Step,
   vmidOf,
 } from '../../problems/repair.ts'
 import type { Finding } from '../../problems/types.ts'
-import type { Diagnosis } from '../evidence/types.ts'
-import { type Cause, meaningOf } from '../reasons.ts'
+import { selectToRepair } from '../decide.ts'
+import { liesElsewhere, meaningOf } from '../reasons.ts'
+import type { Diagnosis } from '../record.ts'
+import { listDiagnoses } from '../record.ts'
 
-/** Selects one diagnosis for each service to repair. The first one decides, and takes those along that allow the same. */
-const selectToRepair = ({ diagnoses = [] }: Finding): Diagnosis[] => {
-  const all = diagnoses
-    .flatMap((one) => [...(one.stoppedWith ?? []).map((service) => ({ ...one, service })), one])
-    .filter(({ reason, service }) => service && meaningOf(reason).step)
-  const alike = all.filter(
-    ({ reason }) => meaningOf(reason).when === meaningOf(all[0]!.reason).when,
-  )
-  return alike.filter(
-    ({ service }, i) => alike.findIndex((one) => isDeepStrictEqual(one.service, service)) === i,
-  )
-}
-
-const isStart = ({ reason }: Diagnosis): boolean => meaningOf(reason).step === 'start'
+const isStart = ({ reason }: Diagnosis): boolean => meaningOf(reason).step?.does === 'start'
 
 /** A start is refused if somebody has started the service meanwhile. */
 const planStep = (diagnosis: Diagnosis, vmid: number): Step => {
@@ -47,17 +34,9 @@ const planStep = (diagnosis: Diagnosis, vmid: number): Step => {
   }
 }
 
-/** With these causes, the service itself is not at fault. */
-const ELSEWHERE: readonly Cause[] = [
-  'blocked',
-  'certificate',
-  'dependency',
-  'stopped',
-  'wrong-check',
-]
-
 /** By the services that the steps name, or else by all of the guest. */
-export const outcomeOf = ({ diagnoses = [] }: Finding, steps: readonly AnyStep[]): Outcome => {
+export const outcomeOf = (problem: Finding, steps: readonly AnyStep[]): Outcome => {
+  const diagnoses = listDiagnoses(problem)
   const names = steps.flatMap(({ args }) => args.unit ?? args.container ?? [])
   const own = diagnoses.filter(
     ({ service }) => names.length === 0 || names.includes(service?.name ?? ''),
@@ -67,9 +46,9 @@ export const outcomeOf = ({ diagnoses = [] }: Finding, steps: readonly AnyStep[]
   // A restart has not helped if the reason for a restart is still there.
   const left = own.filter(
     ({ cause, reason }) =>
-      !ELSEWHERE.includes(cause) ||
+      !liesElsewhere(cause) ||
       reason === 'lost-network' ||
-      (!isOnlyStart && meaningOf(reason).mayBeStuck),
+      (!isOnlyStart && meaningOf(reason).step?.runs === 'when-stalled'),
   )
   // What was stopped may only look so because the next look into the guest is still to come.
   if (left.length === 0)
@@ -90,43 +69,33 @@ const hasFailedAtBoot = (problem: Finding, { snapshot, tried = [] }: RepairScene
   return seconds(uptime) < SETTLES_MS && !tried.some(({ runbook }) => runbook === 'reboot-guest')
 }
 
-const judgeStart = (diagnosis: Diagnosis, problem: Finding, scene: RepairScene): Stance => {
-  const { reason, cause, suspectedNeed, needBackAt } = diagnosis
-  // A reboot does not bring back what the service needs.
-  const staysNext = suspectedNeed !== undefined || hasFailedAtBoot(problem, scene)
-  const stance = { losesNothing: true, staysNext, countsFrom: needBackAt }
-  const { when, isBroken } = meaningOf(reason)
-  if (when === 'unasked' || (isBroken && problem.mayReboot)) return stance
-  const whyAsk =
-    cause === 'stopped'
-      ? 'Jarvis does not undo a stop by itself.'
-      : 'Somebody may have stopped it, so Jarvis waits for you.'
-  return { ...stance, whyAsk }
-}
+const planSteps: Repair['steps'] = (problem) =>
+  selectToRepair(listDiagnoses(problem)).map((one) => planStep(one, vmidOf(problem)))
 
-const describeWait = (
-  { restart, suspectedNeed }: Diagnosis,
-  timeZone = 'UTC',
-): string | undefined => {
-  if (restart?.waitsFor === 'progress')
-    return 'Jarvis leaves it alone as long as it makes progress.'
-  if (restart?.waitsFor !== 'need') return undefined
-  return `It may need ${suspectedNeed}, which is down too, so Jarvis waits until ${timeOfDay(restart.at, timeZone)} before it restarts it.`
-}
-
-const judgeRestart = (all: readonly Diagnosis[], { guest, snapshot }: RepairScene): Stance => {
-  const isDiscouraged = meaningOf(all[0]!.reason).when === 'anyway'
-  if (all.some(({ restart }) => !restart))
-    return { isDiscouraged, whyAsk: 'Jarvis does not restart it by itself.' }
-  const latest = all.reduce((a, b) => (b.restart!.at > a.restart!.at ? b : a))
-  const { at, waitsFor } = latest.restart!
-  const countsFrom = latest.needBackAt
-  if (at <= (guest?.now ?? snapshot.now)) return { countsFrom }
+const countTries: NonNullable<Repair['tries']> = (problem, scene) => {
+  const all = selectToRepair(listDiagnoses(problem))
+  const restart = all.find((one) => !isStart(one))
+  if (restart) return { countsFrom: restart.needBackAt }
   return {
-    isDiscouraged: isDiscouraged || waitsFor === 'need',
-    countsFrom,
-    notBefore: at,
-    whyWait: describeWait(latest, guest?.timeZone),
+    losesNothing: true,
+    countsFrom: all[0]?.needBackAt,
+    mostTries: problem.outage?.lacksPolicy ? 1 : undefined,
+    // A reboot does not bring back what the service needs.
+    staysNext: all[0]?.suspectedNeed !== undefined || hasFailedAtBoot(problem, scene),
+  }
+}
+
+const nameSteps: NonNullable<Repair['words']> = (problem, _, decision) => {
+  const all = selectToRepair(listDiagnoses(problem))
+  const names = list(all.map(({ service }) => nameOf(service?.name)))
+  if (all.every(isStart)) return { action: `Start ${names}` }
+  const [{ reason } = {}] = all
+  return {
+    action: `Restart ${names}${decision?.isDiscouraged ? ' anyway' : ''}`,
+    why:
+      reason === 'unhealthy'
+        ? 'Read its log first: it may be at work, as after an update.'
+        : undefined,
   }
 }
 
@@ -135,26 +104,60 @@ export const restartService: Repair = {
   title: 'Restart service',
   when: 'The unit or Docker container of a check has crashed, is proved to hang, or has failed for 10 minutes without progress. For other causes it waits for a click.',
   tools: ['guest_unit_restart', 'guest_docker_start', 'guest_docker_restart'],
-  steps(problem) {
-    const steps =
-      problem.object === 'jarvis'
-        ? []
-        : selectToRepair(problem).map((one) => planStep(one, vmidOf(problem)))
-    return steps.length > 0 ? steps : undefined
-  },
-  words(problem, scene) {
-    const all = selectToRepair(problem)
-    const names = list(all.map(({ service }) => nameOf(service?.name)))
-    if (all.every(isStart)) return { action: `Start ${names}` }
-    return { action: `Restart ${names}${judgeRestart(all, scene).isDiscouraged ? ' anyway' : ''}` }
-  },
-  stance(problem, scene) {
-    const all = selectToRepair(problem)
-    const restarts = all.filter((one) => !isStart(one))
-    return restarts.length > 0 ? judgeRestart(restarts, scene) : judgeStart(all[0]!, problem, scene)
-  },
+  does: 'service',
+  steps: planSteps,
+  words: nameSteps,
+  tries: countTries,
   outcome: outcomeOf,
   isTriedOnce: true,
   overWithinMs: minutes(2),
   onRealNode: 'yes, for containers',
+}
+
+/** A service that crashes every few seconds is always on trial, so only a slow port is worth more time. */
+const judgeProof = (problem: Finding): Outcome =>
+  listDiagnoses(problem)[0]?.reason === 'opening' ? 'starting' : undefined
+
+/** The repair of a service without a check has three names, by which owners switch it off. */
+const WITHOUT_CHECK = {
+  does: 'service',
+  steps: planSteps,
+  tries: countTries,
+  outcome: judgeProof,
+  overWithinMs: minutes(2),
+} as const
+
+export const restartUnit: Repair = {
+  ...WITHOUT_CHECK,
+  name: 'restart-guest-unit',
+  title: 'Restart service',
+  when: 'An enabled service inside a guest has failed. A one-shot unit, and one that may have been stopped on purpose, waits for a click.',
+  tools: ['guest_unit_restart'],
+  onRealNode: 'in part: in a real LXC container, without Proxmox',
+}
+
+export const startContainer: Repair = {
+  ...WITHOUT_CHECK,
+  name: 'start-guest-container',
+  title: 'Start container',
+  when: 'A Docker container in a guest has crashed, or has not come back after a boot. It waits for a click if the container is unhealthy, or may be a job.',
+  tools: ['guest_docker_start', 'guest_docker_restart'],
+  words: nameSteps,
+  onRealNode: 'yes',
+}
+
+export const restartLooping: Repair = {
+  ...WITHOUT_CHECK,
+  name: 'restart-looping-container',
+  title: 'Restart container',
+  when: 'A Docker container in a guest is in a restart loop. It waits for a click, because Docker restarts it already.',
+  tools: ['guest_docker_restart'],
+  words: ({ detail }) => ({
+    action: `Restart ${nameOf(detail)}`,
+    why: 'Read its log and remove the cause first, or it will crash again.',
+  }),
+  needsClick: true,
+  isAlternative: true,
+  overWithinMs: minutes(5),
+  onRealNode: 'in part: its tool',
 }

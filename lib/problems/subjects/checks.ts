@@ -1,4 +1,5 @@
 /** Services whose checks fail. One outage is one problem: that of a service in a guest, or else of a host. */
+
 import { isIPv6 } from 'node:net'
 import { days, minutes, seconds } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
@@ -16,23 +17,14 @@ import {
 } from '../../outages/evidence/failing-checks.ts'
 import { type CheckGroup, groupFailingChecks, isListedIn } from '../../outages/evidence/groups.ts'
 import { explain } from '../../outages/explain.ts'
-import type { Reason } from '../../outages/reasons.ts'
-import {
-  findWorkingBackup,
-  forceRestart,
-  rebootGuest,
-  restoreBackup,
-  revertChange,
-  revertImages,
-  rollBackUpdate,
-} from '../../outages/steps/guest.ts'
+import { meaningOf } from '../../outages/reasons.ts'
+import { listDiagnoses } from '../../outages/record.ts'
+import { CHECKED_STEPS } from '../../outages/steps/sequences.ts'
 import { restartService } from '../../outages/steps/service.ts'
 import { advice, FACT, failure, lasting, subject } from '../define.ts'
 import { type Reasoned, sh } from '../manual.ts'
 import type { Finding, Rule, Scene } from '../types.ts'
 import { JARVIS_HOST } from './access.ts'
-import { resumeGuest } from './guests.ts'
-import { raiseMemory } from './guests-down.ts'
 
 /** Checks that run once a minute see one outage within this time. */
 const TOGETHER_MS = minutes(2)
@@ -83,18 +75,19 @@ const commandOf = (check: Check): string => {
 const staysDown = ({ status, since }: CheckState, { now }: Scene): boolean =>
   status === 'down' && now - since >= WAIT_FOR_CAUSE_MS
 
-export const findingOf = (outage: CheckGroup, scene: Scene): Finding[] => {
-  const { object, states } = outage
+export const findingOf = (group: CheckGroup, scene: Scene): Finding[] => {
+  const { object, states } = group
   const [first] = states as [CheckState]
   const { code = 'ok' } = first.last ?? {}
   const since = Math.min(...states.map((state) => state.since))
   const common = {
     object,
-    detail: outage.detail,
+    detail: group.detail,
     since,
     severity: 'crit',
     evidence: resultsOf(states),
     cause: code,
+    outage: { checks: states.map(({ check }) => harmless(check.name)), diagnoses: [] },
     command: commandOf(first.check),
   } as const
   if (object === 'jarvis') {
@@ -110,12 +103,13 @@ export const findingOf = (outage: CheckGroup, scene: Scene): Finding[] => {
   }
   // A task or another incident may have explained each failure, which only the next one can tell.
   const isBetweenFailures = states.every(({ status }) => status !== 'down')
-  if (isBetweenFailures && scene.sinceOf?.(outage.id) === undefined) return []
-  const found = explain(outage, scene)
+  if (isBetweenFailures && scene.sinceOf?.(group.id) === undefined) return []
+  const found = explain(group, scene)
   if (!found) return []
   const texts = [...new Set(states.slice(0, 3).map(({ last }) => harmless(last?.text)))]
   const { reason = `: ${texts.join('; ')}`, facts = [], ...detail } = found
   const isFlapping = states.every((state) => state.isFlapping && !staysDown(state, scene))
+  if (isFlapping && found.outage) found.outage.restraint ??= 'flapping'
   const applications = applicationsIn(states)
   const is = applications.length > 1 ? 'are' : 'is'
   const [application, parts] = applications[0]!
@@ -127,7 +121,6 @@ export const findingOf = (outage: CheckGroup, scene: Scene): Finding[] => {
       ...common,
       name: isInParts ? application : namesOf(states, 3),
       evidence: [...common.evidence, ...facts],
-      checks: states.map(({ check }) => harmless(check.name)),
       victims: victimsIn(states),
       says: isFlapping ? how('flapping between up and down') : `${how('down')}${reason}`,
       nextStep:
@@ -163,7 +156,7 @@ const hasOwnResults: NonNullable<Rule['seesPart']> = (scene, object, detail) => 
 
 const down: Rule = {
   reads: 'checks',
-  find: (scene) => groupFailingChecks(scene).flatMap((outage) => findingOf(outage, scene)),
+  find: (scene) => groupFailingChecks(scene).flatMap((group) => findingOf(group, scene)),
   sees: () => true,
   seesPart: hasOwnResults,
 }
@@ -251,11 +244,9 @@ const blind: Rule = {
   sees: hasResults,
 }
 
-/** The guest may run Windows, or nothing at all. */
-const CANNOT_ENTER: readonly Reason[] = ['unseen', 'vm-frozen', 'not-booted', 'asleep', 'vm-paused']
-
 const examine: Reasoned = ({ problem, vmid, cli }) => {
-  const { object, cause, command, diagnoses = [] } = problem
+  const { object, cause, command } = problem
+  const diagnoses = listDiagnoses(problem)
   if (cause === 'late' || cause === 'reported')
     return {
       why: 'Jarvis only hears from this job, and cannot start it.',
@@ -271,7 +262,7 @@ const examine: Reasoned = ({ problem, vmid, cli }) => {
       : 'Jarvis knows of nothing in a guest that it could restart.',
     commands: [
       ['Ask it as the check does', command ?? 'getent hosts HOST'],
-      ...(isInGuest && !diagnoses.some(({ reason }) => CANNOT_ENTER.includes(reason))
+      ...(isInGuest && !diagnoses.some(({ reason }) => meaningOf(reason).lies === 'closed-guest')
         ? [['Read the log of the guest', `${inGuest} journalctl -n 50 -p warning`] as const]
         : []),
     ],
@@ -297,18 +288,7 @@ const correct: Reasoned = (target) => ({
 export const checkProblems = subject({
   'check.down': failure('Service down', down, lasting(WAIT_FOR_CAUSE_MS, seconds(20)), {
     repair: restartService,
-    sequence: [
-      resumeGuest,
-      restartService,
-      revertChange,
-      raiseMemory,
-      revertImages,
-      rebootGuest,
-      forceRestart,
-      rollBackUpdate,
-      findWorkingBackup,
-      restoreBackup,
-    ],
+    sequence: CHECKED_STEPS,
     manual: examine,
   }),
   'check.blind': advice('Check without a verdict', blind, lasting(minutes(2)), { manual: correct }),

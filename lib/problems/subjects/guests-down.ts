@@ -227,8 +227,6 @@ export const raiseMemory: Repair = {
   when: 'A guest is low on memory, or repeatedly runs out of it.',
   tools: ['guest_memory_raise', 'guest_start'],
   steps: (problem, { problems, snapshot }) => {
-    if (problem.kind === 'check.down' && problem.diagnoses?.[0]?.reason !== 'memory-full')
-      return undefined
     // A virtual machine has no limit to reach: its node kills it, and more memory makes that worse.
     const ranOut =
       snapshot.guests.find((g) => g.vmid === vmidOf(problem))?.kind === 'lxc' &&
@@ -238,8 +236,7 @@ export const raiseMemory: Repair = {
     const raise = { tool: 'guest_memory_raise', args } as const
     return ranOut ? [raise, { tool: 'guest_start', args }] : [raise]
   },
-  stance: ({ kind }) =>
-    kind === 'check.down' ? { whyAsk: 'A leak would fill that memory too.' } : {},
+  does: 'more-memory',
   isAlternative: true,
   onRealNode: 'yes, for a container',
 }

@@ -169,11 +169,8 @@ export const resumeGuest: Repair = {
   title: 'Resume VM',
   when: 'A virtual machine is frozen because it could not write, and its storage has room again. Or it has gone to sleep, and it has a check or starts at boot. A paused VM waits for a click.',
   tools: ['guest_resume'],
-  steps: (problem) =>
-    problem.kind !== 'check.down' ||
-    ['asleep', 'vm-paused'].includes(problem.diagnoses?.[0]?.reason ?? '')
-      ? [{ tool: 'guest_resume', args: { vmid: vmidOf(problem) } }]
-      : undefined,
+  does: 'resume',
+  steps: (problem) => [{ tool: 'guest_resume', args: { vmid: vmidOf(problem) } }],
   losesNothing: true,
   overWithinMs: minutes(1),
   onRealNode: 'yes',

@@ -1,14 +1,17 @@
 /** Docker containers in guests that have worked and no longer do. What has ended cleanly stays quiet. */
 
-import { minutes } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { type ContainerFault, faultOf, isMissed } from '../../cluster/inside/faults.ts'
 import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import type { GuestContainer } from '../../cluster/inside/types.ts'
-import { findUnproven, judgeProof } from '../../outages/diagnosis/unchecked.ts'
-import { revertImages, rollBackUpdate } from '../../outages/steps/guest.ts'
+import { explainRecovery } from '../../outages/explain.ts'
+import { recordUnchecked } from '../../outages/outages.ts'
+import { meaningOf } from '../../outages/reasons.ts'
+import { CONTAINER_STEPS } from '../../outages/steps/sequences.ts'
+import { startContainer } from '../../outages/steps/service.ts'
 import { failure, subject } from '../define.ts'
 import {
+  allowRepair,
   CONFIRMED,
   enter,
   failsWithMount,
@@ -18,7 +21,6 @@ import {
   type Repeated,
 } from '../inside-rules.ts'
 import { type ManualFor, sh } from '../manual.ts'
-import { type Repair, vmidOf } from '../repair.ts'
 import { guestKey } from '../scene.ts'
 import type { Assessment, Scene } from '../types.ts'
 
@@ -53,11 +55,7 @@ const isService = ({ name, wasRunning, end, member }: GuestContainer): boolean =
   return end.hasPolicy || end.ports.length > 0 || isOfProject
 }
 
-const ended = (
-  container: GuestContainer,
-  fault: ContainerFault,
-  mayStart: boolean,
-): Assessment => ({
+const ended = (container: GuestContainer, fault: ContainerFault): Assessment => ({
   says: `has a Docker container that ${WORDS[fault].says} (${nameOf(container.name)})`,
   evidence: [
     fault === 'not-back' && !container.end?.hasPolicy
@@ -67,15 +65,13 @@ const ended = (
   nextStep: WORDS[fault].advice,
   detail: container.name,
   cause: fault,
-  mayBeJob: fault !== 'not-back' && !container.end?.hasPolicy,
-  mayRepair: mayStart && isService(container) ? undefined : false,
 })
 
 /** A migration of its database makes it unhealthy too, so only a person restarts it. */
 const unhealthy = ({ name }: GuestContainer): Assessment => ({
   says: `has a Docker container that fails its health check (${nameOf(name)})`,
   evidence: [{ label: 'Health', value: 'unhealthy' }],
-  nextStep: 'Read its log. Restart it unless it is at work, as after an update.',
+  nextStep: meaningOf('unhealthy').advice,
   detail: name,
   cause: 'unhealthy',
   mayRepair: false,
@@ -89,18 +85,21 @@ const isOnHost = ({ id }: GuestContainer, { probes }: Scene): boolean => {
 
 const judgeEach: Judge = (inside, guest, scene) =>
   (inside.containers ?? []).flatMap((container): Assessment | [] => {
+    const { name, state, end, isLooping } = container
+    const outage = recordUnchecked({ kind: 'container', name }, inside, guest, scene)
+    if (!outage) return []
     const fault = faultOf(container)
     // After its own restart, Jarvis no longer knows that the container has run.
-    if (fault && (isMissed(container) || isOpen(scene, KIND, guestKey(guest), container.name)))
-      return ended(
-        container,
-        fault,
-        !failsWithMount(`${KIND} ${guestKey(guest)} ${container.name}`, inside, guest, scene),
-      )
-    const isUnhealthy = container.health === 'unhealthy'
-    if (container.state !== 'running' || container.isLooping) return []
-    if (isUnhealthy) return isOnHost(container, scene) ? [] : unhealthy(container)
-    return findUnproven({ kind: 'container', name: container.name }, inside, guest, scene) ?? []
+    if (fault && (isMissed(container) || isOpen(scene, KIND, guestKey(guest), name))) {
+      if (!isService(container)) outage.restraint = 'may-be-job'
+      if (failsWithMount(`${KIND} ${guestKey(guest)} ${name}`, inside, guest, scene))
+        outage.restraint = 'lacks-mount'
+      outage.lacksPolicy = fault !== 'not-back' && !end?.hasPolicy
+      return { ...ended(container, fault), outage, mayRepair: allowRepair(outage, scene) }
+    }
+    if (state !== 'running' || isLooping) return []
+    if (container.health !== 'unhealthy') return explainRecovery(outage)
+    return isOnHost(container, scene) ? [] : { ...unhealthy(container), outage }
   })
 
 /** The Supervisor of Home Assistant decides what runs after a boot, and only it may change a container. */
@@ -119,36 +118,6 @@ export const DOWN_CONTAINERS: Repeated = {
   judge,
 }
 
-const isRunning = (cause: string | undefined): boolean =>
-  cause === 'unhealthy' || cause === 'port-closed'
-
-const startContainer: Repair = {
-  name: 'start-guest-container',
-  title: 'Start container',
-  when: 'A Docker container in a guest has crashed, or has not come back after a boot. It waits for a click if the container is unhealthy, or may be a job.',
-  tools: ['guest_docker_start', 'guest_docker_restart'],
-  steps: (problem) => [
-    {
-      tool: isRunning(problem.cause) ? 'guest_docker_restart' : 'guest_docker_start',
-      args: { vmid: vmidOf(problem), container: problem.detail },
-    },
-  ],
-  words: ({ cause, detail }) => ({
-    action: `${isRunning(cause) ? 'Restart' : 'Start'} ${nameOf(detail)}`,
-    why:
-      cause === 'unhealthy'
-        ? 'Read its log first: it may be at work, as after an update.'
-        : undefined,
-  }),
-  stance: ({ cause, mayBeJob }) => ({
-    losesNothing: !isRunning(cause),
-    mostTries: mayBeJob ? 1 : undefined,
-  }),
-  outcome: judgeProof,
-  overWithinMs: minutes(2),
-  onRealNode: 'yes',
-}
-
 const containerCommands: ManualFor = (target) => ({
   commands: [
     ['Read its log', `${enter(target)} ${sh`docker logs --tail 100 ${target.detail}`}`],
@@ -160,7 +129,7 @@ const containerCommands: ManualFor = (target) => ({
 export const containerProblems = subject({
   [KIND]: failure('Docker container in a guest down', limitedRule(DOWN_CONTAINERS), CONFIRMED, {
     repair: startContainer,
-    sequence: [startContainer, revertImages, rollBackUpdate],
+    sequence: CONTAINER_STEPS,
     manual: containerCommands,
   }),
 })

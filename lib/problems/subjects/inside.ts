@@ -1,25 +1,18 @@
 /** What a look inside guests finds: failed units and Docker restart loops. */
 
-import { minutes } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
-import {
-  failedUnits,
-  findFailedNeed,
-  hasNoSandbox,
-  mayBeStopped,
-} from '../../cluster/inside/faults.ts'
+import { failedUnits, findFailedNeed, hasNoSandbox } from '../../cluster/inside/faults.ts'
 import type { GuestContainer, GuestUnit } from '../../cluster/inside/types.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
-import { findUnproven, judgeProof } from '../../outages/diagnosis/unchecked.ts'
-import {
-  findWorkingBackup,
-  restoreBackup,
-  revertImages,
-  rollBackUpdate,
-} from '../../outages/steps/guest.ts'
+import { explainRecovery } from '../../outages/explain.ts'
+import { recordUnchecked } from '../../outages/outages.ts'
+import type { Restraint } from '../../outages/record.ts'
+import { LOOP_STEPS, UNIT_STEPS } from '../../outages/steps/sequences.ts'
+import { restartUnit } from '../../outages/steps/service.ts'
 import { FACT, failure, subject } from '../define.ts'
 import {
+  allowRepair,
   CONFIRMED,
   enter,
   failsWithMount,
@@ -32,7 +25,6 @@ import {
   type Repeated,
 } from '../inside-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
-import { type Repair, vmidOf } from '../repair.ts'
 import { guestKey } from '../scene.ts'
 import type { Assessment, Scene } from '../types.ts'
 import { DOWN_CONTAINERS } from './inside-containers.ts'
@@ -83,13 +75,15 @@ const endEvidence = ({ end }: GuestUnit) => {
   return [{ label: label ?? 'Result', value: label ? String(end.status) : end.result }]
 }
 
-/** systemd restarts a unit in a loop already. Without its supervisor, a program may still run. */
-const shouldRestart = ({ state, end }: GuestUnit): boolean =>
-  state === 'failed' &&
-  end?.isEnabled === true &&
-  !end.isOneShot &&
-  !mayBeStopped(end) &&
-  end.result !== 'unsupervised'
+const findRestraint = (
+  { end }: GuestUnit,
+  needsNesting: boolean,
+  lacksMount: boolean,
+): Restraint | undefined => {
+  if (needsNesting) return 'lacks-nesting'
+  if (lacksMount) return 'lacks-mount'
+  return end?.isEnabled && !end.isOneShot ? undefined : 'may-be-job'
+}
 
 const nounOf = ({ state, end }: GuestUnit): string => {
   if (state === 'activating') return 'service in a restart loop'
@@ -108,6 +102,8 @@ const judgeFailedUnits: Judge = (inside, guest, scene) =>
     )
     const isListed = needsNesting && isOfSystemd(unit)
     if (isListed && !isOpen(scene, 'guest.unit-failed', guestKey(guest), name)) return []
+    const outage = recordUnchecked({ kind: 'unit', name }, inside, guest, scene)!
+    outage.restraint = findRestraint(unit, needsNesting, lacksMount)
     return {
       says: `has a ${nounOf(unit)} (${nameOf(name)})`,
       evidence: [{ label: 'Service', value: nameOf(name) }, ...endEvidence(unit)],
@@ -116,14 +112,16 @@ const judgeFailedUnits: Judge = (inside, guest, scene) =>
         : 'Read its log in the guest, then restart it.',
       detail: name,
       cause: inside.hasOpenRc ? 'openrc' : undefined,
-      mayRepair: shouldRestart(unit) && !needsNesting && !lacksMount ? undefined : false,
+      outage,
+      mayRepair: allowRepair(outage, scene),
     }
   })
 
 const judgeUnits: Judge = (inside, guest, scene) => {
   const unproven = (inside.examined ? (inside.units ?? []) : [])
     .filter(({ state, end }) => state !== 'failed' && !end)
-    .flatMap(({ name }) => findUnproven({ kind: 'unit', name }, inside, guest, scene) ?? [])
+    .flatMap(({ name }) => recordUnchecked({ kind: 'unit', name }, inside, guest, scene) ?? [])
+    .map(explainRecovery)
   return [...judgeFailedUnits(inside, guest, scene), ...unproven]
 }
 
@@ -148,7 +146,13 @@ const judgeContainers: Judge = (inside, guest, scene) => {
       const victims = looping.filter((one) => findCause(one) === container).map(({ name }) => name)
       if (victims.length > 0) evidence.push({ label: 'Fails with it', value: namesOf(victims) })
       const says = `has a Docker container in a restart loop (${nameOf(container.name)})`
-      return { says, detail: container.name, evidence, nextStep }
+      const outage = recordUnchecked(
+        { kind: 'container', name: container.name },
+        inside,
+        guest,
+        scene,
+      )
+      return { says, detail: container.name, evidence, nextStep, outage }
     })
 }
 
@@ -182,45 +186,6 @@ const manyProblems = insideRule(['units', 'mounts', 'containers', 'fileSystems']
     },
   ),
 )
-
-const restartUnit: Repair = {
-  name: 'restart-guest-unit',
-  title: 'Restart service',
-  when: 'An enabled service inside a guest has failed. A one-shot unit, and one that may have been stopped on purpose, waits for a click.',
-  tools: ['guest_unit_restart'],
-  steps(problem) {
-    const args = { vmid: vmidOf(problem), unit: problem.detail }
-    // Unasked, it must not interrupt what somebody has started since the last look.
-    return [
-      {
-        tool: 'guest_unit_restart',
-        args: problem.mayRepair === false ? args : { ...args, ifDown: true },
-      },
-    ]
-  },
-  losesNothing: true,
-  outcome: judgeProof,
-  overWithinMs: minutes(2),
-  onRealNode: 'in part: in a real LXC container, without Proxmox',
-}
-
-const restartLooping: Repair = {
-  name: 'restart-looping-container',
-  title: 'Restart container',
-  when: 'A Docker container in a guest is in a restart loop. It waits for a click, because Docker restarts it already.',
-  tools: ['guest_docker_restart'],
-  steps: (problem) => [
-    { tool: 'guest_docker_restart', args: { vmid: vmidOf(problem), container: problem.detail } },
-  ],
-  words: ({ detail }) => ({
-    action: `Restart ${nameOf(detail)}`,
-    why: 'Read its log and remove the cause first, or it will crash again.',
-  }),
-  needsClick: true,
-  isAlternative: true,
-  overWithinMs: minutes(5),
-  onRealNode: 'in part: its tool',
-}
 
 const unitCommands: ManualFor = (target) => {
   const inGuest = (line: string) => `${enter(target)} ${line}`
@@ -284,12 +249,11 @@ export const insideProblems = subject({
   }),
   'guest.unit-failed': failure('Service in a guest failed', limitedRule(UNITS), FACT, {
     repair: restartUnit,
-    sequence: [restartUnit, revertImages, rollBackUpdate],
+    sequence: UNIT_STEPS,
     manual: unitCommands,
   }),
   'guest.docker-loop': failure('Docker restart loop in a guest', limitedRule(LOOPS), CONFIRMED, {
-    // Docker has tried restarts already, so this one is the second button while a way back is left.
-    sequence: [revertImages, rollBackUpdate, findWorkingBackup, restoreBackup, restartLooping],
+    sequence: LOOP_STEPS,
     manual: loopInGuest,
   }),
   'guest.many-problems': failure('Many problems in a guest', manyProblems, CONFIRMED, {

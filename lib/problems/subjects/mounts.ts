@@ -54,10 +54,8 @@ const mountAgain: Repair = {
       why: `${why} A container sees the files only after a reboot.`,
     }
   },
-  stance: ({ guests = [] }) =>
-    guests.length > 0
-      ? { whyAsk: 'Jarvis does not reboot a guest by itself.' }
-      : { losesNothing: true },
+  does: ({ guests = [] }) => (guests.length > 0 ? 'reboot' : 'routine'),
+  tries: ({ guests = [] }) => ({ losesNothing: guests.length === 0 }),
   onRealNode: 'no',
 }
 

@@ -127,7 +127,8 @@ export const createInvestigations = (options: Options): Investigations => {
     const isDue = !last || (last.state === 'failed' && clock.now() - last.startedAt > RETRY_MS)
     if (!incident || !isDue) return false
     if (incident.state === 'escalated') return true
-    const isUnexplained = problem.diagnoses?.[0]?.cause === 'unknown' || !runbooks.planFor(problem)
+    const isUnexplained =
+      problem.outage?.diagnoses[0]?.cause === 'unknown' || !runbooks.planFor(problem)
     return clock.now() - incident.openedAt >= SETTLE_MS && isUnexplained
   }
 

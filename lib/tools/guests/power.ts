@@ -2,6 +2,7 @@
 
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
+import { decideStep } from '../../outages/decide.ts'
 import { type GuestVerb, whyNot } from '../../proxmox/guest-actions.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { GuestStatus, Write, WriteOptions } from '../../proxmox/types.ts'
@@ -205,14 +206,10 @@ export const guestStop = guestPowerTool({
 })
 
 /** The owner allows a forced stop in advance with `mayReboot`, for a VM that is proved to be frozen. */
-const isStopAllowed = ({ problems }: ToolContext, vmid: number): boolean =>
-  problems().some(
-    ({ object, mayReboot, stillWorking, diagnoses }) =>
-      object === keyOf('guest', vmid) &&
-      mayReboot === true &&
-      stillWorking?.length === 0 &&
-      diagnoses?.every(({ reason }) => reason === 'vm-frozen'),
-  )
+const isStopAllowed = ({ problems, clock }: ToolContext, vmid: number): boolean =>
+  problems()
+    .filter(({ object }) => object === keyOf('guest', vmid))
+    .some(({ outage }) => decideStep('force-stop', { now: clock.now(), outage }).when === 'now')
 
 export const guestStopFrozen = defineActionTool({
   name: 'guest_stop_frozen',

@@ -1,5 +1,7 @@
 import { keyOf } from '../../base/keys.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
+import { decideStep } from '../../outages/decide.ts'
+import { listDiagnoses } from '../../outages/record.ts'
 import type { ToolContext } from '../define-tool.ts'
 
 /** True if a unit or container runs, but its restart is due, and so interrupts nothing that works. */
@@ -10,6 +12,12 @@ export const isProvedToHang = (
 ): boolean =>
   problems()
     .filter(({ object }) => object === keyOf('guest', vmid))
-    .flatMap(({ diagnoses = [] }) => diagnoses)
+    .flatMap(listDiagnoses)
     .filter(({ service }) => service?.kind === kind && service.name === name)
-    .some(({ cause, restart }) => cause === 'crashed' || (restart && restart.at <= clock.now()))
+    .some((diagnosis) => {
+      const outage = { checks: [], diagnoses: [diagnosis] }
+      return (
+        diagnosis.cause === 'crashed' ||
+        decideStep('service', { now: clock.now(), outage }).when === 'now'
+      )
+    })

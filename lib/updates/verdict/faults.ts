@@ -2,8 +2,8 @@
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { CheckState } from '../../checks/types.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
-import type { Diagnosis } from '../../outages/evidence/types.ts'
 import { meaningOf } from '../../outages/reasons.ts'
+import type { Diagnosis } from '../../outages/record.ts'
 import { badMountsIn, type Health, portsIn } from '../health.ts'
 
 /** Of several faults, the kind that comes first here decides. */

@@ -12,7 +12,7 @@ const idsWith = (isSluggish) => {
     severity: 'crit',
     since: 0,
     cause: 'timeout',
-    diagnoses: [{ cause: 'unknown', reason: 'unseen' }],
+    outage: { checks: [], diagnoses: [{ cause: 'unknown', reason: 'unseen' }] },
   }))
   const scene = {
     now: 0,

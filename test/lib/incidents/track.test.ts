@@ -179,15 +179,19 @@ tracking('a lost storage ranks by the guests and services on it', () => {
 tracking('an outage ends with its cause, and with the services that have come back', () => {
   const outage: Problem = {
     ...problem('check.down', 'have failed'),
-    checks: ['dns', 'web'],
-    diagnoses: [{ cause: 'crashed', reason: 'failed', service: undefined }],
+    outage: {
+      checks: ['dns', 'web'],
+      diagnoses: [{ cause: 'crashed', reason: 'failed', service: undefined }],
+    },
   }
   const wordsWith = (stillWorking: string[]): string[] => {
     const rest: Problem = {
       ...problem('check.down', 'is starting'),
-      checks: ['web'],
-      diagnoses: [{ cause: 'starting', reason: 'starting', service: undefined }],
-      stillWorking,
+      outage: {
+        checks: ['web'],
+        diagnoses: [{ cause: 'starting', reason: 'starting', service: undefined }],
+        stillWorking,
+      },
     }
     let known: ReadonlyMap<string, Tracked> = new Map()
     return [[{ ...outage, isCertain: true }], [rest], []].map((problems) => {

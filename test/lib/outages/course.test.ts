@@ -7,15 +7,18 @@ import { deriveCourse } from '../../../lib/outages/course.ts'
 const test = suite('the course of an outage')
 
 const NOW = hours(1000)
-const planOf = (name, stance = {}) => ({
-  runbook: { name, isTriedOnce: true, stance: () => stance },
+const planOf = (name, more = {}) => ({
+  runbook: { name, isTriedOnce: true },
   steps: [{ tool: name, args: {} }],
-  ...stance,
+  decision: { when: 'now' },
+  ...more,
 })
 const start = planOf('start', { losesNothing: true })
 const restart = planOf('restart')
-const later = planOf('restart', { notBefore: NOW + minutes(4), isDiscouraged: true })
-const reboot = planOf('reboot', { whyAsk: 'It interrupts the guest.' })
+const later = planOf('restart', {
+  decision: { when: 'at', at: NOW + minutes(4), isDiscouraged: true },
+})
+const reboot = planOf('reboot', { decision: { when: 'click' } })
 const allowedReboot = planOf('reboot')
 
 const tried = ({ runbook, steps }, result, { ago = 0, by = 'machine' } = {}) => ({
@@ -95,7 +98,7 @@ test('a no ends the tries of that step, but a no to a reboot is no no to a start
   assert.is(courseOf([start, reboot], [tried(reboot, 'declined')]), 'due start start -')
 })
 
-test('a running job, an approval, an obstacle and the turn of a person each have their state', () => {
+test('a running job, an approval, an obstacle and another job each have their state', () => {
   const running = [tried(start, 'running')]
   assert.is(courseOf([start], running), 'running start - -')
   assert.is(courseOf([start], running, { approvalOf: () => 7 }), 'approval start - -')

@@ -28,7 +28,7 @@ test('a service is not restarted unasked while another of its checks passes', as
   await t.scene.pass(minutes(3))
   t.unit().conduct = { answers: 500 }
   await t.scene.pass(minutes(16))
-  assert.equal([t.problem('check.down').checks, t.unit().runs], [['wiki'], 1])
+  assert.equal([t.problem('check.down').outage.checks, t.unit().runs], [['wiki'], 1])
 })
 
 test.run()

@@ -70,16 +70,18 @@ protection('a person edits, snapshots and backs up without approval', async ({ j
 protection('a running service counts as down only if its restart is due', () => {
   const service = { kind: 'unit', name: 'dns.service' } as const
   const isDown = (diagnosis: object, object = 'guest/302', name = service.name) => {
-    const problems = () => [{ object, diagnoses: [{ ...diagnosis, service }] }]
+    const problems = () => [
+      { object, outage: { diagnoses: [{ reason: 'unproven', ...diagnosis, service }] } },
+    ]
     return isProvedToHang({ problems, clock: { now: () => 1000 } }, DNS, { ...service, name })
   }
   assert.equal(
     causes.filter((cause) => isDown({ cause })),
     ['crashed'],
   )
-  const due = { cause: 'hangs', restart: { at: 1000 } }
+  const due = { cause: 'hangs', reason: 'spinning', signs: { since: 1000, restartAfterMinutes: 0 } }
   assert.ok(isDown(due))
-  assert.not(isDown({ ...due, restart: { at: 1001 } }))
+  assert.not(isDown({ ...due, signs: { since: 1001, restartAfterMinutes: 0 } }))
   assert.not(isDown(due, 'guest/303'))
   assert.not(isDown(due, 'guest/302', 'web.service'))
 })

@@ -369,16 +369,19 @@ test('an update is suspected only if nothing else explains the failure', () => {
     }
     return withRecentUpdate(problem, { now: hours(1), recentUpdates }).suspectUpdates?.length > 0
   }
-  assert.ok(isSuspected({}) && isSuspected({ diagnoses: [{ reason: 'fails-inside' }] }))
+  assert.ok(
+    isSuspected({}) &&
+      isSuspected({ outage: { checks: ['wiki'], diagnoses: [{ reason: 'fails-inside' }] } }),
+  )
   for (const more of [
-    { hasDiskFault: true },
+    { outage: { hasDiskFault: true } },
     { partOf: 'storage.away' },
     { object: 'guest/2' },
     { detail: 'b.service' },
-    { diagnoses: [{ reason: 'stopped' }] },
-    { diagnoses: [{ reason: 'starting' }], since: 0 },
-    { diagnoses: [{ reason: 'wrong-answer' }] },
-    { diagnoses: [{ reason: 'local-only' }] },
+    { outage: { checks: ['wiki'], diagnoses: [{ reason: 'stopped' }] } },
+    { outage: { checks: ['wiki'], diagnoses: [{ reason: 'starting' }] }, since: 0 },
+    { outage: { checks: ['wiki'], diagnoses: [{ reason: 'wrong-answer' }] } },
+    { outage: { checks: ['wiki'], diagnoses: [{ reason: 'local-only' }] } },
   ])
     assert.not.ok(isSuspected(more), JSON.stringify(more))
 })

@@ -70,7 +70,7 @@ test('a container of another project is not blamed', async () => {
   stage.scenarios.on('docker-crashed', 'ai-llama-1')
   stage.world.docker.find('monitoring-prometheus-1').conduct = { answers: 500 }
   await stage.pass(minutes(3))
-  assert.is(outages()[0].diagnoses[0].reason, 'fails-inside')
+  assert.is(outages()[0].outage.diagnoses[0].reason, 'fails-inside')
 })
 
 test('a container that has lost a shared network is restarted, and not its owner', async () => {

@@ -79,7 +79,7 @@ test('a VM whose agent was stopped raises no alarm, and is not called frozen', a
   assert.equal([obstacle(), problem('guest.unresponsive')], ['agent-silent', undefined])
   inside.firewall = 'outside'
   await until(() => outages().length > 0)
-  assert.is(outages()[0].diagnoses[0].reason, 'unseen')
+  assert.is(outages()[0].outage.diagnoses[0].reason, 'unseen')
 })
 
 test('a VM without a check that has gone to sleep is resumed only if it starts at boot', async () => {

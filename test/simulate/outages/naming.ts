@@ -122,7 +122,7 @@ export const createNamingJudge = (scene, truth: Truth, actions) => {
 
   const namedIn = (problem): [CheckPlan, string][] => {
     const { own, affected } = checksIn(problem.evidence)
-    const { diagnoses = [] } = problem
+    const diagnoses = problem.kind === 'check.down' ? problem.outage.diagnoses : []
     const ownCause = (check: CheckPlan) => {
       const fitting = diagnoses.filter((one) => isAbout(one, check))
       const causes = (
@@ -147,7 +147,7 @@ export const createNamingJudge = (scene, truth: Truth, actions) => {
 
   const judgeProblem = (problem) => {
     const { own, affected } = checksIn(problem.evidence)
-    for (const diagnosis of problem.diagnoses ?? []) {
+    for (const diagnosis of problem.kind === 'check.down' ? problem.outage.diagnoses : []) {
       const about = own.filter((check) => isAbout(diagnosis, check))
       judge(diagnosis.cause, about.length > 0 ? about : own, `The incident (${diagnosis.reason})`)
     }

@@ -53,7 +53,7 @@ const createJudge = (scene, history: OutageHistory, truth, person) => {
     const problems = scene.jarvis?.incidents.problems() ?? []
     const words = problems
       .filter(({ severity, kind }) => severity !== 'info' || kind === 'check.down')
-      .map(({ id, diagnoses = [] }) => `${id} [${diagnoses.map(({ reason }) => reason)}]`)
+      .map(({ id, outage }) => `${id} [${outage?.diagnoses.map(({ reason }) => reason)}]`)
       .join('; ')
     if (words !== said) scene.note(`  incidents: ${words || 'none'}`)
     said = words

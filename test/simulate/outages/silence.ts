@@ -16,8 +16,8 @@ export const createSilenceJudge = (scene) => {
       const key = `${check.name} ${since}`
       if (status !== 'down' || clock.now() - since < TOLD_WITHIN_MS || told.has(key)) continue
       told.add(key)
-      const isListed = ({ checks = [], affected = [] }) =>
-        [...checks, ...affected].includes(check.name)
+      const isListed = ({ outage, affected = [] }) =>
+        [...(outage?.checks ?? []), ...affected].includes(check.name)
       const incidents = jarvis.incidents.problems().filter(isListed)
       const alarms = alerts.filter(({ topic }) => topic !== 'over')
       const isTold = alarms.some(

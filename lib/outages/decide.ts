@@ -1,0 +1,302 @@
+/**
+ * The one place that says whether a step runs now, at a time, on a click or never, and why. It goes by the
+ * record of the outage and the row of its reason. The course adds only the tries, the level and STOP. Pure.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import { minutes } from '../base/clock.ts'
+import { meaningOf, rankReason } from './reasons.ts'
+import type { Diagnosis, Outage, Restraint, Signs } from './record.ts'
+
+/**
+ * `service` starts or restarts a unit or container. `search` looks for a backup that works. `choice` is any
+ * step that only a person may choose, and `routine` any other repair.
+ */
+export type StepKind =
+  | 'service'
+  | 'resume'
+  | 'more-memory'
+  | 'reboot'
+  | 'force-stop'
+  | 'search'
+  | 'restore'
+  | 'choice'
+  | 'routine'
+
+type WhyUnasked =
+  | 'is-down' // The step starts what does not run.
+  | 'proved-hang'
+  | 'no-progress' // The service has failed without progress for its whole time.
+  | 'makes-progress' // The time moves on while that lasts.
+  | 'setting' // The check sets `restartAfterMinutes`.
+  | 'need-is-down'
+  | 'need-is-back'
+  | 'need-makes-progress'
+  | 'lost-network'
+  | 'reboot-allowed' // The checks set `mayReboot`.
+  | 'persons-turn' // A person has just acted on the object.
+  | 'routine'
+
+export type WhyClick =
+  | Restraint
+  | 'stopped'
+  | 'may-be-stopped'
+  | 'restart-off' // The check sets `restartAfterMinutes: never`.
+  | 'serves-others'
+  | 'not-proved' // Nothing shows that a restart would interrupt no work.
+  | 'protected'
+  | 'others-work' // Other checks of the guest pass.
+  | 'unseen'
+  | 'reboot-not-allowed'
+  | 'loses-unsaved'
+  | 'may-leak'
+  | 'read-log-first'
+  | 'owners-choice'
+  | 'left-by-rule'
+  | 'failed-today' // The course gives this code, from the tries.
+
+/** `isDiscouraged`: the step would probably do harm now, so it is no next step. A person can still choose it. */
+export type Decision = { isDiscouraged?: boolean | undefined } & (
+  | { when: 'now'; code: WhyUnasked }
+  | { when: 'at'; code: WhyUnasked; at: number }
+  | { when: 'click'; code: WhyClick }
+  | { when: 'never'; code: 'cannot-help' }
+)
+
+/** Times in ms. */
+export type Facts = {
+  now: number
+  /** Undefined for a problem that is not that of a service. */
+  outage: Outage | undefined
+  /** The rule of the problem leaves its repair to a person, or another incident has taken the problem over. */
+  isLeftByRule?: boolean | undefined
+  isProtected?: boolean | undefined
+  hasRebootFailed?: boolean | undefined
+  /** A service without a check of its own takes a check down. */
+  takesCheckDown?: boolean | undefined
+  /** When the last action of a person on the object ended, unless the object has failed after that action. */
+  personActedAt?: number | undefined
+}
+
+/** A service that fails and makes no progress gets this long, unless its check sets another time. */
+const RESTART_AFTER_MS = minutes(10)
+/** Jarvis must have watched a service for this long before it can say that there is no progress. */
+const WATCHED_MS = minutes(2)
+/** Most clients reconnect by themselves within this time after their server is back. */
+const RECONNECTS_MS = minutes(2)
+/** A guess about what a service needs puts off its restart for this long at most. */
+const GUESS_MS = minutes(30)
+/** A service that is not seen to be broken gets this long to come back before a reboot that its owner allows. */
+const UNSEEN_REBOOT_MS = minutes(5)
+/** After a person has acted on an object, repairs leave that object alone for this long. */
+const PERSON_MS = minutes(5)
+
+const NEVER: Decision = { when: 'never', code: 'cannot-help' }
+const click = (code: WhyClick): Decision => ({ when: 'click', code })
+const atOnce = (code: WhyUnasked): Decision => ({ when: 'now', code })
+
+/** Whether Jarvis takes the step by itself, now or later. */
+export const isUnasked = ({ when }: Decision): boolean => when === 'now' || when === 'at'
+
+export const decideStep = (step: StepKind, facts: Facts): Decision => {
+  const { now, outage, isLeftByRule, personActedAt } = facts
+  const decision = decideByEvidence(step, facts)
+  // A search works in a copy, and leaves the guest alone.
+  if (!isUnasked(decision) || step === 'search') return decision
+
+  const { isDiscouraged } = decision
+  const restraint = outage?.restraint ?? (isLeftByRule ? 'left-by-rule' : undefined)
+  if (restraint) return { when: 'click', code: restraint, isDiscouraged }
+
+  // The owner of a VM that stands on a full storage has nearly always just made room.
+  const at = personActedAt === undefined || step === 'resume' ? 0 : personActedAt + PERSON_MS
+  const isPutOff = at > (decision.when === 'at' ? decision.at : now)
+  return isPutOff ? { when: 'at', code: 'persons-turn', at, isDiscouraged } : decision
+}
+
+const decideByEvidence = (step: StepKind, facts: Facts): Decision => {
+  const { outage } = facts
+  switch (step) {
+    case 'service':
+      return outage ? decideService(outage, facts.now) : NEVER
+    case 'resume':
+      if (outage && !callsFor('resume', outage)) return NEVER
+      return outage?.diagnoses[0]?.reason === 'vm-paused'
+        ? click('may-be-stopped')
+        : atOnce('is-down')
+    case 'more-memory':
+      if (!outage) return atOnce('routine')
+      return callsFor('more-memory', outage) ? click('may-leak') : NEVER
+    case 'reboot':
+      return decideReboot(facts)
+    case 'force-stop':
+      return decideForceStop(facts)
+    case 'search':
+      if (!mayNeedWayBack(facts)) return NEVER
+      return outage?.checks.length === 0 ? click('read-log-first') : atOnce('routine')
+    case 'restore':
+      return mayNeedWayBack(facts) ? click('owners-choice') : NEVER
+    case 'choice':
+      return click('owners-choice')
+    case 'routine':
+      return atOnce('routine')
+  }
+}
+
+/** Selects one diagnosis for each service to repair. The first one decides, and takes those along that allow the same. */
+export const selectToRepair = (diagnoses: readonly Diagnosis[]): Diagnosis[] => {
+  const all = diagnoses
+    .flatMap((one) => [...(one.stoppedWith ?? []).map((service) => ({ ...one, service })), one])
+    .filter(({ reason, service }) => service && meaningOf(reason).step)
+  const alike = all.filter(({ reason }) => rankReason(reason) === rankReason(all[0]!.reason))
+  return alike.filter(
+    ({ service }, i) => alike.findIndex((one) => isDeepStrictEqual(one.service, service)) === i,
+  )
+}
+
+/** Of several services, the one that must wait longest decides. */
+const decideService = (outage: Outage, now: number): Decision => {
+  const all = selectToRepair(outage.diagnoses)
+  if (all.length === 0) return NEVER
+  const restarts = all.filter(({ reason }) => meaningOf(reason).step?.does === 'restart')
+  if (restarts.length === 0) return decideStart(all[0]!, outage, now)
+
+  // Without a check, no other step would take the main button.
+  const isDiscouraged = outage.checks.length > 0 && meaningOf(all[0]!.reason).step?.isDiscouraged
+  const times: Time[] = []
+  for (const diagnosis of restarts) {
+    const time = timeRestart(diagnosis, now)
+    if (typeof time === 'string') return { when: 'click', code: time, isDiscouraged }
+    times.push(time)
+  }
+  const { at, code } = findLatest(times)
+  if (at <= now) return atOnce(code)
+  return { when: 'at', code, at, isDiscouraged: isDiscouraged || code === 'need-is-down' }
+}
+
+const decideStart = ({ reason, cause }: Diagnosis, outage: Outage, now: number): Decision => {
+  const { step, isBroken } = meaningOf(reason)
+  if (step?.runs === 'at-once') return atOnce('is-down')
+  if (isBroken && isRebootAllowed(outage, now)) return atOnce('reboot-allowed')
+  return click(cause === 'stopped' ? 'stopped' : 'may-be-stopped')
+}
+
+type Time = { at: number; code: WhyUnasked }
+
+const findLatest = (times: readonly Time[]): Time =>
+  times.reduce((latest, time) => (time.at > latest.at ? time : latest))
+
+/** Returns when a service that runs and fails is restarted, or why that waits for a click. */
+const timeRestart = (diagnosis: Diagnosis, now: number): Time | WhyClick => {
+  const { reason, cause, signs } = diagnosis
+  const { runs } = meaningOf(reason).step!
+  if (!signs || runs === 'on-click') return 'not-proved'
+  const { since, restartAfterMinutes, startedAt, progressAt, firstSampleAt = now } = signs
+  if (restartAfterMinutes === 'never') return 'restart-off'
+
+  // The samples may be of the container that owns the network. The container that lost it is then a neighbour.
+  if (runs === 'when-quiet') {
+    const at = Math.max(firstSampleAt, progressAt, signs.neighbourProgressAt) + WATCHED_MS
+    return { at, code: 'lost-network' }
+  }
+  if (runs === 'at-once' && cause === 'crashed') return { at: now, code: 'is-down' }
+  if (restartAfterMinutes !== undefined)
+    return findLatest([
+      { at: since + minutes(restartAfterMinutes), code: 'setting' },
+      timeReconnect(diagnosis),
+    ])
+  if (runs === 'at-once') {
+    const proved: Time = { at: now, code: 'proved-hang' }
+    // A service whose workers all wait for a database looks just like a deadlock.
+    return reason === 'deadlocked' ? putOffForNeeds(proved, diagnosis, signs) : proved
+  }
+
+  if (signs.servesOthers) return 'serves-others'
+  if (!signs.failsInside) return 'not-proved'
+  const idleSince = Math.max(since, startedAt, progressAt)
+  const watchedSince = signs.isWatched ? firstSampleAt : now
+  const at = Math.max(idleSince + RESTART_AFTER_MS, watchedSince + WATCHED_MS)
+  const time = putOffForNeeds({ at, code: 'no-progress' }, diagnosis, signs)
+  return signs.isMakingProgress ? { at: time.at, code: 'makes-progress' } : time
+}
+
+const timeReconnect = ({ needBackAt }: Diagnosis): Time => ({
+  at: needBackAt ? needBackAt + RECONNECTS_MS : 0,
+  code: 'need-is-back',
+})
+
+const putOffForNeeds = (own: Time, diagnosis: Diagnosis, signs: Signs): Time => {
+  const lastGuess = signs.since + GUESS_MS
+  // An application is idle while its database runs a migration for it.
+  const neighbourAt = Math.min(signs.neighbourProgressAt + RESTART_AFTER_MS, lastGuess)
+  return findLatest([
+    own,
+    timeReconnect(diagnosis),
+    { at: diagnosis.suspectedNeed ? lastGuess : 0, code: 'need-is-down' },
+    { at: neighbourAt, code: 'need-makes-progress' },
+  ])
+}
+
+const decideReboot = (facts: Facts): Decision => {
+  const { outage, now } = facts
+  if (!outage) return click('reboot-not-allowed')
+  const isAllowed = isRebootAllowed(outage, now)
+  // Unasked, even a VM that seems frozen first gets the chance to shut down cleanly.
+  const mayHelp =
+    isBrokenInside(outage) ||
+    isUnseen(outage) ||
+    callsFor('reboot', outage) ||
+    (callsFor('force-stop', outage) && isAllowed)
+  if (!mayHelp) return NEVER
+  const objection = findObjection(facts)
+  if (objection) return click(objection)
+  if (isAllowed) return atOnce('reboot-allowed')
+  return click(isUnseen(outage) ? 'unseen' : 'reboot-not-allowed')
+}
+
+const decideForceStop = (facts: Facts): Decision => {
+  const { outage, now, hasRebootFailed } = facts
+  const isFrozen = !outage || callsFor('force-stop', outage)
+  if (!isFrozen && !(hasRebootFailed && mayNeedWayBack(facts))) return NEVER
+  const objection = findObjection(facts)
+  if (objection) return click(objection)
+  // A VM that Jarvis merely cannot examine may be installing updates.
+  const isAllowed = outage && isFrozen && isRebootAllowed(outage, now)
+  return isAllowed ? atOnce('reboot-allowed') : click('loses-unsaved')
+}
+
+/** Says why a guest must not go down unasked, even if its checks allow that. */
+const findObjection = ({ isProtected, outage }: Facts): WhyClick | undefined => {
+  if (outage?.stillWorking?.length) return 'others-work'
+  return isProtected ? 'protected' : undefined
+}
+
+const isRebootAllowed = (outage: Outage, now: number): boolean => {
+  const {
+    mayReboot,
+    diagnoses: [first],
+    since = now,
+    awaitsLook,
+  } = outage
+  if (!mayReboot || !first) return false
+  if (meaningOf(first.reason).isBroken) return true
+  return now - since >= UNSEEN_REBOOT_MS && (!awaitsLook || callsFor('reboot', outage))
+}
+
+const callsFor = (step: StepKind, { diagnoses: [first] }: Outage): boolean =>
+  first !== undefined && meaningOf(first.reason).guestStep === step
+
+/** A service is seen to fail inside, and none is at work that would be interrupted. */
+export const isBrokenInside = ({ diagnoses }: Outage): boolean =>
+  diagnoses.some(({ reason }) => meaningOf(reason).isBroken) &&
+  !diagnoses.some(({ cause }) => cause === 'starting' || cause === 'busy')
+
+const isUnseen = ({ diagnoses }: Outage): boolean =>
+  diagnoses.length > 0 && diagnoses.every(({ reason }) => meaningOf(reason).isUnseen)
+
+/** True if the data of the guest may be at fault. A guest that Jarvis cannot enter may no longer boot. */
+const mayNeedWayBack = ({ outage, takesCheckDown }: Facts): boolean => {
+  // Only a check can tell whether a backup works.
+  if (!outage || (outage.checks.length === 0 && !takesCheckDown)) return false
+  if (outage.hasDiskFault || outage.diagnoses.some(({ cause }) => cause === 'blocked')) return false
+  return isBrokenInside(outage) || isUnseen(outage) || callsFor('force-stop', outage)
+}

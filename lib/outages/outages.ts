@@ -1,0 +1,155 @@
+/**
+ * The way from a failed service to its next step, from the top down. Everything here is pure, and runs after each poll.
+ *
+ * 1. Evidence: evidence/examiner.ts looks into the guest, and evidence/collect.ts gathers all that is known.
+ * 2. Reason: diagnosis/ names a row of reasons.ts. The result is the record of record.ts.
+ * 3. Steps: decide.ts says of each repair in steps/sequences.ts whether it runs now, at a time, on a click or never.
+ * 4. Course: course.ts takes those decisions, and picks the next step by what has been tried. lib/runbooks runs that step.
+ */
+import { isKeyOf } from '../base/keys.ts'
+import { harmless } from '../base/sanitize.ts'
+import type { CheckState } from '../checks/types.ts'
+import type { Inside, Owner } from '../cluster/inside/types.ts'
+import type { GuestState } from '../cluster/state/types.ts'
+import type { RepairScene } from '../problems/repair.ts'
+import type { Finding, Scene } from '../problems/types.ts'
+import { decideStep, type StepKind } from './decide.ts'
+import { diagnoseUnchecked } from './diagnosis/unchecked.ts'
+import { checksOf, diagnosisOf, evidenceFor, problemOfService } from './evidence/collect.ts'
+import { isBooting, isUnderMaintenance } from './evidence/excuses.ts'
+import { isSameService } from './evidence/target.ts'
+import type { Evidence } from './evidence/types.ts'
+import type { DecidedPlan, RunbookPlan } from './plan.ts'
+import { meaningOf, rankReason } from './reasons.ts'
+import type { Diagnosis, Outage, Restraint } from './record.ts'
+
+export type Diagnosed = { state: CheckState; diagnosis: Diagnosis }
+
+/** Evidence and reason for checks that fail together. `evidence` is that of the check whose diagnosis decides. */
+export const recordChecked = (
+  states: readonly CheckState[],
+  scene: Scene,
+): { outage: Outage; diagnosed: Diagnosed[]; evidence: Evidence } => {
+  const diagnosed = diagnoseAll(states, scene)
+  const diagnoses = diagnosed.map(({ diagnosis }) => diagnosis)
+  const evidence = evidenceFor(diagnosed[0]?.state ?? states[0]!, scene)
+  const { state, guest, inside, diskFaults } = evidence
+  const passing = guest ? checksOf(guest, scene).filter(({ status }) => status === 'up') : []
+  const outage: Outage = {
+    checks: states.map(({ check }) => harmless(check.name)),
+    diagnoses,
+    restraint: findRestraint(diagnoses, evidence, scene),
+    since: state.since,
+    passedAt: state.passedAt,
+    stillWorking: passing.map(({ check }) => harmless(check.name)),
+    mayReboot: states.every(({ check }) => check.mayReboot),
+    awaitsLook: guest && !inside && scene.whyUnseen?.(guest.vmid) === undefined,
+    hasDiskFault: diskFaults.length > 0,
+  }
+  return { outage, diagnosed, evidence }
+}
+
+/** Evidence and reason for a service without a check. Returns undefined while the service works. */
+export const recordUnchecked = (
+  service: Owner,
+  inside: Inside,
+  guest: GuestState,
+  scene: Scene,
+): Outage | undefined => {
+  const wasReported = scene.sinceOf?.(problemOfService(service, guest)) !== undefined
+  const { reason, detail } = diagnoseUnchecked(service, inside, wasReported) ?? {}
+  if (!reason) return undefined
+  return { checks: [], diagnoses: [{ reason, cause: meaningOf(reason).cause, detail, service }] }
+}
+
+/** What `decideSteps` needs of a runbook, which may also be one that the owner has written. */
+type Candidate<Problem> = RunbookPlan['runbook'] & {
+  steps(problem: Problem, scene: RepairScene<Problem>): RunbookPlan['steps'] | undefined
+}
+
+/** Steps: decides on each repair, and keeps those that can help. The repairs of all other problems come this way too. */
+export const decideSteps = <Problem extends Finding & { kind: string }>(
+  runbooks: readonly Candidate<Problem>[],
+  problem: Problem,
+  scene: RepairScene<Problem>,
+): DecidedPlan[] =>
+  runbooks.flatMap((runbook) => {
+    const kind = findKind(runbook, problem)
+    // A check may watch a host, in which Jarvis can repair nothing.
+    if (runbook.does && problem.outage && !isKeyOf('guest', problem.object)) return []
+    const tries = runbook.tries?.(problem, scene) ?? { losesNothing: runbook.losesNothing }
+    const decision = decideStep(kind, {
+      now: scene.now ?? scene.snapshot.now,
+      outage: problem.outage,
+      isLeftByRule: problem.mayRepair === false,
+      isProtected:
+        (kind === 'reboot' || kind === 'force-stop') && scene.guest?.whyProtected() !== undefined,
+      hasRebootFailed: scene.tried?.some((one) => one.runbook === 'reboot-guest' && one.hasFailed),
+      takesCheckDown: problem.severity === 'crit',
+      personActedAt: findPersonsAction(problem, scene, tries.losesNothing),
+    })
+    const steps = decision.when === 'never' ? undefined : runbook.steps(problem, scene)
+    if (!steps) return []
+    return { runbook, steps, decision, words: runbook.words?.(problem, scene, decision), ...tries }
+  })
+
+/** The diagnosis that allows most comes first, and of two alike the newer. */
+const diagnoseAll = (states: readonly CheckState[], scene: Scene): Diagnosed[] =>
+  states
+    .flatMap((state): Diagnosed | [] => {
+      const diagnosis = diagnosisOf(state, scene)
+      return diagnosis ? { state, diagnosis } : []
+    })
+    .map(preferFirewallDiagnosis)
+    .sort(
+      (a, b) =>
+        rankReason(a.diagnosis.reason) - rankReason(b.diagnosis.reason) ||
+        b.state.since - a.state.since,
+    )
+
+/** Replaces the guess that a service has just started, if another of its checks has found the port filtered. */
+const preferFirewallDiagnosis = (
+  one: Diagnosed,
+  _: number,
+  all: readonly Diagnosed[],
+): Diagnosed => {
+  const { reason, service } = one.diagnosis
+  const filtered = all.find(
+    ({ diagnosis }) => diagnosis.reason === 'filtered' && isSameService(diagnosis.service, service),
+  )
+  return filtered && reason === 'just-started' ? { ...one, diagnosis: filtered.diagnosis } : one
+}
+
+const findRestraint = (
+  diagnoses: readonly Diagnosis[],
+  { guest, state }: Evidence,
+  scene: Scene,
+): Restraint | undefined => {
+  if (!guest || state.check.type === 'push') return undefined
+  const reason = diagnoses[0]?.reason
+  const isCertain = reason && meaningOf(reason).isCertain
+  if (isUnderMaintenance(guest, scene) || (isBooting(guest) && !isCertain)) return 'guest-busy'
+  if (scene.restartPolicy?.(guest.vmid) === 'no') return 'policy-no'
+  if (!state.hasPassed) return 'never-passed'
+  if (state.check.origin === 'environment') return 'environment'
+  if (reason === 'wrong-answer') return 'answers'
+  // An application that waits for its database looks like one that hangs.
+  const isAnyAtWork = diagnoses.some(({ cause }) => cause === 'starting' || cause === 'busy')
+  return reason === 'deadlocked' && isAnyAtWork ? 'may-be-waiting' : undefined
+}
+
+const findKind = ({ does, needsClick }: RunbookPlan['runbook'], problem: Finding): StepKind => {
+  if (typeof does === 'function') return does(problem)
+  return does ?? (needsClick ? 'choice' : 'routine')
+}
+
+/** What goes down after a person has acted is started as usual. */
+const findPersonsAction = (
+  { since = Number.POSITIVE_INFINITY, mayRepair }: Finding,
+  { personsAction }: Pick<RepairScene, 'personsAction'>,
+  losesNothing = false,
+): number | undefined => {
+  if (!personsAction) return undefined
+  const hasFailedSince = !personsAction.isRunning && since > personsAction.endedAt
+  return hasFailedSince && (mayRepair || losesNothing) ? undefined : personsAction.endedAt
+}

@@ -1,0 +1,80 @@
+/** The record of an outage, which is stored with its incident. It holds facts, and no sentences. Times in ms since 1970. */
+import type { Owner } from '../cluster/inside/types.ts'
+import type { Cause, Reason } from './reasons.ts'
+
+/** What the examination has shown of a service that runs and fails. */
+export type Signs = {
+  /** The first failure of its check. */
+  since: number
+  /** The setting of its check. */
+  restartAfterMinutes: number | 'never' | undefined
+  /** These three are 0 if they were not seen. A neighbour is a service that it may wait for. */
+  startedAt: number
+  progressAt: number
+  neighbourProgressAt: number
+  isMakingProgress: boolean
+  firstSampleAt: number | undefined
+  /** The newest sample still describes the service. */
+  isWatched: boolean
+  /** It has failed twice when it was asked from inside its guest. */
+  failsInside: boolean
+  /** Another check of the same unit or container passes. */
+  servesOthers: boolean
+}
+
+export type Diagnosis = {
+  reason: Reason
+  cause: Cause
+  /** What the words of its reason need, such as a name, a code or a path. */
+  detail?: string | undefined
+  /** The unit or container to repair. */
+  service: Owner | undefined
+  /** The services of the same application that were stopped together with it. */
+  stoppedWith?: readonly Owner[] | undefined
+  /** The name of a check or guest that has failed in the same minutes, and that the service may need. */
+  suspectedNeed?: string | undefined
+  /** When something that the service needs, or may need, last came back. */
+  needBackAt?: number | undefined
+  /** Only a service with a check is examined. */
+  signs?: Signs | undefined
+}
+
+/** A fact that leaves every step to a person, whatever the reason of the outage is. */
+export type Restraint =
+  | 'policy-no' // The guest has the restart policy `no`.
+  | 'never-passed' // The address of the check may be a typing error.
+  | 'environment' // The check belongs to an environment.
+  | 'guest-busy' // The guest is off or boots, or a task or job works on it.
+  | 'flapping' // The check goes up and down by itself.
+  | 'answers' // The service answers, only not as its check expects.
+  | 'may-be-waiting' // It looks deadlocked, but another service of the outage is at work.
+  | 'may-be-job' // Nothing shows that the unit or container is meant to keep running.
+  | 'lacks-mount' // A start could write to the folder below a missing mount.
+  | 'lacks-nesting' // The unit cannot set up its sandbox.
+
+export type Outage = {
+  /** The names of its failed checks. A service without a check has none. */
+  checks: readonly string[]
+  /** The first diagnosis decides the next step. There is none for a push check, or while the guest is busy. */
+  diagnoses: readonly Diagnosis[]
+  restraint?: Restraint | undefined
+  /** When the check of the first diagnosis failed, and when it last passed. */
+  since?: number | undefined
+  passedAt?: number | undefined
+  /** The names of the checks of its guest that pass. */
+  stillWorking?: readonly string[] | undefined
+  /** All its checks have the setting `mayReboot`. */
+  mayReboot?: boolean | undefined
+  /** The last look into the guest is merely old, as after a pause of Jarvis, and is about to be repeated. */
+  awaitsLook?: boolean | undefined
+  /** A file system of its guest is full, read-only or missing. */
+  hasDiskFault?: boolean | undefined
+  /** Its container has no restart policy, so it may be a job that must not run again and again. */
+  lacksPolicy?: boolean | undefined
+}
+
+/** A problem or an incident. Only that of a service has an outage. */
+export type WithOutage = { outage?: Outage | undefined }
+
+export const listDiagnoses = ({ outage }: WithOutage): readonly Diagnosis[] =>
+  outage?.diagnoses ?? []

@@ -1,0 +1,40 @@
+/** The repairs of an outage, the mildest first. */
+import type { Repair } from '../../problems/repair.ts'
+import { resumeGuest } from '../../problems/subjects/guests.ts'
+import { raiseMemory } from '../../problems/subjects/guests-down.ts'
+import {
+  findWorkingBackup,
+  forceRestart,
+  rebootGuest,
+  restoreBackup,
+  revertChange,
+  revertImages,
+  rollBackUpdate,
+} from './guest.ts'
+import { restartLooping, restartService, restartUnit, startContainer } from './service.ts'
+
+export const CHECKED_STEPS: readonly Repair[] = [
+  resumeGuest,
+  restartService,
+  revertChange,
+  raiseMemory,
+  revertImages,
+  rebootGuest,
+  forceRestart,
+  rollBackUpdate,
+  findWorkingBackup,
+  restoreBackup,
+]
+
+/** Without a check, nothing could tell whether a reboot or a restore has helped. */
+export const UNIT_STEPS: readonly Repair[] = [restartUnit, revertImages, rollBackUpdate]
+export const CONTAINER_STEPS: readonly Repair[] = [startContainer, revertImages, rollBackUpdate]
+
+/** Docker has tried restarts already, so a restart is the second button while a way back is left. */
+export const LOOP_STEPS: readonly Repair[] = [
+  revertImages,
+  rollBackUpdate,
+  findWorkingBackup,
+  restoreBackup,
+  restartLooping,
+]

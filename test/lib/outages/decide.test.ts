@@ -1,0 +1,104 @@
+/** Whether a step runs now, at a time, on a click or never, as a table. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { hours, minutes } from '../../../lib/base/clock.ts'
+import { decideStep } from '../../../lib/outages/decide.ts'
+import { meaningOf } from '../../../lib/outages/reasons.ts'
+
+const test = suite('the decision on a step')
+
+const NOW = hours(1000)
+const ago = (count) => NOW - minutes(count)
+
+/** The check failed 4 minutes ago, and the service has been watched since. `more` goes to every level of the facts. */
+const decide = (step, reason, more) => {
+  const { since = ago(4) } = more
+  const signs = {
+    since,
+    startedAt: 0,
+    progressAt: 0,
+    neighbourProgressAt: 0,
+    firstSampleAt: since,
+    isWatched: true,
+    failsInside: true,
+    ...more,
+  }
+  const service = { kind: 'unit', name: 'app.service' }
+  const diagnosis = { reason, cause: reason && meaningOf(reason).cause, service, signs, ...more }
+  const outage = reason && { checks: ['app'], diagnoses: [diagnosis], since, ...more }
+  const { when, at, code, isDiscouraged } = decideStep(step, { now: NOW, outage, ...more })
+  return `${at ? `in ${(at - NOW) / minutes(1)}` : when}: ${code}${isDiscouraged ? ', discouraged' : ''}`
+}
+
+const TABLE = [
+  ['service', 'failed', {}, 'now: is-down'],
+  ['service', 'failed', { checks: [], signs: undefined }, 'now: is-down'],
+  ['service', 'failed', { restraint: 'policy-no' }, 'click: policy-no'],
+  ['service', 'failed', { personActedAt: ago(1) }, 'in 4: persons-turn'],
+  ['service', 'stopped', {}, 'click: stopped'],
+  ['service', 'timed-out', {}, 'click: may-be-stopped'],
+  ['service', 'timed-out', { mayReboot: true }, 'now: reboot-allowed'],
+  ['service', 'works-inside', {}, 'never: cannot-help'],
+  ['service', 'no-process', { restartAfterMinutes: 30 }, 'now: is-down'],
+  ['service', 'frozen', {}, 'now: proved-hang'],
+  ['service', 'frozen', { restartAfterMinutes: 'never' }, 'click: restart-off'],
+  ['service', 'deadlocked', { suspectedNeed: 'db' }, 'in 26: need-is-down, discouraged'],
+  ['service', 'deadlocked', { needBackAt: ago(1) }, 'in 1: need-is-back'],
+  ['service', 'fails-inside', {}, 'in 6: no-progress'],
+  ['service', 'fails-inside', { since: ago(10) }, 'now: no-progress'],
+  ['service', 'fails-inside', { since: ago(60), isWatched: false }, 'in 2: no-progress'],
+  ['service', 'fails-inside', { startedAt: ago(1) }, 'in 9: no-progress'],
+  ['service', 'fails-inside', { servesOthers: true }, 'click: serves-others'],
+  ['service', 'fails-inside', { failsInside: false }, 'click: not-proved'],
+  ['service', 'fails-inside', { neighbourProgressAt: NOW }, 'in 10: need-makes-progress'],
+  [
+    'service',
+    'fails-inside',
+    { since: ago(30), neighbourProgressAt: NOW },
+    'now: need-makes-progress',
+  ],
+  [
+    'service',
+    'migrating',
+    { progressAt: NOW, isMakingProgress: true },
+    'in 10: makes-progress, discouraged',
+  ],
+  ['service', 'migrating', { progressAt: NOW, restartAfterMinutes: 3 }, 'now: setting'],
+  ['service', 'lost-network', { progressAt: ago(1) }, 'in 1: lost-network'],
+  ['service', 'crash-loop', {}, 'click: not-proved, discouraged'],
+  ['service', 'unhealthy', { checks: [], signs: undefined }, 'click: not-proved'],
+  ['resume', 'asleep', { personActedAt: NOW }, 'now: is-down'],
+  ['resume', 'vm-paused', {}, 'click: may-be-stopped'],
+  ['resume', 'failed', {}, 'never: cannot-help'],
+  ['more-memory', 'memory-full', {}, 'click: may-leak'],
+  ['reboot', 'failed', {}, 'click: reboot-not-allowed'],
+  ['reboot', 'failed', { mayReboot: true }, 'now: reboot-allowed'],
+  ['reboot', 'failed', { mayReboot: true, isProtected: true }, 'click: protected'],
+  ['reboot', 'failed', { mayReboot: true, stillWorking: ['dns'] }, 'click: others-work'],
+  ['reboot', 'migrating', { mayReboot: true }, 'never: cannot-help'],
+  ['reboot', 'unseen', { mayReboot: true }, 'click: unseen'],
+  ['reboot', 'unseen', { mayReboot: true, since: ago(5) }, 'now: reboot-allowed'],
+  ['force-stop', 'vm-frozen', {}, 'click: loses-unsaved'],
+  ['force-stop', 'vm-frozen', { mayReboot: true, since: ago(5) }, 'now: reboot-allowed'],
+  [
+    'force-stop',
+    'unseen',
+    { mayReboot: true, since: ago(9), hasRebootFailed: true },
+    'click: loses-unsaved',
+  ],
+  ['force-stop', 'failed', {}, 'never: cannot-help'],
+  ['search', 'failed', { restraint: 'guest-busy' }, 'now: routine'],
+  ['search', 'crash-loop', { checks: [] }, 'never: cannot-help'],
+  ['search', 'crash-loop', { checks: [], takesCheckDown: true }, 'click: read-log-first'],
+  ['restore', 'failed', { mayReboot: true }, 'click: owners-choice'],
+  ['restore', 'failed', { hasDiskFault: true }, 'never: cannot-help'],
+  ['routine', undefined, {}, 'now: routine'],
+  ['routine', undefined, { isLeftByRule: true }, 'click: left-by-rule'],
+]
+
+for (const [step, reason, more, expected] of TABLE)
+  test(`${step} for ${reason} with ${JSON.stringify(more)}`, () => {
+    assert.is(decide(step, reason, more), expected)
+  })
+
+test.run()
