@@ -1,7 +1,6 @@
 # These scripts are older than the check, and have these warnings of ShellCheck. Add no new script.
 lib/claude/changes.ts createChangeTools: [2046, 2193]
 lib/claude/changes.ts treesOf: [2046, 2091]
-lib/claude/older-files.ts findOlderFiles: [2033]
 lib/claude/runner.ts ERRORS: [2069]
 lib/claude/runner.ts startScript: [2155]
 lib/cluster/inside/script.ts LOOK: [2046]

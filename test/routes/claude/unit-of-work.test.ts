@@ -137,7 +137,7 @@ test('discard keeps a file that the owner has made between a run and its resume'
   assert.is(await sh('git status -s; cat moved'), '?? moved\nmine\n')
 })
 
-test('undo brings back all edits and commits from the time of the run, whoever made them', async () => {
+test('undo brings back all edits and commits from the time of the run, also those of the owner', async () => {
   const id = await run(`echo 31 >>list; ${SAVE} owner; echo 32 >>list; head -c 99 /bin/sh >binary`)
   const readAll = () => sh('git log --format=%H; git status -s; cksum *')
   const before = await readAll()
