@@ -37,7 +37,7 @@ const QUIET_ON_PURPOSE = ['check.down', 'node.down']
 const tellsOf = (problem: Problem, { check }: CheckState, scene: Scene): boolean => {
   const { id, kind, severity, partOf, outage, affected = [] } = problem
   const isListed = outage?.checks.includes(harmless(check.name)) || affected.includes(check.name)
-  const isOpen = scene.severityOf?.(id) !== undefined && !partOf
+  const isOpen = scene.sinceOf?.(id) !== undefined && !partOf
   return isListed && isOpen && (severity !== 'info' || QUIET_ON_PURPOSE.includes(kind))
 }
 

@@ -12,8 +12,8 @@ import type { Subject } from './names.ts'
 const MOST_INCIDENTS = 3
 const MOST_EVIDENCE = 6
 
-const checksOf = ({ checks = [], affected = [] }: PresentProblem): string[] => [
-  ...checks,
+const checksOf = ({ outage, affected = [] }: PresentProblem): string[] => [
+  ...(outage?.checks ?? []),
   ...affected,
 ]
 

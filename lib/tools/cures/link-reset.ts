@@ -78,8 +78,8 @@ export const linkReset = nodeCure({
     const whyNot = (await hasOtherWay(read, card))
       ? undefined
       : `${card} may be the only way to ${node}. Reset it at the console of the node.`
-    const risk = 'everything that uses the card is cut off for some seconds'
-    return { isWell: false, says, whyNot, risk }
+    const whyRed = 'everything that uses the card is cut off for some seconds'
+    return { isWell: false, says, whyNot, whyRed }
   },
   commands: ({ card }) => [{ words: resetCommand(card) }],
 })

@@ -66,7 +66,7 @@ export type Reading = {
   /** Why the commands cannot help now. */
   whyNot?: string | undefined
   /** Why a person must approve the commands in this state. */
-  risk?: string | undefined
+  whyRed?: string | undefined
   /** See `PreparedAction`. */
   interruptsNothing?: boolean | undefined
 }
@@ -169,8 +169,8 @@ export const nodeCure = <Args extends { node: string }, Read extends Reading = R
   })
 }
 
-const raisedBy = ({ risk }: Reading, rule: TierRule | undefined): TierRule | undefined =>
-  risk && rule?.tier !== 'BLACK' ? { tier: 'RED', reason: risk } : rule
+const raisedBy = ({ whyRed }: Reading, rule: TierRule | undefined): TierRule | undefined =>
+  whyRed && rule?.tier !== 'BLACK' ? { tier: 'RED', reason: whyRed } : rule
 
 /** A check that got no answer is no evidence of a fault. */
 const requireAnswer = (result: ExecResult, node: string): ExecResult => {

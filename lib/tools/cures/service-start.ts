@@ -95,7 +95,7 @@ export const serviceStart = nodeCure({
           : isWell
             ? undefined
             : await whyNotNow(read, node),
-      risk:
+      whyRed:
         load === 'masked' ? 'somebody has masked this service, so that it stays off' : undefined,
     }
   },

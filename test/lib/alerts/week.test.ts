@@ -152,6 +152,7 @@ const playWeek = async (changes: readonly Change[]) => {
   const context = {
     ...{ clock, config, incidents, alerts, cluster: { snapshot } },
     safety: { approvals: { countWaiting: () => 0 } },
+    checks: { list: () => [] },
     events: { query: () => [] },
     projects: { changesSince: () => [] },
     llm: { costs: () => ({ today: { usd: 0 } }) },

@@ -1,4 +1,5 @@
 /** From failing checks to incidents: real checks, rules and tracking, with a clock and answers that the test sets. */
+
 import { createHash } from 'node:crypto'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -8,6 +9,7 @@ import { createChecks } from '../../../lib/checks/checks.ts'
 import { checkShape } from '../../../lib/config/checks.ts'
 import { createMutes } from '../../../lib/incidents/mutes.ts'
 import { track } from '../../../lib/incidents/track.ts'
+import { decideSteps } from '../../../lib/outages/outages.ts'
 import { lookForProblems, sentenceOf } from '../../../lib/problems/problems.ts'
 import { kindInfo } from '../../../lib/problems/registry.ts'
 import { fakeClock } from '../../support/clock.ts'
@@ -92,8 +94,8 @@ const open = async (definitions, given = {}) => {
 }
 
 const stepsFor = (problem) =>
-  kindInfo('check.down')
-    .sequence.flatMap((repair) => repair.steps(problem, { problems: [] }) ?? [])
+  decideSteps(kindInfo('check.down').sequence, problem, { problems: [], snapshot: calmEvening() })
+    .flatMap(({ steps }) => steps)
     .map(({ tool, args }) => `${tool} ${Object.values(args).join(' ')}`)
 const affected = ({ evidence }) =>
   evidence.find(({ label }) => label === 'Affected services')?.value

@@ -63,11 +63,11 @@ incidents('a lost node is one incident, not one for each of its guests', async (
   assert.is(about(jarvis, 'node/agent'), undefined, 'all say at once that it is back')
 })
 
-incidents('a dismissed problem is quiet until it is over', async ({ jarvis }) => {
+incidents('an acknowledged failure is still shown', async ({ jarvis }) => {
   await withNode(jarvis, 'agent1', async () => {
     const { incident } = about(jarvis, 'node/agent1')!
     assert.ok(jarvis.incidents.dismiss(incident, 'alice'))
-    assert.is(about(jarvis, 'node/agent1'), undefined)
+    assert.ok(about(jarvis, 'node/agent1'))
     assert.is(jarvis.incidents.find(incident)!.state, 'dismissed')
     assert.is(jarvis.incidents.entries(incident).at(-1)!.who, 'alice')
   })

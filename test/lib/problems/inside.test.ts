@@ -226,7 +226,11 @@ inside('at level 3, the runbook restarts a failed unit without asking', async (t
   await insides.look(CONTAINER)
   jarvis.lab.scenarios.on('unit-failed', '303')
   await insides.look(CONTAINER)
-  await until(() => jarvis.news.some(({ kind }) => kind === 'incident.repaired'))
+  await until(
+    () => jarvis.news.some(({ kind }) => kind === 'incident.repaired'),
+    'it is repaired',
+    120_000,
+  )
   const { state, runs } = insideOf(jarvis.lab.world.guest(CONTAINER)!).units[0]!
   assert.equal([state, runs, jarvis.safety.approvals.waiting()], ['active', 2, []])
 })

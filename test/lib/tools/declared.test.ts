@@ -82,7 +82,7 @@ declared('no tool sets a minimum above the highest tier that it declares', () =>
     const defined = [...text.matchAll(/^ {2}name: '(\w+)',$/gm)].flatMap(
       ([, name]) => toolNamed(name!) ?? [],
     )
-    if (defined.length === 0 || !/\b(?:minimum|risk)[:,(]/.test(text)) continue
+    if (defined.length === 0 || !/\b(?:minimum|whyRed)[:,(]/.test(text)) continue
     const rising = defined.filter(({ rules }) => 'when' in rules.tier)
     assert.ok(rising.length > 0, `${file} raises a tier: set highest and when`)
     for (const [, tier] of text.matchAll(/\btier: '([A-Z]+)'/g))
