@@ -7,7 +7,7 @@ import { days, hours, minutes, seconds } from '../base/clock.ts'
 import type { Job } from '../jobs/types.ts'
 import { isUnasked } from './decide.ts'
 import type { DecidedPlan } from './plan.ts'
-import { type Attempt, inputOf, isAttemptOf, isRequested, wasInVain } from './plan.ts'
+import { type Attempt, doesNotLast, inputOf, isAttemptOf, isRequested, wasInVain } from './plan.ts'
 
 /** All that the course depends on. Times in ms. */
 export type Situation = {
@@ -57,6 +57,8 @@ export type Course = {
   spent?: DecidedPlan | undefined
   /** The step that ended this problem within the hour before it came back. */
   didNotHold: Job | undefined
+  /** This restart has twice ended the problem only for a while, so it is no longer the next step. */
+  relapsed: DecidedPlan | undefined
   plans: readonly DecidedPlan[]
   /** The attempts since the problem last came, the newest first. */
   attempts: readonly Attempt[]
@@ -139,10 +141,16 @@ const findStartTime = (plan: DecidedPlan, situation: Situation): number => {
 
 const chooseSteps = (plans: readonly DecidedPlan[], situation: Situation) => {
   const left = plans.filter((plan) => !hasGivenWay(plan, situation))
-  const next = left.find(({ decision }) => !decision.isDiscouraged)
+  const relapsed = left.find(
+    ({ runbook, losesNothing }) =>
+      runbook.does === 'service' && !losesNothing && doesNotLast(runbook.name, situation.attempts),
+  )
+  const advised = left.filter(({ decision }) => !decision.isDiscouraged)
+  const next = advised.find((plan) => plan !== relapsed) ?? advised[0]
   const others = plans.filter((plan) => plan !== next)
   const other =
     others.find((plan) => left.includes(plan) && plan.runbook.isAlternative) ??
+    others.find((plan) => plan === relapsed) ??
     others.find((plan) => wasJustRefused(plan, situation)) ??
     others.find((plan) => left.includes(plan) && plan.decision.isDiscouraged) ??
     others.find((plan) => plan.losesNothing) ??
@@ -154,18 +162,22 @@ const chooseSteps = (plans: readonly DecidedPlan[], situation: Situation) => {
   )
   const isRepeated = (plan: DecidedPlan): boolean =>
     plan.losesNothing === true && !left.includes(plan)
-  return { next, other, candidates: plans.filter((plan) => plan === first || isRepeated(plan)) }
+  // Until somebody takes the next step, a restart that does not last is better than none.
+  const candidates = plans.filter(
+    (plan) => plan === first || isRepeated(plan) || (relapsed && plan === next),
+  )
+  return { next, other, relapsed, candidates }
 }
 
 export const deriveCourse = (situation: Situation): Course => {
   const plans = situation.plans.map((plan) => recallFailure(plan, situation))
   const attempts = situation.attempts.filter(({ isOfThisOutage }) => isOfThisOutage)
-  const { next, other, candidates } = chooseSteps(plans, situation)
+  const { next, other, relapsed, candidates } = chooseSteps(plans, situation)
   const didNotHold = situation.attempts.find(
     ({ job, result, isOfThisOutage }) =>
       !isOfThisOutage && result === 'done' && job.startedAt > situation.since - MEMORY_MS,
   )?.job
-  const course = { next, other, plans, attempts, didNotHold }
+  const course = { next, other, plans, attempts, didNotHold, relapsed }
 
   const job = attempts.find(({ result }) => result === 'running')?.job
   const approval = job && situation.approvalOf(job)

@@ -32,6 +32,7 @@ type WhyUnasked =
   | 'need-is-back'
   | 'need-makes-progress'
   | 'lost-network'
+  | 'does-not-last' // After two relapses, the owner gets time to choose the next step.
   | 'reboot-allowed' // The checks set `mayReboot`.
   | 'persons-turn' // A person has just acted on the object.
   | 'routine'
@@ -70,6 +71,8 @@ export type Facts = {
   /** The rule of the problem leaves its repair to a person, or another incident has taken the problem over. */
   isLeftByRule?: boolean | undefined
   isProtected?: boolean | undefined
+  /** Two restarts have each ended the outage only for a while. */
+  keepsRelapsing?: boolean | undefined
   hasRebootFailed?: boolean | undefined
   /** A service without a check of its own takes a check down. */
   takesCheckDown?: boolean | undefined
@@ -117,7 +120,7 @@ const decideByEvidence = (step: StepKind, facts: Facts): Decision => {
   const { outage } = facts
   switch (step) {
     case 'service':
-      return outage ? decideService(outage, facts.now) : NEVER
+      return outage ? decideService(outage, facts) : NEVER
     case 'resume':
       if (outage && !callsFor('resume', outage)) return NEVER
       return outage?.diagnoses[0]?.reason === 'vm-paused'
@@ -154,7 +157,7 @@ export const selectToRepair = (diagnoses: readonly Diagnosis[]): Diagnosis[] => 
 }
 
 /** Of several services, the one that must wait longest decides. */
-const decideService = (outage: Outage, now: number): Decision => {
+const decideService = (outage: Outage, { now, keepsRelapsing }: Facts): Decision => {
   const all = selectToRepair(outage.diagnoses)
   if (all.length === 0) return NEVER
   const restarts = all.filter(({ reason }) => meaningOf(reason).step?.does === 'restart')
@@ -168,6 +171,8 @@ const decideService = (outage: Outage, now: number): Decision => {
     if (typeof time === 'string') return { when: 'click', code: time, isDiscouraged }
     times.push(time)
   }
+  if (keepsRelapsing)
+    times.push({ at: (outage.since ?? 0) + RESTART_AFTER_MS, code: 'does-not-last' })
   const { at, code } = findLatest(times)
   if (at <= now) return atOnce(code)
   return { when: 'at', code, at, isDiscouraged: isDiscouraged || code === 'need-is-down' }
@@ -246,7 +251,7 @@ const decideReboot = (facts: Facts): Decision => {
     isUnseen(outage) ||
     callsFor('reboot', outage) ||
     (callsFor('force-stop', outage) && isAllowed)
-  if (!mayHelp) return NEVER
+  if (!mayHelp) return facts.keepsRelapsing && isStalled(outage) ? click('owners-choice') : NEVER
   const objection = findObjection(facts)
   if (objection) return click(objection)
   if (isAllowed) return atOnce('reboot-allowed')
@@ -289,6 +294,10 @@ const callsFor = (step: StepKind, { diagnoses: [first] }: Outage): boolean =>
 export const isBrokenInside = ({ diagnoses }: Outage): boolean =>
   diagnoses.some(({ reason }) => meaningOf(reason).isBroken) &&
   !diagnoses.some(({ cause }) => cause === 'starting' || cause === 'busy')
+
+const isStalled = ({ diagnoses }: Outage): boolean =>
+  diagnoses.some(({ reason }) => meaningOf(reason).step?.runs === 'when-stalled') &&
+  !diagnoses.some(({ cause, signs }) => cause === 'starting' || signs?.isMakingProgress)
 
 const isUnseen = ({ diagnoses }: Outage): boolean =>
   diagnoses.length > 0 && diagnoses.every(({ reason }) => meaningOf(reason).isUnseen)

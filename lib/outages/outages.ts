@@ -85,6 +85,7 @@ export const decideSteps = <Problem extends Finding & { kind: string }>(
       isProtected:
         (kind === 'reboot' || kind === 'force-stop') && scene.guest?.whyProtected() !== undefined,
       hasRebootFailed: scene.tried?.some((one) => one.runbook === 'reboot-guest' && one.hasFailed),
+      keepsRelapsing: scene.keepsRelapsing,
       takesCheckDown: problem.severity === 'crit',
       personActedAt: findPersonsAction(problem, scene, tries.losesNothing),
     })

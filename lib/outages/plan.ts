@@ -56,8 +56,20 @@ export const inputOf = (job: Job) => job.input as RunbookInput
  */
 export type AttemptResult = 'running' | 'done' | 'persists' | 'failed' | 'refused' | 'declined'
 
-/** `isOfThisOutage`: it was made since the problem last came. */
-export type Attempt = { job: Job; result: AttemptResult; isOfThisOutage: boolean }
+/** `isOfThisOutage`: it was made since the problem last came. `hasRelapsed`: it had ended the problem, and the same incident has returned. */
+export type Attempt = {
+  job: Job
+  result: AttemptResult
+  isOfThisOutage: boolean
+  hasRelapsed?: boolean
+}
+
+const MOST_RELAPSES = 2
+
+/** True if this repair has ended the problem of an incident twice, and the problem is back again. */
+export const doesNotLast = (runbook: string, attempts: readonly Attempt[]): boolean =>
+  attempts.filter(({ job, hasRelapsed }) => hasRelapsed && inputOf(job).runbook === runbook)
+    .length >= MOST_RELAPSES
 
 export const wasInVain = ({ result }: Attempt): boolean =>
   result === 'persists' || result === 'failed'

@@ -240,6 +240,8 @@ const meanings = {
   maintenance: {
     ...atWork('busy', 'starting', '{service} says that it is in maintenance mode'),
     causeWords: 'Maintenance mode',
+    // A restart does not end that mode, and a backup or an update may be running.
+    step: RESTART_ANYWAY,
     advice: 'If no update or backup is running, switch that mode off in the application.',
   },
   'guest-overloaded': {

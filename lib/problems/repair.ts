@@ -53,6 +53,8 @@ export type RepairScene<Problem = Found> = {
   problemsOf?: ((object: string) => readonly Problem[]) | undefined
   /** The runbooks that were carried out in vain since the problem came. `hasFailed`: one of their steps has failed. */
   tried?: readonly { runbook: string; hasFailed: boolean }[] | undefined
+  /** Two restarts of its service have each ended the problem only for a while. */
+  keepsRelapsing?: boolean | undefined
   guest?: GuestFacts | undefined
   /** The address that wakes a node: configured or learnt. */
   macOf?: ((node: string) => string | undefined) | undefined

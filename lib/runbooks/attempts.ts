@@ -51,7 +51,8 @@ export const createAttempts = ({ jobs, tools }: Options) => {
         const input = inputOf(job)
         const result = input.problem === problem.id ? judge(job) : undefined
         const isOfThisOutage = input.incident === incident?.id && input.times === incident.times
-        return result ? { job, result, isOfThisOutage } : []
+        const hasRelapsed = result === 'done' && input.incident === incident?.id && !isOfThisOutage
+        return result ? { job, result, isOfThisOutage, hasRelapsed } : []
       }),
   }
 }

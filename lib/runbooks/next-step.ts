@@ -41,7 +41,7 @@ const phrase = (label: string, tense: 'plain' | 'progressive'): string => {
 export const plainButton = ({ kind, object, button }: Problem): FindingButton | undefined =>
   button ?? kindInfo(kind).button?.(parseKey(object).ref)
 
-const describeAttempts = ({ attempts, didNotHold }: Course): string => {
+const describeAttempts = ({ attempts, didNotHold, relapsed }: Course): string => {
   const describe = (wanted: AttemptResult, ending: string): string | undefined => {
     const jobs = attempts.filter(
       ({ result, job }) => result === wanted && !inputOf(job).isPreparation,
@@ -54,9 +54,11 @@ const describeAttempts = ({ attempts, didNotHold }: Course): string => {
   const [last] = attempts
   const isRefusal =
     last?.result === 'refused' && last.job.by.kind === 'person' && last.job.state === 'failed'
-  const isBack = didNotHold && attempts.length === 0 && !inputOf(didNotHold).isPreparation
+  const isBack =
+    didNotHold && !relapsed && attempts.length === 0 && !inputOf(didNotHold).isPreparation
   return sentences(
     isBack ? `The problem is back after ${phrase(nameJob(didNotHold), 'progressive')}.` : undefined,
+    relapsed && 'Restarts do not last: it has failed again after each of them.',
     describe('persists', 'did not help'),
     describe('failed', 'failed'),
     isRefusal

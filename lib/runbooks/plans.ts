@@ -8,7 +8,8 @@ import type { Incidents } from '../incidents/incidents.ts'
 import type { Incident } from '../incidents/store.ts'
 import { decideSteps } from '../outages/outages.ts'
 import type { DecidedPlan } from '../outages/plan.ts'
-import { type Attempt, inputOf, wasInVain } from '../outages/plan.ts'
+import { type Attempt, doesNotLast, inputOf, wasInVain } from '../outages/plan.ts'
+import { restartService } from '../outages/steps/service.ts'
 import type { Problem } from '../problems/problems.ts'
 import type { GuestFacts } from '../problems/repair.ts'
 import type { ToolExecutor } from '../tools/types.ts'
@@ -55,6 +56,7 @@ export const createPlanner = (options: PlanOptions) => {
       problemsOf,
       macOf: (node: string) => options.macOf?.(refIn(site, node)),
       guest: options.guestFacts?.(problem.object, incident),
+      keepsRelapsing: doesNotLast(restartService.name, attempts),
       tried: attempts
         .filter((one) => one.isOfThisOutage && wasInVain(one))
         .map(({ job, result }) => ({

@@ -35,6 +35,8 @@ const PHP = /^php[\d.]*-fpm[\d]*\.service$/
 const FRONT = /[-_](?:web|frontend)(?:[-_]\d+)?$/
 const STORE = /db\b|db_|database|postgres|mysql|mongo|redis|valkey|cache|broker|search|vpn|gluetun/i
 
+export const isStore = ({ name }: Owner): boolean => STORE.test(name)
+
 /** Finds the one service to which a web server passes its requests: PHP, or the container that it needs. */
 export const findApplicationBehind = (
   inside: Inside,
@@ -43,7 +45,7 @@ export const findApplicationBehind = (
   if (!server || !(isWebServer(server) || FRONT.test(server.name))) return undefined
   const candidates =
     server.kind === 'container'
-      ? listNeeded(inside, server).filter(({ name }) => !STORE.test(name))
+      ? listNeeded(inside, server).filter((one) => !isStore(one))
       : (inside.units ?? [])
           .filter(({ name }) => PHP.test(name))
           .map(({ name }): Owner => ({ kind: 'unit', name }))

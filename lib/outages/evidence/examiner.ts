@@ -1,4 +1,5 @@
 /** Gathers evidence about the checks of one site that are down. While all pass, it does nothing. */
+
 import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Log } from '../../base/log.ts'
@@ -10,6 +11,7 @@ import type { Vmid } from '../../proxmox/types.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import { describeLacks, findApplicationBehind, listCutOff, listNeeded } from '../diagnosis/needs.ts'
 import { askInside, sendsSecrets } from './ask-inside.ts'
+import { countNeedBytes, listNeedsOfStart, type Need } from './needed.ts'
 import { hasMovedData, hasProgressedBetween } from './samples.ts'
 import {
   countNeighbourBytes,
@@ -36,7 +38,7 @@ export type ExaminerOptions = {
   clock: Clock
   log: Pick<Log, 'debug'>
   ssh: Pick<Ssh, 'exec'>
-  insides: Pick<Insides, 'of' | 'look' | 'examine'>
+  insides: Pick<Insides, 'of' | 'look' | 'examine' | 'connectionsOf'>
   snapshot(): Pick<ClusterSnapshot, 'guests'>
   /** Their `guest` is a bare VMID. */
   checks(): readonly CheckState[]
@@ -89,6 +91,8 @@ const listNeighbours = (inside: Inside, checked: readonly Owner[]): Owner[] => {
 export const createExaminer = (options: ExaminerOptions): Examiner => {
   const { clock, log, ssh, insides, snapshot } = options
   const records = new Map<string, Entry>()
+  /** By check: what its starting service needs. */
+  const needs = new Map<string, Need[]>()
   const triedAt = new Map<Vmid, number>()
   const lookMs = new Map<Vmid, number>()
   const running = new Map<Vmid, string>()
@@ -110,6 +114,18 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
   const listSilentParents = (states: readonly CheckState[]): CheckState[] =>
     states.filter(isTimedOut).flatMap((state) => parentIn(options.checks(), state) ?? [])
 
+  /** A service that fails again after a restart within its outage is no longer taken for a migration. */
+  const listNeeds = (state: CheckState): Need[] => {
+    if (records.get(state.check.name)?.restarts) return []
+    return listNeedsOfStart(state, {
+      insideOf: insides.of,
+      connectionsOf: insides.connectionsOf,
+      addressOf: options.addressOf,
+      checks: options.checks(),
+      guests: snapshot().guests,
+    })
+  }
+
   /** Lists the services of the failing checks of a guest, then the others that they may wait for. */
   const listSuspects = (vmid: Vmid): Owner[] => {
     const states = listFailingIn(vmid)
@@ -124,7 +140,14 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     const others = [...cutOff, ...(inside ? listNeighbours(inside, checked) : [])].filter(
       (service) => !checked.some((one) => isSameService(one, service)),
     )
-    return [...checked, ...others.slice(0, MOST_NEIGHBOURS)]
+    const needed = listFailing()
+      .flatMap(({ check }) => needs.get(check.name) ?? [])
+      .filter((need) => need.vmid === vmid)
+    return [
+      ...checked,
+      ...needed.map(({ service }) => service),
+      ...others.slice(0, MOST_NEIGHBOURS),
+    ]
   }
   insides.examine(listSuspects)
 
@@ -179,6 +202,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
       applicationBytes: examinedIn(inside, findApplicationBehind(inside, service))?.processes
         ?.bytes,
       neighbourBytes: countNeighbourBytes(inside, service),
+      needBytes: countNeedBytes(needs.get(state.check.name) ?? [], insides.of),
       lacks: describeLacks(inside, service, guest.kind, stalled),
       port: undefined,
       answer: undefined,
@@ -223,6 +247,15 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     })
   }
 
+  const lookIntoNeeds = async (state: CheckState): Promise<void> => {
+    const found = listNeeds(state)
+    needs.set(state.check.name, found)
+    const others = found
+      .map(({ vmid }) => vmid)
+      .filter((vmid) => String(vmid) !== state.check.guest)
+    await Promise.all(others.map(insides.look))
+  }
+
   const examine = async (guest: GuestState): Promise<void> => {
     for (const { check } of listSilentParents(listFailingIn(guest.vmid)))
       void insides.look(Number(check.guest))
@@ -234,6 +267,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     for (const state of listFailingIn(guest.vmid)) {
       const lastAt = records.get(state.check.name)?.samples.at(-1)?.at
       if (inside.at < state.since || inside.at === lastAt) continue
+      await lookIntoNeeds(state)
       record(state, await takeSample(guest, state, inside))
     }
   }
@@ -275,6 +309,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     const states = listFailing()
     const sinceOf = new Map(states.map(({ check, since }) => [check.name, since]))
     for (const [name, { since }] of records) if (sinceOf.get(name) !== since) records.delete(name)
+    for (const name of needs.keys()) if (!sinceOf.has(name)) needs.delete(name)
     if (states.length === 0) return
     const lastTry = ({ check }: CheckState): number => triedAt.get(Number(check.guest)) ?? 0
     const due = states.filter(

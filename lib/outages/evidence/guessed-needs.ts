@@ -1,4 +1,5 @@
 /** Guesses what a failing service needs, because owners rarely write `dependsOn`. A guess only delays a restart. Pure. */
+
 import { minutes, seconds } from '../../base/clock.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { CheckState } from '../../checks/types.ts'
@@ -6,6 +7,7 @@ import type { GuestState } from '../../cluster/state/types.ts'
 import { guestName } from '../../problems/scene.ts'
 import type { Scene } from '../../problems/types.ts'
 import { guestOf } from './failing-checks.ts'
+import { listUsedPorts } from './needed.ts'
 import { isSameService, parentIn, serviceOf } from './target.ts'
 import type { Evidence } from './types.ts'
 
@@ -13,8 +15,6 @@ import type { Evidence } from './types.ts'
 const TOGETHER_MS = minutes(2)
 /** A client may go on for this long after its server has gone, until it needs that server again. */
 const UNAWARE_MS = minutes(10)
-/** An admin who is logged in is no need. */
-const SSH_PORT = 22
 
 /** Something that the service may need. `since`: when it went down, or else when it came back (ms). */
 type Candidate = { name: string; isDown: boolean; since: number }
@@ -22,21 +22,11 @@ type Candidate = { name: string; isDown: boolean; since: number }
 /** A guest to whose `ports` the guest of the service has been connected. */
 type Server = { guest: GuestState; ports: number[] }
 
-const listServers = (client: GuestState, scene: Scene): Server[] => {
-  const { snapshot, addressOf, connectionsOf } = scene
-  const listPorts = (guest: GuestState, direction: 'to' | 'from', other: GuestState): number[] =>
-    (connectionsOf?.(guest.vmid) ?? [])
-      .filter((one) => one.direction === direction && one.address === addressOf?.(other.vmid))
-      .map(({ port }) => port)
-      .filter((port) => port !== SSH_PORT)
-  return snapshot.guests
+const listServers = (client: GuestState, scene: Scene): Server[] =>
+  scene.snapshot.guests
     .filter((guest) => guest !== client)
-    .map((guest) => ({
-      guest,
-      ports: [...listPorts(client, 'to', guest), ...listPorts(guest, 'from', client)],
-    }))
+    .map((guest) => ({ guest, ports: listUsedPorts(client.vmid, guest.vmid, scene) }))
     .filter(({ ports }) => ports.length > 0)
-}
 
 /** Judges a server by its guest, which also works if it has no check. */
 const judgeServer = ({ guest, ports }: Server, state: CheckState, scene: Scene): Candidate[] => {

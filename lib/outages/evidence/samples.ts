@@ -32,14 +32,17 @@ export const hasMovedData = (
   was !== undefined && is !== undefined && Math.abs(is - was) > (ms / 1000) * BUSY_BYTES_PER_S
 
 /** Progress is reading or writing. A loop that leads nowhere uses the processor too. */
-export const hasProgressedBetween = (before: Sample, after: Sample): boolean =>
-  before.service?.run === after.service?.run &&
-  (hasMovedData(
-    before.service?.processes?.bytes,
-    after.service?.processes?.bytes,
-    after.at - before.at,
-  ) ||
-    hasMovedData(before.applicationBytes, after.applicationBytes, after.at - before.at))
+export const hasProgressedBetween = (before: Sample, after: Sample): boolean => {
+  if (before.service?.run !== after.service?.run) return false
+  const ms = after.at - before.at
+  return (
+    hasMovedData(before.service?.processes?.bytes, after.service?.processes?.bytes, ms) ||
+    hasMovedData(before.applicationBytes, after.applicationBytes, ms) ||
+    [...(after.needBytes ?? [])].some(([need, bytes]) =>
+      hasMovedData(before.needBytes?.get(need), bytes, ms),
+    )
+  )
+}
 
 const hasWorkedBetween = (before: Sample, after: Sample): boolean => {
   const [was, is] = [before.service?.processes, after.service?.processes]

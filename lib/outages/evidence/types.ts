@@ -32,6 +32,8 @@ export type Sample = {
   applicationBytes?: number | undefined
   /** The total that the other services of its guest have read and written, without those that serve pages. */
   neighbourBytes?: number | undefined
+  /** While the service starts: the totals of what it needs, in any guest. */
+  needBytes?: ReadonlyMap<string, number | undefined> | undefined
   /** What the service lacks, each as it would be told afterwards: `/data was full`. */
   lacks?: readonly string[] | undefined
 }

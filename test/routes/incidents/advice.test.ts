@@ -28,15 +28,14 @@ test('a service that answers 404 while it migrates is to be left alone', async (
   assert.equal(actions(), [])
 })
 
-test('maintenance mode has its name, and leads to no reboot', async () => {
-  const { stage, unit, outages, actions, step, until } = await openWith(['home'])
+test('maintenance mode has its name, and waits for a click', async () => {
+  const { stage, unit, outages, actions, step } = await openWith(['home'])
   unit().onStart = () => Object.assign(unit(), { conduct: { answers: 503, isInMaintenance: true } })
   unit().onStart()
-  await until(() => actions().length > 0, minutes(13))
-  await stage.pass(minutes(35))
+  await stage.pass(minutes(14))
   assert.match(outages()[0].says, 'in maintenance mode')
   assert.not.match(JSON.stringify(step()), 'Reboot')
-  assert.equal(actions(), ['guest_unit_restart'])
+  assert.equal([actions(), step().otherButton.runbook], [[], 'restart-checked-service'])
 })
 
 test('a stop together with a required unit is undone only if an upgrade explains it', async () => {

@@ -33,6 +33,22 @@ test('a service is restarted only after the guest that it was connected to is ba
   await until(() => unit().conduct === undefined)
 })
 
+test('a migration is left alone while a database in another guest works for it', async () => {
+  const { stage, unit, actions, outages, until } = await openWith(['home'], {
+    prepare: connectsTo(302, 80),
+  })
+  await stage.sites.home.insides.look(302)
+  const [database] = insideOf(stage.world.guest(302)).units
+  database.conduct = { answers: 200, isWorking: true }
+  Object.assign(unit(), { startedAt: stage.clock.now(), conduct: { answers: 503 } })
+  await stage.pass(minutes(4))
+  await stage.skip(minutes(40))
+  await stage.pass(minutes(4))
+  assert.equal([actions(), outages()[0].outage.diagnoses[0].reason], [[], 'migrating'])
+  database.conduct = undefined
+  await until(() => unit().conduct === undefined, minutes(13))
+})
+
 test('a guess ends after half an hour if the other service never returns', async () => {
   const { stage, unit, step, outages, until } = await openWith(['home', 'adguard'], {
     prepare: connectsTo(302, 80),

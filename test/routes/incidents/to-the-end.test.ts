@@ -76,6 +76,17 @@ test('a service that makes progress is left alone, and gets ten minutes once tha
   await until(() => unit().conduct === undefined, minutes(4))
 })
 
+test('after the second relapse, the reboot is the next step', async () => {
+  const { stage, unit, actions, alerts, step, until } = await openWith(['home'])
+  const hang = () => Object.assign(unit(), { conduct: CONDUCTS.frozen })
+  unit().onStart = () => stage.clock.after(minutes(4), hang)
+  hang()
+  await until(() => step()?.button?.runbook === 'reboot-guest', minutes(25))
+  assert.equal([actions().length, step().otherButton.runbook], [2, 'restart-checked-service'])
+  await until(() => /Restarts do not last/.test(alerts().at(-1).text), minutes(2))
+  await until(() => actions().length === 3, minutes(11))
+})
+
 test('restartAfterMinutes overrules progress, and never overrules a proved hang', async () => {
   for (const [restartAfterMinutes, conduct, expected] of [
     [3, CONDUCTS.busy, ['guest_unit_restart']],
