@@ -14,8 +14,7 @@ export const createSilenceJudge = (scene) => {
     if (clock.now() - startedAt < minutes(3)) return
     for (const { check, status, since } of jarvis.checks.list()) {
       const key = `${check.name} ${since}`
-      if (status !== 'down' || clock.now() - since < TOLD_WITHIN_MS || told.has(key)) continue
-      told.add(key)
+      if (status !== 'down' || told.has(key)) continue
       const isListed = ({ outage, affected = [] }) =>
         [...(outage?.checks ?? []), ...affected].includes(check.name)
       const incidents = jarvis.incidents.problems().filter(isListed)
@@ -24,8 +23,9 @@ export const createSilenceJudge = (scene) => {
         ({ object, kind }) =>
           kind === 'node.restarted' || incidents.some((one) => one.object === object),
       )
-      scene.count('checks down for 15 minutes')
-      if (!isTold)
+      // The incident that has told of a check may end before the check is up.
+      if (isTold) told.add(key)
+      else if (clock.now() - since >= TOLD_WITHIN_MS)
         scene.violate('silence', 'untold', `Nobody has been told that ${check.name} is down.`)
     }
   }
