@@ -37,6 +37,7 @@ import { watchForIncidents } from './lib/wiring/incidents.ts'
 import { openJobs, recoverJobs } from './lib/wiring/jobs.ts'
 import { configuredMachines, type Machines, openSsh } from './lib/wiring/machines.ts'
 import { openModels } from './lib/wiring/models.ts'
+import { openPresence } from './lib/wiring/presence.ts'
 import { openProjects, scheduleProjects } from './lib/wiring/projects.ts'
 import { endWorkWithRights } from './lib/wiring/rights.ts'
 import { openRepairs } from './lib/wiring/runbooks.ts'
@@ -195,6 +196,7 @@ export const connectCluster = (storage: Storage, machines: Machines, onStop: OnS
     ...polled,
     backupServers: openBackupServers(polled, onStop),
     checks: openChecks(polled, onStop),
+    presence: openPresence(polled, onStop),
   }
   return { ...read, incidents: watchForIncidents(read, onStop) }
 }

@@ -110,13 +110,38 @@ const containerRows = (name: string, guest: Guest, { docker, now }: World): stri
   ]
 }
 
+const installingRows = (guest: Guest, { now }: World): string[] => {
+  const { installingSince } = insideOf(guest)
+  return installingSince ? [`installing ${unix(now() - installingSince)}`] : []
+}
+
+export const activityRows = (guest: Guest, world: World): string[] => {
+  const { shell } = insideOf(guest)
+  const rows = installingRows(guest, world)
+  if (shell)
+    rows.push(`terminal ${unix(world.now() - shell.usedAt)} ${shell.isBusy ? 'busy' : 'quiet'}`)
+  return rows
+}
+
+const upgradeRows = (guest: Guest): string[] => {
+  const { upgradedUnit, updatedAt, units } = insideOf(guest)
+  if (!upgradedUnit || !updatedAt) return []
+  return [
+    `upgraded ${upgradedUnit} ${unix(updatedAt)} ${unix(updatedAt)}`,
+    ...units.flatMap(({ name, stoppedAt }) =>
+      stoppedAt ? `stopped ${name} ${unix(stoppedAt)}` : [],
+    ),
+  ]
+}
+
 /** `suspects`: `unit:NAME` or `container:NAME`. */
 export const serviceRows = (suspects: readonly string[], guest: Guest, world: World): string[] => {
-  const { updatedAt, isInstalling } = insideOf(guest)
+  const { updatedAt } = insideOf(guest)
   return [
     `now ${unix(world.now())}`,
     ...(updatedAt ? [`updated ${unix(updatedAt)}`] : []),
-    ...(isInstalling ? ['installing'] : []),
+    ...installingRows(guest, world),
+    ...upgradeRows(guest),
     ...suspects.flatMap((suspect) => {
       const name = suspect.slice(suspect.indexOf(':') + 1)
       const rowsOf = suspect.startsWith('unit:') ? unitRows : containerRows

@@ -10,6 +10,7 @@ import type { World } from '../world/world.ts'
 import { dockerCommands } from './docker-cli.ts'
 import { portsOf, statusOf } from './docker-text.ts'
 import {
+  activityRows,
   askHttp,
   askPort,
   connectionRows,
@@ -186,6 +187,7 @@ const log: Script = ([count = '', name], guest, place, world) => {
 
 const scripts = new Map<string | undefined, Script>([
   ['look', look],
+  ['activity', (_, guest, __, world) => lines(...activityRows(guest, world))],
   ['unit-state', unitState],
   ['unit-restart', unitRestart],
   [

@@ -18,6 +18,8 @@ export type LabUnit = Running & {
   crashes?: { at: number; result: string }[]
   /** Unless that was at the boot (ms). */
   startedAt?: number | undefined
+  /** When it last ceased to be active (ms). */
+  stoppedAt?: number | undefined
   /** A mount or device unit that it requires, and that is gone. */
   lacks?: string | undefined
   /** Another unit of the guest that it requires. */
@@ -55,7 +57,12 @@ export type LabInside = {
   certificateEnd?: number | undefined
   /** When dpkg last wrote its log (ms). */
   updatedAt?: number | undefined
-  isInstalling?: boolean | undefined
+  /** When the dpkg began that runs now (ms). */
+  installingSince?: number | undefined
+  /** The unit whose package dpkg upgraded at `updatedAt`. */
+  upgradedUnit?: string | undefined
+  /** An open shell, with the time of its last key (ms). `isBusy`: a copy runs in it. */
+  shell?: { usedAt: number; isBusy?: boolean } | undefined
   /** Of a VM: its agent has frozen its file systems, or was stopped. */
   isFrozen?: boolean | undefined
   isAgentStopped?: boolean | undefined
@@ -102,7 +109,14 @@ export const insideOf = (guest: Guest): LabInside => {
     unmounted: new Set(),
     needsReboot: false,
   }
-  const inside = { ...fresh, ...last?.inside, units, needsReboot: false }
+  const inside = {
+    ...fresh,
+    ...last?.inside,
+    units,
+    needsReboot: false,
+    shell: undefined,
+    installingSince: undefined,
+  }
   known.set(guest, { since, inside })
   for (const one of units) {
     one.onStart = last?.inside.units.find(({ name }) => name === one.name)?.onStart

@@ -134,6 +134,8 @@ export const paths = {
   limits: () => '/incidents/limits',
   revertChange: (id: Id) => `/incidents/${id}/revert`,
   guestEdit: (vmid: number | string) => `/guests/${part(String(vmid))}/edit`,
+  guestWork: (vmid: string, incident?: number) =>
+    `/guests/${part(vmid)}/work${incident ? `?incident=${incident}` : ''}`,
   restartPolicy: (vmid: number | string) => `/guests/${part(String(vmid))}/restart-policy`,
   /** Runs of Claude Code. `as`: text or json. */
   claude: (query?: Query) => asked('/claude', query),

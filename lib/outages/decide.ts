@@ -2,8 +2,10 @@
  * The one place that says whether a step runs now, at a time, on a click or never, and why. It goes by the
  * record of the outage and the row of its reason. The course adds only the tries, the level and STOP. Pure.
  */
+
 import { isDeepStrictEqual } from 'node:util'
 import { minutes } from '../base/clock.ts'
+import type { AtWork, WorkSign } from './presence/signs.ts'
 import { meaningOf, rankReason } from './reasons.ts'
 import type { Diagnosis, Outage, Restraint, Signs } from './record.ts'
 
@@ -45,6 +47,7 @@ export type WhyClick =
   | 'serves-others'
   | 'not-proved' // Nothing shows that a restart would interrupt no work.
   | 'protected'
+  | 'installing' // A package manager runs in the guest, and may hang.
   | 'others-work' // Other checks of the guest pass.
   | 'unseen'
   | 'reboot-not-allowed'
@@ -59,6 +62,7 @@ export type WhyClick =
 export type Decision = { isDiscouraged?: boolean | undefined } & (
   | { when: 'now'; code: WhyUnasked }
   | { when: 'at'; code: WhyUnasked; at: number }
+  | { when: 'at'; code: 'somebody-at-work'; at: number; sign: WorkSign }
   | { when: 'click'; code: WhyClick }
   | { when: 'never'; code: 'cannot-help' }
 )
@@ -78,6 +82,10 @@ export type Facts = {
   takesCheckDown?: boolean | undefined
   /** When the last action of a person on the object ended, unless the object has failed after that action. */
   personActedAt?: number | undefined
+  /** Somebody works in the guest. presence/signs.ts says how long each sign lasts. */
+  atWork?: AtWork | undefined
+  /** A package manager runs in the guest, however long it has done so. */
+  isInstalling?: boolean | undefined
 }
 
 /** A service that fails and makes no progress gets this long, unless its check sets another time. */
@@ -101,7 +109,7 @@ const atOnce = (code: WhyUnasked): Decision => ({ when: 'now', code })
 export const isUnasked = ({ when }: Decision): boolean => when === 'now' || when === 'at'
 
 export const decideStep = (step: StepKind, facts: Facts): Decision => {
-  const { now, outage, isLeftByRule, personActedAt } = facts
+  const { now, outage, isLeftByRule, personActedAt, atWork, isInstalling } = facts
   const decision = decideByEvidence(step, facts)
   // A search works in a copy, and leaves the guest alone.
   if (!isUnasked(decision) || step === 'search') return decision
@@ -112,8 +120,17 @@ export const decideStep = (step: StepKind, facts: Facts): Decision => {
 
   // The owner of a VM that stands on a full storage has nearly always just made room.
   const at = personActedAt === undefined || step === 'resume' ? 0 : personActedAt + PERSON_MS
-  const isPutOff = at > (decision.when === 'at' ? decision.at : now)
-  return isPutOff ? { when: 'at', code: 'persons-turn', at, isDiscouraged } : decision
+  const dueAt = decision.when === 'at' ? decision.at : now
+  if (atWork && atWork.until > Math.max(at, dueAt))
+    return {
+      when: 'at',
+      code: 'somebody-at-work',
+      at: atWork.until,
+      sign: atWork.sign,
+      isDiscouraged,
+    }
+  if (isInstalling && (step === 'reboot' || step === 'force-stop')) return click('installing')
+  return at > dueAt ? { when: 'at', code: 'persons-turn', at, isDiscouraged } : decision
 }
 
 const decideByEvidence = (step: StepKind, facts: Facts): Decision => {

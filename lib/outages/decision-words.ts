@@ -1,7 +1,9 @@
 /** Says why a step waits. A code without a sentence needs none beside the advice of its reason. Pure. */
+
 import { timeOfDay } from '../base/format.ts'
 import { list } from '../problems/fact-rules.ts'
 import type { Decision, WhyClick } from './decide.ts'
+import { explainWork } from './presence/words.ts'
 import { listDiagnoses, type WithOutage } from './record.ts'
 
 export type Setting = { problem: WithOutage; timeZone: string; whyProtected(): string | undefined }
@@ -17,6 +19,7 @@ const WHY_CLICK: Partial<Record<WhyClick, string>> = {
   unseen: 'Jarvis cannot tell whether the service is at fault.',
   'reboot-not-allowed': 'Jarvis does not reboot a guest by itself.',
   'loses-unsaved': 'That loses what it has not saved, so Jarvis waits for you.',
+  installing: 'A package manager is still running in the guest, so Jarvis waits for you.',
   'may-leak': 'A leak would fill that memory too.',
   'read-log-first':
     'Read the log of the container first: a backup helps only if its data is damaged.',
@@ -41,6 +44,8 @@ export const explainWait = (
   { problem, timeZone }: Setting,
 ): string | undefined => {
   if (decision.when !== 'at') return undefined
+  if (decision.code === 'somebody-at-work')
+    return explainWork(decision.sign, timeOfDay(decision.at, timeZone))
   if (decision.code === 'makes-progress')
     return 'Jarvis leaves it alone as long as it makes progress.'
   if (decision.code !== 'need-is-down') return undefined

@@ -87,6 +87,8 @@ export const decideSteps = <Problem extends Finding & { kind: string }>(
       hasRebootFailed: scene.tried?.some((one) => one.runbook === 'reboot-guest' && one.hasFailed),
       keepsRelapsing: scene.keepsRelapsing,
       takesCheckDown: problem.severity === 'crit',
+      atWork: scene.atWork,
+      isInstalling: scene.isInstalling,
       personActedAt: findPersonsAction(problem, scene, tries.losesNothing),
     })
     const steps = decision.when === 'never' ? undefined : runbook.steps(problem, scene)

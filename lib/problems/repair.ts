@@ -7,6 +7,7 @@ import { paths } from '../base/urls.ts'
 import type { SettingChange } from '../changes/types.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Decision, StepKind } from '../outages/decide.ts'
+import type { AtWork } from '../outages/presence/signs.ts'
 import type { Finding, FindingButton } from './types.ts'
 
 type Found = Finding & { kind: string }
@@ -48,6 +49,9 @@ export type RepairScene<Problem = Found> = {
   now?: number
   /** The last action on the object, if a person has taken it. `endedAt` (ms) is the present while it runs. */
   personsAction?: { endedAt: number; isRunning: boolean } | undefined
+  /** Somebody works in the guest, and a package manager runs there. */
+  atWork?: AtWork | undefined
+  isInstalling?: boolean | undefined
   /** Everything that is wrong now with the same object. */
   problems: readonly Problem[]
   problemsOf?: ((object: string) => readonly Problem[]) | undefined

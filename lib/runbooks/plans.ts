@@ -9,6 +9,7 @@ import type { Incident } from '../incidents/store.ts'
 import { decideSteps } from '../outages/outages.ts'
 import type { DecidedPlan } from '../outages/plan.ts'
 import { type Attempt, doesNotLast, inputOf, wasInVain } from '../outages/plan.ts'
+import type { Presence } from '../outages/presence/presence.ts'
 import { restartService } from '../outages/steps/service.ts'
 import type { Problem } from '../problems/problems.ts'
 import type { GuestFacts } from '../problems/repair.ts'
@@ -28,6 +29,7 @@ export type PlanOptions = {
   /** Undefined unless the object is a guest. `incident`: undefined while it is being opened. */
   guestFacts?(object: string, incident: Incident | undefined): GuestFacts | undefined
   own: OwnRunbooks
+  presence: Presence
 }
 
 export const createPlanner = (options: PlanOptions) => {
@@ -52,6 +54,8 @@ export const createPlanner = (options: PlanOptions) => {
       now: clock.now(),
       snapshot: snapshot(site),
       personsAction: findPersonsAction(problem.object),
+      atWork: options.presence.of(problem.object),
+      isInstalling: options.presence.isInstalling(problem.object),
       problems: incidents.problemsOf(problem.object).map(asItsSiteSees),
       problemsOf,
       macOf: (node: string) => options.macOf?.(refIn(site, node)),

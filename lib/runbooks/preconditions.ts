@@ -2,16 +2,19 @@
  * Tries the first step of a runbook without running it. A runbook that cannot work now waits, and uses
  * up no attempt: a frozen machine is resumed once somebody has made room.
  */
+
 import { type Clock, minutes, seconds } from '../base/clock.ts'
 import { messageOf, toAppError } from '../base/errors.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
 import type { ToolStep } from '../outages/plan.ts'
+import type { Presence } from '../outages/presence/presence.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import { RUNBOOK_CALLER } from './tool-step.ts'
 
 type Options = {
   tools: Pick<ToolExecutor, 'dryRun'>
   clock: Pick<Clock, 'monotonic'>
+  presence: Pick<Presence, 'read'>
   /** The node of a guest, else the object itself. */
   placeOf(object: string): string
 }
@@ -31,7 +34,7 @@ const CHECKS_PER_NODE = 8
 /** Ages and sizes change from check to check, while the obstacle stays the same. */
 const withoutFigures = (text: string): string => text.replace(/[\d.]+\s?\w*/g, '')
 
-export const createPreconditions = ({ tools, clock, placeOf }: Options) => {
+export const createPreconditions = ({ tools, clock, presence, placeOf }: Options) => {
   const waiting = new Map<number, { checks: number; nextAt: number; why?: string | undefined }>()
   const running = new Set<PresentProblem>()
 
@@ -75,6 +78,8 @@ export const createPreconditions = ({ tools, clock, placeOf }: Options) => {
         if (toAppError(error).kind === 'timeout') longest = AFTER_TIME_OUT_MS
         return messageOf(error)
       })
+      // The step is decided again after this check, and must not go by old signs of work.
+      if (why === undefined) await presence.read(problem.object)
       running.delete(problem)
       waiting.delete(incident)
       if (why === undefined) return undefined

@@ -326,6 +326,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
 
   const consider = async (problem: PresentProblem, written: Runbook[]) => {
     const { incident, id, object } = problem
+    options.presence.follow(object)
     const course = incident && preconditions.isDue(problem) ? courseOf(problem, written) : undefined
     if (course?.spent) return reportSpentTries(problem, course.spent)
     if (course?.job && course.approval && isInTheWay(problem, course.job, written))
@@ -340,7 +341,8 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     // Anything may have changed during the check.
     const present = !isClosed && incidents.problemsOf(object).find((p) => p.id === id)
     const plan = present && selectDue(courseOf(present))
-    if (!plan) return
+    if (!present) return
+    if (!plan) return void reviewStep(incident)
     if (!obstacle) return void run(present, plan, RUNBOOK_CALLER)
     if (obstacle.isNew)
       incidents.note(incident, `The repair waits: ${obstacle.why}`, RUNBOOK_CALLER.name)

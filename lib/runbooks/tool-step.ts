@@ -11,6 +11,7 @@ import type { Jobs } from '../jobs/jobs.ts'
 import { mayPass, patiently } from '../jobs/patience.ts'
 import type { JobStep, StepContext } from '../jobs/types.ts'
 import type { RunbookInput, ToolStep } from '../outages/plan.ts'
+import type { Presence } from '../outages/presence/presence.ts'
 import type { Approval, Approvals } from '../safety/approvals.ts'
 import type { Requester } from '../tools/action-store.ts'
 import { toolNamed } from '../tools/registry.ts'
@@ -23,6 +24,7 @@ export type ToolStepOptions = {
   jobs: Pick<Jobs, 'find' | 'cancel'>
   bus: Pick<Bus<Events>, 'emit'>
   clock: Clock
+  presence: Presence
 }
 
 /** Whether the runbook of a job is still one for the cause of its problem. */
@@ -53,7 +55,7 @@ type Begun = {
   since: number
   approval?: number | undefined
   action?: number | undefined
-  /** It has given way: another job holds its target, or the cause has changed. */
+  /** It has given way: another job holds its target, somebody works there, or the cause has changed. */
   wasHeld?: true
 }
 type Context = StepContext<RunbookInput>
@@ -103,7 +105,7 @@ const describeReason = ({ text, steps, action, title }: RunbookInput): string =>
 
 /** Returns a function that makes the job step for the tool call at an index. */
 export const createToolSteps = (
-  { tools, approvals, incidents, jobs, bus, clock }: ToolStepOptions,
+  { tools, approvals, incidents, jobs, bus, clock, presence }: ToolStepOptions,
   awaited: Map<number, number>,
   stillFits: StillFits,
   reviewStep: (incident: number) => void,
@@ -116,15 +118,27 @@ export const createToolSteps = (
   const isNeeded = (context: Context): boolean => isPresent(context) || hasBegun(context)
   const isOutdated = (context: Context): boolean =>
     isPresent(context) && !hasBegun(context) && !stillFits(context.input)
-  const outdated = (context: Context): AppError => {
-    context.save({ since: clock.now(), wasHeld: true } satisfies Begun)
-    return new AppError('conflict', 'The cause has changed, so this step no longer fits.')
+  /** A preparation works in a copy, and leaves the guest alone. */
+  const yieldsToWork = (context: Context): boolean => {
+    const { by, input } = context
+    return by.kind === 'machine' && !input.requestedIn && !input.isPreparation && !hasBegun(context)
   }
+  const giveWay = (context: Context, why: string): AppError => {
+    context.save({ since: clock.now(), wasHeld: true } satisfies Begun)
+    return new AppError('conflict', why)
+  }
+  const outdated = (context: Context): AppError =>
+    giveWay(context, 'The cause has changed, so this step no longer fits.')
 
   const call = async (step: ToolStep, context: Context): Promise<Begun> => {
+    const { object } = context.input
+    if (yieldsToWork(context)) await presence.read(object)
+    context.signal.throwIfAborted()
     const since = clock.now()
     if (!isNeeded(context)) return { since }
     if (isOutdated(context)) throw outdated(context)
+    if (yieldsToWork(context) && presence.of(object))
+      throw giveWay(context, 'Somebody is working in the guest, so this step waits.')
     context.save({ since } satisfies Begun)
     const result = await tools.call({
       tool: step.tool,

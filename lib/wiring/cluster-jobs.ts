@@ -33,6 +33,7 @@ type ForClusterJobs = Needs<
   | 'ssh'
   | 'hasSshKey'
   | 'probations'
+  | 'presence'
 > &
   Needs<
     'checks' | 'records' | 'jobs' | 'stop' | 'incidents' | 'auditLog' | 'db' | 'safety' | 'rights'
@@ -104,6 +105,7 @@ export const openClusterJobs = (needs: ForClusterJobs, onStop: OnStop): ClusterJ
       timeZone: config.timeZone,
       siteOf: (id) => siteOf(needs, id),
       probations: needs.probations,
+      presence: needs.presence,
       isSuspected: ({ job, vmid }) =>
         incidents.suspectUpdates().some((one) => one.job === job && one.vmid === vmid),
       spaceLooks: createSpaceLooks(db, clock),

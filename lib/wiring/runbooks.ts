@@ -10,7 +10,7 @@ import { warnOfNames } from './names.ts'
 import { readAgain } from './read-again.ts'
 import type { Needs } from './services.ts'
 
-type ForRunbooks = Needs<'checks' | 'backupServers'> &
+type ForRunbooks = Needs<'checks' | 'backupServers' | 'presence'> &
   Needs<'config' | 'clock' | 'log' | 'bus' | 'sites' | 'macOf'> &
   Needs<'incidents' | 'stop' | 'safety' | 'llm' | 'jobs' | 'tools' | 'records'>
 
@@ -34,6 +34,7 @@ export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
     readAgain: (incident) => readAgain(services, incident),
     canOperate: (id) => sites.find(id)?.proxmox.tokenId('operate') !== undefined,
     macOf: services.macOf,
+    presence: services.presence,
     guestFacts: guestFactsOf(services),
     // Nothing is installed on a node without the consent of its owner.
     off: config.repairs.crashEvidence ? off : [...off, addCrashEvidence.name],

@@ -1,4 +1,5 @@
 /** Every service by its name. `jarvis.ts` creates them; each file here names those that it takes. */
+
 import type { Alerts } from '../alerts/alerts.ts'
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { Auth } from '../auth/auth.ts'
@@ -24,6 +25,7 @@ import type { Incidents } from '../incidents/incidents.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Llm } from '../llm/llm.ts'
 import type { Memory } from '../memory/memory.ts'
+import type { Presence } from '../outages/presence/presence.ts'
 import type { BackupServers } from '../pbs/servers.ts'
 import type { Schedule } from '../periodic/schedule.ts'
 import type { ContextFiles } from '../projects/context/context-files.ts'
@@ -83,6 +85,8 @@ export type Services = {
   records: Records
   probations: ProbationStore
   incidents: Incidents
+  /** Who is at work in which guest. */
+  presence: Presence
 
   stop: KillSwitch
   /** Settings, limits, protected objects and approvals. */

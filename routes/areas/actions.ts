@@ -5,6 +5,7 @@ import { actOnGuests, reviewGuests } from '../cluster/guests-bulk.ts'
 import * as power from '../cluster/power.ts'
 import type { Route } from '../http/route.ts'
 import * as recovery from '../incidents/guest-recovery.ts'
+import { setWork, showWork } from '../incidents/work.ts'
 
 /** Actions. */
 export const routes = (): Route[] => [
@@ -20,6 +21,8 @@ export const routes = (): Route[] => [
   inside.showGuestLog,
   recovery.showPolicy,
   recovery.setPolicy,
+  showWork,
+  setWork,
   recovery.unlock,
   power.show,
   power.statusText,

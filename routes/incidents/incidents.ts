@@ -30,6 +30,7 @@ import { awaitedApproval } from './awaited-approval.ts'
 import { changesBefore } from './changes.ts'
 import { closerLookAt } from './closer-look.ts'
 import { manualFix, repairOffers } from './fixes.ts'
+import { recoveryOf } from './guest-recovery.ts'
 import { loadDiskHistory, readingsFor } from './readings.ts'
 import * as schemas from './schemas.ts'
 
@@ -110,6 +111,7 @@ export const buildPage = (
   const mayAct = covers(reader.scope, 'operate')
   const { incidents, clock, config } = app
   const problem = incidents.problemsOf(incident.object).find((p) => p.incident === incident.id)
+  const guest = recoveryOf(app, incident.object)
   return {
     now: clock.now(),
     timeZone: config.timeZone,
@@ -120,6 +122,7 @@ export const buildPage = (
     log: incidents.entries(incident.id),
     changes: changesBefore(app, incident, mayAct),
     notes: mayAct ? incidents.keptNotes.about(incident) : [],
+    work: guest && { vmid: guest.vmid, announced: guest.announced, incident: incident.id },
     hold: holdsOn(app, incident.object)[0],
     earlier: incidents
       .ended({ object: incident.object, limit: 6 })

@@ -135,7 +135,7 @@ const BUTTONS = {
 
 const EXCEPTIONS = [
   [
-    /^\w+ \/(login|logout|welcome|invitation|trust|setup|settings|look)\b|\/restart-policy$/,
+    /^\w+ \/(login|logout|welcome|invitation|trust|setup|settings|look)\b|\/(restart-policy|work)$/,
     'Accounts and settings bound what a model may do, so no model changes or reads them.',
   ],
   [

@@ -18,6 +18,7 @@ const USAGE = `Usage: npm run simulate -- [options]
   --weeks N       in place of histories, so many weeks of a schedule over 30 guests
   --outages       histories of outages, in place of those of restores and updates
   --liveness      histories of faults that last until the right step is taken
+  --at-work       with --liveness: in each history, the owner works in the failing guest
   --zfs           all guests are on ZFS, where other tools take and hold snapshots
   --limit N       seconds after which a history counts as endless (60; 60 for each week)
   --trace         print all that happens; of a failure, in its shortest history
@@ -47,6 +48,7 @@ const readOptions = () => {
     limit: number(60),
     outages: { type: 'boolean' },
     liveness: { type: 'boolean' },
+    'at-work': { type: 'boolean' },
     zfs: { type: 'boolean' },
     seed: { type: 'string' },
     weeks: { type: 'string' },
@@ -77,6 +79,7 @@ const shrinkMs = whole('shrink', options.shrink, 0) * 1000
 const limitMs = whole('limit', options.limit, 1) * 1000 * (weeks || 1)
 if ([weeks, options.outages, options.liveness, options.zfs].filter(Boolean).length > 1)
   fail('--weeks, --outages, --liveness and --zfs exclude each other.')
+if (options['at-work'] && !options.liveness) fail('--at-work needs --liveness.')
 /** The other kinds of history are not drawn in a way that can be shortened. */
 const isPlayedAsDrawn = options.outages || options.liveness || options.zfs
 
@@ -148,6 +151,7 @@ const tasks = seeds.map((seed) => ({
   weeks,
   isOutage: options.outages,
   isLiveness: options.liveness,
+  isAtWork: options['at-work'],
   isZfs: options.zfs,
 }))
 

@@ -13,9 +13,9 @@ import { shrink } from './shrink.ts'
 import { playYear } from './year.ts'
 import { zfsHistoryOf } from './zfs.ts'
 
-const playSeed = async ({ seed, weeks, isOutage, isLiveness, isZfs }) => {
+const playSeed = async ({ seed, weeks, isOutage, isLiveness, isAtWork, isZfs }) => {
   if (isLiveness) {
-    const history = livenessHistoryOf(seed)
+    const history = livenessHistoryOf(seed, isAtWork)
     return { ...(await playLiveness(history)), lines: describeLiveness(history) }
   }
   if (isOutage) {

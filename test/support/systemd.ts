@@ -63,5 +63,5 @@ export const bootSystem = async (shared: string) => {
     await close()
     throw error
   }
-  return { sh, close }
+  return { sh, close, pid: init() }
 }

@@ -35,6 +35,7 @@ import {
   openProblemsPanel,
   worstSign,
 } from '../incidents/object-problems.ts'
+import { workButton, workNote } from '../incidents/work.ts'
 import type { Html } from '../layout.ts'
 import type { EventLine } from '../panels/types.ts'
 import { waitingPanel } from '../updates/list.ts'
@@ -141,10 +142,10 @@ export const guestPage = (m: GuestPage): PageBody => {
         number: guestRef(g),
         title: name,
         facts: factsOf(m),
-        right: html`${powerButtons(m.actions)}${terminalLink(m)}${consoleLink(m)}`,
+        right: html`${powerButtons(m.actions)}${terminalLink(m)}${consoleLink(m)}${m.problems.mayAct ? workButton(m.problems.guest) : ''}`,
       },
     )}
-${powerNote(m.actions)}${openProblemsPanel(m.problems, m)}${probationsPanel(m.probations ?? [], m.now, m.problems.mayAct)}${keptNotesPanel(m.problems.notes, m)}
+${powerNote(m.actions)}${workNote(m.problems.guest, m.timeZone, m.problems.mayAct)}${openProblemsPanel(m.problems, m)}${probationsPanel(m.probations ?? [], m.now, m.problems.mayAct)}${keptNotesPanel(m.problems.notes, m)}
 <div class="guest-columns"><div>${stateColumn(m)}</div><div>${settingsColumn(m)}</div></div>`,
   }
   return withDeferred(page, {

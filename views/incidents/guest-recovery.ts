@@ -1,4 +1,5 @@
 /** On the page of a guest: its restart policy, and a lock that no task holds. */
+
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import type { RestartPolicy } from '../../lib/problems/history.ts'
@@ -6,10 +7,9 @@ import { button } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
+import type { GuestWork } from './work.ts'
 
-export type GuestRecovery = {
-  /** With its site: `berlin:303`. */
-  vmid: string
+export type GuestRecovery = GuestWork & {
   restartPolicy: RestartPolicy
   staleLock?: string | undefined
 }

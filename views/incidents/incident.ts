@@ -33,6 +33,7 @@ import { fixJson, fixLines, type ManualFix, manualPanel, persistPanel } from './
 import { muteForm, offForm, speakAgainForm } from './object-problems.ts'
 import { type AwaitedApproval, approvalForm, objectPage, remedyFor, stepButton } from './remedy.ts'
 import { rowText, steps, timelineOf } from './story.ts'
+import { type GuestWork, workButton, workNote } from './work.ts'
 
 export type IncidentPage = {
   now: number
@@ -48,6 +49,8 @@ export type IncidentPage = {
   readings?: Readings | undefined
   /** The silence that a person has asked for its object. */
   hold?: Mute | undefined
+  /** Only the incident of a guest has it. */
+  work?: GuestWork | undefined
   mayAct: boolean
   /** What the runbook for it does, if there is one. */
   repair?: string | undefined
@@ -200,8 +203,8 @@ const answersToJob = ({ incident: i, step }: IncidentPage): Html => {
 const answersTo = (m: IncidentPage): Html => {
   const { incident: i, canAsk } = m
   if (i.kind === 'job.failed') return answersToJob(m)
-  return html`<div class="steps">${mainButtons(m)}${checkForm(i)}${canAsk && m.investigation?.job.state !== 'running' ? reasonForm(i) : ''}${offForm(i)}${m.mayBeRemoved ? removalForm(i) : ''}</div>
-${fold('silence', 'Acknowledge or mute', html`${acknowledgeForm(i)}${holdForm(m)}`, m.hold !== undefined)}`
+  return html`<div class="steps">${mainButtons(m)}${checkForm(i)}${workButton(m.work)}${canAsk && m.investigation?.job.state !== 'running' ? reasonForm(i) : ''}${offForm(i)}${m.mayBeRemoved ? removalForm(i) : ''}</div>
+${workNote(m.work, m.timeZone, m.mayAct)}${fold('silence', 'Acknowledge or mute', html`${acknowledgeForm(i)}${holdForm(m)}`, m.hold !== undefined)}`
 }
 
 const acknowledgeForm = ({ id }: Incident): Html =>

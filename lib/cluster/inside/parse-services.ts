@@ -1,7 +1,10 @@
 /** Reads the part `services` of a look. The clock of a guest may be wrong, so only ages are taken from it. */
+
 import { harmless, nameOf } from '../../base/sanitize.ts'
+import { INSTALLS_S } from './activity.ts'
 import type { ExaminedService, Inside, Owner } from './types.ts'
 import { hasEndedByItself, hasNeverRun, propertiesOf } from './unit-properties.ts'
+import { parseUpgrades } from './upgrades.ts'
 
 /** USER_HZ is 100 on every architecture that Proxmox runs on. */
 const TICK_MS = 10
@@ -86,7 +89,8 @@ export const parseServices = (
   const toOwnTime = clockIn(head, at)
   return {
     updatedAt: toOwnTime(newest(valuesOf(head, 'updated').map(Number)) * 1000),
-    isInstalling: /^installing$/m.test(head),
+    isInstalling: valuesOf(head, 'installing').some((age) => Number(age) < INSTALLS_S),
+    upgrades: parseUpgrades(head, toOwnTime),
     services: blocks.slice(0, 20).flatMap((block) => serviceIn(block, toOwnTime, isOwnPort)),
   }
 }

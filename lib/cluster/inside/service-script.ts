@@ -1,4 +1,6 @@
 /** The part of a look that examines single services. Its arguments are `unit:NAME` or `container:NAME`. */
+import { INSTALLING } from './activity.ts'
+import { UPGRADES } from './upgrades.ts'
 
 /** After this time, counted from the start of the look, no further service is examined. */
 const EXAMINES_S = 12
@@ -81,14 +83,15 @@ const OF_DOCKER = `of_docker() {
 const STACK_FRAME = '^[[:space:]]*[{}]?[[:space:]]*$|^[[:space:]]+(at |File ")'
 
 /** Each line of a log gets a prefix, so that none can pass for a line of the script. */
-export const SERVICES = `${[PROCESSES, OF_SYSTEMD, OF_OPENRC, OF_DOCKER].join('\n')}
+export const SERVICES = `${[PROCESSES, OF_SYSTEMD, OF_OPENRC, OF_DOCKER, INSTALLING, UPGRADES].join('\n')}
 log() { grep -avE '${STACK_FRAME}' | tail -n 8 | awk '{ print "log", substr($0, 1, 300) }'; }
 services() {
   date '+now %s'
   for file in /var/log/dpkg.log /var/log/dnf.rpm.log /lib/apk/db/installed; do
     [ -s $file ] && stat -c 'updated %Y' $file
   done
-  grep -qsxE 'dpkg|apk|rpm|dnf' /proc/[0-9]*/comm && echo installing
+  installing 'dpkg|apk|rpm|dnf'
+  upgrades
   for service in $suspects; do
     [ $(($(date +%s) - began)) -lt ${EXAMINES_S} ] || break
     printf 'service %s\\n' "$service"

@@ -120,6 +120,12 @@ export const FULL = 0.98
 /** `isDevice`: fstab names a disk as its source, and not a share or a folder. */
 export type MissingMount = { path: string; isDevice: boolean }
 
+/** The units whose packages dpkg has upgraded since yesterday, and when examined units and Docker last stopped (ms). */
+export type Upgrades = {
+  units: readonly { name: string; from: number; until: number }[]
+  stops: readonly { name: string; at: number }[]
+}
+
 export type InsidePart = 'units' | 'containers' | 'fileSystems' | 'mounts' | 'readOnly'
 
 export type Inside = {
@@ -154,7 +160,12 @@ export type Inside = {
   hasLink?: boolean | undefined
   /** Only while services of the guest fail. `updatedAt`: when its packages last changed. */
   examined?:
-    | { updatedAt: number | undefined; isInstalling: boolean; services: readonly ExaminedService[] }
+    | {
+        updatedAt: number | undefined
+        isInstalling: boolean
+        upgrades?: Upgrades
+        services: readonly ExaminedService[]
+      }
     | undefined
 }
 

@@ -134,12 +134,12 @@ const diagnoseEnded = (end: Found, evidence: Evidence, inside: Inside, service: 
   if (need) return need
   if (disk && cause !== 'stopped') return { reason: 'disk-failed', detail: disk.text }
   if (isLeftToSupervisor(end, evidence, inside)) return { reason: 'starting' }
-  if (end.reason === 'no-docker') return diagnoseDocker(evidence, inside)
+  if (end.reason === 'no-docker') return diagnoseDocker(inside)
   const hasEndedCleanly = end.reason === 'stopped' || end.reason === 'ended'
   if (hasEndedCleanly && inside.examined?.isInstalling) return { reason: 'installing' }
   if (end.reason === 'stopped') {
     const stoppedWith = listStoppedWith(inside, service)
-    return diagnoseUpgradeStop(evidence, inside, service) ?? { reason: 'stopped', stoppedWith }
+    return diagnoseUpgradeStop(inside, service) ?? { reason: 'stopped', stoppedWith }
   }
   const isLoop = end.reason === 'crash-loop' || (cause === 'starting' && keepsRestarting(evidence))
   if (!isLoop) return end

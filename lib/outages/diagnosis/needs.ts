@@ -136,36 +136,34 @@ export const listStartedSince = (
     .map(({ name }) => nameOf(name))
 }
 
-/** The stop of an upgrade lies this close to the last change of the packages. */
-const UPGRADE_MS = minutes(15)
-/** No other unit proves an upgrade of Docker itself, so its stop must lie closer. */
-const DOCKER_UPGRADE_MS = minutes(3)
+/** A package may leave its restart to systemd, which then stops the unit a moment after dpkg has gone on. */
+const LATE_STOP_MS = seconds(5)
+
+/** True if a unit was stopped while dpkg upgraded the package of `upgraded`. An earlier or later stop is a person's. */
+const wasStoppedByUpgrade = (inside: Inside, { name }: Owner, upgraded: string): boolean => {
+  const { units = [], stops = [] } = inside.examined?.upgrades ?? {}
+  const at = stops.find((one) => one.name === name)?.at
+  const file = upgraded.replace(/@.*\./, '@.')
+  return units.some(
+    (one) => one.name === file && at && at >= one.from && at <= one.until + LATE_STOP_MS,
+  )
+}
 
 /** systemd stops a unit together with a unit that it requires, and a package starts only its own again. */
-export const diagnoseUpgradeStop = (
-  { state }: Evidence,
-  inside: Inside,
-  service: Owner,
-): Found | undefined => {
-  const { updatedAt = 0, services = [] } = inside.examined ?? {}
-  const isAboutThen = (at = 0): boolean => Math.abs(at - state.since) < UPGRADE_MS
-  const required = services.find(
-    ({ name, startedAt }) =>
-      examinedIn(inside, service)?.runningNeeds.includes(name) && isAboutThen(startedAt),
+export const diagnoseUpgradeStop = (inside: Inside, service: Owner): Found | undefined => {
+  const required = examinedIn(inside, service)?.runningNeeds.find((name) =>
+    wasStoppedByUpgrade(inside, service, name),
   )
-  const hasWorkedSince = (state.passedAt ?? 0) > (required?.startedAt ?? 0)
-  return required && isAboutThen(updatedAt) && !hasWorkedSince
-    ? { reason: 'stopped-by-upgrade', detail: nameOf(required.name) }
-    : undefined
+  return required ? { reason: 'stopped-by-upgrade', detail: nameOf(required) } : undefined
 }
 
 /** Explains a guest whose Docker does not run. A daemon that has failed has an incident of its own. */
-export const diagnoseDocker = ({ state }: Evidence, inside: Inside): Found => {
+export const diagnoseDocker = (inside: Inside): Found => {
   const service: Owner = { kind: 'unit', name: 'docker.service' }
-  const { updatedAt = 0, isInstalling } = inside.examined ?? {}
-  if (isInstalling) return { reason: 'installing' }
-  const isAfterUpgrade =
-    inside.lastActiveAt?.has(service.name) && Math.abs(updatedAt - state.since) < DOCKER_UPGRADE_MS
+  if (inside.examined?.isInstalling) return { reason: 'installing' }
+  const isAfterUpgrade = [service.name, 'containerd.service'].some((name) =>
+    wasStoppedByUpgrade(inside, service, name),
+  )
   return { reason: isAfterUpgrade ? 'docker-not-back' : 'no-docker', service }
 }
 

@@ -1,4 +1,5 @@
 /** Drives the schedule of updates of one site: begins a run, starts its next job, and reports its end. */
+
 import type { Alerts } from '../../alerts/alerts.ts'
 import { isWithin, minutes } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
@@ -6,6 +7,7 @@ import type { Log } from '../../base/log.ts'
 import { UPDATE_SCHEDULE } from '../../base/requester.ts'
 import { keyIn, type SiteId, textIn } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
+import { guestKey } from '../../job-steps/holds.ts'
 import type { KillSwitch } from '../../safety/kill-switch.ts'
 import { scheduleRequester } from '../../schedules/approval.ts'
 import { describeMissed, windowWithoutRun } from '../../schedules/window.ts'
@@ -46,7 +48,7 @@ export const createScheduledUpdates = (
   { clusterJobs, tools, stop, alerts, log }: Needs,
   id: SiteId,
 ): ScheduledUpdates => {
-  const { schedules, jobs, clock, timeZone } = clusterJobs
+  const { schedules, jobs, clock, timeZone, presence } = clusterJobs
   const site = clusterJobs.siteOf(id)
   let [isBusy, isWanted, isClosed] = [false, false, false]
   let failing: { since: number; reason: string } | undefined
@@ -69,6 +71,9 @@ export const createScheduledUpdates = (
   }
 
   const start = async (run: Run, item: Item): Promise<void> => {
+    const object = guestKey(id, item.guest.vmid)
+    await presence.read(object)
+    if (presence.of(object) || !mayAct()) return
     const args = { vmid: item.guest.vmid, ...flagsOf(item.kind) }
     const { state, text, data } = await call('guest_update_due', args)
     // A job that has failed at once is an attempt like any other.
@@ -154,6 +159,9 @@ export const createScheduledUpdates = (
     if (listsDue(clusterJobs, site).length === 0) return
     if (listsRefusedAt !== undefined && isWithin(listsRefusedAt, PAUSE_MS, clock.now())) return
     if (tools.last(keyIn(id, LISTS_KEY))?.state === 'running') return
+    // Jarvis' own apt would take the lock from a person who works there.
+    for (const { vmid } of listsDue(clusterJobs, site)) await presence.read(guestKey(id, vmid))
+    if (!mayAct() || listsDue(clusterJobs, site).length === 0) return
     const { state } = await call('guest_update_lists', {})
     listsRefusedAt = state === 'done' || state === 'running' ? undefined : clock.now()
   }

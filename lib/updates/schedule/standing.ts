@@ -7,6 +7,7 @@ import { readZfs } from '../../job-steps/zfs.ts'
 import { replacedByRestore } from '../../job-steps/zfs-guard.ts'
 import { describeUnseen, foreignOf, propertiesOf } from '../../job-steps/zfs-losses.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
+import type { Presence } from '../../outages/presence/presence.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
@@ -22,6 +23,7 @@ export type ScheduleServices = UpdateServices & {
   /** Jarvis depends on it, and so could not finish its rollback. */
   isVital(site: JobSite['id'], vmid: Vmid): boolean
   whyPaused: WhyPaused
+  presence: Pick<Presence, 'of' | 'read'>
 }
 
 /** `text` is a clause about the guest: `it has no service check`. `mayPass`: perhaps within minutes. */
@@ -46,7 +48,7 @@ export const isBackingUp = ({ cluster }: JobSite, node: string): boolean =>
 
 /** From what Jarvis knows already. It leaves out the way back, which `whyNoWayBack` reads. */
 export const lackOf = (
-  { jobs, isVital, probations, isSuspected }: ScheduleServices,
+  { jobs, isVital, probations, isSuspected, presence }: ScheduleServices,
   site: JobSite,
   { vmid, node, condition, lock }: GuestState,
 ): Lack | undefined => {
@@ -67,6 +69,8 @@ export const lackOf = (
   if (lock) return { text: `it is locked (${harmless(lock, 40)})`, mayPass: true }
   if (condition === 'unknown') return { text: 'its state is unknown', mayPass: true }
   if (condition !== 'running') return { text: 'it is not running' }
+  if (presence.of(guestKey(site.id, vmid)))
+    return { text: 'somebody is working in it', mayPass: true }
   if (site.mayRunIn(vmid))
     return {
       text: 'Jarvis may run in it. Say where it runs, with safety.runsIn or safety.runsOutside in jarvis.yaml',

@@ -30,6 +30,8 @@ const decide = (step, reason, more) => {
   return `${at ? `in ${(at - NOW) / minutes(1)}` : when}: ${code}${isDiscouraged ? ', discouraged' : ''}`
 }
 
+const atWork = { sign: 'shell', until: NOW + minutes(3) }
+
 const TABLE = [
   ['service', 'failed', {}, 'now: is-down'],
   ['service', 'failed', { checks: [], signs: undefined }, 'now: is-down'],
@@ -96,6 +98,18 @@ const TABLE = [
   ['search', 'crash-loop', { checks: [], takesCheckDown: true }, 'click: read-log-first'],
   ['restore', 'failed', { mayReboot: true }, 'click: owners-choice'],
   ['restore', 'failed', { hasDiskFault: true }, 'never: cannot-help'],
+  ['service', 'failed', { atWork }, 'in 3: somebody-at-work'],
+  ['service', 'failed', { atWork, checks: [], signs: undefined }, 'in 3: somebody-at-work'],
+  ['service', 'failed', { atWork: { sign: 'shell', until: NOW } }, 'now: is-down'],
+  ['service', 'failed', { atWork, personActedAt: NOW }, 'in 5: persons-turn'],
+  ['service', 'fails-inside', { atWork }, 'in 6: no-progress'],
+  ['service', 'stopped', { atWork }, 'click: stopped'],
+  ['service', 'failed', { isInstalling: true }, 'now: is-down'],
+  ['reboot', 'failed', { mayReboot: true, atWork }, 'in 3: somebody-at-work'],
+  ['reboot', 'failed', { mayReboot: true, isInstalling: true }, 'click: installing'],
+  ['resume', 'asleep', { atWork }, 'in 3: somebody-at-work'],
+  ['search', 'failed', { atWork }, 'now: routine'],
+  ['routine', undefined, { atWork }, 'in 3: somebody-at-work'],
   ['routine', undefined, {}, 'now: routine'],
   ['routine', undefined, { isLeftByRule: true }, 'click: left-by-rule'],
 ]

@@ -79,6 +79,17 @@ test('a guest in which Jarvis may run is not updated, and the report asks where 
   assert.equal(t.jobs(), [])
 })
 
+test('a guest in which somebody works is updated only after that work', async () => {
+  const t = await open()
+  publishService(t.world.guest(302), {})
+  insideOf(t.world.guest(302)).shell = { usedAt: t.scene.clock.now() }
+  await t.schedule()
+  await t.scene.pass(minutes(8))
+  assert.equal(t.jobs(), [])
+  await t.report()
+  assert.ok(t.tasksOn(302).includes('vzsnapshot'))
+})
+
 test('Jarvis finds the guest of its container, and rules out the others', async () => {
   const t = await open()
   runImage(t.world, 303, IMAGE)

@@ -39,13 +39,18 @@ test('maintenance mode has its name, and waits for a click', async () => {
 })
 
 test('a stop together with a required unit is undone only if an upgrade explains it', async () => {
-  for (const isUpgrade of [true, false]) {
+  for (const [upgradedUnit, stoppedMsBefore, isUpgrade] of [
+    ['mysql.service', 0, true],
+    ['mysql.service', 10_000, false],
+    ['cron.service', 0, false],
+  ]) {
     const { stage, unit, actions } = await openWith(['home'])
     const inside = insideOf(stage.world.guest(303))
     const database = { name: 'mysql.service', state: 'active', runs: 1, tcp: [3306], udp: [] }
     inside.units.push({ ...database, startedAt: stage.world.now() + 1000 })
     Object.assign(unit(), { state: 'inactive', requires: database.name })
-    if (isUpgrade) inside.updatedAt = stage.world.now()
+    unit().stoppedAt = stage.world.now() - stoppedMsBefore
+    Object.assign(inside, { upgradedUnit, updatedAt: stage.world.now() })
     await stage.pass(minutes(4))
     assert.equal(actions(), isUpgrade ? ['guest_unit_restart'] : [])
   }

@@ -153,7 +153,9 @@ test('Docker that an upgrade has left stopped is started, and otherwise has a bu
     await stage.pass(minutes(2))
     docker.state = 'inactive'
     inside.firewall = 'outside'
-    if (isUpgrade) inside.updatedAt = stage.world.now()
+    docker.stoppedAt = stage.world.now()
+    inside.updatedAt = stage.world.now()
+    inside.upgradedUnit = isUpgrade ? 'containerd.service' : 'cron.service'
     await until(() => (isUpgrade ? docker.state === 'active' : step()?.button))
     if (!isUpgrade)
       assert.equal([step().button.text, docker.state], ['Start docker.service', 'inactive'])

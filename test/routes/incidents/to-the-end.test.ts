@@ -40,14 +40,18 @@ test('a service that crashes at each start gets nine tries, a last word, and tri
   assert.is(incidentOf(stage, 'jarvis.failing'), undefined)
 })
 
-test('the tries end when the owner stops the service between two of them', async () => {
+test('the tries wait while the owner repairs the service in a shell, and then go on', async () => {
   const { stage, unit, actions, step, until } = await openWith(['home'])
   Object.assign(unit(), { state: 'failed', isBroken: true })
   await until(() => actions().length === 2)
   await stage.pass(seconds(10))
-  Object.assign(unit(), { state: 'inactive', isBroken: false })
-  await stage.pass(minutes(5))
-  assert.equal([actions().length, step().button.text], [2, 'Start homeassistant.service'])
+  // His `systemctl stop` leaves a failed unit as it is.
+  insideOf(stage.world.guest(303)).shell = { usedAt: stage.world.now() }
+  unit().isBroken = false
+  await stage.pass(minutes(9))
+  assert.is(actions().length, 2)
+  assert.match(step().text, /using a shell in the guest, so Jarvis waits until \d/)
+  await until(() => unit().state === 'active', minutes(2))
 })
 
 test('a service that fails without progress is restarted after ten minutes, as its alert says', async () => {

@@ -5,7 +5,7 @@ import { installedVersion } from '../../../lab/world/packages.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import { addBackup } from '../cluster.ts'
 import { crash, FAULTS, start, stop } from '../outages/faults.ts'
-import { programOf, type Service } from '../outages/services.ts'
+import { programOf, type Service, serviceNamed } from '../outages/services.ts'
 
 /** Each function gets the scene, its world, and the service with its guest and its unit or container. */
 export type LastingFault = {
@@ -19,6 +19,8 @@ export type LastingFault = {
   fits?(service: Service): boolean
   /** Its guest gets the `UPDATE` first. */
   needsUpdate?: boolean
+  /** The name of another service that takes part in it, and so gets no fault of its own. */
+  occupies?: string
   begin?(target): unknown
   /** It is called at each step until the fault is over, so that the fault outlasts restarts and reboots. */
   persist?(target): unknown
@@ -48,6 +50,27 @@ const working = (conduct: Conduct, fits?): LastingFault => ({
   obstruct: ({ program }) => Object.assign(program, { conduct }),
   release: ({ program }) => Object.assign(program, { conduct: undefined }),
 })
+
+const DATABASE = serviceNamed('db')
+
+/** The application only waits, while its database in another guest writes. */
+const migrationInDatabase: LastingFault = {
+  cure: 'none',
+  fits: ({ needs }) => needs === DATABASE.name,
+  occupies: DATABASE.name,
+  begin(target) {
+    start(target)
+    insideOf(target.guest).servers = [DATABASE]
+  },
+  obstruct({ world, program }) {
+    program.conduct = { answers: 503 }
+    programOf(world, DATABASE).conduct = { answers: 200, isWorking: true }
+  },
+  release({ world, program }) {
+    program.conduct = undefined
+    programOf(world, DATABASE).conduct = undefined
+  },
+}
 
 const failsToStart = {
   obstruct: ({ program }) => Object.assign(program, { state: 'failed', isBroken: true }),
@@ -147,6 +170,7 @@ export const LASTING: Record<string, LastingFault> = {
   'damaged data': { cure: 'way back', fits: FAULTS['damaged data'].fits, begin: damageData },
 
   migration: working(CONDUCTS.migrating, isHttp),
+  'migration in its database': migrationInDatabase,
   'silent migration': working(CONDUCTS.busy, isHttp),
   'recovery behind a closed port': working({ answers: 'closed', isWorking: true }),
 }

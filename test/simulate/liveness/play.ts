@@ -19,6 +19,7 @@ import { createSilenceJudge } from '../outages/silence.ts'
 import { openScene } from '../play.ts'
 import { LASTING, targetOf, UPDATE } from './faults.ts'
 import type { LastingPlan, LivenessHistory } from './history.ts'
+import { createOwnerAtWork, findEndOfWait } from './owner-at-work.ts'
 
 const SETTLED_MS = minutes(3)
 const STEP_MS = seconds(5)
@@ -64,7 +65,8 @@ const createTruth = (scene, history: LivenessHistory, person) => {
     const start = `${boot} ${program.runs ?? program.startedAt}`
     if (!isOn(service)) return { start, state: 'off' }
     if (isServing(service)) return { start, state: 'works' }
-    if (program.conduct?.isWorking) return { start, state: 'makes progress' }
+    if (program.conduct?.isWorking || LASTING[faultOf(service)?.kind]?.occupies)
+      return { start, state: 'makes progress' }
     return { start, state: faultOf(service)?.kind === 'stop' ? 'was stopped' : 'fails' }
   }
   const remember = () => {
@@ -196,18 +198,25 @@ const run = async (scene, history: LivenessHistory) => {
     if (isOnProbation) await beginProbation(scene, service)
   scene.tracker.follow = truth.follow
 
+  const { work } = history
+  const atWork = work && createOwnerAtWork(scene, work)
   const lastMs = Math.max(...history.faults.map(({ atMs }) => atMs))
   const limitMs =
-    Math.max(...history.faults.map((one) => one.atMs + one.obstacleMs)) + ENDS_WITHIN_MS
+    Math.max(
+      ...history.faults.map((one) => one.atMs + one.obstacleMs),
+      work ? findEndOfWait(work) : 0,
+    ) + ENDS_WITHIN_MS
   const isOver = () => truth.faults.every(({ isOver }) => isOver) && truth.listDown().length === 0
   for (let ms = 0; ms <= lastMs || (ms < limitMs && !isOver()); ms += STEP_MS) {
     for (const plan of history.faults.filter(({ atMs }) => atMs === ms)) await truth.begin(plan)
+    atWork?.act(ms)
     if (ms === history.restartsJarvisAtMs) await restartJarvis(scene)
     for (const { service, from } of ms % PRESS_MS === 0 ? truth.faults.filter(needsOwner) : [])
       if (clock.now() - from >= OWNER_MS) person.pressAll(`guest/${service.vmid}`)
     await scene.pass(STEP_MS)
     truth.follow()
     judgeSilence()
+    atWork?.judge(ms)
     if (history.acknowledges) person.acknowledgeAll()
   }
   const down = truth.listDown().map(({ name }) => name)

@@ -1,0 +1,54 @@
+import type { OnStop } from '../base/cleanup.ts'
+import { seconds } from '../base/clock.ts'
+import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
+import { keyIn, splitKey } from '../base/sites.ts'
+import { ACTIVITY, type Activity, parseActivity } from '../cluster/inside/activity.ts'
+import { runInside } from '../cluster/inside/run.ts'
+import { createAnnouncements } from '../outages/presence/announcements.ts'
+import { createPresence, type Presence } from '../outages/presence/presence.ts'
+import { sshOfSite } from '../sites/site-ssh.ts'
+import type { Needs } from './services.ts'
+
+const TIME_LIMIT_MS = seconds(15)
+const MOST_BYTES = 20_000
+
+export const openPresence = (
+  { db, clock, bus, ssh, sites }: Needs<'db' | 'clock' | 'bus' | 'ssh' | 'sites'>,
+  onStop: OnStop,
+): Presence => {
+  const announcements = createAnnouncements(db, clock)
+  onStop(
+    bus.on('guest.vanished', ({ site, vmid }) =>
+      announcements.end(keyIn(site, keyOf('guest', vmid))),
+    ),
+  )
+  const closing = new AbortController()
+  onStop(() => closing.abort())
+
+  const findRunning = (object: string) => {
+    const { site: id, key } = splitKey(object)
+    const site = isKeyOf('guest', key) ? sites.find(id) : undefined
+    const guest = site?.cluster.guest(Number(parseKey(key).ref))
+    return guest?.condition === 'running' ? { id, guest, insides: site?.insides } : undefined
+  }
+
+  const readActivity = async (object: string): Promise<Activity | undefined> => {
+    const { id, guest, insides } = findRunning(object) ?? {}
+    if (!guest || !insides) return undefined
+    const obstacle = insides.obstacleOf(guest.vmid)
+    if (obstacle && obstacle !== 'no-answer') return undefined
+    const result = await runInside(sshOfSite(ssh, id), guest, {
+      script: ACTIVITY,
+      timeoutMs: TIME_LIMIT_MS,
+      maxBytes: MOST_BYTES,
+      signal: closing.signal,
+    }).catch(() => undefined)
+    if (result?.code === 0) return parseActivity(result.stdout, clock.now())
+    // An upgrade can make a guest too slow to answer.
+    const look = insides.of(guest.vmid)
+    return look?.examined?.isInstalling ? { installingSince: look.at, terminals: [] } : undefined
+  }
+
+  const isRunning = (object: string): boolean => findRunning(object) !== undefined
+  return createPresence({ clock, announcements, isRunning, readActivity })
+}

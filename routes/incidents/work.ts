@@ -1,0 +1,151 @@
+/** "I am working on it": a person keeps automatic repairs and updates away from a guest for some hours. */
+import * as z from 'zod'
+import { hours } from '../../lib/base/clock.ts'
+import { AppError, messageOf } from '../../lib/base/errors.ts'
+import { keyOf } from '../../lib/base/keys.ts'
+import { guestRef } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { GuestState } from '../../lib/cluster/state/types.ts'
+import type { Result } from '../../lib/tools/types.ts'
+import { canSnapshot } from '../../lib/updates/way-back.ts'
+import { iso } from '../../views/components/panel-frame.ts'
+import { type GuestWork, workJson, workPage, workText } from '../../views/incidents/work.ts'
+import { guestArgs } from '../cluster/actions.ts'
+import type { AppContext } from '../context.ts'
+import { maybeWhole, wholeIn } from '../http/fields.ts'
+import { guestIn } from '../http/find-or-404.ts'
+import { callerIn } from '../http/request.ts'
+import { type Ctx, formOf } from '../http/respond.ts'
+import { pageTypes, route } from '../http/route.ts'
+import { changed } from '../safety/record-change.ts'
+
+/** The end is told as a time of day, which a longer span would make ambiguous. */
+const MOST_HOURS = 12
+
+const workRoute = {
+  path: paths.guestWork(':vmid'),
+  scope: 'operate',
+  params: { vmid: 'The number of the guest.' },
+  query: () =>
+    z.object({
+      incident: maybeWhole(1, 2 ** 31).meta({ description: 'The incident to return to.' }),
+    }),
+} as const
+
+const workShape = () => z.object({ until: z.string().nullable(), by: z.string().nullable() })
+
+const readWork = ({ presence }: AppContext, vmid: string): GuestWork => ({
+  vmid,
+  announced: presence.announcements.of(keyOf('guest', vmid)),
+})
+
+const findWhyNoSnapshot = async (
+  { clusterJobs }: AppContext,
+  { site: id, vmid }: GuestState,
+): Promise<string | undefined> => {
+  const site = clusterJobs.siteOf(id)
+  const guest = site.cluster.guest(vmid)
+  if (!site.hasRole('operate')) return 'Jarvis has no operate token, so it cannot take a snapshot.'
+  try {
+    if (guest && (await canSnapshot(site, guest))) return undefined
+    return 'This guest cannot take snapshots, because one of its disks or mounts does not support them. Back it up first if you need a way back.'
+  } catch (error) {
+    return `Jarvis cannot take a snapshot now. ${messageOf(error)}`
+  }
+}
+
+export const showWork = route(
+  {
+    ...workRoute,
+    method: 'get',
+    summary: 'Who has announced work on a guest, and until when.',
+    response: () => workShape().extend({ canSnapshot: z.boolean() }),
+    types: pageTypes,
+  },
+  async ({ params, query: { incident }, send }, app) => {
+    const guest = guestIn(app.cluster.snapshot(), params.vmid)
+    const whyNoSnapshot = await findWhyNoSnapshot(app, guest)
+    const work = readWork(app, guestRef(guest))
+    const [now, { timeZone }] = [app.clock.now(), app.config]
+    return send({
+      html: () => workPage({ ...work, incident, name: guest.name, now, timeZone, whyNoSnapshot }),
+      text: () => workText(work, timeZone),
+      json: () => ({ ...workJson(work), canSnapshot: whyNoSnapshot === undefined }),
+    })
+  },
+)
+
+/** With `ms` 0, it ends the announcement. */
+const announce = (c: Ctx, app: AppContext, vmid: string, ms: number): void => {
+  const { presence, incidents, clock } = app
+  const [target, { name }] = [keyOf('guest', vmid), callerIn(c)]
+  const before = workJson(readWork(app, vmid)).until ?? 'none'
+  if (ms > 0) presence.announcements.set(target, { until: clock.now() + ms, madeBy: name })
+  else presence.announcements.end(target)
+  const work = readWork(app, vmid)
+  const after = workJson(work).until ?? 'none'
+  if (before === after) return
+  changed(c, app, { key: `work on ${target}`, before, after, target })
+  const note = ms > 0 ? workText(work, app.config.timeZone) : 'The work on this guest is done.'
+  for (const { id } of incidents.active().filter(({ object }) => object === target)) {
+    incidents.note(id, note, name)
+    app.runbooks.reviewStep(id)
+  }
+  app.live.tell('incidents')
+}
+
+const takeSnapshot = async (c: Ctx, app: AppContext, vmid: string): Promise<Result> => {
+  const name = `before-work-${iso(app.clock.now()).slice(0, 19).replace(/[-:]/g, '')}Z`
+  const args = { ...guestArgs(vmid), name }
+  const result = await app.tools.call({ tool: 'guest_snapshot', args, caller: callerIn(c) })
+  if (!result.error || result.approval) return result
+  throw new AppError(result.error.kind, `No snapshot was taken. ${result.error.message}`, {
+    next: 'Jarvis still leaves the guest alone for the time that you chose.',
+  })
+}
+
+export const setWork = route(
+  {
+    ...workRoute,
+    method: 'post',
+    person: 'Only a person can announce work on a guest.',
+    summary: 'Holds automatic repairs and updates of a guest for some hours from now; 0 ends that.',
+    body: () =>
+      z.strictObject({
+        hours: wholeIn('hours', 0, MOST_HOURS),
+        snapshot: z
+          .union([z.boolean(), z.stringbool()], { error: 'expected true or false' })
+          .optional()
+          .meta({ description: 'Also take a snapshot.' }),
+      }),
+    response: () =>
+      workShape().extend({
+        snapshot: z.object({ state: z.string(), text: z.string() }).nullable(),
+      }),
+    outcomes: {
+      307: 'For a form whose snapshot needs an approval: repeat the POST at this URL to open it.',
+      404: 'There is no such guest.',
+      409: 'The work is announced, but no snapshot is possible now.',
+      502: 'The work is announced, but the snapshot has failed.',
+      503: 'The work is announced, but STOP or a silent cluster prevents the snapshot.',
+    },
+  },
+  async ({ c, params, query: { incident }, body, done }, app) => {
+    const vmid = guestRef(guestIn(app.cluster.snapshot(), params.vmid))
+    if (body.snapshot && body.hours === 0)
+      throw new AppError(
+        'invalid',
+        'A snapshot is taken when work begins, so give at least 1 hour.',
+      )
+    // The announcement comes first, so that no repair begins while the snapshot is taken.
+    announce(c, app, vmid, hours(body.hours))
+    const result = body.snapshot ? await takeSnapshot(c, app, vmid) : undefined
+    if (result?.approval && formOf(c) === 'html')
+      return c.redirect(paths.approvalOpen(result.approval.id), 307)
+    // The page of the guest shows a snapshot that is still being taken.
+    const page =
+      incident && result?.state !== 'running' ? paths.incident(incident) : paths.guest(vmid)
+    const snapshot = result ? { state: result.state, text: result.text } : null
+    return done(page, { json: () => ({ ...workJson(readWork(app, vmid)), snapshot }) })
+  },
+)
