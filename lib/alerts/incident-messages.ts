@@ -23,7 +23,7 @@ const OF_SYSTEMD = /^\S+\.service: |^Failed to start /
 
 /** The other lines of the log are on the page of the incident. */
 const quoteError = (incident: Incident, logLines: readonly string[]): string | undefined => {
-  const ofTask = findEvidence(incident, 'Reason') ? undefined : findEvidence(incident, 'Log')?.value
+  const ofTask = findEvidence(incident, 'reason') ? undefined : findEvidence(incident, 'log')?.value
   const line = logLines.findLast((one) => ERROR.test(one) && !OF_SYSTEMD.test(one)) ?? ofTask
   return line && `Its last error was: "${line}"`
 }

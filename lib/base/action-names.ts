@@ -50,10 +50,26 @@ const tenses = new Map(
   }),
 )
 
+/** What a step does, for sentences about it. Each verb is one of `VERBS`. */
+export type Phrase = readonly (readonly [verb: string, object?: string])[]
+
+/** `mounted /mnt/nas and rebooted 303 web`. An object that is one of `itself` becomes "it". */
+export const conjugate = (phrase: Phrase, tense: Tense, itself: readonly string[] = []): string =>
+  phrase
+    .map(([verb, object = '']) =>
+      `${tenses.get(verb)?.[tense] ?? verb} ${itself.includes(object) ? 'it' : object}`.trim(),
+    )
+    .join(' and ')
+
 /** `Start 303 web` as `started 303 web` or `starting 303 web`. Undefined if its verb is not known. */
-export const inTense = (action: string, tense: Tense): string | undefined => {
+export const inTense = (
+  action: string,
+  tense: Tense,
+  itself: readonly string[] = [],
+): string | undefined => {
   const [verb = '', ...rest] = action.replace(/^Force stop/, 'force-stop').split(' ')
   const form = tenses.get(verb.toLowerCase())?.[tense]
+  if (form && itself.includes(rest.join(' '))) return `${form} it`
   const and = rest.indexOf('and')
   // A second verb may follow the object of the first one, as in "Mount /mnt/nas and reboot 303 web".
   if (form && and >= 0 && (and === 0 || rest[and + 1] === 'reboot')) {

@@ -24,7 +24,7 @@ const HISTORY: Record<string, readonly string[]> = {
   talk_words: ['text'],
   events: ['payload'],
   incident_log: ['text', 'facts'],
-  incidents: ['evidence'],
+  incidents: ['evidence', 'words'],
   job_log: ['text'],
   job_steps: ['text'],
   jobs: ['text'],

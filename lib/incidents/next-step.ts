@@ -12,7 +12,13 @@ export const withKeptWords = (found: Problem, incident: Incident | undefined): P
   const isOnItsWay =
     reason === 'recovering' || (isRepaired && (cause === 'starting' || cause === 'unknown'))
   if (!(found.keepsWords || isOnItsWay) || incident?.name !== found.name) return found
-  return { ...found, says: incident.says, evidence: incident.evidence, recorded: incident.outage }
+  return {
+    ...found,
+    says: incident.says,
+    words: incident.words,
+    evidence: incident.evidence,
+    recorded: incident.outage,
+  }
 }
 
 export const withNextStep = (

@@ -291,16 +291,20 @@ export const createRecorder = (options: Options): Recorder => {
 const newFaults = ({ evidence }: Incident, { problem }: Tracked): string[] =>
   problem.faults?.filter((name) => {
     const [stored, now] = [evidence, problem.evidence].map((lines) =>
-      lines.find(({ label }) => label === name),
+      lines.find(({ key }) => key === name),
     )
     return stored === undefined || (now?.count ?? 0) >= 2 * (stored.count ?? 1)
   }) ?? []
 
 const hasChanged = (
-  { name, says, severity, phase }: Incident,
+  { name, says, severity, phase, words }: Incident,
   { problem, phase: now }: Tracked,
 ): boolean =>
-  name !== problem.name || says !== problem.says || severity !== problem.severity || phase !== now
+  name !== problem.name ||
+  says !== problem.says ||
+  severity !== problem.severity ||
+  phase !== now ||
+  words?.headline !== problem.words?.headline
 
 /** The name of an outage leaves out the checks after the third. */
 const hasOtherChecks = ({ outage }: Incident, { problem }: Tracked): boolean =>

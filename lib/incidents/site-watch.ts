@@ -178,6 +178,7 @@ export const trackedOf = (incident: Incident, phaseSince: number): Tracked => {
       says,
       severity,
       evidence,
+      words: incident.words,
       nextStep,
       outage,
       recorded,

@@ -2,10 +2,12 @@
 
 import type { EndCause, IncidentEnd, LoggedAction } from '../base/account/facts.ts'
 import { endedByOf } from '../base/account/incidents.ts'
+import type { ProblemWords } from '../base/account/problem.ts'
 import { formerEndCause, formerLoggedAction, formerOutage } from '../compat/former-rows.ts'
+import { formerEvidence, formerWords } from '../compat/former-words.ts'
 import type { Db } from '../db/db.ts'
 import type { Outage } from '../outages/record.ts'
-import type { Problem } from '../problems/problems.ts'
+import { detailOf, type Problem } from '../problems/problems.ts'
 import { kindInfo, type ProblemKind } from '../problems/registry.ts'
 import type { Evidence, ProblemSeverity } from '../problems/types.ts'
 import type { Phase, Tracked } from './track.ts'
@@ -26,6 +28,9 @@ export type Incident = {
   says: string
   severity: ProblemSeverity
   evidence: Evidence[]
+  words?: ProblemWords | undefined
+  /** The headline that its kind declares for its end. */
+  recovery?: string | undefined
   /** Of the incident of a service, as it was at the last change of its reason, its words or its next step. */
   outage?: Outage | undefined
   nextStep?: string | undefined
@@ -60,9 +65,10 @@ export type LogEntry = {
 
 type Row = Omit<
   Incident,
-  'evidence' | 'outage' | 'nextStep' | 'advice' | 'end' | 'endedAt' | 'endedBy'
+  'evidence' | 'words' | 'outage' | 'nextStep' | 'advice' | 'end' | 'endedAt' | 'endedBy'
 > & {
   evidence: string
+  words: string | null
   outage: string | null
   nextStep: string | null
   advice: string | null
@@ -75,7 +81,7 @@ const COLUMNS = `id, problem, kind, object, name, says, severity, evidence, next
   iif(acknowledged_at is not null and ended_at is null, 'dismissed', state) as state,
   iif(state = 'dismissed', 'open', state) as stage,
   phase, seen_since as seenSince, opened_at as openedAt, ended_at as endedAt, ended_by as endedBy, times,
-  coalesce(advice, next_step) as advice, outage, ending as "end"`
+  coalesce(advice, next_step) as advice, outage, words, ending as "end"`
 
 const endOf = ({ kind, end, endedBy, endedAt, seenSince, times }: Row): IncidentEnd | undefined => {
   if (end) return JSON.parse(end)
@@ -99,9 +105,16 @@ const entryOf = ({ id, at, what, text, who, facts }: LogRow): LogEntry => {
 /** How far back the timelines are searched for the start of a job, in rows. */
 const RECENT_ENTRIES = 2000
 
+const findRecovery = ({ problem: id, kind, object }: Row): string | undefined => {
+  const recovery = kindInfo(kind)?.recovery
+  return typeof recovery === 'function' ? recovery(detailOf({ id, kind, object })) : recovery
+}
+
 const incidentOf = (row: Row): Incident => ({
   ...row,
-  evidence: JSON.parse(row.evidence) as Evidence[],
+  evidence: row.words ? JSON.parse(row.evidence) : formerEvidence(JSON.parse(row.evidence)),
+  words: row.words ? JSON.parse(row.words) : formerWords(row.kind, row.says),
+  recovery: findRecovery(row),
   outage: row.outage ? JSON.parse(row.outage) : formerOutage(row.kind, JSON.parse(row.evidence)),
   nextStep: row.nextStep ?? undefined,
   advice: row.advice || undefined,
@@ -206,7 +219,7 @@ export const createIncidentStore = (db: Db) => {
       db.run(
         `update incidents set name = :name, says = :says, severity = :severity,
            evidence = :evidence, next_step = :nextStep, advice = :advice, phase = :phase,
-           outage = :outage, ending = :end where id = :id`,
+           outage = :outage, words = :words, ending = :end where id = :id`,
         { ...shownOf(problem), phase, id, end: JSON.stringify(end) },
       )
     },
@@ -256,11 +269,13 @@ const shownOf = ({
   step,
   outage,
   recorded,
+  words = {},
 }: Problem) => ({
   name,
   says,
   severity,
   evidence: JSON.stringify(evidence),
+  words: JSON.stringify(words),
   outage: JSON.stringify(recorded ?? outage),
   nextStep,
   advice: (step ? step.advice : nextStep) ?? '',
@@ -269,9 +284,9 @@ const shownOf = ({
 const insert = (db: Db, problem: Problem, since: number, now: number): number =>
   db.run(
     `insert into incidents (problem, kind, object, name, says, severity, evidence, next_step, state,
-       phase, seen_since, opened_at, advice, outage)
+       phase, seen_since, opened_at, advice, outage, words)
      values (:problem, :kind, :object, :name, :says, :severity, :evidence, :nextStep, 'open',
-       'present', :since, :now, :advice, :outage)`,
+       'present', :since, :now, :advice, :outage, :words)`,
     {
       ...shownOf(problem),
       problem: problem.id,
@@ -286,7 +301,7 @@ const reopen = (db: Db, id: number, problem: Problem, since: number): number => 
   db.run(
     `update incidents set state = 'open', phase = 'present', ended_at = null, ended_by = null,
        seen_since = :since, times = times + 1, name = :name, says = :says, severity = :severity, evidence = :evidence,
-       next_step = :nextStep, advice = :advice, outage = :outage, ending = null, acknowledged_at = null where id = :id`,
+       next_step = :nextStep, advice = :advice, outage = :outage, words = :words, ending = null, acknowledged_at = null where id = :id`,
     { ...shownOf(problem), id, since },
   )
   return id

@@ -109,10 +109,10 @@ const whenMissing = (before: Tracked, isOver: boolean, now: number): Tracked | u
   const wait = kindInfo(before.problem.kind).closesAfter
   if (isOver && hasLasted(phaseSince, wait, now)) return undefined
   if (!isOver || !before.atWorst) return { ...before, phase, phaseSince }
-  const { name, says, evidence, outage, recorded = outage } = before.atWorst
+  const { name, says, words, evidence, outage, recorded = outage } = before.atWorst
   return {
     ...before,
-    problem: { ...before.problem, name, says, evidence, recorded },
+    problem: { ...before.problem, name, says, words, evidence, recorded },
     phase,
     phaseSince,
   }

@@ -1,7 +1,7 @@
 /** What the incident of failed checks says about their cause, and how urgent it is. Pure. */
 
 import { minutes, seconds } from '../base/clock.ts'
-import { timeOfDay } from '../base/format.ts'
+import { timeOfDay, withStop } from '../base/format.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
 import { refIn } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
@@ -18,14 +18,18 @@ import type { CheckGroup } from './evidence/groups.ts'
 import { examinedIn, isSameService, serviceOf } from './evidence/target.ts'
 import type { Answer, Evidence as Facts } from './evidence/types.ts'
 import { type Diagnosed, recordChecked } from './outages.ts'
-import { CAUSE_WORDS, meaningOf } from './reasons.ts'
+import { CAUSE_WORDS, meaningOf, PAST_WORDS } from './reasons.ts'
 import type { Diagnosis, Outage } from './record.ts'
 
 /** The first alert waits this long at most for the examination. */
 const EXAMINED_MS = minutes(2)
 
-/** `reason` follows "is down", with its punctuation. `facts` follow the results of the checks. */
-export type Explanation = Partial<Assessment> & { reason?: string | undefined; facts?: Evidence[] }
+/** `circumstance` continues "is down", and `sentence` follows it. `facts` follow the results of the checks. */
+export type Explanation = Partial<Assessment> & {
+  circumstance?: string
+  sentence?: string | undefined
+  facts?: Evidence[]
+}
 
 /** `Its service has failed`. The service is named if some of the checks belong to another one. */
 const sentenceOf = (
@@ -43,6 +47,12 @@ const sentenceOf = (
     .replace('{check}', () => check)
     .replace('{detail}', () => detail)
 }
+
+/** The result of the check adds something only where the cause is vague. */
+const quoteResult = ({ cause, reason }: Diagnosis, { state }: Facts): string[] =>
+  ['unknown', 'dependency', 'wrong-check'].includes(cause) && !meaningOf(reason).causeWords
+    ? [withStop(`The check reports: ${harmless(state.last?.text)}`)]
+    : []
 
 const ANSWER_WORDS: Record<Answer['is'], string> = {
   passes: 'it answers',
@@ -117,7 +127,7 @@ const isBeingExamined = (
 }
 
 const DURING_BACKUP: Explanation = {
-  reason: ' during the backup of its guest',
+  circumstance: ' during the backup of its guest',
   severity: 'warn',
   mayRepair: false,
   nextStep:
@@ -125,7 +135,7 @@ const DURING_BACKUP: Explanation = {
 }
 
 const explainShutdown = ({ vmid }: GuestState, scene: Scene): Explanation => ({
-  reason: ', because its guest has been shut down',
+  circumstance: ', because its guest has been shut down',
   severity: 'info',
   mayRepair: false,
   nextStep: 'Start the guest, or pause the check if it is meant to be off.',
@@ -159,11 +169,17 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
   const [sentence, ...others] = sentences
   const explanation: Explanation = {
     outage,
-    reason: sentence && `. ${sentence}`,
+    sentence,
+    words: {
+      why: sentence ? [`${sentence}.`, ...quoteResult(diagnosis, facts)] : undefined,
+      past: meaning.causeWords ? undefined : PAST_WORDS[diagnosis.cause],
+      service: diagnosis.service && nameOf(diagnosis.service.name),
+    },
     facts: [
       ...(guest || sentence
         ? [
             {
+              key: 'cause',
               label: 'Cause',
               value: meaning.causeWords ?? CAUSE_WORDS[diagnosis.cause],
               code: meaning.causeWords ? diagnosis.reason : diagnosis.cause,

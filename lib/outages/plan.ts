@@ -1,6 +1,7 @@
 /** A repair with its steps for one problem, and the attempts to carry it out. */
 
 import { isDeepStrictEqual } from 'node:util'
+import type { Phrase } from '../base/action-names.ts'
 import type { Job } from '../jobs/types.ts'
 import type { Repair, RepairWords, Tries } from '../problems/repair.ts'
 import type { Decision } from './decide.ts'
@@ -23,6 +24,8 @@ export type RunbookInput = {
   title: string
   /** The text of its button, if that differs from the title. */
   action?: string | undefined
+  /** What it does, for sentences. Earlier releases did not store it. */
+  phrase?: Phrase | undefined
   incident: number
   /** How often the incident had come when the job started. */
   times?: number | undefined

@@ -610,3 +610,12 @@ export const CAUSE_WORDS: Record<Cause, string> = {
   'wrong-check': 'The check seems to be wrong',
   unknown: 'Unknown',
 }
+
+export const PAST_WORDS: Partial<Record<Cause, string>> = {
+  crashed: 'It crashed',
+  hangs: 'It hung',
+  starting: 'It was slow to start',
+  busy: 'It was too busy to answer',
+  stopped: 'It had been stopped',
+  blocked: 'It could not be reached over the network',
+}

@@ -61,7 +61,8 @@ const problemOf = (
       ? says.replace('{detail}', () => first.detail ?? '')
       : undefined
   const isProved = parts.length === 0 || parts.some(isShared)
-  const broken = isProved ? ' over the network' : '. They fell silent together'
+  const why = how ?? (isProved ? undefined : 'They fell silent together')
+  const state = why ? 'cannot be reached' : 'cannot be reached over the network'
   const since = Math.min(...states.map((state) => state.since))
   const inside = states.filter(
     (state) => scene.examinationOf?.(state.check.name)?.samples.at(-1)?.answer?.is === 'passes',
@@ -72,7 +73,8 @@ const problemOf = (
     object: 'jarvis',
     detail: 'way',
     name: namesOf(states, 3),
-    says: `cannot be reached${how ? `. ${how}` : broken}`,
+    says: why ? `${state}. ${why}` : state,
+    words: { headline: `{name} ${state}`, why: why ? [`${why}.`] : [] },
     severity: 'crit',
     since,
     evidence: [

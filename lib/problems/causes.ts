@@ -27,6 +27,7 @@ import type { Problem } from './problems.ts'
 import { guestKey, shareOf, storageKey } from './scene.ts'
 import { findingOf } from './subjects/checks.ts'
 import type { Finding, Scene } from './types.ts'
+import { essentialLine } from './words.ts'
 
 const GUEST_DOWN = [
   'guest.crashed',
@@ -169,11 +170,13 @@ const countServices = (states: readonly CheckState[]): number =>
   new Set(states.filter(({ check }) => check.origin !== 'environment')).size
 
 const listing = (problem: Problem, states: readonly CheckState[], isCutOff: boolean): Problem => {
+  const names = namesOf(states, 30)
+  const line = essentialLine('Affected services', names, `This affects ${names}.`)
   const matters = states.some((state) => isTroubled(state) && state.check.origin !== 'environment')
   return {
     ...problem,
     affected: states.map(({ check }) => check.name),
-    evidence: [...problem.evidence, { label: 'Affected services', value: namesOf(states, 30) }],
+    evidence: [...problem.evidence, { ...line, key: 'affected' }],
     ...(matters && problem.severity !== 'info' && { severity: 'crit' }),
     ...(matters && problem.kind !== 'check.down' && { isCertain: true }),
     ...(isCutOff &&

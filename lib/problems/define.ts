@@ -36,6 +36,11 @@ export const ONE_OFF: Timing = { ...FACT, isOneOff: true }
 type Fixes = { repair: Repair; manual: ManualFor } | { repair?: undefined; manual: Reasoned }
 
 type More = Fixes & {
+  /**
+   * Its headline once it is over, with `{name}` for its object. A problem also ends when its object is
+   * stopped, so most recoveries say only what is no longer the case.
+   */
+  recovery?: string | ((detail: string) => string)
   /** All its repairs, `repair` among them, in the order in which they are tried. */
   sequence?: readonly Repair[]
   /** Its button, where one action or page helps. It takes the place of the button of `repair`. */

@@ -1,20 +1,18 @@
 /** How a problem shows the reason of a failure. Lines of a log go only into its evidence. */
 import type { Reason } from '../base/failures/reasons.ts'
 import type { Evidence } from './types.ts'
-
-const LOG = 'Log'
-const HINT = 'Possibly related'
+import { pageLine } from './words.ts'
 
 export const logEvidence = (reason: Reason | undefined): Evidence[] =>
   [
-    { label: LOG, value: reason?.line ?? '' },
-    { label: HINT, value: reason?.hint ?? '' },
+    { ...pageLine('Log', reason?.line ?? ''), key: 'log' },
+    { ...pageLine('Possibly related', reason?.hint ?? ''), key: 'hint' },
   ].filter(({ value }) => value !== '')
 
 /** For owners whose alerts go to a service that must not see logs. */
 export const withoutLogLines = <T extends { evidence: Evidence[] }>(incident: T): T => ({
   ...incident,
-  evidence: incident.evidence.filter(({ label }) => label !== LOG && label !== HINT),
+  evidence: incident.evidence.filter(({ key }) => key !== 'log' && key !== 'hint'),
 })
 
 /** `failed: storage nas is offline`, or only `failed`. */

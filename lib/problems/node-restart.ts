@@ -13,6 +13,7 @@ import type { Problem } from './problems.ts'
 import { nodeOf } from './repair.ts'
 import { realGuestsOn } from './scene.ts'
 import type { Evidence, Scene } from './types.ts'
+import { essentialLine } from './words.ts'
 
 /** What is still down this long after the boot gets an alert of its own. */
 const STORY_MS = minutes(15)
@@ -69,10 +70,10 @@ const listDown = (down: readonly Problem[]): Evidence[] => {
   const lines = down.slice(0, MOST_LISTED).map((problem) => {
     const { nextStep, mayRepair } = problem
     const advice = mayRepair === false && nextStep ? ` ${nextStep}` : ''
-    return { label: 'Not back', value: `${problemSentence(problem)}${advice}` }
+    return essentialLine('Not back', `${problemSentence(problem)}${advice}`)
   })
   const more = down.length - MOST_LISTED
-  return more > 0 ? [...lines, { label: 'Not back', value: `${more} more` }] : lines
+  return more > 0 ? [...lines, essentialLine('Not back', `${more} more`)] : lines
 }
 
 const tellStory = (restart: Problem, problems: readonly Problem[], scene: Scene): Problem[] => {
@@ -110,6 +111,8 @@ const tellStory = (restart: Problem, problems: readonly Problem[], scene: Scene)
       severity: 'crit',
       says: `${restart.says}, and not everything is back`,
       evidence: [...restart.evidence, ...listDown(down)],
+      // The lines about what is not back say more than the count of the guests.
+      words: down.length > 0 ? { why: [] } : undefined,
       nextStep: now < storyEnd ? later : `Open the ${count(down.length, 'incident')} listed here.`,
     },
   ]

@@ -89,7 +89,7 @@ const linesOf = (part: Problem): Evidence[] => [
   isFrozen(part)
     ? { label: part.name, value: 'frozen until its pool has room' }
     : { label: 'Same cause', value: `${part.name} ${part.says}.` },
-  ...part.evidence.filter(({ label }) => label === 'Affected services'),
+  ...part.evidence.filter(({ key }) => key === 'affected'),
 ]
 
 /** Also those that are stopped, or have no problem of their own yet. */

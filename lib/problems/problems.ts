@@ -18,7 +18,8 @@ import { withRecentUpdate } from './recent-updates.ts'
 import { kindInfo, type ProblemKind, rules } from './registry.ts'
 import { withSharedCauses } from './shared-causes.ts'
 import { withOverdueChecks } from './silence-guard.ts'
-import type { Finding, FindingButton, ProblemSeverity, Rule, Scene } from './types.ts'
+import type { Evidence, Finding, FindingButton, ProblemSeverity, Rule, Scene } from './types.ts'
+import { pageLine } from './words.ts'
 
 /** What happens next about a problem, or what a person can do. */
 export type NextStep = {
@@ -142,12 +143,18 @@ export const detailOf = ({ id, kind, object }: Pick<Problem, 'id' | 'kind' | 'ob
 /** Mails, terminals and models get ordinary spaces between figures and units. */
 const plain = (text: string) => text.replaceAll('\u2009', ' ')
 
+const plainLine = (line: Evidence): Evidence => {
+  const copy = { ...line, value: plain(line.value) }
+  if (line.sentence) copy.sentence = plain(line.sentence)
+  return copy
+}
+
 const problemOf = (kind: ProblemKind, finding: Finding): Problem => ({
   id: idOf(kind, finding),
   kind,
   ...finding,
   says: plain(finding.says),
-  evidence: finding.evidence.map((line) => ({ ...line, value: plain(line.value) })),
+  evidence: finding.evidence.map(plainLine),
 })
 
 /** Messages leave out the VMID of a guest, unless this line says that its name is not enough. */
@@ -159,7 +166,7 @@ const withNamesake = (problem: Problem, { snapshot }: Scene): Problem => {
   if (!other) return problem
   return {
     ...problem,
-    evidence: [...problem.evidence, { label: 'Same name', value: `${other.vmid}` }],
+    evidence: [...problem.evidence, { ...pageLine('Same name', `${other.vmid}`), key: 'namesake' }],
   }
 }
 

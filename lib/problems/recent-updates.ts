@@ -9,6 +9,7 @@ import type { Problem } from './problems.ts'
 import type { ProblemKind } from './registry.ts'
 import type { Step } from './repair.ts'
 import type { Scene } from './types.ts'
+import { essentialLine } from './words.ts'
 
 const OF_THE_GUEST: readonly ProblemKind[] = ['guest.crashed', 'guest.crash-loop', 'guest.panicked']
 
@@ -58,7 +59,7 @@ export const withRecentUpdate = (problem: Problem, scene: Scene): Problem => {
   if (updates.length === 0) return problem
   const named = updates
     .slice(0, MOST_NAMED)
-    .map((one) => ({ label: 'Recent update', value: describe(one, scene.timeZone) }))
+    .map((one) => essentialLine('Recent update', describe(one, scene.timeZone)))
   return {
     ...problem,
     evidence: [...problem.evidence, ...named],

@@ -1,5 +1,6 @@
 /** The runbook that comes with a problem: fixed steps, each an ordinary tool call. */
 
+import type { Phrase } from '../base/action-names.ts'
 import { parseKey } from '../base/keys.ts'
 import { parseRef } from '../base/sites.ts'
 import type { ToolName } from '../base/tools/generated.ts'
@@ -64,7 +65,7 @@ export type RepairScene<Problem = Found> = {
   macOf?: ((node: string) => string | undefined) | undefined
 }
 
-export type RepairWords = { action: string; why?: string | undefined }
+export type RepairWords = { action: string; phrase: Phrase; why?: string | undefined }
 
 /** How the tries of a repair are counted. */
 export type Tries = {
@@ -89,6 +90,8 @@ export type Repair = {
   name: string
   /** `Start it again`, as shown on pages. */
   title: string
+  /** What it does, for sentences, unless `words` says it. Without either, sentences quote the title. */
+  phrase?: Phrase
   /** When it runs, in words. */
   when: string
   /** The tools that its steps may call. */

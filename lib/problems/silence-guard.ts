@@ -41,6 +41,8 @@ const tellsOf = (problem: Problem, { check }: CheckState, scene: Scene): boolean
   return isListed && isOpen && (severity !== 'info' || QUIET_ON_PURPOSE.includes(kind))
 }
 
+const WORKED_ON = 'A task or a job is still working on the guest'
+
 const report = ({ id, object, detail, states }: CheckGroup, scene: Scene): Problem => {
   const guest = guestOf(states[0]!, scene)
   const isWorkedOn = guest !== undefined && isWorkedOnByTask(guest, scene)
@@ -51,7 +53,12 @@ const report = ({ id, object, detail, states }: CheckGroup, scene: Scene): Probl
     object,
     detail,
     name: namesOf(states, 3),
-    says: isWorkedOn ? `${is} down. A task or a job is still working on the guest` : `${is} down`,
+    says: isWorkedOn ? `${is} down. ${WORKED_ON}` : `${is} down`,
+    words: {
+      headline: `{name} ${is} down`,
+      why: isWorkedOn ? [`${WORKED_ON}.`] : [],
+      isPlural: is === 'are',
+    },
     severity: isWorkedOn ? 'warn' : 'crit',
     since: Math.min(...states.map(({ since }) => since)),
     evidence: resultsOf(states),

@@ -3,6 +3,7 @@
  * Texts contain names from the cluster, reduced to harmless characters; they are still untrusted.
  */
 
+import type { Evidence, ProblemWords } from '../base/account/problem.ts'
 import type { SoughtStorage } from '../base/failures/journal.ts'
 import type { Reason } from '../base/failures/reasons.ts'
 import type { SiteId } from '../base/sites.ts'
@@ -30,11 +31,7 @@ import type { Limits } from './thresholds.ts'
 /** `info`: worth knowing, nobody is alerted. `crit`: something that should work does not. */
 export type ProblemSeverity = 'info' | 'warn' | 'crit'
 
-/**
- * A measured or read value that shows the problem: `Memory`, `98 % of 2 GiB`.
- * `count`: the value, if it counts errors. `code`: the value for code, where it is a sentence.
- */
-export type Evidence = { label: string; value: string; count?: number; code?: string }
+export type { Evidence }
 
 /** What a rule found on one object. `name` and `says` make a sentence without its full stop. */
 export type Finding = {
@@ -48,6 +45,7 @@ export type Finding = {
   /** When it began (ms), if the cluster tells; otherwise since Jarvis has seen it. */
   since?: number | undefined
   evidence: Evidence[]
+  words?: ProblemWords | undefined
   /** What a person can do, as a sentence. */
   nextStep?: string | undefined
   /** Tells two findings of one rule on one object apart: the unit, the disk, the task. */
@@ -75,7 +73,7 @@ export type Finding = {
   /** The services that are down, by name. Each new one is worth a message. */
   victims?: readonly string[] | undefined
   /**
-   * The parts that have failed, such as the disks of a pool. Each must be a label of `evidence`, which is
+   * The parts that have failed, such as the disks of a pool. Each must be a key of `evidence`, which is
    * how the incident remembers it. A new one makes the problem worse, and so does one whose `count`
    * has doubled.
    */

@@ -1,6 +1,6 @@
 /** Puts the course of a repair into a sentence and buttons. Pure. */
 
-import { inTense } from '../base/action-names.ts'
+import { conjugate, type Phrase, type Tense } from '../base/action-names.ts'
 import { minutes } from '../base/clock.ts'
 import { capitalised, timeOfDay } from '../base/format.ts'
 import { parseKey } from '../base/keys.ts'
@@ -31,11 +31,11 @@ const nameStep = ({ runbook, words }: RunbookPlan): string => words?.action ?? r
 const nameJob = (job: Job): string => inputOf(job).action ?? inputOf(job).title
 const sentences = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(' ')
 
-/** Puts the label of a button into a sentence: `Start guest` as `start the guest` or `starting the guest`. */
-const phrase = (label: string, tense: 'plain' | 'progressive'): string => {
-  const whole = label.replace(/^(\w+) (?=(?:guest|node|storage|service|backup|volume)$)/, '$1 the ')
-  return inTense(whole, tense) ?? `${tense === 'plain' ? 'choose ' : ''}"${label}"`
-}
+const quoteStep = (label: string): Phrase => [['run', `"${label}"`]]
+const sayStep = (plan: RunbookPlan): string =>
+  conjugate(plan.words?.phrase ?? plan.runbook.phrase ?? quoteStep(nameStep(plan)), 'plain')
+const sayJob = (job: Job, tense: Tense): string =>
+  conjugate(inputOf(job).phrase ?? quoteStep(nameJob(job)), tense)
 
 /** The button of a problem that needs no runbook for it. */
 export const plainButton = ({ kind, object, button }: Problem): FindingButton | undefined =>
@@ -46,9 +46,7 @@ const describeAttempts = ({ attempts, didNotHold, relapsed }: Course): string =>
     const jobs = attempts.filter(
       ({ result, job }) => result === wanted && !inputOf(job).isPreparation,
     )
-    const names = new Set(
-      jobs.map(({ job }) => phrase(nameJob(job).replace(/ \(loses [^()]*\)$/, ''), 'progressive')),
-    )
+    const names = new Set(jobs.map(({ job }) => sayJob(job, 'progressive')))
     return names.size > 0 ? `${capitalised(list([...names].reverse()))} ${ending}.` : undefined
   }
   const [last] = attempts
@@ -57,13 +55,11 @@ const describeAttempts = ({ attempts, didNotHold, relapsed }: Course): string =>
   const isBack =
     didNotHold && !relapsed && attempts.length === 0 && !inputOf(didNotHold).isPreparation
   return sentences(
-    isBack ? `The problem is back after ${phrase(nameJob(didNotHold), 'progressive')}.` : undefined,
+    isBack ? `The problem is back after ${sayJob(didNotHold, 'progressive')}.` : undefined,
     relapsed && 'Restarts do not last: it has failed again after each of them.',
     describe('persists', 'did not help'),
     describe('failed', 'failed'),
-    isRefusal
-      ? `Jarvis could not ${phrase(nameJob(last.job), 'plain')}: ${last.job.text}`
-      : undefined,
+    isRefusal ? `Jarvis could not ${sayJob(last.job, 'plain')}: ${last.job.text}` : undefined,
   )
 }
 
@@ -77,7 +73,7 @@ const describeIntent = (course: Course, occasion: Occasion): string | undefined 
   if (wait) return wait
   const when =
     deadline - now < minutes(1) ? 'within a minute' : `at ${timeOfDay(deadline, timeZone)}`
-  const what = phrase(nameStep(automatic).replace(/ anyway$/, ''), 'plain')
+  const what = sayStep(automatic)
   if (attempts.some((one) => isAttemptOf(one, automatic)))
     return `Jarvis will try to ${what} again ${when}.`
   return `Unless it recovers, Jarvis will ${what} ${when}.`
@@ -163,7 +159,7 @@ export const describeCourse = (course: Course, occasion: Occasion): NextStep => 
   )
   const invitation =
     button &&
-    `Open the incident to ${phrase(button.text, 'plain')}${course.automatic === next && intent ? ' now' : ''}.`
+    `Open the incident to ${sayStep(next)}${course.automatic === next && intent ? ' now' : ''}.`
   // Another try of an earlier step would distract from the decision that the alert asks for.
   const isAside = state === 'waiting' && automatic !== next && button !== undefined
   const inAlert = sentences(tried, next.words.why, isAside ? undefined : intent, invitation, or)

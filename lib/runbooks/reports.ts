@@ -75,7 +75,7 @@ export const createReports = (
     actionsOf(job).findLast(({ isInDoubt }) => isInDoubt)?.seen
 
   const reportRepair = (job: Job): void => {
-    const { incident, object, text, title, steps, action } = inputOf(job)
+    const { incident, object, text, title, steps, action, phrase } = inputOf(job)
     const changes = actionsOf(job)
     const isDetached = steps.some((step) => step.isDetached)
     // The problem has ended, but not through this repair.
@@ -85,7 +85,12 @@ export const createReports = (
     const after = `${job.by.name} ran "${action ?? title}". ${seen}`.trim()
     const actions = action ? [action] : changes.map(({ tool, label }) => publicName(tool, label))
     // The action of a repair may have another target than its incident: a service of the node.
-    incidents.creditTo(incident, { is: 'action', who: job.by.name, actions })
+    incidents.creditTo(incident, {
+      is: 'action',
+      who: job.by.name,
+      actions,
+      phrase: action ? phrase : undefined,
+    })
     if (job.by.kind === 'machine')
       bus.emit('incident.repaired', { incident, target: object, before: text, after, seen })
   }

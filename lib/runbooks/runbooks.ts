@@ -282,6 +282,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
         runbook: runbook.name,
         title: runbook.title,
         action: words?.action,
+        phrase: words?.phrase ?? runbook.phrase,
         incident: problem.incident,
         times: incidents.find(problem.incident)?.times,
         problem: problem.id,

@@ -107,7 +107,7 @@ const isNote = ({ severity }: PresentProblem) => severity === 'info'
 
 /** The problem, its reason and the next step. */
 const lineOf = ({ name, says, evidence, nextStep }: PresentProblem): string => {
-  const reason = evidence.find(({ label }) => label === 'Reason')?.value
+  const reason = evidence.find(({ key }) => key === 'reason')?.value
   return [`${name} ${says}${reason ? `: ${reason.replace(/\.$/, '')}` : ''}.`, nextStep]
     .filter(Boolean)
     .join(' ')

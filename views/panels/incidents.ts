@@ -199,7 +199,7 @@ export const incidentJson = (i: Incident) => ({
   severity: i.severity,
   state: i.state,
   uncertain: i.phase === 'uncertain',
-  evidence: i.evidence,
+  evidence: i.evidence.map(({ key, sentence, isEssential, ...released }) => released),
   nextStep: i.nextStep ?? null,
   since: iso(i.seenSince),
   ended: isoOr(i.endedAt),

@@ -2,6 +2,8 @@
  * What is stored about the ends of actions, jobs and incidents. Code branches on these fields. The
  * other files of this folder word them, for every page and message. Their results are not cleaned.
  */
+
+import type { Phrase } from '../action-names.ts'
 import type { OutcomeCode } from '../errors.ts'
 
 /** The state of an action; `begun`: it has started a job, which goes on. */
@@ -51,7 +53,7 @@ export type JobFacts = { code?: OutcomeCode | undefined; results?: JobResult[] |
 /** What has ended an incident. `actions` and `tried` are names such as `Start 303 web`. */
 export type EndCause =
   | { is: 'itself'; tried?: string[] }
-  | { is: 'action'; who: string; actions: string[] }
+  | { is: 'action'; who: string; actions: string[]; phrase?: Phrase | undefined }
   | { is: 'merged'; into: number }
   | { is: 'moot'; why: string }
 

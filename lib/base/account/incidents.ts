@@ -1,16 +1,15 @@
-import { inTense } from '../action-names.ts'
+import { conjugate, inTense } from '../action-names.ts'
 import { duration, someOf, withStop } from '../format.ts'
 import type { EndCause, IncidentEnd } from './facts.ts'
 import {
   describeProblem,
+  fillName,
   findEvidence,
   headlineOf,
   nameSubject,
   problemSentence,
-  readDetail,
   type Told,
 } from './problem.ts'
-import { RECOVERIES } from './recoveries.ts'
 
 type Ended = Told & { end?: IncidentEnd | undefined }
 
@@ -21,60 +20,45 @@ export const endedByOf = (cause: EndCause): string => {
   return cause.is === 'moot' ? cause.why : 'by itself'
 }
 
-/** The button of a way back ends with what it loses, which is no part of the history. */
-const inPast = (actions: readonly string[]): string =>
-  someOf(
-    actions
-      .map((action) => action.replace(/ \(loses [^()]*\)$| anyway$/, ''))
-      .map((action) => inTense(action, 'past') ?? `ran "${action}"`),
-  )
+type Repaired = Extract<EndCause, { is: 'action' }>
+
+/** A repair has its phrase. Any other action has the name that its tool gives it. */
+const inPast = ({ actions, phrase }: Repaired, itself: readonly string[] = []): string =>
+  phrase
+    ? conjugate(phrase, 'past', itself)
+    : someOf(actions.map((action) => inTense(action, 'past', itself) ?? `ran "${action}"`))
 
 /** `resolved by itself`, `resolved after alice started 303 web` */
 export const endText = (cause: EndCause = { is: 'itself' }): string => {
-  if (cause.is === 'action') return `resolved after ${cause.who} ${inPast(cause.actions)}`
+  if (cause.is === 'action') return `resolved after ${cause.who} ${inPast(cause)}`
   if (cause.is === 'moot') return `resolved because ${cause.why}`
   return cause.is === 'merged' ? endedByOf(cause) : 'resolved by itself'
-}
-
-/** By the cause of its diagnosis. */
-const PAST_OF_SERVICES: Record<string, string> = {
-  crashed: 'It crashed',
-  hangs: 'It hung',
-  starting: 'It was slow to start',
-  busy: 'It was too busy to answer',
-  stopped: 'It had been stopped',
-  blocked: 'It could not be reached over the network',
 }
 
 /** Returns what had happened, as a clause, or undefined if "it was down" says all that is known. */
 const describePast = (told: Told): string | undefined => {
   if (told.kind === 'guest.crashed') return 'It crashed'
   if (told.kind !== 'check.down' || isPlural(told)) return undefined
-  return PAST_OF_SERVICES[findEvidence(told, 'Cause')?.code ?? '']
+  return told.words?.past
 }
 
 /** A cause without a clause of its own is quoted, because its sentence is in the present tense. */
 const quoteCause = (told: Told): string | undefined => {
-  const code = findEvidence(told, 'Cause')?.code
+  const code = findEvidence(told, 'cause')?.code
   const [cause] = describeProblem(told).why
   if (!code || code === 'unknown' || !cause || describePast(told)) return undefined
   return `The cause was reported as “${cause.replace(/\.$/, '')}”.`
 }
 
-const isPlural = ({ says }: Told): boolean => says.startsWith('are ')
+const isPlural = ({ words }: Told): boolean => words?.isPlural === true
 
 /** An action on the subject itself, or on the unit or container that runs it, says "it". */
-const withPronoun = (told: Told, action: string): string => {
-  const [verb = '', ...object] = action.split(' ')
-  const service = findEvidence(told, 'Runs as')?.value.split(' ')[0]
-  return [told.name, service].includes(object.join(' ')) && !isPlural(told) ? `${verb} it` : action
-}
+const listOwnNames = (told: Told): string[] =>
+  isPlural(told) ? [] : [told.name, told.words?.service ?? told.name]
 
 /** Returns a clause if somebody has ended the problem. */
 const describeRepair = (told: Told, cause: EndCause): string | undefined =>
-  cause.is === 'action'
-    ? `${cause.who} ${inPast(cause.actions.map((action) => withPronoun(told, action)))}`
-    : undefined
+  cause.is === 'action' ? `${cause.who} ${inPast(cause, listOwnNames(told))}` : undefined
 
 const describeNoRepair = (told: Told, cause: EndCause): string | undefined => {
   if (cause.is === 'merged') return `It continues in incident #${cause.into}.`
@@ -85,7 +69,7 @@ const describeNoRepair = (told: Told, cause: EndCause): string | undefined => {
   if (cause.tried.length === 0 && told.kind === 'cluster.unreachable') return undefined
   if (cause.tried.length === 0) return 'Jarvis did not have to act.'
   const tried = cause.tried.map(
-    (action) => inTense(withPronoun(told, action), 'plain') ?? `run "${action}"`,
+    (action) => inTense(action, 'plain', listOwnNames(told)) ?? `run "${action}"`,
   )
   return `Jarvis had tried to ${someOf(tried)}, which did not help at the time.`
 }
@@ -103,12 +87,9 @@ const writeRecoveryHeadline = (told: Told, { isBack, cause }: IncidentEnd): stri
   const name = nameSubject(told)
   if (isBack && told.kind === 'quorum.lost') return `${name} has its quorum again`
   if (isBack) return `${name} ${isPlural(told) ? 'are' : 'is'} back`
-  const words = cause.is === 'moot' ? undefined : RECOVERIES[told.kind ?? '']
+  const words = cause.is === 'moot' ? undefined : told.recovery
   if (!words) return `The problem “${headlineOf(told)}” has ended`
-  return words
-    .replace('{detail}', () => readDetail(told))
-    .replace('The disk / of', 'The disk of')
-    .replace('{name}', () => name)
+  return fillName(words, told)
 }
 
 /** `pve is back`, and `Jarvis woke it. It was down for 55 s.` */

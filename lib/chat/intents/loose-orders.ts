@@ -123,11 +123,11 @@ const timeOf = (
   return LATER.test(text.replace(time, '').replace(time ? day : '', '')) ? undefined : time
 }
 
-/** What people call a problem, and a word of its sentence. */
+/** What people call a problem, and the kinds that they mean. */
 const PROBLEM_WORDS = [
-  [/\b(storage|disk|space|full)\b/, /full/],
+  [/\b(storage|disk|space|full)\b/, /[.-](?:disk|filesystem|full|filling|space)$/],
   [/\b(temp\w*|hot|heat)\b/, /hot/],
-  [/\bbackup (alert|warning)/, /back/],
+  [/\bbackup (alert|warning)/, /backup/],
 ] as const
 
 const updatesOfAll = (words: string[]): string[] => {
@@ -256,8 +256,8 @@ export const looseOrder = (
       return time || snapshot.sites ? [] : ['reboot all nodes']
     if (verb === 'mute' && targetsOf(own).length === 0)
       return (world.problems ?? [])
-        .filter(({ says }) =>
-          PROBLEM_WORDS.every(([typed, said]) => !typed.test(clause) || said.test(says)),
+        .filter(({ kind }) =>
+          PROBLEM_WORDS.every(([typed, meant]) => !typed.test(clause) || meant.test(kind)),
         )
         .map(({ object }) => parseKey(object))
         .flatMap(({ ref }) => readOrder(`mute ${ref} ${time}`, snapshot, services)?.offers ?? [])

@@ -98,8 +98,10 @@ export const revertChange: Repair = {
     const { settings = [], at = 0 } = suspectOf(problem, scene) ?? {}
     const { now = at, timeZone = 'UTC' } = scene.guest ?? {}
     const when = now - at < hours(12) ? timeOfDay(at, timeZone) : dayName(at, timeZone)
+    const change = `the change of ${list(settings.map(({ key }) => key))}`
     return {
-      action: `Revert the change of ${list(settings.map(({ key }) => key))}`,
+      action: `Revert ${change}`,
+      phrase: [['revert', change]],
       why: `By ${when}, ${harmless(list(settings.map(describeSetting)), 300)}.`,
     }
   },
@@ -129,6 +131,7 @@ export const rebootGuest: Repair = {
   steps: (problem) => [{ tool: 'guest_reboot', args: { vmid: vmidOf(problem) } }],
   words: (problem, scene) => ({
     action: `Reboot ${nameIn(problem, scene)}`,
+    phrase: [['reboot', nameIn(problem, scene)]],
     why: explainReboot(problem),
   }),
   outcome: outcomeOf,
@@ -150,7 +153,10 @@ export const forceRestart: Repair = {
       { tool: 'guest_start', args },
     ]
   },
-  words: (problem, scene) => ({ action: `Force stop and start ${nameIn(problem, scene)}` }),
+  words: (problem, scene) => ({
+    action: `Force stop and start ${nameIn(problem, scene)}`,
+    phrase: [['force-stop'], ['start', nameIn(problem, scene)]],
+  }),
   outcome: outcomeOf,
   overWithinMs: minutes(5),
   isTriedOnce: true,
@@ -191,6 +197,7 @@ export const revertImages: Repair = {
     const { label, oldImages } = findImageUpdate(problem)!
     return {
       action: `Go back to the old images of ${someOf(oldImages!.projects)}`,
+      phrase: [['go', `back to the old images of ${someOf(oldImages!.projects)}`]],
       why: `It worked before the update of ${label}.`,
     }
   },
@@ -216,6 +223,7 @@ export const rollBackUpdate: Repair = {
     const whose = problem.object === keyOf('guest', vmid) ? '' : ` of ${label}`
     return {
       action: `Roll back the update${whose} (loses ${lostTime(snapshot.now - at)})`,
+      phrase: [['roll', `back the update${whose}`]],
       why: `It worked before the update of ${label}.`,
     }
   },
@@ -242,7 +250,10 @@ export const findWorkingBackup: Repair = {
     scene.guest && !scene.guest.workingBackup() && !hasNoBackup(problem, scene)
       ? [{ tool: 'backup_find_working', args: { vmid: vmidOf(problem) } }]
       : undefined,
-  words: () => ({ action: 'Find the newest backup that works' }),
+  words: () => ({
+    action: 'Find the newest backup that works',
+    phrase: [['find', 'the newest backup that works']],
+  }),
   isTriedOnce: true,
   isPreparation: true,
   startsJob: true,
@@ -265,8 +276,10 @@ export const restoreBackup: Repair = {
     const { now, timeZone, workingBackup } = scene.guest!
     const { at } = workingBackup()!
     const isToday = dayName(at, timeZone) === dayName(now, timeZone) && now - at < hours(24)
+    const backup = `the backup of ${(isToday ? timeOfDay : dateTime)(at, timeZone)}`
     return {
-      action: `Restore the backup of ${(isToday ? timeOfDay : dateTime)(at, timeZone)} (loses ${lostTime(now - at)})`,
+      action: `Restore ${backup} (loses ${lostTime(now - at)})`,
+      phrase: [['restore', backup]],
       why: `Jarvis has found a backup of ${nameIn(problem, scene)} in which the checks pass.`,
     }
   },

@@ -88,10 +88,11 @@ const countTries: NonNullable<Repair['tries']> = (problem, scene) => {
 const nameSteps: NonNullable<Repair['words']> = (problem, _, decision) => {
   const all = selectToRepair(listDiagnoses(problem))
   const names = list(all.map(({ service }) => nameOf(service?.name)))
-  if (all.every(isStart)) return { action: `Start ${names}` }
+  if (all.every(isStart)) return { action: `Start ${names}`, phrase: [['start', names]] }
   const [{ reason } = {}] = all
   return {
     action: `Restart ${names}${decision?.isDiscouraged ? ' anyway' : ''}`,
+    phrase: [['restart', names]],
     why:
       reason === 'unhealthy'
         ? 'Read its log first: it may be at work, as after an update.'
@@ -131,6 +132,7 @@ export const restartUnit: Repair = {
   ...WITHOUT_CHECK,
   name: 'restart-guest-unit',
   title: 'Restart service',
+  phrase: [['restart', 'the service']],
   when: 'An enabled service inside a guest has failed. A one-shot unit, and one that may have been stopped on purpose, waits for a click.',
   tools: ['guest_unit_restart'],
   onRealNode: 'in part: in a real LXC container, without Proxmox',
@@ -154,6 +156,7 @@ export const restartLooping: Repair = {
   tools: ['guest_docker_restart'],
   words: ({ detail }) => ({
     action: `Restart ${nameOf(detail)}`,
+    phrase: [['restart', nameOf(detail)]],
     why: 'Read its log and remove the cause first, or it will crash again.',
   }),
   needsClick: true,

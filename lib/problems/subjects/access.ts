@@ -7,6 +7,7 @@ import type { ManualFor, Reasoned } from '../manual.ts'
 import { nodeOf, type Repair } from '../repair.ts'
 import { onlineNodes, seesNode } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
+import { reasonLine } from '../words.ts'
 
 const failuresOf = (
   scene: Scene,
@@ -29,7 +30,7 @@ const api: Rule = {
       .map(({ node, failure }) =>
         about(node, {
           says: 'is online, but its API is not responding',
-          evidence: [{ label: 'Reason', value: harmless(failure.text) }],
+          evidence: [reasonLine(harmless(failure.text))],
           cause: failure.kind,
           nextStep: 'Restart its services over SSH: systemctl restart pvedaemon pveproxy',
         }),
@@ -51,7 +52,7 @@ const ssh: Rule = {
         says: `cannot log in over SSH to ${list(closed.map(({ node }) => nameOf(node.name)))}`,
         severity: 'info',
         nodes: closed.map(({ node }) => node.name),
-        evidence: [{ label: 'Reason', value: harmless(first.failure.text) }],
+        evidence: [reasonLine(harmless(first.failure.text))],
         nextStep: first.failure.next ?? 'Run: jarvis doctor',
       },
     ]
@@ -64,6 +65,7 @@ const ssh: Rule = {
 export const startApi: Repair = {
   name: 'start-api',
   title: 'Start API services',
+  phrase: [['start', 'the API services']],
   when: 'The API of a node is not responding, but SSH is.',
   tools: ['service_start'],
   steps: (problem, { snapshot: { cluster, nodes } }) => {
@@ -109,8 +111,12 @@ const admitKey: Reasoned = () => ({
 
 export const accessProblems = subject({
   'node.api': failure('Node API not responding', api, RECHECKED, {
+    recovery: 'The API of {name} answers again',
     repair: startApi,
     manual: restartApi,
   }),
-  'node.ssh': failure('SSH login failed', ssh, twice(5), { manual: admitKey }),
+  'node.ssh': failure('SSH login failed', ssh, twice(5), {
+    recovery: 'SSH to the nodes works again',
+    manual: admitKey,
+  }),
 })

@@ -12,6 +12,7 @@ import { list } from '../fact-rules.ts'
 import { type Reasoned, sh } from '../manual.ts'
 import { guestName } from '../scene.ts'
 import type { Finding, Rule, Scene } from '../types.ts'
+import { sentenceLine } from '../words.ts'
 
 const seesJobs: Rule['sees'] = ({ snapshot: { parts, backups }, now }, object) =>
   isFresh(parts.backups, now) &&
@@ -35,10 +36,12 @@ const droppedOut: Rule = {
       if (!dropout || !needsBackups(scene, state)) return []
       const evidence = [{ label: 'Last backup', value: `${age(state.last?.at, scene.now)} ago` }]
       if (dropout.jobNode)
-        evidence.push({
-          label: 'Cause',
-          value: `its job runs only on ${nameOf(dropout.jobNode)}, and the guest is on ${nameOf(state.node)}`,
-        })
+        evidence.push(
+          sentenceLine(
+            'Cause',
+            `its job runs only on ${nameOf(dropout.jobNode)}, and the guest is on ${nameOf(state.node)}`,
+          ),
+        )
       return {
         object: keyOf('guest', state.vmid),
         name: guestName(state),

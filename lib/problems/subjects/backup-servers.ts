@@ -12,6 +12,7 @@ import { type Manual, type Reasoned, sh } from '../manual.ts'
 import type { Repair } from '../repair.ts'
 import { datastoreOf, shareOf } from '../scene.ts'
 import type { Assessment, Finding, Rule, Scene } from '../types.ts'
+import { reasonLine, sentenceLine, usedLine } from '../words.ts'
 
 const OVERDUE_MS = hours(1)
 const MOST_NAMED = 8
@@ -75,7 +76,7 @@ const isRefusal = ({ failure }: BackupServerState): boolean =>
   ['unauthorized', 'forbidden', 'untrusted'].includes(failure?.kind ?? '')
 
 const reasonOf = ({ failure }: BackupServerState) => ({
-  evidence: [{ label: 'Reason', value: failure?.text ?? '' }],
+  evidence: [reasonLine(failure?.text ?? '')],
   nextStep: failure?.next ?? 'Read the log of its proxy.',
   cause: failure?.kind,
 })
@@ -124,7 +125,7 @@ const unreadable = storeRule(({ condition, why = '' }) =>
         {
           says: 'cannot be read',
           severity: 'crit',
-          evidence: [{ label: 'Reason', value: why }],
+          evidence: [reasonLine(why)],
           nextStep: 'Check whether its disk or its share is there.',
         },
       ]
@@ -151,7 +152,7 @@ const full = storeRule((store, around) => {
     {
       says: `is ${percent(share)} full`,
       severity: share >= storageCrit ? 'crit' : 'warn',
-      evidence: [{ label: 'Used', value: useText(use) }],
+      evidence: [usedLine({ label: 'Used', value: useText(use) })],
       nextStep:
         'Run garbage collection. If that frees too little, prune old backups and run it again a day later.',
     },
@@ -210,7 +211,7 @@ const jobFailed = jobRule(({ last }) =>
         says: last.result === 'failed' ? 'failed' : 'ended with warnings',
         severity: last.result === 'failed' ? 'warn' : 'info',
         since: last.at,
-        evidence: [{ label: 'Result', value: last.text }],
+        evidence: [sentenceLine('Result', last.text)],
         nextStep: 'Read its log, remove the cause, and run it again.',
         command: last.upid && sh`proxmox-backup-manager task log ${harmless(last.upid, 400)}`,
       }
@@ -246,6 +247,7 @@ const runJob: Repair = {
 const collect: Repair = {
   name: 'collect-garbage',
   title: 'Run garbage collection',
+  phrase: [['run', 'garbage collection']],
   when: 'A datastore of a backup server is nearly full.',
   tools: ['backup_server_run'],
   steps({ object }) {
@@ -302,12 +304,14 @@ const OUTAGE = lasting(seconds(150), seconds(20))
 
 export const backupServerProblems = subject({
   'pbs.unreachable': failure('Backup server not reachable', unreachable, OUTAGE, {
+    recovery: '{name} answers again',
     manual: onServer(
       'Jarvis cannot start it. If it is often off, set sleeps: true for it in jarvis.yaml.',
       () => [['See whether it runs', 'systemctl status proxmox-backup-proxy'], PROXY_LOG],
     ),
   }),
   'pbs.access': failure('Backup server refuses access', refused, FACT, {
+    recovery: '{name} accepts Jarvis again',
     manual: onServer('Jarvis cannot give itself access.', accessCommands),
   }),
   'pbs.datastore-failing': failure('Datastore not readable', unreadable, OUTAGE, {
@@ -327,6 +331,7 @@ export const backupServerProblems = subject({
     ]),
   }),
   'pbs.datastore-full': advice('Datastore full', full, lasting(0, minutes(2)), {
+    recovery: '{name} has room again',
     repair: collect,
     manual: onServer('Only you know which backups are no longer needed.', (_, store) => [
       ['See what is kept', 'proxmox-backup-manager prune-job list'],
@@ -334,6 +339,7 @@ export const backupServerProblems = subject({
     ]),
   }),
   'pbs.job-failed': failure('Backup server job failed', jobFailed, STATE, {
+    recovery: '{name} no longer fails',
     repair: runJob,
     manual: jobByHand,
   }),

@@ -285,6 +285,7 @@ const retryBackup: Repair = {
 const runReplication: Repair = {
   name: 'run-replication',
   title: 'Run replication',
+  phrase: [['run', 'the replication']],
   when: 'A replication job has failed.',
   tools: ['replication_run'],
   steps: (problem, { snapshot }) => {
@@ -356,7 +357,10 @@ export const backupProblems = subject(
       repair: runReplication,
       manual: replicate,
     }),
-    'guest.old-backup': failure('Backup too old', old, FACT, withoutBackup),
+    'guest.old-backup': failure('Backup too old', old, FACT, {
+      ...withoutBackup,
+      recovery: 'The backup of {name} is no longer overdue',
+    }),
     'guest.no-backup': advice('Guest without a backup', missing, FACT, withoutBackup),
   },
   {

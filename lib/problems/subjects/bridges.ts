@@ -54,5 +54,8 @@ const renamePort: Reasoned = () => ({
 })
 
 export const bridgeProblems = subject({
-  'bridge.no-port': failure('Bridge without port', withoutPort, FACT, { manual: renamePort }),
+  'bridge.no-port': failure('Bridge without port', withoutPort, FACT, {
+    recovery: 'No bridge of {name} lacks its network card now',
+    manual: renamePort,
+  }),
 })

@@ -3,6 +3,7 @@ import { failure, subject, twice } from '../define.ts'
 import { clusterFactRule } from '../fact-rules.ts'
 import type { Reasoned } from '../manual.ts'
 import type { Finding, Rule, Scene } from '../types.ts'
+import { pageLine } from '../words.ts'
 
 const ceph = { object: 'cluster', name: 'Ceph' }
 
@@ -14,7 +15,7 @@ const isProven = ({ probes, openOn }: Scene): boolean => {
   if (!read.isKnown) return false
   if (read.value) return 'osds' in read.value
   const evidence = openOn?.('ceph.unhealthy', ceph.object)[0]?.evidence ?? []
-  return evidence.some(({ label, value }) => label === 'OSDs' && value === '0')
+  return evidence.some(({ key, value }) => key === 'osds' && value === '0')
 }
 
 const cephRule = (judge: (found: CephReading, scene: Scene) => Finding[]): Rule => ({
@@ -42,8 +43,8 @@ const silence = cephRule((found, { openOn }): Finding[] => {
 const health = cephRule((found): Finding[] => {
   if (!found || !('osds' in found) || found.state === 'ok') return []
   const evidence = [
-    { label: 'State', value: states[found.state] },
-    { label: 'OSDs', value: String(found.osds) },
+    pageLine('State', states[found.state]),
+    { key: 'osds', label: 'OSDs', value: String(found.osds) },
   ]
   if (found.osds === 0)
     return [
@@ -85,6 +86,9 @@ const inspectMonitors: Reasoned = () => ({
 })
 
 export const cephProblems = subject({
-  'ceph.silent': failure('Ceph does not answer', silence, twice(5), { manual: inspectMonitors }),
+  'ceph.silent': failure('Ceph does not answer', silence, twice(5), {
+    recovery: 'Ceph answers again',
+    manual: inspectMonitors,
+  }),
   'ceph.unhealthy': failure('Ceph', health, twice(5), { manual: inspect }),
 })

@@ -76,6 +76,7 @@ const replaceKey: Repair = {
 const renewCertificate: Repair = {
   name: 'renew-certificate',
   title: 'Renew certificate',
+  phrase: [['renew', 'the certificate']],
   when: 'A certificate expires soon, and was not renewed in time.',
   tools: ['certificate_renew', 'certificate_restore'],
   steps: (problem) => {

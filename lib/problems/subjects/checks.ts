@@ -2,7 +2,7 @@
 
 import { isIPv6 } from 'node:net'
 import { days, minutes, seconds } from '../../base/clock.ts'
-import { count } from '../../base/format.ts'
+import { count, withStop } from '../../base/format.ts'
 import { isKeyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
@@ -97,6 +97,7 @@ export const findingOf = (group: CheckGroup, scene: Scene): Finding[] => {
         ...common,
         name: 'Jarvis',
         says,
+        words: { why: [] },
         nextStep: 'Check the DNS server in /etc/resolv.conf of its machine.',
       },
     ]
@@ -107,7 +108,9 @@ export const findingOf = (group: CheckGroup, scene: Scene): Finding[] => {
   const found = explain(group, scene)
   if (!found) return []
   const texts = [...new Set(states.slice(0, 3).map(({ last }) => harmless(last?.text)))]
-  const { reason = `: ${texts.join('; ')}`, facts = [], ...detail } = found
+  const { circumstance, sentence, facts = [], words, ...detail } = found
+  const results = texts.join('; ')
+  const reason = circumstance ?? (sentence ? `. ${sentence}` : `: ${results}`)
   const isFlapping = states.every((state) => state.isFlapping && !staysDown(state, scene))
   if (isFlapping && found.outage) found.outage.restraint ??= 'flapping'
   const applications = applicationsIn(states)
@@ -115,6 +118,10 @@ export const findingOf = (group: CheckGroup, scene: Scene): Finding[] => {
   const [application, parts] = applications[0]!
   const isInParts = applications.length === 1 && parts.length > 1
   const how = (words: string): string => withParts(`${is} ${words}`, isInParts ? parts : [])
+  const state = isFlapping
+    ? how('flapping between up and down')
+    : `${how('down')}${circumstance ?? ''}`
+  const why = words?.why ?? [withStop(`The check reports: ${results}`)]
   const isMinor = states.every(({ check }) => check.origin === 'environment')
   return [
     {
@@ -122,7 +129,13 @@ export const findingOf = (group: CheckGroup, scene: Scene): Finding[] => {
       name: isInParts ? application : namesOf(states, 3),
       evidence: [...common.evidence, ...facts],
       victims: victimsIn(states),
-      says: isFlapping ? how('flapping between up and down') : `${how('down')}${reason}`,
+      words: {
+        ...words,
+        headline: `{name} ${state}`,
+        why: isFlapping || circumstance ? [] : why,
+        isPlural: applications.length > 1,
+      },
+      says: isFlapping ? state : `${how('down')}${reason}`,
       nextStep:
         first.last?.status === NO_TUNNEL
           ? 'Cloudflare cannot reach your tunnel. Check cloudflared and your internet connection.'
@@ -199,6 +212,7 @@ const expiring: Rule = {
           ? Math.min(days(WARN_DAYS), (until - from) / 5)
           : days(check.warnDays)
       if (ahead === 0 || until - now > ahead) return []
+      const day = new Date(until).toISOString().slice(0, 10)
       const left = count(Math.ceil((until - now) / days(1)), 'day')
       return {
         object: ownObjectOf(state),
@@ -208,7 +222,7 @@ const expiring: Rule = {
             ? 'has an expired certificate'
             : `has a certificate that expires within ${left}`,
         severity: until <= now ? 'crit' : 'warn',
-        evidence: [{ label: 'Valid until', value: new Date(until).toISOString().slice(0, 10) }],
+        evidence: [{ label: 'Valid until', value: day, sentence: `It is valid until ${day}.` }],
         nextStep: 'Renew the certificate, and reload the service.',
         command: certificateCommand(check),
         detail: harmless(check.name).replace(/\s/g, '_'),
@@ -298,5 +312,8 @@ export const checkProblems = subject({
     lasting(minutes(2)),
     { manual: correct },
   ),
-  'check.certificate': advice('Service certificate expires', expiring, FACT, { manual: renew }),
+  'check.certificate': advice('Service certificate expires', expiring, FACT, {
+    recovery: 'The certificate of {name} is no longer about to expire',
+    manual: renew,
+  }),
 })

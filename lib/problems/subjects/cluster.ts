@@ -10,6 +10,7 @@ import { lostNodes, nodesOfQuorum, QUORUM_LOST } from '../lost-votes.ts'
 import { onlineNode, type Reasoned } from '../manual.ts'
 import { hasNoSpareVote, onlineNodes, realGuestsOn } from '../scene.ts'
 import type { Evidence, Rule, Scene } from '../types.ts'
+import { pageLine, reasonLine } from '../words.ts'
 import { DOCTOR, JARVIS_HOST, restartApi, startApi } from './access.ts'
 import { named as listGuests, waitingGuests, wakeNode } from './nodes.ts'
 
@@ -34,7 +35,7 @@ const unreachable: Rule = {
         name: named(cluster),
         says: isRefused ? 'rejects the API token of Jarvis' : 'is not responding',
         severity: 'crit',
-        evidence: failure ? [{ label: 'Reason', value: harmless(failure.text) }] : [],
+        evidence: failure ? [reasonLine(harmless(failure.text))] : [],
         nextStep: failure?.next ?? 'Run: jarvis doctor',
         cause: failure?.kind,
       },
@@ -80,7 +81,7 @@ const hidden: Rule = {
         // What never worked is a matter of the set-up, not a fault.
         severity:
           at === undefined || failure.kind === 'forbidden' ? ('info' as const) : ('warn' as const),
-        evidence: [{ label: 'Reason', value: harmless(failure.text) }],
+        evidence: [reasonLine(harmless(failure.text))],
         nextStep: failure.next ?? 'Jarvis keeps trying. If this lasts, check the nodes.',
         detail: part,
       }
@@ -186,7 +187,7 @@ const quorumThin: Rule = {
 /** A node without corosync lists all as online, so its count means nothing. */
 const votesOf = ({ votes }: ClusterState) =>
   votes && votes.needed <= votes.total
-    ? [{ label: 'Votes', value: `${votes.online} of ${votes.total}, ${votes.needed} needed` }]
+    ? [pageLine('Votes', `${votes.online} of ${votes.total}, ${votes.needed} needed`)]
     : []
 
 const regainVotes: Reasoned = ({ snapshot }) => ({
@@ -208,6 +209,7 @@ const grant: Reasoned = () => ({
 
 export const clusterProblems = subject({
   'cluster.unreachable': failure('Cluster not responding', unreachable, STATE, {
+    recovery: '{name} answers again',
     repair: startApi,
     manual: restartApi,
   }),
@@ -215,11 +217,16 @@ export const clusterProblems = subject({
     repair: wakeNode,
     manual: regainVotes,
   }),
-  'quorum.thin': advice('Quorum at risk', quorumThin, STATE, { manual: regainVotes }),
+  'quorum.thin': advice('Quorum at risk', quorumThin, STATE, {
+    recovery: 'The quorum is no longer at risk',
+    manual: regainVotes,
+  }),
   'quorum.unknown': failure('Quorum unknown', quorumUnknown, lasting(seconds(20)), {
+    recovery: 'The quorum is known again',
     manual: grant,
   }),
   'cluster.hidden': failure('Incomplete cluster data', hidden, lasting(seconds(20)), {
+    recovery: 'Jarvis can read the cluster again',
     manual: grant,
   }),
 })

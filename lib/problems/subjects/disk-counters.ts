@@ -15,7 +15,7 @@ export const counted = (counters: Record<string, number>): Evidence[] =>
     .filter(([, value]) => value > 0)
     .map(([label, value]) => ({ label, value: String(value), count: value }))
 
-/** The labels are stored with the incident, which is all that remembers the last reading. */
+/** The keys are stored with the incident, which is all that remembers the last reading. */
 const COUNTERS = [
   { key: 'pending', label: 'Pending sectors', noun: 'unreadable sector' },
   { key: 'uncorrectable', label: 'Uncorrectable sectors', noun: 'uncorrectable sector' },
@@ -23,12 +23,13 @@ const COUNTERS = [
   { key: 'mediaErrors', label: 'Media errors', noun: 'media error' },
   { key: 'reallocated', label: 'Reallocated sectors', noun: 'reallocated sector' },
 ] as const
-const SERIAL = 'Serial number'
 
 const smartEvidence = (disk: SmartDisk): Evidence[] => [
   { label: 'SMART', value: 'passed' },
-  ...(disk.serial ? [{ label: SERIAL, value: disk.serial }] : []),
-  ...counted(Object.fromEntries(COUNTERS.map(({ key, label }) => [label, disk[key]]))),
+  ...(disk.serial ? [{ key: 'serial', label: 'Serial number', value: disk.serial }] : []),
+  ...COUNTERS.flatMap(({ key, label }) =>
+    counted({ [label]: disk[key] }).map((line) => ({ ...line, key })),
+  ),
 ]
 
 /** A disk as an open incident has it. `day`: of the growth that the incident tells, since 1970. */
@@ -36,10 +37,10 @@ type Reported = SmartDisk & { day: number }
 
 const reported = (scene: Scene, kind: string, node: NodeState): Reported[] =>
   (scene.openOn?.(kind, nodeKey(node)) ?? []).map(({ id, evidence }) => {
-    const valueAt = (label: string) => evidence.find((one) => one.label === label)?.value
+    const valueAt = (key: string) => evidence.find((one) => one.key === key)?.value
     const [name = '', day] = id.slice(id.lastIndexOf(' ') + 1).split('/')
-    const counters = COUNTERS.map(({ key, label }) => [key, Number(valueAt(label) ?? 0)])
-    const disk = { name, serial: valueAt(SERIAL), state: 'ok', isAsleep: false, day: Number(day) }
+    const counters = COUNTERS.map(({ key }) => [key, Number(valueAt(key) ?? 0)])
+    const disk = { name, serial: valueAt('serial'), state: 'ok', isAsleep: false, day: Number(day) }
     return { ...disk, ...Object.fromEntries(counters) }
   })
 

@@ -85,7 +85,8 @@ export const diskRule = <K extends 'disks' | 'smart'>(
   partRule(
     topic,
     (disks, node, scene) => {
-      const number = disks.length > 1 ? [{ label: DISKS, value: String(disks.length) }] : []
+      const number =
+        disks.length > 1 ? [{ key: 'disks', label: DISKS, value: String(disks.length) }] : []
       return judge(disks, node, scene).map((found) => ({
         ...found,
         evidence: [...found.evidence, ...number],
@@ -93,7 +94,7 @@ export const diskRule = <K extends 'disks' | 'smart'>(
     },
     (disks, name, node, scene) => {
       const open = scene.openOn?.(kind, nodeKey(node)).find(({ id }) => id.endsWith(` ${name}`))
-      const before = Number(open?.evidence.find(({ label }) => label === DISKS)?.value ?? 0)
+      const before = Number(open?.evidence.find(({ key }) => key === 'disks')?.value ?? 0)
       return disks.length >= before && isJudged(disks, name, node, scene)
     },
   )
@@ -172,15 +173,19 @@ const hiddenUsb = partRule(
 )
 
 const assessArray = ({ name, missing, isDown }: RaidArray): Assessment => {
-  const faults = missing.map((place) => ({ label: `Disk ${place}`, value: 'missing' }))
-  if (isDown) faults.push({ label: 'Array', value: 'not running' })
+  const faults = missing.map((place) => ({
+    key: `Disk ${place}`,
+    label: `Disk ${place}`,
+    value: 'missing',
+  }))
+  if (isDown) faults.push({ key: 'array', label: 'Array', value: 'not running' })
   return {
     says: isDown
       ? `has a RAID array that has stopped (${name})`
       : `has a degraded disk pool (${name})`,
     severity: 'crit',
     evidence: faults,
-    faults: faults.map(({ label }) => label),
+    faults: faults.map(({ key }) => key),
     nextStep: `See which disk is missing, and replace it: mdadm --detail /dev/${name}`,
     detail: name,
   }
@@ -227,6 +232,7 @@ const isStorage = ({ probes, sinceOf }: Scene, pool: string, node: string): bool
 export const trimPools: Repair = {
   name: 'trim-thin-pools',
   title: 'Trim guests',
+  phrase: [['trim', 'the guests']],
   when: 'An LVM thin pool is full or filling up.',
   tools: ['thin_trim'],
   steps: ({ object }, { snapshot }) => {
@@ -242,6 +248,7 @@ export const trimPools: Repair = {
 const resetUsb: Repair = {
   name: 'reset-usb',
   title: 'Reset USB device',
+  phrase: [['reset', 'the USB device']],
   when: 'A USB disk has no device.',
   tools: ['usb_reset'],
   steps: onNode('usb_reset', (port) => ({ port })),
@@ -285,8 +292,12 @@ const replug: ManualFor = ({ detail }) => ({
 export const diskProblems = subject({
   'disk.failing': failure('Disk about to fail', failing, FACT, { manual: replaceDisk }),
   'disk.errors': failure('Disk I/O errors', broken, FACT, { manual: replaceDisk }),
-  'raid.degraded': failure('RAID degraded', raid, FACT, { manual: replaceInArray }),
+  'raid.degraded': failure('RAID degraded', raid, FACT, {
+    recovery: (detail) => `The array ${detail} on {name} is no longer degraded`,
+    manual: replaceInArray,
+  }),
   'pool.full': advice('Thin pool full', thinPoolFull, FACT, {
+    recovery: (detail) => `The thin pool ${detail} on {name} has room again`,
     repair: trimPools,
     manual: growPool,
   }),

@@ -14,6 +14,7 @@ import { type ManualFor, sh, type Target } from '../manual.ts'
 import { buildGuestButton, type Repair, type RepairScene, vmidOf } from '../repair.ts'
 import { guestKey, guestName, guestRule, seesGuest, taskReport } from '../scene.ts'
 import type { Assessment, Finding, Rule, Scene } from '../types.ts'
+import { pageLine, reasonLine, sentenceLine, toSentence } from '../words.ts'
 
 /** HA was told to keep it off, or has an incident of its own. */
 const LEFT_TO_HA = new Set(['stopped', 'disabled', 'request_stop', 'error', 'fence', 'recovery'])
@@ -29,16 +30,14 @@ export const unwantedEnd = (guest: GuestState, scene: Scene): GuestEnd | undefin
 const LOOP = 3
 const LEAVE_OFF = 'Leave it off until you know why. Read its log on the node.'
 
-type Words = Pick<Assessment, 'says' | 'nextStep' | 'evidence'>
+type Words = Pick<Assessment, 'says' | 'nextStep' | 'evidence' | 'words'>
 
-const causeIs = (value: string) => [{ label: 'Cause', value }]
+const causeIs = (value: string) => [sentenceLine('Cause', value)]
 
 const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd, { probes }: Scene): Words => {
   const evidence = probes.node('crashEvidence', node)
   const hasEvidence = evidence.isKnown && evidence.value === 'on'
-  const result = [
-    { label: 'Result', value: sign === 'oom-kill' ? 'killed for lack of memory' : 'killed' },
-  ]
+  const result = [pageLine('Result', sign === 'oom-kill' ? 'killed for lack of memory' : 'killed')]
   switch (sign) {
     case 'oom-kill':
       return {
@@ -97,9 +96,13 @@ const failedStartWords = (
   const what = isCrash(end.sign)
     ? 'crashed and does not start again'
     : `did not start${isAtBoot ? ' at boot' : ''}`
-  const known = reason.code === 'unknown' ? [] : [{ label: 'Reason', value: reason.says }]
+  const known = reason.code === 'unknown' ? [] : [reasonLine(reason.says)]
   return {
     says: isFull ? `${what}, perhaps because its root disk is full` : withReason(what, reason),
+    words:
+      isFull || known.length === 0
+        ? undefined
+        : { headline: `{name} ${what}`, why: [toSentence(reason.says)] },
     evidence: [...known, ...logEvidence(reason)],
     nextStep: isFull ? `It may need a larger disk. ${reason.nextStep}` : reason.nextStep,
   }
@@ -224,6 +227,7 @@ const crashLoop = guestRule((guest, { crashes }) => {
 export const raiseMemory: Repair = {
   name: 'raise-memory',
   title: 'Increase memory',
+  phrase: [['increase', 'its memory']],
   when: 'A guest is low on memory, or repeatedly runs out of it.',
   tools: ['guest_memory_raise', 'guest_start'],
   steps: (problem, { problems, snapshot }) => {
@@ -248,6 +252,7 @@ const isLooping = ({ object }: Finding, { problems }: RepairScene): boolean =>
 const startGuest: Repair = {
   name: 'start-guest',
   title: 'Start guest',
+  phrase: [['start', 'the guest']],
   when: 'A guest that should run is down. By default only a known crash is restarted; see its restart policy.',
   tools: ['guest_start'],
   // `crit`: it should run.
@@ -290,6 +295,7 @@ const whenDown = {
 
 export const guestDownProblems = subject({
   'guest.crash-loop': failure('Guest crash loop', crashLoop, FACT, {
+    recovery: '{name} no longer crashes repeatedly',
     repair: raiseMemory,
     sequence: [raiseMemory, rollBackUpdate],
     manual: findCause,

@@ -22,6 +22,7 @@ import {
   shareOf,
 } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
+import { describeFill, nameDisk, pageLine } from '../words.ts'
 import { MAKE_ROOM, makeRoomInPool, storageLimiting } from '../zfs.ts'
 import { raiseMemory, unwantedEnd } from './guests-down.ts'
 
@@ -54,7 +55,7 @@ const ioError = guestRule(({ word }) =>
     : {
         says: 'is frozen, because it cannot write to its disk',
         severity: 'crit',
-        evidence: [{ label: 'State', value: word }],
+        evidence: [pageLine('State', word)],
         nextStep: 'Check whether its storage is full or has errors, then resume it.',
       },
 )
@@ -66,7 +67,7 @@ const panicked = guestRule(({ word }) =>
     ? {
         says: word === 'guest-panicked' ? 'has a kernel panic' : 'was halted by a QEMU error',
         severity: 'crit',
-        evidence: [{ label: 'State', value: word }],
+        evidence: [pageLine('State', word)],
         nextStep: 'Reset the VM.',
       }
     : undefined,
@@ -89,7 +90,7 @@ const locked: Rule = {
     hasTasks(scene) && guest.condition !== 'unknown' && hasStaleLock(guest, scene.snapshot.tasks)
       ? {
           says: `is locked (${nameOf(guest.lock)}) although no task works on it`,
-          evidence: [{ label: 'Lock', value: nameOf(guest.lock) }],
+          evidence: [pageLine('Lock', nameOf(guest.lock))],
           nextStep: 'Unlock the guest if its task is no longer running.',
         }
       : undefined,
@@ -114,7 +115,10 @@ const disk = guestRule((guest, scene) => {
   return {
     says: `has a disk that is ${percent(share)} full`,
     severity: share >= diskCrit ? 'crit' : 'warn',
-    evidence: [{ label: 'Disk', value: percent(share) }],
+    evidence: [
+      { label: 'Disk', value: percent(share), sentence: `${percent(share)} of it is used.` },
+    ],
+    words: { headline: describeFill(nameDisk('/'), share >= diskCrit) },
     nextStep: isPool
       ? `Its ZFS pool is short of room. ${MAKE_ROOM}`
       : 'See what takes the space and free it, or make its disk larger.',
@@ -167,6 +171,7 @@ const stray = nodeFactRule(strayMachines, (vmids) =>
 export const resumeGuest: Repair = {
   name: 'resume-guest',
   title: 'Resume VM',
+  phrase: [['resume', 'the VM']],
   when: 'A virtual machine is frozen because it could not write, and its storage has room again. Or it has gone to sleep, and it has a check or starts at boot. A paused VM waits for a click.',
   tools: ['guest_resume'],
   does: 'resume',
@@ -179,6 +184,7 @@ export const resumeGuest: Repair = {
 const resetGuest: Repair = {
   name: 'reset-guest',
   title: 'Reset VM',
+  phrase: [['reset', 'the VM']],
   when: 'A virtual machine has a kernel panic.',
   tools: ['guest_reset'],
   steps: (problem) => [{ tool: 'guest_reset', args: { vmid: vmidOf(problem) } }],
@@ -206,6 +212,7 @@ const growDisk: Repair = {
 const unlockGuest: Repair = {
   name: 'unlock-guest',
   title: 'Unlock guest',
+  phrase: [['unlock', 'the guest']],
   when: 'A guest is locked, although no task or process works on it.',
   tools: ['guest_unlock'],
   steps: (problem) => [{ tool: 'guest_unlock', args: { vmid: vmidOf(problem) } }],
@@ -290,25 +297,32 @@ const endStray: Reasoned = ({ detail }) => ({
 
 export const guestProblems = subject({
   'guest.io-error': failure('Guest frozen on an I/O error', ioError, STATE, {
+    recovery: '{name} is no longer frozen',
     repair: resumeGuest,
     manual: resume,
   }),
   'guest.panicked': failure('Guest kernel panic', panicked, STATE, {
+    recovery: '{name} is no longer halted',
     repair: resetGuest,
     manual: reset,
   }),
-  'guest.ha-error': failure('HA error state', haError, STATE, { manual: recoverInHa }),
+  'guest.ha-error': failure('HA error state', haError, STATE, {
+    recovery: 'HA no longer reports an error for {name}',
+    manual: recoverInHa,
+  }),
   'guest.disk': advice(
     'Guest disk full',
     whileMeasured(disk, (guest) => guest.condition === 'running' && guest.disk !== undefined),
     lasting(minutes(2), minutes(1)),
     {
+      recovery: 'The disk of {name} has room again',
       repair: growDisk,
       manual: (target) =>
         target.problem.cause === 'pool-full' ? makeRoomInPool() : resize(target),
     },
   ),
   'guest.locked': failure('Guest locked', locked, lasting(seconds(30)), {
+    recovery: '{name} is no longer locked',
     repair: unlockGuest,
     button: (ref) => buildGuestButton('Unlock', 'unlock', ref),
     manual: unlock,
@@ -317,7 +331,11 @@ export const guestProblems = subject({
     'Guest memory full',
     whileMeasured(memory, (guest, scene) => !guest.lock && !unwantedEnd(guest, scene)),
     LOAD,
-    { repair: raiseMemory, manual: addMemory },
+    {
+      recovery: '{name} is no longer low on memory',
+      repair: raiseMemory,
+      manual: addMemory,
+    },
   ),
   'guest.orphaned': failure('Guest without a node', homeless, lasting(minutes(5)), {
     manual: adopt,

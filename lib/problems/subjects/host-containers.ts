@@ -26,12 +26,12 @@ const about = (host: string, { name }: GuestContainer): { object: string; name: 
 const sees: Rule['sees'] = (scene, object) =>
   listHosts(scene).some(([host]) => object.startsWith(objectOf(host, '')))
 
-const SINCE_START = { label: 'Unhealthy since', value: 'its first hour' }
+const SINCE_START = { key: 'since-start', label: 'Unhealthy since', value: 'its first hour' }
 
 /** A container that migrates its database after an update fails its health check too, perhaps for hours. */
 const mayBeStarting = (scene: Scene, host: string, container: GuestContainer): boolean => {
   const [open] = scene.openOn?.('container.unhealthy', objectOf(host, container.name)) ?? []
-  const wasStarting = open?.evidence.some(({ label }) => label === SINCE_START.label)
+  const wasStarting = open?.evidence.some(({ key }) => key === SINCE_START.key)
   return wasStarting === true || container.isYoung === true
 }
 
@@ -93,6 +93,7 @@ const loop: Rule = {
 const restartContainer: Repair = {
   name: 'restart-container',
   title: 'Restart container',
+  phrase: [['restart', 'the container']],
   when: 'Docker reports a running container as unhealthy. If it has been so since its first hour, that waits for a click. A stopped container stays off.',
   tools: ['docker_restart'],
   steps: ({ object }) => {
@@ -122,11 +123,13 @@ const loopOnHost: Reasoned = ({ problem }) => {
 
 export const hostContainerProblems = subject({
   'container.unhealthy': failure('Docker container unhealthy', unhealthy, FACT, {
+    recovery: '{name} no longer fails its health check',
     repair: restartContainer,
     manual: restartInDocker,
   }),
   // The wait is longer than it takes to find the container in a guest, which then has the incident.
   'container.loop': failure('Docker restart loop', loop, lasting(minutes(6), minutes(2)), {
+    recovery: '{name} no longer crashes',
     manual: loopOnHost,
   }),
 })

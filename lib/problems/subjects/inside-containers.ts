@@ -23,6 +23,7 @@ import {
 import { type ManualFor, sh } from '../manual.ts'
 import { guestKey } from '../scene.ts'
 import type { Assessment, Scene } from '../types.ts'
+import { exitCodeLine } from '../words.ts'
 
 const KIND = 'guest.docker-down'
 
@@ -60,8 +61,14 @@ const ended = (container: GuestContainer, fault: ContainerFault): Assessment => 
   evidence: [
     fault === 'not-back' && !container.end?.hasPolicy
       ? { label: 'Restart policy', value: 'it does not start the container after a boot' }
-      : { label: 'Exit code', value: String(container.exitCode) },
+      : exitCodeLine(String(container.exitCode)),
   ],
+  words: {
+    headline:
+      fault === 'not-startable'
+        ? undefined
+        : `${nameOf(container.name)} in {name} ${WORDS[fault].says}`,
+  },
   nextStep: WORDS[fault].advice,
   detail: container.name,
   cause: fault,
@@ -71,6 +78,7 @@ const ended = (container: GuestContainer, fault: ContainerFault): Assessment => 
 const unhealthy = ({ name }: GuestContainer): Assessment => ({
   says: `has a Docker container that fails its health check (${nameOf(name)})`,
   evidence: [{ label: 'Health', value: 'unhealthy' }],
+  words: { headline: `${nameOf(name)} in {name} fails its health check` },
   nextStep: meaningOf('unhealthy').advice,
   detail: name,
   cause: 'unhealthy',
@@ -128,6 +136,7 @@ const containerCommands: ManualFor = (target) => ({
 
 export const containerProblems = subject({
   [KIND]: failure('Docker container in a guest down', limitedRule(DOWN_CONTAINERS), CONFIRMED, {
+    recovery: (detail) => `${detail} in {name} no longer fails`,
     repair: startContainer,
     sequence: CONTAINER_STEPS,
     manual: containerCommands,

@@ -12,6 +12,7 @@ import { type Manual, type Reasoned, sh, type Target } from '../manual.ts'
 import { type Repair, vmidOf } from '../repair.ts'
 import { guestKey, shareOf, usage } from '../scene.ts'
 import type { Assessment, Scene } from '../types.ts'
+import { describeFill, nameDisk, pageLine, usedLine } from '../words.ts'
 
 /** A container can only have a volume enlarged, and only while its pool has room. */
 const remedyFor = (
@@ -46,7 +47,7 @@ const judgeFileSystem = (
   const isGuestDisk = !isInodes && mount === '/' && guest.kind === 'lxc'
   if (share < scene.thresholds(guestKey(guest)).diskWarn || isGuestDisk) return []
   const common = { detail: mount, severity: share >= FULL ? ('crit' as const) : ('warn' as const) }
-  const evidence = [{ label: 'Mount point', value: mount }, usage('Space', bytes)]
+  const evidence = [pageLine('Mount point', mount), usedLine(usage('Space', bytes))]
   const { cause, nextStep } = remedyFor({ mount, bytes }, guest, scene)
   return [
     isInodes
@@ -61,6 +62,7 @@ const judgeFileSystem = (
           ...common,
           cause: isFromAgent ? 'space-by-agent' : cause,
           says: `has a file system that is ${percent(share)} full (${mount})`,
+          words: { headline: describeFill(nameDisk(mount), share >= FULL) },
           evidence,
           nextStep,
         },
@@ -80,6 +82,7 @@ export const FILE_SYSTEMS: Repeated = {
 const growVolume: Repair = {
   name: 'grow-volume',
   title: 'Enlarge the disk',
+  phrase: [['enlarge', 'the disk']],
   when: 'A file system of a VM is full. Or a mount point of a container is full, and its ZFS pool is not the cause.',
   tools: ['guest_disk_grow'],
   needsClick: true,
@@ -135,6 +138,7 @@ export const fileSystemProblems = subject({
     limitedRule(FILE_SYSTEMS),
     lasting(0, minutes(1)),
     {
+      recovery: (detail) => `${nameDisk(detail)} has room again`,
       repair: growVolume,
       manual: makeRoom,
     },

@@ -7,13 +7,14 @@ import { CONFIRMED, enter, type Judge, limitedRule, type Repeated } from '../ins
 import { type ManualFor, sh } from '../manual.ts'
 import { type Repair, vmidOf } from '../repair.ts'
 import type { Assessment } from '../types.ts'
+import { pageLine } from '../words.ts'
 
 /** A share that goes missing later than this after the boot has probably been unmounted by a person. */
 const AFTER_BOOT_MS = hours(2)
 
 const silentShare = (path: string): Assessment => ({
   says: `has a share that does not answer (${path})`,
-  evidence: [{ label: 'Mount point', value: path }],
+  evidence: [pageLine('Mount point', path)],
   nextStep: 'Check its server and the network. If the share stays silent, mount it again.',
   detail: path,
   cause: 'silent',
@@ -21,7 +22,7 @@ const silentShare = (path: string): Assessment => ({
 
 const missingMount = (path: string, mayRepair: boolean): Assessment => ({
   says: `has a file system that is not mounted (${path})`,
-  evidence: [{ label: 'Mount point', value: path }],
+  evidence: [pageLine('Mount point', path)],
   nextStep:
     'Check that its server or disk is there, then mount it. Until then, files written to this folder land on the disk below it.',
   detail: path,
@@ -59,6 +60,7 @@ const mountInGuest: Repair = {
       : [{ tool: 'guest_mount', args: { vmid: vmidOf(problem), path: problem.detail } }],
   words: ({ detail }) => ({
     action: `Mount ${harmless(detail)}`,
+    phrase: [['mount', harmless(detail)]],
     why: 'Until then, files written to this folder land on the disk below it.',
   }),
   losesNothing: true,
@@ -83,6 +85,7 @@ const mountCommands: ManualFor = (target) => ({
 
 export const mountInGuestProblems = subject({
   'guest.mount-missing': failure('Mount in a guest missing', limitedRule(MOUNTS), CONFIRMED, {
+    recovery: (detail) => `${detail} is no longer missing in {name}`,
     repair: mountInGuest,
     manual: (target) => (target.problem.cause === 'silent' ? shareCommands : mountCommands)(target),
   }),

@@ -2,6 +2,7 @@
 import { FACT, failure, subject } from '../define.ts'
 import { enter, limitedRule, type Repeated } from '../inside-rules.ts'
 import { type Reasoned, sh } from '../manual.ts'
+import { nameDisk, pageLine } from '../words.ts'
 
 export const READ_ONLY: Repeated = {
   kind: 'guest.read-only',
@@ -10,8 +11,9 @@ export const READ_ONLY: Repeated = {
   judge: ({ readOnlyMounts = [] }) =>
     readOnlyMounts.map((path) => ({
       says: `has a file system that has turned read-only (${path})`,
+      words: { headline: `${nameDisk(path)} has turned read-only` },
       severity: 'crit',
-      evidence: [{ label: 'Mount point', value: path }],
+      evidence: [pageLine('Mount point', path)],
       nextStep:
         'This usually follows a disk error. Read the kernel log and check the storage, then check the file system. Nothing can be saved there until then.',
       detail: path,
@@ -36,6 +38,7 @@ const checkFileSystem: Reasoned = (target) => ({
 
 export const readOnlyProblems = subject({
   'guest.read-only': failure('File system in a guest read-only', limitedRule(READ_ONLY), FACT, {
+    recovery: (detail) => `${nameDisk(detail)} is no longer read-only`,
     manual: checkFileSystem,
   }),
 })

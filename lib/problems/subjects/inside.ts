@@ -27,6 +27,7 @@ import {
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { guestKey } from '../scene.ts'
 import type { Assessment, Scene } from '../types.ts'
+import { exitCodeLine, sentenceLine } from '../words.ts'
 import { DOWN_CONTAINERS } from './inside-containers.ts'
 import { FILE_SYSTEMS } from './inside-file-systems.ts'
 import { MOUNTS } from './inside-mounts.ts'
@@ -62,7 +63,7 @@ const noNesting = insideRule(['units'], (inside, guest, scene) => {
       says: `needs the feature "nesting": ${count(units.length, 'service')} of systemd cannot start without it`,
       evidence: [
         { label: 'Services', value: namesOf(units.map(({ name }) => name)) },
-        { label: 'Exit code', value: [...codes].join(', ') },
+        exitCodeLine([...codes].join(', ')),
       ],
       nextStep: ENABLE_NESTING,
     },
@@ -71,8 +72,11 @@ const noNesting = insideRule(['units'], (inside, guest, scene) => {
 
 const endEvidence = ({ end }: GuestUnit) => {
   if (!end) return []
-  const label = { 'exit-code': 'Exit code', signal: 'Signal', 'core-dump': 'Signal' }[end.result]
-  return [{ label: label ?? 'Result', value: label ? String(end.status) : end.result }]
+  if (end.result === 'exit-code') return [exitCodeLine(String(end.status))]
+  const isSignal = end.result === 'signal' || end.result === 'core-dump'
+  return [
+    isSignal ? { label: 'Signal', value: String(end.status) } : sentenceLine('Result', end.result),
+  ]
 }
 
 const findRestraint = (
@@ -127,7 +131,7 @@ const judgeUnits: Judge = (inside, guest, scene) => {
 
 export const loopOf = ({ exitCode }: GuestContainer) => ({
   // Docker tells the code only while the container waits for its next start.
-  evidence: exitCode === undefined ? [] : [{ label: 'Exit code', value: String(exitCode) }],
+  evidence: exitCode === undefined ? [] : [exitCodeLine(String(exitCode))],
   nextStep: 'Read its log and remove the cause. A restart helps only after that.',
 })
 
@@ -152,7 +156,8 @@ const judgeContainers: Judge = (inside, guest, scene) => {
         guest,
         scene,
       )
-      return { says, detail: container.name, evidence, nextStep, outage }
+      const words = { headline: `${nameOf(container.name)} in {name} keeps crashing` }
+      return { says, words, detail: container.name, evidence, nextStep, outage }
     })
 }
 
@@ -248,11 +253,13 @@ export const insideProblems = subject({
     manual: enableNesting,
   }),
   'guest.unit-failed': failure('Service in a guest failed', limitedRule(UNITS), FACT, {
+    recovery: (detail) => `${detail} in {name} no longer fails`,
     repair: restartUnit,
     sequence: UNIT_STEPS,
     manual: unitCommands,
   }),
   'guest.docker-loop': failure('Docker restart loop in a guest', limitedRule(LOOPS), CONFIRMED, {
+    recovery: (detail) => `${detail} in {name} no longer crashes`,
     sequence: LOOP_STEPS,
     manual: loopInGuest,
   }),

@@ -6,12 +6,22 @@ import { harmless } from '../../base/sanitize.ts'
 import { failure, ONE_OFF, subject } from '../define.ts'
 import type { Reasoned } from '../manual.ts'
 import type { Evidence, Rule } from '../types.ts'
+import { reasonLine, sentenceLine } from '../words.ts'
 import { DOCTOR, JARVIS_HOST } from './access.ts'
 
 const LONGEST_TEXT = 800
 
-const lineOf = (label: string, text: string | undefined): Evidence[] =>
-  text ? [{ label, value: harmless(withoutPaths(text), LONGEST_TEXT) }] : []
+const shorten = (text: string): string => harmless(withoutPaths(text), LONGEST_TEXT)
+
+/** The reason of a job repeats its result, so a message has only one of them. */
+const listEvidence = (result: string | undefined, reason: string | undefined): Evidence[] => {
+  const reasons = reason ? [reasonLine(shorten(reason))] : []
+  if (!result) return reasons
+  return [
+    sentenceLine('Result', shorten(result)),
+    ...reasons.map((line) => ({ ...line, sentence: '' })),
+  ]
+}
 
 const endedBadly: Rule = {
   reads: 'poll',
@@ -23,7 +33,7 @@ const endedBadly: Rule = {
         says,
         severity: isHarmless ? 'warn' : 'crit',
         since: endedAt,
-        evidence: [...lineOf('Result', result), ...lineOf('Reason', reason)],
+        evidence: listEvidence(result, reason),
         // Beside the button, also on the dashboard: nobody should press it without knowing the state.
         nextStep: `${harmless(left, LONGEST_TEXT)} ${nextStep}`.trim(),
         button,

@@ -117,6 +117,7 @@ const outOfMemory = nodeFactRule('journal', ({ outOfMemory: killed }) =>
 const trimLog: Repair = {
   name: 'trim-log',
   title: 'Trim journal',
+  phrase: [['trim', 'the journal']],
   when: 'The log of a node is too large.',
   tools: ['journal_trim'],
   steps: onNode('journal_trim'),
@@ -154,13 +155,26 @@ const vacuum: ManualFor = () => ({
 
 export const loadProblems = subject(
   {
-    'node.memory': advice('High memory usage', memory, LOAD, { manual: relieveMemory }),
-    'node.out-of-memory': failure('Node ran out of memory', outOfMemory, FACT, {
+    'node.memory': advice('High memory usage', memory, LOAD, {
+      recovery: '{name} is no longer low on memory',
       manual: relieveMemory,
     }),
-    'node.swap': advice('High swap usage', swap, LOAD, { manual: relieveMemory }),
-    'node.io-wait': advice('High IO delay', ioWait, LOAD, { manual: relieveDisks }),
-    'node.cpu': advice('High CPU usage', cpu, LOAD, { manual: relieveCpu }),
+    'node.out-of-memory': failure('Node ran out of memory', outOfMemory, FACT, {
+      recovery: '{name} has not run out of memory for an hour',
+      manual: relieveMemory,
+    }),
+    'node.swap': advice('High swap usage', swap, LOAD, {
+      recovery: '{name} no longer uses much swap',
+      manual: relieveMemory,
+    }),
+    'node.io-wait': advice('High IO delay', ioWait, LOAD, {
+      recovery: '{name} no longer waits for its disks',
+      manual: relieveDisks,
+    }),
+    'node.cpu': advice('High CPU usage', cpu, LOAD, {
+      recovery: 'The CPU usage of {name} is no longer high',
+      manual: relieveCpu,
+    }),
     'node.log': advice('Journal too large', log, FACT, {
       repair: trimLog,
       isMeasured: true,

@@ -8,6 +8,7 @@ import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { nodeOf, type Repair } from '../repair.ts'
 import { guestName, realGuestsOn } from '../scene.ts'
 import type { Assessment, Scene } from '../types.ts'
+import { pageLine } from '../words.ts'
 import { networkMounts } from './network.ts'
 
 const usersOf = (path: string, node: string, scene: Scene): GuestState[] =>
@@ -26,7 +27,7 @@ const failed = nodeFactRule('failedUnits', (units, node, scene) =>
     return {
       says: `has not mounted ${harmless(path)}${users.length > 0 ? usedBy : ''}`,
       severity: users.length > 0 ? 'crit' : 'warn',
-      evidence: [{ label: 'Failed unit', value: unit }],
+      evidence: [pageLine('Failed unit', unit)],
       nextStep: 'Check that its disk or its server is there, then mount it again.',
       detail: path,
       guests: users.map(({ vmid }) => vmid),
@@ -48,9 +49,13 @@ const mountAgain: Repair = {
     const mount = `Mount ${harmless(detail)}`
     const why = 'Check first that its disk or its server is there.'
     const users = snapshot.guests.filter(({ vmid }) => guests.includes(vmid))
-    if (users.length === 0) return { action: mount, why }
+    if (users.length === 0) return { action: mount, phrase: [['mount', harmless(detail)]], why }
     return {
       action: `${mount} and reboot ${list(users.map(guestName))}`,
+      phrase: [
+        ['mount', harmless(detail)],
+        ['reboot', list(users.map(guestName))],
+      ],
       why: `${why} A container sees the files only after a reboot.`,
     }
   },
@@ -72,7 +77,7 @@ const readOnly = nodeFactRule(networkMounts, ({ readOnly: paths }) =>
   paths.map((path) => ({
     says: `has a file system that has turned read-only (${path})`,
     severity: 'crit',
-    evidence: [{ label: 'Mount point', value: path }],
+    evidence: [pageLine('Mount point', path)],
     nextStep:
       'Its disk may be failing, and nothing can be saved there. Read the kernel log and copy what you need before you check the file system or reboot.',
     detail: path,
@@ -91,10 +96,12 @@ const findDiskError: Reasoned = ({ detail }) => ({
 
 export const mountProblems = subject({
   'mount.failed': failure('Mount failed', failed, FACT, {
+    recovery: (detail) => `${detail} is no longer missing on {name}`,
     repair: mountAgain,
     manual: mountByHand,
   }),
   'node.read-only': failure('File system of a node read-only', readOnly, FACT, {
+    recovery: (detail) => `${detail} on {name} is no longer read-only`,
     manual: findDiskError,
   }),
 })

@@ -7,6 +7,7 @@ import { FACT, failure, subject, twice } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
 import { type ManualFor, sh } from '../manual.ts'
 import { nodeOf, onNode, type Repair } from '../repair.ts'
+import { pageLine } from '../words.ts'
 
 export type NetworkMount = {
   state: 'ok' | 'stale' | 'hangs'
@@ -87,7 +88,7 @@ const share = nodeFactRule(networkMounts, ({ shares }, node) =>
         : `cannot reach a share of ${server} (${path})`,
       severity: 'crit',
       evidence: [
-        { label: 'State', value: state === 'hangs' ? 'not responding' : 'refused' },
+        pageLine('State', state === 'hangs' ? 'not responding' : 'refused'),
         { label: 'Server', value: server },
       ],
       nextStep: isSelf(server, node)
@@ -144,11 +145,13 @@ const remount: ManualFor = ({ detail }) => ({
 
 export const networkProblems = subject({
   'network.hangs': failure('NIC hang', hungCard, FACT, {
+    recovery: (detail) => `The network card ${detail} of {name} no longer hangs`,
     repair: relieveCard,
     manual: offloadOff,
     persist: (card) => ({ tool: 'offload_persist', args: { card } }),
   }),
   'share.silent': failure('Network share not responding', share, twice(5), {
+    recovery: (detail) => `The share ${detail} on {name} no longer hangs`,
     repair: releaseShare,
     manual: remount,
   }),

@@ -2,7 +2,7 @@
 
 import { hours, isFresh, minutes, seconds } from '../../base/clock.ts'
 import { sensorLabel } from '../../base/display-names.ts'
-import { bytes, count, dateTime, percent } from '../../base/format.ts'
+import { bytes, count, dateTime, percent, timeOfDay } from '../../base/format.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
@@ -24,6 +24,7 @@ import {
   usage,
 } from '../scene.ts'
 import type { Evidence, Finding, Rule, Scene } from '../types.ts'
+import { describeFill, pageLine, usedLine } from '../words.ts'
 import { JARVIS_HOST } from './access.ts'
 import { unwantedEnd } from './guests-down.ts'
 
@@ -83,8 +84,17 @@ const restarted: Rule = {
         severity: wasReported ? 'info' : 'warn',
         says: 'has restarted after a power cut or a crash',
         evidence: [
-          { label: 'Booted', value: dateTime(at, scene.timeZone ?? 'UTC').slice(0, 16) },
-          { label: 'Guests that run again', value: `${running} of ${running + off.length}` },
+          {
+            label: 'Booted',
+            value: dateTime(at, scene.timeZone ?? 'UTC').slice(0, 16),
+            sentence: `It booted at ${timeOfDay(at, scene.timeZone ?? 'UTC')}.`,
+            isEssential: true,
+          },
+          {
+            label: 'Guests that run again',
+            value: `${running} of ${running + off.length}`,
+            sentence: `${running} of ${running + off.length} guests are running again.`,
+          },
           ...named('Still off', off),
         ],
         nextStep:
@@ -140,10 +150,10 @@ export const waitingGuests = (scene: Scene, nodes: readonly NodeState[]): Eviden
   named(
     'Guests that wait for it',
     nodes.flatMap(({ name }) => realGuestsOn(scene, name)).filter((g) => !g.ha),
-  )
+  ).map((line) => ({ ...line, sentence: `The guests there are ${line.value}.` }))
 
 const quorumAtRisk = ({ snapshot: { cluster } }: Scene): Evidence[] =>
-  hasNoSpareVote(cluster) ? [{ label: 'Quorum', value: 'lost if one more node fails' }] : []
+  hasNoSpareVote(cluster) ? [pageLine('Quorum', 'lost if one more node fails')] : []
 
 const guestsOn = (scene: Scene, node: NodeState) => {
   const n = realGuestsOn(scene, node.name).length
@@ -162,9 +172,13 @@ const disk: Rule = {
       const large = scene.probes.node('largeFolders', node.name)
       return {
         says: `has a root disk that is ${percent(share)} full`,
+        words:
+          share < diskWarn
+            ? undefined
+            : { headline: describeFill('The root disk of {name}', share >= diskCrit) },
         severity: share >= diskCrit ? 'crit' : share >= diskWarn ? 'warn' : 'info',
         evidence: [
-          usage('Root disk', node.root!),
+          usedLine(usage('Root disk', node.root!)),
           ...(large.isKnown ? large.value : []).map(({ path, size }) => ({
             label: path,
             value: bytes(size),
@@ -251,6 +265,7 @@ const nodesToWake = (problem: Finding, { snapshot, macOf }: RepairScene): string
 export const wakeNode: Repair = {
   name: 'wake-node',
   title: 'Wake node',
+  phrase: [['wake', 'the node']],
   when: 'A node is offline, or several have cost the quorum. Guests are started elsewhere only by HA.',
   tools: ['wake_node'],
   steps(problem, scene) {
@@ -261,11 +276,11 @@ export const wakeNode: Repair = {
       ? nodes.map((node) => ({ tool: 'wake_node', args: { node }, isDetached: true }))
       : [{ tool: 'wake_node', args: { node: nodes[0] } }]
   },
-  words: (problem, scene) =>
-    problem.nodes && {
-      action: `Wake ${list(nodesToWake(problem, scene).map((name) => nameOf(name)))}`,
-      why: problem.nextStep,
-    },
+  words(problem, scene) {
+    if (!problem.nodes) return undefined
+    const names = list(nodesToWake(problem, scene).map((name) => nameOf(name)))
+    return { action: `Wake ${names}`, phrase: [['wake', names]], why: problem.nextStep }
+  },
   overWithinMs: minutes(5),
   onRealNode: 'no',
 }
@@ -273,6 +288,7 @@ export const wakeNode: Repair = {
 const startGuests: Repair = {
   name: 'start-guests',
   title: 'Start these guests',
+  phrase: [['start', 'these guests']],
   when: 'A node restarted unexpectedly, and guests that ran before stayed off.',
   tools: ['guest_start'],
   steps: ({ object }, { snapshot, problemsOf }) => {
@@ -292,6 +308,7 @@ const startGuests: Repair = {
 const restartStatistics: Repair = {
   name: 'restart-pvestatd',
   title: 'Restart pvestatd',
+  phrase: [['restart', 'pvestatd']],
   when: 'A node is in the cluster, but sends no readings.',
   tools: ['service_restart'],
   // A restart, because systemd calls one that hangs active.
@@ -385,14 +402,19 @@ export const nodeProblems = subject({
     manual: readLastBoot,
   }),
   'node.silent': failure('Node sends no readings', silent, lasting(seconds(10)), {
+    recovery: '{name} sends readings again',
     repair: restartStatistics,
     manual: restartPvestatd,
   }),
   'node.disk': advice('Root disk full', disk, lasting(0, minutes(2)), {
+    recovery: 'The root disk of {name} has room again',
     repair: cleanRootDisk,
     manual: makeRoom,
   }),
-  'node.hot': failure('High temperature', hot, lasting(minutes(1), minutes(5)), { manual: cool }),
+  'node.hot': failure('High temperature', hot, lasting(minutes(1), minutes(5)), {
+    recovery: '{name} has cooled down',
+    manual: cool,
+  }),
   'node.maintenance': advice('Node in maintenance', maintenance, FACT, { manual: endMaintenance }),
   'node.no-evidence': advice('Crash evidence off', noEvidence, FACT, {
     repair: addCrashEvidence,

@@ -7,6 +7,7 @@ import { FACT, failure, subject } from '../define.ts'
 import { clusterFactRule } from '../fact-rules.ts'
 import type { Reasoned } from '../manual.ts'
 import type { Finding, OwnFailure, Rule } from '../types.ts'
+import { reasonLine } from '../words.ts'
 import { DOCTOR, JARVIS_HOST } from './access.ts'
 
 type Words = Pick<Finding, 'says' | 'nextStep' | 'button'> & { isCritical?: true }
@@ -81,7 +82,7 @@ const failing: Rule = {
         name: 'Jarvis',
         says,
         severity: isCritical ? 'crit' : 'warn',
-        evidence: [{ label: 'Reason', value: harmless(text) }],
+        evidence: [reasonLine(harmless(text))],
         nextStep,
         button,
         detail: part,

@@ -9,6 +9,7 @@ import { list, partRule } from '../fact-rules.ts'
 import { type Reasoned, sh } from '../manual.ts'
 import { nodeKey, shareOf, storageKey } from '../scene.ts'
 import type { Assessment, Rule, Scene } from '../types.ts'
+import { pageLine } from '../words.ts'
 import { freeOf, MAKE_ROOM, makeRoomInPool, poolName, spaceOf, storagesOnPool } from '../zfs.ts'
 import { counted } from './disk-counters.ts'
 
@@ -47,7 +48,7 @@ const missing = partRule(
       .map((known) => ({
         says: `is missing ZFS pool ${poolName(known)}`,
         severity: 'crit',
-        evidence: [{ label: 'State', value: 'not imported' }],
+        evidence: [pageLine('State', 'not imported')],
         nextStep:
           'Check that its disks are connected, and import it. If you have exported or destroyed it, choose "Removed on purpose".',
         detail: poolName(known),
@@ -63,10 +64,7 @@ const suspended = poolRule(({ name, health }) => {
     {
       says: `has a ${health === 'SUSPENDED' ? 'suspended' : 'faulted'} ZFS pool (${poolName(name)})`,
       severity: 'crit',
-      evidence: [
-        { label: 'State', value: health },
-        { label: 'Data errors', value: 'unknown' },
-      ],
+      evidence: [pageLine('State', health), { label: 'Data errors', value: 'unknown' }],
       nextStep:
         'Nothing can read from it or write to it. Reconnect its disks and run zpool clear. If that hangs, reboot the node.',
       detail: poolName(name),
@@ -95,8 +93,12 @@ const degraded = poolRule(
             : `is resilvering ZFS pool ${pool} (${percent(done)} done)`,
         severity: 'crit',
         evidence: [
-          { label: 'State', value: nameOf(health) },
-          ...failed.map((disk) => ({ label: diskName(disk), value: nameOf(disk.state) })),
+          pageLine('State', nameOf(health)),
+          ...failed.map((disk) => ({
+            key: diskName(disk),
+            label: diskName(disk),
+            value: nameOf(disk.state),
+          })),
         ],
         faults,
         nextStep:
@@ -141,8 +143,11 @@ const errors = poolRule(
     const damaged: Assessment = {
       says: `has damaged data in ZFS pool ${pool}`,
       severity: 'crit',
-      evidence: counted({ 'Data errors': status.dataErrors }),
-      faults: ['Data errors'],
+      evidence: counted({ 'Data errors': status.dataErrors }).map((line) => ({
+        ...line,
+        key: 'data-errors',
+      })),
+      faults: ['data-errors'],
       nextStep:
         'Restore the files that zpool status -v names from a backup, and then scrub the pool.',
       detail: pool,
@@ -237,17 +242,23 @@ const scrub: Reasoned = ({ detail }) => {
 }
 
 export const poolProblems = subject({
-  'pool.missing': failure('ZFS pool missing', missing, RECHECKED, { manual: importPool }),
+  'pool.missing': failure('ZFS pool missing', missing, RECHECKED, {
+    recovery: (detail) => `The ZFS pool ${detail} on {name} is no longer missing`,
+    manual: importPool,
+  }),
   'pool.suspended': failure('ZFS pool suspended', suspended, FACT, {
+    recovery: (detail) => `The ZFS pool ${detail} on {name} works again`,
     manual: reconnect,
     worsensTo: ['pool.missing'],
   }),
   'pool.degraded': failure('ZFS pool degraded', degraded, FACT, {
+    recovery: (detail) => `The ZFS pool ${detail} on {name} is no longer degraded`,
     manual: replace,
     worsensTo: ['pool.suspended', 'pool.missing'],
   }),
   'pool.errors': failure('ZFS errors', errors, FACT, { manual: scrub }),
   'pool.space': advice('ZFS pool full', full, lasting(0, minutes(2)), {
+    recovery: (detail) => `The ZFS pool ${detail} on {name} has room again`,
     manual: ({ detail }) => makeRoomInPool(detail),
   }),
 })

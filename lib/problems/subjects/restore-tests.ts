@@ -9,6 +9,7 @@ import { type Reasoned, sh } from '../manual.ts'
 import { buildGuestButton } from '../repair.ts'
 import { guestKey, guestName } from '../scene.ts'
 import type { Rule } from '../types.ts'
+import { sentenceLine } from '../words.ts'
 
 /** The next step if the copy has booted, but its checks have not passed. */
 const WITHOUT_NETWORK = {
@@ -45,7 +46,7 @@ const ruleFor = (
         severity: test.hasWorkingOlder ? 'info' : 'warn',
         since: at,
         evidence: [
-          { label: 'Result', value: harmless(text, 400) },
+          sentenceLine('Result', harmless(text, 400)),
           ...(backup
             ? [{ label: 'Backup', value: `${harmless(backup, 200)}, ${age(backupAt, now)} old` }]
             : []),

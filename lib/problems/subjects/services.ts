@@ -195,6 +195,7 @@ const describeClock = (ahead: number) => ({
 const openBridge: Repair = {
   name: 'open-bridge',
   title: 'Restore guest networking',
+  phrase: [['restore', 'guest networking']],
   when: 'Docker on a node blocks the network of its guests.',
   tools: ['bridge_allow'],
   steps: onNode('bridge_allow'),
@@ -205,6 +206,7 @@ const startService: Repair = {
   losesNothing: true,
   name: 'start-service',
   title: 'Start service',
+  phrase: [['start', 'the service']],
   when: 'systemd reports a service as failed.',
   tools: ['service_start'],
   steps: onNode('service_start', (detail) => ({ service: detail.replace(/\.service$/, '') })),
@@ -277,9 +279,14 @@ export const serviceProblems = subject({
   }),
   'process.stuck': failure('Processes stuck', stuck, lasting(minutes(5)), { manual: findStuck }),
   'service.failed': failure('Service failed', failed, FACT, {
+    recovery: (detail) => `${detail} on {name} no longer fails`,
     repair: startService,
     manual: restartUnit,
   }),
-  'clock.wrong': failure('Clock drift', clocks, RECHECKED, { repair: setClock, manual: syncClock }),
+  'clock.wrong': failure('Clock drift', clocks, RECHECKED, {
+    recovery: 'The clock of {name} is right again',
+    repair: setClock,
+    manual: syncClock,
+  }),
   'samba.errors': failure('Samba errors', sambaErrors, FACT, { manual: readSambaLog }),
 })

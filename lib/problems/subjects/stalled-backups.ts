@@ -90,6 +90,7 @@ const stalled: Rule = {
 const cancelBackup: Repair = {
   name: 'cancel-backup',
   title: 'Cancel backup',
+  phrase: [['cancel', 'the backup']],
   when: 'A backup has made no progress for 30 minutes, or for 5 while its storage does not answer.',
   tools: ['cancel_task'],
   steps: ({ detail }) => [{ tool: 'cancel_task', args: { upid: detail } }],

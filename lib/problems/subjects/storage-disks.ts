@@ -6,6 +6,7 @@ import { failure, lasting, subject } from '../define.ts'
 import { type Reasoned, sh } from '../manual.ts'
 import { seesStorage, storageKey, usage } from '../scene.ts'
 import type { Finding, Rule } from '../types.ts'
+import { usedLine } from '../words.ts'
 
 const lostDisk: Rule = {
   reads: 'storageStates',
@@ -22,7 +23,7 @@ const lostDisk: Rule = {
         name: `Storage ${nameOf(storage.id)}`,
         says: 'seems to have lost its disk: it now has the size of the root disk',
         severity: 'crit',
-        evidence: [usage('Used', storage.use!)],
+        evidence: [usedLine(usage('Used', storage.use!))],
         nextStep:
           'Mount its disk again, or new backups and files will fill the root disk. Then set is_mountpoint, so that Proxmox takes the storage offline when its disk is missing.',
       }
@@ -51,6 +52,7 @@ export const storageDiskProblems = subject({
     lostDisk,
     lasting(seconds(30), seconds(20)),
     {
+      recovery: 'The disk of {name} is no longer missing',
       manual: mountByHand,
       worsensTo: ['storage.away'],
     },

@@ -27,6 +27,7 @@ import {
 } from '../scene.ts'
 import { findServerOf } from '../storage-servers.ts'
 import type { Finding, Rule, Scene } from '../types.ts'
+import { pageLine, usedLine } from '../words.ts'
 import { MAKE_ROOM, makeRoomInPool } from '../zfs.ts'
 import { trimPools } from './disks.ts'
 
@@ -108,7 +109,7 @@ const away: Rule = {
           ...titleOf(storage),
           says: withReason('is not available', named),
           severity: 'crit',
-          evidence: [{ label: 'On', value: nodes }, ...logEvidence(reason)],
+          evidence: [pageLine('On', nodes), ...logEvidence(reason)],
           nextStep: named?.nextStep ?? 'Check whether its disk or its server is there.',
           mayRepair: named ? false : undefined,
           guests: guestsOn(storage, scene),
@@ -228,14 +229,16 @@ const switchedOff = clusterFactRule('storageConfigs', (configs, scene) =>
 
 const available = (storages: StorageState[]) => storages.filter((s) => s.condition === 'available')
 
-const useOf = ({ use }: StorageState) => ({
-  label: 'Used',
-  value: use ? `${bytes(use.used)} of ${bytes(use.total)}` : 'unknown',
-})
+const useOf = ({ use }: StorageState) =>
+  usedLine({
+    label: 'Used',
+    value: use ? `${bytes(use.used)} of ${bytes(use.total)}` : 'unknown',
+  })
 
 const scanStorage: Repair = {
   name: 'scan-storage',
   title: 'Rescan storage',
+  phrase: [['rescan', 'the storage']],
   when: 'A storage is not available.',
   tools: ['storage_scan'],
   steps({ object }) {
@@ -291,14 +294,17 @@ const enable: Reasoned = ({ storage }) => ({
 export const storageProblems = subject(
   {
     'storage.away': failure('Storage not available', away, lasting(seconds(40), seconds(20)), {
+      recovery: '{name} is no longer offline',
       repair: scanStorage,
       manual: reconnect,
     }),
     'storage.full': advice('Storage full', full, lasting(0, minutes(2)), {
+      recovery: '{name} has room again',
       repair: trimPools,
       manual: makeRoom,
     }),
     'storage.filling': advice('Storage filling up', filling, lasting(minutes(5), minutes(30)), {
+      recovery: '{name} is no longer filling up',
       worsensTo: ['storage.full'],
       repair: trimPools,
       manual: makeRoom,

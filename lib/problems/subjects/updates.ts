@@ -102,6 +102,7 @@ const rebootRequired = nodeFactRule('kernel', (_, node, { probes, now }) => {
 const rollingReboot: Repair = {
   name: 'rolling-reboot',
   title: 'Reboot it',
+  phrase: [['reboot', 'it']],
   when: 'A node boots another kernel than the one that it runs.',
   tools: ['node_rolling_reboot'],
   steps: (problem) => [{ tool: 'node_rolling_reboot', args: { nodes: [nodeOf(problem)] } }],

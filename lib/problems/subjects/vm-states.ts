@@ -48,7 +48,13 @@ const frozen = guestRule((guest, scene) =>
     : {
         says: 'cannot write, because its file systems are frozen',
         severity: 'crit',
-        evidence: [{ label: 'Likely cause', value: 'A backup or a snapshot has not thawed them' }],
+        evidence: [
+          {
+            label: 'Likely cause',
+            value: 'A backup or a snapshot has not thawed them',
+            sentence: 'The likely cause: A backup or a snapshot has not thawed them.',
+          },
+        ],
         nextStep: 'Thaw its file systems.',
         isWaiting: isJustFrozen(guest, scene),
       },
@@ -87,6 +93,7 @@ const asleep = guestRule((guest, scene) => {
 const thawGuest: Repair = {
   name: 'thaw-guest',
   title: 'Thaw file systems',
+  phrase: [['thaw', 'its file systems']],
   when: 'The file systems of a VM have been frozen for over a minute, and no task works on it.',
   tools: ['guest_thaw'],
   steps: (problem) => [{ tool: 'guest_thaw', args: { vmid: vmidOf(problem) } }],
@@ -112,12 +119,18 @@ const wake: ManualFor = ({ vmid }) => ({
 
 export const vmStateProblems = subject({
   'guest.frozen-disks': failure('File systems of a VM frozen', untilSeen(frozen), FROZEN, {
+    recovery: 'The file systems of {name} are no longer frozen',
     repair: thawGuest,
     manual: thaw,
   }),
   'guest.unresponsive': failure('VM not responding', untilSeen(unresponsive), STATE, {
+    recovery: '{name} no longer hangs',
     repair: forceRestart,
     manual: reset,
   }),
-  'guest.asleep': failure('VM asleep', asleep, STATE, { repair: resumeGuest, manual: wake }),
+  'guest.asleep': failure('VM asleep', asleep, STATE, {
+    recovery: '{name} is no longer asleep',
+    repair: resumeGuest,
+    manual: wake,
+  }),
 })

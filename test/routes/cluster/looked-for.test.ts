@@ -1,10 +1,8 @@
 /** What owners know from other monitors: the load of containers, a status page, all snapshots, waiting updates. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { RECOVERIES } from '../../../lib/base/account/recoveries.ts'
 import { days, hours, minutes } from '../../../lib/base/clock.ts'
 import { createCheckStore } from '../../../lib/checks/store.ts'
-import { kindInfo } from '../../../lib/problems/registry.ts'
 import { parseStats } from '../../../lib/tools/inside/docker-stats.ts'
 import { type CheckedDemo, openCheckedDemo } from '../../support/checked-demo.ts'
 
@@ -98,10 +96,6 @@ test('all snapshots are one list, which names the guests that it lacks', async (
   demo.scenarios.on('node-down', demo.world.guest(303).node)
   const [page] = await Promise.all([pageAt('/snapshots'), demo.pass(minutes(1))])
   assert.match(page, /could not read the snapshots of .*303 homeassistant/)
-})
-
-test('each headline of a recovery belongs to a kind of problem', () => {
-  for (const kind of Object.keys(RECOVERIES)) assert.ok(kindInfo(kind), kind)
 })
 
 test.run()
