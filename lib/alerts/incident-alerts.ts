@@ -9,6 +9,7 @@ import type { Events } from '../events/types.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
 import type { Incident } from '../incidents/store.ts'
 import { withoutLogLines } from '../problems/log-evidence.ts'
+import type { NextStep } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { RepairStatus } from '../runbooks/runbooks.ts'
 import { topicsOf } from './audience.ts'
@@ -55,7 +56,7 @@ export type IncidentAlertsOptions = {
   storyEndOf?: ((incident: Incident) => number) | undefined
   notesAbout?: ((incident: Incident) => readonly KeptNote[]) | undefined
   logLinesOf?: ((incident: Incident) => readonly string[]) | undefined
-  stepOf?: ((incident: Incident) => string | undefined) | undefined
+  stepOf?: ((incident: Incident) => NextStep | undefined) | undefined
   opinionOf?: ((incident: number) => Opinion | undefined) | undefined
   hidesLogs?: boolean | undefined
   /** The address of a page. */
@@ -119,7 +120,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     if (lines.length > 0 && !(status?.is === 'repairing' && logLines.has(incident.id)))
       logLines.set(incident.id, lines)
     return alarmMessage(toldOf(incident), {
-      step: options.stepOf?.(incident),
+      step: options.stepOf?.(incident)?.inAlert,
       notes: options.notesAbout?.(incident) ?? [],
       status,
       logLines: logLines.get(incident.id) ?? [],
@@ -347,8 +348,11 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       withdraw(incident.id)
       escalations.add(incident.id)
       const to = wanting(['critical', 'failure', ...topicsOf(incident)])
-      const isRepairing = !decision && statusOf(incident.id)?.is === 'repairing'
-      const message = escalationMessage(incident, alarmOf(incident), { why, decision, isRepairing })
+      const isRepairing = statusOf(incident.id)?.is === 'repairing'
+      const message = escalationMessage(incident, alarmOf(incident), {
+        why,
+        news: options.stepOf?.(incident)?.news,
+      })
       // If the next step ends soon, its result takes the place of this message.
       send(incident, message, { to, delay: isRepairing ? REPAIR_MS : 0 })
     },

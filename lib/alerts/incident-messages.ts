@@ -6,6 +6,7 @@ import { describeOpinion, type Opinion } from '../base/account/opinions.ts'
 import { describeProblem, findEvidence, headlineOf } from '../base/account/problem.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
+import { quoteLastError } from '../incidents/service-log.ts'
 import type { Incident } from '../incidents/store.ts'
 import { downToo } from '../problems/problems.ts'
 import type { RepairStatus } from '../runbooks/runbooks.ts'
@@ -16,16 +17,21 @@ const LONGEST_REASON = 600
 const linesOf = (...lines: (string | false | undefined)[]): string =>
   withoutPaths(lines.filter(Boolean).join('\n'))
 
-const ERROR =
-  /fatal|error|fail|panic|cannot|can't|could not|unable|denied|refused|exception|killed|no such|no space/i
-/** systemd's own lines say that a unit has ended, which the message has said already. */
-const OF_SYSTEMD = /^\S+\.service: |^Failed to start /
-
 /** The other lines of the log are on the page of the incident. */
 const quoteError = (incident: Incident, logLines: readonly string[]): string | undefined => {
   const ofTask = findEvidence(incident, 'reason') ? undefined : findEvidence(incident, 'log')?.value
-  const line = logLines.findLast((one) => ERROR.test(one) && !OF_SYSTEMD.test(one)) ?? ofTask
-  return line && `Its last error was: "${line}"`
+  return quoteLastError(logLines, ofTask)
+}
+
+/** The error of a crashed service is its cause, so it comes first, and says more than "Its service has failed". */
+const orderCause = (
+  { outage, words }: Incident,
+  why: readonly string[],
+  error: string | undefined,
+): (string | undefined)[] => {
+  const { cause, reason } = outage?.diagnoses[0] ?? {}
+  if (!error || cause !== 'crashed' || words?.isPlural) return [why.join(' '), error]
+  return [error, why.slice(reason === 'failed' && words?.why?.length ? 1 : 0).join(' ')]
 }
 
 /** `step`: the next step in the words of an alert, if its problem has them. */
@@ -45,10 +51,9 @@ export const alarmMessage = (incident: Incident, alarm: Alarm): Message => {
     severity: incident.severity,
     subject: harmless(headline, LONGEST_REASON),
     text: linesOf(
-      why.join(' '),
+      ...orderCause(incident, why, quoteError(incident, logLines)),
       status?.is === 'approval' && 'Its repair is waiting for your approval.',
       step,
-      quoteError(incident, logLines),
       opinion && describeOpinion(opinion),
       ...notes.map(({ text, madeBy }) => `Note by ${madeBy}: ${text}`),
     ),
@@ -74,29 +79,24 @@ export const withApproval = (alarm: Message, action: string): Message => ({
   text: linesOf(alarm.text, 'Open the link to approve or deny the repair.'),
 })
 
-/** `why`: the failure of the last step, if it has failed. `decision`: the button that is left. */
+/** `why`: the failure of the last step, if it has failed. `news` continues the subject. */
 export type Escalation = {
   why: string | undefined
-  decision: string | undefined
-  isRepairing: boolean
+  news: string | undefined
 }
 
 /** The next step in the alarm says what was tried. The failure of that step is told only if nothing else explains it. */
 export const escalationMessage = (
   incident: Incident,
   alarm: Message,
-  { why, decision, isRepairing }: Escalation,
+  { why, news }: Escalation,
 ): Message => {
   const isExplained = incident.nextStep && describeProblem(incident).why.length > 0
   return {
     topic: 'critical',
     severity: alarm.severity === 'crit' ? 'crit' : 'warn',
-    subject: `Not repaired: ${alarm.subject}`,
-    text: linesOf(
-      !isExplained && why && harmless(why, LONGEST_REASON),
-      alarm.text,
-      !isRepairing && !decision && 'Jarvis does not try again.',
-    ),
+    subject: `Not repaired: ${alarm.subject}${news ? `, ${news}` : ''}`,
+    text: linesOf(!isExplained && why && harmless(why, LONGEST_REASON), alarm.text),
   }
 }
 

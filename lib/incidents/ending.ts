@@ -1,39 +1,48 @@
 /** What has ended a problem, and whether its object works again. Pure. */
 
 import { type EndCause, joinActions, type Progress } from '../base/account/facts.ts'
+import { minutes } from '../base/clock.ts'
 import { parseKey } from '../base/keys.ts'
 import { splitKey } from '../base/sites.ts'
 import { isListedIn } from '../outages/evidence/groups.ts'
 import type { WatchedSite } from './site-watch.ts'
 import type { Incident, LogEntry } from './store.ts'
 
-/** A poll may see the effect of an action before that has ended. */
+/** A poll may see the effect of an action before that has ended. One whose effect was not seen ends with warnings. */
 export const mayHaveHelped = ({ outcome }: { outcome: Progress }): boolean =>
-  ['running', 'begun', 'done', 'warnings'].includes(outcome)
+  ['running', 'begun', 'done'].includes(outcome)
 
 /** They change nothing that a problem could depend on. */
 const ONLY_LOOK = ['backup_find_working', 'guest_update_rehearse']
 
-/** The last repair or remedy that went well, or nobody. `entries`: those since the problem came. */
-export const causeOfEnd = ({ stage }: Incident, entries: readonly LogEntry[]): EndCause => {
-  const actions = joinActions(entries)
+/** An action has not helped if the problem is still there after this time. */
+export const VERIFY_MS = minutes(5)
+
+/** The last remedy that the problem has not outlasted, or nobody. `entries`: those since the problem came. */
+export const causeOfEnd = (
+  { stage, severity }: Incident,
+  entries: readonly LogEntry[],
+  now: number,
+): EndCause => {
+  // A repair leaves a note only if the problem has outlasted it.
+  const afterNote = entries.slice(
+    entries.findLastIndex(({ who, what }) => who === 'Jarvis' && what === 'note') + 1,
+  )
+  const helpful = joinActions(afterNote)
     .flatMap(({ who = '', action }) => (action ? { who, ...action } : []))
     .filter(({ tool = '' }) => !ONLY_LOOK.includes(tool))
-  const helpful = actions.filter(
-    ({ who, outcome, isRemedy }) => mayHaveHelped({ outcome }) && (isRemedy ?? who === 'Jarvis'),
-  )
-  const namesOf = (some: typeof actions): string[] => [...new Set(some.map(({ name }) => name))]
+    .filter(
+      ({ who, outcome, isRemedy }) => mayHaveHelped({ outcome }) && (isRemedy ?? who === 'Jarvis'),
+    )
   const last = helpful.at(-1)
-  // A repair leaves a note only if the problem has outlasted it.
-  const isOutlasted = entries.findLast(({ who }) => who === 'Jarvis')?.what === 'note'
-  const isInVain = last?.who === 'Jarvis' && (stage === 'escalated' || isOutlasted)
-  // A remedy whose end nobody saw may have done it, so "no repair" would be a guess.
-  if (!last && actions.some(({ outcome, isRemedy }) => isRemedy && outcome === 'unknown'))
-    return { is: 'itself' }
-  if (!last || isInVain)
-    return { is: 'itself', tried: namesOf(actions.filter(({ who }) => who === 'Jarvis')) }
+  if (!last || (last.who === 'Jarvis' && stage === 'escalated')) return { is: 'itself' }
+
+  const endedAt = afterNote.findLast(({ action }) => action && action.id === last.id)!.at
+  const hasEnded = last.outcome !== 'running' && last.outcome !== 'begun'
+  // The reading behind a recommendation may be repeated only hours later.
+  if (hasEnded && severity !== 'info' && now - endedAt > VERIFY_MS) return { is: 'itself' }
   const alike = helpful.filter(({ who, tool }) => who === last.who && tool === last.tool)
-  return { is: 'action', who: last.who, actions: namesOf(alike) }
+  return { is: 'action', who: last.who, actions: [...new Set(alike.map(({ name }) => name))] }
 }
 
 /** For outages: whether what was down is seen to be up. */

@@ -15,10 +15,12 @@ import type { Incident } from './store.ts'
 
 type Options = {
   bus: Pick<Bus<Events>, 'on'>
-  recorder: Pick<Recorder, 'follow' | 'followJob'>
+  recorder: Pick<Recorder, 'follow' | 'followJob' | 'active'>
   watchOf(object: string): WatchedSite | undefined
   /** The name of the unit or Docker container that an incident is about. */
   serviceOf(incident: Incident): string | undefined
+  /** The tools of the repair that runs for an incident. */
+  runningToolsOf(incident: Incident): readonly string[]
   backupServers: (() => Scene['backupServers']) | undefined
 }
 
@@ -31,6 +33,7 @@ export const followActions = ({
   recorder,
   watchOf,
   serviceOf,
+  runningToolsOf,
   backupServers,
 }: Options): (() => void)[] => {
   const follow = (action: Events['action.started'], outcome: Progress, job?: number): void => {
@@ -40,6 +43,9 @@ export const followActions = ({
       const own = service && serviceOf(incident)
       return Boolean(own) && own !== service && own !== `${service}.service`
     }
+    const repaired = [...recorder.active().values()].filter(
+      (one) => one.object === target && runningToolsOf(one).includes(tool),
+    )
     recorder.follow(
       { id, tool, target, name: publicName(tool, label), by, outcome, job },
       (incident) => {
@@ -56,6 +62,7 @@ export const followActions = ({
         return isRelated({ tool, target: key }, { problem, kind: incident.kind, object }, scene)
       },
       isOfOtherService,
+      ({ id: incident }) => repaired.length > 0 && !repaired.some((one) => one.id === incident),
     )
   }
 

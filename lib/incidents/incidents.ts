@@ -304,7 +304,12 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const storyEndOf: Incidents['storyEndOf'] = (incident) => {
     const watch = watchOf(incident.object)
     const { kind, object } = identityOf({ ...incident, id: incident.problem })
-    return watch ? findStoryEnd({ kind, object, seenAt: beganAt(incident) }, sceneOf(watch)) : 0
+    return watch
+      ? findStoryEnd(
+          { kind, object, outage: incident.outage, seenAt: beganAt(incident) },
+          sceneOf(watch),
+        )
+      : 0
   }
   const isQuiet = ({ problem }: Tracked): boolean =>
     isAccepted(active().get(problem.id)) || isOnHold(problem)
@@ -328,12 +333,22 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     return found && isOfOne ? failedServiceOf(found)?.name : undefined
   }
 
+  const runningToolsOf = ({ object, problem }: Incident): readonly string[] =>
+    watchOf(object)?.tracked.get(problem)?.problem.step?.runningTools ?? []
+
   const stopListening = [
     bus.on('cluster.polled', ({ site }) =>
       watches.filter(({ id }) => id === site).forEach(checkSite),
     ),
     bus.on('guest.vanished', ({ site, vmid }) => restartPolicies.forget(vmid, site)),
-    ...followActions({ bus, recorder, watchOf, serviceOf, backupServers: options.backupServers }),
+    ...followActions({
+      bus,
+      recorder,
+      watchOf,
+      serviceOf,
+      runningToolsOf,
+      backupServers: options.backupServers,
+    }),
   ]
 
   return {

@@ -13,7 +13,7 @@ import type { Events } from '../events/types.ts'
 import { byUrgency, downToo, sentenceOf } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import { isAccepted } from './acknowledged.ts'
-import { causeOfEnd, mayHaveHelped } from './ending.ts'
+import { causeOfEnd, mayHaveHelped, VERIFY_MS } from './ending.ts'
 import { canEnd } from './related-actions.ts'
 import type { Incident, IncidentStore, LogEntry } from './store.ts'
 import type { Tracked } from './track.ts'
@@ -32,7 +32,12 @@ export type Recorder = {
   /** Ends incidents that nobody looks at any more. No event tells that they are resolved. */
   endAll(which: Filter, cause: EndCause): void
   /** Adds the start or the end of an action to the incidents of its target, and to related ones. */
-  follow(action: FollowedAction, isRelated: Filter, isOfOtherService: Filter): void
+  follow(
+    action: FollowedAction,
+    isRelated: Filter,
+    isOfOtherService: Filter,
+    isOfOtherRepair: Filter,
+  ): void
   /** The end of a job is the true end of the action that has started it. */
   followJob(job: Events['job.ended'], outcome: Progress): void
   /** Names who repaired it, where no action on its object tells. Before or after its end. */
@@ -53,9 +58,6 @@ type Options = {
 
 /** A problem that returns within this time is the same incident. */
 const RETURN_MS = minutes(30)
-
-/** An action has not helped if the problem is still there after this time. */
-const VERIFY_MS = minutes(5)
 
 /** The guest was deleted, or the token may no longer see it. The list does not tell which. */
 const GUEST_IS_GONE: EndCause = { is: 'moot', why: 'Proxmox no longer lists the guest' }
@@ -87,6 +89,9 @@ export const createRecorder = (options: Options): Recorder => {
   /** Open incidents whose problem has not been seen since the start, so it may have ended long ago. */
   const unseen = new Set([...active.values()].map(({ id }) => id))
 
+  /** By problem: when it began, where its rule counts from before it was seen. */
+  const beginnings = new Map<string, number | undefined>()
+
   /** The timeline since its problem last came. */
   const entriesOf = (id: number): LogEntry[] => {
     const all = store.entries(id)
@@ -104,7 +109,7 @@ export const createRecorder = (options: Options): Recorder => {
     const cause = incident?.end?.cause
     if (!incident || cause?.is !== 'action' || !cause.actions.includes(action.name)) return
     if (mayHaveHelped(action)) return
-    store.credit(id, causeOfEnd(incident, entriesOf(id)))
+    store.credit(id, causeOfEnd(incident, entriesOf(id), clock.now()))
     reload(id)
   }
   const credit: Recorder['credit'] = (id, cause) => {
@@ -122,9 +127,10 @@ export const createRecorder = (options: Options): Recorder => {
     const { id, end, seenSince } = incident
     if (end) return end
     const entries = entriesOf(id)
-    const beganAt = entries[0]?.what === 'returned' ? entries[0].at : seenSince
+    const seenAt = entries[0]?.what === 'returned' ? entries[0].at : seenSince
+    const beganAt = beginnings.get(incident.problem) ?? seenAt
     const isGone = !isBack(incident) && hasLostItsGuest(incident)
-    const cause = isGone ? GUEST_IS_GONE : causeOfEnd(incident, entries)
+    const cause = isGone ? GUEST_IS_GONE : causeOfEnd(incident, entries, clock.now())
     return {
       cause: credits.get(id) ?? cause,
       lastedMs: unseen.has(id) ? undefined : Math.max(0, clock.now() - beganAt),
@@ -162,6 +168,7 @@ export const createRecorder = (options: Options): Recorder => {
     const changes: Changes = { opened: [], changed: [], ended: [] }
     for (const [id, entry] of tracked) {
       if (entry.phase === 'pending') continue
+      if (kindInfo(entry.problem.kind).isSeenLate) beginnings.set(id, entry.problem.since)
       const incident = active.get(id)
       if (!incident) {
         changes.opened.push(store.open(entry, now, now - RETURN_MS))
@@ -204,6 +211,7 @@ export const createRecorder = (options: Options): Recorder => {
       unseen.delete(incident.id)
       credits.delete(incident.id)
       victimsOf.delete(incident.id)
+      beginnings.delete(id)
       changes.ended.push(incident)
     }
     return changes
@@ -245,7 +253,7 @@ export const createRecorder = (options: Options): Recorder => {
     },
     record,
     recordOne: (entry) => record(new Map([[entry.problem.id, entry]]), () => false),
-    follow({ target, by, ...logged }, isRelated, isOfOtherService) {
+    follow({ target, by, ...logged }, isRelated, isOfOtherService, isOfOtherRepair) {
       const { id: action, tool, outcome: state } = logged
       const open = [...active.values()].filter((i) => !isAccepted(i))
       const onTarget = open.filter((one) => one.object === target && !isOfOtherService(one))
@@ -257,8 +265,12 @@ export const createRecorder = (options: Options): Recorder => {
           : onTarget.filter(({ kind }) => by === 'Jarvis' || canEnd(tool, kind))
       const related = open.filter((one) => one.object !== target && isRelated(one))
       const found = new Map(followers.get(action))
-      for (const { id, kind } of own) found.set(id, canEnd(tool, kind))
-      for (const { id } of related) found.set(id, true)
+      // An action that began before an incident was not meant for it.
+      const isLate = followers.has(action)
+      for (const one of [...own, ...related].filter(({ id }) => !found.has(id))) {
+        const canHelp = related.includes(one) || canEnd(tool, one.kind)
+        found.set(one.id, canHelp && !isLate && !isOfOtherRepair(one))
+      }
       for (const [id, isRemedy] of found) {
         logAction(id, by, { ...logged, isRemedy })
         if (isRemedy && state === 'running') credits.delete(id)
@@ -275,13 +287,9 @@ export const createRecorder = (options: Options): Recorder => {
         reload(id)
       }
     },
-    followJob({ id: job, kind, target, result }, outcome) {
+    followJob({ id: job, result }, outcome) {
       for (const [id, { who, action }] of store.entriesOfJob(job))
         if (action) logAction(id, who, { ...action, outcome, result })
-      // A job that is older than an incident may have ended it, so "no repair" would be a guess.
-      for (const { id, object } of kind === 'runbook' ? [] : active.values())
-        if (object === target && !entriesOf(id).some(({ action }) => action))
-          credit(id, { is: 'itself' })
     },
     credit,
     reload,

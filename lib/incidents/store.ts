@@ -7,6 +7,7 @@ import { formerEndCause, formerLoggedAction, formerOutage } from '../compat/form
 import { formerEvidence, formerWords } from '../compat/former-words.ts'
 import type { Db } from '../db/db.ts'
 import type { Outage } from '../outages/record.ts'
+import { findFault, isNewFault } from '../outages/same-fault.ts'
 import { detailOf, type Problem } from '../problems/problems.ts'
 import { kindInfo, type ProblemKind } from '../problems/registry.ts'
 import type { Evidence, ProblemSeverity } from '../problems/types.ts'
@@ -197,16 +198,19 @@ export const createIncidentStore = (db: Db) => {
           [incident],
         )
         .map(entryOf),
-    /** Opens an incident, or the last one of the same problem if it ended after `recent` (ms). */
+    /** Opens an incident, or the last one of the same problem and cause if it ended after `recent` (ms). */
     open(
       { problem, since }: Pick<Tracked, 'problem' | 'since'>,
       now: number,
       recent: number,
     ): Incident {
-      const last = db.first<{ id: number }>(
-        'select id from incidents where problem = ? and ended_at >= ? order by id desc limit 1',
-        [problem.id, recent],
-      )
+      const last = db
+        .all<Row>(
+          `select ${COLUMNS} from incidents where problem = ? and ended_at >= ? order by ended_at desc`,
+          [problem.id, recent],
+        )
+        .map(incidentOf)
+        .find((one) => !isNewFault(findFault(one), findFault(problem)))
       const id = last ? reopen(db, last.id, problem, since) : insert(db, problem, since, now)
       log(id, {
         at: now,
@@ -275,7 +279,7 @@ const shownOf = ({
   says,
   severity,
   evidence: JSON.stringify(evidence),
-  words: JSON.stringify(words),
+  words: JSON.stringify({ ...words, besideButton: step?.besideButton }),
   outage: JSON.stringify(recorded ?? outage),
   nextStep,
   advice: (step ? step.advice : nextStep) ?? '',

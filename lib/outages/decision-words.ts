@@ -4,13 +4,27 @@ import { timeOfDay } from '../base/format.ts'
 import { list } from '../problems/fact-rules.ts'
 import type { Decision, WhyClick } from './decide.ts'
 import { explainWork } from './presence/words.ts'
-import { listDiagnoses, type WithOutage } from './record.ts'
+import { listDiagnoses, type Restraint, type WithOutage } from './record.ts'
 
 export type Setting = { problem: WithOutage; timeZone: string; whyProtected(): string | undefined }
 
 const NO_RESTART = 'Jarvis does not restart it by itself.'
 
+const RESTRAINTS: Record<Restraint, string> = {
+  'policy-no': 'The restart policy of its guest leaves every repair to you.',
+  'never-passed': 'The check may have a wrong address, so Jarvis repairs nothing by itself.',
+  environment: 'Jarvis does not repair an environment by itself.',
+  'guest-busy': 'Jarvis leaves the guest alone while it is off, boots or has a running task.',
+  flapping: 'Jarvis does not restart a service that keeps coming back by itself.',
+  answers: 'The service does answer, so the check may expect the wrong thing.',
+  'may-be-waiting': 'It may only be waiting for another service that is still busy.',
+  'may-be-job': 'It may be a job that must not run twice.',
+  'lacks-mount': 'A mount of its guest is missing, so a start could write to the wrong disk.',
+  'lacks-nesting': 'A start would fail again without nesting.',
+}
+
 const WHY_CLICK: Partial<Record<WhyClick, string>> = {
+  ...RESTRAINTS,
   stopped: 'Jarvis does not undo a stop by itself.',
   'may-be-stopped': 'Somebody may have stopped it, so Jarvis waits for you.',
   'restart-off': NO_RESTART,
@@ -18,14 +32,42 @@ const WHY_CLICK: Partial<Record<WhyClick, string>> = {
   'not-proved': NO_RESTART,
   unseen: 'Jarvis cannot tell whether the service is at fault.',
   'reboot-not-allowed': 'Jarvis does not reboot a guest by itself.',
-  'loses-unsaved': 'That loses what it has not saved, so Jarvis waits for you.',
   installing: 'A package manager is still running in the guest, so Jarvis waits for you.',
+  'loses-unsaved': 'A forced stop loses what the guest has not saved.',
   'may-leak': 'A leak would fill that memory too.',
   'read-log-first':
     'Read the log of the container first: a backup helps only if its data is damaged.',
   'failed-today':
-    'This did not help the last time, so Jarvis does not repeat it by itself within a day.',
+    'This repair did not help the last time, so Jarvis does not repeat it by itself within a day.',
 }
+
+/** An alert says itself that Jarvis waits, and these codes tell no more than that. */
+const ONLY_ON_PAGE: readonly Decision['code'][] = [
+  'stopped',
+  'may-be-stopped',
+  'restart-off',
+  'serves-others',
+  'not-proved',
+  'reboot-not-allowed',
+  'protected',
+  'may-leak',
+]
+
+export const isWorthAnAlert = ({ code }: Decision): boolean => !ONLY_ON_PAGE.includes(code)
+
+/** With these codes, more evidence or time may still let Jarvis act by itself. */
+const PASSING: readonly Decision['code'][] = [
+  'guest-busy',
+  'installing',
+  'flapping',
+  'may-be-waiting',
+  'lacks-mount',
+  'not-proved',
+  'serves-others',
+  'unseen',
+]
+
+export const mayPass = ({ code }: Decision): boolean => PASSING.includes(code)
 
 export const explainClick = (
   decision: Decision,

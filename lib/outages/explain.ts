@@ -1,5 +1,6 @@
 /** What the incident of failed checks says about their cause, and how urgent it is. Pure. */
 
+import type { ProblemWords } from '../base/account/problem.ts'
 import { minutes, seconds } from '../base/clock.ts'
 import { timeOfDay, withStop } from '../base/format.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
@@ -18,7 +19,7 @@ import type { CheckGroup } from './evidence/groups.ts'
 import { examinedIn, isSameService, serviceOf } from './evidence/target.ts'
 import type { Answer, Evidence as Facts } from './evidence/types.ts'
 import { type Diagnosed, recordChecked } from './outages.ts'
-import { CAUSE_WORDS, meaningOf, PAST_WORDS } from './reasons.ts'
+import { CAUSE_WORDS, describePast, meaningOf } from './reasons.ts'
 import type { Diagnosis, Outage } from './record.ts'
 
 /** The first alert waits this long at most for the examination. */
@@ -48,9 +49,22 @@ const sentenceOf = (
     .replace('{detail}', () => detail)
 }
 
+/** Of several applications, "it" would not say which one had failed. */
+const nameInPast = ({ service }: Diagnosis, all: readonly Diagnosed[]): string => {
+  if (applicationsIn(all.map(({ state }) => state)).length <= 1) return 'It'
+  return service ? nameOf(service.name) : harmless(all[0]!.state.check.name)
+}
+
+/** The words of a service without a check. */
+export const wordUnchecked = ({ diagnoses: [first] }: Outage, headline: string): ProblemWords => ({
+  headline,
+  past: first && describePast(first.reason, first.detail),
+  service: nameOf(first?.service?.name),
+})
+
 /** The result of the check adds something only where the cause is vague. */
 const quoteResult = ({ cause, reason }: Diagnosis, { state }: Facts): string[] =>
-  ['unknown', 'dependency', 'wrong-check'].includes(cause) && !meaningOf(reason).causeWords
+  ['unknown', 'wrong-check'].includes(cause) && !meaningOf(reason).causeWords
     ? [withStop(`The check reports: ${harmless(state.last?.text)}`)]
     : []
 
@@ -171,15 +185,16 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
     outage,
     sentence,
     words: {
-      why: sentence ? [`${sentence}.`, ...quoteResult(diagnosis, facts)] : undefined,
-      past: meaning.causeWords ? undefined : PAST_WORDS[diagnosis.cause],
-      service: diagnosis.service && nameOf(diagnosis.service.name),
+      why: sentence
+        ? [`${sentence}.`, ...quoteResult(diagnosis, facts), ...others.slice(0, 1).map(withStop)]
+        : undefined,
+      past: describePast(diagnosis.reason, diagnosis.detail, nameInPast(diagnosis, all)),
+      service: diagnosis.service && !meaning.lies ? nameOf(diagnosis.service.name) : undefined,
     },
     facts: [
       ...(guest || sentence
         ? [
             {
-              key: 'cause',
               label: 'Cause',
               value: meaning.causeWords ?? CAUSE_WORDS[diagnosis.cause],
               code: meaning.causeWords ? diagnosis.reason : diagnosis.cause,

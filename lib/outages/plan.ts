@@ -5,6 +5,7 @@ import type { Phrase } from '../base/action-names.ts'
 import type { Job } from '../jobs/types.ts'
 import type { Repair, RepairWords, Tries } from '../problems/repair.ts'
 import type { Decision } from './decide.ts'
+import type { Fault } from './same-fault.ts'
 
 export type ToolStep = { tool: string; args: Record<string, unknown>; isDetached?: boolean }
 
@@ -26,6 +27,9 @@ export type RunbookInput = {
   action?: string | undefined
   /** What it does, for sentences. Earlier releases did not store it. */
   phrase?: Phrase | undefined
+  /** The fault that it sets out to end, and the same as a clause for the recovery. */
+  fault?: Fault | undefined
+  past?: string | undefined
   incident: number
   /** How often the incident had come when the job started. */
   times?: number | undefined

@@ -54,10 +54,15 @@ type Meaning = {
   blame: Blame
   /** A sentence without its full stop. `{service}` is "Its service", `{check}` "The check", `{detail}` that of the diagnosis. */
   says: string
+  /** The same for its recovery, as one clause. `{it}` is "It", or names the service. */
+  past: string
   /** For the line "Cause", where the usual words of its cause would be untrue. */
   causeWords?: string
   /** For the owner, where no repair is offered. */
   advice: string
+  /** What the owner should know before a reboot, or before the step for its service. */
+  beforeReboot?: string
+  beforeRestart?: string
   /** The step that would bring its service back. */
   step?: ServiceStep
   /** The step for its whole guest that fits this reason in particular. */
@@ -80,85 +85,105 @@ type Meaning = {
 const READ_LOG = 'Read its log.'
 const WAIT = 'Give it time: a restart would interrupt its work.'
 
-const crashed = (says: string): Meaning => ({
+const crashed = (says: string, past: string): Meaning => ({
   cause: 'crashed',
   blame: 'broken',
   says,
+  past,
   advice: READ_LOG,
   step: START,
   isBroken: true,
   isCertain: true,
 })
-const hangs = (says: string): Meaning => ({
+const hangs = (says: string, past: string): Meaning => ({
   cause: 'hangs',
   blame: 'broken',
   says,
+  past,
   advice: READ_LOG,
   step: RESTART,
   isBroken: true,
 })
-const atWork = (cause: 'starting' | 'busy', blame: Blame, says: string): Meaning => ({
+const atWork = (cause: 'starting' | 'busy', blame: Blame, says: string, past: string): Meaning => ({
   cause,
   blame,
   says,
+  past,
   advice: WAIT,
   step: WAIT_THEN_RESTART,
 })
-const stuck = (cause: 'hangs' | 'unknown', blame: Blame, says: string): Meaning => ({
+const stuck = (cause: 'hangs' | 'unknown', blame: Blame, says: string, past: string): Meaning => ({
   cause,
   blame,
   says,
+  past,
   advice: READ_LOG,
   step: RESTART_WHEN_STALLED,
   isBroken: true,
 })
 
 const meanings = {
-  failed: crashed('{service} has failed'),
-  exited: crashed('{service} has exited with code {detail}'),
-  'out-of-memory': crashed('{service} was killed for lack of memory'),
+  failed: crashed('{service} has failed', '{it} crashed'),
+  exited: crashed('{service} has exited with code {detail}', '{it} crashed'),
+  'out-of-memory': crashed('{service} was killed for lack of memory', '{it} ran out of memory'),
   'not-startable': {
-    ...crashed('{service} is down, and Docker cannot start it'),
+    ...crashed(
+      '{service} is down, and Docker cannot start it',
+      '{it} had failed to start in Docker',
+    ),
     causeWords: 'Docker reports an error at the start',
   },
   'docker-broken': {
-    ...crashed('Docker cannot start {detail} containers of the guest'),
+    ...crashed(
+      'Docker cannot start {detail} containers of the guest',
+      'Docker could not start the containers of the guest',
+    ),
     causeWords: 'Docker reports an error at each start',
     lies: 'guest',
   },
   'docker-not-back': {
-    ...crashed('Docker has not come back after a package upgrade'),
+    ...crashed(
+      'Docker has not come back after a package upgrade',
+      'Docker had not come back after a package upgrade',
+    ),
     causeWords: 'The upgrade has not started it again',
     lies: 'guest',
   },
   'not-back': {
-    ...crashed('{service} has not come back after a restart of Docker or its guest'),
+    ...crashed(
+      '{service} has not come back after a restart of Docker or its guest',
+      '{it} had not come back after a restart of Docker or its guest',
+    ),
     causeWords: 'It was not started again',
   },
   'not-started': {
-    ...crashed('{service} has not come up at the boot'),
+    ...crashed('{service} has not come up at the boot', '{it} had not come up at the boot'),
     causeWords: 'It is enabled, but was not started',
     // It may still wait for the units that come before it.
     isCertain: undefined,
   },
   'stopped-by-upgrade': {
-    ...crashed('{service} was stopped together with {detail} during a package upgrade'),
+    ...crashed(
+      '{service} was stopped together with {detail} during a package upgrade',
+      '{it} had been stopped by a package upgrade',
+    ),
     causeWords: 'The upgrade has not started it again',
   },
   ended: {
-    ...crashed('{service} has ended by itself'),
+    ...crashed('{service} has ended by itself', '{it} had exited without an error'),
     causeWords: 'It has ended without an error, and was not started again',
     // A service that restarts itself is down for a moment too.
     isCertain: undefined,
   },
   'no-process': {
-    ...crashed('{service} counts as active, but has no process left'),
+    ...crashed('{service} counts as active, but has no process left', '{it} had no process left'),
     step: RESTART,
   },
   'crash-loop': {
     cause: 'crashed',
     blame: 'broken',
     says: '{service} crashes again after each start',
+    past: '{it} crashed after each start',
     advice: 'Read its log and remove the cause. A restart helps only after that.',
     isBroken: true,
     step: RESTART_ANYWAY,
@@ -167,6 +192,7 @@ const meanings = {
     cause: 'crashed',
     blame: 'broken',
     says: '{service} has crashed {detail} times within six hours',
+    past: '{it} kept crashing',
     advice: 'systemd starts it again each time. Read its log to find the cause.',
     step: WAIT_THEN_RESTART,
   },
@@ -174,25 +200,36 @@ const meanings = {
     cause: 'crashed',
     blame: 'broken',
     says: '{service} keeps running out of memory: {detail} times within six hours',
+    past: '{it} kept running out of memory',
     causeWords: 'It was killed for lack of memory',
     advice: 'systemd starts it again each time. Give its guest more memory, or let it use less.',
     step: WAIT_THEN_RESTART,
   },
 
-  frozen: hangs('{service} hangs: a signal has stopped its processes'),
-  deadlocked: hangs('{service} hangs: it answers nothing inside its guest, and does no work'),
+  frozen: hangs('{service} hangs: a signal has stopped its processes', '{it} hung'),
+  deadlocked: hangs(
+    '{service} hangs: it answers nothing inside its guest, and does no work',
+    '{it} hung',
+  ),
   spinning: stuck(
     'hangs',
     'starting',
     '{service} uses the processor, but neither answers nor makes progress',
+    '{it} used the processor without answering',
   ),
   'application-silent': stuck(
     'hangs',
     'broken',
     '{service} runs, but does not answer the web server in front of it',
+    '{it} did not answer its web server',
   ),
   'memory-full': {
-    ...stuck('hangs', 'unready', 'The memory of the guest is full'),
+    ...stuck(
+      'hangs',
+      'unready',
+      'The memory of the guest is full',
+      'The memory of the guest was full',
+    ),
     advice: 'Give the guest more memory. A restart or a reboot frees it only for a while.',
     lies: 'guest',
     guestStep: 'more-memory',
@@ -201,44 +238,69 @@ const meanings = {
     cause: 'hangs',
     blame: 'unready',
     says: 'The VM is frozen: its guest agent and all its services have fallen silent',
+    past: 'The VM was frozen',
     advice: 'Look at its console, then force it off and start it again.',
     lies: 'closed-guest',
     guestStep: 'force-stop',
   },
 
-  starting: atWork('starting', 'starting', '{service} is starting'),
+  starting: atWork('starting', 'starting', '{service} is starting', '{it} was slow to start'),
   migrating: {
     ...atWork(
       'starting',
       'starting',
       '{service} is still starting, and reads or writes data all the time',
+      '{it} was slow to start',
     ),
-    advice: 'Leave it alone: it may be migrating or repairing its data.',
+    advice: 'It may be migrating or repairing its data, so do not restart it.',
   },
   'just-started': atWork(
     'starting',
     'unready',
     '{service} has just started, and does not answer properly yet',
+    '{it} did not answer properly after its start',
   ),
-  'just-updated': atWork('starting', 'unready', 'The guest was updated recently'),
+  'just-updated': atWork(
+    'starting',
+    'unready',
+    'The guest was updated recently',
+    '{it} did not answer properly after an update',
+  ),
   installing: {
     cause: 'starting',
     blame: 'starting',
     says: 'The guest is installing packages',
+    past: 'The guest was installing packages',
     advice: WAIT,
     lies: 'guest',
   },
-  working: atWork('busy', 'starting', '{service} is busy, and makes progress'),
+  working: atWork(
+    'busy',
+    'starting',
+    '{service} is busy, and makes progress',
+    '{it} was too busy to answer',
+  ),
   slow: {
     cause: 'busy',
     blame: 'starting',
     says: '{service} answers, but too slowly',
+    past: '{it} answered too slowly',
     advice: WAIT,
     step: RESTART_ANYWAY,
   },
-  unavailable: atWork('busy', 'starting', '{service} says that it is unavailable for now'),
+  unavailable: atWork(
+    'busy',
+    'starting',
+    '{service} says that it is unavailable for now',
+    '{it} reported that it was unavailable',
+  ),
   maintenance: {
-    ...atWork('busy', 'starting', '{service} says that it is in maintenance mode'),
+    ...atWork(
+      'busy',
+      'starting',
+      '{service} says that it is in maintenance mode',
+      '{it} was in maintenance mode',
+    ),
     causeWords: 'Maintenance mode',
     // A restart does not end that mode, and a backup or an update may be running.
     step: RESTART_ANYWAY,
@@ -248,6 +310,7 @@ const meanings = {
     cause: 'busy',
     blame: 'starting',
     says: 'The guest has no processor time left',
+    past: 'The guest had no processor time left',
     advice: 'See what keeps it busy, or give it more cores.',
     step: RESTART_ANYWAY,
     lies: 'guest',
@@ -257,6 +320,7 @@ const meanings = {
     cause: 'stopped',
     blame: 'stopped',
     says: '{service} has been stopped',
+    past: '{it} had been stopped',
     advice: 'Start it, or pause the check if it is meant to be off.',
     step: START_ON_CLICK,
   },
@@ -264,6 +328,7 @@ const meanings = {
     cause: 'stopped',
     blame: 'elsewhere',
     says: 'The VM has gone to sleep',
+    past: 'The VM had gone to sleep',
     causeWords: 'Its power settings have suspended it',
     advice: 'Resume it, and switch off sleep in its power settings.',
     isCertain: true,
@@ -274,6 +339,7 @@ const meanings = {
     cause: 'stopped',
     blame: 'elsewhere',
     says: 'The VM is paused',
+    past: 'The VM had been paused',
     causeWords: 'Its VM is paused',
     advice: 'Resume the VM, or pause the check if that is intended.',
     lies: 'closed-guest',
@@ -283,12 +349,14 @@ const meanings = {
     cause: 'stopped',
     blame: 'outside',
     says: '{service} has been paused',
+    past: '{it} had been paused',
     advice: 'Resume it with docker unpause, or pause the check.',
   },
   removed: {
     cause: 'stopped',
     blame: 'broken',
     says: '{service} has been removed',
+    past: '{it} had been removed',
     advice: 'Create it again, or delete the check.',
   },
 
@@ -296,6 +364,7 @@ const meanings = {
     cause: 'blocked',
     blame: 'outside',
     says: '{service} runs, but cannot be reached over the network',
+    past: '{it} could not be reached over the network',
     advice: 'Check what lies between Jarvis and the service: a proxy, a firewall or a bridge.',
     lies: 'way',
   },
@@ -303,12 +372,14 @@ const meanings = {
     cause: 'blocked',
     blame: 'broken',
     says: 'The service works inside its guest, but listens on loopback only',
+    past: '{it} listened on loopback only',
     advice: 'Let it listen on the address of its guest, or check the proxy in front of it.',
   },
   filtered: {
     cause: 'blocked',
     blame: 'outside',
     says: '{service} listens, but no connection reaches it inside its guest either',
+    past: '{it} could not be reached, even from inside its guest',
     advice: 'Check the firewall inside the guest, and the address on which the service listens.',
     lies: 'guest',
   },
@@ -316,6 +387,7 @@ const meanings = {
     cause: 'blocked',
     blame: 'outside',
     says: 'The network card of the guest is disconnected',
+    past: 'The network card of the guest was disconnected',
     advice:
       'Clear "Disconnect" on its network device in Proxmox, or bring the interface up inside.',
     isCertain: true,
@@ -325,6 +397,7 @@ const meanings = {
     cause: 'blocked',
     blame: 'outside',
     says: 'The address of the guest has changed {detail}',
+    past: 'The address of the guest had changed {detail}',
     advice:
       'Reserve the old address for it in your DHCP server, or use the new address wherever you used the old one.',
     isCertain: true,
@@ -334,14 +407,17 @@ const meanings = {
     cause: 'blocked',
     blame: 'outside',
     says: 'The guest has no IP address',
+    past: 'The guest had no IP address',
     advice: 'Check your DHCP server. A reboot makes the guest ask it again.',
     lies: 'guest',
+    beforeReboot: 'A reboot makes it ask your DHCP server again.',
     guestStep: 'reboot',
   },
   'lost-network': {
     cause: 'blocked',
     blame: 'outside',
     says: '{service} lost its network when {detail} restarted',
+    past: '{it} had lost its network when {detail} restarted',
     advice: 'Restart it, so that it joins that network again.',
     step: { does: 'restart', runs: 'when-quiet' },
   },
@@ -349,6 +425,7 @@ const meanings = {
     cause: 'blocked',
     blame: 'outside',
     says: 'The proxy {detail} does not pass requests on',
+    past: 'The proxy {detail} did not pass requests on',
     advice: 'Check the proxy.',
     lies: 'way',
   },
@@ -356,6 +433,7 @@ const meanings = {
     cause: 'blocked',
     blame: 'outside',
     says: 'The host name does not resolve',
+    past: 'The host name did not resolve',
     advice: 'Check its DNS record, and the DNS server that Jarvis uses.',
     lies: 'way',
   },
@@ -364,6 +442,7 @@ const meanings = {
     cause: 'dependency',
     blame: 'elsewhere',
     says: 'In the guest, {detail}',
+    past: 'A file system of the guest could not be used',
     advice: 'Repair that first. Until then, a restart does not help.',
     step: RESTART_ANYWAY,
     lies: 'guest',
@@ -372,12 +451,14 @@ const meanings = {
     cause: 'dependency',
     blame: 'broken',
     says: '{service} needs {detail}, which is not available',
+    past: '{it} could not run without {detail}',
     advice: 'Bring {detail} back first.',
   },
   'lacks-need': {
     cause: 'dependency',
     blame: 'unready',
     says: '{service} runs, but it needs {detail}, which is not available',
+    past: '{it} could not work without {detail}',
     advice: 'Bring {detail} back first.',
     step: RESTART_ANYWAY,
   },
@@ -385,6 +466,7 @@ const meanings = {
     cause: 'dependency',
     blame: 'elsewhere',
     says: '{service} runs, but it needs {detail}, which is not available',
+    past: '{it} could not work without {detail}',
     advice: 'Bring {detail} back first.',
     step: RESTART_ANYWAY,
   },
@@ -392,6 +474,7 @@ const meanings = {
     cause: 'dependency',
     blame: 'elsewhere',
     says: '{service} needs the device {detail}, which is gone',
+    past: '{it} had lost the device {detail}',
     advice:
       'Plug it in again, and check that the guest still gets it: its name or USB port may have changed.',
   },
@@ -399,6 +482,7 @@ const meanings = {
     cause: 'dependency',
     blame: 'broken',
     says: 'In the guest, {detail} has failed at the same time',
+    past: '{it} had failed together with {detail}',
     advice: 'Bring {detail} back first.',
     step: RESTART_ANYWAY,
   },
@@ -406,6 +490,7 @@ const meanings = {
     cause: 'dependency',
     blame: 'unready',
     says: '{service} is idle, and seems to wait for {detail}, which does not answer',
+    past: '{it} seemed to wait for {detail}',
     advice: 'Check that service first.',
     step: RESTART_ANYWAY,
   },
@@ -413,6 +498,7 @@ const meanings = {
     cause: 'dependency',
     blame: 'broken',
     says: 'Docker does not run in the guest',
+    past: 'Docker was not running',
     advice: 'Start Docker.',
     step: START_ON_CLICK,
     lies: 'guest',
@@ -421,6 +507,7 @@ const meanings = {
     cause: 'dependency',
     blame: 'unready',
     says: '{service} runs, but gets no answer from the application behind it',
+    past: '{it} got no answer from the application behind it',
     advice: 'Check that application. If the check names its unit or container, Jarvis examines it.',
     step: RESTART_ANYWAY,
   },
@@ -428,6 +515,7 @@ const meanings = {
     cause: 'dependency',
     blame: 'unready',
     says: '{service} gets no answer from the application behind it, and {detail} was started anew just before',
+    past: '{it} got no answer after {detail} was started anew',
     causeWords: 'The application may still be starting, or have a new address',
     advice:
       'Give {detail} time while it is starting. If it works, restart the proxy, which then finds it again.',
@@ -438,6 +526,7 @@ const meanings = {
     cause: 'dependency',
     blame: 'elsewhere',
     says: '{service} runs, but cannot resolve names through its upstream servers',
+    past: '{it} could not resolve names through its upstream servers',
     causeWords: 'The internet connection or the upstream DNS servers may be down',
     advice: 'Check the internet connection, and the upstream servers in its settings.',
     step: WAIT_THEN_RESTART,
@@ -447,6 +536,7 @@ const meanings = {
     cause: 'dependency',
     blame: 'unready',
     says: '{service} takes requests, and seems to wait for the application behind it',
+    past: '{it} seemed to wait for the application behind it',
     advice: 'Check that application. If the check names its unit or container, Jarvis examines it.',
     step: WAIT_THEN_RESTART,
   },
@@ -455,18 +545,21 @@ const meanings = {
     cause: 'wrong-check',
     blame: 'outside',
     says: '{check} has never passed',
+    past: 'The check had never passed before',
     advice: 'Compare its address and port with those of the service.',
   },
   'no-such-unit': {
     cause: 'wrong-check',
     blame: 'broken',
     says: 'The guest has no service {detail}',
+    past: 'The guest had no service {detail}',
     advice: 'Correct the unit of the check.',
   },
   'earlier-guest': {
     cause: 'wrong-check',
     blame: 'outside',
     says: '{check} belongs to an earlier guest with the VMID {detail}',
+    past: 'The check belonged to an earlier guest',
     advice: 'Delete the check, or give it its new guest.',
     lies: 'guest',
   },
@@ -474,6 +567,7 @@ const meanings = {
     cause: 'wrong-check',
     blame: 'outside',
     says: 'The guest {detail} no longer exists',
+    past: 'The guest {detail} did not exist',
     advice: 'Delete the check, or give it its new guest.',
     lies: 'guest',
   },
@@ -482,6 +576,7 @@ const meanings = {
     cause: 'unknown',
     blame: 'broken',
     says: '{service} took too long to start or to stop, and systemd has ended it',
+    past: '{it} had taken too long to start or to stop',
     advice: READ_LOG,
     step: START_ON_CLICK,
     isBroken: true,
@@ -490,6 +585,7 @@ const meanings = {
     cause: 'unknown',
     blame: 'unready',
     says: '{service} runs, but does not answer',
+    past: '{it} had stopped answering',
     advice: READ_LOG,
     step: RESTART_WHEN_STALLED,
     isPassing: true,
@@ -498,6 +594,7 @@ const meanings = {
     cause: 'unknown',
     blame: 'unready',
     says: '{service} runs, but Jarvis could not see yet whether it is at work',
+    past: '{it} did not answer properly',
     advice: 'Read its log before you restart it.',
     step: RESTART_ANYWAY,
   },
@@ -505,6 +602,7 @@ const meanings = {
     cause: 'unknown',
     blame: 'unready',
     says: '{service} seems to be recovering',
+    past: '',
     advice: 'Wait for the next run of the check.',
     isPassing: true,
   },
@@ -513,6 +611,7 @@ const meanings = {
     cause: 'unknown',
     blame: 'unready',
     says: '{service} has been idle since its start, and does not answer properly',
+    past: '{it} did not answer properly after its start',
     advice: READ_LOG,
     step: WAIT_THEN_RESTART,
   },
@@ -520,12 +619,19 @@ const meanings = {
     'unknown',
     'broken',
     '{service} runs, but does not answer properly, even from inside the guest',
+    '{it} did not answer properly',
   ),
-  'not-recovered': stuck('unknown', 'broken', '{service} has not recovered since {detail}'),
+  'not-recovered': stuck(
+    'unknown',
+    'broken',
+    '{service} has not recovered since {detail}',
+    '{it} had not recovered since {detail}',
+  ),
   unproven: {
     cause: 'unknown',
     blame: 'unready',
     says: '{service} runs, but Jarvis could not find out whether it works',
+    past: '{it} did not answer properly',
     advice: READ_LOG,
     step: RESTART_ON_CLICK,
   },
@@ -533,8 +639,11 @@ const meanings = {
     cause: 'unknown',
     blame: 'unready',
     says: 'The VM is on, but nothing in it has answered since its start',
+    past: 'Nothing in the VM answered after its start',
     causeWords: 'Its system may not have booted',
     advice: 'Look at its console.',
+    beforeReboot:
+      'Look at its console first: it may still be booting, or wait there with an error.',
     lies: 'closed-guest',
     isUnseen: true,
     isPassing: true,
@@ -544,7 +653,9 @@ const meanings = {
     cause: 'hangs',
     blame: 'unready',
     says: '{service} fails its health check',
+    past: '{it} failed its health check',
     advice: 'Read its log. Restart it unless it is at work, as after an update.',
+    beforeRestart: 'Read its log first: it may be at work, as after an update.',
     step: RESTART_ON_CLICK,
     isBroken: true,
   },
@@ -552,6 +663,7 @@ const meanings = {
     cause: 'starting',
     blame: 'unready',
     says: '{service} has just started again',
+    past: '',
     advice: 'It has started again, but has not yet run for a minute.',
     step: RESTART_ON_CLICK,
   },
@@ -559,6 +671,7 @@ const meanings = {
     cause: 'starting',
     blame: 'unready',
     says: '{service} has just started again',
+    past: '',
     advice: 'It has started again, but does not listen on port {detail} yet.',
     step: RESTART_ON_CLICK,
   },
@@ -566,17 +679,32 @@ const meanings = {
     cause: 'unknown',
     blame: 'unready',
     says: '{service} runs, but no longer listens on port {detail}',
+    past: '{it} no longer listened on port {detail}',
     advice: 'Read its log. Another program may have taken the port.',
     step: RESTART_ON_CLICK,
     isBroken: true,
   },
   // For these three, the result of the check says all that is known.
-  certificate: { cause: 'certificate', blame: 'outside', says: '', advice: '' },
-  'wrong-answer': { cause: 'unknown', blame: 'broken', says: '', advice: '', step: RESTART_ANYWAY },
+  certificate: {
+    cause: 'certificate',
+    blame: 'outside',
+    says: '',
+    past: 'The certificate was not accepted',
+    advice: '',
+  },
+  'wrong-answer': {
+    cause: 'unknown',
+    blame: 'broken',
+    says: '',
+    past: '{it} did not answer as its check expects',
+    advice: '',
+    step: RESTART_ANYWAY,
+  },
   unseen: {
     cause: 'unknown',
     blame: 'unready',
     says: '',
+    past: '',
     advice: '',
     lies: 'closed-guest',
     isUnseen: true,
@@ -589,6 +717,12 @@ export type Reason = keyof typeof meanings
 export const reasons = Object.keys(meanings) as Reason[]
 
 export const meaningOf = (reason: Reason): Meaning => meanings[reason]
+
+/** Returns what had happened, for a recovery. */
+export const describePast = (reason: Reason, detail = '', subject = 'It'): string =>
+  meaningOf(reason)
+    .past.replace('{it}', () => subject)
+    .replace('{detail}', () => detail)
 
 /** What Jarvis can repair comes first, then what a person can, then what only explains. */
 export const rankReason = (reason: Reason): number => {
@@ -609,13 +743,4 @@ export const CAUSE_WORDS: Record<Cause, string> = {
   certificate: 'Its certificate is not accepted',
   'wrong-check': 'The check seems to be wrong',
   unknown: 'Unknown',
-}
-
-export const PAST_WORDS: Partial<Record<Cause, string>> = {
-  crashed: 'It crashed',
-  hangs: 'It hung',
-  starting: 'It was slow to start',
-  busy: 'It was too busy to answer',
-  stopped: 'It had been stopped',
-  blocked: 'It could not be reached over the network',
 }

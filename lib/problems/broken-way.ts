@@ -5,9 +5,14 @@ import { isKeyOf } from '../base/keys.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { CheckState } from '../checks/types.ts'
 import { diagnosisOf } from '../outages/evidence/collect.ts'
-import { namesOf, resultsOf, WAIT_FOR_CAUSE_MS } from '../outages/evidence/failing-checks.ts'
+import {
+  applicationsIn,
+  namesOf,
+  resultsOf,
+  WAIT_FOR_CAUSE_MS,
+} from '../outages/evidence/failing-checks.ts'
 import { isListedIn } from '../outages/evidence/groups.ts'
-import { CAUSE_WORDS, meaningOf } from '../outages/reasons.ts'
+import { CAUSE_WORDS, describePast, meaningOf } from '../outages/reasons.ts'
 import { listDiagnoses } from '../outages/record.ts'
 import { asPartOf } from './part-of.ts'
 import type { Problem } from './problems.ts'
@@ -63,6 +68,7 @@ const problemOf = (
   const isProved = parts.length === 0 || parts.some(isShared)
   const why = how ?? (isProved ? undefined : 'They fell silent together')
   const state = why ? 'cannot be reached' : 'cannot be reached over the network'
+  const isPlural = applicationsIn(states).length > 1
   const since = Math.min(...states.map((state) => state.since))
   const inside = states.filter(
     (state) => scene.examinationOf?.(state.check.name)?.samples.at(-1)?.answer?.is === 'passes',
@@ -74,7 +80,14 @@ const problemOf = (
     detail: 'way',
     name: namesOf(states, 3),
     says: why ? `${state}. ${why}` : state,
-    words: { headline: `{name} ${state}`, why: why ? [`${why}.`] : [] },
+    words: {
+      headline: `{name} ${state}`,
+      why: why ? [`${why}.`] : [],
+      past: how
+        ? describePast('proxy-dead', first?.detail)
+        : `${isPlural ? 'They' : 'It'} could not be reached over the network`,
+      isPlural,
+    },
     severity: 'crit',
     since,
     evidence: [
@@ -84,7 +97,11 @@ const problemOf = (
     ],
     nextStep: advice,
     command: parts[0]?.command,
-    outage: { checks: states.map(({ check }) => harmless(check.name)), diagnoses },
+    outage: {
+      checks: states.map(({ check }) => harmless(check.name)),
+      diagnoses,
+      passedAt: Math.min(...states.map(({ passedAt = 0 }) => passedAt)),
+    },
     victims: states.map(({ check }) => harmless(check.name)),
     services: parts.reduce((sum, { services = 0 }) => sum + services, 0),
     isCertain: scene.now - since >= WAIT_FOR_CAUSE_MS,

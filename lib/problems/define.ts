@@ -49,6 +49,8 @@ type More = Fixes & {
   persist?: (detail: string) => { tool: ToolName; args: Record<string, unknown> }
   /** The kinds that take its place when the same object, or part of it, gets worse. */
   worsensTo?: readonly string[]
+  /** Its rule waits long before it reports, so its length counts from `since` of the finding. */
+  isSeenLate?: true
   /** Its probe reads a log, but the rule judges only what was measured beside it. */
   isMeasured?: true
 }

@@ -9,6 +9,7 @@ import { parseKey } from '../base/keys.ts'
 import type { CheckState } from '../checks/types.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import { guestOf } from '../outages/evidence/failing-checks.ts'
+import type { WithOutage } from '../outages/record.ts'
 import type { Problem } from './problems.ts'
 import { nodeOf } from './repair.ts'
 import { realGuestsOn } from './scene.ts'
@@ -37,7 +38,7 @@ export const AFTER_BOOT: readonly string[] = [
 ]
 
 /** `seenAt`: when Jarvis first saw the problem (ms). */
-type Sighting = { kind: string; object: string; seenAt: number }
+type Sighting = WithOutage & { kind: string; object: string; seenAt: number }
 type Boots = Pick<Scene, 'snapshot' | 'boots' | 'isMuted'>
 
 /** A host outside the cluster, such as a NAS, is on the same power as any node. */
@@ -49,10 +50,16 @@ const isOn = (node: string, object: string, { snapshot }: Boots): boolean => {
   return kind !== 'node' || ref === node
 }
 
-const followsRestartOf = (node: string, { kind, object, seenAt }: Sighting, scene: Boots) => {
+const followsRestartOf = (
+  node: string,
+  { kind, object, seenAt, outage }: Sighting,
+  scene: Boots,
+) => {
   const { at = 0, noticedAt, readyAt, wasShutDown } = scene.boots?.get(node) ?? {}
   // Whether the node was shut down is known only when it has started its guests.
   const mayBeUnexpected = noticedAt !== undefined && (wasShutDown === false || !readyAt)
+  // A service that has worked since the boot was back, and has a new fault.
+  if ((outage?.passedAt ?? 0) > at) return false
   const isSoonAfter = seenAt >= at && seenAt < at + STORY_MS
   return mayBeUnexpected && isSoonAfter && AFTER_BOOT.includes(kind) && isOn(node, object, scene)
 }
@@ -81,8 +88,8 @@ const tellStory = (restart: Problem, problems: readonly Problem[], scene: Scene)
   const node = nodeOf(restart)!
   const { at, readyAt = now } = boots!.get(node)!
   const guests = realGuestsOn(scene, node)
-  const isOfRestart = ({ id, kind, object }: Problem): boolean =>
-    followsRestartOf(node, { kind, object, seenAt: seenAtOf?.(id) ?? now }, scene) &&
+  const isOfRestart = ({ id, kind, object, outage }: Problem): boolean =>
+    followsRestartOf(node, { kind, object, outage, seenAt: seenAtOf?.(id) ?? now }, scene) &&
     !scene.isMuted?.({ kind, object })
   const following = problems.filter(isOfRestart)
   const down = following.filter(({ id, partOf }) => severityOf?.(id) && !partOf)

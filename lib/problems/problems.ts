@@ -27,6 +27,12 @@ export type NextStep = {
   text?: string | undefined
   /** The same for an alert, whose reader has no button in front of him. */
   inAlert?: string | undefined
+  /** The same without the name of its button. */
+  besideButton?: string | undefined
+  /** It continues the subject of an alert about a failed repair. */
+  news?: string | undefined
+  /** The tools of its repair, while that runs. */
+  runningTools?: readonly string[] | undefined
   /** None while a repair runs, and when nothing is left that has not just failed. */
   button?: FindingButton | undefined
   /** A way back, or a repair that Jarvis advises against. */

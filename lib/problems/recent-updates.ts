@@ -9,7 +9,7 @@ import type { Problem } from './problems.ts'
 import type { ProblemKind } from './registry.ts'
 import type { Step } from './repair.ts'
 import type { Scene } from './types.ts'
-import { essentialLine } from './words.ts'
+import { essentialLine, pageLine } from './words.ts'
 
 const OF_THE_GUEST: readonly ProblemKind[] = ['guest.crashed', 'guest.crash-loop', 'guest.panicked']
 
@@ -57,12 +57,16 @@ const MOST_NAMED = 3
 export const withRecentUpdate = (problem: Problem, scene: Scene): Problem => {
   const updates = (scene.recentUpdates ?? []).filter((one) => isAfter(one, problem, scene))
   if (updates.length === 0) return problem
+  const isSuspect = isEvidenceAgainstUpdate(problem)
+  // Beside another cause, a message that names the update would suggest a connection.
+  const isRelevant = isSuspect || problem.outage?.diagnoses[0]?.cause === 'starting'
+  const toLine = isRelevant ? essentialLine : pageLine
   const named = updates
     .slice(0, MOST_NAMED)
-    .map((one) => essentialLine('Recent update', describe(one, scene.timeZone)))
+    .map((one) => toLine('Recent update', describe(one, scene.timeZone)))
   return {
     ...problem,
     evidence: [...problem.evidence, ...named],
-    suspectUpdates: isEvidenceAgainstUpdate(problem) ? updates : [],
+    suspectUpdates: isSuspect ? updates : [],
   }
 }

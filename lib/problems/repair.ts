@@ -65,7 +65,13 @@ export type RepairScene<Problem = Found> = {
   macOf?: ((node: string) => string | undefined) | undefined
 }
 
-export type RepairWords = { action: string; phrase: Phrase; why?: string | undefined }
+export type RepairWords = {
+  action: string
+  phrase: Phrase
+  why?: string | undefined
+  /** It continues the subject of the alert that offers the step. */
+  news?: string
+}
 
 /** How the tries of a repair are counted. */
 export type Tries = {

@@ -4,6 +4,8 @@ import type { Incident } from '../incidents/store.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Job } from '../jobs/types.ts'
 import { type Attempt, type AttemptResult, inputOf, isRequested } from '../outages/plan.ts'
+import type { WithOutage } from '../outages/record.ts'
+import { findFault, isNewFault } from '../outages/same-fault.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import { RUNBOOK_JOB } from './job.ts'
 import { actionOf, approvalOf, hasActed, wasHeld } from './tool-step.ts'
@@ -46,11 +48,15 @@ export const createAttempts = ({ jobs, tools }: Options) => {
     newestOf: ({ id, problem, object }: Incident): Job | undefined =>
       listJobs(problem, object).find((job) => inputOf(job).incident === id),
     /** The newest first. Three failed units of a node are three problems, each with attempts of its own. */
-    on: (problem: { id: string; object: string }, incident: Incident | undefined): Attempt[] =>
+    on: (
+      problem: { id: string; object: string } & WithOutage,
+      incident: Incident | undefined,
+    ): Attempt[] =>
       listJobs(problem.id, problem.object).flatMap((job) => {
         const input = inputOf(job)
         const result = input.problem === problem.id ? judge(job) : undefined
         const isOfThisOutage = input.incident === incident?.id && input.times === incident.times
+        if (!isOfThisOutage && isNewFault(input.fault, findFault(problem))) return []
         const hasRelapsed = result === 'done' && input.incident === incident?.id && !isOfThisOutage
         return result ? { job, result, isOfThisOutage, hasRelapsed } : []
       }),

@@ -7,9 +7,17 @@ import { parseKey } from '../base/keys.ts'
 import { paths } from '../base/urls.ts'
 import type { Job } from '../jobs/types.ts'
 import type { Course } from '../outages/course.ts'
-import { explainClick, explainWait, type Setting } from '../outages/decision-words.ts'
+import {
+  explainClick,
+  explainWait,
+  isWorthAnAlert,
+  mayPass,
+  type Setting,
+} from '../outages/decision-words.ts'
 import type { RunbookPlan } from '../outages/plan.ts'
-import { type AttemptResult, inputOf, isAttemptOf } from '../outages/plan.ts'
+import { type AttemptResult, inputOf, isAttemptOf, wasInVain } from '../outages/plan.ts'
+import { listDiagnoses } from '../outages/record.ts'
+import { findFault, isOfOtherService } from '../outages/same-fault.ts'
 import { list } from '../problems/fact-rules.ts'
 import type { NextStep, Problem } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
@@ -41,7 +49,34 @@ const sayJob = (job: Job, tense: Tense): string =>
 export const plainButton = ({ kind, object, button }: Problem): FindingButton | undefined =>
   button ?? kindInfo(kind).button?.(parseKey(object).ref)
 
-const describeAttempts = ({ attempts, didNotHold, relapsed }: Course): string => {
+const sayPress = ({ text }: FindingButton): string => `open the incident and press "${text}"`
+
+/** The reader of an alert has no button in front of him. `isAwaited`: nothing happens without it. */
+const invite = (button: FindingButton | undefined, isAwaited: boolean): string | undefined => {
+  if (!button) return undefined
+  const press = sayPress(button)
+  return isAwaited && !button.isPage
+    ? `Jarvis changes nothing until you ${press}.`
+    : `You can ${press}.`
+}
+
+export const describeWithoutRepair = (problem: Problem): NextStep => {
+  const button = plainButton(problem)
+  // The link of the alert leads to the incident, which is as good as a button that only opens a page.
+  const inAlert =
+    button && !button.isPage ? sentences(problem.nextStep, invite(button, true)) : undefined
+  return { button, inAlert }
+}
+
+/** A step for a service that works again says nothing about the one that is still down. */
+const isForOtherService = (job: Job, problem: Problem): boolean => {
+  const diagnoses = listDiagnoses(problem)
+  return diagnoses.length > 0 && diagnoses.every((one) => isOfOtherService(inputOf(job).fault, one))
+}
+
+const describeAttempts = (course: Course, { problem }: Occasion): string => {
+  const { didNotHold, relapsed } = course
+  const attempts = course.attempts.filter(({ job }) => !isForOtherService(job, problem))
   const describe = (wanted: AttemptResult, ending: string): string | undefined => {
     const jobs = attempts.filter(
       ({ result, job }) => result === wanted && !inputOf(job).isPreparation,
@@ -53,12 +88,16 @@ const describeAttempts = ({ attempts, didNotHold, relapsed }: Course): string =>
   const isRefusal =
     last?.result === 'refused' && last.job.by.kind === 'person' && last.job.state === 'failed'
   const isBack =
-    didNotHold && !relapsed && attempts.length === 0 && !inputOf(didNotHold).isPreparation
+    didNotHold &&
+    !relapsed &&
+    attempts.length === 0 &&
+    !inputOf(didNotHold).isPreparation &&
+    inputOf(didNotHold).fault?.cause === findFault(problem)?.cause
   return sentences(
     isBack ? `The problem is back after ${sayJob(didNotHold, 'progressive')}.` : undefined,
     relapsed && 'Restarts do not last: it has failed again after each of them.',
-    describe('persists', 'did not help'),
     describe('failed', 'failed'),
+    describe('persists', 'did not help'),
     isRefusal ? `Jarvis could not ${sayJob(last.job, 'plain')}: ${last.job.text}` : undefined,
   )
 }
@@ -67,7 +106,8 @@ const describeAttempts = ({ attempts, didNotHold, relapsed }: Course): string =>
 const describeIntent = (course: Course, occasion: Occasion): string | undefined => {
   const { timeZone, now } = occasion
   const { state, automatic, deadline = 0, attempts } = course
-  if (state === 'blocked') return `Jarvis cannot do that by itself now. ${course.obstacle}`
+  if (state === 'blocked')
+    return `Jarvis cannot ${sayStep(automatic!)} by itself now. ${course.obstacle}`
   if (state !== 'waiting' || !automatic) return undefined
   const wait = explainWait(automatic.decision, occasion)
   if (wait) return wait
@@ -75,8 +115,23 @@ const describeIntent = (course: Course, occasion: Occasion): string | undefined 
     deadline - now < minutes(1) ? 'within a minute' : `at ${timeOfDay(deadline, timeZone)}`
   const what = sayStep(automatic)
   if (attempts.some((one) => isAttemptOf(one, automatic)))
-    return `Jarvis will try to ${what} again ${when}.`
+    return automatic.losesNothing
+      ? `Jarvis keeps trying to ${what}, and its next try is ${when}.`
+      : `Jarvis will try to ${what} again ${when}.`
   return `Unless it recovers, Jarvis will ${what} ${when}.`
+}
+
+/** For an alert: one sentence says that a start has failed, and that the tries go on. */
+const describeRetries = (course: Course, occasion: Occasion): string | undefined => {
+  const { state, automatic } = course
+  if (state !== 'waiting' || !automatic?.losesNothing || explainWait(automatic.decision, occasion))
+    return undefined
+  const others = course.attempts.filter((one) => !(isAttemptOf(one, automatic) && wasInVain(one)))
+  if (others.length === course.attempts.length) return undefined
+  return sentences(
+    `Jarvis keeps trying to ${sayStep(automatic)}, so far without success.`,
+    describeAttempts({ ...course, attempts: others, didNotHold: undefined }, occasion),
+  )
 }
 
 const describeRunning = (job: Job, { now, timeZone }: Occasion): string => {
@@ -107,15 +162,60 @@ const isResting = (
     return hasRun && isAttemptOf(attempt, plan) && now - endedAt < REST_MS && endedAt > checkedAt
   })
 
+/** "Give it time" would contradict a restart that has been made or is announced. */
+const selectAdvice = (problem: Problem, { automatic, attempts }: Course): string | undefined => {
+  const cause = findFault(problem)?.cause
+  const isRestarted =
+    attempts.length > 0 || (automatic && automatic.decision.code !== 'makes-progress')
+  return isRestarted && (cause === 'starting' || cause === 'busy') ? undefined : problem.nextStep
+}
+
+/** Says in an alert which buttons there are, and whether Jarvis waits for them. */
+const describeChoice = (
+  course: Course,
+  problem: Problem,
+  { button, otherButton }: NextStep,
+): string | undefined => {
+  const { state, automatic, next, other } = course
+  if (!button) {
+    if (!otherButton || !other?.decision.isDiscouraged) return invite(otherButton, false)
+    return automatic === other && other.decision.code !== 'makes-progress'
+      ? `If you do not want to wait, ${sayPress(otherButton)}.`
+      : `A restart is unlikely to help, but the incident has the button "${otherButton.text}".`
+  }
+  // What made a start fail may go by itself, and a check may allow a reboot after a while.
+  const mayStillAct =
+    !next ||
+    mayPass(next.decision) ||
+    problem.outage?.mayReboot ||
+    (problem.failedStart && next.decision.code === 'left-by-rule')
+  const lead = automatic === next ? 'If you do not want to wait' : 'To take the next step'
+  return sentences(
+    state === 'waiting'
+      ? `${lead}, ${sayPress(button)}.`
+      : invite(button, state === 'click' && !mayStillAct),
+    otherButton && other?.runbook.isAlternative
+      ? `The other choice is "${otherButton.text}".`
+      : undefined,
+  )
+}
+
 export const describeCourse = (course: Course, occasion: Occasion): NextStep => {
   const { problem, incident } = occasion
   const { state, job, approval, automatic, next, other, plans } = course
   if (approval) return { button: { text: 'Review', path: paths.approval(approval), isPage: true } }
-  const tried = describeAttempts(course)
-  if (job) return { text: sentences(tried, describeRunning(job, occasion)) }
+  const tried = describeAttempts(course, occasion)
+  if (job)
+    return {
+      text: sentences(tried, describeRunning(job, occasion)),
+      inAlert: sentences(tried, `Jarvis is now trying to ${sayJob(job, 'plain')}.`),
+    }
   if (state === 'due')
-    return { text: sentences(tried, `A repair is running: ${nameStep(automatic!)}.`) }
-  if (problem.button || plans.length === 0) return { button: plainButton(problem) }
+    return {
+      text: sentences(tried, `A repair is running: ${nameStep(automatic!)}.`),
+      inAlert: sentences(tried, `Jarvis is now trying to ${sayStep(automatic!)}.`),
+    }
+  if (problem.button || plans.length === 0) return describeWithoutRepair(problem)
 
   const offer = (plan: RunbookPlan | undefined): FindingButton | undefined => {
     if (!plan || !incident || isResting(plan, course, occasion)) return undefined
@@ -126,42 +226,46 @@ export const describeCourse = (course: Course, occasion: Occasion): NextStep => 
   }
   const intent = describeIntent(course, occasion)
   const otherButton = offer(other)
-  if (!next && plans.every(({ decision }) => decision.isDiscouraged))
-    return {
-      text: tried || intent ? sentences(problem.nextStep, tried, intent) : undefined,
-      otherButton,
-    }
-  if (!next)
-    return {
-      text: sentences(
-        tried,
-        intent ?? 'Jarvis has nothing else to try.',
-        'Read the log of the guest.',
-      ),
-      button: offer(plans.find(({ decision }) => !decision.isDiscouraged)),
-    }
-  const or =
-    other?.runbook.isAlternative && !isResting(other, course, occasion)
-      ? `You can also choose "${nameStep(other)}".`
-      : undefined
-  const button = offer(next)
-  if (!next.words || isResting(next, course, occasion)) {
-    const text = tried || intent || or ? sentences(tried, problem.nextStep, intent, or) : undefined
-    return { text, button, otherButton }
+  const button = offer(next ?? plans.find(({ decision }) => !decision.isDiscouraged))
+  const advice = selectAdvice(problem, course)
+  if (!next && plans.some(({ decision }) => !decision.isDiscouraged)) {
+    const text = sentences(
+      tried,
+      intent ?? 'Jarvis has nothing else to try.',
+      'Read the log of the guest.',
+    )
+    return { text, inAlert: sentences(text, invite(button, false)), button }
   }
-  const text = sentences(
-    `Next step: ${nameStep(next)}.`,
-    next.words.why,
-    tried,
-    explainClick(next.decision, occasion),
-    intent,
-    or,
+
+  const words = next && !isResting(next, course, occasion) ? next.words : undefined
+  const whyClick = next && button && explainClick(next.decision, occasion)
+  const retries = describeRetries(course, occasion)
+  const inAlert = sentences(
+    retries ?? tried,
+    words ? words.why : advice,
+    next && isWorthAnAlert(next.decision) ? whyClick : undefined,
+    retries ? undefined : intent,
+    describeChoice(course, problem, { button, otherButton }),
   )
-  const invitation =
-    button &&
-    `Open the incident to ${sayStep(next)}${course.automatic === next && intent ? ' now' : ''}.`
-  // Another try of an earlier step would distract from the decision that the alert asks for.
-  const isAside = state === 'waiting' && automatic !== next && button !== undefined
-  const inAlert = sentences(tried, next.words.why, isAside ? undefined : intent, invitation, or)
-  return { text, inAlert, button, otherButton }
+  const or =
+    otherButton && other?.runbook.isAlternative
+      ? `You can ${button ? 'also ' : ''}choose "${otherButton.text}".`
+      : undefined
+  if (!words) {
+    const text =
+      tried || intent || or || whyClick ? sentences(tried, advice, whyClick, intent, or) : undefined
+    return { text, inAlert, button, otherButton }
+  }
+  // Jarvis' tries of an earlier step belong to what has been tried, and not to the next step.
+  const [before, after] =
+    automatic === next ? [tried, intent] : [sentences(tried, intent), undefined]
+  const rest = sentences(words.why, whyClick, after, or)
+  return {
+    text: sentences(before, `Next step: ${words.action}.`, rest),
+    besideButton: sentences(before, rest),
+    inAlert,
+    news: words.news,
+    button,
+    otherButton,
+  }
 }

@@ -75,7 +75,7 @@ export const createReports = (
     actionsOf(job).findLast(({ isInDoubt }) => isInDoubt)?.seen
 
   const reportRepair = (job: Job): void => {
-    const { incident, object, text, title, steps, action, phrase } = inputOf(job)
+    const { incident, object, text, title, steps, action, phrase, past } = inputOf(job)
     const changes = actionsOf(job)
     const isDetached = steps.some((step) => step.isDetached)
     // The problem has ended, but not through this repair.
@@ -89,7 +89,8 @@ export const createReports = (
       is: 'action',
       who: job.by.name,
       actions,
-      phrase: action ? phrase : undefined,
+      phrase: action || inputOf(job).fault ? phrase : undefined,
+      past,
     })
     if (job.by.kind === 'machine')
       bus.emit('incident.repaired', { incident, target: object, before: text, after, seen })

@@ -19,6 +19,7 @@ import type { Job, JobRequester } from '../jobs/types.ts'
 import { type Course, deriveCourse } from '../outages/course.ts'
 import type { RunbookInput, RunbookPlan } from '../outages/plan.ts'
 import { inputOf, isAttemptOf, isRequested } from '../outages/plan.ts'
+import { findFault } from '../outages/same-fault.ts'
 import { type NextStep, type Problem, sentenceOf } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { Outcome } from '../problems/repair.ts'
@@ -27,7 +28,7 @@ import type { ToolExecutor } from '../tools/types.ts'
 import { createAttempts } from './attempts.ts'
 import { createRunbookJob, RUNBOOK_JOB } from './job.ts'
 import { switchedOff } from './names.ts'
-import { describeCourse, plainButton } from './next-step.ts'
+import { describeCourse, describeWithoutRepair } from './next-step.ts'
 import type { OwnRunbook } from './own-runbooks.ts'
 import { createPlanner, type PlanOptions } from './plans.ts'
 import { createPreconditions } from './preconditions.ts'
@@ -208,7 +209,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     written: Runbook[],
   ): NextStep => {
     const course = findCourse(problem, incident, written)
-    if (!course) return { button: plainButton(problem) }
+    if (!course) return describeWithoutRepair(problem)
     const step = describeCourse(course, {
       problem,
       incident: incident?.id,
@@ -222,6 +223,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const isUnderWay =
       job && inputOf(job).steps.length > 1 && (!approval || attempts.hasChangedAnything(job))
     step.isUnfinished = isUnderWay && hasStepsLeft(job)
+    if (job && !approval) step.runningTools = inputOf(job).steps.map(({ tool }) => tool)
     return step
   }
   incidents.watchOwnRunbooks(planner.hasOwnRunbook)
@@ -283,6 +285,8 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
         title: runbook.title,
         action: words?.action,
         phrase: words?.phrase ?? runbook.phrase,
+        past: problem.words?.past,
+        fault: findFault(problem),
         incident: problem.incident,
         times: incidents.find(problem.incident)?.times,
         problem: problem.id,

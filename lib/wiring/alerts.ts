@@ -1,11 +1,9 @@
 import { type Alerts, type AlertsOptions, createAlerts } from '../alerts/alerts.ts'
 import { removeDevicesWithAccount } from '../alerts/devices-of-removed.ts'
 import type { OnStop } from '../base/cleanup.ts'
-import { parseKey } from '../base/keys.ts'
-import { splitKey } from '../base/sites.ts'
+import { readServiceLog } from '../incidents/service-log.ts'
 import type { Incident } from '../incidents/store.ts'
-import { examinedIn } from '../outages/evidence/target.ts'
-import { failedServiceOf, selectLogLines } from '../problems/failed-service.ts'
+import { selectLogLines } from '../problems/failed-service.ts'
 import type { Needs } from './services.ts'
 
 type ForAlerts = Needs<'config' | 'clock' | 'log' | 'db' | 'bus' | 'schedule'> &
@@ -16,10 +14,7 @@ const logLinesOf = (
   { id, object }: Incident,
 ): string[] => {
   const problem = incidents.problemsOf(object).find(({ incident }) => incident === id)
-  const { site, key } = splitKey(object)
-  const inside = sites.find(site)?.insides?.of(Number(parseKey(key).ref))
-  const { log = [] } = examinedIn(inside, problem && failedServiceOf(problem)) ?? {}
-  return selectLogLines(log, config.repairs.logLinesInAlerts)
+  return selectLogLines(readServiceLog(sites, problem), config.repairs.logLinesInAlerts)
 }
 
 /** Messages to people outside of the pages. */
@@ -49,7 +44,7 @@ export const openAlerts = (
     notesAbout: incidents.keptNotes.about,
     logLinesOf: (incident) => logLinesOf(needs, incident),
     stepOf: ({ id, object }) =>
-      incidents.problemsOf(object).find(({ incident }) => incident === id)?.step?.inAlert,
+      incidents.problemsOf(object).find(({ incident }) => incident === id)?.step,
     hidesLogs: config.repairs.logLinesInAlerts === 0,
     isOnHold: incidents.isOnHold,
     storyEndOf: incidents.storyEndOf,

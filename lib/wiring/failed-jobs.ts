@@ -4,6 +4,7 @@ import type { EndCause, JobResult } from '../base/account/facts.ts'
 import { jobSentence, nameUpdate } from '../base/account/jobs.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { isWithin, seconds } from '../base/clock.ts'
+import { withStop } from '../base/format.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import { siteNamed, siteOfKey, splitKey } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
@@ -38,8 +39,12 @@ const findUndone = ({ state, results = [], left, input }: Job): JobResult | unde
   return isUndone && only?.outcome.endsWith('rolled-back') ? only : undefined
 }
 
-/** Without versions, the sentence of the job would only repeat the headline. */
-const WORKS_AGAIN = 'It did not work. Everything works again with the versions from before.'
+const describeUndone = ({ outcome, fault, update }: JobResult): string => {
+  const { from, to } = update ?? {}
+  const how = outcome === 'rolled-back' ? 'did not work' : 'could not be installed'
+  const why = withStop(`${to ? `Version ${to}` : 'The update'} ${how}${fault ? `: ${fault}` : ''}`)
+  return `${why} Everything works again with ${from ?? 'the versions from before'}.`
+}
 
 const describe = ({ jobs, claude }: Watched, job: Job): FailedJob => {
   const { id, title, endedAt, text = '', left, results = [] } = job
@@ -65,7 +70,7 @@ const describe = ({ jobs, claude }: Watched, job: Job): FailedJob => {
       ...failed,
       title: `The update of ${nameUpdate(undone)}`,
       says: 'was rolled back',
-      result: undone.update?.to ? failed.result : WORKS_AGAIN,
+      result: describeUndone(undone),
       left: undefined,
       nextStep: 'There is nothing to do. A schedule will not try this update again.',
     }

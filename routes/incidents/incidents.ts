@@ -6,6 +6,7 @@ import { days, hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { mayBeRemoved } from '../../lib/incidents/removal.ts'
+import { quoteLastError, readServiceLog } from '../../lib/incidents/service-log.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { kindInfo } from '../../lib/problems/registry.ts'
 import type { Requester } from '../../lib/tools/action-store.ts'
@@ -128,6 +129,12 @@ export const buildPage = (
       .ended({ object: incident.object, limit: 6 })
       .filter((i) => i.id !== incident.id),
     mayAct,
+    reader: reader.kind === 'person' ? reader.name : undefined,
+    // A log can hold passwords, and would taint a machine.
+    lastError:
+      mayAct && reader.kind === 'person'
+        ? quoteLastError(readServiceLog(app.sites, problem))
+        : undefined,
     canAsk: app.llm.status().providers.length > 0,
     // A diagnosis may quote the logs of guests, which can hold passwords.
     investigation: mayAct ? app.investigations.of(incident.id) : undefined,

@@ -111,7 +111,7 @@ pages('a wall key is copied without the clipboard object, as over plain http', a
 pages('the button in the row of a protected guest leads to the open card', async (t) => {
   const { page, said } = await sitDown(t.browser, t.jarvis, paths.guests())
   await isLive(page)
-  await page.click('#guest-302 button[aria-label^="Restart"]')
+  await page.click('#guest-302 button[aria-label^="Reboot"]')
   await page.waitForSelector('.question')
   assert.equal(said, [])
 })

@@ -131,7 +131,7 @@ updates('a late answer to an action does not bring back an older row', async (t)
   await page.evaluate(`document.addEventListener('htmx:finally:request', ({ detail }) => {
     if (detail.ctx.request.method === 'POST') window.shown = document.querySelector('#guest-303 th a').text
   })`)
-  await page.click('#guest-303 button[aria-label^="Restart"]')
+  await page.click('#guest-303 button[aria-label^="Reboot"]')
   await page.click('.confirm:popover-open .primary')
   await holds(page, 'window.shown')
   guest.name = name
@@ -147,7 +147,7 @@ updates(
       await page.evaluate(`document.querySelector('#guest-303 .confirm').remove()`)
       await route.fulfill({ status: 303, headers: { location: '/approvals' } })
     })
-    await page.click('#guest-303 button[aria-label^="Restart"]')
+    await page.click('#guest-303 button[aria-label^="Reboot"]')
     await page.click('.confirm:popover-open .primary')
     await page.waitForURL('**/approvals')
   },

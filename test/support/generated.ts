@@ -6,10 +6,14 @@ import * as assert from 'uvu/assert'
 const root = join(import.meta.dirname ?? '.', '../..')
 export const UPDATE = 'DOCS=1 npm test -- declared.test'
 
-export const keepCurrent = (file: string, update: (text: string) => string): void => {
+export const keepCurrent = (
+  file: string,
+  update: (text: string) => string,
+  command = UPDATE,
+): void => {
   const text = readFileSync(join(root, file), 'utf8')
   if (process.env.DOCS === '1') writeFileSync(join(root, file), update(text))
-  assert.is(readFileSync(join(root, file), 'utf8'), update(text), `update ${file}: ${UPDATE}`)
+  assert.is(readFileSync(join(root, file), 'utf8'), update(text), `update ${file}: ${command}`)
 }
 
 /** The rows of the first table of a page. */

@@ -51,11 +51,8 @@ export const incidentMail = ({
   const isOver = message.topic === 'over'
   const page = paths.incident(incident.id)
   const link = message.url ?? (place.base && `${place.base}${page}`)
-  // Evidence and notes have tables of their own.
-  const inTables = ['Note by ', ...evidence.map(({ label }) => `${label}: `)]
-  const lead = message.text
-    .split('\n')
-    .filter((line) => !inTables.some((start) => line.startsWith(start)))
+  // Notes have a table of their own.
+  const lead = message.text.split('\n').filter((line) => !line.startsWith('Note by '))
   return mailFrame(
     {
       tone: isOver ? 'good' : severity,

@@ -39,7 +39,7 @@ type Labels = {
 }
 
 const labels: Record<GuestAction, Labels> = {
-  reboot: { text: 'Restart', icon: 'restart' },
+  reboot: { text: 'Reboot', icon: 'restart' },
   shutdown: { text: 'Shut down', icon: 'power' },
   start: { text: 'Start', icon: 'play' },
   snapshot: {

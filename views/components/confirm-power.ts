@@ -5,7 +5,7 @@ import { markup } from './markup.ts'
 import { domId } from './safe-text.ts'
 
 const QUESTIONS: Partial<Record<GuestAction, { text: string; effect: string }>> = {
-  reboot: { text: 'Restart', effect: 'Its services are down until it is back.' },
+  reboot: { text: 'Reboot', effect: 'Its services are down until it is back.' },
   shutdown: { text: 'Shut down', effect: 'It stays off until you start it.' },
 }
 

@@ -144,7 +144,7 @@ const powerPanel = (m: ConsolePage) =>
     'console-power',
     'Power',
     html`${[
-      powerForm(m, 'reboot', { text: 'Restart' }, 'Shuts down cleanly, then starts again.'),
+      powerForm(m, 'reboot', { text: 'Reboot' }, 'Shuts down cleanly, then starts again.'),
       powerForm(m, 'shutdown', { text: 'Shut down' }, 'Shuts down cleanly and stays off.'),
       powerForm(m, 'stop', { text: 'Force stop', kind: 'danger' }, 'Like pulling the plug.'),
     ]}`,

@@ -126,6 +126,8 @@ const nodeEntries = ({ name, aliases, address, reach }: NodeState): Entry[] => {
   return [node, actionOn(node, 'Wake', { verb: 'start', url: paths.wakeNode(name) })]
 }
 
+const withSynonym = (verb: string): string => (verb === 'reboot' ? 'reboot restart' : verb)
+
 const actionOn = (
   target: Entry,
   label: string,
@@ -134,8 +136,8 @@ const actionOn = (
   ...target,
   kind: 'action',
   title: `${label} ${target.title}`,
-  keywords: `${target.keywords} ${verb}`,
-  triggers: `${label} ${verb}`,
+  keywords: `${target.keywords} ${withSynonym(verb)}`,
+  triggers: `${label} ${withSynonym(verb)}`,
   action,
 })
 

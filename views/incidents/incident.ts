@@ -52,6 +52,10 @@ export type IncidentPage = {
   /** Only the incident of a guest has it. */
   work?: GuestWork | undefined
   mayAct: boolean
+  /** The name of the person who reads the page. */
+  reader?: string | undefined
+  /** A sentence that quotes the log of its service. */
+  lastError?: string | undefined
   /** What the runbook for it does, if there is one. */
   repair?: string | undefined
   closerLook?: CloserLook | undefined
@@ -98,9 +102,9 @@ const firstPanels = (m: IncidentPage): (Html | '')[] => {
   return m.closerLook === 'space' ? [closerLookPanel(m), next] : [next, closerLookPanel(m)]
 }
 
-const endPanel = ({ incident, now }: IncidentPage): Html => {
+const endPanel = ({ incident, now, reader }: IncidentPage): Html => {
   const { end } = incident
-  const how = end && !end.isOneOff ? describeRecovery(incident, end).how : ''
+  const how = end && !end.isOneOff ? describeRecovery(incident, end, reader).how : ''
   const { headline, why } = describeProblem(incident)
   const body = html`${how ? html`<p class="next-step">${shown(how)}</p>` : ''}<p class="note">It was reported as: ${shown([`${headline}.`, ...why].join(' '))}</p>`
   return panel({ ...own, id: 'end', title: 'What happened', now, body })
@@ -140,7 +144,7 @@ const timelinePanel = (m: IncidentPage): Html =>
     title: 'Timeline',
     now: m.now,
     count: lastedWords(m),
-    body: html`${steps(timelineOf(m.log), m)}${m.job ? html`<p><a href="${paths.job(m.job.id)}">Repair log</a></p>` : ''}`,
+    body: html`${steps(timelineOf(m.log, m.reader), m)}${m.job ? html`<p><a href="${paths.job(m.job.id)}">Repair log</a></p>` : ''}`,
   })
 
 const lastedWords = ({ incident: { seenSince, endedAt, end }, now }: IncidentPage): string =>
@@ -178,6 +182,7 @@ const nextPanel = (m: IncidentPage): Html => {
     ? approvalForm(m.approval, paths.incident(i.id), m.mayAct)
     : i.nextStep && html`<p class="next-step">${shown(i.nextStep)}</p>`
   const { why } = describeProblem(i)
+  if (m.lastError) why.splice(1, 0, m.lastError)
   return panel({
     ...frame,
     title: 'What to do',

@@ -1,6 +1,6 @@
 /** What happened during an incident, as steps with their times. */
 import { html } from 'hono/html'
-import { actionSentence, withoutPaths } from '../../lib/base/account/actions.ts'
+import { actionSentence, withoutPaths, YOU } from '../../lib/base/account/actions.ts'
 import { joinActions, type Progress } from '../../lib/base/account/facts.ts'
 import { endText } from '../../lib/base/account/incidents.ts'
 import { capitalised, withStop } from '../../lib/base/format.ts'
@@ -38,12 +38,13 @@ const signs: { [key in LogEntry['what'] | Progress]?: State } = {
 }
 
 /** The log as people read it, with one row for each action. */
-export const timelineOf = (log: readonly LogEntry[]): TimelineRow[] => {
+export const timelineOf = (log: readonly LogEntry[], reader?: string): TimelineRow[] => {
   const rows: TimelineRow[] = []
   let actor: string | undefined
   for (const entry of joinActions(log)) {
     const { at, what, who, action, cause } = entry
-    const text = shown(textOf(entry, cause?.is === 'action' && cause.who === actor))
+    const told = reader && who === reader ? { ...entry, who: YOU } : entry
+    const text = shown(textOf(told, cause?.is === 'action' && cause.who === actor))
     const author = what === 'note' && who && who !== 'Jarvis' ? shown(who) : undefined
     rows.push({ at, text, sign: signs[action?.outcome ?? what] ?? 'off', author })
     if (action || what === 'returned') actor = who

@@ -16,7 +16,7 @@ const drawnIcons = { play: icon('play'), restart: icon('restart'), power: icon('
 
 export const verbLabels: Record<GuestVerb, { text: string; icon: Icon }> = {
   start: { text: 'Start', icon: 'play' },
-  reboot: { text: 'Restart', icon: 'restart' },
+  reboot: { text: 'Reboot', icon: 'restart' },
   shutdown: { text: 'Shut down', icon: 'power' },
   backup: { text: 'Back up', icon: 'box' },
   stop: { text: 'Force stop', icon: 'stop' },

@@ -96,7 +96,7 @@ const noteOf = (incident: Incident, fix: Fix | undefined): string => {
   if (incident.endedAt !== undefined) return ''
   if (isClearing(incident)) return 'It has recovered, and Jarvis watches whether that lasts.'
   // Its button names the step already.
-  const advice = fix?.repair ? nextStep.replace(`Next step: ${fix.repair.text}.`, '') : nextStep
+  const advice = fix?.repair ? (incident.words?.besideButton ?? nextStep) : nextStep
   return `${causeOf(incident)}${advice.trim()}`
 }
 

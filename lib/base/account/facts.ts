@@ -26,7 +26,7 @@ export type LoggedAction = {
   id?: number | undefined
   tool?: string | undefined
   job?: number | undefined
-  /** It is of a kind that can end the problem. */
+  /** It can have ended the problem: it is of such a kind, and is no step of another incident. */
   isRemedy?: boolean | undefined
   /** What its job has achieved, in sentences. */
   result?: string | undefined
@@ -37,6 +37,8 @@ export type JobResult = {
   subject: string
   /** What an update was about: `zigbee2mqtt` with its versions, or `3 packages`. Earlier releases did not store it. */
   update?: { what: string; from?: string | undefined; to?: string | undefined } | undefined
+  /** Why an update was rolled back, as a clause. */
+  fault?: string | undefined
   outcome:
     | 'updated'
     | 'current'
@@ -50,10 +52,16 @@ export type JobResult = {
 
 export type JobFacts = { code?: OutcomeCode | undefined; results?: JobResult[] | undefined }
 
-/** What has ended an incident. `actions` and `tried` are names such as `Start 303 web`. */
+/** What has ended an incident. `actions` are names such as `Start 303 web`. `past` is the fault that a repair set out to end. */
 export type EndCause =
-  | { is: 'itself'; tried?: string[] }
-  | { is: 'action'; who: string; actions: string[]; phrase?: Phrase | undefined }
+  | { is: 'itself' }
+  | {
+      is: 'action'
+      who: string
+      actions: string[]
+      phrase?: Phrase | undefined
+      past?: string | undefined
+    }
   | { is: 'merged'; into: number }
   | { is: 'moot'; why: string }
 

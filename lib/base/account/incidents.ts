@@ -1,15 +1,7 @@
 import { conjugate, inTense } from '../action-names.ts'
 import { duration, someOf, withStop } from '../format.ts'
 import type { EndCause, IncidentEnd } from './facts.ts'
-import {
-  describeProblem,
-  fillName,
-  findEvidence,
-  headlineOf,
-  nameSubject,
-  problemSentence,
-  type Told,
-} from './problem.ts'
+import { fillName, headlineOf, nameSubject, problemSentence, type Told } from './problem.ts'
 
 type Ended = Told & { end?: IncidentEnd | undefined }
 
@@ -35,21 +27,6 @@ export const endText = (cause: EndCause = { is: 'itself' }): string => {
   return cause.is === 'merged' ? endedByOf(cause) : 'resolved by itself'
 }
 
-/** Returns what had happened, as a clause, or undefined if "it was down" says all that is known. */
-const describePast = (told: Told): string | undefined => {
-  if (told.kind === 'guest.crashed') return 'It crashed'
-  if (told.kind !== 'check.down' || isPlural(told)) return undefined
-  return told.words?.past
-}
-
-/** A cause without a clause of its own is quoted, because its sentence is in the present tense. */
-const quoteCause = (told: Told): string | undefined => {
-  const code = findEvidence(told, 'cause')?.code
-  const [cause] = describeProblem(told).why
-  if (!code || code === 'unknown' || !cause || describePast(told)) return undefined
-  return `The cause was reported as “${cause.replace(/\.$/, '')}”.`
-}
-
 const isPlural = ({ words }: Told): boolean => words?.isPlural === true
 
 /** An action on the subject itself, or on the unit or container that runs it, says "it". */
@@ -57,21 +34,20 @@ const listOwnNames = (told: Told): string[] =>
   isPlural(told) ? [] : [told.name, told.words?.service ?? told.name]
 
 /** Returns a clause if somebody has ended the problem. */
-const describeRepair = (told: Told, cause: EndCause): string | undefined =>
-  cause.is === 'action' ? `${cause.who} ${inPast(cause, listOwnNames(told))}` : undefined
+const describeRepair = (
+  told: Told,
+  cause: EndCause,
+  reader: string | undefined,
+  isFirst: boolean,
+): string | undefined => {
+  if (cause.is !== 'action') return undefined
+  const you = isFirst ? 'You' : 'you'
+  return `${cause.who === reader ? you : cause.who} ${inPast(cause, listOwnNames(told))}`
+}
 
-const describeNoRepair = (told: Told, cause: EndCause): string | undefined => {
+const describeClosing = (cause: EndCause): string | undefined => {
   if (cause.is === 'merged') return `It continues in incident #${cause.into}.`
-  if (cause.is === 'moot') return `Jarvis closed the incident because ${cause.why}.`
-  // Earlier releases did not store what was tried.
-  if (cause.is === 'action' || !cause.tried) return undefined
-  // A cluster that was silent may have lost its power, so its guests may still need a repair.
-  if (cause.tried.length === 0 && told.kind === 'cluster.unreachable') return undefined
-  if (cause.tried.length === 0) return 'Jarvis did not have to act.'
-  const tried = cause.tried.map(
-    (action) => inTense(action, 'plain', listOwnNames(told)) ?? `run "${action}"`,
-  )
-  return `Jarvis had tried to ${someOf(tried)}, which did not help at the time.`
+  return cause.is === 'moot' ? `Jarvis closed the incident because ${cause.why}.` : undefined
 }
 
 /** A poll sees a node or a guest fail at once. Other problems may be a minute old when they are noticed. */
@@ -92,18 +68,22 @@ const writeRecoveryHeadline = (told: Told, { isBack, cause }: IncidentEnd): stri
   return fillName(words, told)
 }
 
-/** `pve is back`, and `Jarvis woke it. It was down for 55 s.` */
+/** `pve is back`, and `Jarvis woke it. It was down for 55 s.` The `reader` is called "you". */
 export const describeRecovery = (
   told: Told,
   end: IncidentEnd,
+  reader?: string,
 ): { headline: string; how: string } => {
-  const story = [end.isBack && describePast(told), describeRepair(told, end.cause)].filter(Boolean)
+  const { cause } = end
+  const past = (cause.is === 'action' && cause.past) || told.words?.past
+  const repair = describeRepair(told, cause, reader, !past)
+  const worksAgain =
+    end.isBack && !repair ? `, but ${isPlural(told) ? 'they work' : 'it works'} again` : ''
+  const story = [past, repair].filter(Boolean)
   const sentences = [
-    story.length > 0 && `${story.join(', and ')}.`,
-    quoteCause(told),
+    story.length > 0 && `${story.join(', and ')}${worksAgain}.`,
     describeLength(told, end),
-    (told.times ?? 1) > 1 && `It has happened ${told.times} times in this incident.`,
-    describeNoRepair(told, end.cause),
+    describeClosing(cause),
   ]
   return { headline: writeRecoveryHeadline(told, end), how: sentences.filter(Boolean).join(' ') }
 }
@@ -112,7 +92,7 @@ export const describeRecovery = (
 export const incidentSentence = (incident: Ended): string => {
   const { end } = incident
   if (end?.cause.is === 'merged' || end?.cause.is === 'moot')
-    return `${withStop(headlineOf(incident))} ${describeNoRepair(incident, end.cause)}`
+    return `${withStop(headlineOf(incident))} ${describeClosing(end.cause)}`
   if (!end || end.isOneOff) return problemSentence(incident)
   const { headline, how } = describeRecovery(incident, end)
   return `${headline}. ${how}`.trim()

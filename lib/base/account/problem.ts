@@ -29,6 +29,8 @@ export type ProblemWords = {
   past?: string | undefined
   /** The name is that of several services. */
   isPlural?: boolean | undefined
+  /** The next step, for a place where its button stands beside it. */
+  besideButton?: string | undefined
   /** The unit or container that a recovery may call "it". */
   service?: string | undefined
 }
@@ -43,7 +45,6 @@ export type Told = {
   words?: ProblemWords | undefined
   /** The headline that its kind declares for its end. */
   recovery?: string | undefined
-  times?: number | undefined
 }
 
 /** `headline` has no full stop. `why` holds whole sentences, and may be empty. */
@@ -71,7 +72,9 @@ const MOST_LINES = 3
 
 const describeEvidence = ({ says, evidence = [], words }: Told): string[] =>
   evidence
-    .filter(({ sentence, value }) => sentence !== '' && !says.includes(value))
+    .filter(({ sentence, value }) =>
+      sentence === undefined ? !says.includes(value) : sentence !== '',
+    )
     .filter(({ isEssential }, index) => isEssential || (!words?.why && index < MOST_LINES))
     .map(({ label, value, sentence }) => sentence ?? withStop(`${label}: ${value}`))
 

@@ -1,7 +1,7 @@
 /** The answer to "Can I get it back?" for one guest. Pure. */
 import type { BackupState, RestorePoint } from '../../cluster/state/types.ts'
 import type { RestoreTest } from '../../problems/history.ts'
-import { dateTime, timeOfDay } from '../format.ts'
+import { capitalised, dateTime, someOf, timeOfDay } from '../format.ts'
 import { nameOf } from '../sanitize.ts'
 import { backupCondition, type Standard } from './condition.ts'
 
@@ -87,16 +87,17 @@ export const restorable = (state: BackupState, evidence: Evidence): Restorable =
   if (condition === 'old') caveats.push(['old', 'there is no recent backup'])
   const isInDoubt = condition === 'unknown' && state.isIncomplete
   if (isInDoubt) caveats.push(['unknown', describeUnread(state)])
-  if (evidence.leftOut?.length) caveats.push(['partly', 'not all volumes are in it'])
+  if (evidence.leftOut?.length)
+    caveats.push(['partly', `it leaves out ${someOf(evidence.leftOut)}`])
   if (!best.outcome)
     caveats.push([isTested ? 'tested' : 'untested', UNTESTED[lastTest ?? 'not-run']])
   if (!isInDoubt && isOnDisabledStorage(state, best))
     caveats.push(['tested', describeUnread(state)])
 
-  const start = `${isTested ? 'Yes' : 'Probably'}, from ${when(best.at, evidence)}`
+  const start = `${isTested ? 'Yes' : 'Probably'}, from the backup of ${when(best.at, evidence)}`
   return {
     answer: caveats[0]?.[0] ?? 'tested',
-    text: `${[start, ...caveats.map(([, words]) => words)].join('; ')}.`,
+    text: `${[start, ...caveats.map(([, words]) => capitalised(words))].join('. ')}.`,
     from: best.at,
   }
 }
@@ -105,7 +106,7 @@ export const restorable = (state: BackupState, evidence: Evidence): Restorable =
 const UNTESTED: Record<RestoreTest['outcome'], string> = {
   passed: 'an earlier backup passed its test',
   failed: 'an earlier backup failed its test',
-  'not-run': 'this one is untested',
+  'not-run': 'that backup has not been tested',
 }
 
 const withoutGoodBackup = (state: BackupState, isNever: boolean, newest?: Judged): Restorable => {

@@ -78,9 +78,13 @@ const describeSetting = ({ key, before, after }: SettingChange): string => {
     was.filter((one) => !is.includes(one)),
     is.filter((one) => !was.includes(one)),
   ]
-  if (gone.length === 0) return `${key} had got ${come.join(',')}`
-  if (come.length === 0) return `${key} had lost ${gone.join(',')}`
-  return `${key} had been changed from ${gone.join(',')} to ${come.join(',')}`
+  const setting = /^net\d+$/.test(key) ? `network card ${key}` : `setting ${key}`
+  if (gone.length === 0) return `its ${setting} was given ${come.join(',')}`
+  if (come.length === 0) return `its ${setting} lost ${gone.join(',')}`
+  const [[option, from], [newOption, to]] = [gone[0]!.split('='), come[0]!.split('=')]
+  if (gone.length + come.length === 2 && option === newOption && from && to)
+    return `the ${option} of its ${setting} was changed from ${from} to ${to}`
+  return `its ${setting} was changed from ${gone.join(',')} to ${come.join(',')}`
 }
 
 export const revertChange: Repair = {
@@ -97,12 +101,13 @@ export const revertChange: Repair = {
   words(problem, scene) {
     const { settings = [], at = 0 } = suspectOf(problem, scene) ?? {}
     const { now = at, timeZone = 'UTC' } = scene.guest ?? {}
-    const when = now - at < hours(12) ? timeOfDay(at, timeZone) : dayName(at, timeZone)
+    const when =
+      now - at < hours(12) ? `At ${timeOfDay(at, timeZone)}` : `On ${dayName(at, timeZone)}`
     const change = `the change of ${list(settings.map(({ key }) => key))}`
     return {
       action: `Revert ${change}`,
       phrase: [['revert', change]],
-      why: `By ${when}, ${harmless(list(settings.map(describeSetting)), 300)}.`,
+      why: `${when}, Jarvis noticed that ${harmless(list(settings.map(describeSetting)), 300)}.`,
     }
   },
   // Time for the guest to boot, and for a check to pass again.
@@ -113,13 +118,8 @@ export const revertChange: Repair = {
 }
 
 const explainReboot = (problem: Finding): string | undefined => {
-  if (problem.outage?.diagnoses[0]?.reason === 'no-address')
-    return 'It then asks your DHCP server for an address again.'
-  if (problem.outage?.diagnoses[0]?.reason === 'not-booted')
-    return 'Look at its console first: it may still be booting, or wait there with an error.'
-  return problem.outage?.diagnoses[0]?.cause === 'crashed'
-    ? 'A reboot is the next thing to try, in case the service lacks a device or a share.'
-    : undefined
+  const [first] = listDiagnoses(problem)
+  return first && meaningOf(first.reason).beforeReboot
 }
 
 export const rebootGuest: Repair = {
@@ -194,11 +194,11 @@ export const revertImages: Repair = {
     return update && hasRestartFailed(problem, scene) ? [revertOf(update)] : undefined
   },
   words(problem) {
-    const { label, oldImages } = findImageUpdate(problem)!
+    const { oldImages } = findImageUpdate(problem)!
     return {
       action: `Go back to the old images of ${someOf(oldImages!.projects)}`,
       phrase: [['go', `back to the old images of ${someOf(oldImages!.projects)}`]],
-      why: `It worked before the update of ${label}.`,
+      why: 'It worked before the update.',
     }
   },
   overWithinMs: minutes(2),
@@ -224,7 +224,7 @@ export const rollBackUpdate: Repair = {
     return {
       action: `Roll back the update${whose} (loses ${lostTime(snapshot.now - at)})`,
       phrase: [['roll', `back the update${whose}`]],
-      why: `It worked before the update of ${label}.`,
+      why: 'It worked before the update.',
     }
   },
   overWithinMs: minutes(5),
@@ -280,6 +280,7 @@ export const restoreBackup: Repair = {
     return {
       action: `Restore ${backup} (loses ${lostTime(now - at)})`,
       phrase: [['restore', backup]],
+      news: 'but a backup works',
       why: `Jarvis has found a backup of ${nameIn(problem, scene)} in which the checks pass.`,
     }
   },

@@ -93,10 +93,7 @@ const nameSteps: NonNullable<Repair['words']> = (problem, _, decision) => {
   return {
     action: `Restart ${names}${decision?.isDiscouraged ? ' anyway' : ''}`,
     phrase: [['restart', names]],
-    why:
-      reason === 'unhealthy'
-        ? 'Read its log first: it may be at work, as after an update.'
-        : undefined,
+    why: reason && meaningOf(reason).beforeRestart,
   }
 }
 
@@ -132,7 +129,7 @@ export const restartUnit: Repair = {
   ...WITHOUT_CHECK,
   name: 'restart-guest-unit',
   title: 'Restart service',
-  phrase: [['restart', 'the service']],
+  phrase: [['restart', 'it']],
   when: 'An enabled service inside a guest has failed. A one-shot unit, and one that may have been stopped on purpose, waits for a click.',
   tools: ['guest_unit_restart'],
   onRealNode: 'in part: in a real LXC container, without Proxmox',

@@ -118,9 +118,13 @@ export const backupJobProblems = subject({
     droppedOut,
     lasting(minutes(30)),
     {
+      recovery: '{name} no longer lacks a backup job',
       manual: addToJob,
       button: (ref) => ({ text: 'Add to a job', path: paths.guestBackups(ref), isPage: true }),
     },
   ),
-  'backup.job-off': failure('Backup job switched off', switchedOff, FACT, { manual: enable }),
+  'backup.job-off': failure('Backup job switched off', switchedOff, FACT, {
+    recovery: '{name} is no longer switched off',
+    manual: enable,
+  }),
 })

@@ -315,6 +315,7 @@ export const backupServerProblems = subject({
     manual: onServer('Jarvis cannot give itself access.', accessCommands),
   }),
   'pbs.datastore-failing': failure('Datastore not readable', unreadable, OUTAGE, {
+    recovery: '{name} can be read again',
     manual: onServer(
       'Jarvis does not mount or repair the disks of a backup server.',
       (_, store) => [
@@ -349,6 +350,7 @@ export const backupServerProblems = subject({
     jobOverdue,
     lasting(minutes(5), seconds(20)),
     {
+      recovery: '{name} is no longer overdue',
       repair: runJob,
       manual: jobByHand,
     },

@@ -350,10 +350,12 @@ const withoutBackup = {
 export const backupProblems = subject(
   {
     'backup.failed': failure('Backup failed', backupFailed, FACT, {
+      recovery: '{name} no longer fails',
       repair: retryBackup,
       manual: readBackupLog,
     }),
     'replication.failed': failure('Replication failed', replicationFailed, FACT, {
+      recovery: '{name} no longer fails',
       repair: runReplication,
       manual: replicate,
     }),
@@ -361,7 +363,10 @@ export const backupProblems = subject(
       ...withoutBackup,
       recovery: 'The backup of {name} is no longer overdue',
     }),
-    'guest.no-backup': advice('Guest without a backup', missing, FACT, withoutBackup),
+    'guest.no-backup': advice('Guest without a backup', missing, FACT, {
+      ...withoutBackup,
+      recovery: '{name} no longer lacks a backup',
+    }),
   },
   {
     backupDays: {

@@ -55,7 +55,7 @@ const renamePort: Reasoned = () => ({
 
 export const bridgeProblems = subject({
   'bridge.no-port': failure('Bridge without port', withoutPort, FACT, {
-    recovery: 'No bridge of {name} lacks its network card now',
+    recovery: 'The bridges of {name} have their network cards again',
     manual: renamePort,
   }),
 })

@@ -90,5 +90,8 @@ export const cephProblems = subject({
     recovery: 'Ceph answers again',
     manual: inspectMonitors,
   }),
-  'ceph.unhealthy': failure('Ceph', health, twice(5), { manual: inspect }),
+  'ceph.unhealthy': failure('Ceph', health, twice(5), {
+    recovery: 'Ceph no longer reports a problem',
+    manual: inspect,
+  }),
 })

@@ -305,12 +305,18 @@ export const checkProblems = subject({
     sequence: CHECKED_STEPS,
     manual: examine,
   }),
-  'check.blind': advice('Check without a verdict', blind, lasting(minutes(2)), { manual: correct }),
+  'check.blind': advice('Check without a verdict', blind, lasting(minutes(2)), {
+    recovery: '{name} no longer lacks a verdict',
+    manual: correct,
+  }),
   'check.unknown-parent': advice(
     'Check depends on an unknown check',
     unknownParent,
     lasting(minutes(2)),
-    { manual: correct },
+    {
+      recovery: '{name} no longer depends on an unknown check',
+      manual: correct,
+    },
   ),
   'check.certificate': advice('Service certificate expires', expiring, FACT, {
     recovery: 'The certificate of {name} is no longer about to expire',

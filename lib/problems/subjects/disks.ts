@@ -290,8 +290,14 @@ const replug: ManualFor = ({ detail }) => ({
 })
 
 export const diskProblems = subject({
-  'disk.failing': failure('Disk about to fail', failing, FACT, { manual: replaceDisk }),
-  'disk.errors': failure('Disk I/O errors', broken, FACT, { manual: replaceDisk }),
+  'disk.failing': failure('Disk about to fail', failing, FACT, {
+    recovery: '{name} no longer reports a failing disk',
+    manual: replaceDisk,
+  }),
+  'disk.errors': failure('Disk I/O errors', broken, FACT, {
+    recovery: '{name} no longer reports disk errors',
+    manual: replaceDisk,
+  }),
   'raid.degraded': failure('RAID degraded', raid, FACT, {
     recovery: (detail) => `The array ${detail} on {name} is no longer degraded`,
     manual: replaceInArray,

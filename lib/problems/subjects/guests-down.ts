@@ -14,7 +14,7 @@ import { type ManualFor, sh, type Target } from '../manual.ts'
 import { buildGuestButton, type Repair, type RepairScene, vmidOf } from '../repair.ts'
 import { guestKey, guestName, guestRule, seesGuest, taskReport } from '../scene.ts'
 import type { Assessment, Finding, Rule, Scene } from '../types.ts'
-import { pageLine, reasonLine, sentenceLine, toSentence } from '../words.ts'
+import { pageLine, reasonLine, sentenceLine } from '../words.ts'
 
 /** HA was told to keep it off, or has an incident of its own. */
 const LEFT_TO_HA = new Set(['stopped', 'disabled', 'request_stop', 'error', 'fence', 'recovery'])
@@ -42,14 +42,21 @@ const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd, { probes }: S
     case 'oom-kill':
       return {
         says: 'ran out of memory and crashed',
+        words: { past: 'It ran out of memory' },
         evidence: result,
         nextStep: 'Start the guest.',
       }
     case 'killed':
-      return { says: 'crashed', evidence: result, nextStep: 'Start the guest.' }
+      return {
+        says: 'crashed',
+        words: { past: 'It crashed' },
+        evidence: result,
+        nextStep: 'Start the guest.',
+      }
     case 'node-oom':
       return {
         says: `was killed because its node ${nameOf(node)} ran out of memory`,
+        words: { past: `It was killed because ${nameOf(node)} ran out of memory` },
         evidence: causeIs(
           'the node had no memory left, which can happen again until its guests get less',
         ),
@@ -58,12 +65,14 @@ const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd, { probes }: S
     case 'inside':
       return {
         says: 'was shut down from inside, but should always run',
+        words: { past: 'It had been shut down from inside' },
         evidence: [{ label: 'Restart policy', value: 'always' }],
         nextStep: 'Start it, or change its restart policy.',
       }
     case 'node-restart':
       return {
         says: `has been down since its node ${nameOf(node)} restarted`,
+        words: { past: `It had stayed off after ${nameOf(node)} restarted` },
         evidence: causeIs('nothing started it at boot'),
         nextStep: 'Start it, and check "Start at boot" in its options.',
       }
@@ -73,6 +82,7 @@ const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd, { probes }: S
           since === 0
             ? 'should run but is down for an unknown reason'
             : 'stopped for an unknown reason',
+        words: { past: 'It had stopped for an unknown reason' },
         evidence: causeIs('Jarvis found no task, crash or shutdown that explains it'),
         nextStep: `Start the guest, or choose "Keep stopped".${hasEvidence ? '' : ` To tell crashes from shutdowns, switch crash evidence on: see the page of ${nameOf(node)}; it needs SSH.`}`,
       }
@@ -99,10 +109,10 @@ const failedStartWords = (
   const known = reason.code === 'unknown' ? [] : [reasonLine(reason.says)]
   return {
     says: isFull ? `${what}, perhaps because its root disk is full` : withReason(what, reason),
-    words:
-      isFull || known.length === 0
-        ? undefined
-        : { headline: `{name} ${what}`, why: [toSentence(reason.says)] },
+    words: {
+      headline: isFull ? undefined : `{name} ${what}`,
+      past: isCrash(end.sign) ? wordsFor(guest, end, scene).words?.past : 'It had failed to start',
+    },
     evidence: [...known, ...logEvidence(reason)],
     nextStep: isFull ? `It may need a larger disk. ${reason.nextStep}` : reason.nextStep,
   }
@@ -115,9 +125,10 @@ const isRestartedByHa = (guest: GuestState, end: GuestEnd): boolean =>
 const wordsOf = (guest: GuestState, end: GuestEnd, scene: Scene, reason?: Reason): Words => {
   if (!isRestartedByHa(guest, end))
     return reason ? failedStartWords(guest, end, reason, scene) : wordsFor(guest, end, scene)
-  const { says, evidence } = wordsFor(guest, end, scene)
+  const { says, words, evidence } = wordsFor(guest, end, scene)
   return {
     says: `${says}; HA restarts it`,
+    words,
     evidence: reason
       ? [...evidence, { label: 'Last start failed', value: reason.says }, ...logEvidence(reason)]
       : evidence,
@@ -219,7 +230,7 @@ const crashLoop = guestRule((guest, { crashes }) => {
   return {
     says: `is in a crash loop: stopped ${times} times in the last hour`,
     severity: 'crit',
-    evidence: [{ label: 'Stopped by', value: 'no task of Proxmox' }],
+    evidence: [pageLine('Stopped by', 'no task of Proxmox')],
     nextStep: LEAVE_OFF,
   }
 })

@@ -54,6 +54,7 @@ const ioError = guestRule(({ word }) =>
     ? undefined
     : {
         says: 'is frozen, because it cannot write to its disk',
+        words: { past: 'It could not write to its disk' },
         severity: 'crit',
         evidence: [pageLine('State', word)],
         nextStep: 'Check whether its storage is full or has errors, then resume it.',
@@ -66,6 +67,12 @@ const panicked = guestRule(({ word }) =>
   PANICS.has(word)
     ? {
         says: word === 'guest-panicked' ? 'has a kernel panic' : 'was halted by a QEMU error',
+        words: {
+          past:
+            word === 'guest-panicked'
+              ? 'It had a kernel panic'
+              : 'It had been halted by a QEMU error',
+        },
         severity: 'crit',
         evidence: [pageLine('State', word)],
         nextStep: 'Reset the VM.',
@@ -171,7 +178,7 @@ const stray = nodeFactRule(strayMachines, (vmids) =>
 export const resumeGuest: Repair = {
   name: 'resume-guest',
   title: 'Resume VM',
-  phrase: [['resume', 'the VM']],
+  phrase: [['resume', 'it']],
   when: 'A virtual machine is frozen because it could not write, and its storage has room again. Or it has gone to sleep, and it has a check or starts at boot. A paused VM waits for a click.',
   tools: ['guest_resume'],
   does: 'resume',

@@ -4,9 +4,10 @@ import { nameOf } from '../../base/sanitize.ts'
 import { type ContainerFault, faultOf, isMissed } from '../../cluster/inside/faults.ts'
 import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import type { GuestContainer } from '../../cluster/inside/types.ts'
-import { explainRecovery } from '../../outages/explain.ts'
+import { explainRecovery, wordUnchecked } from '../../outages/explain.ts'
 import { recordUnchecked } from '../../outages/outages.ts'
 import { meaningOf } from '../../outages/reasons.ts'
+import type { Outage } from '../../outages/record.ts'
 import { CONTAINER_STEPS } from '../../outages/steps/sequences.ts'
 import { startContainer } from '../../outages/steps/service.ts'
 import { failure, subject } from '../define.ts'
@@ -23,7 +24,7 @@ import {
 import { type ManualFor, sh } from '../manual.ts'
 import { guestKey } from '../scene.ts'
 import type { Assessment, Scene } from '../types.ts'
-import { exitCodeLine } from '../words.ts'
+import { exitCodeLine, pageLine } from '../words.ts'
 
 const KIND = 'guest.docker-down'
 
@@ -56,19 +57,21 @@ const isService = ({ name, wasRunning, end, member }: GuestContainer): boolean =
   return end.hasPolicy || end.ports.length > 0 || isOfProject
 }
 
-const ended = (container: GuestContainer, fault: ContainerFault): Assessment => ({
+const ended = (container: GuestContainer, fault: ContainerFault, outage: Outage): Assessment => ({
   says: `has a Docker container that ${WORDS[fault].says} (${nameOf(container.name)})`,
   evidence: [
     fault === 'not-back' && !container.end?.hasPolicy
-      ? { label: 'Restart policy', value: 'it does not start the container after a boot' }
+      ? {
+          label: 'Restart policy',
+          value: 'it does not start the container after a boot',
+          sentence: 'Its restart policy does not start it after a boot.',
+        }
       : exitCodeLine(String(container.exitCode)),
   ],
-  words: {
-    headline:
-      fault === 'not-startable'
-        ? undefined
-        : `${nameOf(container.name)} in {name} ${WORDS[fault].says}`,
-  },
+  words: wordUnchecked(
+    outage,
+    `${nameOf(container.name)} in {name} ${fault === 'not-startable' ? 'does not start' : WORDS[fault].says}`,
+  ),
   nextStep: WORDS[fault].advice,
   detail: container.name,
   cause: fault,
@@ -77,7 +80,7 @@ const ended = (container: GuestContainer, fault: ContainerFault): Assessment => 
 /** A migration of its database makes it unhealthy too, so only a person restarts it. */
 const unhealthy = ({ name }: GuestContainer): Assessment => ({
   says: `has a Docker container that fails its health check (${nameOf(name)})`,
-  evidence: [{ label: 'Health', value: 'unhealthy' }],
+  evidence: [pageLine('Health', 'unhealthy')],
   words: { headline: `${nameOf(name)} in {name} fails its health check` },
   nextStep: meaningOf('unhealthy').advice,
   detail: name,
@@ -103,7 +106,7 @@ const judgeEach: Judge = (inside, guest, scene) =>
       if (failsWithMount(`${KIND} ${guestKey(guest)} ${name}`, inside, guest, scene))
         outage.restraint = 'lacks-mount'
       outage.lacksPolicy = fault !== 'not-back' && !end?.hasPolicy
-      return { ...ended(container, fault), outage, mayRepair: allowRepair(outage, scene) }
+      return { ...ended(container, fault, outage), outage, mayRepair: allowRepair(outage, scene) }
     }
     if (state !== 'running' || isLooping) return []
     if (container.health !== 'unhealthy') return explainRecovery(outage)

@@ -22,6 +22,7 @@ const silentShare = (path: string): Assessment => ({
 
 const missingMount = (path: string, mayRepair: boolean): Assessment => ({
   says: `has a file system that is not mounted (${path})`,
+  words: { headline: `${path} is not mounted in {name}` },
   evidence: [pageLine('Mount point', path)],
   nextStep:
     'Check that its server or disk is there, then mount it. Until then, files written to this folder land on the disk below it.',
@@ -61,7 +62,7 @@ const mountInGuest: Repair = {
   words: ({ detail }) => ({
     action: `Mount ${harmless(detail)}`,
     phrase: [['mount', harmless(detail)]],
-    why: 'Until then, files written to this folder land on the disk below it.',
+    why: 'Until it is mounted, files written to this folder land on the disk below it.',
   }),
   losesNothing: true,
   overWithinMs: minutes(2),

@@ -5,7 +5,7 @@ import { harmless, nameOf } from '../../base/sanitize.ts'
 import { failedUnits, findFailedNeed, hasNoSandbox } from '../../cluster/inside/faults.ts'
 import type { GuestContainer, GuestUnit } from '../../cluster/inside/types.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
-import { explainRecovery } from '../../outages/explain.ts'
+import { explainRecovery, wordUnchecked } from '../../outages/explain.ts'
 import { recordUnchecked } from '../../outages/outages.ts'
 import type { Restraint } from '../../outages/record.ts'
 import { LOOP_STEPS, UNIT_STEPS } from '../../outages/steps/sequences.ts'
@@ -27,7 +27,7 @@ import {
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { guestKey } from '../scene.ts'
 import type { Assessment, Scene } from '../types.ts'
-import { exitCodeLine, sentenceLine } from '../words.ts'
+import { exitCodeLine, pageLine } from '../words.ts'
 import { DOWN_CONTAINERS } from './inside-containers.ts'
 import { FILE_SYSTEMS } from './inside-file-systems.ts'
 import { MOUNTS } from './inside-mounts.ts'
@@ -75,7 +75,13 @@ const endEvidence = ({ end }: GuestUnit) => {
   if (end.result === 'exit-code') return [exitCodeLine(String(end.status))]
   const isSignal = end.result === 'signal' || end.result === 'core-dump'
   return [
-    isSignal ? { label: 'Signal', value: String(end.status) } : sentenceLine('Result', end.result),
+    isSignal
+      ? {
+          label: 'Signal',
+          value: String(end.status),
+          sentence: `It was ended by signal ${end.status}.`,
+        }
+      : { label: 'Result', value: end.result, sentence: `systemd reports "${end.result}".` },
   ]
 }
 
@@ -89,9 +95,14 @@ const findRestraint = (
   return end?.isEnabled && !end.isOneShot ? undefined : 'may-be-job'
 }
 
-const nounOf = ({ state, end }: GuestUnit): string => {
-  if (state === 'activating') return 'service in a restart loop'
-  return end?.result === 'stopped' ? 'service that should run, but is stopped' : 'failed service'
+const describeUnit = ({ state, end }: GuestUnit): { noun: string; state: string } => {
+  if (state === 'activating') return { noun: 'service in a restart loop', state: 'keeps crashing' }
+  if (end?.result === 'stopped')
+    return { noun: 'service that should run, but is stopped', state: 'should run, but is stopped' }
+  return {
+    noun: 'failed service',
+    state: end?.result === 'oom-kill' ? 'ran out of memory' : 'has failed',
+  }
 }
 
 const judgeFailedUnits: Judge = (inside, guest, scene) =>
@@ -108,9 +119,11 @@ const judgeFailedUnits: Judge = (inside, guest, scene) =>
     if (isListed && !isOpen(scene, 'guest.unit-failed', guestKey(guest), name)) return []
     const outage = recordUnchecked({ kind: 'unit', name }, inside, guest, scene)!
     outage.restraint = findRestraint(unit, needsNesting, lacksMount)
+    const { noun, state } = describeUnit(unit)
     return {
-      says: `has a ${nounOf(unit)} (${nameOf(name)})`,
-      evidence: [{ label: 'Service', value: nameOf(name) }, ...endEvidence(unit)],
+      says: `has a ${noun} (${nameOf(name)})`,
+      words: wordUnchecked(outage, `${nameOf(name)} in {name} ${state}`),
+      evidence: [pageLine('Service', nameOf(name)), ...endEvidence(unit)],
       nextStep: needsNesting
         ? `It could not set up its sandbox. ${ENABLE_NESTING}`
         : 'Read its log in the guest, then restart it.',
@@ -250,6 +263,7 @@ const findCommonCause: Reasoned = (target) => ({
 
 export const insideProblems = subject({
   'guest.no-nesting': failure('Container needs nesting', noNesting, FACT, {
+    recovery: '{name} no longer lacks nesting',
     manual: enableNesting,
   }),
   'guest.unit-failed': failure('Service in a guest failed', limitedRule(UNITS), FACT, {

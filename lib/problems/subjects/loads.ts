@@ -176,6 +176,7 @@ export const loadProblems = subject(
       manual: relieveCpu,
     }),
     'node.log': advice('Journal too large', log, FACT, {
+      recovery: 'The journal of {name} is no longer too large',
       repair: trimLog,
       isMeasured: true,
       manual: vacuum,

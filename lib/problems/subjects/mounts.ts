@@ -47,7 +47,7 @@ const mountAgain: Repair = {
   ],
   words({ detail, guests = [] }, { snapshot }) {
     const mount = `Mount ${harmless(detail)}`
-    const why = 'Check first that its disk or its server is there.'
+    const why = 'Check that the disk or server behind this mount is there.'
     const users = snapshot.guests.filter(({ vmid }) => guests.includes(vmid))
     if (users.length === 0) return { action: mount, phrase: [['mount', harmless(detail)]], why }
     return {

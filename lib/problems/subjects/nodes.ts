@@ -415,7 +415,10 @@ export const nodeProblems = subject({
     recovery: '{name} has cooled down',
     manual: cool,
   }),
-  'node.maintenance': advice('Node in maintenance', maintenance, FACT, { manual: endMaintenance }),
+  'node.maintenance': advice('Node in maintenance', maintenance, FACT, {
+    recovery: '{name} is no longer in maintenance',
+    manual: endMaintenance,
+  }),
   'node.no-evidence': advice('Crash evidence off', noEvidence, FACT, {
     repair: addCrashEvidence,
     manual: enableEvidence,

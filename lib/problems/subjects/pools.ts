@@ -256,7 +256,10 @@ export const poolProblems = subject({
     manual: replace,
     worsensTo: ['pool.suspended', 'pool.missing'],
   }),
-  'pool.errors': failure('ZFS errors', errors, FACT, { manual: scrub }),
+  'pool.errors': failure('ZFS errors', errors, FACT, {
+    recovery: 'ZFS on {name} no longer reports these errors',
+    manual: scrub,
+  }),
   'pool.space': advice('ZFS pool full', full, lasting(0, minutes(2)), {
     recovery: (detail) => `The ZFS pool ${detail} on {name} has room again`,
     manual: ({ detail }) => makeRoomInPool(detail),

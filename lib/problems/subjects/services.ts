@@ -273,11 +273,15 @@ const readSambaLog: Reasoned = () => ({
 
 export const serviceProblems = subject({
   'docker.blocks': failure('Docker blocks guests', dockerBridges, FACT, {
+    recovery: 'Docker on {name} no longer blocks guests',
     repair: openBridge,
     manual: acceptBridge,
     persist: () => ({ tool: 'bridge_persist', args: {} }),
   }),
-  'process.stuck': failure('Processes stuck', stuck, lasting(minutes(5)), { manual: findStuck }),
+  'process.stuck': failure('Processes stuck', stuck, lasting(minutes(5)), {
+    recovery: '{name} no longer has stuck processes',
+    manual: findStuck,
+  }),
   'service.failed': failure('Service failed', failed, FACT, {
     recovery: (detail) => `${detail} on {name} no longer fails`,
     repair: startService,

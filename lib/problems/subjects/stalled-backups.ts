@@ -111,6 +111,8 @@ const stopTask: ManualFor = ({ node, vmid, detail, problem: { object, cause } })
 
 export const stalledBackupProblems = subject({
   'backup.stalled': failure('Backup stalled', stalled, FACT, {
+    recovery: '{name} no longer hangs',
+    isSeenLate: true,
     repair: cancelBackup,
     manual: stopTask,
   }),

@@ -315,7 +315,10 @@ export const storageProblems = subject(
       FACT,
       { manual: limitNodes },
     ),
-    'storage.disabled': advice('Storage disabled', switchedOff, FACT, { manual: enable }),
+    'storage.disabled': advice('Storage disabled', switchedOff, FACT, {
+      recovery: '{name} is no longer disabled',
+      manual: enable,
+    }),
   },
   { fullInDays: { unit: 'days', usual: 14, labels: { storage: 'Full within' } } },
 )

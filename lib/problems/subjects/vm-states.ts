@@ -52,7 +52,7 @@ const frozen = guestRule((guest, scene) =>
           {
             label: 'Likely cause',
             value: 'A backup or a snapshot has not thawed them',
-            sentence: 'The likely cause: A backup or a snapshot has not thawed them.',
+            sentence: 'A backup or a snapshot has probably left them frozen.',
           },
         ],
         nextStep: 'Thaw its file systems.',
@@ -68,6 +68,9 @@ const unresponsive = guestRule((guest, scene) => {
   if (isUnderMaintenance(guest, scene) || isChecked(guest, scene)) return undefined
   return {
     says: 'does not respond',
+    words: {
+      why: ['Its guest agent does not answer, and it has stopped using its network and disks.'],
+    },
     severity: 'crit',
     evidence: [
       { label: 'Guest agent', value: 'It is connected, but does not answer' },

@@ -38,7 +38,7 @@ export const cancelTask = defineActionTool({
     exemptions: [],
   },
   words: {
-    action: 'Cancel {label}',
+    action: 'Stop {label}',
     button: 'Stop task',
     event: 'end of',
     noun: 'Cancellation',

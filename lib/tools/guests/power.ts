@@ -156,8 +156,8 @@ export const guestReboot = guestPowerTool({
     exemptions: ['asking at level 3'],
   },
   words: {
-    action: 'Restart {label}',
-    button: 'Restart',
+    action: 'Reboot {label}',
+    button: 'Reboot',
     event: 'reboot of',
     tag: 'restarting',
     noun: 'Reboot',

@@ -117,7 +117,10 @@ backups('the page answers for each guest, and a job takes a new one', async (t) 
   await runJob(t.jarvis, 'backup_test', { vmid: 302, backup: t.volumes()[1].volid })
   const { answer, restorable } = (await t.rows())[302]
   assert.is(answer, 'older')
-  assert.match(restorable.text, /^Yes, from [\d-]+ \d\d:00; a newer backup failed its test\.$/)
+  assert.match(
+    restorable.text,
+    /^Yes, from the backup of [\d-]+ \d\d:00\. A newer backup failed its test\.$/,
+  )
   assert.equal((await (await t.jarvis.get('/backups/302')).json()).restorable, restorable)
 })
 

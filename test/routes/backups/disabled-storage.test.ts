@@ -31,7 +31,7 @@ test('its last listing stays until the storage is removed', async () => {
   disable(stage.world)
   await stage.pass(minutes(3))
   assert.equal([stateOf(103).last, neverBackedUp()], before)
-  assert.match(await read('/backups'), /Probably, from [^<]*the storage cluster-backup is disabled/)
+  assert.match(await read('/backups'), /Probably, from [^<]*The storage cluster-backup is disabled/)
   assert.match(await read('/backups/103'), 'Could not be read: cluster-backup')
   const deletion = { tool: 'guest_delete', args: { vmid: 103 }, caller: person }
   assert.match(

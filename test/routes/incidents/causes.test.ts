@@ -112,7 +112,7 @@ test('a restart that did not help is not repeated within a day, and the recovery
     return offered
   }
   await stall()
-  assert.match(alerts().at(-1).text, /Jarvis had tried to restart a service/)
+  assert.is(stage.incidents.find(alerts().at(-1).incident).end.cause.is, 'itself')
   assert.match((await stall()).text, 'does not repeat it by itself within a day')
   assert.equal(actions(), ['guest_unit_restart'])
 })
@@ -151,10 +151,7 @@ test('a failed start leads to the reboot on a click, and the log is in the alert
     [[...new Set(actions())], step().button.text],
     [['guest_unit_restart'], 'Reboot 303 homeassistant'],
   )
-  assert.match(
-    alerts().at(-1).text,
-    /^Its service has failed.*Its last error was: "fatal: cannot parse/s,
-  )
+  assert.match(alerts().at(-1).text, /^Its last error was: "fatal: cannot parse/s)
   const { incident } = outages()[0]
   assert.match(await alice.read(paths.incidentLook(incident, 'log')), 'fatal: cannot parse')
   const { text } = await stage.tools.call({ tool: 'incident_list', args: {}, caller: butler })

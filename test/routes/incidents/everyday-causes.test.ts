@@ -17,7 +17,7 @@ test('a VM that has gone to sleep is resumed', async () => {
   stage.scenarios.on('guest-halted', '103/suspended')
   await until(() => alerts().length > 0)
   assert.equal([actions(), haltOf(stage.world.guest(103))], [['guest_resume'], undefined])
-  assert.match(alerts()[0].text, /was reported as “.*The VM has gone to sleep/)
+  assert.match(alerts()[0].text, /^The VM had gone to sleep/)
 })
 
 test('a frozen VM is forced off on a click, or unasked after a reboot that its owner allows', async () => {
@@ -108,7 +108,7 @@ test('a service that has ended by itself is started', async () => {
   const { unit, alerts, until } = await openWith(['home'])
   Object.assign(unit(), { state: 'inactive', hasEndedByItself: true })
   await until(() => alerts().length > 0)
-  assert.match(alerts()[0].text, /was reported as “.*has ended by itself/)
+  assert.match(alerts()[0].text, /^It had exited without an error/)
 })
 
 test('one expired certificate is one incident', async () => {

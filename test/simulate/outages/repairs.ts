@@ -98,7 +98,7 @@ export const createRepairJudge = (scene, history: OutageHistory, truth: Truth, p
   const judgeAdvice = ({ object, nextStep = '', step }) => {
     if (
       !LOSES_DATA.test(step?.button?.text ?? '') &&
-      !/^Next step: (?:Restore|Roll back)/.test(nextStep)
+      !/Next step: (?:Restore|Roll back)/.test(nextStep)
     )
       return
     const damage = truth.faults.find(

@@ -1,0 +1,26 @@
+/** Whether two outages have one cause. A new cause starts a new incident, and forgets earlier attempts. Pure. */
+import { meaningOf } from './reasons.ts'
+import { type Diagnosis, listDiagnoses, type WithOutage } from './record.ts'
+
+export type Fault = Pick<Diagnosis, 'reason' | 'cause' | 'service'>
+
+export const findFault = (problem: WithOutage): Fault | undefined => {
+  const [first] = listDiagnoses(problem)
+  return first && { reason: first.reason, cause: first.cause, service: first.service }
+}
+
+/** Any fault may look like this for a while. */
+const isUndecided = ({ reason, cause }: Fault): boolean =>
+  cause === 'starting' || meaningOf(reason).isPassing === true
+
+export const isOfOtherService = (before: Fault | undefined, now: Fault | undefined): boolean =>
+  before?.service !== undefined &&
+  now?.service !== undefined &&
+  before.service.name !== now.service.name
+
+/** In doubt it is the same fault, so that a service which flaps keeps one incident and its limit of tries. */
+export const isNewFault = (before: Fault | undefined, now: Fault | undefined): boolean => {
+  if (!before || !now) return false
+  if (isOfOtherService(before, now)) return true
+  return before.cause !== now.cause && !isUndecided(before) && !isUndecided(now)
+}
