@@ -108,7 +108,7 @@ export const recoveryMessage = (incident: Incident, logLines: readonly string[])
     severity: 'info',
     subject: `Resolved: ${harmless(headline, LONGEST_REASON)}`,
     text: linesOf(
-      harmless(how, LONGEST_REASON) || 'There is nothing to do.',
+      harmless(how, LONGEST_REASON) || 'This problem is over.',
       quoteError(incident, logLines),
     ),
   }

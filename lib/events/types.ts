@@ -78,6 +78,8 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     tookS: number
     /** The job that it has started. */
     job?: number | undefined
+    /** Its task ended well, but its effect was not seen. */
+    isInDoubt?: boolean | undefined
   }
   'job.started': By & { id: number; kind: string; target: string; title: string }
   'job.ended': By & {

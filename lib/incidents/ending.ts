@@ -1,6 +1,6 @@
 /** What has ended a problem, and whether its object works again. Pure. */
 
-import { type EndCause, joinActions, type Progress } from '../base/account/facts.ts'
+import { type EndCause, joinActions, type LoggedAction } from '../base/account/facts.ts'
 import { minutes } from '../base/clock.ts'
 import { parseKey } from '../base/keys.ts'
 import { splitKey } from '../base/sites.ts'
@@ -8,9 +8,9 @@ import { isListedIn } from '../outages/evidence/groups.ts'
 import type { WatchedSite } from './site-watch.ts'
 import type { Incident, LogEntry } from './store.ts'
 
-/** A poll may see the effect of an action before that has ended. One whose effect was not seen ends with warnings. */
-export const mayHaveHelped = ({ outcome }: { outcome: Progress }): boolean =>
-  ['running', 'begun', 'done'].includes(outcome)
+/** A poll may see the effect of an action before that has ended. */
+export const mayHaveHelped = ({ outcome, isInDoubt }: LoggedAction): boolean =>
+  !isInDoubt && ['running', 'begun', 'done', 'warnings'].includes(outcome)
 
 /** They change nothing that a problem could depend on. */
 const ONLY_LOOK = ['backup_find_working', 'guest_update_rehearse']
@@ -31,9 +31,7 @@ export const causeOfEnd = (
   const helpful = joinActions(afterNote)
     .flatMap(({ who = '', action }) => (action ? { who, ...action } : []))
     .filter(({ tool = '' }) => !ONLY_LOOK.includes(tool))
-    .filter(
-      ({ who, outcome, isRemedy }) => mayHaveHelped({ outcome }) && (isRemedy ?? who === 'Jarvis'),
-    )
+    .filter((one) => mayHaveHelped(one) && (one.isRemedy ?? one.who === 'Jarvis'))
   const last = helpful.at(-1)
   if (!last || (last.who === 'Jarvis' && stage === 'escalated')) return { is: 'itself' }
 

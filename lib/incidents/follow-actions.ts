@@ -1,6 +1,6 @@
 /** Adds the start and the end of each action to the incidents that it works on. */
 
-import type { Progress } from '../base/account/facts.ts'
+import type { ActionFacts, Progress } from '../base/account/facts.ts'
 import { actionName } from '../base/action-names.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { repeatsCommand } from '../base/hidden-commands.ts'
@@ -36,7 +36,11 @@ export const followActions = ({
   runningToolsOf,
   backupServers,
 }: Options): (() => void)[] => {
-  const follow = (action: Events['action.started'], outcome: Progress, job?: number): void => {
+  const follow = (
+    action: Events['action.started'],
+    outcome: Progress,
+    { job, isInDoubt }: ActionFacts = {},
+  ): void => {
     const { id, tool, target, label, by, service } = action
     const { site, key } = splitKey(target)
     const isOfOtherService = (incident: Incident): boolean => {
@@ -47,7 +51,7 @@ export const followActions = ({
       (one) => one.object === target && runningToolsOf(one).includes(tool),
     )
     recorder.follow(
-      { id, tool, target, name: publicName(tool, label), by, outcome, job },
+      { id, tool, target, name: publicName(tool, label), by, outcome, job, isInDoubt },
       (incident) => {
         const watch = watchOf(incident.object)
         // A backup server serves all sites.
@@ -74,7 +78,7 @@ export const followActions = ({
     bus.on('action.started', (action) => follow(action, 'running')),
     bus.on('action.finished', (action) => {
       const { job, state } = action
-      follow(action, job && state === 'done' ? 'begun' : state, job)
+      follow(action, job && state === 'done' ? 'begun' : state, action)
       const early = endedJobs.findLast(({ id }) => id === job)
       if (early) followJob(early)
     }),

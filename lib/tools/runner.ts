@@ -106,6 +106,7 @@ export const createRunner = (options: Options) => {
         tookS: took,
         service: serviceIn(action),
         job,
+        isInDoubt,
       })
     }
     const resultState = state === 'done' || state === 'warnings' ? state : 'failed'

@@ -81,7 +81,7 @@ incident('a crash is told in the same words everywhere, and so is its end', asyn
     `${counts('One')} && document.querySelector('#guest-303[data-is="running"]')`,
   )
   for (const [place, text] of await places()) assert.not.match(text, SENTENCE, `${place}: ${text}`)
-  const isResolved = `document.body.textContent.includes('Jarvis did not have to act')`
+  const isResolved = `document.body.textContent.includes('but it works again')`
   await showsWithin(jarvis, seconds(25), page, isResolved)
   await until(() => mailbox.mails.length > 1)
   assert.equal(

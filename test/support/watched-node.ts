@@ -50,7 +50,7 @@ export const watchNode = async () => {
         watch.incidents.check()
       }
       return events
-        .filter(({ incident }) => kinds.test(watch.incidents.find(incident).kind))
+        .filter(({ incident }) => incident && kinds.test(watch.incidents.find(incident).kind))
         .filter(({ type, isWorse }) => type !== 'incident.changed' || isWorse)
         .map(
           ({ type, text }) =>

@@ -28,6 +28,8 @@ export type LoggedAction = {
   job?: number | undefined
   /** It can have ended the problem: it is of such a kind, and is no step of another incident. */
   isRemedy?: boolean | undefined
+  /** Its effect was not seen. */
+  isInDoubt?: boolean | undefined
   /** What its job has achieved, in sentences. */
   result?: string | undefined
 }

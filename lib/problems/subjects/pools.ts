@@ -98,6 +98,7 @@ const degraded = poolRule(
             key: diskName(disk),
             label: diskName(disk),
             value: nameOf(disk.state),
+            sentence: `ZFS reports ${diskName(disk)} as ${nameOf(disk.state)}.`,
           })),
         ],
         faults,

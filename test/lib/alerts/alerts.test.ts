@@ -18,6 +18,7 @@ import type { Db } from '../../../lib/db/db.ts'
 import type { Events } from '../../../lib/events/types.ts'
 import { createIncidentStore, type IncidentStore } from '../../../lib/incidents/store.ts'
 import type { Problem } from '../../../lib/problems/problems.ts'
+import { pageLine, sentenceLine } from '../../../lib/problems/words.ts'
 import { messageMail } from '../../../views/alerts/mail.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
@@ -113,8 +114,8 @@ const problem = (n: number, severity: Problem['severity'] = 'crit'): Problem => 
   says: 'crashed',
   severity,
   evidence: [
-    { label: 'Cause', value: 'out of memory' },
-    { label: 'Same name', value: '100 web' },
+    sentenceLine('Cause', 'out of memory'),
+    { ...pageLine('Same name', '100 web'), key: 'namesake' },
   ],
 })
 

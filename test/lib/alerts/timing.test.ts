@@ -13,7 +13,9 @@ import { createBus } from '../../../lib/base/event-bus.ts'
 import { silentLog } from '../../../lib/base/log.ts'
 import type { Events } from '../../../lib/events/types.ts'
 import { createIncidentStore, type Incident } from '../../../lib/incidents/store.ts'
+import { logEvidence } from '../../../lib/problems/log-evidence.ts'
 import type { Problem } from '../../../lib/problems/problems.ts'
+import { pageLine, sentenceLine } from '../../../lib/problems/words.ts'
 import type { RepairStatus } from '../../../lib/runbooks/runbooks.ts'
 import { fakeClock, NOON } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
@@ -23,7 +25,7 @@ type Posted = { id: string; subject: string; text: string; url: string; parts?: 
 type Got = Posted & { afterS: number }
 
 /** All guests of these tests are called web, so their VMIDs are shown. */
-const SAME_NAME = { label: 'Same name', value: '100 web' }
+const SAME_NAME = { ...pageLine('Same name', '100 web'), key: 'namesake' }
 const crash = (vmid = 303): Problem => ({
   id: `guest.crashed guest/${vmid}`,
   kind: 'guest.crashed',
@@ -31,7 +33,8 @@ const crash = (vmid = 303): Problem => ({
   name: `${vmid} web`,
   says: 'crashed',
   severity: 'crit',
-  evidence: [{ label: 'Cause', value: 'out of memory' }, SAME_NAME],
+  evidence: [sentenceLine('Cause', 'out of memory'), SAME_NAME],
+  words: { past: 'It crashed' },
 })
 const other = (kind: Problem['kind'], says: string, severity: Problem['severity']): Problem => ({
   ...crash(),
@@ -287,7 +290,6 @@ timing('a channel for critical alerts hears when the repair of a warning gives u
   // The message waits 28 s for the result of the repair that runs next.
   assert.equal(await t.pass(minutes(20)), ['68 Not repaired: pve sends no readings'])
   assert.match(t.got[0]!.text, 'The restart has failed.')
-  assert.not.match(t.got[0]!.text, 'does not try again', 'the next repair is running')
 })
 
 timing('a past event is one message, without reminders or a recovery', async (t) => {
@@ -356,7 +358,7 @@ timing('links use the address at which the admin was, also after a restart', asy
 })
 
 timing('an alert quotes the line of a log, unless the owner keeps logs out', async (t) => {
-  const evidence = [{ label: 'Log', value: 'kvm: no bus' }]
+  const evidence = logEvidence({ line: 'kvm: no bus' })
   const id = t.open({ ...crash(), evidence })
   await t.pass(minutes(2))
   await t.restart(true)

@@ -89,7 +89,10 @@ test('a backup that would fail again waits for a click, and its line stays in th
   const found = problemsIn(snapshot, { reportOf: () => reportOf(backup(NO_ACL)) }).find(
     ({ kind }) => kind === 'backup.failed',
   )
-  assert.equal([found.evidence, found.mayRepair], [[{ label: 'Log', value: NO_ACL }], false])
+  assert.equal(
+    [found.evidence.map(({ key, value }) => [key, value]), found.mayRepair],
+    [[['log', NO_ACL]], false],
+  )
   assert.not.match(found.says + found.nextStep, 'rsync')
 })
 

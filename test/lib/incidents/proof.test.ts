@@ -80,14 +80,15 @@ test('for every kind, a new fault is worse, also after a restart and an acknowle
     const record = (...faults) => {
       const problem = problemOf(kind, {
         faults,
-        evidence: faults.map((label) => ({ label, value: '' })),
+        evidence: faults.map((label) => ({ key: label, label, value: '' })),
       })
       const tracked = new Map([
         [problem.id, { problem, phase: 'present', since: 0, phaseSince: 0 }],
       ])
       return createRecorder({ db, clock, log: console, bus, store }).record(tracked, () => false)
     }
-    const [{ id }] = record('a')
+    record('a')
+    const { id } = store.active().at(-1)
     store.setState(id, 'dismissed')
     record('a')
     record('a', 'b')

@@ -8,6 +8,7 @@ import { storageKey } from '../../../lib/problems/scene.ts'
 import { tools } from '../../../lib/tools/registry.ts'
 import { timelineOf } from '../../../views/incidents/story.ts'
 import { sceneOf } from '../../support/incidents.ts'
+import { waitFor } from '../../support/people-on-stage.ts'
 import { calmEvening } from '../../support/snapshots.ts'
 import { incidentOf, stageSuite } from '../../support/stage.ts'
 
@@ -58,6 +59,45 @@ test('an action that fails afterwards loses the credit, and a repair takes none 
   assert.is(stage.incidents.find(id).end.cause.who, 'alice')
   stage.bus.emit('action.finished', { ...action, state: 'failed', text: '', tookS: 1 })
   assert.is(stage.incidents.find(id).end.cause.is, 'itself')
+})
+
+test('an action gets no credit if its effect was not seen, the problem has outlasted it, or it began earlier', async () => {
+  for (const flaw of ['in doubt', 'reported as failed', 'long ago', 'earlier']) {
+    const stage = await open({ isIdle: true })
+    const action = { id: 9, tool: 'guest_reset', target: 'guest/103', label: '103 vm', by: 'alice' }
+    if (flaw === 'earlier') stage.bus.emit('action.started', action)
+    stage.scenarios.on('guest-halted', '103/guest-panicked')
+    await stage.pass(minutes(2), () => incidentOf(stage, 'guest.panicked'))
+    const { id } = incidentOf(stage, 'guest.panicked')
+    if (flaw !== 'earlier') stage.bus.emit('action.started', action)
+    const isInDoubt = flaw === 'in doubt'
+    stage.bus.emit('action.finished', {
+      ...action,
+      state: 'warnings',
+      isInDoubt,
+      text: '',
+      tookS: 1,
+    })
+    if (flaw === 'reported as failed') stage.incidents.note(id, 'It did not help.', 'Jarvis')
+    if (flaw === 'long ago') await stage.skip(minutes(6))
+    stage.scenarios.off('guest-halted')
+    await stage.pass(minutes(3), () => stage.incidents.find(id).end)
+    assert.is(stage.incidents.find(id).end.cause.is, 'itself', flaw)
+  }
+})
+
+test('the repair of one incident is no remedy for another one of its guest', async () => {
+  const stage = await open({ isDemo: true, pollsRarely: true, safety: { level: 3 } })
+  stage.scenarios.on('docker-loop', 'uptime-kuma')
+  await waitFor(stage, () => incidentOf(stage, 'guest.docker-loop'))
+  const { id } = incidentOf(stage, 'guest.docker-loop')
+  stage.scenarios.on('guest-halted', '103/guest-panicked')
+  const listActions = () => stage.incidents.entries(id).flatMap(({ action }) => action ?? [])
+  await stage.pass(minutes(2), () => listActions().length === 2)
+  assert.equal(
+    listActions().map(({ isRemedy }) => isRemedy),
+    [false, false],
+  )
 })
 
 test('an action that cannot have helped gets no credit', async () => {

@@ -37,11 +37,11 @@ const judge = (
 inside('a killed service is repaired, a failed job waits, and a loop has its exit code', () => {
   assert.equal(judge(read('debian-calm')).found, [])
   assert.equal(
-    judge(read('debian-faults')).found.map((p) => [p.id, p.mayRepair, p.evidence.at(-1)]),
+    judge(read('debian-faults')).found.map((p) => [p.id, p.mayRepair, p.evidence.at(-1)?.value]),
     [
-      ['guest.unit-failed guest/303 dnsmasq.service', undefined, { label: 'Signal', value: '9' }],
-      ['guest.unit-failed guest/303 backup.service', false, { label: 'Exit code', value: '1' }],
-      ['guest.docker-loop guest/303 crasher', undefined, { label: 'Exit code', value: '3' }],
+      ['guest.unit-failed guest/303 dnsmasq.service', undefined, '9'],
+      ['guest.unit-failed guest/303 backup.service', false, '1'],
+      ['guest.docker-loop guest/303 crasher', undefined, '3'],
       ['guest.docker-loop guest/303 slow-crasher', undefined, undefined],
     ],
   )

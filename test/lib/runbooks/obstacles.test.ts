@@ -81,7 +81,7 @@ test('the return of the only node after a power cut is no all-clear for its gues
   await waitFor(stage, () => stage.incidents.find(id).endedAt)
   const sentence = incidentSentence(stage.incidents.find(id))
   assert.match(sentence, 'answers again')
-  assert.not.match(sentence, 'did not have to act')
+  assert.not.match(sentence, 'nothing to do')
 })
 
 test('crash evidence is offered, and added only on a click', async () => {

@@ -20,7 +20,7 @@ test('a recovery says how long it took and what Jarvis did, and is no new failur
     demo.scenarios.on('guest-crashed', '303')
     await demo.pass(minutes(2))
     assert.equal(rowsOf(demo, since), [
-      'homeassistant is back. It crashed, and Jarvis started it. It was down for TIME.',
+      'homeassistant is back. It ran out of memory, and Jarvis started it. It was down for TIME.',
     ])
 
     demo.scenarios.on('service-corrupt', '302')

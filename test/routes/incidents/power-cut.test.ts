@@ -65,6 +65,14 @@ test('the failed starts of a service and their end send no messages of their own
   assert.equal(subjects(), [NOT_BACK, ALL_BACK])
 })
 
+test('a service that fails after it was back is not blamed on the power cut', async () => {
+  const { stage, unit, messages, until } = await cutPower(() => {})
+  await stage.pass(minutes(6))
+  unit().state = 'inactive'
+  await until(() => messages().length > 0)
+  assert.is(stage.incidents.find(messages()[0].incident).kind, 'check.down')
+})
+
 test('a node that comes back whole adds nothing to the messages about its outage', async () => {
   const { stage, subjects } = await cutPower(() => {})
   await stage.pass(minutes(16))
