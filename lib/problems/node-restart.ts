@@ -20,6 +20,8 @@ import { essentialLine } from './words.ts'
 const STORY_MS = minutes(15)
 /** The first message waits this long for the guests, whose services get three minutes to start. */
 const VERDICT_MS = minutes(4)
+/** A service that fails sooner than this after the start of the guests was never really back. */
+const BACK_MS = minutes(1)
 const MOST_LISTED = 8
 
 /** The kinds of problems that a boot leaves behind when things start in the wrong order. */
@@ -59,7 +61,7 @@ const followsRestartOf = (
   // Whether the node was shut down is known only when it has started its guests.
   const mayBeUnexpected = noticedAt !== undefined && (wasShutDown === false || !readyAt)
   // A service that has worked since the boot was back, and has a new fault.
-  if ((outage?.passedAt ?? 0) > at) return false
+  if ((outage?.passedAt ?? 0) > (readyAt ?? at) + BACK_MS) return false
   const isSoonAfter = seenAt >= at && seenAt < at + STORY_MS
   return mayBeUnexpected && isSoonAfter && AFTER_BOOT.includes(kind) && isOn(node, object, scene)
 }
