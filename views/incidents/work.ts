@@ -65,11 +65,11 @@ const startButtons = ({ announced, whyNoSnapshot }: WorkPage): Html => {
 }
 
 export const workPage = (m: WorkPage): PageBody => {
-  const form = html`<form class="stack" method="post" action="${paths.guestWork(m.vmid, m.incident)}">
+  const form = html`<form method="post" action="${paths.guestWork(m.vmid, m.incident)}">
 <p>${m.announced ? workText(m, m.timeZone) : 'While you work, Jarvis does not repair or update this guest by itself.'} You still get alerts, and all buttons work.</p>
-<div class="field"><label for="work-hours">Leave it alone for the next</label>
-<select id="work-hours" name="hours"><option value="1">1 hour</option><option value="2">2 hours</option><option value="4">4 hours</option><option value="12">12 hours</option></select></div>
 <p class="note">${shown(m.whyNoSnapshot ?? 'A snapshot lets you undo your changes. It stays until you delete it.')}</p>
+<div class="quiet-form"><label for="work-hours">Leave it alone for the next</label>
+<select class="input" id="work-hours" name="hours"><option value="1">1 hour</option><option value="2">2 hours</option><option value="4">4 hours</option><option value="12">12 hours</option></select></div>
 <div class="steps">${startButtons(m)}</div></form>`
   const guest = { text: `${m.vmid} ${shown(m.name)}`, href: paths.guest(m.vmid) }
   return {

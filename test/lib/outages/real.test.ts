@@ -1,4 +1,5 @@
 /** What real terminals, sshd, dpkg and systemd show of somebody's work. */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -15,6 +16,7 @@ import {
   judgeSighting,
   selectLongest,
 } from '../../../lib/outages/presence/signs.ts'
+import { noDocker, startDocker } from '../../support/real-docker.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
 import { bootSystem, noSystemd } from '../../support/systemd.ts'
 import { until } from '../../support/until.ts'
@@ -158,11 +160,23 @@ systemctl enable --now docker; dpkg -i /run/other.deb; systemctl stop docker`)
   assert.equal(await diagnose(), ['stopped-by-upgrade', 'docker-not-back'])
 })
 
-test('the terminal of a nested container does not count', async ({ sh, runs, sign }) => {
-  await sh(`open 'unshare --pid --fork script -qc "exec bash" /dev/null'`)
-  await runs('bash')
-  await sh('touch -d "+5 sec" /dev/pts/[0-9]*')
-  assert.is(await sign(), undefined)
+test.run()
+
+const withDocker = suiteNeeding('signs of work with Docker', noDocker())
+
+withDocker('the terminal of a container does not count, even with fresh input', async () => {
+  const docker = await startDocker()
+  try {
+    writeFileSync(join(docker.home, 'activity'), ACTIVITY)
+    await docker.sh(
+      'publish app:1 :; docker run -dit --name app --network none 127.0.0.1:5000/app:1 sh',
+    )
+    const said = await docker.sh(`input=/proc/$(docker inspect -f '{{.State.Pid}}' app)/fd/0
+readlink $input; touch -d '+5 sec' $input; sh activity`)
+    assert.match(said, /^\/dev\/pts\/\d+\s*$/)
+  } finally {
+    await docker.close()
+  }
 })
 
-test.run()
+withDocker.run()

@@ -45,7 +45,7 @@ test('the tries wait while the owner repairs the service in a shell, and then go
   Object.assign(unit(), { state: 'failed', isBroken: true })
   await until(() => actions().length === 2)
   await stage.pass(seconds(10))
-  // His `systemctl stop` leaves a failed unit as it is.
+  // His `systemctl stop` does not change a failed unit.
   insideOf(stage.world.guest(303)).shell = { usedAt: stage.world.now() }
   unit().isBroken = false
   await stage.pass(minutes(9))

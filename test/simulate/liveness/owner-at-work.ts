@@ -32,8 +32,9 @@ const canEnter = (guest): boolean => isRunning(guest) && !guest.states.at(-1).ha
 /** By this time of the history, his work may no longer keep a repair waiting. */
 export const findEndOfWait = ({ kind, atMs, lastsMs, signsOff }: WorkPlan): number => {
   if (kind === 'forgotten shell') return 0
-  if (kind === 'hung dpkg' || (kind === 'button' && !signsOff)) return atMs + hours(1)
-  return atMs + lastsMs + (signsOff || kind === 'packages' ? 0 : minutes(10))
+  if (kind === 'button' && !signsOff) return atMs + hours(1)
+  const leavesShell = !signsOff && (kind === 'shell' || kind === 'copy')
+  return atMs + lastsMs + (leavesShell ? minutes(10) : 0)
 }
 
 /** Call `act` before each step and `judge` after it, with the time of the history. */
@@ -49,7 +50,10 @@ export const createOwnerAtWork = (scene, plan: WorkPlan) => {
     if (kind === 'button')
       scene.jarvis.presence.announcements.set(object, { until: now + hours(1), madeBy: owner.name })
     else if (!canEnter(world.guest(vmid))) return
-    else if (kind === 'packages' || kind === 'hung dpkg') inside().installingSince = now
+    else if (kind === 'packages') inside().installingSince = now
+    // This dpkg never ends, and has used up most of its hour, which keeps the history short.
+    else if (kind === 'hung dpkg')
+      inside().installingSince = now + lastsMs + UNNOTICED_MS - hours(1)
     else if (kind === 'forgotten shell') inside().shell = { usedAt: now - minutes(30) }
     else inside().shell = { usedAt: now, isBusy: kind === 'copy' }
     scene.note(`OWNER in ${vmid}: ${kind}`)

@@ -158,6 +158,7 @@ const createTruth = (scene, history: LivenessHistory, person) => {
 
 const restartJarvis = async (scene) => {
   scene.note('Jarvis is killed, and starts again')
+  scene.count('restarts of Jarvis')
   scene.kill()
   await scene.pass(0)
   scene.server.bury()

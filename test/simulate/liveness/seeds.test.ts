@@ -1,18 +1,30 @@
-/** Some histories of `npm run simulate -- --liveness`, among them a power cut, a stuck web server, and a resize, a rollback and a restore. */
+/** Some histories of `npm run simulate -- --liveness`. A change of the draw needs new seeds for the same cases. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { livenessHistoryOf } from './history.ts'
 import { playLiveness } from './play.ts'
 
-const SEEDS = [2, 3, 14, 21, 29, 47, 51, 543]
+/** Each seed has the counts that its history must show. */
+const SEEDS: [number, ...string[]][] = [
+  [4, 'ended: endless loop', 'owner: forgotten shell'],
+  [12, 'ended: migration in its database', 'ended: sleeping VM'],
+  [29, 'ended: full volume', 'owner: button'],
+  [35, 'ended: bad update'],
+  [45, 'ended: paused VM', 'acknowledged'],
+  [77, 'ended: late share', 'ended: crash', 'owner: shell'],
+  [81, 'owner: packages'],
+  [85, 'ended: power cut with a late share', 'owner: button', 'restarts of Jarvis'],
+  [253, 'ended: damaged data'],
+]
 
 const seeds = suite('simulated lasting faults')
 
-for (const seed of SEEDS)
+for (const [seed, ...cases] of SEEDS)
   seeds(`seed ${seed} ends every outage, and interrupts nothing`, async () => {
-    const { violation } = await playLiveness(livenessHistoryOf(seed))
+    const { violation, counts } = await playLiveness(livenessHistoryOf(seed))
     const command = `npm run simulate -- --liveness --seed ${seed} --trace`
     assert.not.ok(violation, `${violation?.text} See: ${command}`)
+    for (const name of cases) assert.ok(counts[name], `The history lacks "${name}".`)
   })
 
 seeds.run()
