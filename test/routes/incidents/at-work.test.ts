@@ -60,7 +60,7 @@ test('bad input changes nothing, and an extension counts from now and runs out',
 test('a snapshot is offered where it is possible, and its failure leaves the guest held', async () => {
   for (const type of ['lvmthin', 'dir']) {
     const { stage, alice, send, until } = await openWith([])
-    stage.world.storage('local-lvm').type = type
+    for (const storage of stage.world.storages) if (storage.type !== 'dir') storage.type = type
     const finish = async (request) => {
       let answer: unknown
       request.then((value) => {
