@@ -3,6 +3,7 @@ import { dateTime } from '../base/format.ts'
 import { keyOf } from '../base/keys.ts'
 import { groupFailingChecks } from '../outages/evidence/groups.ts'
 import { meaningOf } from '../outages/reasons.ts'
+import { listDiagnoses } from '../outages/record.ts'
 import { failedServiceOf } from './failed-service.ts'
 import type { RecentUpdate } from './history.ts'
 import type { Problem } from './problems.ts'
@@ -59,7 +60,7 @@ export const withRecentUpdate = (problem: Problem, scene: Scene): Problem => {
   if (updates.length === 0) return problem
   const isSuspect = isEvidenceAgainstUpdate(problem)
   // Beside another cause, a message that names the update would suggest a connection.
-  const isRelevant = isSuspect || problem.outage?.diagnoses[0]?.cause === 'starting'
+  const isRelevant = isSuspect || listDiagnoses(problem)[0]?.cause === 'starting'
   const toLine = isRelevant ? essentialLine : pageLine
   const named = updates
     .slice(0, MOST_NAMED)

@@ -33,8 +33,12 @@ const withoutPort = nodeFactRule('bridgePorts', (ports, node, scene) => {
         ...ports.withoutPort.map(({ bridge, missing }) => ({
           label: `Missing from ${nameOf(bridge)}`,
           value: listOf(missing),
+          sentence: `${nameOf(bridge)} no longer finds ${listOf(missing)}.`,
         })),
-        ...named('Guests that are cut off', guests),
+        ...named('Guests that are cut off', guests).map((line) => ({
+          ...line,
+          sentence: `This cuts off ${line.value}.`,
+        })),
       ],
       nextStep: adviceFor(ports),
       guests: running.map(({ vmid }) => vmid),

@@ -117,7 +117,7 @@ repairs('after a start that fails, the owner hears of it, and the next try waits
   await polled(jarvis, () => incident()?.state === 'escalated')
   await jarvis.cluster.refresh()
   assert.is(jobsOf(jarvis).length, 1)
-  assert.match(incident().nextStep, 'Jarvis will try to start the guest again within a minute.')
+  assert.match(incident().nextStep, 'Jarvis keeps trying to start the guest')
 })
 
 repairs(

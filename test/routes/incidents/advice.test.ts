@@ -14,7 +14,7 @@ test('a clean exit is not called a crash', async () => {
   const { unit, alerts, until } = await openWith(['home'])
   Object.assign(unit(), { state: 'inactive', hasEndedByItself: true })
   await until(() => alerts().length > 0)
-  assert.match(alerts()[0].text, 'has ended by itself')
+  assert.match(alerts()[0].text, 'exited without an error')
   assert.not.match(alerts()[0].text, 'crashed')
 })
 
@@ -24,7 +24,7 @@ test('a service that answers 404 while it migrates is to be left alone', async (
   const conduct = { answers: 404, isWorking: true }
   Object.assign(unit(), { startedAt: stage.world.now(), conduct })
   await stage.pass(minutes(13))
-  assert.match(outages()[0].nextStep, 'Leave it alone')
+  assert.match(outages()[0].nextStep, 'do not restart it')
   assert.equal(actions(), [])
 })
 
