@@ -14,7 +14,7 @@ import type { GuestState } from '../cluster/state/types.ts'
 import type { RepairScene } from '../problems/repair.ts'
 import type { Finding, Scene } from '../problems/types.ts'
 import { decideStep, type StepKind } from './decide.ts'
-import { diagnoseUnchecked } from './diagnosis/unchecked.ts'
+import { diagnoseUnchecked, restrainUnchecked } from './diagnosis/unchecked.ts'
 import { checksOf, diagnosisOf, evidenceFor, problemOfService } from './evidence/collect.ts'
 import { isBooting, isUnderMaintenance } from './evidence/excuses.ts'
 import { isSameService } from './evidence/target.ts'
@@ -59,7 +59,9 @@ export const recordUnchecked = (
   const wasReported = scene.sinceOf?.(problemOfService(service, guest)) !== undefined
   const { reason, detail } = diagnoseUnchecked(service, inside, wasReported) ?? {}
   if (!reason) return undefined
-  return { checks: [], diagnoses: [{ reason, cause: meaningOf(reason).cause, detail, service }] }
+  const diagnoses = [{ reason, cause: meaningOf(reason).cause, detail, service }]
+  const { restraint, lacksPolicy } = restrainUnchecked(service, inside, guest, scene)
+  return { checks: [], diagnoses, restraint, lacksPolicy }
 }
 
 /** What `decideSteps` needs of a runbook, which may also be one that the owner has written. */

@@ -2,7 +2,6 @@
 
 import { minutes, seconds } from '../base/clock.ts'
 import { parseKey } from '../base/keys.ts'
-import { missingMountsOf } from '../cluster/inside/faults.ts'
 import type { Inside, InsidePart } from '../cluster/inside/types.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import type { GuestState } from '../cluster/state/types.ts'
@@ -78,23 +77,6 @@ export const limitedRule = (repeated: Repeated): Rule =>
 
 export const enter = ({ cli, vmid }: Target): string =>
   cli === 'pct' ? sh`pct exec ${vmid} --` : sh`qm guest exec ${vmid} --`
-
-/** A mount that is older than this when a service fails was missing while the service worked. */
-const TOGETHER_MS = minutes(10)
-
-/** A service that is started without its mount may write to the folder below it, or take that for empty. */
-export const failsWithMount = (
-  problem: string,
-  inside: Inside,
-  guest: GuestState,
-  scene: Scene,
-): boolean => {
-  const sinceOf = (id: string): number => scene.sinceOf?.(id) ?? scene.now
-  return missingMountsOf(inside, guest.kind).some(
-    (path) =>
-      sinceOf(`guest.mount-missing ${guestKey(guest)} ${path}`) > sinceOf(problem) - TOGETHER_MS,
-  )
-}
 
 /** A runbook of the owner may run unasked only where Jarvis would start the service itself. */
 export const allowRepair = (outage: Outage, { now }: Scene): Finding['mayRepair'] =>

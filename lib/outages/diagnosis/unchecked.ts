@@ -1,10 +1,22 @@
-/** Names the reason for a unit or container that no check watches, from the look into its guest alone. Pure. */
+/** Names the reason and the restraint for a unit or container that no check watches, from the look into its guest alone. Pure. */
 
 import { days, minutes } from '../../base/clock.ts'
-import { downUnitsOf } from '../../cluster/inside/faults.ts'
-import { type Inside, LASTS_MS, type Owner } from '../../cluster/inside/types.ts'
+import { downUnitsOf, faultOf, hasNoSandbox, missingMountsOf } from '../../cluster/inside/faults.ts'
+import {
+  type GuestContainer,
+  type GuestUnit,
+  type Inside,
+  LASTS_MS,
+  type Owner,
+} from '../../cluster/inside/types.ts'
+import type { GuestState } from '../../cluster/state/types.ts'
+import { isOpen } from '../../problems/inside-rules.ts'
+import { guestKey } from '../../problems/scene.ts'
+import type { Scene } from '../../problems/types.ts'
+import { problemOfService } from '../evidence/collect.ts'
 import { examinedIn } from '../evidence/target.ts'
 import type { Found } from '../evidence/types.ts'
+import type { Outage } from '../record.ts'
 import { diagnoseState } from './diagnose.ts'
 
 /** A slow application opens its ports within this time. */
@@ -18,10 +30,8 @@ export const diagnoseUnchecked = (
   inside: Inside,
   wasReported: boolean,
 ): Found | undefined => {
-  const { kind, name } = service
-  const unit = kind === 'unit' ? downUnitsOf(inside).find((one) => one.name === name) : undefined
+  const { unit, container } = findState(service, inside)
   if (unit) return diagnoseState(service, inside) ?? { reason: 'unproven' }
-  const container = inside.containers?.find((one) => kind === 'container' && one.name === name)
   if (container && (container.state !== 'running' || container.isLooping))
     return diagnoseState(service, inside)
   if (container?.health === 'unhealthy') return { reason: 'unhealthy' }
@@ -37,4 +47,69 @@ const diagnoseRecovery = (service: Owner, inside: Inside): Found | undefined => 
   if (ageMs < LASTS_MS) return { reason: 'on-trial' }
   if (port === undefined || ageMs >= FORGOTTEN_MS) return undefined
   return { reason: ageMs < OPENS_MS ? 'opening' : 'port-closed', detail: String(port) }
+}
+
+/** Says what leaves the start of a service that has ended to a person, or limits it to one try. */
+export const restrainUnchecked = (
+  service: Owner,
+  inside: Inside,
+  guest: GuestState,
+  scene: Scene,
+): Pick<Outage, 'restraint' | 'lacksPolicy'> => {
+  const { unit, container } = findState(service, inside)
+  const fault = container && faultOf(container)
+  if (!unit && !fault) return {}
+  if (unit && hasNoSandbox(unit) && lacksNesting(guest, scene))
+    return { restraint: 'lacks-nesting' }
+  if (failsWithMount(problemOfService(service, guest), inside, guest, scene))
+    return { restraint: 'lacks-mount' }
+  const isMeantToRun = container
+    ? isService(container)
+    : unit?.end?.isEnabled && !unit.end.isOneShot
+  if (!isMeantToRun) return { restraint: 'may-be-job' }
+  return { lacksPolicy: container && fault !== 'not-back' && !container.end?.hasPolicy }
+}
+
+/** A unit is found only while it is down. */
+const findState = (
+  { kind, name }: Owner,
+  inside: Inside,
+): { unit?: GuestUnit | undefined; container?: GuestContainer | undefined } =>
+  kind === 'unit'
+    ? { unit: downUnitsOf(inside).find((one) => one.name === name) }
+    : { container: inside.containers?.find((one) => one.name === name) }
+
+/** `docker compose run` names its containers in this way. */
+const ONE_OFF = /[-_]run[-_][0-9a-f]{12}$/
+
+/** A container without a restart policy or a port may be a job, which must not run twice. */
+const isService = ({ name, wasRunning, end, member }: GuestContainer): boolean => {
+  if (end?.isByHand !== false || ONE_OFF.test(name)) return false
+  // After a power cut, Jarvis has seen none of them run.
+  if (!wasRunning) return end.hasPolicy && end.isWithDocker
+  // `docker compose up` would run an interrupted job of its project again, too.
+  const isOfProject = end.isWithDocker && member?.project !== undefined
+  return end.hasPolicy || end.ports.length > 0 || isOfProject
+}
+
+/** The configuration shows the feature at once, but it only works after a reboot. */
+export const lacksNesting = (guest: GuestState, scene: Scene): boolean =>
+  guest.kind === 'lxc' &&
+  (!scene.hasNesting?.(guest.vmid) || isOpen(scene, 'guest.no-nesting', guestKey(guest)))
+
+/** A mount that is older than this when a service fails was missing while the service worked. */
+const TOGETHER_MS = minutes(10)
+
+/** A service that is started without its mount may write to the folder below it, or take that for empty. */
+const failsWithMount = (
+  problem: string,
+  inside: Inside,
+  guest: GuestState,
+  scene: Scene,
+): boolean => {
+  const sinceOf = (id: string): number => scene.sinceOf?.(id) ?? scene.now
+  return missingMountsOf(inside, guest.kind).some(
+    (path) =>
+      sinceOf(`guest.mount-missing ${guestKey(guest)} ${path}`) > sinceOf(problem) - TOGETHER_MS,
+  )
 }

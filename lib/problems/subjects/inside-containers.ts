@@ -15,7 +15,6 @@ import {
   allowRepair,
   CONFIRMED,
   enter,
-  failsWithMount,
   isOpen,
   type Judge,
   limitedRule,
@@ -42,19 +41,6 @@ const WORDS: Record<ContainerFault, { says: string; advice: string }> = {
     says: 'has not come back after a restart',
     advice: 'Start it. With the restart policy unless-stopped, Docker does that itself.',
   },
-}
-
-/** `docker compose run` names its containers in this way. */
-const ONE_OFF = /[-_]run[-_][0-9a-f]{12}$/
-
-/** A container without a restart policy or a port may be a job, which must not run twice. */
-const isService = ({ name, wasRunning, end, member }: GuestContainer): boolean => {
-  if (end?.isByHand !== false || ONE_OFF.test(name)) return false
-  // After a power cut, Jarvis has seen none of them run.
-  if (!wasRunning) return end.hasPolicy && end.isWithDocker
-  // `docker compose up` would run an interrupted job of its project again, too.
-  const isOfProject = end.isWithDocker && member?.project !== undefined
-  return end.hasPolicy || end.ports.length > 0 || isOfProject
 }
 
 const ended = (container: GuestContainer, fault: ContainerFault, outage: Outage): Assessment => ({
@@ -96,16 +82,12 @@ const isOnHost = ({ id }: GuestContainer, { probes }: Scene): boolean => {
 
 const judgeEach: Judge = (inside, guest, scene) =>
   (inside.containers ?? []).flatMap((container): Assessment | [] => {
-    const { name, state, end, isLooping } = container
+    const { name, state, isLooping } = container
     const outage = recordUnchecked({ kind: 'container', name }, inside, guest, scene)
     if (!outage) return []
     const fault = faultOf(container)
     // After its own restart, Jarvis no longer knows that the container has run.
     if (fault && (isMissed(container) || isOpen(scene, KIND, guestKey(guest), name))) {
-      if (!isService(container)) outage.restraint = 'may-be-job'
-      if (failsWithMount(`${KIND} ${guestKey(guest)} ${name}`, inside, guest, scene))
-        outage.restraint = 'lacks-mount'
-      outage.lacksPolicy = fault !== 'not-back' && !end?.hasPolicy
       return { ...ended(container, fault, outage), outage, mayRepair: allowRepair(outage, scene) }
     }
     if (state !== 'running' || isLooping) return []

@@ -4,10 +4,9 @@ import { count } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { failedUnits, findFailedNeed, hasNoSandbox } from '../../cluster/inside/faults.ts'
 import type { GuestContainer, GuestUnit } from '../../cluster/inside/types.ts'
-import type { GuestState } from '../../cluster/state/types.ts'
+import { lacksNesting } from '../../outages/diagnosis/unchecked.ts'
 import { explainRecovery, wordUnchecked } from '../../outages/explain.ts'
 import { recordUnchecked } from '../../outages/outages.ts'
-import type { Restraint } from '../../outages/record.ts'
 import { LOOP_STEPS, UNIT_STEPS } from '../../outages/steps/sequences.ts'
 import { restartUnit } from '../../outages/steps/service.ts'
 import { FACT, failure, subject } from '../define.ts'
@@ -15,7 +14,6 @@ import {
   allowRepair,
   CONFIRMED,
   enter,
-  failsWithMount,
   inOrder,
   insideRule,
   isOpen,
@@ -26,7 +24,7 @@ import {
 } from '../inside-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { guestKey } from '../scene.ts'
-import type { Assessment, Scene } from '../types.ts'
+import type { Assessment } from '../types.ts'
 import { exitCodeLine, pageLine } from '../words.ts'
 import { DOWN_CONTAINERS } from './inside-containers.ts'
 import { FILE_SYSTEMS } from './inside-file-systems.ts'
@@ -41,11 +39,6 @@ export const namesOf = (names: readonly string[]): string => {
     shown.join(', ') + (names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : '')
   )
 }
-
-/** The configuration shows the feature at once, but it only works after a reboot. */
-const lacksNesting = (guest: GuestState, scene: Scene): boolean =>
-  guest.kind === 'lxc' &&
-  (!scene.hasNesting?.(guest.vmid) || isOpen(scene, 'guest.no-nesting', guestKey(guest)))
 
 const isOfSystemd = ({ name }: GuestUnit): boolean => name.startsWith('systemd-')
 
@@ -85,16 +78,6 @@ const endEvidence = ({ end }: GuestUnit) => {
   ]
 }
 
-const findRestraint = (
-  { end }: GuestUnit,
-  needsNesting: boolean,
-  lacksMount: boolean,
-): Restraint | undefined => {
-  if (needsNesting) return 'lacks-nesting'
-  if (lacksMount) return 'lacks-mount'
-  return end?.isEnabled && !end.isOneShot ? undefined : 'may-be-job'
-}
-
 const describeUnit = ({ state, end }: GuestUnit): { noun: string; state: string } => {
   if (state === 'activating') return { noun: 'service in a restart loop', state: 'keeps crashing' }
   if (end?.result === 'stopped')
@@ -109,16 +92,9 @@ const judgeFailedUnits: Judge = (inside, guest, scene) =>
   failedUnits(inside, guest.kind).flatMap((unit): Assessment | [] => {
     const { name } = unit
     const needsNesting = hasNoSandbox(unit) && lacksNesting(guest, scene)
-    const lacksMount = failsWithMount(
-      `guest.unit-failed ${guestKey(guest)} ${name}`,
-      inside,
-      guest,
-      scene,
-    )
     const isListed = needsNesting && isOfSystemd(unit)
     if (isListed && !isOpen(scene, 'guest.unit-failed', guestKey(guest), name)) return []
     const outage = recordUnchecked({ kind: 'unit', name }, inside, guest, scene)!
-    outage.restraint = findRestraint(unit, needsNesting, lacksMount)
     const { noun, state } = describeUnit(unit)
     return {
       says: `has a ${noun} (${nameOf(name)})`,
