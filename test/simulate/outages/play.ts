@@ -47,7 +47,7 @@ const prepare = (scene, history: OutageHistory, truth) => {
 const createJudge = (scene, history: OutageHistory, truth, person) => {
   const repairs = createRepairJudge(scene, history, truth, person)
   const naming = createNamingJudge(scene, truth, repairs.actions)
-  const alerts = createAlertJudge(scene, truth, naming, repairs.actions)
+  const alerts = createAlertJudge(scene, truth, naming)
   let said = ''
   const look = () => {
     const problems = scene.jarvis?.incidents.problems() ?? []
@@ -75,7 +75,14 @@ const run = async (scene, history: OutageHistory) => {
   const truth = createTruth(scene, history)
   const person = createPerson(scene)
   const judge = createJudge(scene, history, truth, person)
-  const judgeSilence = createSilenceJudge(scene)
+  const stops = history.faults.filter(({ kind }) => kind === 'stop through Jarvis')
+  const stopped = history.checks.filter(({ service }) =>
+    stops.some((one) => one.service === service),
+  )
+  const judgeSilence = createSilenceJudge(
+    scene,
+    stopped.map(({ name }) => name),
+  )
   prepare(scene, history, truth)
   await scene.start(({ checks, safety }) => {
     safety.settings.set({ level: history.level }, owner.name)

@@ -3,8 +3,8 @@ import { minutes } from '../../../lib/base/clock.ts'
 
 const TOLD_WITHIN_MS = minutes(15)
 
-/** The function that it returns takes one look. */
-export const createSilenceJudge = (scene) => {
+/** The function that it returns takes one look. `stopped`: the checks whose service the owner stops through Jarvis. */
+export const createSilenceJudge = (scene, stopped: string[] = []) => {
   const told = new Set<string>()
   let startedAt = scene.clock.now()
   return () => {
@@ -24,7 +24,7 @@ export const createSilenceJudge = (scene) => {
           kind === 'node.restarted' || incidents.some((one) => one.object === object),
       )
       // The incident that has told of a check may end before the check is up.
-      if (isTold) told.add(key)
+      if (isTold || stopped.includes(check.name)) told.add(key)
       else if (clock.now() - since >= TOLD_WITHIN_MS)
         scene.violate('silence', 'untold', `Nobody has been told that ${check.name} is down.`)
     }
