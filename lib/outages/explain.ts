@@ -126,6 +126,15 @@ const isStoppedOnRequest = (
   return wasQuiet || (endedAt !== undefined && scene.wasAskedToStop?.(guest.vmid, endedAt) === true)
 }
 
+/** What a person had switched off, and has just switched on again, needs a moment before its check passes. */
+const isJustSwitchedOn = (
+  { cause, reason, service }: Diagnosis,
+  { guest, inside, now }: Facts,
+): boolean => {
+  const onAt = Math.max(guest?.since ?? 0, examinedIn(inside, service)?.startedAt ?? 0)
+  return (cause === 'starting' || meaningOf(reason).isPassing === true) && now - onAt < EXAMINED_MS
+}
+
 /** Its guest can be entered, and it is too early to tell a fault from a start, or a start from a loop. */
 const isBeingExamined = (
   { state, diagnosis }: Diagnosed,
@@ -228,6 +237,7 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
     explanation.severity = 'warn'
   if (all.every((one) => isStoppedOnRequest(one.diagnosis, facts, scene, severity === 'info')))
     explanation.severity = 'info'
+  if (severity === 'info' && isJustSwitchedOn(diagnosis, facts)) explanation.severity = 'info'
 
   explanation.isWaiting = all.every((one) => isBeingExamined(one, guest, scene))
   explanation.mayRepair = outage.restraint === undefined

@@ -303,6 +303,14 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
       },
       by,
     )
+    const reason = problem.outage?.diagnoses[0]?.reason
+    log.info('repair started', {
+      problem: problem.id,
+      runbook: runbook.name,
+      by: by.name,
+      reason,
+      decided: plan.decision?.code,
+    })
     reviewStep(problem.incident)
     return job
   }

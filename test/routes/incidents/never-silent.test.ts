@@ -53,6 +53,9 @@ test('a VM that a person has paused sends no alert, but every screen names its c
   assert.match(reportNow(stage).first, 'metrics is down')
   assert.match(await alice.read('/'), 'metrics is down')
   assert.match(await alice.read('/wall'), 'metrics')
+  stage.world.become(stage.world.guest(103), 'running')
+  await stage.pass(minutes(4))
+  assert.equal(alerts(), [])
 })
 
 test('no excuse outlasts 15 minutes, and the repair follows when the excuse ends', async () => {
