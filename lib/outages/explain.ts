@@ -64,7 +64,9 @@ export const wordUnchecked = ({ diagnoses: [first] }: Outage, headline: string):
 
 /** The result of the check adds something only where the cause is vague. */
 const quoteResult = ({ cause, reason }: Diagnosis, { state }: Facts): string[] =>
-  ['unknown', 'wrong-check'].includes(cause) && !meaningOf(reason).causeWords
+  ['unknown', 'wrong-check'].includes(cause) &&
+  reason !== 'recovering' &&
+  !meaningOf(reason).causeWords
     ? [withStop(`The check reports: ${harmless(state.last?.text)}`)]
     : []
 

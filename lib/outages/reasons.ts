@@ -602,7 +602,7 @@ const meanings = {
     cause: 'unknown',
     blame: 'unready',
     says: '{service} seems to be recovering',
-    past: '',
+    past: '{it} did not answer properly',
     advice: 'Wait for the next run of the check.',
     isPassing: true,
   },

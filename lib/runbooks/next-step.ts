@@ -177,7 +177,8 @@ const describeChoice = (
   { button, otherButton }: NextStep,
 ): string | undefined => {
   const { state, automatic, next, other } = course
-  if (!button) {
+  // While a restart waits for what the service needs, a harsher step would help even less.
+  if (!button || (otherButton && automatic === other && other?.decision.code === 'need-is-down')) {
     if (!otherButton || !other?.decision.isDiscouraged) return invite(otherButton, false)
     return automatic === other && other.decision.code !== 'makes-progress'
       ? `If you do not want to wait, ${sayPress(otherButton)}.`

@@ -122,6 +122,8 @@ export const findingOf = (group: CheckGroup, scene: Scene): Finding[] => {
     ? how('flapping between up and down')
     : `${how('down')}${circumstance ?? ''}`
   const why = words?.why ?? [withStop(`The check reports: ${results}`)]
+  if (isKeyOf('guest', object) && listDiagnoses(found)[0]?.reason === 'unseen' && !sentence)
+    why.push('Jarvis has not found the cause.')
   const isMinor = states.every(({ check }) => check.origin === 'environment')
   return [
     {

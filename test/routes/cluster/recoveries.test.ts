@@ -45,6 +45,9 @@ test('the card of an update that was rolled back does not call it done', async (
     const headers = { accept: 'text/html', cookie: `jv_session=${demo.session()}` }
     const page = await demo.website().site.request('http://localhost/approvals/1', { headers })
     assert.match(await page.text(), /Failed.*did not work, so Jarvis rolled it back/s)
+    await demo.pass(minutes(1))
+    const alert = demo.received.find(({ subject }) => subject.endsWith('was rolled back'))
+    assert.match(alert.text, /^The update did not work: .*homeassistant\.service/)
   } finally {
     await demo.close()
   }
