@@ -3,7 +3,7 @@
  * the second line. Pure: the same data at the same time gives the same headline.
  */
 
-import { problemSentence } from '../../lib/base/account/problem.ts'
+import { problemSentences } from '../../lib/base/account/problem.ts'
 import { isFresh } from '../../lib/base/clock.ts'
 import { age, capitalised, count, timeOfDay, withStop } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -34,6 +34,8 @@ export type Besides = {
   /** The most urgent first. */
   problems?: readonly PresentProblem[] | undefined
   downChecks?: readonly CheckState[] | undefined
+  /** The screen tells the time of the last reading itself. */
+  omitsAge?: boolean
   /** STOP is pressed. */
   stopped?: { by: string; at: number } | undefined
   /** Requests that wait for approval. */
@@ -45,12 +47,17 @@ type Headline = { sentence: string; rest: string; lead?: Lead }
 /** Sentences of the second line. */
 const MOST = 3
 
+/** Each line as its sentences. */
+type Parts = Pick<Sentence, 'tone' | 'problem'> & { first: string[]; rest: string[] }
+
+export const sentenceOf = (snapshot: ClusterSnapshot, besides: Besides): Sentence => {
+  const { first, rest, ...state } = partsOf(snapshot, besides, MOST - 1)
+  const calm = state.tone === 'well' ? 'No pending approvals.' : ''
+  return { ...state, first: joined([...first, calm]), rest: joined(rest) }
+}
+
 /** `named`: how many problems the second line names, before it counts the others. */
-export const sentenceOf = (
-  snapshot: ClusterSnapshot,
-  besides: Besides,
-  named = MOST - 1,
-): Sentence => {
+export const partsOf = (snapshot: ClusterSnapshot, besides: Besides, named: number): Parts => {
   const unseen = unseenOf(snapshot, besides)
   if (unseen) return withOwn(unseen, besides)
   const [worst, ...others] = (besides.problems ?? []).filter((p) => p.severity !== 'info')
@@ -59,18 +66,20 @@ export const sentenceOf = (
     stopped(besides),
     waitingFor(besides),
   ].filter(Boolean)
-  const first = worst
-    ? said
-    : [stateOf(snapshot), ...(said.length > 0 ? said : ['No pending approvals.'])]
+  const first = worst ? said : [stateOf(snapshot), ...said]
   const rest = [
     stoppedBy(besides),
     ...others.slice(0, named).map(saidOf),
     others.length > named ? `${count(others.length - named, 'more problem')}.` : '',
-    worst ? `${stateOf(snapshot)} ${running(snapshot)}` : running(snapshot),
+    worst ? [stateOf(snapshot), running(snapshot)] : running(snapshot),
   ]
   return {
-    first: joined(first),
-    rest: joined(rest.filter(Boolean).slice(0, MOST + 1)),
+    first: first.flat(),
+    rest: rest
+      .filter(Boolean)
+      .slice(0, MOST + 1)
+      .flat()
+      .filter(Boolean),
     tone: toneOf(worst, besides),
     problem: worst,
   }
@@ -102,7 +111,8 @@ export const stepWords = ({ problem }: Sentence): string[] => {
 
 const joined = (parts: readonly string[]) => parts.filter(Boolean).join(' ')
 
-const saidOf = (problem: PresentProblem): string => shown(problemSentence(problem))
+const saidOf = (problem: PresentProblem): string[] =>
+  problemSentences(problem).map((one) => shown(one))
 
 const toneOf = (
   worst: PresentProblem | undefined,
@@ -113,16 +123,16 @@ const toneOf = (
 }
 
 /** STOP and a full disk matter also when the cluster cannot be seen. */
-const withOwn = (sentence: Sentence, besides: Besides): Sentence => {
-  const own = (besides.problems ?? []).filter((p) => p.object === 'jarvis').map(saidOf)
-  const rest = joined([
-    sentence.rest,
+const withOwn = (parts: Parts, besides: Besides): Parts => {
+  const own = (besides.problems ?? []).filter((p) => p.object === 'jarvis').flatMap(saidOf)
+  const rest = [
+    ...parts.rest,
     describeDown(besides.downChecks),
     stopped(besides),
     ...own,
     waitingFor(besides),
-  ])
-  return { ...sentence, rest }
+  ].filter(Boolean)
+  return { ...parts, rest }
 }
 
 const stopped = (besides: Besides): string =>
@@ -137,14 +147,19 @@ const waitingFor = ({ waiting = [] }: Besides): string =>
     : `${numberWord(waiting.length)} ${waiting.length === 1 ? 'approval is' : 'approvals are'} pending.`
 
 /** Why there is nothing current to say about the cluster. */
-const unseenOf = (snapshot: ClusterSnapshot, m: Besides): Sentence | undefined => {
+const unseenOf = (snapshot: ClusterSnapshot, m: Besides): Parts | undefined => {
   const { resources, guests } = snapshot.parts
-  const unseen = (first: string, rest = ''): Sentence => ({ first, rest, tone: 'unseen' })
+  const unseen = (first: string, ...rest: string[]): Parts => ({
+    first: [first],
+    rest,
+    tone: 'unseen',
+  })
   if (resources.at === undefined)
     return resources.failure
       ? unseen(
           'No data from the cluster yet.',
-          `${withStop(shown(resources.failure.text))} Since ${moment(resources.failure.since, m)}.`,
+          withStop(shown(resources.failure.text)),
+          `Since ${moment(resources.failure.since, m)}.`,
         )
       : unseen('Connecting to the cluster.')
   if (!isFresh(resources, m.now)) return silent(resources, m)
@@ -157,11 +172,15 @@ const unseenOf = (snapshot: ClusterSnapshot, m: Besides): Sentence | undefined =
     : unseen('No nodes found.')
 }
 
-const silent = ({ at, failure }: Part, { now }: Besides): Sentence => {
+const silent = ({ at, failure }: Part, { now, omitsAge }: Besides): Parts => {
   const isRefused = failure?.kind === 'unauthorized' || failure?.kind === 'forbidden'
   return {
-    first: isRefused ? 'Proxmox rejects the API token.' : 'The cluster is not responding.',
-    rest: `${isRefused ? `${withStop(shown(failure.text))} ` : ''}Updated ${age(at, now)} ago. This is the last known state.`,
+    first: [isRefused ? 'Proxmox rejects the API token.' : 'The cluster is not responding.'],
+    rest: [
+      isRefused ? withStop(shown(failure.text)) : '',
+      omitsAge ? '' : `Updated ${age(at, now)} ago.`,
+      'This is the last known state.',
+    ],
     tone: 'unseen',
   }
 }

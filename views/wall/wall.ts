@@ -8,7 +8,7 @@ import { DASH, percent, timeOfDay } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import type { ClusterSnapshot, GuestState, StorageState } from '../../lib/cluster/state/types.ts'
-import { type Sentence, sentenceOf, stepWords, type Tone } from '../cluster/headline.ts'
+import { partsOf, sentenceOf, stepWords, type Tone } from '../cluster/headline.ts'
 import { moment, part } from '../components/labels.ts'
 import { cut, shown, width } from '../components/safe-text.ts'
 import { taskTypeWords } from '../components/task-types.ts'
@@ -72,19 +72,22 @@ export const headOf = (snapshot: ClusterSnapshot, extra: PanelData): WallHead =>
 
 const headNaming = (named: number, snapshot: ClusterSnapshot, extra: PanelData): WallHead => {
   const { now, timeZone, stopped, problems, downChecks } = extra
-  const sentence = sentenceOf(snapshot, { now, timeZone, stopped, problems, downChecks }, named)
-  const { headline, left } = splitOf(sentence)
+  const besides = { now, timeZone, stopped, problems, downChecks, omitsAge: true }
+  const { first, rest, tone, problem } = partsOf(snapshot, besides, named)
+  const said = tone === 'well' ? ['All is well.', ...first] : first
+  // Without a problem, the first sentence says that the nodes are up.
+  const at = tone === 'attention' && !problem ? said.length - 1 : 0
   // A time of day stays true without a script that updates it; an age does not.
   const since = isSilent(snapshot, now)
     ? [`Not since ${moment(snapshot.parts.resources.at!, extra)}.`]
-    : sentence.problem
-      ? [`Since ${moment(sentence.problem.since, extra)}.`]
+    : problem
+      ? [`Since ${moment(problem.since, extra)}.`]
       : []
-  const rest = [...since, ...left.filter((s) => since.length === 0 || !s.startsWith('Updated'))]
+  const left = [...since, ...said.filter((_, i) => i !== at), ...rest]
   return {
-    band: bands[sentence.tone],
-    sentence: cut(withShortNames(headline), 92),
-    rest: fitted(rest.map(withShortNames)),
+    band: bands[tone],
+    sentence: cut(withShortNames(said[at] ?? ''), 92),
+    rest: fitted(left.map(withShortNames)),
   }
 }
 
@@ -99,21 +102,6 @@ const fitted = ([first = '', ...others]: string[]): string => {
   }
   return line
 }
-
-const splitOf = ({ first, rest, tone, problem }: Sentence) => {
-  const said = sentences(first)
-  const others = sentences(rest)
-  if (tone === 'well')
-    return {
-      headline: 'All is well.',
-      left: [...said.filter((s) => s !== 'No pending approvals.'), ...others],
-    }
-  // Without a problem, the first sentence says that the nodes are up.
-  const at = tone === 'attention' && !problem ? said.length - 1 : 0
-  return { headline: said[at] ?? '', left: [...said.filter((_, i) => i !== at), ...others] }
-}
-
-const sentences = (text: string) => text.split(/(?<=[.!?]) +/).filter(Boolean)
 
 const namesOf = (snapshot: ClusterSnapshot, extra: PanelData, signs: Signs): WallName[] => {
   const silent = isSilent(snapshot, extra.now)

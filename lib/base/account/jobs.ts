@@ -1,5 +1,6 @@
 import type { Job } from '../../jobs/types.ts'
 import { someOf } from '../format.ts'
+import { refIn } from '../sites.ts'
 import type { JobResult } from './facts.ts'
 
 /** The worst first. `all`: the subjects that share the outcome. */
@@ -34,16 +35,20 @@ const describeUpdate = (result: JobResult): string | undefined => {
 
 const GOOD: readonly JobResult['outcome'][] = ['updated', 'rehearsal-passed', 'current']
 
-const stateOf = ({ kind, title, state, text, code }: Job): string => {
+const nameGuest = (input: unknown): string => {
+  const { site, label } = input as { site?: string; label: string }
+  return refIn(site, label)
+}
+
+const stateOf = ({ kind, input, title, state, text, code }: Job): string => {
   if (state === 'running') return `${title} is running.`
   if (code === 'restored') return `${title} has an unknown result.`
   if (state === 'cancelled') return `${title} was cancelled.`
   if (kind === 'restore-test' && state === 'done') return `${title} passed.`
   if (kind === 'restore-test' && code !== 'bad-backup') return `${title} could not be completed.`
   if (state === 'failed') return `${title} failed.`
-  if (kind === 'restore-over')
-    return `${title.replace('Restore over ', '')} was restored from its backup.`
-  if (kind === 'backup-search') return `${title.replace('Search for', 'Jarvis has found')}.`
+  if (kind === 'restore-over') return `${nameGuest(input)} was restored from its backup.`
+  if (kind === 'backup-search') return `Jarvis has found a working backup of ${nameGuest(input)}.`
   // Its last step has measured what is free.
   return kind === 'space-free' && text ? text : `${title} is complete.`
 }

@@ -86,8 +86,10 @@ export const describeProblem = (told: Told): Account => {
 export const headlineOf = (told: Told): string => describeProblem(told).headline
 
 /** The headline with its cause, for a place that has room for one line. */
-export const problemSentence = (told: Told): string => {
+export const problemSentence = (told: Told): string => problemSentences(told).join(' ')
+
+export const problemSentences = (told: Told): string[] => {
   const { headline, why } = describeProblem(told)
   const isCause = told.kind === 'check.down' || findEvidence(told, 'reason') !== undefined
-  return `${withStop(headline)} ${(isCause && why[0]) || ''}`.trim()
+  return isCause && why[0] ? [withStop(headline), why[0]] : [withStop(headline)]
 }
