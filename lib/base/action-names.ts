@@ -13,16 +13,32 @@ const text = (value: unknown) =>
 /** `{label}`, or an optional part such as `[ to {snapshot}]`. */
 const PLACE = /\{label\}|\[([^{]*)\{(\w+)\}\]/g
 
-/** `Delete 100 Ubuntu-Desktop`. The label and the arguments are not cleaned. */
-export const actionName = ({ tool, label, args = {} }: NamedAction): string => {
+const templateOf = ({ tool, args = {} }: NamedAction): string | undefined => {
   const wording = wordingOf(tool)
-  if (!wording) return `${tool}: ${label}`
-  const { variant } = wording
-  const { action } = variant && args[variant.argument] === variant.is ? variant : wording
-  return action.replace(PLACE, (_, before: string, argument: string | undefined) => {
+  const variant = wording?.variant
+  return (variant && args[variant.argument] === variant.is ? variant : wording)?.action
+}
+
+const fill = (template: string, { label, args = {} }: NamedAction): string =>
+  template.replace(PLACE, (_, before: string, argument: string | undefined) => {
     if (argument === undefined) return label
     return args[argument] ? `${before}${text(args[argument])}` : ''
   })
+
+/** `Delete 100 Ubuntu-Desktop`. The label and the arguments are not cleaned. */
+export const actionName = (action: NamedAction): string => {
+  const template = templateOf(action)
+  return template ? fill(template, action) : `${action.tool}: ${action.label}`
+}
+
+/** A tool's template begins with its verb. The label is filled in afterwards, so it stays text. */
+export const actionPhrase = (action: NamedAction): Phrase => {
+  const [, verb, object = ''] = /^(Force stop|\S+) ?(.*)/.exec(templateOf(action) ?? '') ?? []
+  if (!verb) return [['run', `"${actionName(action)}"`]]
+  // Events have no arguments, so a noun that lacks its name needs an article.
+  const argument = /^\w+\[ \{(\w+)/.exec(object)?.[1]
+  const article = argument && !action.args?.[argument] ? 'a ' : ''
+  return [[verb.toLowerCase().replace(' ', '-'), `${article}${fill(object, action)}`]]
 }
 
 /** `Delete permanently`; undefined for a tool without words of its own. */
@@ -61,21 +77,4 @@ export const conjugate = (phrase: Phrase, tense: Tense, itself: readonly string[
     )
     .join(' and ')
 
-/** `Start 303 web` as `started 303 web` or `starting 303 web`. Undefined if its verb is not known. */
-export const inTense = (
-  action: string,
-  tense: Tense,
-  itself: readonly string[] = [],
-): string | undefined => {
-  const [verb = '', ...rest] = action.replace(/^Force stop/, 'force-stop').split(' ')
-  const form = tenses.get(verb.toLowerCase())?.[tense]
-  if (form && itself.includes(rest.join(' '))) return `${form} it`
-  const and = rest.indexOf('and')
-  // A second verb may follow the object of the first one, as in "Mount /mnt/nas and reboot 303 web".
-  if (form && and >= 0 && (and === 0 || rest[and + 1] === 'reboot')) {
-    const second = rest.slice(and + 1).join(' ')
-    return [form, ...rest.slice(0, and), 'and', inTense(second, tense) ?? second].join(' ')
-  }
-  // Events have no arguments, so the name of the service is missing.
-  return form && `${form} ${rest.join(' ').replace(/^(?=(?:service|container) in )/, 'a ') || 'it'}`
-}
+export const isVerb = (word: string): boolean => tenses.has(word)

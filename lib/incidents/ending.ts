@@ -4,6 +4,7 @@ import { type EndCause, joinActions, type LoggedAction } from '../base/account/f
 import { minutes } from '../base/clock.ts'
 import { parseKey } from '../base/keys.ts'
 import { splitKey } from '../base/sites.ts'
+import { formerPhrase } from '../compat/former-phrases.ts'
 import { isListedIn } from '../outages/evidence/groups.ts'
 import type { WatchedSite } from './site-watch.ts'
 import type { Incident, LogEntry } from './store.ts'
@@ -40,7 +41,8 @@ export const causeOfEnd = (
   // The reading behind a recommendation may be repeated only hours later.
   if (hasEnded && severity !== 'info' && now - endedAt > VERIFY_MS) return { is: 'itself' }
   const alike = helpful.filter(({ who, tool }) => who === last.who && tool === last.tool)
-  return { is: 'action', who: last.who, actions: [...new Set(alike.map(({ name }) => name))] }
+  const named = new Map(alike.map(({ name, phrase }) => [name, phrase ?? formerPhrase(name)]))
+  return { is: 'action', who: last.who, actions: [...named.keys()], phrases: [...named.values()] }
 }
 
 /** For outages: whether what was down is seen to be up. */

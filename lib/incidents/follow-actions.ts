@@ -1,7 +1,7 @@
 /** Adds the start and the end of each action to the incidents that it works on. */
 
 import type { ActionFacts, Progress } from '../base/account/facts.ts'
-import { actionName } from '../base/action-names.ts'
+import { actionName, actionPhrase, type Phrase } from '../base/action-names.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { repeatsCommand } from '../base/hidden-commands.ts'
 import { isKeyOf } from '../base/keys.ts'
@@ -50,8 +50,11 @@ export const followActions = ({
     const repaired = [...recorder.active().values()].filter(
       (one) => one.object === target && runningToolsOf(one).includes(tool),
     )
+    const phrase: Phrase = repeatsCommand(tool)
+      ? [['run', 'a command']]
+      : actionPhrase({ tool, label })
     recorder.follow(
-      { id, tool, target, name: publicName(tool, label), by, outcome, job, isInDoubt },
+      { id, tool, target, name: publicName(tool, label), phrase, by, outcome, job, isInDoubt },
       (incident) => {
         const watch = watchOf(incident.object)
         // A backup server serves all sites.

@@ -412,7 +412,12 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       const { kind, ref } = parseKey(splitKey(object).key)
       if (kind !== 'guest' || !watch?.ends.all().has(Number(ref))) return false
       store.logAction(id, clock.now(), by, { name: 'Leave it off', outcome: 'done' })
-      recorder.credit(id, { is: 'action', who: by, actions: ['Leave it off'] })
+      recorder.credit(id, {
+        is: 'action',
+        who: by,
+        actions: ['Leave it off'],
+        phrase: [['leave', 'it off']],
+      })
       watch.ends.accept(Number(ref), by)
       // Nothing is left to watch, so it ends at once.
       for (const down of ['guest.crashed', 'guest.stopped'])

@@ -2,6 +2,7 @@
 
 import type { EndCause, JobResult } from '../base/account/facts.ts'
 import { jobSentence, nameUpdate } from '../base/account/jobs.ts'
+import type { Phrase } from '../base/action-names.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { isWithin, seconds } from '../base/clock.ts'
 import { withStop } from '../base/format.ts'
@@ -130,7 +131,12 @@ const whyMoot = (watched: Watched, job: Job): string | undefined => {
   return tool === 'guest_start' && isRunning(sites, key) ? 'its guest runs again' : undefined
 }
 
-const byButton = (who = '', button = ''): EndCause => ({ is: 'action', who, actions: [button] })
+const byButton = (who = '', button = '', phrase?: Phrase): EndCause => ({
+  is: 'action',
+  who,
+  actions: [button],
+  phrase,
+})
 
 export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
   const { bus, jobs, incidents } = watched
@@ -153,7 +159,7 @@ export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
   const whyOver = ({ id }: Job): EndCause => {
     const job = jobs.find(id)
     return job?.state === 'running'
-      ? byButton(job.by.continuedBy?.name, 'Try again')
+      ? byButton(job.by.continuedBy?.name, 'Try again', [['try', 'again']])
       : { is: 'moot', why: 'a later job has succeeded' }
   }
 
@@ -172,7 +178,10 @@ export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
     bus.on('incident.changed', ({ incident, target }) => {
       const job = jobs.needingAttention().find(({ id }) => keyOf('job', id) === target)
       if (job && incidents.find(incident)?.state === 'dismissed')
-        settle(job, byButton(incidents.entries(incident).at(-1)?.who, 'Dismiss'))
+        settle(
+          job,
+          byButton(incidents.entries(incident).at(-1)?.who, 'Dismiss', [['dismiss', 'it']]),
+        )
     }),
   )
   onStop(

@@ -1,9 +1,11 @@
 /** What happened during an incident, as steps with their times. */
+
 import { html } from 'hono/html'
 import { actionSentence, withoutPaths, YOU } from '../../lib/base/account/actions.ts'
 import { joinActions, type Progress } from '../../lib/base/account/facts.ts'
 import { endText } from '../../lib/base/account/incidents.ts'
 import { capitalised, withStop } from '../../lib/base/format.ts'
+import { formerPhrase } from '../../lib/compat/former-phrases.ts'
 import type { LogEntry } from '../../lib/incidents/store.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { glyph, type State } from '../components/icons.ts'
@@ -24,8 +26,8 @@ const textOf = ({ what, text, who, action, cause }: LogEntry, isExplained: boole
   if (what === 'state') return `${who} acknowledged the incident.`
   if (what === 'ended') return isExplained ? 'Resolved.' : `${capitalised(endText(cause))}.`
   if (!action) return who === 'Jarvis' ? withoutPaths(text) : text
-  const { name, outcome, result } = action
-  return `${actionSentence(who ?? 'Somebody', name, result ? 'begun' : outcome)} ${result ?? ''}`.trim()
+  const { name, phrase = formerPhrase(name), outcome, result } = action
+  return `${actionSentence(who ?? 'Somebody', phrase, result ? 'begun' : outcome)} ${result ?? ''}`.trim()
 }
 
 const signs: { [key in LogEntry['what'] | Progress]?: State } = {

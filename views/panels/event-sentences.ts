@@ -1,7 +1,7 @@
 /** One sentence for each kind of event. The record is complete, so it is also the list of kinds. */
 
 import { actionSentence, withoutPaths } from '../../lib/base/account/actions.ts'
-import { actionName } from '../../lib/base/action-names.ts'
+import { actionName, actionPhrase } from '../../lib/base/action-names.ts'
 import { bytes, dollars, duration } from '../../lib/base/format.ts'
 import { HIDDEN_LABEL } from '../../lib/base/hidden-commands.ts'
 import { type SiteId, textIn } from '../../lib/base/sites.ts'
@@ -71,7 +71,7 @@ export const eventWords: Words = {
   'action.started': (e) => `${shown(e.by)} asked for the ${actionWords(e)}.`,
   'action.finished': (e) =>
     e.job && e.state === 'done'
-      ? shown(actionSentence(e.by, actionName(e), 'begun'))
+      ? shown(actionSentence(e.by, actionPhrase(e), 'begun'))
       : `${detail(e.text)} Requested by ${shown(e.by)}, ended after ${duration(e.tookS)}.`,
   'incident.opened': (e) => shown(e.text),
   'incident.repaired': (e) => `Repaired: ${shown(e.before)} ${shown(e.after)}`,

@@ -2,7 +2,7 @@
 import { actionSentence, withoutPaths } from '../../lib/base/account/actions.ts'
 import { incidentSentence } from '../../lib/base/account/incidents.ts'
 import { jobSentence } from '../../lib/base/account/jobs.ts'
-import { actionName } from '../../lib/base/action-names.ts'
+import { actionPhrase } from '../../lib/base/action-names.ts'
 import { hideCommand } from '../../lib/base/hidden-commands.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Severity } from '../../lib/events/types.ts'
@@ -45,12 +45,12 @@ const headlineOf = ({ episode, kind, payload, severity }: EventLine): Headline =
   }
   if (!action) return { text: wordsOf(kind, payload), severity }
   const { tool, label, who, state, endedAt } = action
-  const name = actionName({ tool, label, args: hideCommand(action).args })
+  const phrase = actionPhrase({ tool, label, args: hideCommand(action).args })
   // Its job may have been deleted by now, and a doubt is no success.
   const outcome = action.isInDoubt ? 'tried' : action.job && state === 'done' ? 'begun' : state
   return {
     text: shown(
-      `${actionSentence(who, name, outcome)} ${action.isInDoubt ? withoutPaths(action.seen ?? '') : ''}`.trim(),
+      `${actionSentence(who, phrase, outcome)} ${action.isInDoubt ? withoutPaths(action.seen ?? '') : ''}`.trim(),
     ),
     severity: severityOf(state),
     at: endedAt,

@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { actionSentence } from '../../lib/base/account/actions.ts'
 import { jobSentence } from '../../lib/base/account/jobs.ts'
-import { actionName } from '../../lib/base/action-names.ts'
+import { actionPhrase } from '../../lib/base/action-names.ts'
 import { count, dollars, percent } from '../../lib/base/format.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Events } from '../../lib/events/types.ts'
@@ -83,7 +83,7 @@ const lastAction = (extra: PanelData): string | undefined => {
   const action = last.payload as Events['action.finished']
   const job = last.episode?.job
   const outcome = action.job && action.state === 'done' ? 'begun' : action.state
-  const text = job ? jobSentence(job) : actionSentence(action.by, actionName(action), outcome)
+  const text = job ? jobSentence(job) : actionSentence(action.by, actionPhrase(action), outcome)
   return `${moment(job?.endedAt ?? last.at, extra)} ${shown(text)}`
 }
 

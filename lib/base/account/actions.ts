@@ -1,17 +1,16 @@
-import { inTense } from '../action-names.ts'
+import { conjugate, type Phrase } from '../action-names.ts'
 import { UPDATE_SCHEDULE } from '../requester.ts'
 import type { Progress } from './facts.ts'
 
 /** It takes the place of a name where the page knows that its reader has acted. */
 export const YOU = 'You'
 
-/** `alice started 303 web.` for the name `Start 303 web`. */
-export const actionSentence = (by: string, name: string, outcome: Progress | 'tried'): string => {
+/** `alice started 303 web.` */
+export const actionSentence = (by: string, phrase: Phrase, outcome: Progress | 'tried'): string => {
   const who = by === UPDATE_SCHEDULE ? 'The update schedule' : by
-  const action = inTense(name, 'plain') ? name : `Run "${name}"`
-  const [plain, past] = [inTense(action, 'plain'), inTense(action, 'past')]
+  const [plain, past] = [conjugate(phrase, 'plain'), conjugate(phrase, 'past')]
   return {
-    running: `${who} ${who === YOU ? 'are' : 'is'} ${inTense(action, 'progressive')}.`,
+    running: `${who} ${who === YOU ? 'are' : 'is'} ${conjugate(phrase, 'progressive')}.`,
     begun: `${who} began to ${plain}.`,
     done: `${who} ${past}.`,
     warnings: `${who} ${past}, with warnings.`,

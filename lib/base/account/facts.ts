@@ -22,6 +22,7 @@ export type ActionFacts = {
 export type LoggedAction = {
   /** `Start 303 web` */
   name: string
+  phrase?: Phrase | undefined
   outcome: Progress
   id?: number | undefined
   tool?: string | undefined
@@ -62,6 +63,7 @@ export type EndCause =
       who: string
       actions: string[]
       phrase?: Phrase | undefined
+      phrases?: Phrase[] | undefined
       past?: string | undefined
     }
   | { is: 'merged'; into: number }

@@ -1,4 +1,5 @@
-import { conjugate, inTense } from '../action-names.ts'
+import { formerPhrase } from '../../compat/former-phrases.ts'
+import { conjugate } from '../action-names.ts'
 import { duration, someOf, withStop } from '../format.ts'
 import type { EndCause, IncidentEnd } from './facts.ts'
 import { fillName, headlineOf, nameSubject, problemSentence, type Told } from './problem.ts'
@@ -14,11 +15,11 @@ export const endedByOf = (cause: EndCause): string => {
 
 type Repaired = Extract<EndCause, { is: 'action' }>
 
-/** A repair has its phrase. Any other action has the name that its tool gives it. */
-const inPast = ({ actions, phrase }: Repaired, itself: readonly string[] = []): string =>
+/** A repair has its phrase. Calls of tools have one each. */
+const inPast = ({ actions, phrase, phrases }: Repaired, itself: readonly string[] = []): string =>
   phrase
     ? conjugate(phrase, 'past', itself)
-    : someOf(actions.map((action) => inTense(action, 'past', itself) ?? `ran "${action}"`))
+    : someOf((phrases ?? actions.map(formerPhrase)).map((one) => conjugate(one, 'past', itself)))
 
 /** `resolved by itself`, `resolved after alice started 303 web` */
 export const endText = (cause: EndCause = { is: 'itself' }): string => {

@@ -1,8 +1,10 @@
 /** What the timeline of an incident tells, and whom its end is credited to. */
+
 import * as assert from 'uvu/assert'
 import { endText } from '../../../lib/base/account/incidents.ts'
-import { inTense } from '../../../lib/base/action-names.ts'
+import { actionName, actionPhrase, conjugate, isVerb } from '../../../lib/base/action-names.ts'
 import { minutes } from '../../../lib/base/clock.ts'
+import { formerPhrase } from '../../../lib/compat/former-phrases.ts'
 import { canEnd, isRelated } from '../../../lib/incidents/related-actions.ts'
 import { storageKey } from '../../../lib/problems/scene.ts'
 import { tools } from '../../../lib/tools/registry.ts'
@@ -166,16 +168,22 @@ test('an action on another target counts only for the problem that it works on',
 })
 
 test('the verb of every action has its tenses in lib/base/action-names.ts', () => {
-  const actions = tools.flatMap(({ words }) => [words?.action, words?.variant?.action])
-  assert.equal(
-    actions.filter((action) => action && !inTense(action, 'past')),
-    [],
-  )
+  for (const { name: tool, words } of tools) {
+    const variant = words?.variant
+    for (const args of [{}, variant && { [variant.argument]: variant.is }]) {
+      const action = { tool, label: '303 web', args }
+      assert.ok(
+        actionPhrase(action).every(([verb]) => isVerb(verb)),
+        tool,
+      )
+      assert.equal(actionPhrase(action), formerPhrase(actionName(action)), tool)
+    }
+  }
 })
 
 test('both verbs of an action change their tense', () => {
   assert.is(
-    inTense('Force stop and start 103 docker', 'past'),
+    conjugate(formerPhrase('Force stop and start 103 docker'), 'past'),
     'force-stopped and started 103 docker',
   )
 })
