@@ -1,6 +1,7 @@
 /** Each panel as rows for the wall: a sign, a name, a few words, two figures at most. */
 
-import { nameSubject } from '../../lib/base/account/problem.ts'
+import { titleOf } from '../../lib/base/account/incidents.ts'
+import { fillBesideName, nameSubject } from '../../lib/base/account/problem.ts'
 import { DASH, duration, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
@@ -127,12 +128,10 @@ const incidentSigns: { [sign in IncidentRow['sign']]?: WallSign } = {
   unknown: 'unknown',
   proven: 'well',
 }
-const withoutLead = (title: string, name: string): string =>
-  title.startsWith(`${name} `) ? title.slice(name.length + 1) : title
-const incidentRow = ({ sign, title, source, at }: IncidentRow): WallRow => ({
+const incidentRow = ({ sign, source, at }: IncidentRow): WallRow => ({
   sign: incidentSigns[sign] ?? 'off',
   name: shown(nameSubject(source)),
-  words: withoutLead(title, nameSubject(source)),
+  words: shown(titleOf(source, fillBesideName)),
   figures: [at],
 })
 

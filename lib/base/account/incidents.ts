@@ -2,7 +2,7 @@ import { formerPhrase } from '../../compat/former-phrases.ts'
 import { conjugate } from '../action-names.ts'
 import { duration, someOf, withStop } from '../format.ts'
 import type { EndCause, IncidentEnd } from './facts.ts'
-import { fillName, headlineOf, nameSubject, problemSentence, type Told } from './problem.ts'
+import { fillName, headlineOf, headlineTemplate, problemSentence, type Told } from './problem.ts'
 
 type Ended = Told & { end?: IncidentEnd | undefined }
 
@@ -60,13 +60,16 @@ const describeLength = (told: Told, { isBack, lastedMs = 0 }: IncidentEnd): stri
   return `${isPlural(told) ? 'They were' : 'It was'} down for ${time}.`
 }
 
-const writeRecoveryHeadline = (told: Told, { isBack, cause }: IncidentEnd): string => {
-  const name = nameSubject(told)
-  if (isBack && told.kind === 'quorum.lost') return `${name} has its quorum again`
-  if (isBack) return `${name} ${isPlural(told) ? 'are' : 'is'} back`
+const writeRecoveryHeadline = (
+  told: Told,
+  { isBack, cause }: IncidentEnd,
+  fill = fillName,
+): string => {
+  if (isBack && told.kind === 'quorum.lost') return fill('{name} has its quorum again', told)
+  if (isBack) return fill(`{name} ${isPlural(told) ? 'are' : 'is'} back`, told)
   const words = cause.is === 'moot' ? undefined : told.recovery
   if (!words) return `The problem “${headlineOf(told)}” has ended`
-  return fillName(words, told)
+  return fill(words, told)
 }
 
 /** `pve is back`, and `Jarvis woke it. It was down for 55 s.` The `reader` is called "you". */
@@ -100,8 +103,13 @@ export const incidentSentence = (incident: Ended): string => {
 }
 
 /** The title of an incident in lists and on its page. Good news does not state the problem. */
-export const titleOf = (incident: Ended & { endedAt?: number | undefined }): string => {
+export const titleOf = (
+  incident: Ended & { endedAt?: number | undefined },
+  fill = fillName,
+): string => {
   const { end, endedAt } = incident
   const isRecovery = end && endedAt !== undefined && !end.isOneOff && end.cause.is !== 'merged'
-  return isRecovery ? writeRecoveryHeadline(incident, end) : headlineOf(incident)
+  return isRecovery
+    ? writeRecoveryHeadline(incident, end, fill)
+    : fill(headlineTemplate(incident), incident)
 }

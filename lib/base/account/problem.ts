@@ -68,6 +68,10 @@ export const nameSubject = (told: Told): string => {
 export const fillName = (words: string, told: Told): string =>
   words.replace('{name}', () => nameSubject(told))
 
+/** A row that shows the name in a column of its own does not begin its words with it. */
+export const fillBesideName = (words: string, told: Told): string =>
+  fillName(words.replace(/^\{name\} /, ''), told)
+
 const MOST_LINES = 3
 
 const describeEvidence = ({ says, evidence = [], words }: Told): string[] =>
@@ -78,10 +82,13 @@ const describeEvidence = ({ says, evidence = [], words }: Told): string[] =>
     .filter(({ isEssential }, index) => isEssential || (!words?.why && index < MOST_LINES))
     .map(({ label, value, sentence }) => sentence ?? withStop(`${label}: ${value}`))
 
-export const describeProblem = (told: Told): Account => {
-  const { headline = `{name} ${told.says}`, why = [] } = told.words ?? {}
-  return { headline: fillName(headline, told), why: [...why, ...describeEvidence(told)] }
-}
+export const headlineTemplate = ({ words, says }: Told): string =>
+  words?.headline ?? `{name} ${says}`
+
+export const describeProblem = (told: Told): Account => ({
+  headline: fillName(headlineTemplate(told), told),
+  why: [...(told.words?.why ?? []), ...describeEvidence(told)],
+})
 
 export const headlineOf = (told: Told): string => describeProblem(told).headline
 
