@@ -31,6 +31,7 @@ export const createAlertJudge = (scene, truth: Truth, naming) => {
     look(problems) {
       for (const check of truth.checks)
         if (truth.resultOf(check).code === 'ok') passedAt.set(check, clock.now())
+      if (!scene.jarvis) return
       for (const alert of scene.alerts.slice(read).filter(({ incident }) => incident))
         if (alert.topic === 'over') judgeRecovery(alert)
         else judgeAlarm(alert)
