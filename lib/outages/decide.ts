@@ -135,6 +135,11 @@ export const decideStep = (step: StepKind, facts: Facts): Decision => {
 
 const decideByEvidence = (step: StepKind, facts: Facts): Decision => {
   const { outage } = facts
+  // While a restart waits for what the service needs, a harsher step would help even less.
+  if (outage && (step === 'reboot' || step === 'search')) {
+    const { when, code } = decideService(outage, facts)
+    if (when === 'at' && code === 'need-is-down') return NEVER
+  }
   switch (step) {
     case 'service':
       return outage ? decideService(outage, facts) : NEVER

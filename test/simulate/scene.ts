@@ -72,7 +72,7 @@ export const createScene = (
     onAlert(message) {
       for (const part of message.parts ?? [message]) {
         note(
-          `  alert (${part.topic}, ${part.kind}): ${part.subject} | ${part.text.replaceAll('\n', ' ')}`,
+          `  alert (${part.topic}, ${part.kind}): ${part.subject} | ${part.text.replaceAll('\n', ' / ')}`,
         )
         scene.alerts.push({ ...part, at: clock.now() })
       }

@@ -6,7 +6,8 @@ import type { CheckState } from '../../checks/types.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { guestName } from '../../problems/scene.ts'
 import type { Scene } from '../../problems/types.ts'
-import { guestOf } from './failing-checks.ts'
+import { type Diagnosis, listDiagnoses } from '../record.ts'
+import { guestOf, ownObjectOf } from './failing-checks.ts'
 import { listUsedPorts } from './needed.ts'
 import { isSameService, parentIn, serviceOf } from './target.ts'
 import type { Evidence } from './types.ts'
@@ -69,6 +70,11 @@ const judgeCheck = (
   return [{ name: harmless(check.name), isDown: status === 'down', since }]
 }
 
+const findLastDiagnosis = (state: CheckState, scene: Scene): Diagnosis | undefined =>
+  (scene.openOn?.('check.down', ownObjectOf(state)) ?? [])
+    .flatMap(listDiagnoses)
+    .find(({ service }) => isSameService(service, serviceOf(state)))
+
 export const guessNeeds = (
   state: CheckState,
   scene: Scene,
@@ -89,8 +95,10 @@ export const guessNeeds = (
   ]
   const returns = candidates.filter(({ isDown }) => !isDown).map(({ since }) => since)
   const relief = scene.examinationOf?.(state.check.name)?.relief
-  return {
-    suspectedNeed: candidates.find(({ isDown }) => isDown)?.name,
-    needBackAt: Math.max(relief?.at ?? 0, ...returns) || undefined,
-  }
+  const suspectedNeed = candidates.find(({ isDown }) => isDown)?.name
+  const before = findLastDiagnosis(state, scene)
+  // The times of a check do not always show its return, as after a power cut.
+  if (before?.suspectedNeed && !suspectedNeed) returns.push(scene.now)
+  if (before?.needBackAt && before.needBackAt > state.since) returns.push(before.needBackAt)
+  return { suspectedNeed, needBackAt: Math.max(relief?.at ?? 0, ...returns) || undefined }
 }

@@ -71,6 +71,7 @@ const TABLE = [
   ['service', 'unhealthy', { checks: [], signs: undefined }, 'click: not-proved'],
   ['service', 'maintenance', { since: ago(60) }, 'click: not-proved, discouraged'],
   ['service', 'frozen', { keepsRelapsing: true }, 'in 6: does-not-last'],
+  ['reboot', 'fails-inside', { suspectedNeed: 'db' }, 'never: cannot-help'],
   ['reboot', 'watching', {}, 'never: cannot-help'],
   ['reboot', 'watching', { keepsRelapsing: true, mayReboot: true }, 'click: owners-choice'],
   ['resume', 'asleep', { personActedAt: NOW }, 'now: is-down'],

@@ -138,7 +138,7 @@ export const LASTING: Record<string, LastingFault> = {
   deadlock: stuck(CONDUCTS.deadlocked),
   'deadlock of its workers': stuck({ answers: 'silent', isAccepting: true }),
   'endless loop': stuck(CONDUCTS.spinning),
-  'maintenance mode': stuck({ answers: 503 }),
+  '503 until a restart': stuck({ answers: 503 }),
   'errors until a restart': stuck({ answers: 500 }),
   'sleeping VM': { cure: 'unasked', fits: isInVm, begin: halt('suspended') },
 

@@ -27,4 +27,9 @@ for (const [seed, ...cases] of SEEDS)
     for (const name of cases) assert.ok(counts[name], `The history lacks "${name}".`)
   })
 
+seeds('after a power cut, a client gets time to reconnect to its database', async () => {
+  const { violation } = await playLiveness(livenessHistoryOf(3196, true))
+  assert.not.ok(violation, violation?.text)
+})
+
 seeds.run()
