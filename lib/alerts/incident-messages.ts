@@ -28,10 +28,11 @@ const orderCause = (
   { outage, words }: Incident,
   why: readonly string[],
   error: string | undefined,
+  step: string,
 ): (string | undefined)[] => {
   const { cause, reason } = outage?.diagnoses[0] ?? {}
-  if (!error || cause !== 'crashed' || words?.isPlural) return [why.join(' '), error]
-  return [error, why.slice(reason === 'failed' && words?.why?.length ? 1 : 0).join(' ')]
+  if (!error || cause !== 'crashed' || words?.isPlural) return [why.join(' '), step, error]
+  return [error, why.slice(reason === 'failed' && words?.why?.length ? 1 : 0).join(' '), step]
 }
 
 /** `step`: the next step in the words of an alert, if its problem has them. */
@@ -46,14 +47,13 @@ export type Alarm = {
 export const alarmMessage = (incident: Incident, alarm: Alarm): Message => {
   const { step = incident.nextStep, notes, status, logLines, opinion } = alarm
   const { headline, why } = describeProblem(incident)
+  const approval = status?.is === 'approval' && 'Its repair is waiting for your approval.'
   return {
     topic: incident.severity === 'crit' ? 'critical' : 'warning',
     severity: incident.severity,
     subject: harmless(headline, LONGEST_REASON),
     text: linesOf(
-      ...orderCause(incident, why, quoteError(incident, logLines)),
-      status?.is === 'approval' && 'Its repair is waiting for your approval.',
-      step,
+      ...orderCause(incident, why, quoteError(incident, logLines), linesOf(approval, step)),
       opinion && describeOpinion(opinion),
       ...notes.map(({ text, madeBy }) => `Note by ${madeBy}: ${text}`),
     ),

@@ -140,7 +140,9 @@ export const createRecorder = (options: Options): Recorder => {
   }
 
   /** By incident: its victims at the last look. */
-  const victimsOf = new Map<number, Set<string>>()
+  const victimsOf = new Map(
+    [...active.values()].map(({ id, outage }) => [id, new Set(outage?.checks)]),
+  )
   /** After a restart, the record of the incident tells which ones it had. */
   const newVictims = ({ id, outage }: Incident, { problem }: Tracked): string[] => {
     const known = victimsOf.get(id) ?? new Set(outage?.checks)
@@ -152,7 +154,10 @@ export const createRecorder = (options: Options): Recorder => {
       const { victims, outage } = entry.problem
       // Two checks of one service are one victim. If one recovers first, the other is no news.
       const checks = outage?.checks ?? []
-      if (id && victims) victimsOf.set(id, new Set([...victims, ...checks]))
+      // After a start of Jarvis, the checks of an outage get their first results one by one.
+      const known = outage ? [...(victimsOf.get(id ?? 0) ?? [])] : []
+      const unproven = known.filter((name) => !outage?.stillWorking?.includes(name))
+      if (id && victims) victimsOf.set(id, new Set([...victims, ...checks, ...unproven]))
     }
   }
 

@@ -92,5 +92,5 @@ export const explainWait = (
     return 'Jarvis leaves it alone as long as it makes progress.'
   if (decision.code !== 'need-is-down') return undefined
   const need = listDiagnoses(problem).find(({ suspectedNeed }) => suspectedNeed)?.suspectedNeed
-  return `It may need ${need}, which is down too, so Jarvis waits until ${timeOfDay(decision.at, timeZone)} before it restarts it.`
+  return `It may need ${need}, which is down too, so Jarvis puts off the restart until ${need} is back, or until ${timeOfDay(decision.at, timeZone)}.`
 }

@@ -239,6 +239,7 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
     explanation.severity = 'warn'
   if (all.every((one) => isStoppedOnRequest(one.diagnosis, facts, scene, severity === 'info')))
     explanation.severity = 'info'
+  if (severity && diagnosis.reason === 'recovering') explanation.severity = severity
   if (severity === 'info' && isJustSwitchedOn(diagnosis, facts)) explanation.severity = 'info'
 
   explanation.isWaiting = all.every((one) => isBeingExamined(one, guest, scene))

@@ -269,9 +269,9 @@ const meanings = {
   installing: {
     cause: 'starting',
     blame: 'starting',
-    says: 'The guest is installing packages',
-    past: 'The guest was installing packages',
-    advice: WAIT,
+    says: 'The guest is installing packages, which may or may not be the cause',
+    past: '{it} was down while the guest installed packages',
+    advice: 'Jarvis waits up to an hour for the installation to end, and then looks again.',
     lies: 'guest',
   },
   working: atWork(
@@ -481,7 +481,7 @@ const meanings = {
   'neighbour-failed': {
     cause: 'dependency',
     blame: 'broken',
-    says: 'In the guest, {detail} has failed at the same time',
+    says: '{service} probably fails because {detail} is down',
     past: '{it} had failed together with {detail}',
     advice: 'Bring {detail} back first.',
     step: RESTART_ANYWAY,
@@ -612,7 +612,7 @@ const meanings = {
     blame: 'unready',
     says: '{service} has been idle since its start, and does not answer properly',
     past: '{it} did not answer properly after its start',
-    advice: READ_LOG,
+    advice: 'It may still be starting. If it stays down, its incident will offer the next step.',
     step: WAIT_THEN_RESTART,
   },
   'fails-inside': stuck(

@@ -60,7 +60,8 @@ export const withRecentUpdate = (problem: Problem, scene: Scene): Problem => {
   if (updates.length === 0) return problem
   const isSuspect = isEvidenceAgainstUpdate(problem)
   // Beside another cause, a message that names the update would suggest a connection.
-  const isRelevant = isSuspect || listDiagnoses(problem)[0]?.cause === 'starting'
+  const { cause, needBackAt } = listDiagnoses(problem)[0] ?? {}
+  const isRelevant = !needBackAt && (isSuspect || cause === 'starting')
   const toLine = isRelevant ? essentialLine : pageLine
   const named = updates
     .slice(0, MOST_NAMED)

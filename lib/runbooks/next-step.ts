@@ -162,11 +162,13 @@ const isResting = (
     return hasRun && isAttemptOf(attempt, plan) && now - endedAt < REST_MS && endedAt > checkedAt
   })
 
+const isMakingProgress = (problem: Problem): boolean =>
+  listDiagnoses(problem).some(({ signs }) => signs?.isMakingProgress)
+
 /** "Give it time" would contradict a restart that has been made or is announced. */
 const selectAdvice = (problem: Problem, { automatic, attempts }: Course): string | undefined => {
   const cause = findFault(problem)?.cause
-  const isRestarted =
-    attempts.length > 0 || (automatic && automatic.decision.code !== 'makes-progress')
+  const isRestarted = attempts.length > 0 || (automatic && !isMakingProgress(problem))
   return isRestarted && (cause === 'starting' || cause === 'busy') ? undefined : problem.nextStep
 }
 
@@ -177,10 +179,11 @@ const describeChoice = (
   { button, otherButton }: NextStep,
 ): string | undefined => {
   const { state, automatic, next, other } = course
-  // While a restart waits for what the service needs, a harsher step would help even less.
-  if (!button || (otherButton && automatic === other && other?.decision.code === 'need-is-down')) {
+  if (!button) {
     if (!otherButton || !other?.decision.isDiscouraged) return invite(otherButton, false)
-    return automatic === other && other.decision.code !== 'makes-progress'
+    // An alert invites nobody to interrupt a migration.
+    if (isMakingProgress(problem)) return undefined
+    return automatic === other
       ? `If you do not want to wait, ${sayPress(otherButton)}.`
       : `A restart is unlikely to help, but the incident has the button "${otherButton.text}".`
   }

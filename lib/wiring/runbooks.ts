@@ -1,5 +1,7 @@
 import { join } from 'node:path'
 import type { OnStop } from '../base/cleanup.ts'
+import { isWithin, minutes } from '../base/clock.ts'
+import { keyOf } from '../base/keys.ts'
 import { addCrashEvidence } from '../problems/subjects/nodes.ts'
 import { createInvestigations } from '../runbooks/investigations/investigations.ts'
 import { switchedOff } from '../runbooks/names.ts'
@@ -13,6 +15,16 @@ import type { Needs } from './services.ts'
 type ForRunbooks = Needs<'checks' | 'backupServers' | 'presence'> &
   Needs<'config' | 'clock' | 'log' | 'bus' | 'sites' | 'macOf'> &
   Needs<'incidents' | 'stop' | 'safety' | 'llm' | 'jobs' | 'tools' | 'records'>
+
+/** The first alert of an outage leaves within this time. */
+const FIRST_ALERT_MS = minutes(2)
+
+/** The first alert must not announce a restart that somebody's work is going to put off. */
+const askWhoWorks = ({ checks, presence, clock }: ForRunbooks): void => {
+  for (const { check, status, since } of checks.list())
+    if (check.guest && status === 'down' && isWithin(since, FIRST_ALERT_MS, clock.now()))
+      void presence.read(keyOf('guest', check.guest))
+}
 
 /** Runbooks, built in and from the data folder, and investigations; bound by level and STOP. */
 export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
@@ -41,6 +53,7 @@ export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
     own: createOwnRunbooks(join(config.data, 'runbooks')),
   })
   onStop(() => runbooks.close())
+  onStop(bus.on('checks.changed', () => askWhoWorks(services)))
   warnOfNames(services, runbooks.own, onStop)
   const perDay = switchedOff(off, runbooks.own()).includes('all') ? 0 : investigationsPerDay
   const investigations = createInvestigations({ ...bound, llm, runbooks, perDay })

@@ -36,13 +36,11 @@ export const createMailHtml =
     const repeats = incidents
       .ended({ object: incident.object, endedSince: clock.now() - days(RECENT_DAYS) })
       .filter(({ id, kind }) => kind === incident.kind && id !== incident.id).length
-    const notes = incidents.keptNotes.about(incident)
     return incidentMail({
       message,
       incident: config.repairs.logLinesInAlerts > 0 ? incident : withoutLogLines(incident),
       entries,
       repeats,
-      notes,
       place,
       timeZone: config.timeZone,
     })

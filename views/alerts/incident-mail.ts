@@ -3,7 +3,6 @@ import { html } from 'hono/html'
 import type { Message } from '../../lib/alerts/types.ts'
 import { count, dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import { shown } from '../components/safe-text.ts'
 import { rowText, timelineOf } from '../incidents/story.ts'
@@ -29,7 +28,6 @@ export type IncidentMail = {
   entries: readonly LogEntry[]
   /** Other incidents of this kind on the object within `RECENT_DAYS`. */
   repeats?: number
-  notes?: readonly KeptNote[]
   place: MailPlace
   timeZone: string
 }
@@ -42,7 +40,6 @@ export const incidentMail = ({
   incident,
   entries,
   repeats = 0,
-  notes = [],
   place,
   timeZone,
 }: IncidentMail): string => {
@@ -51,8 +48,7 @@ export const incidentMail = ({
   const isOver = message.topic === 'over'
   const page = paths.incident(incident.id)
   const link = message.url ?? (place.base && `${place.base}${page}`)
-  // Notes have a table of their own.
-  const lead = message.text.split('\n').filter((line) => !line.startsWith('Note by '))
+  const lead = message.text.split('\n')
   return mailFrame(
     {
       tone: isOver ? 'good' : severity,
@@ -63,7 +59,6 @@ export const incidentMail = ({
     },
     html`${mailLead(shown(lead.join(' '), '') || `Since ${time(seenSince)}.`)}
 ${isOver && endedAt !== undefined ? phases(incident, entries, time) : ''}
-${notes.length > 0 ? html`${mailHeading('Notes')}${mailTable(notes.map(({ text, madeBy }) => mailCell(`${shown(madeBy)}: ${text}`)))}` : ''}
 ${evidence.length > 0 ? html`${mailHeading('Evidence')}${mailTable(evidence.map((e) => html`${mailCell(shown(e.label), { tone: 'quiet', style: 'width:150px' })}${mailCell(shown(e.value))}`))}` : ''}
 ${mailHeading('Timeline', incident.times > 1 ? `reopened ${count(incident.times - 1, 'time')}` : '')}
 ${mailTable(

@@ -305,6 +305,7 @@ export const checkProblems = subject({
   'check.down': failure('Service down', down, lasting(WAIT_FOR_CAUSE_MS, seconds(20)), {
     repair: restartService,
     sequence: CHECKED_STEPS,
+    isSeenLate: true,
     manual: examine,
   }),
   'check.blind': advice('Check without a verdict', blind, lasting(minutes(2)), {
