@@ -27,7 +27,7 @@ test('an updater at another address than the approved one is refused, also with 
     const site = { ssh: { exec }, clock: { now: () => 1 } }
     const ref = { node: 'pve', kind: 'lxc', vmid: 302 }
     const guest = { ref, label: '302 wiki', wanted: [{ to: '2.0' }], updater: approved }
-    return confirmApplication(site, { save() {} }, guest, { see() {}, set() {} })
+    return confirmApplication(site, { save() {} }, guest, { of() {}, see() {}, set() {} })
   }
   assert.equal(await confirmWith(approved), [{ name: 'wiki', from: '1.0', to: '2.0' }])
   assert.is(
