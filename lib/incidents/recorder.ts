@@ -89,6 +89,10 @@ export const createRecorder = (options: Options): Recorder => {
   /** Open incidents whose problem has not been seen since the start, so it may have ended long ago. */
   const unseen = new Set([...active.values()].map(({ id }) => id))
 
+  /** The incidents of nodes that were already off when Jarvis started, for a time that it does not know. */
+  const foundAtStart = new Set<number>()
+  let hasRecorded = false
+
   /** By problem: when it began, where its rule counts from before it was seen. */
   const beginnings = new Map<string, number | undefined>()
 
@@ -133,7 +137,8 @@ export const createRecorder = (options: Options): Recorder => {
     const cause = isGone ? GUEST_IS_GONE : causeOfEnd(incident, entries, clock.now())
     return {
       cause: credits.get(id) ?? cause,
-      lastedMs: unseen.has(id) ? undefined : Math.max(0, clock.now() - beganAt),
+      lastedMs:
+        unseen.has(id) || foundAtStart.has(id) ? undefined : Math.max(0, clock.now() - beganAt),
       isBack: isBack(incident),
       isOneOff: kindInfo(incident.kind).isOneOff,
     }
@@ -217,6 +222,7 @@ export const createRecorder = (options: Options): Recorder => {
       credits.delete(incident.id)
       victimsOf.delete(incident.id)
       beginnings.delete(id)
+      foundAtStart.delete(incident.id)
       changes.ended.push(incident)
     }
     return changes
@@ -240,6 +246,9 @@ export const createRecorder = (options: Options): Recorder => {
   const record: Recorder['record'] = (tracked, isOwn) => {
     try {
       const changes = db.tx(() => save(tracked, isOwn))
+      for (const { id, kind } of changes.opened)
+        if (!hasRecorded && kind === 'node.lost') foundAtStart.add(id)
+      hasRecorded = true
       remember(changes)
       rememberVictims(tracked)
       emit(changes)

@@ -128,6 +128,12 @@ const isStoppedOnRequest = (
   return wasQuiet || (endedAt !== undefined && scene.wasAskedToStop?.(guest.vmid, endedAt) === true)
 }
 
+/** The first cause of an outage may be gone while its service is still down. */
+const recallLack = ({ reason }: Diagnosis, { examination }: Facts): string[] =>
+  examination?.relief && reason !== 'not-recovered'
+    ? [`It was already down while ${examination.relief.text}.`]
+    : []
+
 /** What a person had switched off, and has just switched on again, needs a moment before its check passes. */
 const isJustSwitchedOn = (
   { cause, reason, service }: Diagnosis,
@@ -197,7 +203,12 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
     sentence,
     words: {
       why: sentence
-        ? [`${sentence}.`, ...quoteResult(diagnosis, facts), ...others.slice(0, 1).map(withStop)]
+        ? [
+            `${sentence}.`,
+            ...recallLack(diagnosis, facts),
+            ...quoteResult(diagnosis, facts),
+            ...others.slice(0, 1).map(withStop),
+          ]
         : undefined,
       past: describePast(diagnosis.reason, diagnosis.detail, nameInPast(diagnosis, all)),
       service: diagnosis.service && !meaning.lies ? nameOf(diagnosis.service.name) : undefined,

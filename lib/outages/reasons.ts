@@ -476,7 +476,7 @@ const meanings = {
     says: '{service} needs the device {detail}, which is gone',
     past: '{it} had lost the device {detail}',
     advice:
-      'Plug it in again, and check that the guest still gets it: its name or USB port may have changed.',
+      'Plug the device in again, and check that the guest still gets it: its name or USB port may have changed.',
   },
   'neighbour-failed': {
     cause: 'dependency',
@@ -536,7 +536,7 @@ const meanings = {
     cause: 'dependency',
     blame: 'unready',
     says: '{service} takes requests, and seems to wait for the application behind it',
-    past: '{it} seemed to wait for the application behind it',
+    past: '{it} took requests without answering them',
     advice: 'Check that application. If the check names its unit or container, Jarvis examines it.',
     step: WAIT_THEN_RESTART,
   },

@@ -40,7 +40,7 @@ const describe = (
   timeZone = 'UTC',
 ) => {
   const gone = snapshot || backup || oldImages ? '' : '. It can no longer be rolled back'
-  return `${label} got an update of ${what} on ${dateTime(at, timeZone).slice(0, -3)}${gone}`
+  return `The guest ${label} got an update of ${what} on ${dateTime(at, timeZone).slice(0, -3)}${gone}`
 }
 
 export const rollbackOf = ({ vmid, snapshot, backup }: RecentUpdate): Step =>

@@ -118,7 +118,9 @@ const describeIntent = (course: Course, occasion: Occasion): string | undefined 
     return automatic.losesNothing
       ? `Jarvis keeps trying to ${what}, and its next try is ${when}.`
       : `Jarvis will try to ${what} again ${when}.`
-  return `Unless it recovers, Jarvis will ${what} ${when}.`
+  const sooner =
+    findFault(occasion.problem)?.reason === 'watching' ? ', or sooner if it turns out to hang' : ''
+  return `Unless it recovers, Jarvis will ${what} ${when}${sooner}.`
 }
 
 /** For an alert: one sentence says that a start has failed, and that the tries go on. */
@@ -167,6 +169,7 @@ const isMakingProgress = (problem: Problem): boolean =>
 
 /** "Give it time" would contradict a restart that has been made or is announced. */
 const selectAdvice = (problem: Problem, { automatic, attempts }: Course): string | undefined => {
+  if (automatic?.decision.code === 'need-is-down') return undefined
   const cause = findFault(problem)?.cause
   const isRestarted = attempts.length > 0 || (automatic && !isMakingProgress(problem))
   return isRestarted && (cause === 'starting' || cause === 'busy') ? undefined : problem.nextStep
@@ -184,8 +187,8 @@ const describeChoice = (
     // An alert invites nobody to interrupt a migration.
     if (isMakingProgress(problem)) return undefined
     return automatic === other
-      ? `If you do not want to wait, ${sayPress(otherButton)}.`
-      : `A restart is unlikely to help, but the incident has the button "${otherButton.text}".`
+      ? `It may only need more time, but you can ${sayPress(otherButton)}.`
+      : `Jarvis does not advise a restart yet, but the incident has the button "${otherButton.text}".`
   }
   // What made a start fail may go by itself, and a check may allow a reboot after a while.
   const mayStillAct =

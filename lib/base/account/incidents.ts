@@ -79,7 +79,7 @@ export const describeRecovery = (
   reader?: string,
 ): { headline: string; how: string } => {
   const { cause } = end
-  const past = (cause.is === 'action' && !isPlural(told) && cause.past) || told.words?.past
+  const past = (cause.is === 'action' && cause.past) || told.words?.past
   const repair = describeRepair(told, cause, reader, !past)
   const worksAgain =
     end.isBack && !repair ? `, but ${isPlural(told) ? 'they work' : 'it works'} again` : ''
