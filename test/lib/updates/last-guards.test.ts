@@ -23,7 +23,7 @@ test('an updater at another address than the approved one is refused, also with 
       `${url}\nAPP="wiki"\nupdate_script() {\n  check_for_gh_release "wiki" "a/wiki"\n}\n`,
       'version 1.0\nlatest 2.0\nend\n',
     ]
-    const exec = async () => ({ code: 0, stdout: answers.shift(), stderr: '' })
+    const exec = async () => ({ code: 0, stdout: answers.shift() ?? '', stderr: '' })
     const site = { ssh: { exec }, clock: { now: () => 1 } }
     const ref = { node: 'pve', kind: 'lxc', vmid: 302 }
     const guest = { ref, label: '302 wiki', wanted: [{ to: '2.0' }], updater: approved }
