@@ -52,10 +52,10 @@ export const runChecks = async (options: DoctorOptions): Promise<Finding[]> => {
   const { config, error: appError } = await tryConfig(options.config)
   if (!config) {
     const copy = options.lastValid && (await tryConfig(options.lastValid)).config?.fallback?.copy
-    const mend = copy
+    const advice = copy
       ? `Correct the file and restart Jarvis. Until then, the service or container uses the last valid configuration, ${copy}.`
       : appError.next
-    return [...runtime, bad('configuration', appError.message, mend)]
+    return [...runtime, bad('configuration', appError.message, advice)]
   }
   const server = await options.server(config).catch(() => undefined)
   const reasons = server && (await options.readiness?.(config).catch(() => undefined))

@@ -15,7 +15,7 @@ const fault =
   (name: string, target?: string) =>
   ({ stage }) =>
     stage.scenarios.on(name, target)
-const mend =
+const cure =
   (name: string) =>
   ({ stage }) =>
     stage.scenarios.off(name)
@@ -46,7 +46,7 @@ const outage = (check: string, ...steps): Situation => ({
 })
 const problem = (kind: string, ...steps): Situation => ({ kind, steps })
 const passing = (kind: string, name: string, target?: string): Situation =>
-  problem(kind, fault(name, target), mend(name))
+  problem(kind, fault(name, target), cure(name))
 
 const SITUATIONS: Record<string, Situation> = {
   'A service crashes': outage('home', crash),
