@@ -1,14 +1,14 @@
 title: A flooding log fills the disk of Prometheus
 guests: [prometheus]
 before: |
-  # After SIGUSR1, this service logs 20 MB a second until it is restarted.
+  # After SIGUSR1, this service logs 40 MB a second until it is restarted.
   cat > /usr/local/bin/sensor-bridge <<'END'
   #!/usr/bin/perl
   my $lost;
   $SIG{USR1} = sub { $lost = 1 };
   open my $log, '>>', '/var/log/sensor-bridge.log';
   while (1) {
-    syswrite $log, "The sensor does not answer; trying again\n" x 500_000 if $lost;
+    syswrite $log, "The sensor does not answer; trying again\n" x 1_000_000 if $lost;
     sleep 1;
   }
   END
@@ -17,7 +17,7 @@ before: |
   systemctl start sensor-bridge
 break: |
   # This must never fill the disk of the machine that runs the tests.
-  [ "$(df -m --output=size / | tail -1)" -le 1024 ] || exit 1
+  [ "$(df -m --output=size / | tail -1)" -le 2048 ] || exit 1
   systemctl kill --kill-whom=main --signal=USR1 sensor-bridge
 proof: |
   [ "$(df -m --output=avail / | tail -1)" -ge 20 ] &&

@@ -2,7 +2,7 @@ title: Old temporary files use up the inodes of Prometheus
 guests: [prometheus]
 break: |
   # This must never fill the disk of the machine that runs the tests.
-  [ "$(df -m --output=size / | tail -1)" -le 1024 ] || exit 1
+  [ "$(df -m --output=size / | tail -1)" -le 2048 ] || exit 1
   mkdir /var/tmp/sessions
   cd /var/tmp/sessions
   seq -f 'session-%.0f' "$(df --output=iavail / | tail -1)" | xargs touch -d '60 days ago' 2>/dev/null || true

@@ -1,5 +1,4 @@
 #!/bin/sh
-# disk: 256
 # Prometheus scrapes itself and its node exporter.
 set -eu
 cat > /etc/prometheus/prometheus.yml <<'END'

@@ -30,26 +30,6 @@ server {
 END
 systemctl restart php8.4-fpm nginx
 
-# Each guest is cached by itself, so the tables cannot be written into the guest db at this point.
-# A unit creates them at the first boot instead. It never runs twice, which would hide lost data.
-cat > /usr/local/sbin/install-blog <<'END'
-#!/bin/sh
-set -eu
-curl -fsS --retry 60 --retry-delay 1 --retry-all-errors -o /dev/null \
+curl -fsS -o /dev/null 'http://web/wp-admin/install.php?step=2' \
   -d 'weblog_title=Garden diary&user_name=owner&admin_email=owner@example.com&blog_public=0' \
-  -d 'admin_password=owner-test-password&admin_password2=owner-test-password' \
-  'http://web/wp-admin/install.php?step=2'
-systemctl disable install-blog
-END
-chmod +x /usr/local/sbin/install-blog
-cat > /etc/systemd/system/install-blog.service <<'END'
-[Unit]
-Description=First installation of WordPress
-After=nginx.service php8.4-fpm.service
-[Service]
-Type=oneshot
-ExecStart=/usr/local/sbin/install-blog
-[Install]
-WantedBy=multi-user.target
-END
-systemctl enable install-blog
+  -d 'admin_password=owner-test-password&admin_password2=owner-test-password'
