@@ -16,7 +16,7 @@ import { BROWSES } from './sets.ts'
 type Need = { path: string; pack: string; wantedBy: RegExp; after?: string }
 
 /** Test files that boot the Debian system of the lab. */
-const BOOTS = /test\/(lib\/environments\/real|package)/
+const BOOTS = /test\/(lib\/environments\/real|package|apps\/run)/
 
 const RUNS_DOCKER = /test\/lib\/(updates\/images-real|space\/real)/
 

@@ -1,0 +1,58 @@
+/** The process in a bed. It boots the guests and does one job; the kernel ends the guests with it. */
+import { once } from 'node:events'
+import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { messageOf } from '../../lib/base/errors.ts'
+import { BED, type Container, createContainer } from './container.ts'
+import { playDry } from './dry-run.ts'
+import { type Plan, type Report, type Result, toResult } from './plan.ts'
+
+const FIRST_VMID = 101
+const SETUP_LIMIT_S = 900
+
+const report = (message: Report): Promise<unknown> =>
+  new Promise((sent) => process.send?.(message, undefined, {}, sent))
+
+/** Sets up the last guest, and keeps the files of all. */
+const setUp = async (containers: Container[], saveTo: string): Promise<void> => {
+  const last = containers.at(-1)!
+  const { ok, output } = await last.run(
+    `rm -f /usr/sbin/policy-rc.d; ${last.guest.setup}`,
+    SETUP_LIMIT_S,
+  )
+  if (!ok) {
+    const journal = await last.run('journalctl -n 20 --no-pager', 10)
+    throw new Error(`setup.sh ended with:\n${output}\nThe journal ends with:\n${journal.output}`)
+  }
+  for (const container of containers.toReversed()) await container.stop()
+  const part = `${saveTo}.${process.env.BED}`
+  process.on('exit', () => rmSync(part, { recursive: true, force: true }))
+  mkdirSync(part)
+  for (const container of containers) await container.save(join(part, container.guest.name))
+  if (!existsSync(saveTo)) renameSync(part, saveTo)
+}
+
+const work = async ({ job, guests, hosts }: Plan): Promise<Result> => {
+  writeFileSync(join(BED, 'hosts'), hosts)
+  const containers = guests.map((guest, index) => createContainer(FIRST_VMID + index, guest))
+  for (const container of containers) {
+    symlinkSync(`${container.vmid}`, join(BED, container.guest.name))
+    await container.start()
+    await container.waitForBoot()
+    if (isKept)
+      console.log(
+        `Enter ${container.guest.address} with: test/apps/enter.sh ${process.env.BED} ${container.guest.name}`,
+      )
+  }
+  await report({ is: 'started' })
+  if (job.is === 'dry') return playDry(job.fault, containers)
+  if (job.is === 'setup') await setUp(containers, job.saveTo)
+  return toResult([])
+}
+
+process.on('disconnect', () => process.exit())
+const [plan] = (await once(process, 'message')) as [Plan]
+const isKept = plan.job.is === 'up' || ('keep' in plan.job && plan.job.keep)
+const result = await work(plan).catch((error) => toResult([`The bed failed: ${messageOf(error)}`]))
+await report({ is: 'ended', result })
+if (!isKept) process.exit()

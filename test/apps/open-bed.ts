@@ -1,0 +1,28 @@
+/** Starts the process of a bed, which ends when its channel to this process closes. */
+import { spawn } from 'node:child_process'
+import { join } from 'node:path'
+import { type Plan, type Report, type Result, toResult } from './plan.ts'
+
+/** `started` resolves when the bed no longer needs much CPU time. */
+export type OpenBed = { started: Promise<unknown>; result: Promise<Result> }
+
+export const openBed = (bundle: string, plan: Plan): OpenBed => {
+  // The script is detached, so that it still cleans up after a signal to the whole process group.
+  const child = spawn(
+    'sh',
+    [join(bundle, 'scripts/bed.sh'), process.execPath, join(bundle, 'bed.js')],
+    {
+      stdio: ['ignore', 2, 2, 'ipc'],
+      detached: true,
+      env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' },
+    },
+  )
+  const result = new Promise<Result>((resolve) => {
+    child.on('message', (report: Report) => report.is === 'ended' && resolve(report.result))
+    child.on('error', ({ message }) => resolve(toResult([`The bed failed: ${message}`])))
+    child.on('close', () => resolve(toResult(['The bed ended without a result.'])))
+  })
+  child.send(plan)
+  const started = new Promise((resolve) => child.once('message', resolve))
+  return { started: Promise.race([started, result]), result }
+}

@@ -1,0 +1,32 @@
+/** What the runner and the process in a bed tell each other. */
+import type { Fault } from './fault-files.ts'
+import type { GuestFile } from './guest-files.ts'
+
+/** `layers` is the `lowerdir` of its overlay. `files` holds what it wrote during the set-up. */
+export type BedGuest = GuestFile & { layers: string; files?: string }
+
+export type Job =
+  | { is: 'setup'; saveTo: string }
+  | { is: 'up' }
+  | { is: 'dry' | 'play'; fault: Fault; trace: string; keep: boolean }
+
+export type Plan = { job: Job; guests: BedGuest[]; hosts: string }
+
+export type Result = {
+  right: boolean
+  clicks: number
+  downtimeS: number
+  falselyResolved: boolean
+  /** The reasons for which the run is wrong. */
+  why: string[]
+}
+
+export type Report = { is: 'started' } | { is: 'ended'; result: Result }
+
+export const toResult = (why: string[]): Result => ({
+  right: why.length === 0,
+  clicks: 0,
+  downtimeS: 0,
+  falselyResolved: false,
+  why,
+})

@@ -1,0 +1,109 @@
+/** `npm run test:apps`: plays faults of real applications, each in a bed of its own. See README.md. */
+import { mkdirSync } from 'node:fs'
+import { availableParallelism, totalmem } from 'node:os'
+import { join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { messageOf } from '../../lib/base/errors.ts'
+import { noContainers } from '../support/containers.ts'
+import { installPackages } from '../support/packages.ts'
+import { bundleBed, OUTPUT } from './bundle.ts'
+import { type Fault, readFaults } from './fault-files.ts'
+import { addNeeded, formatHosts, readGuests } from './guest-files.ts'
+import { prepareGuests } from './layers.ts'
+import { type OpenBed, openBed } from './open-bed.ts'
+import { type Job, type Result, toResult } from './plan.ts'
+
+const BYTES_PER_BED = 1.6 * 2 ** 30
+const BEDS_PER_CORE = 7
+
+const OPTIONS = {
+  faults: { type: 'string' },
+  jobs: { type: 'string' },
+  keep: { type: 'boolean', default: false },
+  json: { type: 'boolean', default: false },
+  dry: { type: 'boolean', default: false },
+  up: { type: 'boolean', default: false },
+} as const
+
+type Run = Result & { name: string }
+
+/** Returns a function that runs at most `most` tasks at once, in the order of their arrival. */
+const limitTo = (most: number) => {
+  const waiting: (() => void)[] = []
+  let count = 0
+  return async <T>(task: () => Promise<T>): Promise<T> => {
+    if (++count > most) await new Promise<void>((go) => waiting.push(go))
+    return task().finally(() => {
+      count--
+      waiting.shift()?.()
+    })
+  }
+}
+
+const countJobs = (given: string | undefined): number => {
+  if (given === undefined)
+    return Math.max(
+      1,
+      Math.min(availableParallelism() * BEDS_PER_CORE, Math.floor(totalmem() / BYTES_PER_BED)),
+    )
+  if (!/^[1-9]\d*$/.test(given)) throw new Error('--jobs takes a whole number from 1.')
+  return Number(given)
+}
+
+const formatRun = ({ name, right, clicks, downtimeS, why }: Run): string =>
+  `${right ? 'right' : 'WRONG'}  ${name}  (clicks: ${clicks}, down: ${downtimeS} s)  ${why.join(' ')}`.trim()
+
+const main = async (): Promise<void> => {
+  const { values, positionals: words } = parseArgs({ options: OPTIONS, allowPositionals: true })
+  const folder = values.faults
+    ? resolve(process.env.INIT_CWD ?? '', values.faults)
+    : join(import.meta.dirname, 'faults')
+  const all = readGuests([join(import.meta.dirname, 'guests'), join(folder, 'guests')])
+  const faults = values.up ? [] : readFaults(folder, words, all)
+  const asJob = limitTo(countJobs(values.jobs))
+  const asStart = limitTo(availableParallelism())
+  if (values.up && words.length === 0) throw new Error('--up needs the names of guests.')
+  installPackages(['test/apps/run.ts'])
+  const obstacle = noContainers()
+  if (obstacle) throw new Error(obstacle)
+  const bundle = await bundleBed()
+  const hosts = formatHosts(all)
+  const prepare = (names: string[]) => prepareGuests(bundle, addNeeded(names, all), hosts)
+  const start = async (names: string[], job: Job): Promise<OpenBed> => {
+    const bed = openBed(bundle, { job, hosts, guests: await prepare(names) })
+    await bed.started
+    return bed
+  }
+  if (values.up) {
+    const { right, why } = await (await start(words, { is: 'up' })).result
+    if (!right) throw new Error(why.join(' '))
+    return console.log(`The guests are up. End them with Ctrl+C or: kill ${process.pid}`)
+  }
+
+  const print = values.json ? console.error : console.log
+  const traces = join(OUTPUT, 'traces')
+  mkdirSync(traces, { recursive: true })
+  const play = async (fault: Fault): Promise<Run> => {
+    const trace = join(traces, `${fault.name}.txt`)
+    const job: Job = { is: values.dry ? 'dry' : 'play', fault, trace, keep: values.keep }
+    const result = await asStart(() => start(fault.guests, job)).then(
+      (bed) => bed.result,
+      (error) => toResult([messageOf(error)]),
+    )
+    const run = { name: fault.name, ...result }
+    print(formatRun(run))
+    return run
+  }
+  const runs = await Promise.all(faults.map((fault) => asJob(() => play(fault))))
+  const wrong = runs.filter(({ right }) => !right).length
+  print(`${runs.length - wrong} passed, ${wrong} failed`)
+  if (values.json) console.log(JSON.stringify({ runs }))
+  if (values.keep) print(`The beds keep running. End them with Ctrl+C or: kill ${process.pid}`)
+  process.exitCode = wrong > 0 ? 1 : 0
+}
+
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130))
+await main().catch((error) => {
+  console.error(messageOf(error))
+  process.exit(2)
+})
