@@ -10,8 +10,7 @@ python3 -m venv /srv/homeassistant/.venv
 cd /srv/homeassistant
 . .venv/bin/activate
 pip install --no-cache-dir uv==0.9.26
-export UV_NATIVE_TLS=1 UV_NO_CACHE=1
-if [ -n "${PIP_CERT:-}" ]; then export SSL_CERT_FILE="$PIP_CERT"; fi
+export UV_NO_CACHE=1
 if [ -n "${PIP_INDEX_URL:-}" ]; then export UV_DEFAULT_INDEX="$PIP_INDEX_URL"; fi
 # The pinned lru-dict has no wheel for Python 3.13, and would need a compiler.
 echo 'lru-dict==1.4.1' > overrides.txt
