@@ -48,6 +48,8 @@ export type LabOptions = {
    * By default only an SSH server answers for them, and that only with `ssh`.
    */
   realContainers?: { cache: string } | undefined
+  /** Puts the caller's own machines behind the containers. */
+  ownContainers?: (world: World) => Containers
 }
 export type LabNode = { name: string; address: string; mac: string; aliases: string[] }
 export type Lab = {
@@ -91,6 +93,7 @@ export const startLab = async ({
   quorum = {},
   cast,
   realContainers: real,
+  ownContainers,
 }: LabOptions = {}): Promise<Lab> => {
   const ending = new AbortController()
   // Each task and each delayed answer listens.
@@ -130,7 +133,7 @@ export const startLab = async ({
     : sshServers &&
       (await playedContainers({ world, clock, openSshServer, port: sshServers.hosts[0]!.port }))
   if (machines) {
-    containers = createContainers(world, machines, log)
+    containers = ownContainers?.(world) ?? createContainers(world, machines, log)
     world.onPower(() => void containers?.follow())
     world.onGuests(() => void containers?.follow())
   }

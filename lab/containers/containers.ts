@@ -29,12 +29,20 @@ export type MachineKind = {
 
 export type DiskName = { vmid: number; snapshot?: string | undefined }
 
+/** A backup is kept like a snapshot, under a name that Proxmox allows for none. `at` is its time in ms. */
+export const nameBackup = (vmid: number, at: number): DiskName => ({
+  vmid,
+  snapshot: `backup.${at}`,
+})
+
 export type Containers = {
   /** The SSH port of every container. */
   port: number
   /** Adapts the machines to the state of the cluster. */
   follow(): Promise<void>
   copy(from: DiskName, to: DiskName): Promise<void>
+  /** Ends the services of a machine in order. Only machines with an init system have it. */
+  shutDown?: (vmid: number) => Promise<void>
   close(): Promise<void>
 }
 

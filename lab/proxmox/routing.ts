@@ -65,7 +65,7 @@ export type Kit = {
   certificates: Certificates
   writeFile: WriteClusterFile
   /** The disks of containers that have a machine behind them. */
-  disks: () => Pick<Containers, 'copy'>
+  disks: () => Pick<Containers, 'copy' | 'shutDown'>
   /** Waits with the lab's clock; ends when the lab stops. */
   wait: (ms: number) => Promise<void>
 }

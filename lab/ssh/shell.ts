@@ -1,4 +1,5 @@
 /** A session on a simulated machine: a command line, or an interactive prompt. */
+import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { type Duplex, PassThrough, type Writable } from 'node:stream'
 import type { ServerChannel } from 'ssh2'
 import type { Clock } from '../../lib/base/clock.ts'
@@ -20,6 +21,8 @@ export type Scene = {
   isTerminal: boolean
   /** Only in containers that were created in the lab. */
   scripts?: PlayedScripts | undefined
+  /** Starts a command as a real process that leads its group. Returns undefined for one that is simulated. */
+  startProcess?: (words: string[]) => Promise<ChildProcessWithoutNullStreams> | undefined
 }
 /** An SSH channel, or the console of a guest. */
 type Channel = Duplex & Pick<ServerChannel, 'exit'> & { stderr: Writable }
@@ -74,6 +77,8 @@ export const runCommand = (words: string[], scene: Scene) =>
 
 const runWords = async (channel: Channel, scene: Scene, words: string[], pid: number) => {
   if (isFollowing(words)) return followJournal(channel, words, scene.place.node, scene.world)
+  const starting = scene.startProcess?.(words)
+  if (starting) return followProcess(channel.pause(), scene, await starting, pid)
   const played = await scene.scripts?.answer(words, () => inputOf(channel))
   if (played) {
     channel.write(played.out)
@@ -85,6 +90,29 @@ const runWords = async (channel: Channel, scene: Scene, words: string[], pid: nu
   channel.write(`${own.out ?? ''}`)
   channel.stderr.write(`${own.err ?? ''}`)
   finish(channel, ended ?? own.code ?? 0)
+}
+
+const followProcess = (
+  channel: Channel,
+  { jobs }: Scene,
+  child: ChildProcessWithoutNullStreams,
+  pid: number,
+): void => {
+  jobs.running.set(pid, () => {
+    try {
+      process.kill(-child.pid!, 'SIGKILL')
+    } catch {
+      // The group has ended already.
+    }
+  })
+  channel.pipe(child.stdin).on('error', () => {})
+  child.stdout.pipe(channel, { end: false })
+  child.stderr.pipe(channel.stderr, { end: false })
+  child.once('close', (code) => {
+    jobs.running.delete(pid)
+    channel.unpipe().resume()
+    finish(channel, code ?? 'KILL')
+  })
 }
 
 const runScript = async (channel: Channel, scene: Scene, script: string, pid: number) => {

@@ -1,13 +1,17 @@
 /** The process in a bed. It boots the guests and does one job; the kernel ends the guests with it. */
 import { once } from 'node:events'
 import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import type { Server } from 'node:net'
 import { join } from 'node:path'
 import { messageOf } from '../../lib/base/errors.ts'
 import { BED, type Container, createContainer } from './container.ts'
 import { playDry } from './dry-run.ts'
 import { type Plan, type Report, type Result, toResult } from './plan.ts'
+import { playFault } from './play.ts'
+import { openTrace } from './trace.ts'
 
-const FIRST_VMID = 101
+/** The simulated cluster gives some lower VMIDs a part of their own. */
+const FIRST_VMID = 501
 const SETUP_LIMIT_S = 900
 
 const report = (message: Report): Promise<unknown> =>
@@ -44,14 +48,23 @@ const work = async ({ job, guests, hosts }: Plan): Promise<Result> => {
         `Enter ${container.guest.address} with: test/apps/enter.sh ${process.env.BED} ${container.guest.name}`,
       )
   }
-  await report({ is: 'started' })
+  const onStarted = () => void report({ is: 'started' })
+  if (job.is === 'play')
+    return playFault({
+      fault: job.fault,
+      containers,
+      trace: openTrace(job.trace),
+      listener,
+      onStarted,
+    })
+  onStarted()
   if (job.is === 'dry') return playDry(job.fault, containers)
   if (job.is === 'setup') await setUp(containers, job.saveTo)
   return toResult([])
 }
 
 process.on('disconnect', () => process.exit())
-const [plan] = (await once(process, 'message')) as [Plan]
+const [plan, listener] = (await once(process, 'message')) as [Plan, Server | undefined]
 const isKept = plan.job.is === 'up' || ('keep' in plan.job && plan.job.keep)
 const result = await work(plan).catch((error) => toResult([`The bed failed: ${messageOf(error)}`]))
 await report({ is: 'ended', result })

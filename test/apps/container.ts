@@ -16,6 +16,7 @@ import {
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
+import { GiB } from '../../lab/world/types.ts'
 import { hash, NODE_ADDRESS } from './guest-files.ts'
 import type { BedGuest } from './plan.ts'
 
@@ -24,7 +25,8 @@ export const runProgram = promisify(execFile)
 
 /** The user of this machine that is root in a guest. */
 const ROOT_ID = 100_000
-const FREE_BYTES = 2 ** 30
+/** A disk has whole GiB, as those of Proxmox usually do. */
+const LEAST_FREE_GIB = 0.7
 const FREE_INODES = 50_000
 /** SIGRTMIN+4 tells systemd to power off. */
 const POWER_OFF = 38
@@ -65,7 +67,8 @@ const mountDisk = async (disk: string, guest: BedGuest): Promise<void> => {
   if (!guest.files) return writeFirstFiles(join(disk, 'files/root'), guest.name)
   await copyFiles(guest.files, join(disk, 'files'))
   const { blocks, bfree, bsize, files, ffree } = statfsSync(disk)
-  const limits = `size=${(blocks - bfree) * bsize + FREE_BYTES},nr_inodes=${files - ffree + FREE_INODES}`
+  const sizeGiB = Math.ceil(((blocks - bfree) * bsize) / GiB + LEAST_FREE_GIB)
+  const limits = `size=${sizeGiB}g,nr_inodes=${files - ffree + FREE_INODES}`
   await runProgram('mount', ['-o', `remount,${limits}`, disk])
 }
 
@@ -95,6 +98,7 @@ export const createContainer = (vmid: number, guest: BedGuest) => {
   const files = join(disk, 'files')
   const initFile = join(BED, `${vmid}/init`)
   const mac = `BC:24:11:${hash(guest.name).slice(0, 6).toUpperCase().match(/../g)?.join(':')}`
+  let isRebooting = false
   let running: { pid: number; ended: Promise<unknown> } | undefined
 
   const prepareDisk = async (): Promise<void> => {
@@ -117,7 +121,9 @@ export const createContainer = (vmid: number, guest: BedGuest) => {
       rmSync(initFile, { force: true })
       sendSignal(-child.pid!, 'SIGKILL')
       // The kernel reports a reboot from inside as this signal (man 2 reboot).
-      if (signal === 'SIGHUP') await start(hasNetwork)
+      isRebooting = signal === 'SIGHUP'
+      if (isRebooting) await start(hasNetwork)
+      isRebooting = false
     })
     if (!(await Promise.race([once(child.stdout, 'data'), ended])))
       throw new Error(`${guest.name} does not boot: ${await errors}`)
@@ -133,6 +139,17 @@ export const createContainer = (vmid: number, guest: BedGuest) => {
     await ended
     clearTimeout(timer)
   }
+  /** The inodes grow with the bytes, as those of ext4 do. */
+  const grow = async (size: number): Promise<void> => {
+    const { blocks, bsize, files: inodes } = statfsSync(disk)
+    const factor = size / (blocks * bsize)
+    if (factor <= 1) return
+    await runProgram('mount', [
+      '-o',
+      `remount,size=${size},nr_inodes=${Math.round(inodes * factor)}`,
+      disk,
+    ])
+  }
   const freeze = (value: '0' | '1'): void => {
     if (running) writeFileSync(`/sys/fs/cgroup/lxc/${vmid}/cgroup.freeze`, value)
   }
@@ -140,10 +157,14 @@ export const createContainer = (vmid: number, guest: BedGuest) => {
     vmid,
     guest,
     mac,
-    disk,
+    readDisk(): { size: number; used: number } {
+      const { blocks, bfree, bsize } = statfsSync(disk)
+      return { size: blocks * bsize, used: (blocks - bfree) * bsize }
+    },
+    grow,
     start,
     stop,
-    isRunning: (): boolean => running !== undefined,
+    isRunning: (): boolean => running !== undefined || isRebooting,
     run: (script: string, limitS: number): Promise<Ran> => runInGuest(vmid, script, limitS),
     waitForBoot: (): Promise<Ran> =>
       runInGuest(
@@ -156,15 +177,16 @@ export const createContainer = (vmid: number, guest: BedGuest) => {
       freeze('1')
       await copyFiles(files, to).finally(() => freeze('0'))
     },
-    async load(from: string): Promise<void> {
+    async load(from: string, size: number): Promise<void> {
       await stop(true)
       await prepareDisk()
+      await grow(size)
       await copyFiles(from, files)
     },
   }
 }
 
-export const sendSignal = (pid: number, signal: NodeJS.Signals | number): void => {
+const sendSignal = (pid: number, signal: NodeJS.Signals | number): void => {
   try {
     process.kill(pid, signal)
   } catch {

@@ -65,6 +65,7 @@ const schema = z.strictObject({
   mayReboot: z.boolean().default(false),
   clicks: z.int().min(0).default(2),
   withinS: z.number().positive().default(600),
+  watchS: z.number().positive().default(120),
 })
 
 export type Step = z.infer<typeof step>

@@ -1,12 +1,14 @@
 /** Starts the process of a bed, which ends when its channel to this process closes. */
 import { spawn } from 'node:child_process'
+import type { Server } from 'node:net'
 import { join } from 'node:path'
 import { type Plan, type Report, type Result, toResult } from './plan.ts'
 
 /** `started` resolves when the bed no longer needs much CPU time. */
 export type OpenBed = { started: Promise<unknown>; result: Promise<Result> }
 
-export const openBed = (bundle: string, plan: Plan): OpenBed => {
+/** The bed takes over `listener`, a port of this machine, and passes its connections to Jarvis. */
+export const openBed = (bundle: string, plan: Plan, listener?: Server): OpenBed => {
   // The script is detached, so that it still cleans up after a signal to the whole process group.
   const child = spawn(
     'sh',
@@ -22,7 +24,7 @@ export const openBed = (bundle: string, plan: Plan): OpenBed => {
     child.on('error', ({ message }) => resolve(toResult([`The bed failed: ${message}`])))
     child.on('close', () => resolve(toResult(['The bed ended without a result.'])))
   })
-  child.send(plan)
+  child.send(plan, listener, () => listener?.close())
   const started = new Promise((resolve) => child.once('message', resolve))
   return { started: Promise.race([started, result]), result }
 }

@@ -1,5 +1,7 @@
 /** `npm run test:apps`: plays faults of real applications, each in a bed of its own. See README.md. */
+import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
+import { createServer } from 'node:net'
 import { availableParallelism, totalmem } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -66,11 +68,15 @@ const main = async (): Promise<void> => {
   installPackages(['test/apps/run.ts'])
   const obstacle = noContainers()
   if (obstacle) throw new Error(obstacle)
-  const bundle = await bundleBed()
+  const bundle = await bundleBed(!values.up && !values.dry)
   const hosts = formatHosts(all)
   const prepare = (names: string[]) => prepareGuests(bundle, addNeeded(names, all), hosts)
   const start = async (names: string[], job: Job): Promise<OpenBed> => {
-    const bed = openBed(bundle, { job, hosts, guests: await prepare(names) })
+    const guests = await prepare(names)
+    const listener =
+      job.is === 'play' && job.keep ? createServer().listen(0, '127.0.0.1') : undefined
+    if (listener) await once(listener, 'listening')
+    const bed = openBed(bundle, { job, hosts, guests }, listener)
     await bed.started
     return bed
   }
@@ -94,8 +100,14 @@ const main = async (): Promise<void> => {
     print(formatRun(run))
     return run
   }
+  // An installation would take the CPU from beds that run. Each fault reports a failure of its own guests.
+  await Promise.allSettled(faults.map((fault) => asStart(() => prepare(fault.guests))))
   const runs = await Promise.all(faults.map((fault) => asJob(() => play(fault))))
   const wrong = runs.filter(({ right }) => !right).length
+  if (!values.dry)
+    print(
+      `Falsely resolved: ${runs.filter((run) => run.falselyResolved).length}. The traces are in ${traces}.`,
+    )
   print(`${runs.length - wrong} passed, ${wrong} failed`)
   if (values.json) console.log(JSON.stringify({ runs }))
   if (values.keep) print(`The beds keep running. End them with Ctrl+C or: kill ${process.pid}`)

@@ -85,7 +85,7 @@ const verbs: Verb[] = [
       if (guest && haltOf(guest) === 'paused' && call.values.forceStop !== '1')
         throw died('VM is paused - cannot shutdown')
     },
-    run: ({ world }, guest, call, work) => goDown(world, guest, call, work),
+    run: (kit, guest, call, work) => goDown(kit, guest, call, work),
   },
   {
     name: 'reboot',
@@ -96,8 +96,9 @@ const verbs: Verb[] = [
     before: (_, __, { values }, guest) => {
       if (!guest || !isRunning(guest)) throw died(`VM ${values.vmid} not running`)
     },
-    run: async ({ world }, guest, call, work) => {
-      await goDown(world, guest, call, work)
+    run: async (kit, guest, call, work) => {
+      const { world } = kit
+      await goDown(kit, guest, call, work)
       // With a lock or without a majority a container stops and stays stopped (measured).
       if (!world.hasMajority() || guest.lock) throw notRunning(guest)
       await startGuest(world, guest, work)
@@ -148,13 +149,13 @@ const verbs: Verb[] = [
 /** The guest cannot react, because its disk or its kernel failed. */
 const isStuck = (guest: Guest) => haltOf(guest) !== undefined && haltOf(guest) !== 'paused'
 
-const goDown = async (world: Kit['world'], guest: Guest, { values }: Call, { take }: Work) => {
+const goDown = async ({ world, disks }: Kit, guest: Guest, { values }: Call, { take }: Work) => {
   if (!isRunning(guest)) return
   guest.leaving = guest.kind === 'lxc'
   if (guest.ignoresShutdown || isStuck(guest)) {
     await take(seconds(Number(values.timeout ?? 60)))
     if (values.forceStop !== '1') throw new Error('VM quit/powerdown failed - got timeout')
-  } else await take(DOWN[guest.kind])
+  } else await (disks().shutDown?.(guest.vmid) ?? take(DOWN[guest.kind]))
   guest.leaving = false
   world.become(guest, 'stopped')
 }

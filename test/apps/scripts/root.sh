@@ -29,4 +29,5 @@ cd /
 umount -l dev/.outside
 rmdir dev/.outside
 [ "$1" != /sbin/init ] || echo ready
-exec "$@"
+# systemd skips the units that would need these capabilities.
+exec setpriv --bounding-set=-sys_module,-sys_time,-sys_rawio "$@"

@@ -1,6 +1,7 @@
 /** Restores backups. Follows pve-container's API2/LXC.pm and qemu-server's API2/Qemu.pm. */
 
 import { messageOf } from '../../../../lib/base/errors.ts'
+import { nameBackup } from '../../../containers/containers.ts'
 import { createGuest, hwaddrOf } from '../../../world/new-guests.ts'
 import {
   configPath,
@@ -109,6 +110,7 @@ export const restore = async (
       if (isRefused)
         throw new Error(`restoring '${bind.key}' to bind mount is only possible for root`)
       await unpackContainer({ world, work, guest, archive: { ...archive, saved }, values })
+      await kit.disks().copy(nameBackup(saved.vmid, archive.at), guest)
     } catch (thrown) {
       // Once Proxmox has begun to make volumes, a failure costs the configuration too.
       if (!old || !isRefused) world.remove(guest)

@@ -4,6 +4,7 @@
  * VZDump.pm.
  */
 import { messageOf } from '../../../../lib/base/errors.ts'
+import { nameBackup } from '../../../containers/containers.ts'
 import { recordsForBackup } from '../../../world/records.ts'
 import { groupOf, limitOf, prunedBy, ruleOf, whyNotProtected } from '../../../world/retention.ts'
 import { type Guest, inBrief, isRunning, type Node, type Storage } from '../../../world/types.ts'
@@ -177,7 +178,10 @@ export const vzdumpRoutes = (kit: Kit): Route[] => {
     // What the guest writes from now on is not in the backup.
     const records = recordsForBackup(guest, node.excludePaths)
     made.saved = structuredClone({ ...guest, records, snapshots: [], readHostKey: undefined })
-    await work.take(copying(guest.disk.used))
+    await Promise.all([
+      work.take(copying(guest.disk.used)),
+      kit.disks().copy(guest, nameBackup(guest.vmid, made.at)),
+    ])
     if (storage.full || !hasRoom(world, storage, node, made.size))
       throw new Error(
         `command 'zstd --rsyncable --threads=1' failed: exit code 1: No space left on device`,

@@ -1,0 +1,76 @@
+/** Plays a fault with Jarvis. */
+import type { Server } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { callAsRoot } from '../../lab/proxmox/as-root.ts'
+import { messageOf } from '../../lib/base/errors.ts'
+import type { Container } from './container.ts'
+import type { Fault } from './fault-files.ts'
+import { NODE, startNode } from './node.ts'
+import { type Result, toResult } from './plan.ts'
+import { openSession, type Session } from './session.ts'
+import { type Act, createSteps } from './steps.ts'
+import type { Trace } from './trace.ts'
+import { breakAndWatch } from './watch.ts'
+
+/** Jarvis watches the healthy guests for this long after its checks were added. */
+const SETTLE_MS = 15_000
+/** A fault that waits in `before` keeps other beds from starting for at most this long. */
+const LONGEST_START_MS = 90_000
+
+type Play = {
+  fault: Fault
+  containers: Container[]
+  trace: Trace
+  listener: Server | undefined
+  onStarted(): void
+}
+
+export const playFault = async ({
+  fault,
+  containers,
+  trace,
+  listener,
+  onStarted,
+}: Play): Promise<Result> => {
+  trace(
+    `${fault.title} (wanted: ${fault.want})\n${containers.map(({ vmid, guest }) => `${vmid} ${guest.name}`).join(', ')}`,
+  )
+  setTimeout(onStarted, LONGEST_START_MS)
+  const node = await startNode(containers, trace)
+  let session: Session | undefined
+  /** Jarvis starts as late as possible, so that its first look finds the applications at work. */
+  const ensureSession = async (): Promise<Session> => {
+    if (session) return session
+    await steps.waitForProof()
+    session = await openSession(fault, node, trace, listener)
+    return session
+  }
+  const act: Act = async (step, { vmid, isRunning, waitForBoot }) => {
+    trace(`STEP ${JSON.stringify(step)}`)
+    const post = (path: string, values = {}) =>
+      callAsRoot(node.lab.world, 'POST', `/nodes/${NODE}/${path}`, values)
+    if (step.snapshot) await post(`lxc/${vmid}/snapshot`, { snapname: step.snapshot })
+    if (step.backup) await post('vzdump', { vmid: `${vmid}`, storage: 'local' })
+    if (step.reboot) await post(`lxc/${vmid}/status/reboot`)
+    if (step.tool) {
+      const { vmid: target = vmid, ...rest } = step.args ?? {}
+      const { runTool } = await ensureSession()
+      await runTool(step.tool, { vmid: target ?? undefined, ...rest })
+    }
+    await node.settle()
+    if (isRunning()) await waitForBoot()
+  }
+  const steps = createSteps(fault, containers, act)
+  const play = async (): Promise<Result> => {
+    await steps.run('before')
+    const session = await ensureSession()
+    onStarted()
+    await sleep(SETTLE_MS)
+    await steps.waitForProof()
+    return breakAndWatch({ fault, containers, steps, session, trace })
+  }
+  const result = await play().catch((error) => toResult([`The bed failed: ${messageOf(error)}`]))
+  session?.records.traceOutages()
+  trace(result.right ? 'RIGHT' : `WRONG ${result.why.join('\n')}`)
+  return result
+}
