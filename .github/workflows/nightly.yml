@@ -23,3 +23,21 @@ jobs:
       - run: npm run environments
       - run: npm run claude
       - run: npm audit --prefix dist/bundled
+  apps:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+      # The layers of the guests cannot lie on the overlay of this container.
+      volumes:
+        - /var/cache/jarvis
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$PWD"
+      - run: npm ci
+      - run: npm run test:apps
+      - if: failure()
+        run: grep -l WRONG dist-apps/traces/* | xargs -r tail -n +1

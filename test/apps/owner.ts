@@ -16,7 +16,8 @@ const MOST_CONFIRMATIONS = 3
 export const isApproval = (path: string): boolean => path.startsWith(`${paths.approvals()}/`)
 
 export const becomeOwner = async ({ url, welcomeCode }: Jarvis, trace: Trace) => {
-  const headers = { origin: url, accept: 'text/html', cookie: '' }
+  // On a busy machine, Jarvis may close a kept connection just as it is used again.
+  const headers = { connection: 'close', origin: url, accept: 'text/html', cookie: '' }
   const welcome = await fetch(url + paths.welcome(), {
     method: 'POST',
     redirect: 'manual',
@@ -81,8 +82,8 @@ export const becomeOwner = async ({ url, welcomeCode }: Jarvis, trace: Trace) =>
       if (!form) return trace('Jarvis proposes no check.')
       const fields = form.fields.filter(({ label }) => {
         if (!label) return true
-        // A pattern for a port must not match an address or a VMID.
-        const words = label.replace(/\d+(\.\d+){3}|(in|guest) \d+$/g, '')
+        // A pattern must match neither the address nor the guest.
+        const words = label.replace(/\d+(\.\d+){3}|(in|guest) \S+$/g, '')
         const isAccepted = !unchecked.some((pattern) => new RegExp(pattern, 'i').test(words))
         trace(`${isAccepted ? 'CHECK' : 'NO CHECK'} ${label}`)
         return isAccepted

@@ -15,7 +15,7 @@ const DATA = '/run/jarvis'
 const CONFIG = join(DATA, 'jarvis.yaml')
 const ROLES = ['audit', 'operate', 'manage', 'destroy'] as const
 
-export type Jarvis = { url: string; welcomeCode: string; db: Db }
+export type Jarvis = { url: string; welcomeCode: string; db: Db; hasEnded(): boolean }
 
 const writeConfig = (lab: Lab, port: number): void => {
   const host = lab.ssh!.hosts[0]!
@@ -59,8 +59,14 @@ export const startJarvis = async (lab: Lab, trace: Trace, listener?: Server): Pr
       createInterface({ input }).on('line', (line) => {
         const code = /code=([\w-]+)/.exec(line)?.[1]
         if (code) resolve(code)
-        else if (!/"level":"(info|debug)"/.test(line)) trace(`LOG ${line}`)
+        else if (!/^\S+ info +serve: /.test(line)) trace(`LOG ${line}`)
       })
   })
-  return { url: `http://127.0.0.1:${port}`, welcomeCode, db: await openDb(join(DATA, 'jarvis.db')) }
+  const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null
+  return {
+    hasEnded,
+    url: `http://127.0.0.1:${port}`,
+    welcomeCode,
+    db: await openDb(join(DATA, 'jarvis.db')),
+  }
 }

@@ -59,6 +59,7 @@ export const openSession = async (fault: Fault, node: BedNode, trace: Trace, lis
     records,
     alerts,
     ordered,
+    hasEnded: jarvis.hasEnded,
     /** Runs a tool as the owner, and waits for its job. */
     async runTool(tool: string, args: object): Promise<void> {
       const earlier = records.read().actions.length

@@ -30,7 +30,8 @@ const HOLDS_AT_MOST_S = 120
 
 const INTERRUPTS_GUEST =
   /^guest_(reboot|shutdown|stop|stop_frozen|reset|rollback|restore_over|update_revert)$/
-const LEADS_TO_INTERRUPTION = /runbook=(reboot-guest|force-restart|roll-back-update|restore-backup)$/
+const LEADS_TO_INTERRUPTION =
+  /runbook=(reboot-guest|force-restart|roll-back-update|restore-backup)$/
 
 const matches = (pattern: string, { subject, text }: Alert): boolean =>
   new RegExp(pattern).test(`${subject}\n${text}`)

@@ -80,6 +80,7 @@ export const breakAndWatch = async ({
     if (alert.topic === 'over') verifications.push(verifyRecovery())
   })
   const readJarvis = async (): Promise<void> => {
+    if (session.hasEnded()) throw new Error('Jarvis has ended. The trace has its log.')
     const { open, actions } = records.read()
     const incidents = open
       .map(({ id }) => id)

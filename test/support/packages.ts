@@ -49,6 +49,7 @@ const needs: Need[] = [
     wantedBy: BOOTS,
   },
   { path: '/usr/bin/systemd-nspawn', pack: 'systemd-container', wantedBy: /test\/package/ },
+  { path: '/bin/ip', pack: 'iproute2', wantedBy: BOOTS },
   {
     path: '/usr/bin/caddy',
     pack: 'caddy',
