@@ -76,7 +76,7 @@ export type Incidents = {
   /** The disk that an incident reports as full; undefined without a current reading. */
   diskOf(incident: Incident): Disk | undefined
   /** The updates that may have caused a problem, also one that is muted, dismissed or not yet reported. */
-  suspectUpdates(): RecentUpdate[]
+  suspectUpdates(): (RecentUpdate & { failsSince: number })[]
   /** Looks again now, for example after an action. */
   check(): void
   /** A person acknowledges the incident, which ends its reminders. Returns false if it is over already. */
@@ -390,8 +390,8 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     },
     suspectUpdates: () =>
       watches.flatMap(({ tracked }) =>
-        [...tracked.values()].flatMap(({ problem, phase }) =>
-          phase === 'clearing' ? [] : (problem.suspectUpdates ?? []),
+        [...tracked.values()].flatMap(({ problem: { suspectUpdates = [] }, phase, since }) =>
+          phase === 'clearing' ? [] : suspectUpdates.map((one) => ({ ...one, failsSince: since })),
         ),
       ),
     check,

@@ -10,4 +10,6 @@ export type UpdateServices = JobServices & {
   probations: ProbationStore
   /** An open incident may be its fault, also one that is muted or dismissed. */
   isSuspected(update: Probation): boolean
+  /** When the oldest of those problems began (ms), or Infinity without one. */
+  failsSince(update: Probation): number
 }

@@ -108,6 +108,13 @@ export const openClusterJobs = (needs: ForClusterJobs, onStop: OnStop): ClusterJ
       presence: needs.presence,
       isSuspected: ({ job, vmid }) =>
         incidents.suspectUpdates().some((one) => one.job === job && one.vmid === vmid),
+      failsSince: ({ job, vmid }) =>
+        Math.min(
+          ...incidents
+            .suspectUpdates()
+            .filter((one) => one.job === job && one.vmid === vmid)
+            .map((one) => one.failsSince),
+        ),
       spaceLooks: createSpaceLooks(db, clock),
       looks: createLookStore(db),
       schedules: createScheduleStore(db),

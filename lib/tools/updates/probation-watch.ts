@@ -38,10 +38,10 @@ type Needs = {
 
 /** Call it whenever incidents may have changed, because a repair can end a failure within seconds. */
 export const countFailures = ({ clusterJobs, alerts }: Needs): void => {
-  const { probations, clock, isSuspected } = clusterJobs
+  const { probations, clock, isSuspected, failsSince } = clusterJobs
   for (const probation of probations.all().filter((one) => isOpen(one) && isSuspected(one))) {
     const { run, site, label, what, snapshot, backup } = probation
-    const changes = countFailure(probation, clock.now())
+    const changes = countFailure(probation, clock.now(), failsSince(probation))
     const isNew = changes.failures === UNSTABLE_FROM && probation.failures !== UNSTABLE_FROM
     probations.change(run, isNew ? { ...changes, isHeld: true } : changes)
     if (!isNew) continue

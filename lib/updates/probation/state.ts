@@ -32,10 +32,19 @@ export const deriveState = (probation: Probation, isSuspected: boolean): Probati
   return failures >= UNSTABLE_FROM && !isOnOldImages ? 'unstable' : 'watched'
 }
 
-/** Returns what changes when the update is suspected now. Failures of its own job do not count. */
-export const countFailure = (probation: Probation, now: number): Partial<Probation> => {
+/**
+ * Returns what changes when the update is suspected now, for a problem that began at `since`. The suspicion
+ * can pause while that problem lasts. Failures of the update's own job do not count.
+ */
+export const countFailure = (
+  probation: Probation,
+  now: number,
+  since: number,
+): Partial<Probation> => {
   const { hasWorked, isOnOldImages, failures = 0, failingAt } = probation
   const quietMs = failingAt === undefined ? Infinity : Math.abs(now - failingAt)
   if (!hasWorked || isOnOldImages || quietMs < NOTED_EVERY_MS) return {}
-  return { failingAt: now, failures: quietMs < APART_MS ? failures : failures + 1 }
+  const isCounted =
+    quietMs < APART_MS || (failingAt !== undefined && since <= failingAt && failingAt <= now)
+  return { failingAt: now, failures: isCounted ? failures : failures + 1 }
 }

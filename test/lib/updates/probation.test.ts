@@ -117,8 +117,10 @@ test('its flags give one state, and a long outage counts once', () => {
     assert.is(deriveState(flags, isSuspected), state, JSON.stringify(flags))
   const probation = { ...worked }
   for (let at = 0; at < hours(3); at += minutes(2))
-    Object.assign(probation, countFailure(probation, at))
+    Object.assign(probation, countFailure(probation, at, at))
   assert.is(probation.failures, 1)
+  assert.is(countFailure(probation, hours(4), 0).failures, 1, 'the suspicion has only paused')
+  assert.is(countFailure(probation, hours(4), hours(4)).failures, 2)
 })
 
 test('a replaced check ends a probation, and a probation protects only its own backup', () => {
