@@ -24,10 +24,11 @@ const KEYS = new Map([
 
 const ONLY_ON_PAGE = ['Failed unit', 'Log', 'On', 'Possibly related', 'Same name', 'State', 'Votes']
 
-export const formerEvidence = (lines: readonly Evidence[]): Evidence[] =>
+export const formerEvidence = (lines: readonly Evidence[], says: string): Evidence[] =>
   lines.map((stored) => {
     const line = { ...stored, key: KEYS.get(stored.label) ?? stored.label }
-    return ONLY_ON_PAGE.includes(line.label) ? { ...line, sentence: '' } : line
+    const isSaid = line.sentence === undefined && says.includes(line.value)
+    return isSaid || ONLY_ON_PAGE.includes(line.label) ? { ...line, sentence: '' } : line
   })
 
 /** An outage said "is down", and then its diagnosis or the results of its checks. */

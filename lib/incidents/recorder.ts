@@ -197,7 +197,7 @@ export const createRecorder = (options: Options): Recorder => {
       if (
         !isOpenAgain &&
         !isNews &&
-        !hasOtherAdvice(incident, entry) &&
+        (incident.nextStep ?? '') === (entry.problem.nextStep ?? '') &&
         !hasOtherChecks(incident, entry)
       )
         continue
@@ -331,12 +331,6 @@ const hasChanged = (
 /** The name of an outage leaves out the checks after the third. */
 const hasOtherChecks = ({ outage }: Incident, { problem }: Tracked): boolean =>
   outage?.checks.join() !== (problem.recorded ?? problem.outage)?.checks.join()
-
-/** Figures in the advice of a rule may change with each poll, and are not worth a write. */
-const hasOtherAdvice = ({ nextStep = '' }: Incident, { problem }: Tracked): boolean =>
-  problem.step?.text
-    ? nextStep !== problem.nextStep
-    : nextStep.replace(/[\d.]/g, '') !== (problem.nextStep ?? '').replace(/[\d.]/g, '')
 
 const about = ({ id, object, name, says }: Incident) => ({
   incident: id,

@@ -113,7 +113,9 @@ const findRecovery = ({ problem: id, kind, object }: Row): string | undefined =>
 
 const incidentOf = (row: Row): Incident => ({
   ...row,
-  evidence: row.words ? JSON.parse(row.evidence) : formerEvidence(JSON.parse(row.evidence)),
+  evidence: row.words
+    ? JSON.parse(row.evidence)
+    : formerEvidence(JSON.parse(row.evidence), row.says),
   words: row.words ? JSON.parse(row.words) : formerWords(row.kind, row.says),
   recovery: findRecovery(row),
   outage: row.outage ? JSON.parse(row.outage) : formerOutage(row.kind, JSON.parse(row.evidence)),

@@ -2,7 +2,7 @@
 
 import type { EndCause, JobResult } from '../base/account/facts.ts'
 import { jobSentence, nameUpdate } from '../base/account/jobs.ts'
-import type { Phrase } from '../base/action-names.ts'
+import { actionPhrase, type Phrase } from '../base/action-names.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { isWithin, seconds } from '../base/clock.ts'
 import { withStop } from '../base/format.ts'
@@ -131,9 +131,9 @@ const whyMoot = (watched: Watched, job: Job): string | undefined => {
   return tool === 'guest_start' && isRunning(sites, key) ? 'its guest runs again' : undefined
 }
 
-const byButton = (who = '', button = '', phrase?: Phrase): EndCause => ({
+const byButton = (who: string | undefined, button: string, phrase: Phrase): EndCause => ({
   is: 'action',
-  who,
+  who: who ?? '',
   actions: [button],
   phrase,
 })
@@ -165,12 +165,13 @@ export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
 
   onStop(jobs.onChange(() => catchUp(whyOver)))
   onStop(
-    bus.on('action.finished', ({ tool, target, state, by }) => {
+    bus.on('action.finished', ({ tool, target, label, state, by }) => {
       if (state !== 'done') return
       for (const job of jobs.needingAttention()) {
         const followUp = followUpOf(watched, job)
-        if (followUp.tool === tool && followUp.key === target)
-          settle(job, byButton(by, jobs.followUp(job)?.text))
+        if (followUp.tool !== tool || followUp.key !== target) continue
+        const { text = '', args } = jobs.followUp(job) ?? {}
+        settle(job, byButton(by, text, actionPhrase({ tool, label, args })))
       }
     }),
   )

@@ -47,11 +47,15 @@ type Headline = { sentence: string; rest: string; lead?: Lead }
 /** Sentences of the second line. */
 const MOST = 3
 
-/** Each line as its sentences. */
-type Parts = Pick<Sentence, 'tone' | 'problem'> & { first: string[]; rest: string[] }
+/** Each line as its sentences. `otherAt` is the place in `rest` of the second problem, if that is named. */
+type Parts = Pick<Sentence, 'tone' | 'problem'> & {
+  first: string[]
+  rest: string[]
+  otherAt?: number | undefined
+}
 
 export const sentenceOf = (snapshot: ClusterSnapshot, besides: Besides): Sentence => {
-  const { first, rest, ...state } = partsOf(snapshot, besides, MOST - 1)
+  const { first, rest, otherAt: _, ...state } = partsOf(snapshot, besides, MOST - 1)
   const calm = state.tone === 'well' ? 'No pending approvals.' : ''
   return { ...state, first: joined([...first, calm]), rest: joined(rest) }
 }
@@ -82,6 +86,7 @@ export const partsOf = (snapshot: ClusterSnapshot, besides: Besides, named: numb
       .filter(Boolean),
     tone: toneOf(worst, besides),
     problem: worst,
+    otherAt: named > 0 && others.length > 0 ? (besides.stopped ? 1 : 0) : undefined,
   }
 }
 

@@ -3,7 +3,6 @@
  * than a screen holds, problems come first and the rest is counted.
  */
 
-import { headlineOf } from '../../lib/base/account/problem.ts'
 import { DASH, percent, timeOfDay } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
@@ -63,17 +62,14 @@ const bands: Record<Tone, Band> = { well: 'well', attention: 'amber', lost: 'red
 /** The headline of the HUD, cut to a sentence that can be read from across the room, and a line below. */
 export const headOf = (snapshot: ClusterSnapshot, extra: PanelData): WallHead => {
   const [, ...others] = (extra.problems ?? []).filter(({ severity }) => severity !== 'info')
-  const head = headNaming(1, snapshot, extra)
-  // The line has room for one more problem at most, and leaves out a sentence that is too long.
-  const isComplete =
-    others.length <= 1 && others.every((one) => head.rest.includes(headlineOf(one)))
-  return isComplete ? head : headNaming(0, snapshot, extra)
+  // The line has room for one more problem at most.
+  return headNaming(others.length === 1 ? 1 : 0, snapshot, extra)
 }
 
 const headNaming = (named: number, snapshot: ClusterSnapshot, extra: PanelData): WallHead => {
   const { now, timeZone, stopped, problems, downChecks } = extra
   const besides = { now, timeZone, stopped, problems, downChecks, omitsAge: true }
-  const { first, rest, tone, problem } = partsOf(snapshot, besides, named)
+  const { first, rest, tone, problem, otherAt } = partsOf(snapshot, besides, named)
   const said = tone === 'well' ? ['All is well.', ...first] : first
   // Without a problem, the first sentence says that the nodes are up.
   const at = tone === 'attention' && !problem ? said.length - 1 : 0
@@ -83,24 +79,30 @@ const headNaming = (named: number, snapshot: ClusterSnapshot, extra: PanelData):
     : problem
       ? [`Since ${moment(problem.since, extra)}.`]
       : []
-  const left = [...since, ...said.filter((_, i) => i !== at), ...rest]
+  const lead = [...since, ...said.filter((_, i) => i !== at)]
+  const { line, leftOut } = fitted([...lead, ...rest].map(withShortNames))
+  // A problem whose sentence is too long is counted instead.
+  if (otherAt !== undefined && leftOut.includes(lead.length + otherAt))
+    return headNaming(0, snapshot, extra)
   return {
     band: bands[tone],
     sentence: cut(withShortNames(said[at] ?? ''), 92),
-    rest: fitted(left.map(withShortNames)),
+    rest: line,
   }
 }
 
 /** A long name would push what is said about it off the screen. */
 const withShortNames = (text: string): string => text.replace(/\S{29,}/g, (name) => cut(name, 24))
 
-/** Whole sentences, as many as there is room for. */
-const fitted = ([first = '', ...others]: string[]): string => {
+/** Whole sentences, as many as there is room for. `leftOut` has the places of the others. */
+const fitted = ([first = '', ...others]: string[]): { line: string; leftOut: number[] } => {
   let line = cut(first, REST_COLUMNS)
-  for (const other of others) {
+  const leftOut: number[] = []
+  for (const [index, other] of others.entries()) {
     if (width(line) + 1 + width(other) <= REST_COLUMNS) line = `${line} ${other}`.trim()
+    else leftOut.push(index + 1)
   }
-  return line
+  return { line, leftOut }
 }
 
 const namesOf = (snapshot: ClusterSnapshot, extra: PanelData, signs: Signs): WallName[] => {

@@ -27,6 +27,8 @@ export type ProblemWords = {
   why?: string[] | undefined
   /** What had happened, as a clause for the recovery: `It ran out of memory`. */
   past?: string | undefined
+  /** The `past` of the lack that took the service down, once that lack is over. */
+  firstCause?: string | undefined
   /** The name is that of several services. */
   isPlural?: boolean | undefined
   /** The next step, for a place where its button stands beside it. */
@@ -74,11 +76,9 @@ export const fillBesideName = (words: string, told: Told): string =>
 
 const MOST_LINES = 3
 
-const describeEvidence = ({ says, evidence = [], words }: Told): string[] =>
+const describeEvidence = ({ evidence = [], words }: Told): string[] =>
   evidence
-    .filter(({ sentence, value }) =>
-      sentence === undefined ? !says.includes(value) : sentence !== '',
-    )
+    .filter(({ sentence }) => sentence !== '')
     .filter(({ isEssential }, index) => isEssential || (!words?.why && index < MOST_LINES))
     .map(({ label, value, sentence }) => sentence ?? withStop(`${label}: ${value}`))
 

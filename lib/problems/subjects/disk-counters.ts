@@ -79,7 +79,9 @@ const smartErrors = diskRule(
         return {
           // It names every counter, because evidence is stored anew only when these words change.
           says: `has a disk with ${list(errors.map(({ key, noun }) => count(disk[key], noun)))} (${disk.name})`,
-          evidence: smartEvidence(disk),
+          evidence: smartEvidence(disk).map((line) =>
+            line.count ? { ...line, sentence: '' } : line,
+          ),
           nextStep:
             disk.pending + disk.uncorrectable > 0
               ? PLAN_REPLACEMENT

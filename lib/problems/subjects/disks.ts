@@ -12,6 +12,7 @@ import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { onNode, type Repair } from '../repair.ts'
 import { nodeKey, storageKey } from '../scene.ts'
 import type { Assessment, Rule, Scene } from '../types.ts'
+import { pageLine } from '../words.ts'
 
 /** `missing`: the places without a disk, counted from 1. `isDown`: it is broken or inactive. */
 export type RaidArray = { name: string; missing: number[]; isDown: boolean }
@@ -164,7 +165,7 @@ const hiddenUsb = partRule(
       .filter(({ isHidden }) => isHidden)
       .map(({ port }) => ({
         says: `does not recognise a USB disk (port ${port})`,
-        evidence: [{ label: 'Plugged in at', value: port }],
+        evidence: [pageLine('Plugged in at', port)],
         nextStep:
           'Plug it into another port, best with its own power supply. If it works there, choose "Removed on purpose".',
         detail: port,
@@ -209,8 +210,12 @@ const thinPoolFull = partRule(
         says: `has a thin pool that is ${percent(share)} full (${nameOf(name)})`,
         severity: share >= storageCrit ? 'crit' : 'warn',
         evidence: [
-          { label: 'Data', value: percent(data) },
-          { label: 'Metadata', value: percent(metadata) },
+          data === share
+            ? pageLine('Data', percent(data))
+            : { label: 'Data', value: percent(data) },
+          metadata === share
+            ? pageLine('Metadata', percent(metadata))
+            : { label: 'Metadata', value: percent(metadata) },
         ],
         nextStep:
           metadata === share

@@ -66,7 +66,7 @@ const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd, { probes }: S
       return {
         says: 'was shut down from inside, but should always run',
         words: { past: 'It had been shut down from inside' },
-        evidence: [{ label: 'Restart policy', value: 'always' }],
+        evidence: [pageLine('Restart policy', 'always')],
         nextStep: 'Start it, or change its restart policy.',
       }
     case 'node-restart':

@@ -85,7 +85,7 @@ const haError = guestRule(({ ha }) =>
     ? {
         says: ha === 'error' ? 'is in HA error state' : 'is being recovered by HA',
         severity: ha === 'error' ? 'crit' : 'warn',
-        evidence: [{ label: 'HA state', value: ha }],
+        evidence: [ha === 'error' ? pageLine('HA state', ha) : { label: 'HA state', value: ha }],
         nextStep:
           ha === 'error' ? 'Disable it in HA, fix the cause, then enable it again.' : undefined,
       }
@@ -159,7 +159,7 @@ const homeless: Rule = {
         name: guestName(guest),
         says: `belongs to ${nameOf(guest.node)}, which is no longer in the cluster`,
         severity: 'warn',
-        evidence: [{ label: 'Node', value: nameOf(guest.node) }],
+        evidence: [pageLine('Node', nameOf(guest.node))],
         nextStep: `Move its file to a node that exists: /etc/pve/nodes/${nameOf(guest.node)}/${guest.kind === 'lxc' ? 'lxc' : 'qemu-server'}/${guest.vmid}.conf`,
       }))
   },

@@ -1,4 +1,5 @@
 /** The containers on the hosts of `containers.hosts`. Jarvis reads them as it reads those in guests. */
+
 import { minutes } from '../../base/clock.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
@@ -8,6 +9,7 @@ import { isOpen, MAX_PER_GUEST } from '../inside-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import type { Repair } from '../repair.ts'
 import type { Rule, Scene } from '../types.ts'
+import { pageLine } from '../words.ts'
 import { loopCommands, loopOf, namesOf } from './inside.ts'
 
 const listHosts = ({ probes }: Scene): [string, GuestContainer[]][] => {
@@ -45,7 +47,7 @@ const unhealthy: Rule = {
         .map((container) => {
           const isStarting = mayBeStarting(scene, host, container)
           const log = `docker logs ${nameOf(container.name)}`
-          const evidence = [{ label: 'Health', value: 'unhealthy' }]
+          const evidence = [pageLine('Health', 'unhealthy')]
           if (isStarting) evidence.push(SINCE_START)
           return {
             ...about(host, container),

@@ -89,7 +89,7 @@ const share = nodeFactRule(networkMounts, ({ shares }, node) =>
       severity: 'crit',
       evidence: [
         pageLine('State', state === 'hangs' ? 'not responding' : 'refused'),
-        { label: 'Server', value: server },
+        pageLine('Server', server),
       ],
       nextStep: isSelf(server, node)
         ? `Use the folder itself instead of the share: umount -l ${path}`

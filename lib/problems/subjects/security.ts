@@ -6,6 +6,7 @@ import { advice, FACT, subject } from '../define.ts'
 import { clusterFactRule, nodeFactRule, settingRule } from '../fact-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import type { Repair } from '../repair.ts'
+import { pageLine } from '../words.ts'
 
 export const SSHD_METHODS =
   "/usr/sbin/sshd -T | grep -E '^(passwordauthentication|kbdinteractiveauthentication) '"
@@ -27,7 +28,7 @@ export const acceptsPasswords = defineProbe<boolean>({
 const openShares = nodeFactRule('samba', (samba) =>
   samba.openShares.map((share) => ({
     says: `lets anybody in the network write to a Samba share (${share})`,
-    evidence: [{ label: 'Share', value: share }],
+    evidence: [pageLine('Share', share)],
     nextStep: 'Set guest ok = no for it in /etc/samba/smb.conf, and give people a password.',
     detail: share,
   })),

@@ -11,6 +11,7 @@ import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { onNode, type Repair } from '../repair.ts'
 import { onlineNodes, realGuestsOn, seesNode } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
+import { pageLine } from '../words.ts'
 import { JARVIS_HOST } from './access.ts'
 
 /**
@@ -102,7 +103,7 @@ const failed: Rule = {
       failedOn(scene, node.name).flatMap((unit) => {
         const finding = about(node, {
           says: `has a failed service (${nameOf(unit)})`,
-          evidence: [{ label: 'Service', value: nameOf(unit) }],
+          evidence: [pageLine('Service', nameOf(unit))],
           nextStep: `See why, then start it again: systemctl status ${nameOf(unit)}`,
           detail: nameOf(unit),
         })

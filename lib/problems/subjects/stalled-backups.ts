@@ -1,4 +1,5 @@
 /** Backups that still run, but no longer get on. */
+
 import { hours, minutes, seconds } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
@@ -11,6 +12,7 @@ import { type ManualFor, sh } from '../manual.ts'
 import type { Repair } from '../repair.ts'
 import { guestKey, guestName, onlineNodes, seesNode, storageKey } from '../scene.ts'
 import type { Finding, Rule, Scene } from '../types.ts'
+import { pageLine } from '../words.ts'
 
 const STALLED_MS = minutes(30)
 /** Bytes a second that a backup which works is taken to copy at least. */
@@ -70,7 +72,7 @@ const stalled: Rule = {
           // Frozen file systems accept no writes.
           severity: step === 'freeze' || step === 'thaw' ? 'crit' : 'warn',
           since: quietSince,
-          evidence: [{ label: 'Step', value: doing[step] }],
+          evidence: [lost ? { label: 'Step', value: doing[step] } : pageLine('Step', doing[step])],
           nextStep: 'Cancel the backup. This also skips the remaining guests of its job.',
           detail: upid,
           cause: step,

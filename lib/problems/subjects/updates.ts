@@ -14,6 +14,7 @@ import type { ManualFor, Reasoned } from '../manual.ts'
 import { nodeOf, type Repair } from '../repair.ts'
 import { onlineNodes } from '../scene.ts'
 import type { Scene } from '../types.ts'
+import { pageLine } from '../words.ts'
 
 /** The number of packages that lack a version from Debian's security archive. */
 export const securityUpdates = defineProbe<number>({
@@ -92,7 +93,9 @@ const rebootRequired = nodeFactRule('kernel', (_, node, { probes, now }) => {
       severity: 'info',
       evidence: [
         { label: 'Runs', value: kernel.running },
-        { label: 'Boots next', value: `${kernel.next}${kernel.isPinned ? ' (pinned)' : ''}` },
+        kernel.isPinned
+          ? { label: 'Boots next', value: `${kernel.next} (pinned)` }
+          : pageLine('Boots next', kernel.next),
       ],
       nextStep: 'Reboot it when its guests can pause, or migrate them first on the page Updates.',
     },
