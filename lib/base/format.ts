@@ -123,12 +123,15 @@ export const dollars = (usd: number | null | undefined): string => joined(dollar
 const places = (usd: number): number =>
   usd === 0 ? 2 : Math.min(6, Math.max(2, 1 - Math.floor(Math.log10(Math.abs(usd)))))
 
-/** What a way back loses, rounded up: `5 min`, `2 h`, `4 days`. */
+/** What a way back loses, rounded up: `5 min`, `10 h 19 min`, `31 h`, `4 days 2 h`. */
 export const lostTime = (ms: number): string => {
   const minutes = Math.max(1, Math.ceil(ms / 60_000))
   if (minutes < 60) return `${minutes} min`
+  if (minutes < 24 * 60 && minutes % 60 > 0)
+    return `${Math.floor(minutes / 60)} h ${minutes % 60} min`
   const hours = Math.ceil(minutes / 60)
-  return hours > 72 ? `${Math.ceil(hours / 24)} days` : `${hours} h`
+  if (hours <= 72) return `${hours} h`
+  return `${Math.floor(hours / 24)} days${hours % 24 > 0 ? ` ${hours % 24} h` : ''}`
 }
 
 /** `a, b, c and 4 more` */

@@ -1,4 +1,5 @@
 /** An incident owns its next step. It is stored with it, so that pages, alerts and answers agree. */
+import { meaningOf } from '../outages/reasons.ts'
 import type { NextStep, Problem } from '../problems/problems.ts'
 import type { Incident } from './store.ts'
 
@@ -11,7 +12,8 @@ export const withKeptWords = (found: Problem, incident: Incident | undefined): P
   const isRepaired = incident?.stage === 'acting' || incident?.stage === 'verifying'
   const isOnItsWay =
     reason === 'recovering' || (isRepaired && (cause === 'starting' || cause === 'unknown'))
-  if (!(found.keepsWords || isOnItsWay) || incident?.name !== found.name) return found
+  if (!(found.keepsWords || isOnItsWay) || incident?.name !== found.name)
+    return withFirstCause(found, incident)
   return {
     ...found,
     says: incident.says,
@@ -19,6 +21,18 @@ export const withKeptWords = (found: Problem, incident: Incident | undefined): P
     evidence: incident.evidence,
     recorded: incident.outage,
   }
+}
+
+/** A service that failed for lack of something stays failed when that is back, which is no new crash. */
+export const withFirstCause = (found: Problem, incident: Incident | undefined): Problem => {
+  if (incident?.name !== found.name || incident.phase === 'clearing') return found
+  if (found.outage?.diagnoses[0]?.cause !== 'crashed') return found
+  const before = incident.outage?.diagnoses[0]
+  const wasLacking = before?.cause === 'dependency' && meaningOf(before.reason).blame !== 'unready'
+  const firstCause = wasLacking ? incident.words?.past : incident.words?.firstCause
+  if (!firstCause) return found
+  const past = `${firstCause}. ${found.words?.isPlural ? 'They' : 'It'} stayed down after that`
+  return { ...found, words: { ...found.words, firstCause, past } }
 }
 
 export const withNextStep = (

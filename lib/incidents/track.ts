@@ -95,9 +95,10 @@ const isReceding = ({ outage: before }: Problem, { outage: now }: Problem): bool
   const gone = before.checks.filter((name) => !now.checks.includes(name))
   // A check that was paused, or that another incident lists now, has not come back.
   if (!gone.every((name) => now.stillWorking?.includes(name))) return false
+  // Whatever the others turn out to have, the recovery must name those that came back first.
+  if (gone.length > 0) return true
   const isOnItsWay = is.cause === 'starting' || meaningOf(is.reason).isPassing === true
-  if (gone.length === 0) return isOnItsWay && was.cause !== 'unknown'
-  return isOnItsWay || before.diagnoses.some(({ reason }) => reason === is.reason)
+  return isOnItsWay && was.cause !== 'unknown'
 }
 
 const whenMissing = (before: Tracked, isOver: boolean, now: number): Tracked | undefined => {

@@ -33,6 +33,7 @@ export type Occasion = Setting & {
   incident: number | undefined
   now: number
   checkedAt: number
+  isSomebodyAtWork: boolean
 }
 
 const nameStep = ({ runbook, words }: RunbookPlan): string => words?.action ?? runbook.title
@@ -120,6 +121,9 @@ const describeIntent = (course: Course, occasion: Occasion): string | undefined 
       : `Jarvis will try to ${what} again ${when}.`
   const sooner =
     findFault(occasion.problem)?.reason === 'watching' ? ', or sooner if it turns out to hang' : ''
+  // The signs of work run out before the step is due, but the next key renews them.
+  if (occasion.isSomebodyAtWork)
+    return `Somebody is at work in the guest. If that work is over and the problem is not, Jarvis will ${what} ${when}.`
   return `Unless it recovers, Jarvis will ${what} ${when}${sooner}.`
 }
 

@@ -215,6 +215,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
       incident: incident?.id,
       now: clock.now(),
       checkedAt: checkedAt.get(incident?.id ?? 0) ?? 0,
+      isSomebodyAtWork: options.presence.of(problem.object) !== undefined,
       timeZone: options.timeZone,
       whyProtected: () => options.guestFacts?.(problem.object, incident)?.whyProtected(),
     })

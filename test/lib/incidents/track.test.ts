@@ -1,7 +1,9 @@
 /** Which problems count: waits, flapping, and objects that cannot be seen. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { withFirstCause } from '../../../lib/incidents/next-step.ts'
 import { presentProblems, type Tracked, track } from '../../../lib/incidents/track.ts'
 import type { Problem } from '../../../lib/problems/problems.ts'
 import type { ProblemKind } from '../../../lib/problems/registry.ts'
@@ -214,6 +216,39 @@ tracking('a problem that was gone does not come back when its object cannot be s
     ]),
     ['present opened', 'clearing', 'clearing', 'clearing', 'none over'],
   )
+})
+
+tracking(
+  'a service that came back first is named at the end, although the other has a new reason',
+  () => {
+    const down = (checks: string[], reason: string, stillWorking: string[]) => ({
+      ...problem('check.down'),
+      name: checks.join(' and '),
+      isCertain: true,
+      outage: { checks, stillWorking, diagnoses: [{ reason }] },
+    })
+    const looks = [
+      [down(['chat', 'metrics'], 'installing', [])],
+      [down(['chat'], 'fails-inside', ['metrics'])],
+      [],
+    ]
+    let known: ReadonlyMap<string, Tracked> = new Map()
+    for (const problems of looks) known = track(known, { problems, isOver: () => true }, 0).tracked
+    assert.is([...known.values()][0].problem.name, 'chat and metrics')
+  },
+)
+
+tracking('a service that stays failed after its device is back keeps its first cause', () => {
+  const down = (reason: string, cause: string, past: string) => ({
+    ...problem('check.down'),
+    words: { past },
+    outage: { diagnoses: [{ reason, cause }] },
+  })
+  const lacking = down('device-gone', 'dependency', 'It had lost its device')
+  const failed = down('failed', 'crashed', 'It crashed')
+  const later = withFirstCause(failed, withFirstCause(failed, lacking))
+  assert.is(later.words.past, 'It had lost its device. It stayed down after that')
+  assert.is(withFirstCause(failed, { ...later, phase: 'clearing' }), failed)
 })
 
 tracking.run()

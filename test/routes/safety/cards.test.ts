@@ -155,7 +155,13 @@ test('a restart asks in a popover, unless a card follows; a start does not ask',
 })
 
 test('what a way back loses is told in minutes at first', () => {
-  assert.equal([0, 61_000, 3_600_000, 3_600_001].map(lostTime), ['1 min', '2 min', '1 h', '2 h'])
+  assert.equal([0, 61_000, 3_600_000, 619 * 60_000, 73 * 3_600_000].map(lostTime), [
+    '1 min',
+    '2 min',
+    '1 h',
+    '10 h 19 min',
+    '3 days 1 h',
+  ])
 })
 
 test('an override stays red, and a plan of an earlier release stays red and unfolded', async () => {
