@@ -13,6 +13,7 @@ export type KeyKind =
   | 'check'
   | 'backup'
   | 'updates'
+  | 'work'
   | 'job'
   | 'backup-server'
   | 'memory'

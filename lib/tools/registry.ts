@@ -104,6 +104,7 @@ import { runCommand } from './nodes/run-command.ts'
 import { nodeStatus } from './nodes/status.ts'
 import { temperatures } from './nodes/temperatures.ts'
 import { wakeNode } from './nodes/wake.ts'
+import { guestHold } from './pages/hold.ts'
 import { incidentRepair, incidentStatus } from './pages/incident.ts'
 import { backupList, dailyReport, guestInside, jobStatus, updateStatus } from './pages/readings.ts'
 import { publishContext } from './projects/publish-context.ts'
@@ -244,6 +245,7 @@ export const tools: readonly Tool[] = [
   guestReset,
   guestStopFrozen,
   guestUnlock,
+  guestHold,
   guestMemoryRaise,
   guestDiskGrow,
   guestConfigure,

@@ -1,4 +1,5 @@
 /** "I am working on it": a person keeps automatic repairs and updates away from a guest for some hours. */
+
 import * as z from 'zod'
 import { hours } from '../../lib/base/clock.ts'
 import { AppError, messageOf } from '../../lib/base/errors.ts'
@@ -6,10 +7,11 @@ import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
+import { MOST_HOURS } from '../../lib/outages/presence/announcements.ts'
 import type { Result } from '../../lib/tools/types.ts'
 import { canSnapshot } from '../../lib/updates/way-back.ts'
 import { iso } from '../../views/components/panel-frame.ts'
-import { type GuestWork, workJson, workPage, workText } from '../../views/incidents/work.ts'
+import { workJson, workPage, workText } from '../../views/incidents/work.ts'
 import { guestArgs } from '../cluster/actions.ts'
 import type { AppContext } from '../context.ts'
 import { maybeWhole, wholeIn } from '../http/fields.ts'
@@ -18,9 +20,7 @@ import { callerIn } from '../http/request.ts'
 import { type Ctx, formOf } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { changed } from '../safety/record-change.ts'
-
-/** The end is told as a time of day, which a longer span would make ambiguous. */
-const MOST_HOURS = 12
+import { announceWork, readWork } from './announce-work.ts'
 
 const workRoute = {
   path: paths.guestWork(':vmid'),
@@ -33,11 +33,6 @@ const workRoute = {
 } as const
 
 const workShape = () => z.object({ until: z.string().nullable(), by: z.string().nullable() })
-
-const readWork = ({ presence }: AppContext, vmid: string): GuestWork => ({
-  vmid,
-  announced: presence.announcements.of(keyOf('guest', vmid)),
-})
 
 const findWhyNoSnapshot = async (
   { clusterJobs }: AppContext,
@@ -77,20 +72,11 @@ export const showWork = route(
 
 /** With `ms` 0, it ends the announcement. */
 const announce = (c: Ctx, app: AppContext, vmid: string, ms: number): void => {
-  const { presence, incidents, clock } = app
-  const [target, { name }] = [keyOf('guest', vmid), callerIn(c)]
+  const target = keyOf('guest', vmid)
   const before = workJson(readWork(app, vmid)).until ?? 'none'
-  if (ms > 0) presence.announcements.set(target, { until: clock.now() + ms, madeBy: name })
-  else presence.announcements.end(target)
-  const work = readWork(app, vmid)
-  const after = workJson(work).until ?? 'none'
-  if (before === after) return
+  announceWork(app, vmid, ms, callerIn(c).name)
+  const after = workJson(readWork(app, vmid)).until ?? 'none'
   changed(c, app, { key: `work on ${target}`, before, after, target })
-  const note = ms > 0 ? workText(work, app.config.timeZone) : 'The work on this guest is done.'
-  for (const { id } of incidents.active().filter(({ object }) => object === target)) {
-    incidents.note(id, note, name)
-    app.runbooks.reviewStep(id)
-  }
   app.live.tell('incidents')
 }
 
@@ -108,7 +94,7 @@ export const setWork = route(
   {
     ...workRoute,
     method: 'post',
-    person: 'Only a person can announce work on a guest.',
+    person: 'Only a person can announce work here. Scripts call the tool guest_hold.',
     summary: 'Holds automatic repairs and updates of a guest for some hours from now; 0 ends that.',
     body: () =>
       z.strictObject({

@@ -1,4 +1,5 @@
 /** Gives tools what the pages show, in the text that `curl` gets. */
+
 import { keyOf } from '../../lib/base/keys.ts'
 import { disarmed } from '../../lib/base/sanitize.ts'
 import { refIn } from '../../lib/base/sites.ts'
@@ -18,6 +19,7 @@ import { buildGuestBackups } from '../backups/backups.ts'
 import { insideOf } from '../cluster/guest-inside-data.ts'
 import type { RouteServices } from '../context.ts'
 import { guestIn } from '../http/find-or-404.ts'
+import { announceWork, readWork } from '../incidents/announce-work.ts'
 import { findJob, jobsOf, logOf, viewOf } from '../jobs/jobs.ts'
 import { reportNow } from '../report/report.ts'
 import { countUpdates, updatesIn } from '../updates/waiting.ts'
@@ -36,6 +38,8 @@ const asResult = (lines: readonly string[], data: ReadResult['data'] = {}): Read
 export const createPages = (app: RouteServices): Pages => ({
   ...createRepairs(app),
   readIncident: (id, reader) => readIncident(app, id, reader),
+  readWork: (site, vmid) => readWork(app, refIn(site, vmid)).announced,
+  announceWork: (site, vmid, ms, by) => announceWork(app, refIn(site, vmid), ms, by),
   async readUpdates(site, vmid, { caller }) {
     if (vmid !== undefined) guestIn(app.cluster.snapshot(), refIn(site, vmid))
     await countUpdates(app, caller)

@@ -84,6 +84,7 @@ const BUTTONS = {
   '/guests/:vmid/edit': 'guest_configure',
   '/guests/:vmid/units/restart': 'guest_unit_restart',
   '/guests/:vmid/docker': 'guest_docker_start guest_docker_stop guest_docker_restart',
+  '/guests/:vmid/work': 'guest_hold',
   '/guests/:vmid/unlock': 'guest_unlock',
   '/nodes/:node/reboot': 'node_reboot',
   '/nodes/:node/shutdown': 'node_shutdown',
@@ -135,7 +136,7 @@ const BUTTONS = {
 
 const EXCEPTIONS = [
   [
-    /^\w+ \/(login|logout|welcome|invitation|trust|setup|settings|look)\b|\/(restart-policy|work)$/,
+    /^\w+ \/(login|logout|welcome|invitation|trust|setup|settings|look)\b|\/restart-policy$|^get .*\/work$/,
     'Accounts and settings bound what a model may do, so no model changes or reads them.',
   ],
   [

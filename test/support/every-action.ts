@@ -48,6 +48,7 @@ const setScene = async (jarvis: TestJarvis): Promise<Record<string, Args>> => {
   return {
     ...ARGS,
     cancel_task: { upid },
+    guest_hold: { vmid: 303, hours: 1 },
     guest_unlock: { vmid: 300 },
     environment_extend: { name: 'old', lifetime: '1h' },
     environment_forget: { name: 'web' },

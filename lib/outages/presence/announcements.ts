@@ -2,6 +2,9 @@
 import type { Clock } from '../../base/clock.ts'
 import type { Db } from '../../db/db.ts'
 
+/** The end is told as a time of day, which a longer span would make ambiguous. */
+export const MOST_HOURS = 12
+
 /** `until` in ms since 1970. */
 export type Announcement = { until: number; madeBy: string }
 

@@ -15,6 +15,7 @@ export const OWNER_WORDS: Readonly<Partial<Record<string, string>>> = {
   guest_docker_start: 'container',
   guest_docker_stop: 'container',
   guest_configure: 'edit settings ram memory cores cpu tags autostart onboot',
+  guest_hold: 'working maintenance leave alone',
   guest_unlock: 'lock locked',
   guest_resume: 'paused suspended asleep',
   guest_rollback: 'undo revert',

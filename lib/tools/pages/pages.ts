@@ -1,6 +1,8 @@
 /** What tools take from the pages, so that both show and offer the same. routes/tool-pages/ provides it. */
+
 import { AppError } from '../../base/errors.ts'
 import type { SiteId } from '../../base/sites.ts'
+import type { Announcement } from '../../outages/presence/announcements.ts'
 import type { ReadResult, ToolCall, ToolContext } from '../define-tool.ts'
 import type { Reader, Result, ToolRequest } from '../types.ts'
 
@@ -13,6 +15,9 @@ export type Pages = {
   readUpdates(site: SiteId, vmid: number | undefined, reader: Reader): Promise<ReadResult>
   readBackups(site: SiteId, vmid: number, reader: Reader): Promise<ReadResult>
   readInside(site: SiteId, vmid: number, reader: Reader): Promise<ReadResult>
+  readWork(site: SiteId, vmid: number): Announcement | undefined
+  /** With `ms` 0, it ends the announcement. */
+  announceWork(site: SiteId, vmid: number, ms: number, by: string): void
   readJobs(id: number | undefined): ReadResult
   readReport(): ReadResult
 }

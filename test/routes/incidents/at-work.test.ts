@@ -1,9 +1,11 @@
 /** While somebody works in a guest, Jarvis takes no step there unasked. */
+
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { createAnnouncements } from '../../../lib/outages/presence/announcements.ts'
 import { RUNBOOK_CALLER } from '../../../lib/runbooks/tool-step.ts'
+import { butler, call } from '../../support/actions.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 
@@ -119,6 +121,31 @@ test('a dpkg that hangs holds a start for an hour, and leaves the reboot to a cl
     [...new Set(actions()), step().button.runbook],
     ['guest_unit_restart', 'reboot-guest'],
   )
+})
+
+test('a script holds a guest, but asks if it is tainted or somebody else works there', async () => {
+  const { stage, send } = await openWith([], { level: 4 })
+  const hold = async (hours, as = butler) =>
+    (await call(stage, 'guest_hold', { vmid: 303, hours }, { as })).state
+  const holder = () => stage.presence.announcements.of('guest/303')?.madeBy
+  assert.equal(
+    [await hold(13), await hold(1, { ...butler, scope: 'view' })],
+    ['refused', 'refused'],
+  )
+  assert.equal([await hold(2), holder()], ['done', 'butler'])
+  assert.equal([await hold(0), holder()], ['done', undefined])
+  stage.safety.taint.taint('token/8', 'a log')
+  assert.is(await hold(1, { ...butler, token: { id: '8' } }), 'needs-approval')
+  await send({ hours: 1 })
+  assert.equal([await hold(0), holder()], ['needs-approval', 'alice'])
+})
+
+test('an alert names a shell whose wait would end just before the restart', async () => {
+  const { stage, inside, unit, alerts, until } = await openWith(['home'])
+  inside.shell = { usedAt: stage.clock.now() - minutes(1) }
+  unit().conduct = { answers: 503 }
+  await until(() => alerts().length > 0)
+  assert.match(alerts()[0].text, 'If that work is over')
 })
 
 test.run()
