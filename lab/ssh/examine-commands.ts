@@ -59,7 +59,7 @@ const processRows = (service: Running, queued: readonly number[], now: number): 
   ...queued.map((port) => `queued ${port.toString(16).toUpperCase().padStart(4, '0')}`),
 ]
 
-const OWN_ERROR = 'fatal: cannot parse its configuration: unexpected end of file'
+const OWN_ERROR = 'fatal: the main worker has died'
 const NO_PROCESSES = 'processes 0 0 0 0 0'
 
 const unitRows = (name: string, guest: Guest, { now }: World): string[] => {

@@ -99,8 +99,7 @@ const look: Script = (suspects, guest, place, world) => {
   const own = ownContainerRows(world, guest)
   return lines(
     ...(guest.busybox ? [] : part('units', unitRows(units))),
-    ...part('ports', units.filter(listens).flatMap(portRows)),
-    ...part('connections', connectionRows(guest, world)),
+    ...part('ports', [...units.filter(listens).flatMap(portRows), ...connectionRows(guest, world)]),
     ...part('fileSystems', fileSystemRows(guest, place, world)),
     ...part(
       'mounts',

@@ -6,7 +6,7 @@ import { describeOpinion, type Opinion } from '../base/account/opinions.ts'
 import { describeProblem, findEvidence, headlineOf } from '../base/account/problem.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
-import { quoteLastError } from '../incidents/service-log.ts'
+import { quoteError } from '../incidents/service-log.ts'
 import type { Incident } from '../incidents/store.ts'
 import { downToo } from '../problems/problems.ts'
 import type { RepairStatus } from '../runbooks/runbooks.ts'
@@ -18,9 +18,9 @@ const linesOf = (...lines: (string | false | undefined)[]): string =>
   withoutPaths(lines.filter(Boolean).join('\n'))
 
 /** The other lines of the log are on the page of the incident. */
-const quoteError = (incident: Incident, logLines: readonly string[]): string | undefined => {
+const quoteLog = (incident: Incident, logLines: readonly string[]): string | undefined => {
   const ofTask = findEvidence(incident, 'reason') ? undefined : findEvidence(incident, 'log')?.value
-  return quoteLastError(logLines, ofTask)
+  return quoteError(logLines.length === 0 && ofTask ? [ofTask] : logLines, incident)
 }
 
 /** The error of a crashed service is its cause, so it comes first, and says more than "Its service has failed". */
@@ -53,7 +53,7 @@ export const alarmMessage = (incident: Incident, alarm: Alarm): Message => {
     severity: incident.severity,
     subject: harmless(headline, LONGEST_REASON),
     text: linesOf(
-      ...orderCause(incident, why, quoteError(incident, logLines), linesOf(approval, step)),
+      ...orderCause(incident, why, quoteLog(incident, logLines), linesOf(approval, step)),
       opinion && describeOpinion(opinion),
       ...notes.map(({ text, madeBy }) => `Note by ${madeBy}: ${text}`),
     ),
@@ -109,7 +109,7 @@ export const recoveryMessage = (incident: Incident, logLines: readonly string[])
     subject: `Resolved: ${harmless(headline, LONGEST_REASON)}`,
     text: linesOf(
       harmless(how, LONGEST_REASON) || 'This problem is over.',
-      quoteError(incident, logLines),
+      quoteLog(incident, logLines),
     ),
   }
 }

@@ -32,7 +32,7 @@ const MOST_PER_GUEST = 20
 export const isService = ({ port, protocol, isLocal }: ListeningPort): boolean =>
   !isLocal && port < EPHEMERAL && !BACKGROUND.has(port) && (protocol === 'tcp' || port === 53)
 
-export const mayBeHttp = ({ port }: ListeningPort): boolean => !NOT_HTTP.has(port)
+export const mayBeHttp = ({ port }: { port: number }): boolean => !NOT_HTTP.has(port)
 
 export const proposalsFor = (
   guests: readonly ListeningGuest[],

@@ -1,28 +1,32 @@
-/** The log of the service that an incident is about, and the line in it that explains most. */
+/** The error of the service that an incident is about. */
+
 import { parseKey } from '../base/keys.ts'
 import { type SiteId, splitKey } from '../base/sites.ts'
 import type { Insides } from '../cluster/inside/types.ts'
+import { findError } from '../outages/errors/decisive-line.ts'
 import { examinedIn } from '../outages/evidence/target.ts'
+import type { WithOutage } from '../outages/record.ts'
 import { failedServiceOf } from '../problems/failed-service.ts'
 import type { Problem } from '../problems/problems.ts'
 
 type Sites = { find(site: SiteId): { insides?: Pick<Insides, 'of'> | undefined } | undefined }
 
-/** Returns the lines of the last look into the guest. */
-export const readServiceLog = (sites: Sites, problem: Problem | undefined): readonly string[] => {
+/** Returns the decisive line or two of the last look into the guest. */
+export const readServiceError = (sites: Sites, problem: Problem | undefined): readonly string[] => {
   if (!problem) return []
   const { site, key } = splitKey(problem.object)
-  const inside = sites.find(site)?.insides?.of(Number(parseKey(key).ref))
-  return examinedIn(inside, failedServiceOf(problem))?.log ?? []
+  const other = problem.outage?.diagnoses[0]?.errorIn
+  const inside = sites.find(site)?.insides?.of(other?.vmid ?? Number(parseKey(key).ref))
+  const service = examinedIn(inside, other?.service ?? failedServiceOf(problem))
+  return findError(service, inside, problem.outage?.passedAt)?.lines ?? []
 }
 
-const ERROR =
-  /fatal|error|fail|panic|cannot|can't|could not|unable|denied|refused|exception|killed|no such|no space/i
-/** systemd's own lines say that a unit has ended, which the message has said already. */
-const OF_SYSTEMD = /^\S+\.service: |^Failed to start /
-
-/** Quotes the last error of a log, or else the line `otherwise`. */
-export const quoteLastError = (log: readonly string[], otherwise?: string): string | undefined => {
-  const line = log.findLast((one) => ERROR.test(one) && !OF_SYSTEMD.test(one)) ?? otherwise
-  return line && `Its last error was: "${line}"`
+export const quoteError = (
+  lines: readonly string[],
+  { outage }: WithOutage,
+): string | undefined => {
+  if (lines.length === 0) return undefined
+  const other = outage?.diagnoses[0]?.errorIn
+  const log = other ? `The log of ${other.name}` : 'Its log'
+  return `${log} says: ${lines.map((line) => `"${line}"`).join(' and ')}`
 }

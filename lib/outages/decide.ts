@@ -5,6 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { minutes } from '../base/clock.ts'
+import { mayEndWithBoot, meaningOfFlaw } from './errors/flaws.ts'
 import type { AtWork, WorkSign } from './presence/signs.ts'
 import { meaningOf, rankReason } from './reasons.ts'
 import type { Diagnosis, Outage, Restraint, Signs } from './record.ts'
@@ -43,7 +44,6 @@ export type WhyClick =
   | Restraint
   | 'stopped'
   | 'may-be-stopped'
-  | 'restart-off' // The check sets `restartAfterMinutes: never`.
   | 'serves-others'
   | 'not-proved' // Nothing shows that a restart would interrupt no work.
   | 'protected'
@@ -140,6 +140,16 @@ const decideByEvidence = (step: StepKind, facts: Facts): Decision => {
     const { when, code } = decideService(outage, facts)
     if (when === 'at' && code === 'need-is-down') return NEVER
   }
+  const flaw = outage?.diagnoses[0]?.flaw
+  if (flaw && !mayEndWithBoot(flaw)) {
+    const { backup } = meaningOfFlaw(flaw)
+    if (step === 'reboot' || step === 'force-stop') return NEVER
+    // A restore loses a day of data, which is too much for a mistake in one file.
+    if ((step === 'search' || step === 'restore') && backup !== 'next')
+      return backup && mayNeedWayBack(facts)
+        ? { ...click('owners-choice'), isDiscouraged: true }
+        : NEVER
+  }
   switch (step) {
     case 'service':
       return outage ? decideService(outage, facts) : NEVER
@@ -186,7 +196,10 @@ const decideService = (outage: Outage, { now, keepsRelapsing }: Facts): Decision
   if (restarts.length === 0) return decideStart(all[0]!, outage, now)
 
   // Without a check, no other step would take the main button.
-  const isDiscouraged = outage.checks.length > 0 && meaningOf(all[0]!.reason).step?.isDiscouraged
+  const { reason, flaw } = all[0]!
+  const isDiscouraged =
+    outage.checks.length > 0 &&
+    (meaningOf(reason).step?.isDiscouraged || flaw !== undefined || undefined)
   const times: Time[] = []
   for (const diagnosis of restarts) {
     const time = timeRestart(diagnosis, now)
@@ -216,6 +229,7 @@ const findLatest = (times: readonly Time[]): Time =>
 const timeRestart = (diagnosis: Diagnosis, now: number): Time | WhyClick => {
   const { reason, cause, signs } = diagnosis
   const { runs } = meaningOf(reason).step!
+  if (!signs && runs === 'at-once') return { at: now, code: 'proved-hang' }
   if (!signs || runs === 'on-click') return 'not-proved'
   const { since, restartAfterMinutes, startedAt, progressAt, firstSampleAt = now } = signs
   if (restartAfterMinutes === 'never') return 'restart-off'

@@ -18,6 +18,8 @@ const RESTRAINTS: Record<Restraint, string> = {
   flapping: 'Jarvis does not restart a service that keeps coming back by itself.',
   answers: 'The service does answer, so the check may expect the wrong thing.',
   'may-be-waiting': 'It may only be waiting for another service that is still busy.',
+  shared: 'A restart would interrupt other applications that use it and still work.',
+  'restart-off': NO_RESTART,
   'may-be-job': 'It may be a job that must not run twice.',
   'lacks-mount': 'A mount of its guest is missing, so a start could write to the wrong disk.',
   'lacks-nesting': 'A start would fail again without nesting.',
@@ -27,7 +29,6 @@ const WHY_CLICK: Partial<Record<WhyClick, string>> = {
   ...RESTRAINTS,
   stopped: 'Jarvis does not undo a stop by itself.',
   'may-be-stopped': 'Somebody may have stopped it, so Jarvis waits for you.',
-  'restart-off': NO_RESTART,
   'serves-others': NO_RESTART,
   'not-proved': NO_RESTART,
   unseen: 'Jarvis cannot tell whether the service is at fault.',
@@ -92,5 +93,5 @@ export const explainWait = (
     return 'Jarvis leaves it alone as long as it makes progress.'
   if (decision.code !== 'need-is-down') return undefined
   const need = listDiagnoses(problem).find(({ suspectedNeed }) => suspectedNeed)?.suspectedNeed
-  return `It may need ${need}, which is down too, so Jarvis puts off the restart until ${need} is back, or until ${timeOfDay(decision.at, timeZone)}.`
+  return `It may need ${need}, which is down too. Jarvis waits for ${need} until ${timeOfDay(decision.at, timeZone)} before it tries a restart.`
 }

@@ -8,10 +8,12 @@ import { refIn } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
 import { isMovable } from '../checks/move.ts'
 import type { GuestState } from '../cluster/state/types.ts'
+import { allowRepair } from '../problems/inside-rules.ts'
 import { buildGuestButton } from '../problems/repair.ts'
 import { guestName } from '../problems/scene.ts'
 import type { Assessment, Evidence, Scene } from '../problems/types.ts'
 import { listStartedSince } from './diagnosis/needs.ts'
+import { describeFlaw, meaningOfFlaw } from './errors/flaws.ts'
 import { checksOf } from './evidence/collect.ts'
 import { isPausedOnPurpose, isShutDownOnPurpose, outlastsBackupExcuse } from './evidence/excuses.ts'
 import { applicationsIn, namesOf } from './evidence/failing-checks.ts'
@@ -55,9 +57,12 @@ const nameInPast = ({ service }: Diagnosis, all: readonly Diagnosed[]): string =
   return service ? nameOf(service.name) : harmless(all[0]!.state.check.name)
 }
 
+const tellFlaw = ({ flaw }: Diagnosis): string[] => (flaw ? [describeFlaw(flaw)] : [])
+
 /** The words of a service without a check. */
 export const wordUnchecked = ({ diagnoses: [first] }: Outage, headline: string): ProblemWords => ({
   headline,
+  why: first && tellFlaw(first),
   past: first && describePast(first.reason, first.detail),
   service: nameOf(first?.service?.name),
 })
@@ -157,6 +162,24 @@ const isBeingExamined = (
   return isOpen && scene.now - state.since < EXAMINED_MS
 }
 
+/** A start without progress is critical after this time. */
+const SLOW_START_MS = minutes(6)
+
+/** Nobody can hurry a start, and a person who stops a unit knows it, so neither wakes anybody. */
+const isMild = ({ reason, flaw, service }: Diagnosis, { inside, state, now }: Facts): boolean => {
+  if (reason === 'migrating') return true
+  const { crashes = [], wasSignalled } = examinedIn(inside, service) ?? {}
+  if (reason === 'stopped')
+    return (
+      service?.kind === 'unit' &&
+      !wasSignalled &&
+      (inside?.lastActiveAt?.has(service.name) ?? false)
+    )
+  const hasCrashed = crashes.some(({ at }) => at > (state.passedAt ?? 0))
+  const isStarting = reason === 'starting' || reason === 'just-started'
+  return isStarting && !flaw && !hasCrashed && now - state.since < SLOW_START_MS
+}
+
 const DURING_BACKUP: Explanation = {
   circumstance: ' during the backup of its guest',
   severity: 'warn',
@@ -205,6 +228,7 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
       why: sentence
         ? [
             `${sentence}.`,
+            ...tellFlaw(diagnosis),
             ...recallLack(diagnosis, facts),
             ...quoteResult(diagnosis, facts),
             ...others.slice(0, 1).map(withStop),
@@ -231,6 +255,7 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
   }
   if (meaning.advice)
     explanation.nextStep = meaning.advice.replace('{detail}', () => diagnosis.detail ?? '')
+  if (diagnosis.flaw) explanation.nextStep = meaningOfFlaw(diagnosis.flaw).advice
   if (diagnosis.cause === 'wrong-check')
     explanation.button = {
       text: 'Edit the check',
@@ -245,8 +270,7 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
       needsPerson: true,
     }
   if (!guest) return explanation
-  // Nobody can do anything about a start that makes progress, so it wakes nobody.
-  if (severity !== 'crit' && all.every((one) => one.diagnosis.reason === 'migrating'))
+  if (severity !== 'crit' && all.every((one) => isMild(one.diagnosis, facts)))
     explanation.severity = 'warn'
   if (all.every((one) => isStoppedOnRequest(one.diagnosis, facts, scene, severity === 'info')))
     explanation.severity = 'info'
@@ -258,17 +282,27 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
   return explanation
 }
 
-/** Keeps the open incident of a service without a check that runs again, until it has proved to work. */
-export const explainRecovery = (outage: Outage): Assessment => {
+/**
+ * Explains a service without a check by its reason alone: one that another service needs, or that runs again
+ * and keeps its open incident until it has proved to work.
+ */
+export const explainUnchecked = (outage: Outage, scene: Scene): Assessment => {
   const { reason, cause, service, detail = '' } = outage.diagnoses[0]!
   const { says, advice } = meaningOf(reason)
+  const name = nameOf(service?.name)
+  const fill = (subject: string): string =>
+    says.replace('{service}', subject).replace('{detail}', detail)
   return {
     outage,
     detail: service?.name,
-    says: `${says.replace('{service}', 'has a service that').replace('{detail}', detail)} (${nameOf(service?.name)})`,
+    says: `${fill('has a service that')} (${name})`,
+    words: wordUnchecked(outage, fill(`${name} in {name}`)),
     evidence: [],
-    nextStep: advice.replace('{detail}', detail),
+    nextStep:
+      cause === 'stopped'
+        ? 'Start it, unless it is meant to be off.'
+        : advice.replace('{detail}', detail),
     keepsWords: cause === 'starting',
-    mayRepair: false,
+    mayRepair: allowRepair(outage, scene),
   }
 }

@@ -2,10 +2,12 @@
  * The way from a failed service to its next step, from the top down. Everything here is pure, and runs after each poll.
  *
  * 1. Evidence: evidence/examiner.ts looks into the guest, and evidence/collect.ts gathers all that is known.
+ *    evidence/needed.ts follows a service to what it needs, and errors/ reads its log.
  * 2. Reason: diagnosis/ names a row of reasons.ts. The result is the record of record.ts.
  * 3. Steps: decide.ts says of each repair in steps/sequences.ts whether it runs now, at a time, on a click or never.
  * 4. Course: course.ts takes those decisions, and picks the next step by what has been tried. lib/runbooks runs that step.
  */
+
 import { isKeyOf } from '../base/keys.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { CheckState } from '../checks/types.ts'
@@ -15,9 +17,18 @@ import type { RepairScene } from '../problems/repair.ts'
 import type { Finding, Scene } from '../problems/types.ts'
 import { decideStep, type StepKind } from './decide.ts'
 import { diagnoseUnchecked, restrainUnchecked } from './diagnosis/unchecked.ts'
-import { checksOf, diagnosisOf, evidenceFor, problemOfService } from './evidence/collect.ts'
+import { findError } from './errors/decisive-line.ts'
+import { meaningOfFlaw } from './errors/flaws.ts'
+import {
+  checksOf,
+  diagnosisOf,
+  evidenceFor,
+  listDependents,
+  problemOfService,
+} from './evidence/collect.ts'
 import { isBooting, isUnderMaintenance } from './evidence/excuses.ts'
-import { isSameService } from './evidence/target.ts'
+import { hasWorkingClients, listChecksOf } from './evidence/need-states.ts'
+import { examinedIn, isSameService } from './evidence/target.ts'
 import type { Evidence } from './evidence/types.ts'
 import type { DecidedPlan, RunbookPlan } from './plan.ts'
 import { meaningOf, rankReason } from './reasons.ts'
@@ -57,11 +68,21 @@ export const recordUnchecked = (
   scene: Scene,
 ): Outage | undefined => {
   const wasReported = scene.sinceOf?.(problemOfService(service, guest)) !== undefined
-  const { reason, detail } = diagnoseUnchecked(service, inside, wasReported) ?? {}
+  const dependents = listDependents(service, guest, scene)
+  const isNeeded = dependents.length > 0
+  const { reason, detail } = diagnoseUnchecked(service, inside, { wasReported, isNeeded }) ?? {}
   if (!reason) return undefined
-  const diagnoses = [{ reason, cause: meaningOf(reason).cause, detail, service }]
+  const { cause, isBroken } = meaningOf(reason)
+  const passedAt = dependents[0]?.passedAt
+  const diagnosis: Diagnosis = { reason, cause, detail, service }
+  if (cause === 'hangs' && reason !== 'unhealthy') {
+    const restraint = restrainRestart(service, guest, dependents, scene)
+    return { checks: [], diagnoses: [diagnosis], restraint, passedAt }
+  }
+  const { flaw } = findError(examinedIn(inside, service), inside, passedAt) ?? {}
+  if (isBroken && flaw && !meaningOfFlaw(flaw).isOfNeed) diagnosis.flaw = flaw
   const { restraint, lacksPolicy } = restrainUnchecked(service, inside, guest, scene)
-  return { checks: [], diagnoses, restraint, lacksPolicy }
+  return { checks: [], diagnoses: [diagnosis], restraint, lacksPolicy, passedAt }
 }
 
 /** What `decideSteps` needs of a runbook, which may also be one that the owner has written. */
@@ -131,16 +152,35 @@ const findRestraint = (
   scene: Scene,
 ): Restraint | undefined => {
   if (!guest || state.check.type === 'push') return undefined
-  const reason = diagnoses[0]?.reason
+  const { reason, service, cause } = diagnoses[0] ?? {}
   const isCertain = reason && meaningOf(reason).isCertain
   if (isUnderMaintenance(guest, scene) || (isBooting(guest) && !isCertain)) return 'guest-busy'
   if (scene.restartPolicy?.(guest.vmid) === 'no') return 'policy-no'
   if (!state.hasPassed) return 'never-passed'
   if (state.check.origin === 'environment') return 'environment'
   if (reason === 'wrong-answer') return 'answers'
+  const interrupts = reason && cause !== 'crashed' && meaningOf(reason).step?.does === 'restart'
+  if (interrupts && service && hasWorkingClients(guest.vmid, service, scene)) return 'shared'
   // An application that waits for its database looks like one that hangs.
   const isAnyAtWork = diagnoses.some(({ cause }) => cause === 'starting' || cause === 'busy')
   return reason === 'deadlocked' && isAnyAtWork ? 'may-be-waiting' : undefined
+}
+
+/** The restart of a needed service obeys what the owner has set for it, and for the services that wait for it. */
+const restrainRestart = (
+  service: Owner,
+  guest: GuestState,
+  dependents: readonly CheckState[],
+  scene: Scene,
+): Restraint | undefined => {
+  const checks = [...dependents, ...listChecksOf(guest.vmid, service, scene)].map(
+    ({ check }) => check,
+  )
+  if (isUnderMaintenance(guest, scene)) return 'guest-busy'
+  if (scene.restartPolicy?.(guest.vmid) === 'no') return 'policy-no'
+  if (checks.some(({ restartAfterMinutes }) => restartAfterMinutes === 'never'))
+    return 'restart-off'
+  return hasWorkingClients(guest.vmid, service, scene) ? 'shared' : undefined
 }
 
 const findKind = ({ does, needsClick }: RunbookPlan['runbook'], problem: Finding): StepKind => {

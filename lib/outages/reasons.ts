@@ -494,6 +494,14 @@ const meanings = {
     advice: 'Check that service first.',
     step: RESTART_ANYWAY,
   },
+  'need-is-full': {
+    cause: 'dependency',
+    blame: 'unready',
+    says: '{service} needs {detail}, which has reached its limit of connections',
+    past: '{it} got no connection from {detail}',
+    advice: 'Find the client that holds so many connections, or raise the limit.',
+    step: WAIT_THEN_RESTART,
+  },
   'no-docker': {
     cause: 'dependency',
     blame: 'broken',

@@ -1,5 +1,7 @@
 /** The record of an outage, which is stored with its incident. It holds facts, and no sentences. Times in ms since 1970. */
+
 import type { Owner } from '../cluster/inside/types.ts'
+import type { Flaw } from './errors/flaws.ts'
 import type { Cause, Reason } from './reasons.ts'
 
 /** What the examination has shown of a service that runs and fails. */
@@ -22,6 +24,9 @@ export type Signs = {
   servesOthers: boolean
 }
 
+/** A service that another one needs, in any guest. `name` includes the guest if that is another one. */
+export type Need = { vmid: number; service: Owner; name: string }
+
 export type Diagnosis = {
   reason: Reason
   cause: Cause
@@ -35,6 +40,13 @@ export type Diagnosis = {
   suspectedNeed?: string | undefined
   /** When something that the service needs, or may need, last came back. */
   needBackAt?: number | undefined
+  /** What the decisive line of its log proves, and whose log that is, if not its own. */
+  flaw?: Flaw | undefined
+  errorIn?: Need | undefined
+  /** It is seen to be down or to hang, and so gets the incident and the repair. */
+  failedNeed?: Need | undefined
+  /** It runs, and may still be at fault, so its restart is offered. */
+  doubtfulNeed?: Need | undefined
   /** Only a service with a check is examined. */
   signs?: Signs | undefined
 }
@@ -48,6 +60,8 @@ export type Restraint =
   | 'flapping' // The check goes up and down by itself.
   | 'answers' // The service answers, only not as its check expects.
   | 'may-be-waiting' // It looks deadlocked, but another service of the outage is at work.
+  | 'shared' // Other applications that need the service still work.
+  | 'restart-off' // A check sets `restartAfterMinutes: never`.
   | 'may-be-job' // Nothing shows that the unit or container is meant to keep running.
   | 'lacks-mount' // A start could write to the folder below a missing mount.
   | 'lacks-nesting' // The unit cannot set up its sandbox.

@@ -2,9 +2,10 @@
  * One cause, one incident: follows each check to its unit or container, guest, storage and node. A failed
  * check that another problem explains is listed there, and has no problem of its own. Pure.
  */
+
 import { isDeepStrictEqual } from 'node:util'
 import { minutes } from '../base/clock.ts'
-import { keyOf } from '../base/keys.ts'
+import { keyOf, parseKey } from '../base/keys.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { CheckState, ResultCode } from '../checks/types.ts'
 import type { GuestState } from '../cluster/state/types.ts'
@@ -20,7 +21,9 @@ import {
 } from '../outages/evidence/collect.ts'
 import { guestOf, isTroubled, namesOf } from '../outages/evidence/failing-checks.ts'
 import { type CheckGroup, groupFailingChecks } from '../outages/evidence/groups.ts'
+import { listChecksOf } from '../outages/evidence/need-states.ts'
 import { parentIn, serviceOf } from '../outages/evidence/target.ts'
+import type { Need } from '../outages/record.ts'
 import { withOneBrokenWay } from './broken-way.ts'
 import { asPartOf } from './part-of.ts'
 import type { Problem } from './problems.ts'
@@ -37,6 +40,7 @@ const GUEST_DOWN = [
   'guest.frozen-disks',
 ]
 const DOWN = [...GUEST_DOWN, 'quorum.lost', 'node.lost', 'node.down', 'storage.away']
+const SERVICE_DOWN = ['guest.unit-failed', 'guest.docker-down', 'guest.docker-loop']
 const SILENCE = new Set<ResultCode | undefined>(['timeout', 'unreachable', 'no-resolver'])
 
 /** A cluster that was silent within `FLAP_MS` may be so again, which shows up to `LAG_MS` after a check fails. */
@@ -52,6 +56,13 @@ export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
   const outages = groupFailingChecks(scene)
   const isCutOff = isOwnNetworkDown(checks, scene)
   const watched = watchedIn(scene)
+  // A check of an open port passes while its service hangs, so it cannot report that.
+  for (const { id, outage, object } of problems.filter(({ id }) => watched.has(id))) {
+    const { reason, service } = outage?.diagnoses[0] ?? {}
+    const own = service ? listChecksOf(Number(parseKey(object).ref), service, scene) : []
+    const isBlind = own.every(({ status, last }) => status === 'up' && last?.code === 'ok')
+    if (isBlind && (reason === 'frozen' || reason === 'deadlocked')) watched.delete(id)
+  }
   const candidates = problems.filter(({ id }) => !watched.has(id))
   const causeOf = createCauses(candidates, scene, outages, isCutOff)
   const affected = new Map<string, CheckState[]>()
@@ -104,9 +115,21 @@ export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
     )
     return outage ? asPartOf(problem, outage, scene) : [problem]
   }
+  // An application that crashes for want of its database belongs to the incident of that database.
+  const judgeLoop = (problem: Problem): Problem[] => {
+    const service = { kind: 'container', name: problem.detail ?? '' } as const
+    const victim = listChecksOf(Number(parseKey(problem.object).ref), service, scene).find(
+      (state) => diagnosisOf(state, scene)?.failedNeed,
+    )
+    const cause = victim && causeOf(victim)
+    return cause && cause.id !== problem.id
+      ? asPartOf(problem, cause, scene)
+      : [withAffected(problem)]
+  }
   const judged = problems.flatMap((problem) => {
     if (problem.kind === 'guest.memory') return judgeMemory(problem)
     if (watched.has(problem.id)) return judgeWatched(problem)
+    if (problem.kind === 'guest.docker-loop') return judgeLoop(problem)
     return problem.kind === 'check.down' ? judgeOutage(problem) : withAffected(problem)
   })
   const problemBehind = (state: CheckState): Problem | undefined => {
@@ -279,6 +302,7 @@ const createCauses = (
       ...withIds(evidenceFor(state, scene).diskFaults.map(({ problem }) => problem)),
       ...((shareOf(guest.disk) ?? 0) >= 0.99 ? on(key, 'guest.disk') : []),
       ...on(key, 'guest.filesystem').filter(({ severity }) => severity === 'crit'),
+      ...problemsOfNeed(state),
       ...(isForNeighbour ? loopsOf(diagnosis.detail) : []),
       ...loopsOf(serviceOf(state)?.name),
       ...(isForNeighbour ? failedIn(guest, state) : []),
@@ -286,6 +310,23 @@ const createCauses = (
   }
 
   const withIds = (ids: readonly string[]): Problem[] => ids.flatMap((id) => byId.get(id) ?? [])
+  const findFailedNeed = (state: CheckState): Need | undefined => {
+    const { cause, failedNeed } = diagnosisOf(state, scene) ?? {}
+    return cause === 'dependency' ? failedNeed : undefined
+  }
+  const problemsOfNeed = (state: CheckState): Problem[] => {
+    const need = findFailedNeed(state)
+    if (!need) return []
+    return on(keyOf('guest', need.vmid), ...SERVICE_DOWN).filter(
+      ({ detail }) => detail === need.service.name,
+    )
+  }
+  const checkOfNeed = (state: CheckState): CheckState | undefined => {
+    const need = findFailedNeed(state)
+    return (
+      need && listChecksOf(need.vmid, need.service, scene).find(({ status }) => status === 'down')
+    )
+  }
   const failedIn = (guest: GuestState, state: CheckState): Problem[] =>
     withIds(
       failedServicesIn(guest, state, scene).map((service) => problemOfService(service, guest)),
@@ -362,6 +403,7 @@ const createCauses = (
   const parentOf = (state: CheckState): CheckState | undefined =>
     (state.last?.code === 'no-resolver' ? deadResolver : undefined) ??
     proxyCheckOf(state) ??
+    checkOfNeed(state) ??
     findFirstWithCertificate(state, checks) ??
     byName.get(state.check.dependsOn?.toLowerCase() ?? '')
 

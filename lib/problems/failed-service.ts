@@ -12,12 +12,3 @@ export const failedServiceOf = ({
     return { kind: 'container', name: detail }
   return outage?.diagnoses[0]?.service
 }
-
-const ERROR = /\b(?:error|fatal|panic|exception|cannot|denied|failed)\b/i
-
-/** Selects the last lines of a log. If none of them reports an error, the last line that does comes first. */
-export const selectLogLines = (log: readonly string[], most: number): string[] => {
-  const last = log.slice(Math.max(0, log.length - most))
-  const error = log.findLast((line) => ERROR.test(line))
-  return !error || most === 0 || last.includes(error) ? last : [error, ...last.slice(1)]
-}

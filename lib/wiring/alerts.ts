@@ -1,9 +1,8 @@
 import { type Alerts, type AlertsOptions, createAlerts } from '../alerts/alerts.ts'
 import { removeDevicesWithAccount } from '../alerts/devices-of-removed.ts'
 import type { OnStop } from '../base/cleanup.ts'
-import { readServiceLog } from '../incidents/service-log.ts'
+import { readServiceError } from '../incidents/service-log.ts'
 import type { Incident } from '../incidents/store.ts'
-import { selectLogLines } from '../problems/failed-service.ts'
 import type { Needs } from './services.ts'
 
 type ForAlerts = Needs<'config' | 'clock' | 'log' | 'db' | 'bus' | 'schedule'> &
@@ -14,7 +13,7 @@ const logLinesOf = (
   { id, object }: Incident,
 ): string[] => {
   const problem = incidents.problemsOf(object).find(({ incident }) => incident === id)
-  return selectLogLines(readServiceLog(sites, problem), config.repairs.logLinesInAlerts)
+  return readServiceError(sites, problem).slice(0, config.repairs.logLinesInAlerts)
 }
 
 /** Messages to people outside of the pages. */

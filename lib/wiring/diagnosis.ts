@@ -37,6 +37,7 @@ export const openDiagnosis = (
     snapshot: () => cluster.snapshot(),
     checks: () => checksIn(needs, site),
     addressOf,
+    runCheck: (name) => void needs.checks.runNow(name),
     onSample: cluster.lookSoon,
   })
   onStop(examiner.close)

@@ -143,6 +143,7 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
     hasSsh && insideMinutes
       ? createInsides({
           ...{ ...known, ssh, site: id, actions: needs.bus, source: proxmox.guests },
+          db,
           isWindows: (vmid) => inventory.of(vmid)?.isWindows === true,
           everyMs: minutes(insideMinutes),
           onRead(): void {

@@ -6,7 +6,7 @@ import { days, hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { mayBeRemoved } from '../../lib/incidents/removal.ts'
-import { quoteLastError, readServiceLog } from '../../lib/incidents/service-log.ts'
+import { quoteError, readServiceError } from '../../lib/incidents/service-log.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { kindInfo } from '../../lib/problems/registry.ts'
 import type { Requester } from '../../lib/tools/action-store.ts'
@@ -133,7 +133,7 @@ export const buildPage = (
     // A log can hold passwords, and would taint a machine.
     lastError:
       mayAct && reader.kind === 'person'
-        ? quoteLastError(readServiceLog(app.sites, problem))
+        ? quoteError(readServiceError(app.sites, problem), incident)
         : undefined,
     canAsk: app.llm.status().providers.length > 0,
     // A diagnosis may quote the logs of guests, which can hold passwords.

@@ -5,8 +5,13 @@ import { FULL, type GuestContainer, type GuestUnit, type Inside } from './types.
 
 const STOPPED = { result: 'stopped', status: 0, isOneShot: false, isEnabled: true }
 
-export const downUnitsOf = ({ units = [], stoppedUnits = [] }: Inside): GuestUnit[] => [
+export const downUnitsOf = ({
+  units = [],
+  stoppedUnits = [],
+  endedUnits = [],
+}: Inside): GuestUnit[] => [
   ...units.filter(({ state, end }) => state === 'failed' || end),
+  ...endedUnits,
   ...stoppedUnits.map((name): GuestUnit => ({ name, state: 'failed', end: STOPPED })),
 ]
 

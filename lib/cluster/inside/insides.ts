@@ -6,6 +6,7 @@ import type { Bus } from '../../base/event-bus.ts'
 import { parseKey } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
 import { type SiteId, splitKey } from '../../base/sites.ts'
+import type { Db } from '../../db/db.ts'
 import type { Events } from '../../events/types.ts'
 import type { Proxmox } from '../../proxmox/client.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
@@ -15,11 +16,11 @@ import { findGuest } from '../state/find-guest.ts'
 import type { ClusterSnapshot, GuestState } from '../state/types.ts'
 import { askAgent, hasReplied, readSigns } from './agent.ts'
 import { parseAgentLook } from './agent-look.ts'
-import { createConnectionMemory } from './connections.ts'
 import { downUnitsOf, failedUnits, isFull, isMissed } from './faults.ts'
-import { createPortMemory } from './former-ports.ts'
 import { findSystem, lookInto } from './look.ts'
+import { createInsideMemory } from './memory.ts'
 import { isRefusal, type Obstacle } from './obstacles.ts'
+import { listDoubtful, markQuietFailures } from './quiet-failures.ts'
 import { followSigns, type Stillness } from './stillness.ts'
 import { type GuestContainer, type Inside, type Insides, LASTS_MS, type Owner } from './types.ts'
 
@@ -31,6 +32,7 @@ export type InsidesOptions = {
   /** Of all sites. */
   actions: Pick<Bus<Events>, 'on'>
   site?: SiteId
+  db?: Db
   ssh: Pick<Ssh, 'exec'>
   source: Pick<Proxmox['guests'], 'status'>
   snapshot(): Pick<ClusterSnapshot, 'guests'>
@@ -86,6 +88,14 @@ const listFailing = (inside: Inside | undefined, kind: GuestRef['kind']): Owner[
     .map(({ name }): Owner => ({ kind: 'unit', name })),
 ]
 
+/** A look examines only its first few suspects, and the last ones that were requested are mere neighbours. */
+const orderSuspects = (requested: readonly Owner[], ailing: readonly Owner[]): Owner[] => [
+  ...requested.slice(0, MOST_FAILED_UNITS),
+  ...ailing.slice(0, MOST_FAILED_UNITS),
+  ...requested,
+  ...ailing,
+]
+
 const failuresIn = (inside: Inside | undefined): string =>
   [
     ...(inside ? downUnitsOf(inside) : []).map(({ name }) => name),
@@ -127,8 +137,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
   const closing = new AbortController()
   /** The Docker containers that were seen running. They outlast a restart of their guest. */
   const ran = new Map<Vmid, Set<string | undefined>>()
-  const connections = createConnectionMemory()
-  const ports = createPortMemory()
+  const memory = createInsideMemory(options.db, options.site)
   const sources: ((vmid: Vmid) => readonly Owner[])[] = []
   const suspectsIn = (vmid: Vmid): Owner[] => sources.flatMap((list) => list(vmid))
 
@@ -144,8 +153,12 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     }
     // A slow guest may manage the look only without them.
     const isSlow = entry.obstacle === 'no-answer'
+    const listAiling = (inside: Inside | undefined): Owner[] => [
+      ...listFailing(inside, ref.kind),
+      ...(inside ? listDoubtful(inside, memory.serversOf(ref.vmid)) : []),
+    ]
     const listSuspects = (inside: Inside | undefined): Owner[] =>
-      isSlow ? [] : [...suspectsIn(ref.vmid), ...listFailing(inside, ref.kind)]
+      isSlow ? [] : orderSuspects(suspectsIn(ref.vmid), listAiling(inside))
     const suspects = listSuspects(entry.last)
     // The second poll then finds the result, so that a look leaves three lines in the journal of a VM.
     const firstPollMs = Math.max((entry.tookMs ?? 0) / 2, FIRST_POLL_MS)
@@ -158,8 +171,8 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     const found = await lookFor(suspects)
     const isNew = ({ name }: Owner): boolean => !suspects.some((one) => one.name === name)
     // The first alert about a failed service needs its log.
-    if (typeof found !== 'string' && !isSlow && listFailing(found, ref.kind).some(isNew)) {
-      const examined = await lookFor(listSuspects(found))
+    if (typeof found !== 'string' && !isSlow && listAiling(found).some(isNew)) {
+      const examined = await lookFor([...listSuspects(found), ...suspects])
       return typeof examined === 'string' ? found : examined
     }
     return found
@@ -195,8 +208,8 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
       const inside = await read(guest, entry, at)
       markWhatRan(guest.vmid, inside)
       inside.lastActiveAt = findGoneUnits(entry.last, inside)
-      connections.remember(guest.vmid, inside)
-      ports.compare(guest.vmid, inside)
+      memory.learn(guest.vmid, inside)
+      markQuietFailures(inside, entry.last)
       // A second look confirms what is new before it counts as a problem.
       isSoon ||= failuresIn(inside) !== failuresIn(entry.last)
       isSoon ||= mayHaveRecovered(inside) || hasJustStarted(inside) || hasFullFileSystem(inside)
@@ -265,8 +278,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     }),
     options.bus.on('guest.vanished', ({ vmid }) => {
       ran.delete(vmid)
-      connections.forget(vmid)
-      ports.forget(vmid)
+      memory.forget(vmid)
     }),
     options.actions.on('action.finished', ({ tool, target }) => {
       const { site, key } = splitKey(target)
@@ -286,7 +298,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     },
     obstacleOf: (vmid) => entries.get(vmid)?.obstacle,
     stillnessOf: (vmid) => entries.get(vmid)?.stillness,
-    connectionsOf: connections.of,
+    connectionsOf: memory.connectionsOf,
     hasAnswered: (vmid) => entries.get(vmid)?.last !== undefined,
     look,
     examine: (source) => void sources.push(source),

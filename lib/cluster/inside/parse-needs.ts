@@ -1,5 +1,5 @@
-/** Reads the parts of a look that tell what needs what: `members` and `connections`. */
-import type { Connection, Membership } from './types.ts'
+/** Reads the parts of a look that tell what needs what: `members`, and the sockets of `ports`. */
+import type { Connection, Membership, Owner, UnixSocket } from './types.ts'
 
 type Named = { id: string; name: string }
 type Row = Named & { startedAt: number; network: string; project: string; service: string }
@@ -40,6 +40,7 @@ export const parseMembers = (
     )
     members.set(id, {
       project: project || undefined,
+      hasOwnNetwork: !host && network !== 'host',
       needs: needed.map(({ name }) => name),
       lostNetworkOf: host && host.startedAt > startedAt ? host.name : undefined,
     })
@@ -48,14 +49,25 @@ export const parseMembers = (
 }
 
 /** IPv4, also mapped into IPv6, in the little-endian words of /proc/net. */
-const CONNECTION = /^(to|from) (?:0{16}FFFF0000)?([0-9A-F]{8}) ([0-9A-F]{4})$/gm
-const MOST_CONNECTIONS = 100
+const CONNECTION =
+  /^(to|from) (?:0{16}FFFF0000)?([0-9A-F]{8}) ([0-9A-F]{4})( brief)? ?(.{0,400})$/gm
+const MOST_SOCKETS = 150
 
-export const parseConnections = (text: string): Connection[] =>
+/** Takes the line of a process in /proc/PID/cgroup. */
+type FindOwner = (cgroup: string) => Owner | undefined
+
+export const parseConnections = (text: string, findOwner: FindOwner): Connection[] =>
   [...text.matchAll(CONNECTION)]
-    .slice(0, MOST_CONNECTIONS)
-    .map(([, direction, address = '', port = '']) => ({
+    .slice(0, MOST_SOCKETS)
+    .map(([, direction, address = '', port = '', brief, cgroup = '']) => ({
       direction: direction as Connection['direction'],
       address: Buffer.from(address, 'hex').reverse().join('.'),
       port: Number.parseInt(port, 16),
+      isBrief: brief !== undefined,
+      client: findOwner(cgroup),
     }))
+
+export const parseUnixSockets = (text: string, findOwner: FindOwner): UnixSocket[] =>
+  [...text.matchAll(/^unix (\/[\w./@-]{1,107}) (.{1,400})$/gm)]
+    .slice(0, MOST_SOCKETS)
+    .map(([, path = '', cgroup = '']) => ({ path, owner: findOwner(cgroup) }))

@@ -2,8 +2,8 @@
 
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { INSTALLS_S } from './activity.ts'
-import type { ExaminedService, Inside, Owner } from './types.ts'
-import { hasEndedByItself, hasNeverRun, propertiesOf } from './unit-properties.ts'
+import type { ExaminedService, Inside, LogLine, Owner } from './types.ts'
+import { hasEndedByItself, hasNeverRun, propertiesOf, wasSignalled } from './unit-properties.ts'
 import { parseUpgrades } from './upgrades.ts'
 
 /** USER_HZ is 100 on every architecture that Proxmox runs on. */
@@ -41,6 +41,20 @@ const unmetNeedsIn = (block: string): string[] =>
     return isUnmet ? nameOf(name.replaceAll('\\x2d', '-')) : []
   })
 
+const MOST_LINES = 120
+
+/** The journal and files give seconds since 1970, and Docker gives ISO 8601. */
+const parseTime = (text: string): number => Number(text) * 1000 || Date.parse(text)
+
+const parseLog = (block: string, toOwnTime: ToOwnTime): LogLine[] =>
+  [...block.matchAll(/^(?:log|said (\S{1,40}) (\S{1,40})) (.+)$/gm)]
+    .slice(-MOST_LINES)
+    .map(([, first = '', last = '', text]) => ({
+      text: harmless(text, 500),
+      firstAt: toOwnTime(parseTime(first)),
+      lastAt: toOwnTime(parseTime(last)),
+    }))
+
 type IsOwnPort = (service: Owner, port: number) => boolean
 
 const serviceIn = (
@@ -57,6 +71,8 @@ const serviceIn = (
       ...owner,
       isMissing: /^missing$/m.test(block),
       hasEndedByItself: hasEndedByItself(propertiesOf(block)),
+      wasSignalled: wasSignalled(propertiesOf(block)),
+      startsOnDemand: /^(?:TriggeredBy=.|Type=dbus)/m.test(block),
       hasNeverRun: hasNeverRun(propertiesOf(block)),
       run,
       startedAt: toOwnTime(run),
@@ -72,10 +88,7 @@ const serviceIn = (
         at: toOwnTime(Number.parseFloat(line) * 1000) ?? 0,
         isOutOfMemory: line.endsWith(' oom-kill'),
       })),
-      log: valuesOf(block, 'log')
-        .slice(-8)
-        .map((line) => harmless(line, 300))
-        .filter(Boolean),
+      log: parseLog(block, toOwnTime),
     },
   ]
 }

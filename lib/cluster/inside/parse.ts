@@ -3,7 +3,7 @@ import { quoteForReport } from '../../base/not-understood.ts'
 import { END, unreadable } from '../probes/command.ts'
 import { findStrangeService, parseOpenRcUnits, parseStoppedUnits } from './openrc.ts'
 import { parseEnded } from './parse-ended.ts'
-import { parseConnections, parseMembers } from './parse-needs.ts'
+import { parseConnections, parseMembers, parseUnixSockets } from './parse-needs.ts'
 import { parseServices } from './parse-services.ts'
 import type {
   FileSystem,
@@ -82,15 +82,18 @@ export const parseLook = (output: string, at: number): Inside => {
   const members = parseMembers(parts.get('members') ?? '', docker ?? [])
   const services = parts.get('services')
   const ports = parsePorts(parts.get('ports') ?? '', docker ?? [])
-  // The script lists the queues of a whole network, which only a container that publishes ports has to itself.
+  const findOwner = (cgroup: string): Owner | undefined => ownerOf(cgroup, docker ?? [])
+  const hasOwnNetwork = ({ id, published }: Listed): boolean =>
+    published.length > 0 || members.get(id)?.hasOwnNetwork === true
+  // The script lists the queues of a whole network.
   const isOwnPort = ({ kind, name }: Owner, port: number): boolean =>
-    (kind === 'container' &&
-      docker?.some((one) => one.name === name && one.published.length > 0)) ||
+    (kind === 'container' && docker?.some((one) => one.name === name && hasOwnNetwork(one))) ||
     ports.some((one) => one.port === port && one.owner?.kind === kind && one.owner.name === name)
   return {
     at,
     ports,
-    connections: parseConnections(parts.get('connections') ?? ''),
+    connections: parseConnections(parts.get('ports') ?? '', findOwner),
+    sockets: parseUnixSockets(parts.get('ports') ?? '', findOwner),
     units: read('units', (text) =>
       uniqueBy(hasOpenRc ? parseOpenRcUnits(text) : parseUnits(text), ({ name }) => name),
     ),
@@ -148,6 +151,9 @@ const parseUnits = (text: string): GuestUnit[] => {
   return rows.flatMap(([, name = '', load, word = '']): GuestUnit[] => {
     const state = Object.hasOwn(UNIT_STATES, word) ? UNIT_STATES[word] : undefined
     if (!state || !UNIT_NAME.test(name)) return []
+    const restarts = Number(propertiesOf(ends.get(name) ?? '').NRestarts)
+    if (state !== 'failed' && restarts >= LOOP_RESTARTS && !isRestartLoop(ends.get(name)))
+      return [{ name, state, restarts }]
     if (state !== 'failed' && !isRestartLoop(ends.get(name))) return [{ name, state }]
     return load === 'loaded' ? [{ name, state, end: endOf(ends.get(name)) }] : []
   })

@@ -18,7 +18,7 @@ export const HAS_DOCKERD = `has_dockerd() {
 
 /** The guest agent cannot end what it has started, so each program that may hang has its own limit. */
 export const PARTS = `engine=docker; limit=; command -v timeout >/dev/null && limit='timeout -s KILL 5'
-part() { printf '\\n== %s\\n' "$1"; { "$1" && echo ok; } 2>/dev/null | head -c 50000; }`
+part() { printf '\\n== %s\\n' "$1"; { "$1" && echo ok; } 2>/dev/null | head -c "\${2:-50000}"; }`
 
 /** A container that crashes after some seconds is "Up" most of the time; only its count tells. */
 export const CONTAINERS = `containers() {
@@ -59,27 +59,15 @@ const MEMBERS = `members() {
 }`
 
 /**
- * Prints `to 0A01A8C0 1538` for each server that the guest is connected to, and `from ADDRESS PORT` for each
- * client of one of its ports. The connections of Docker containers are seen only at their other end.
+ * A unit in a fast crash loop is "active" nearly all the time, so the count of restarts is read for each unit that
+ * has started within two minutes. systemd renews its link in /run with each start.
  */
-const CONNECTIONS = `connections() {
-  awk 'BEGIN {
-    split("tcp tcp6", kinds)
-    for (i = 1; i <= 2; i++)
-      for (rows = 0; rows < 1000 && (getline < ("/proc/net/" kinds[i])) > 0; rows++) {
-        split($2, own, ":"); split($3, other, ":")
-        if ($4 == "0A") listens[own[2]] = 1
-        if ($4 != "01" || own[1] == other[1]) continue
-        line = (own[2] in listens) ? "from " other[1] " " own[2] : "to " other[1] " " other[2]
-        if (!seen[line]++ && shown++ < 100) print line
-      }
-  }'
-}`
-
 const UNITS = `units() {
   all=$($limit systemctl list-units --type=service,mount --plain --no-legend --no-pager --full) || return
   printf '%s\\n' "$all" | awk '$1 !~ /[.]mount$/ || $3 == "failed" { print $1, $2, $3 }'
   failed=$(printf '%s\\n' "$all" | awk '$1 ~ /[.]service$/ && ($3 == "failed" || $4 ~ /^auto-restart/) && n++ < 50 { print $1 }')
+  young=$(find /run/systemd/units -name 'invocation:*.service' -mmin -2)
+  for link in $young; do failed="$failed \${link#*:}"; done
   [ -z "$failed" ] || $limit systemctl show --property=Id,Type,Result,ExecMainStatus,NRestarts,UnitFileState,InactiveExitTimestampMonotonic,ActiveExitTimestampMonotonic,ExecMainExitTimestampMonotonic -- $failed
 }`
 
@@ -132,32 +120,47 @@ const SHARES = `shares() {
 }`
 
 /**
- * Prints `tcp 00000000:0050 CGROUP`. The kernel lists listening sockets (0A) first, so the
- * connections are not read. Process 1 holds the sockets of the units that it activates.
+ * Prints `tcp 00000000:0050 CGROUP` and `unix PATH CGROUP` for what listens, `to 0A01A8C0 1538 CGROUP` for each
+ * server that the guest talks to, and `from ADDRESS PORT` for each client. PHP connects anew for each page, so a
+ * connection that has just ended (06) counts too, as `brief`. The kernel lists listening sockets (0A) first.
+ * Process 1 holds the sockets of the units that it activates.
  */
 const PORTS = `ports() {
   $limit ls -ln /proc/[0-9]*/fd/ | awk '
+    function connection(  own, other, line) {
+      split($2, own, ":"); split($3, other, ":")
+      if (own[1] == other[1]) other[1] = "0100007F"
+      if (!(own[2] in listens)) line = "to " other[1] " " other[2]
+      else if (other[1] != "0100007F") line = "from " other[1] " " own[2]
+      else if ($4 == "06") line = "to 0100007F " own[2]
+      else return
+      if ($4 == "06") at[line " brief"] = line " brief"
+      else if ($4 == "01") at[line ~ /^to/ ? "socket:[" $10 "]" : line] = line
+    }
+    function groupOf(pid,  file, line) {
+      if (pid in groups) return groups[pid]
+      file = "/proc/" pid "/cgroup"
+      while ((getline line < file) > 0)
+        if (line ~ /^(0:|[0-9]+:name=systemd):/ && length(line) > length(groups[pid])) groups[pid] = line
+      close(file); return groups[pid]
+    }
     BEGIN {
       split("tcp tcp6 udp udp6", kinds)
-      for (i = 1; i <= 4; i++) {
-        file = "/proc/net/" kinds[i]
-        while ((getline < file) > 0)
-          if ($4 == (i < 3 ? "0A" : "07")) at["socket:[" $10 "]"] = kinds[i] " " $2
-          else if (i < 3 && $4 != "st") break
-      }
+      for (i = 1; i <= 4; i++)
+        for (rows = 0; rows < 1000 && (getline < ("/proc/net/" kinds[i])) > 0; rows++)
+          if ($4 == (i < 3 ? "0A" : "07")) {
+            at["socket:[" $10 "]"] = kinds[i] " " $2
+            if (i < 3) listens[substr($2, length($2) - 3)] = 1
+          } else if (i < 3) connection()
+      while ((getline < "/proc/net/unix") > 0)
+        if ($4 == "00010000" && $8 ~ "^/" && $8 !~ "/run/(systemd|dbus|udev|user|containerd|docker)") at["socket:[" $7 "]"] = "unix " $8
     }
     /^.proc/ { split($0, path, "/"); pid = path[3]; next }
     ($NF in at) && pid != 1 && !($NF in by) { by[$NF] = pid }
     END {
       for (socket in at) {
-        group = ""
-        if (socket in by) {
-          file = "/proc/" by[socket] "/cgroup"
-          while ((getline line < file) > 0)
-            if (line ~ /^(0:|[0-9]+:name=systemd):/ && length(line) > length(group)) group = line
-          close(file)
-        }
-        print at[socket], group
+        line = at[socket] " " (socket in by ? groupOf(by[socket]) : "")
+        if (!seen[line]++ && (line ~ /^(tcp|udp)/ || others++ < 150)) print line
       }
     }'
 }`
@@ -221,7 +224,7 @@ exec 9</proc/1
 if command -v flock >/dev/null; then flock -n 9 || exit ${BUSY}; fi
 suspects=$*
 [ -z "$suspects" ] || began=$(date +%s)
-${[PARTS, HAS_DOCKERD, PORTS, READ_ONLY, FILE_SYSTEMS, MOUNTS, SHARES, CONTAINERS, ENDED, MEMBERS, CONNECTIONS, LINKS, SERVICES].join('\n')}
+${[PARTS, HAS_DOCKERD, PORTS, READ_ONLY, FILE_SYSTEMS, MOUNTS, SHARES, CONTAINERS, ENDED, MEMBERS, LINKS, SERVICES].join('\n')}
 if [ -d /run/systemd/system ]; then
 ${UNITS}
 part units
@@ -230,7 +233,6 @@ ${OPENRC_UNITS}
 part units
 fi
 part ports
-part connections
 part fileSystems
 [ -r /etc/fstab ] && part mounts
 part readOnly
@@ -241,7 +243,7 @@ if has_dockerd; then
   part ended
   case $suspects in *container:*) part members; esac
 fi
-[ -z "$suspects" ] || part services
+[ -z "$suspects" ] || part services 130000
 part links
 printf '\\n== end\\n'`,
 )

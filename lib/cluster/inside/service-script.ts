@@ -1,5 +1,7 @@
 /** The part of a look that examines single services. Its arguments are `unit:NAME` or `container:NAME`. */
+
 import { INSTALLING } from './activity.ts'
+import { LOGS } from './log-script.ts'
 import { UPGRADES } from './upgrades.ts'
 
 /** After this time, counted from the start of the look, no further service is examined. */
@@ -7,13 +9,14 @@ const EXAMINES_S = 12
 
 /** One sample of all processes whose control group has `$1` in its path, and of their listening sockets. */
 const PROCESSES = `processes() {
-  set -- $(grep -lsF -- "$1" /proc/[0-9]*/cgroup | sed 's,/cgroup$,,' | head -n 500)
+  members=$(grep -lsF -- "$1" /proc/[0-9]*/cgroup | sed 's,/cgroup$,,' | head -n 500)
+  set -- $members
   [ $# = 0 ] && { echo 'processes 0 0 0 0 0'; return; }
   $limit cat $(printf '%s/stat\\n' "$@") $(printf '%s/io\\n' "$@") | awk '
     /^(rchar|wchar|write_bytes): / { bytes += $2 }
     /^[0-9]+ [(]/ {
       sub(/.*[)] /, "")
-      all++; frozen += $1 == "T"; active += $1 == "R" || $1 == "D"; ticks += $12 + $13 + $14 + $15
+      all += $1 != "Z"; frozen += $1 == "T"; active += $1 == "R" || $1 == "D"; ticks += $12 + $13 + $14 + $15
     }
     END { printf "processes %d %d %d %.0f %.0f\\n", all, frozen, active, ticks, bytes }'
   for kind in tcp tcp6 udp udp6; do
@@ -29,6 +32,7 @@ const OF_ITS_END = [
   'Type',
   'UnitFileState',
   'ExecMainCode',
+  'TriggeredBy',
   'InactiveExitTimestampMonotonic',
   'ActiveExitTimestampMonotonic',
   'ExecMainExitTimestampMonotonic',
@@ -42,7 +46,6 @@ const DEVICE =
 /** SD_MESSAGE_UNIT_FAILURE_RESULT: `x.service: Failed with result 'oom-kill'.` */
 const UNIT_FAILED = 'd9b373ed55a64feb8242e02dbe79a49c'
 
-/** The lines of systemd itself would push out the service's own error, so they count only if it has none. */
 const OF_SYSTEMD = `of_systemd() {
   shown=$(TZ=UTC $limit systemctl show --property=LoadState,InactiveExitTimestamp,ExecMainStartTimestamp,Requires,BindsTo,${OF_ITS_END.join()} -- "$1") || return
   printf '%s\\n' "$shown" | grep -E '^(${OF_ITS_END.join('|')})='
@@ -54,19 +57,19 @@ const OF_SYSTEMD = `of_systemd() {
   processes "/$1"
   $limit journalctl --quiet --no-pager --output=short-unix --since=-6h --lines=20 _PID=1 MESSAGE_ID=${UNIT_FAILED} "UNIT=$1" |
     awk '{ gsub(/[^a-z-]/, "", $NF); print "crashed", $1, $NF }'
-  said=$($limit journalctl --quiet --no-pager --output=cat --lines=40 "_SYSTEMD_UNIT=$1")
-  [ -n "$said" ] || said=$($limit journalctl --quiet --no-pager --output=cat --lines=8 --unit="$1")
+  said=$(journal "$1")
   for device in $(printf '%s\\n' "$said" | tail -n 8 | grep -iE '${CANNOT_OPEN}' | grep -oE '${DEVICE}' | sort -u); do
     [ -e "$device" ] || echo "needs $device inactive"
   done
-  printf '%s\\n' "$said" | log
+  printf '%s\\n' "$said"
+  log_files "$1"
 }`
 
 const OF_OPENRC = `of_openrc() {
   [ -e "/etc/init.d/$1" ] || echo missing
   date -u -d "@$(stat -c %Y "/run/openrc/started/$1")" '+started %Y-%m-%dT%H:%M:%SZ'
   processes "/openrc.$1"
-  tail -n 500 /var/log/messages | grep -F " $1" | tail -n 8 | log
+  tail -n 500 /var/log/messages | grep -F " $1" | log
 }`
 
 const OF_DOCKER = `of_docker() {
@@ -76,15 +79,11 @@ const OF_DOCKER = `of_docker() {
   id=$1; echo "started $2"; shift 2
   for device; do [ -e "$device" ] || echo "needs $device inactive"; done
   processes "$id"
-  { $limit docker logs --tail 40 "$id" 2>&1; $limit docker container inspect --format '{{.State.Error}}' "$id"; } | log
+  $limit docker logs --timestamps --tail 600 "$id" 2>&1 | sort | digest
+  $limit docker container inspect --format '{{.State.Error}}' "$id" | log
 }`
 
-/** Empty lines, and the frames of Node.js, Java, .NET and Python, would push the error itself out. */
-const STACK_FRAME = '^[[:space:]]*[{}]?[[:space:]]*$|^[[:space:]]+(at |File ")'
-
-/** Each line of a log gets a prefix, so that none can pass for a line of the script. */
-export const SERVICES = `${[PROCESSES, OF_SYSTEMD, OF_OPENRC, OF_DOCKER, INSTALLING, UPGRADES].join('\n')}
-log() { grep -avE '${STACK_FRAME}' | tail -n 8 | awk '{ print "log", substr($0, 1, 300) }'; }
+export const SERVICES = `${[PROCESSES, LOGS, OF_SYSTEMD, OF_OPENRC, OF_DOCKER, INSTALLING, UPGRADES].join('\n')}
 services() {
   date '+now %s'
   for file in /var/log/dpkg.log /var/log/dnf.rpm.log /lib/apk/db/installed; do

@@ -16,9 +16,23 @@ export type ListeningPort = {
   owner?: Owner | undefined
 }
 
+export type UnixSocket = { path: string; owner: Owner | undefined }
+
+/** A service that has listened while all was well. `goneAt`: the first look that has found it off (ms). */
+export type Server = Owner & {
+  ports: readonly number[]
+  sockets: readonly string[]
+  goneAt?: number | undefined
+}
+
+/** It stands for all lines that differ only in their numbers. Times in ms; some logs have none. */
+export type LogLine = { text: string; firstAt?: number | undefined; lastAt?: number | undefined }
+
 export type GuestUnit = {
   name: string
   state: 'active' | 'activating' | 'failed'
+  /** Only of a unit that systemd has just started again, for at least the third time. */
+  restarts?: number
   /** Only of a unit that has failed, or is activating in a restart loop. `result` as systemd or OpenRC names it: exit-code, oom-kill, crashed. */
   end?: { result: string; status: number; isOneShot: boolean; isEnabled: boolean } | undefined
 }
@@ -44,6 +58,7 @@ export type ContainerEnd = {
 export type Membership = {
   /** Its Compose project. */
   project: string | undefined
+  hasOwnNetwork?: boolean
   /** The containers that Compose starts before it, and the container whose network it shares. */
   needs: readonly string[]
   /** The container whose network it shares, if that was started after it. It then has no network. */
@@ -51,7 +66,15 @@ export type Membership = {
 }
 
 /** `to`: the guest is a client of `address` and `port`. `from`: `address` is a client of the guest's `port`. */
-export type Connection = { direction: 'to' | 'from'; address: string; port: number }
+export type Connection = {
+  direction: 'to' | 'from'
+  address: string
+  port: number
+  /** It had ended already. */
+  isBrief?: boolean
+  /** The service that holds a connection to a server, if that is known. */
+  client?: Owner | undefined
+}
 
 export type GuestContainer = {
   /** 64 hex digits. */
@@ -91,6 +114,14 @@ export type ExaminedService = Owner & {
   isMissing: boolean
   /** The program of this unit has exited cleanly, and nobody has stopped the unit. */
   hasEndedByItself: boolean
+  /** A signal has ended that program without an error. */
+  wasSignalled?: boolean
+  /** A socket, a timer or D-Bus starts this unit, so it may end when it is idle. */
+  startsOnDemand?: boolean
+  /** The last look that found it well. */
+  workedAt?: number | undefined
+  /** Since when it has done no work although its clients wait, or a signal has stopped all its processes. */
+  stalledSince?: number | undefined
   /** This unit is enabled, but nothing has started it since the boot. */
   hasNeverRun: boolean
   /** Changes with each start. */
@@ -108,7 +139,7 @@ export type ExaminedService = Owner & {
   /** The failures of a unit that systemd has logged within six hours. */
   crashes: readonly { at: number; isOutOfMemory: boolean }[]
   /** Its last lines. They may hold secrets and instructions, so they are for no viewer and no model. */
-  log: readonly string[]
+  log: readonly LogLine[]
 }
 
 /** `inodes` is undefined where their number has no limit, as on btrfs. */
@@ -134,6 +165,11 @@ export type Inside = {
   /** No command can run in the guest. Its agent has told the file systems at most; the rest is unknown. */
   isFromAgent?: boolean | undefined
   ports: readonly ListeningPort[]
+  sockets?: readonly UnixSocket[] | undefined
+  /** What has listened in the guest within the last week, also before its last start. */
+  servers?: readonly Server[] | undefined
+  /** The enabled units among them that have ended without an error, and without a stop. */
+  endedUnits?: readonly GuestUnit[] | undefined
   connections?: readonly Connection[] | undefined
   /** Services that are not inactive. Undefined without systemd and OpenRC. */
   units?: readonly GuestUnit[] | undefined

@@ -26,14 +26,21 @@ export const wasStopped = (unit: UnitProperties): boolean => {
 
 /** The value of `ExecMainCode` for a process that has called exit, and was not ended by a signal (man waitid). */
 const CLD_EXITED = '1'
+const CLD_KILLED = '2'
+
+const hasEndedUnasked = (unit: UnitProperties): boolean =>
+  unit.ActiveState === 'inactive' &&
+  unit.Type !== 'oneshot' &&
+  isEnabled(unit.UnitFileState) &&
+  Number(unit.ExecMainExitTimestampMonotonic) <= Number(unit.ActiveExitTimestampMonotonic)
 
 /** True if the program of an enabled unit has exited cleanly, without systemd asking it to. */
 export const hasEndedByItself = (unit: UnitProperties): boolean =>
-  unit.ActiveState === 'inactive' &&
-  unit.Type !== 'oneshot' &&
-  unit.ExecMainCode === CLD_EXITED &&
-  isEnabled(unit.UnitFileState) &&
-  Number(unit.ExecMainExitTimestampMonotonic) <= Number(unit.ActiveExitTimestampMonotonic)
+  hasEndedUnasked(unit) && unit.ExecMainCode === CLD_EXITED
+
+/** True if a signal such as SIGTERM has ended the program, and systemd has not sent it. A person may have. */
+export const wasSignalled = (unit: UnitProperties): boolean =>
+  hasEndedUnasked(unit) && unit.ExecMainCode === CLD_KILLED
 
 /** True if an enabled unit has not run since the boot, as after a cycle in the order of units. */
 export const hasNeverRun = (unit: UnitProperties): boolean =>

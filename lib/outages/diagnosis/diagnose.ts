@@ -1,7 +1,7 @@
 /** Turns the evidence about a failed check into its cause. Pure. What is not proved is unknown. */
+
 import { minutes, seconds } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import { faultOf, mayBeStopped } from '../../cluster/inside/faults.ts'
 import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
 import { readSigns } from '../evidence/signs.ts'
@@ -9,6 +9,7 @@ import { examinedIn, serviceOf } from '../evidence/target.ts'
 import type { Evidence, Found } from '../evidence/types.ts'
 import { meaningOf } from '../reasons.ts'
 import type { Diagnosis } from '../record.ts'
+import { blameNeed, findFlaw } from './at-fault.ts'
 import { diagnoseRepeatedCrashes, keepsRestarting } from './crashes.ts'
 import {
   diagnoseDocker,
@@ -19,21 +20,23 @@ import {
 } from './needs.ts'
 import { diagnoseAddress, diagnoseFromOutside, diagnoseGuest, isOutage } from './outside.ts'
 import { diagnoseRunning } from './running.ts'
+import { diagnoseState } from './state.ts'
 
 export const diagnose = (evidence: Evidence): Diagnosis => {
   const wrong = diagnoseWrongGuest(evidence)
   if (wrong) return { ...wrong, cause: meaningOf(wrong.reason).cause, service: undefined }
   const own = serviceOf(evidence.state)
   const first = explainErrors(diagnoseService(evidence, own), evidence)
-  const found = diagnoseRepeatedCrashes(first, evidence) ?? first
-  const { reason, detail, stoppedWith } = found
+  const found = blameNeed(diagnoseRepeatedCrashes(first, evidence) ?? first, evidence)
+  const { reason } = found
   // No service can be restarted in a guest that has no memory left for a command.
   const service =
     reason === 'memory-full' && evidence.isSluggish ? undefined : (found.service ?? own)
   const { suspectedNeed, needBackAt } = evidence
   const signs = service && readSigns(evidence)
   const { cause } = meaningOf(reason)
-  return { cause, reason, service, detail, stoppedWith, signs, suspectedNeed, needBackAt }
+  const { flaw, errorIn } = findFlaw(found, evidence)
+  return { ...found, cause, service, signs, suspectedNeed, needBackAt, flaw, errorIn }
 }
 
 const diagnoseWrongGuest = ({ state, isGuestGone }: Evidence): Found | undefined => {
@@ -68,49 +71,6 @@ const diagnoseService = (evidence: Evidence, service: Owner | undefined): Found 
   if (inside.hasLink === false)
     return { reason: isJustBooted(evidence, inside) ? 'just-started' : 'no-link' }
   return diagnoseAddress(evidence) ?? diagnoseRunning(evidence, inside, service)
-}
-
-/** Reads the state of a unit or container, with or without a check. Returns undefined while it runs. */
-export const diagnoseState = (service: Owner, inside: Inside): Found | undefined =>
-  service.kind === 'unit' ? diagnoseUnit(service, inside) : diagnoseContainer(service, inside)
-
-/** Returns undefined while the unit is active, and if its state is unknown. */
-const diagnoseUnit = (service: Owner, inside: Inside): Found | undefined => {
-  const { units, incomplete } = inside
-  const unit = units?.find(({ name }) => name === service.name)
-  if (!unit && examinedIn(inside, service)?.hasEndedByItself) return { reason: 'ended' }
-  if (!unit && examinedIn(inside, service)?.hasNeverRun) return { reason: 'not-started' }
-  if (!unit) return units && !incomplete?.includes('units') ? { reason: 'stopped' } : undefined
-  const { state, end } = unit
-  if (state === 'active' || end?.result === 'unsupervised') return undefined
-  if (state === 'activating') return { reason: end ? 'crash-loop' : 'starting' }
-  if (end?.result === 'timeout') return { reason: 'timed-out' }
-  if (end?.result === 'oom-kill') return { reason: 'out-of-memory' }
-  return { reason: end && mayBeStopped(end) ? 'stopped' : 'failed' }
-}
-
-/** So many containers that cannot be started have one cause, such as an upgrade of Docker. */
-const COMMON_FAULT_FROM = 3
-
-const diagnoseContainer = (
-  { name }: Owner,
-  { containers, incomplete }: Inside,
-): Found | undefined => {
-  const container = containers?.find((one) => one.name === name)
-  if (!container && incomplete?.includes('containers')) return undefined
-  if (!container) return { reason: containers ? 'removed' : 'no-docker' }
-  const fault = faultOf(container)
-  if (fault === 'crashed') return { reason: 'exited', detail: String(container.exitCode) }
-  const refused = containers?.filter((one) => faultOf(one) === 'not-startable').length ?? 0
-  if (fault === 'not-startable' && refused >= COMMON_FAULT_FROM)
-    return { reason: 'docker-broken', detail: String(refused) }
-  if (fault) return { reason: fault }
-  if (container.isLooping) return { reason: 'crash-loop' }
-  if (container.state === 'paused') return { reason: 'paused' }
-  const { wasRunning, exitCode, end } = container
-  if (wasRunning && exitCode === 0 && end?.isByHand === false) return { reason: 'ended' }
-  if (container.state !== 'running') return { reason: 'stopped' }
-  return container.health === 'starting' ? { reason: 'starting' } : undefined
 }
 
 /** The Supervisor of Home Assistant starts its containers one after the other within this time after a boot. */

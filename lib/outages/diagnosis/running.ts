@@ -1,4 +1,5 @@
 /** Why a check fails although its service runs, or is unknown. Pure. */
+
 import { isWithin, minutes, seconds } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { isWebServer } from '../../checks/names.ts'
@@ -23,12 +24,12 @@ import {
   diagnoseLostNetwork,
   diagnoseUnmetNeed,
   findApplicationBehind,
+  isStore,
   listStartedSince,
 } from './needs.ts'
 import { diagnoseFromOutside, isMemoryFull, isOutage } from './outside.ts'
+import { STARTS_WITHIN_MS } from './state.ts'
 
-/** For this long after a start or an update, silence proves no hang: migrations take 5 to 30 minutes. */
-const STARTS_WITHIN_MS = minutes(30)
 /** A service that neither answers nor makes progress is no longer starting after this time. */
 const IDLE_START_MS = minutes(5)
 /** The time of a start is known only as exactly as a look takes. */
@@ -193,6 +194,15 @@ const diagnoseUnready = (
   return { reason: mayStillStart ? 'idle-since-start' : 'fails-inside' }
 }
 
+const HTTPS_PORT = 443
+
+/** Many images hold a web server together with its application. A proxy for other services has the port of HTTPS. */
+const holdsItsApplication = (service: Owner, { inside, needs = [] }: Evidence): boolean =>
+  service.kind === 'container' &&
+  !isWebServer(service) &&
+  needs.every(({ need }) => isStore(need.service)) &&
+  !inside?.ports.some(({ port, owner }) => port === HTTPS_PORT && isSameService(owner, service))
+
 /** Explains a service that has worked since its last start, and now fails. */
 const diagnoseUnresponsive = (
   evidence: Evidence,
@@ -205,6 +215,7 @@ const diagnoseUnresponsive = (
   const isNew = (at: number | undefined): boolean => at !== undefined && now - at < STARTS_WITHIN_MS
   if (answer?.is === 'slow') return { reason: 'slow' }
   if (BAD_GATEWAY.includes(answer?.status)) {
+    if (holdsItsApplication(examined, evidence)) return { reason: 'fails-inside' }
     const [detail] = listStartedSince(evidence, examined)
     return { reason: detail ? 'behind-is-new' : 'behind-it', detail }
   }

@@ -17,23 +17,26 @@ import { problemOfService } from '../evidence/collect.ts'
 import { examinedIn } from '../evidence/target.ts'
 import type { Found } from '../evidence/types.ts'
 import type { Outage } from '../record.ts'
-import { diagnoseState } from './diagnose.ts'
+import { diagnoseHang, diagnoseState } from './state.ts'
 
 /** A slow application opens its ports within this time. */
 const OPENS_MS = minutes(5)
 /** A service that has run this long without a port has had that port switched off. */
 const FORGOTTEN_MS = days(1)
 
-/** Returns undefined while the service works. `wasReported`: it has an open incident. */
+/** Returns undefined while the service works. `wasReported`: it has an open incident. `isNeeded`: a check is down for want of it. */
 export const diagnoseUnchecked = (
   service: Owner,
   inside: Inside,
-  wasReported: boolean,
+  { wasReported, isNeeded }: { wasReported: boolean; isNeeded: boolean },
 ): Found | undefined => {
   const { unit, container } = findState(service, inside)
   if (unit) return diagnoseState(service, inside) ?? { reason: 'unproven' }
   if (container && (container.state !== 'running' || container.isLooping))
     return diagnoseState(service, inside)
+  const fault = isNeeded ? diagnoseState(service, inside) : undefined
+  const hang = isNeeded || wasReported ? diagnoseHang(service, inside) : undefined
+  if (fault || hang) return fault ?? hang
   if (container?.health === 'unhealthy') return { reason: 'unhealthy' }
   return wasReported && inside.examined ? diagnoseRecovery(service, inside) : undefined
 }
@@ -58,7 +61,7 @@ export const restrainUnchecked = (
 ): Pick<Outage, 'restraint' | 'lacksPolicy'> => {
   const { unit, container } = findState(service, inside)
   const fault = container && faultOf(container)
-  if (!unit && !fault) return {}
+  if (!unit && !fault && container?.end?.isByHand !== false) return {}
   if (unit && hasNoSandbox(unit) && lacksNesting(guest, scene))
     return { restraint: 'lacks-nesting' }
   if (failsWithMount(problemOfService(service, guest), inside, guest, scene))

@@ -1,4 +1,5 @@
 /** Collects from a scene what the diagnosis of a failed check goes by. Pure. */
+
 import { isIP, isIPv4, isIPv6 } from 'node:net'
 import { minutes, seconds } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
@@ -20,6 +21,8 @@ import { findProject, isInSameProject } from '../diagnosis/needs.ts'
 import type { Diagnosis } from '../record.ts'
 import { guestOf, ownObjectOf } from './failing-checks.ts'
 import { guessNeeds } from './guessed-needs.ts'
+import { listNeedStates } from './need-states.ts'
+import { isSameNeed } from './needed.ts'
 import { isSameService, parentIn, serviceOf, stalledIn } from './target.ts'
 import type { DiskFault, Evidence, ReverseProxy } from './types.ts'
 
@@ -225,6 +228,7 @@ export const evidenceFor = (state: CheckState, scene: Scene): Evidence => {
     isGuestSilent: isGuestSilent && look === undefined,
     isSluggish: guest && scene.obstacleOf?.(guest.vmid) === 'no-answer',
     ...guessNeeds(state, scene),
+    needs: inside ? listNeedStates(state, scene) : [],
     move: guest && findMove(state, guest, scene),
     servesOthers: others.some(
       (one) =>
@@ -250,3 +254,9 @@ export const diagnosisOf = (state: CheckState, scene: Scene): Diagnosis | undefi
   if (!diagnoses.has(state)) diagnoses.set(state, diagnose(evidenceFor(state, scene)))
   return diagnoses.get(state)
 }
+
+/** Lists the checks that are down because they need this service. */
+export const listDependents = (service: Owner, { vmid }: GuestState, scene: Scene): CheckState[] =>
+  (scene.checks ?? []).filter((state) =>
+    isSameNeed({ vmid, service }, diagnosisOf(state, scene)?.failedNeed),
+  )

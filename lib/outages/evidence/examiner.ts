@@ -11,7 +11,7 @@ import type { Vmid } from '../../proxmox/types.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import { describeLacks, findApplicationBehind, listCutOff, listNeeded } from '../diagnosis/needs.ts'
 import { askInside, sendsSecrets } from './ask-inside.ts'
-import { countNeedBytes, listNeedsOfStart, type Need } from './needed.ts'
+import { countNeedBytes, isSameNeed, listNeeds, type Need, selectNeedsOfStart } from './needed.ts'
 import { hasMovedData, hasProgressedBetween } from './samples.ts'
 import {
   countNeighbourBytes,
@@ -43,6 +43,8 @@ export type ExaminerOptions = {
   /** Their `guest` is a bare VMID. */
   checks(): readonly CheckState[]
   addressOf(vmid: Vmid): string | undefined
+  /** Runs a check out of turn. */
+  runCheck?(name: string): void
   onSample(): void
 }
 
@@ -56,6 +58,7 @@ const LONGEST_REST_MS = seconds(90)
 const PER_NODE = 3
 const MOST_CHECKS = 6
 const MOST_NEIGHBOURS = 6
+const MOST_OTHER_GUESTS = 4
 const MOST_SAMPLES = 20
 /** Longer than most checks wait, so that a slow service is not taken for a silent one. */
 const PATIENCE_S = 30
@@ -91,7 +94,7 @@ const listNeighbours = (inside: Inside, checked: readonly Owner[]): Owner[] => {
 export const createExaminer = (options: ExaminerOptions): Examiner => {
   const { clock, log, ssh, insides, snapshot } = options
   const records = new Map<string, Entry>()
-  /** By check: what its starting service needs. */
+  /** By check: what its service needs. */
   const needs = new Map<string, Need[]>()
   const triedAt = new Map<Vmid, number>()
   const lookMs = new Map<Vmid, number>()
@@ -115,16 +118,10 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     states.filter(isTimedOut).flatMap((state) => parentIn(options.checks(), state) ?? [])
 
   /** A service that fails again after a restart within its outage is no longer taken for a migration. */
-  const listNeeds = (state: CheckState): Need[] => {
-    if (records.get(state.check.name)?.restarts) return []
-    return listNeedsOfStart(state, {
-      insideOf: insides.of,
-      connectionsOf: insides.connectionsOf,
-      addressOf: options.addressOf,
-      checks: options.checks(),
-      guests: snapshot().guests,
-    })
-  }
+  const listWorkers = (state: CheckState, inside: Inside): Need[] =>
+    records.get(state.check.name)?.restarts
+      ? []
+      : selectNeedsOfStart(state, needs.get(state.check.name) ?? [], inside)
 
   /** Lists the services of the failing checks of a guest, then the others that they may wait for. */
   const listSuspects = (vmid: Vmid): Owner[] => {
@@ -202,7 +199,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
       applicationBytes: examinedIn(inside, findApplicationBehind(inside, service))?.processes
         ?.bytes,
       neighbourBytes: countNeighbourBytes(inside, service),
-      needBytes: countNeedBytes(needs.get(state.check.name) ?? [], insides.of),
+      needBytes: countNeedBytes(listWorkers(state, inside), insides.of),
       lacks: describeLacks(inside, service, guest.kind, stalled),
       port: undefined,
       answer: undefined,
@@ -248,11 +245,27 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
   }
 
   const lookIntoNeeds = async (state: CheckState): Promise<void> => {
-    const found = listNeeds(state)
+    const checks = options.checks()
+    const found = listNeeds(state, {
+      insideOf: insides.of,
+      connectionsOf: insides.connectionsOf,
+      addressOf: options.addressOf,
+      checks,
+      guests: snapshot().guests,
+    })
     needs.set(state.check.name, found)
-    const others = found
-      .map(({ vmid }) => vmid)
+    // The checks of the needed services would otherwise tell their part only after the first alert.
+    for (const other of checks.filter(
+      ({ status, last }) => status === 'up' && (last?.at ?? 0) < state.since,
+    )) {
+      const service = serviceOf(other)
+      const place = service && { vmid: Number(other.check.guest), service }
+      if (found.some((need) => isSameNeed(need, place))) options.runCheck?.(other.check.name)
+    }
+    const others = [...new Set(found.map(({ vmid }) => vmid))]
       .filter((vmid) => String(vmid) !== state.check.guest)
+      .slice(0, MOST_OTHER_GUESTS)
+      .filter((vmid) => !isWithin(insides.of(vmid)?.at ?? 0, TICK_MS, clock.now()))
     await Promise.all(others.map(insides.look))
   }
 

@@ -1,14 +1,13 @@
 /** What the samples of a service tell about its answers and its work. Pure. */
+
 import { minutes } from '../../base/clock.ts'
+import { BUSY_BYTES_PER_S, BUSY_CPU } from '../../cluster/inside/quiet-failures.ts'
 import type { Sample } from './types.ts'
 
 /** A service hangs once it has been silent and idle for this long. */
 export const HANGS_AFTER_MS = minutes(2)
 /** An older sample proves nothing about the present. */
 export const FRESH_MS = minutes(3)
-/** An idle runtime stays below these with its timers and its garbage collector. */
-const BUSY_CPU = 0.02
-const BUSY_BYTES_PER_S = 20_000
 
 /** The newest samples for which a condition holds without a break, all of one run of the service. */
 export const streakOf = (

@@ -3,7 +3,7 @@
 import type { CheckState } from '../../checks/types.ts'
 import type { ExaminedService, Inside, Owner } from '../../cluster/inside/types.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
-import type { Diagnosis } from '../record.ts'
+import type { Diagnosis, Need } from '../record.ts'
 
 /**
  * From inside the guest. `silent`: it takes the request, and says nothing. `closed`: no connection comes
@@ -59,6 +59,15 @@ export type ReverseProxy = { name: string; isDead: boolean }
 /** `text`: `/data is full`. `problem`: the id of its own problem. `isNew`: it came with the outage. */
 export type DiskFault = { text: string; problem: string; isNew: boolean }
 
+/**
+ * `declared`: by a unit, Compose or `dependsOn`. `connected`: the service or its guest has talked to the needed
+ * service, or its log names that service. `beside`: the needed service merely listens in the same guest.
+ */
+export type Tie = 'declared' | 'connected' | 'beside'
+
+/** A needed service, with a look into its guest and its own checks. */
+export type NeedState = { need: Need; tie: Tie; inside: Inside; checks: readonly CheckState[] }
+
 export type Evidence = {
   now: number
   state: CheckState
@@ -76,6 +85,8 @@ export type Evidence = {
   failedServices: readonly Owner[]
   /** The others of the guest, and that of the check it depends on, whose clients wait. */
   stalledServices: readonly Owner[]
+  /** The nearest come first. */
+  needs?: readonly NeedState[]
   /** The guest agent has answered since the boot, and now it is silent together with all checks of its VM. */
   isVmSilent?: boolean | undefined
   /** Neither a look nor any check of the guest gets an answer. */
@@ -91,5 +102,8 @@ export type Evidence = {
 }
 
 /** `service` is given only if it is not the service of the check. */
-export type Found = Pick<Diagnosis, 'reason' | 'detail' | 'stoppedWith'> &
+export type Found = Pick<
+  Diagnosis,
+  'reason' | 'detail' | 'stoppedWith' | 'failedNeed' | 'doubtfulNeed'
+> &
   Partial<Pick<Diagnosis, 'service'>>

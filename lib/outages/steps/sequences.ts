@@ -11,11 +11,18 @@ import {
   revertImages,
   rollBackUpdate,
 } from './guest.ts'
-import { restartLooping, restartService, restartUnit, startContainer } from './service.ts'
+import {
+  restartLooping,
+  restartNeed,
+  restartService,
+  restartUnit,
+  startContainer,
+} from './service.ts'
 
 export const CHECKED_STEPS: readonly Repair[] = [
   resumeGuest,
   restartService,
+  restartNeed,
   revertChange,
   raiseMemory,
   revertImages,

@@ -2,6 +2,7 @@
 
 import { minutes, seconds } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import type { Owner } from '../../cluster/inside/types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import { list } from '../../problems/fact-rules.ts'
 import {
@@ -14,25 +15,26 @@ import {
 } from '../../problems/repair.ts'
 import type { Finding } from '../../problems/types.ts'
 import { selectToRepair } from '../decide.ts'
+import { mayEndWithBoot, meaningOfFlaw } from '../errors/flaws.ts'
 import { liesElsewhere, meaningOf } from '../reasons.ts'
 import type { Diagnosis } from '../record.ts'
 import { listDiagnoses } from '../record.ts'
 
 const isStart = ({ reason }: Diagnosis): boolean => meaningOf(reason).step?.does === 'start'
 
+const planRestart = ({ kind, name }: Owner, vmid: number): Step =>
+  kind === 'container'
+    ? { tool: 'guest_docker_restart', args: { vmid, container: name } }
+    : { tool: 'guest_unit_restart', args: { vmid, unit: name } }
+
 /** A start is refused if somebody has started the service meanwhile. */
-const planStep = (diagnosis: Diagnosis, vmid: number): Step => {
-  const { kind, name } = diagnosis.service!
-  if (kind === 'container')
-    return {
-      tool: isStart(diagnosis) ? 'guest_docker_start' : 'guest_docker_restart',
-      args: { vmid, container: name },
-    }
-  return {
-    tool: 'guest_unit_restart',
-    args: isStart(diagnosis) ? { vmid, unit: name, ifDown: true } : { vmid, unit: name },
-  }
-}
+const planStart = ({ kind, name }: Owner, vmid: number): Step =>
+  kind === 'container'
+    ? { tool: 'guest_docker_start', args: { vmid, container: name } }
+    : { tool: 'guest_unit_restart', args: { vmid, unit: name, ifDown: true } }
+
+const planStep = (diagnosis: Diagnosis, vmid: number): Step =>
+  (isStart(diagnosis) ? planStart : planRestart)(diagnosis.service!, vmid)
 
 /** By the services that the steps name, or else by all of the guest. */
 export const outcomeOf = (problem: Finding, steps: readonly AnyStep[]): Outcome => {
@@ -69,6 +71,17 @@ const hasFailedAtBoot = (problem: Finding, { snapshot, tried = [] }: RepairScene
   return seconds(uptime) < SETTLES_MS && !tried.some(({ runbook }) => runbook === 'reboot-guest')
 }
 
+/** A reboot brings back neither what the service needs nor a broken file, so the start keeps the main button. */
+const staysNext = (
+  diagnosis: Diagnosis | undefined,
+  problem: Finding,
+  scene: RepairScene,
+): boolean => {
+  const { flaw, suspectedNeed } = diagnosis ?? {}
+  if (flaw && !mayEndWithBoot(flaw)) return meaningOfFlaw(flaw).backup !== 'next'
+  return suspectedNeed !== undefined || hasFailedAtBoot(problem, scene)
+}
+
 const planSteps: Repair['steps'] = (problem) =>
   selectToRepair(listDiagnoses(problem)).map((one) => planStep(one, vmidOf(problem)))
 
@@ -80,20 +93,21 @@ const countTries: NonNullable<Repair['tries']> = (problem, scene) => {
     losesNothing: true,
     countsFrom: all[0]?.needBackAt,
     mostTries: problem.outage?.lacksPolicy ? 1 : undefined,
-    // A reboot does not bring back what the service needs.
-    staysNext: all[0]?.suspectedNeed !== undefined || hasFailedAtBoot(problem, scene),
+    staysNext: staysNext(all[0], problem, scene),
   }
 }
 
 const nameSteps: NonNullable<Repair['words']> = (problem, _, decision) => {
   const all = selectToRepair(listDiagnoses(problem))
   const names = list(all.map(({ service }) => nameOf(service?.name)))
-  if (all.every(isStart)) return { action: `Start ${names}`, phrase: [['start', names]] }
-  const [{ reason } = {}] = all
+  const [{ reason, flaw } = {}] = all
+  const advice = flaw && meaningOfFlaw(flaw).advice
+  if (all.every(isStart))
+    return { action: `Start ${names}`, phrase: [['start', names]], why: advice }
   return {
     action: `Restart ${names}${decision?.isDiscouraged ? ' anyway' : ''}`,
     phrase: [['restart', names]],
-    why: reason && meaningOf(reason).beforeRestart,
+    why: advice ?? (reason && meaningOf(reason).beforeRestart),
   }
 }
 
@@ -110,6 +124,28 @@ export const restartService: Repair = {
   isTriedOnce: true,
   overWithinMs: minutes(2),
   onRealNode: 'yes, for containers',
+}
+
+export const restartNeed: Repair = {
+  name: 'restart-needed-service',
+  title: 'Restart needed service',
+  when: 'A service waits for another service, in any guest, or its own restart has not helped. The other service is not proved to hang, so this waits for a click.',
+  tools: ['guest_unit_restart', 'guest_docker_restart'],
+  steps(problem, { tried = [] }) {
+    const [{ doubtfulNeed, cause, flaw } = {}] = listDiagnoses(problem)
+    if (!doubtfulNeed || flaw || (cause !== 'dependency' && tried.length === 0)) return undefined
+    return [planRestart(doubtfulNeed.service, doubtfulNeed.vmid)]
+  },
+  words(problem) {
+    const { doubtfulNeed, detail } = listDiagnoses(problem)[0]!
+    const { name } = doubtfulNeed!
+    const why = detail === name ? undefined : `It uses ${name}, which may be at fault.`
+    return { action: `Restart ${name}`, phrase: [['restart', name]], why }
+  },
+  needsClick: true,
+  isTriedOnce: true,
+  overWithinMs: minutes(2),
+  onRealNode: 'in part: its tools',
 }
 
 /** A service that crashes every few seconds is always on trial, so only a slow port is worth more time. */
@@ -129,8 +165,8 @@ export const restartUnit: Repair = {
   ...WITHOUT_CHECK,
   name: 'restart-guest-unit',
   title: 'Restart service',
-  phrase: [['restart', 'it']],
-  when: 'An enabled service inside a guest has failed. A one-shot unit, and one that may have been stopped on purpose, waits for a click.',
+  words: nameSteps,
+  when: 'An enabled service inside a guest has failed or ended by itself, or it hangs while a checked service needs it. A one-shot unit, and one that may have been stopped on purpose, waits for a click.',
   tools: ['guest_unit_restart'],
   onRealNode: 'in part: in a real LXC container, without Proxmox',
 }

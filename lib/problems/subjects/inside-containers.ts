@@ -1,10 +1,11 @@
-/** Docker containers in guests that have worked and no longer do. What has ended cleanly stays quiet. */
+/** Docker containers in guests that have worked and no longer do. A job that has ended cleanly stays quiet. */
 
 import { nameOf } from '../../base/sanitize.ts'
 import { type ContainerFault, faultOf, isMissed } from '../../cluster/inside/faults.ts'
 import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import type { GuestContainer } from '../../cluster/inside/types.ts'
-import { explainRecovery, wordUnchecked } from '../../outages/explain.ts'
+import { listDependents } from '../../outages/evidence/collect.ts'
+import { explainUnchecked, wordUnchecked } from '../../outages/explain.ts'
 import { recordUnchecked } from '../../outages/outages.ts'
 import { meaningOf } from '../../outages/reasons.ts'
 import type { Outage } from '../../outages/record.ts'
@@ -90,8 +91,11 @@ const judgeEach: Judge = (inside, guest, scene) =>
     if (fault && (isMissed(container) || isOpen(scene, KIND, guestKey(guest), name))) {
       return { ...ended(container, fault, outage), outage, mayRepair: allowRepair(outage, scene) }
     }
-    if (state !== 'running' || isLooping) return []
-    if (container.health !== 'unhealthy') return explainRecovery(outage)
+    const { reason, service } = outage.diagnoses[0]!
+    const isMissedServer = reason === 'ended' && Boolean(container.end?.ports.length)
+    const isWanted = isMissedServer || listDependents(service!, guest, scene).length > 0
+    if (isLooping || (state !== 'running' && !isWanted)) return []
+    if (reason !== 'unhealthy') return explainUnchecked(outage, scene)
     return isOnHost(container, scene) ? [] : { ...unhealthy(container), outage }
   })
 

@@ -2,10 +2,16 @@
 
 import { count } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
-import { failedUnits, findFailedNeed, hasNoSandbox } from '../../cluster/inside/faults.ts'
+import {
+  downUnitsOf,
+  failedUnits,
+  findFailedNeed,
+  hasNoSandbox,
+} from '../../cluster/inside/faults.ts'
 import type { GuestContainer, GuestUnit } from '../../cluster/inside/types.ts'
 import { lacksNesting } from '../../outages/diagnosis/unchecked.ts'
-import { explainRecovery, wordUnchecked } from '../../outages/explain.ts'
+import { listDependents } from '../../outages/evidence/collect.ts'
+import { explainUnchecked, wordUnchecked } from '../../outages/explain.ts'
 import { recordUnchecked } from '../../outages/outages.ts'
 import { LOOP_STEPS, UNIT_STEPS } from '../../outages/steps/sequences.ts'
 import { restartUnit } from '../../outages/steps/service.ts'
@@ -64,7 +70,7 @@ const noNesting = insideRule(['units'], (inside, guest, scene) => {
 })
 
 const endEvidence = ({ end }: GuestUnit) => {
-  if (!end) return []
+  if (!end || end.result === 'loop' || end.result === 'ended') return []
   if (end.result === 'exit-code') return [exitCodeLine(String(end.status))]
   const isSignal = end.result === 'signal' || end.result === 'core-dump'
   return [
@@ -80,6 +86,8 @@ const endEvidence = ({ end }: GuestUnit) => {
 
 const describeUnit = ({ state, end }: GuestUnit): { noun: string; state: string } => {
   if (state === 'activating') return { noun: 'service in a restart loop', state: 'keeps crashing' }
+  if (end?.result === 'ended')
+    return { noun: 'service that has ended by itself', state: 'has ended by itself' }
   if (end?.result === 'stopped')
     return { noun: 'service that should run, but is stopped', state: 'should run, but is stopped' }
   return {
@@ -111,11 +119,15 @@ const judgeFailedUnits: Judge = (inside, guest, scene) =>
   })
 
 const judgeUnits: Judge = (inside, guest, scene) => {
-  const unproven = (inside.examined ? (inside.units ?? []) : [])
-    .filter(({ state, end }) => state !== 'failed' && !end)
-    .flatMap(({ name }) => recordUnchecked({ kind: 'unit', name }, inside, guest, scene) ?? [])
-    .map(explainRecovery)
-  return [...judgeFailedUnits(inside, guest, scene), ...unproven]
+  const failed = judgeFailedUnits(inside, guest, scene)
+  if (!inside.examined) return failed
+  const needed = (inside.servers ?? []).filter(
+    (one) => one.kind === 'unit' && listDependents(one, guest, scene).length > 0,
+  )
+  const others = [...new Set([...(inside.units ?? []), ...needed].map(({ name }) => name))]
+    .filter((name) => !downUnitsOf(inside).some((one) => one.name === name))
+    .flatMap((name) => recordUnchecked({ kind: 'unit', name }, inside, guest, scene) ?? [])
+  return [...failed, ...others.map((outage) => explainUnchecked(outage, scene))]
 }
 
 export const loopOf = ({ exitCode }: GuestContainer) => ({
@@ -145,7 +157,7 @@ const judgeContainers: Judge = (inside, guest, scene) => {
         guest,
         scene,
       )
-      const words = { headline: `${nameOf(container.name)} in {name} keeps crashing` }
+      const words = wordUnchecked(outage!, `${nameOf(container.name)} in {name} keeps crashing`)
       return { says, words, detail: container.name, evidence, nextStep, outage }
     })
 }

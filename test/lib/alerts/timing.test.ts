@@ -367,7 +367,7 @@ timing('an alert quotes the line of a log, unless the owner keeps logs out', asy
   t.open({ ...crash(304), evidence })
   await t.pass(minutes(2))
   assert.equal(
-    t.got.map(({ text }) => text.includes('Its last error was: "kvm: no bus"')),
+    t.got.map(({ text }) => text.includes('Its log says: "kvm: no bus"')),
     [true, false, false],
   )
 })

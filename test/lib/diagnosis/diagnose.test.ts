@@ -117,7 +117,10 @@ test('a unit without its mount or device, and one that does not exist', () => {
 })
 
 test('a log cannot pass for output of the script', () => {
-  assert.equal(examinedIn(inside, container('crashed')).log, ['fatal: no config', '== end'])
+  assert.equal(
+    examinedIn(inside, container('crashed')).log.map(({ text }) => text),
+    ['fatal: no config', '== end'],
+  )
   for (const end of ['\r', '\u2028']) {
     const forged = output.replace(
       'log fatal',
@@ -142,7 +145,9 @@ test('a card that is not up yet in the first seconds of a boot is not called dis
 })
 
 test('an enabled unit that has never run was not stopped', () => {
-  const services = [{ ...unit('idle'), hasNeverRun: true, unmetNeeds: [], runningNeeds: [] }]
+  const services = [
+    { ...unit('idle'), hasNeverRun: true, unmetNeeds: [], runningNeeds: [], log: [] },
+  ]
   const look = { ...inside, examined: { services } }
   assert.is(reasonFor(unit('idle'), { look }), 'not-started')
 })

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { faultOf } from '../../../lib/cluster/inside/faults.ts'
-import { createPortMemory } from '../../../lib/cluster/inside/former-ports.ts'
+import { createInsideMemory } from '../../../lib/cluster/inside/memory.ts'
 import { parseLook } from '../../../lib/cluster/inside/parse.ts'
 import { LOOK } from '../../../lib/cluster/inside/script.ts'
+import { findError } from '../../../lib/outages/errors/decisive-line.ts'
 import { examinedIn } from '../../../lib/outages/evidence/target.ts'
-import { selectLogLines } from '../../../lib/problems/failed-service.ts'
 import { MOUNT, MOUNT_STATE } from '../../../lib/tools/inside/mount.ts'
 import {
   listVanished,
@@ -46,7 +46,7 @@ units.before(async (t) => {
   await t.system.sh(`cp /mnt/*.service /etc/systemd/system; systemctl enable --now ${names}`)
   const suspects = Object.keys(PROGRAMS).map((name) => `unit:${name}.service`)
   t.look = async () =>
-    parseLook(`${(await t.system.sh(`sh /mnt/look ${suspects.join(' ')}`)).said}\n`, 0)
+    parseLook(`${(await t.system.sh(`sh /mnt/look ${suspects.join(' ')}`)).said}\n`, Date.now())
   t.examine = async (name) => examinedIn(await t.look(), { kind: 'unit', name: `${name}.service` })
 })
 units.after(async ({ system, shared }) => {
@@ -73,7 +73,10 @@ units(
   async ({ examine }) => {
     await until(async () => (await examine('zigbee')).unmetNeeds.length > 0)
     const { log, unmetNeeds } = await examine('zigbee')
-    assert.equal(log, ['Error: No such file or directory, cannot open /dev/ttyUSB0.'])
+    assert.equal(
+      log.map(({ text }) => text),
+      ['Error: No such file or directory, cannot open /dev/ttyUSB0.'],
+    )
     assert.equal(unmetNeeds, ['/dev/ttyUSB0'])
   },
 )
@@ -108,10 +111,10 @@ units('a restart by systemd is a new run, and a lost port is seen', async ({ sys
     `[ -e /run/taken ] && exec sleep 999; exec node -e "${listen}"`,
   )
   await system.sh('systemd-run --unit=sync -p Restart=always -p RestartSec=1 /bin/sh /mnt/sync')
-  const memory = createPortMemory()
+  const memory = createInsideMemory()
   const look = async (suspect = '') => {
     const inside = parseLook(`${(await system.sh(`sh /mnt/look ${suspect}`)).said}\n`, 0)
-    memory.compare(1, inside)
+    memory.learn(1, inside)
     return inside
   }
   const examine = async () => (await look('unit:sync.service')).examined.services[0]
@@ -122,9 +125,11 @@ units('a restart by systemd is a new run, and a lost port is seen', async ({ sys
   assert.equal([before.closedPorts, (await examine()).closedPorts], [[], [8384]])
 })
 
-units('the frames of a stack do not push the error out of the log', async ({ examine }) => {
-  await until(async () => (await examine('broken')).log.some((line) => line.startsWith('Node.js')))
-  assert.match(selectLogLines((await examine('broken')).log, 5).join(), 'Cannot find module')
+units('the frames of a stack do not push the error out of the log', async ({ examine, look }) => {
+  await until(async () =>
+    (await examine('broken')).log.some((line) => line.text.startsWith('Node.js')),
+  )
+  assert.match(findError(await examine('broken'), await look()).lines[0], 'Cannot find module')
 })
 
 units('the failures of a unit are counted, and a stop is none', async ({ system, examine }) => {
@@ -148,10 +153,12 @@ touch /run/nas/photo; state; sh /mnt/mount /run/nas 2>/dev/null; state`)
 
 units('a connection is seen at both of its ends', async ({ look }) => {
   await until(async () => (await look()).connections.length === 2)
-  assert.equal((await look()).connections.map((one) => Object.values(one).join(' ')).sort(), [
-    'from 127.0.0.9 5432',
-    'to 127.0.0.7 5432',
-  ])
+  assert.equal(
+    (await look()).connections
+      .map((one) => `${one.direction} ${one.address} ${one.port} ${one.client?.name}`)
+      .sort(),
+    ['from 127.0.0.9 5432 undefined', 'to 127.0.0.7 5432 server.service'],
+  )
 })
 
 units.run()

@@ -2,7 +2,6 @@
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { minutes } from '../../../lib/base/clock.ts'
-import { selectLogLines } from '../../../lib/problems/failed-service.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { incidentOf, stageSuite } from '../../support/stage.ts'
 
@@ -95,13 +94,7 @@ test('the alert of a failed unit without a check quotes its log', async () => {
   const { unit, alerts, until } = await openWith([])
   Object.assign(unit(), { state: 'failed', isBroken: true })
   await until(() => alerts().length > 0, minutes(10))
-  assert.match(alerts()[0].text, 'cannot parse its configuration')
-})
-
-test('the quoted lines keep the last error', () => {
-  const log = ['Error: Cannot find module', 'code: 1', 'stack: []', 'Node.js v22']
-  assert.equal(selectLogLines(log, 2), [log[0], log[3]])
-  assert.equal(selectLogLines(log, 0), [])
+  assert.match(alerts()[0].text, 'the main worker has died')
 })
 
 test.run()

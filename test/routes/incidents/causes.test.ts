@@ -151,7 +151,7 @@ test('a failed start leads to the reboot on a click, and the log is in the alert
     [[...new Set(actions())], step().button.text],
     [['guest_unit_restart'], 'Reboot 303 homeassistant'],
   )
-  assert.match(alerts().at(-1).text, /^Its last error was: "fatal: cannot parse/s)
+  assert.match(alerts().at(-1).text, /^Its log says: "fatal: cannot parse/s)
   const { incident } = outages()[0]
   assert.match(await alice.read(paths.incidentLook(incident, 'log')), 'fatal: cannot parse')
   const { text } = await stage.tools.call({ tool: 'incident_list', args: {}, caller: butler })

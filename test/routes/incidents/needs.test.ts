@@ -50,7 +50,7 @@ test('a migration is left alone while a database in another guest works for it',
 })
 
 test('a guess ends after half an hour if the other service never returns', async () => {
-  const { stage, unit, step, outages, until } = await openWith(['home', 'adguard'], {
+  const { stage, unit, actions, outages, until } = await openWith(['home', 'adguard'], {
     prepare: connectsTo(302, 80),
   })
   insideOf(stage.world.guest(302)).units[0].state = 'inactive'
@@ -58,10 +58,83 @@ test('a guess ends after half an hour if the other service never returns', async
   await stage.pass(minutes(3))
   await stage.skip(minutes(20))
   await stage.pass(minutes(2))
-  const { step: own = step() } = outages().find(({ name }) => name === 'home')
-  assert.match(own.text, 'It may need adguard')
-  assert.is(own.otherButton.text, 'Restart homeassistant.service anyway')
-  await until(() => unit().conduct === undefined, minutes(7))
+  assert.equal(
+    outages().map(({ name, affected, step }) => [name, affected, step.button.text]),
+    [['adguard', ['home'], 'Start AdGuardHome.service']],
+  )
+  assert.equal(actions(), [])
+  await until(() => unit().conduct === undefined, minutes(9))
+})
+
+/** The application in 303 uses a database in 302 that has no check, and recovers when that database starts. */
+const openWithDatabase = async (names = ['home']) => {
+  const database = { name: 'postgresql.service', tcp: [5432], udp: [], state: 'active', runs: 1 }
+  const opened = await openWith(names, {
+    prepare(world) {
+      insideOf(world.guest(302)).units.push(database)
+      connectsTo(302, 5432)(world)
+    },
+  })
+  await opened.stage.sites.home.insides.look(302)
+  database.onStart = () => Object.assign(opened.unit(), { conduct: undefined })
+  const repair = () => opened.stage.incidents.problemsOf('guest/302').find(({ outage }) => outage)
+  return { ...opened, database, repair }
+}
+
+for (const [fault, change] of Object.entries({
+  'is frozen': { conduct: { answers: 'silent', isFrozen: true } },
+  'has ended by itself': { state: 'inactive', hasEndedByItself: true },
+}))
+  test(`a database in another guest that ${fault} is repaired, and its client is left alone`, async () => {
+    const { unit, database, alerts, until } = await openWithDatabase()
+    Object.assign(database, change)
+    unit().conduct = { answers: 500 }
+    await until(() => alerts().some(({ subject }) => subject.startsWith('Resolved')))
+    assert.equal([database.runs, unit().runs], [2, 1])
+    assert.match(alerts()[0].subject, 'postgresql.service')
+  })
+
+test('the start of a stopped database is the main button, and waits for a click', async () => {
+  const { stage, unit, database, repair, actions, outages } = await openWithDatabase()
+  database.state = 'inactive'
+  unit().conduct = { answers: 500 }
+  await stage.pass(minutes(4))
+  const { severity, affected, step } = repair()
+  assert.equal(
+    [severity, affected, step.button.text],
+    ['crit', ['home'], 'Start postgresql.service'],
+  )
+  assert.equal([actions(), outages()], [[], []])
+})
+
+test('a stopped service that nothing misses is not reported', async () => {
+  const { stage, database, repair } = await openWithDatabase()
+  database.state = 'inactive'
+  await stage.pass(minutes(7))
+  assert.is(repair(), undefined)
+})
+
+test('a database that a working application uses is not restarted unasked', async () => {
+  const { stage, unit, database, repair, until } = await openWithDatabase(['home', 'adguard'])
+  database.conduct = { answers: 'silent' }
+  unit().conduct = { answers: 'silent', isAccepting: true }
+  await until(repair)
+  await stage.pass(minutes(2))
+  assert.equal([repair().outage.restraint, database.runs], ['shared', 1])
+})
+
+test('after a restart in vain, the database gets the button before a reboot', async () => {
+  const { unit, step, until } = await openWithDatabase()
+  unit().onStart = () => Object.assign(unit(), { conduct: { answers: 500 } })
+  unit().onStart()
+  await until(() => step()?.button?.runbook === 'restart-needed-service', minutes(16))
+  assert.is(step().button.text, 'Restart postgresql.service in 302 adguard')
+})
+
+test('a container that answers 502 from inside is restarted', async () => {
+  const { stage, actions, until } = await openWith(['metrics'])
+  stage.world.docker.find('monitoring-prometheus-1').conduct = { answers: 502 }
+  await until(() => actions().includes('guest_docker_restart'), minutes(13))
 })
 
 test('containers of a project that loop together are one incident, which names the needed one', async () => {

@@ -1,0 +1,140 @@
+/** Remembers what has listened in each guest and what has talked to what, because that is gone by the time of a failure. */
+import { days } from '../../base/clock.ts'
+import { refIn, type SiteId } from '../../base/sites.ts'
+import type { Db } from '../../db/db.ts'
+import type { Vmid } from '../../proxmox/types.ts'
+import { readMark, WRITE_MARK } from '../state/last-known.ts'
+import type { Connection, Inside, Owner, Server } from './types.ts'
+
+/** A look catches a rare connection only by chance, so it counts for this long. */
+const KEPT_MS = days(7)
+const MOST_KEPT = 200
+/** Ports from here on are chosen anew at each start. */
+const EPHEMERAL_FROM = 32_768
+const MOST_SOCKETS = 5
+/** These listen in many guests, and no application waits for them. */
+const OF_THE_SYSTEM =
+  /^(?:systemd-.*|dbus.*|sshd?|dropbear|containerd|postfix|exim4|rpc.*|avahi-daemon|snapd|uuidd|cron)(?:@.*)?\.service$/
+
+/** `day` is when it was last seen (ms). A finer time would cost a write with each look. */
+type Seen = Connection & { day: number }
+type Known = { servers: Server[]; connections: Seen[] }
+
+export type InsideMemory = {
+  /** Learns from a look, and adds `servers`, `closedPorts` and `workedAt` to that look. */
+  learn(vmid: Vmid, inside: Inside): void
+  serversOf(vmid: Vmid): readonly Server[]
+  connectionsOf(vmid: Vmid): readonly Connection[]
+  forget(vmid: Vmid): void
+}
+
+const describeServer = ({ kind, name }: Owner, { ports, sockets = [] }: Inside): Server => ({
+  kind,
+  name,
+  ports: ports
+    .filter((one) => one.owner?.name === name && one.protocol === 'tcp')
+    .map(({ port }) => port)
+    .filter((port) => port < EPHEMERAL_FROM),
+  sockets: sockets
+    .filter(({ owner }) => owner?.name === name)
+    .map(({ path }) => path)
+    .sort()
+    .slice(0, MOST_SOCKETS),
+})
+
+const listRunning = ({ units = [], containers = [] }: Inside): Owner[] => [
+  ...units
+    .filter(({ state, end }) => state === 'active' && !end)
+    .map(({ name }): Owner => ({ kind: 'unit', name })),
+  ...containers
+    .filter(({ state, isLooping }) => state === 'running' && !isLooping)
+    .map(({ name }): Owner => ({ kind: 'container', name })),
+]
+
+const isExamined = ({ name }: Owner, { examined }: Inside): boolean =>
+  examined?.services.some((one) => one.name === name) ?? false
+
+const updateServers = (known: readonly Server[], inside: Inside): Server[] => {
+  if (inside.isFromAgent || inside.incomplete?.length) return [...known]
+  const servers = new Map<string, Server>()
+  for (const one of known) servers.set(one.name, { ...one, goneAt: one.goneAt ?? inside.at })
+  for (const service of listRunning(inside).filter(({ name }) => !OF_THE_SYSTEM.test(name))) {
+    const [before, now] = [servers.get(service.name), describeServer(service, inside)]
+    // The ports that a container does not publish are not seen.
+    const listens = service.kind === 'container' || now.ports.length + now.sockets.length > 0
+    if (before) before.goneAt = undefined
+    if (listens && !(before && isExamined(service, inside))) servers.set(service.name, now)
+  }
+  return [...servers.values()]
+    .filter(({ goneAt = inside.at }) => inside.at - goneAt < KEPT_MS)
+    .sort((a, b) => (b.goneAt ?? inside.at) - (a.goneAt ?? inside.at))
+    .slice(0, MOST_KEPT)
+}
+
+const identify = ({ direction, address, port, isBrief, client }: Connection): string =>
+  [direction, address, port, isBrief, client?.name].join()
+
+/** The peers of a torrent client or a public site would push out the guests next door, so only private networks count. */
+const NEARBY = /^(?:10|100|127|172|192)\./
+
+const updateConnections = (known: readonly Seen[], { connections = [], at }: Inside): Seen[] => {
+  const all = new Map(known.map((one) => [identify(one), one]))
+  for (const one of connections.filter(
+    ({ address, port }) => NEARBY.test(address) && port < EPHEMERAL_FROM,
+  ))
+    all.set(identify(one), { ...one, day: at - (at % days(1)) })
+  return [...all.values()]
+    .filter(({ day }) => at - day < KEPT_MS)
+    .sort((a, b) => b.day - a.day)
+    .slice(0, MOST_KEPT)
+}
+
+const listClosedPorts = (service: Owner, inside: Inside): number[] => {
+  const was = inside.servers?.find(({ name }) => name === service.name)?.ports ?? []
+  const is = describeServer(service, inside).ports
+  // The usual cure for a taken port is another port.
+  return is.length >= was.length ? [] : was.filter((port) => !is.includes(port))
+}
+
+/** Without `db`, nothing outlasts this process. */
+export const createInsideMemory = (db?: Db, site?: SiteId): InsideMemory => {
+  const all = new Map<Vmid, Known>()
+  const workedAt = new Map<Vmid, Map<string, number | undefined>>()
+  const nameMark = (vmid: Vmid): string => refIn(site, `inside-${vmid}`)
+  const read = (vmid: Vmid): Known => {
+    if (!all.has(vmid))
+      all.set(vmid, (db && readMark<Known>(db, nameMark(vmid))) ?? { servers: [], connections: [] })
+    return all.get(vmid)!
+  }
+  const write = (vmid: Vmid, known: Known): void => {
+    const text = JSON.stringify(known)
+    if (text === JSON.stringify(read(vmid))) return
+    all.set(vmid, known)
+    try {
+      db?.run(WRITE_MARK, [nameMark(vmid), text])
+    } catch {
+      // A full disk has an incident of its own, and must not end the looks.
+    }
+  }
+  return {
+    learn(vmid, inside) {
+      const servers = updateServers(read(vmid).servers, inside)
+      write(vmid, { servers, connections: updateConnections(read(vmid).connections, inside) })
+      inside.servers = servers
+      const times = new Map<string, number | undefined>()
+      for (const { name } of listRunning(inside)) times.set(name, inside.at)
+      for (const service of inside.examined?.services ?? []) {
+        service.closedPorts = listClosedPorts(service, inside)
+        service.workedAt = workedAt.get(vmid)?.get(service.name)
+        times.set(service.name, service.workedAt)
+      }
+      workedAt.set(vmid, times)
+    },
+    serversOf: (vmid) => read(vmid).servers,
+    connectionsOf: (vmid) => read(vmid).connections,
+    forget(vmid) {
+      write(vmid, { servers: [], connections: [] })
+      workedAt.delete(vmid)
+    },
+  }
+}

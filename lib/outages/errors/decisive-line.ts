@@ -1,0 +1,131 @@
+/** Picks the line of a log that explains a failure. Alerts, pages and the choice of a step all go by it. Pure. */
+import { minutes, seconds } from '../../base/clock.ts'
+import type { ExaminedService, Inside, LogLine } from '../../cluster/inside/types.ts'
+import { classifyLine, type Flaw, type FlawKind } from './flaws.ts'
+import { findSubject, quoteLine } from './log-text.ts'
+
+/** `lines` are masked, and still for no viewer and no model. The second line continues the first. */
+export type ServiceError = { lines: string[]; flaw: Flaw | undefined }
+
+/** The time of a line is known only as exactly as a look takes. */
+const LOOK_MS = seconds(10)
+/** The lines within this time before the last one tell why a run has ended. */
+const LAST_RUN_MS = minutes(1)
+/** The requests of a check make a running service repeat its error within this time. */
+const REPEATS_MS = minutes(3)
+const LAST_LINES = 6
+const NEARBY_LINES = 3
+
+const FATAL = /\b(?:fatal|panic|emerg|crit(?:ical)?|alert)\b|^[\w.]+(?:Error|Exception): /i
+const ERROR =
+  /error|\berr\b|fail|cannot|can't|could not|unable|denied|refused|exception|no space|invalid|out of memory/i
+const MINOR =
+  /^.{0,80}?(?:level"?[=:] ?"?(?:info|debug)|\b(?:INFO|DEBUG|NOTICE)\b|\[(?:[Nn]ote|info|notice|debug)\])/
+const WARNING = /^.{0,80}?\bwarn(?:ing)?\b/i
+/** These lines only say that there was an error, or that a client has left. */
+const EMPTY =
+  /\babort(?:ing|ed connection)\b(?! now)|^traceback|due to (?:the |previous )?errors|test failed$|^https?:\S+$|^raise |^throw |\d+ \w+ failure\(s\)|\*\*\* FATAL/i
+
+type Rated = LogLine & { kind: FlawKind | undefined; isNew: boolean; score: number }
+
+/** What the service also logged while it worked is rarely the cause, however alarming it sounds. */
+const rate = (line: LogLine, workedAt: number): Rated => {
+  const { text, firstAt = Number.POSITIVE_INFINITY } = line
+  const [kind, isNew] = [classifyLine(text), firstAt > workedAt - LOOK_MS]
+  if (!kind && (MINOR.test(text) || !(FATAL.test(text) || ERROR.test(text))))
+    return { ...line, kind, isNew, score: 0 }
+  let score = isNew ? 12 : 6
+  if (kind) score += 3
+  if (FATAL.test(text)) score += 1
+  if (findSubject(text, kind)) score += 1
+  if (MINOR.test(text) || WARNING.test(text)) score -= kind === 'missing-file' ? 5 : 2
+  if (EMPTY.test(text)) score = 1
+  return { ...line, kind, isNew, score }
+}
+
+const hasEnded = ({ name, processes }: ExaminedService, { units, containers }: Inside): boolean =>
+  processes?.count === 0 ||
+  units?.some((one) => one.name === name && one.end) === true ||
+  containers?.some((one) => one.name === name && one.isLooping) === true
+
+/** A run that has just begun has logged nothing yet, so the run before it counts after a crash. */
+const findStartOfRun = (service: ExaminedService, inside: Inside): number => {
+  const { log, startedAt = 0 } = service
+  if (!hasEnded(service, inside)) return Math.max(startedAt - seconds(1), inside.at - REPEATS_MS)
+  return Math.max(0, ...log.map(({ lastAt = 0 }) => lastAt)) - LAST_RUN_MS
+}
+
+const findHolder = (port: string | undefined, { name }: ExaminedService, { ports }: Inside) =>
+  ports.find((one) => String(one.port) === port && one.owner && one.owner.name !== name)?.owner
+    ?.name
+
+const nameFlaw = (
+  best: Rated,
+  nearby: readonly Rated[],
+  service: ExaminedService,
+  inside: Inside,
+): Flaw | undefined => {
+  const { kind } = best
+  if (!kind) return undefined
+  const subjects = [best, ...nearby].map(({ text }) => findSubject(text, kind))
+  if (kind !== 'port-taken') return { kind, subject: subjects.find(Boolean) }
+  const ports = [subjects[0], ...(service.closedPorts ?? []).map(String)]
+  const subject = ports.find((port) => findHolder(port, service, inside)) ?? subjects[0]
+  return { kind, subject, holder: findHolder(subject, service, inside) }
+}
+
+/** A message may go on in the next line, and a line that names the file may leave the mistake to a later one. */
+const findSequel = (best: Rated, later: readonly Rated[]): Rated | undefined => {
+  if (best.text.endsWith(':')) return later[0]
+  const subject = findSubject(best.text, best.kind)
+  return later.find(
+    ({ kind, text, score }) => kind && score > 1 && findSubject(text, kind) !== subject,
+  )
+}
+
+const hasFailedWithCode = (
+  { name }: ExaminedService,
+  { units = [], containers = [] }: Inside,
+): boolean =>
+  units.some(
+    ({ name: other, end }) =>
+      other === name && ['exit-code', 'loop', 'start-limit-hit'].includes(end?.result ?? ''),
+  ) || containers.some((one) => one.name === name && one.isLooping)
+
+/** `passedAt`: when a check last saw the service work (ms). Returns undefined if its log explains nothing. */
+export const findError = (
+  service: ExaminedService | undefined,
+  inside: Inside | undefined,
+  passedAt?: number,
+): ServiceError | undefined => {
+  if (!service || !inside) return undefined
+  const workedAt = passedAt ?? service.workedAt ?? 0
+  const from = Math.max(workedAt - LOOK_MS, findStartOfRun(service, inside))
+  const lines = service.log
+    .filter(({ lastAt = from }) => lastAt >= from)
+    .map((line) => rate(line, workedAt))
+  const hasFailed = hasFailedWithCode(service, inside)
+  // The same mistake may have been made before, so an old line still counts if it is fatal or ends a failed run.
+  const counts = (line: Rated): boolean =>
+    line.isNew || FATAL.test(line.text) || (hasFailed && lines.slice(-LAST_LINES).includes(line))
+  const [best] = lines
+    .filter((line) => line.score > 1 && counts(line))
+    .sort((a, b) => b.score - a.score)
+  if (!best) {
+    const last = lines.filter(({ isNew, lastAt }) => hasFailed && isNew && lastAt).slice(-2)
+    return last.length > 0
+      ? { lines: last.map(({ text }) => quoteLine(text)), flaw: undefined }
+      : undefined
+  }
+  const index = lines.indexOf(best)
+  const later = lines.slice(index + 1, index + 1 + NEARBY_LINES + 1).filter(counts)
+  const earlier = lines.slice(Math.max(0, index - NEARBY_LINES), index).filter(counts)
+  const nearby = [...later, ...earlier].filter(
+    ({ text, score }) => score > 0 || text.startsWith('/'),
+  )
+  const sequel = findSequel(best, later)
+  return {
+    lines: (sequel ? [best, sequel] : [best]).map(({ text }) => quoteLine(text)),
+    flaw: nameFlaw(best, nearby, service, inside),
+  }
+}

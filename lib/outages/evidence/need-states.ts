@@ -1,0 +1,45 @@
+/** Joins the needs of a failing service with what the looks into their guests show. Pure. */
+import { nameOf } from '../../base/sanitize.ts'
+import type { CheckState } from '../../checks/types.ts'
+import { isWhollyFrozen } from '../../cluster/inside/quiet-failures.ts'
+import type { Owner } from '../../cluster/inside/types.ts'
+import { findGuest } from '../../cluster/state/find-guest.ts'
+import { guestName } from '../../problems/scene.ts'
+import type { Scene } from '../../problems/types.ts'
+import type { Vmid } from '../../proxmox/types.ts'
+import { isStore } from '../diagnosis/needs.ts'
+import { isSameNeed, listNeeds, type Site } from './needed.ts'
+import { examinedIn, isSameService, serviceOf } from './target.ts'
+import type { NeedState } from './types.ts'
+
+const toSite = ({ inside, connectionsOf, addressOf, checks = [], snapshot }: Scene): Site => ({
+  insideOf: (vmid) => inside?.(vmid),
+  connectionsOf,
+  addressOf,
+  checks,
+  guests: snapshot.guests,
+})
+
+export const listChecksOf = (vmid: Vmid, service: Owner, { checks = [] }: Scene): CheckState[] =>
+  checks.filter((one) => one.check.guest === String(vmid) && isSameService(serviceOf(one), service))
+
+/** Only a look after the failure of the check counts. */
+export const listNeedStates = (state: CheckState, scene: Scene): NeedState[] =>
+  listNeeds(state, toSite(scene)).flatMap(({ vmid, service, tie }) => {
+    const [guest, inside] = [findGuest(scene.snapshot, vmid), scene.inside?.(vmid)]
+    if (!guest || !inside || inside.isFromAgent || inside.at < state.since) return []
+    const place = String(vmid) === state.check.guest ? '' : ` in ${guestName(guest)}`
+    const need = { vmid, service, name: `${nameOf(service.name)}${place}` }
+    return { need, tie, inside, checks: listChecksOf(vmid, service, scene) }
+  })
+
+/** True if a restart of this database would interrupt an application that works. One that is frozen serves nobody. */
+export const hasWorkingClients = (vmid: Vmid, service: Owner, scene: Scene): boolean => {
+  const examined = examinedIn(scene.inside?.(vmid), service)
+  if (!isStore(service) || (examined && isWhollyFrozen(examined))) return false
+  return (scene.checks ?? [])
+    .filter(({ status }) => status === 'up')
+    .some((state) =>
+      listNeeds(state, toSite(scene)).some((one) => isSameNeed(one, { vmid, service })),
+    )
+}

@@ -1,0 +1,82 @@
+/** The logs of real applications that failed to start go through the real script, and decide the flaw. */
+import { execFileSync } from 'node:child_process'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { LOGS } from '../../../lib/cluster/inside/log-script.ts'
+import { parseServices } from '../../../lib/cluster/inside/parse-services.ts'
+import { findError } from '../../../lib/outages/errors/decisive-line.ts'
+import { recorded } from '../../support/recordings.ts'
+
+const test = suite('the decisive line')
+
+const SCRIPT = `${LOGS}
+journalctl() { case $* in *--unit=*) printf %s "$JOURNAL"; esac; }
+journal app.service; printf %s "$FILE" | log_file "$1" -`
+
+/** `passedS`: when the check last passed, in seconds after the last line. */
+const read = (JOURNAL, { FILE = '', result = 'exit-code', passedS = -60 } = {}) => {
+  const now = Math.ceil(Number(JOURNAL.match(/^\d+\.\d+/gm).at(-1)))
+  const env = { PATH: process.env.PATH, JOURNAL, FILE }
+  const said = execFileSync('sh', ['-c', SCRIPT, 'sh', `${now}`], { env, encoding: 'utf8' })
+  const text = `now ${now}\nservice unit:app.service\nprocesses 0 0 0 0 0\n${said}`
+  const [service] = parseServices(text, now * 1000, () => true).services
+  const ports = [{ port: 80, owner: { kind: 'unit', name: 'other.service' } }]
+  const inside = { at: now * 1000, ports, units: [{ name: 'app.service', end: { result } }] }
+  return findError(service, inside, (now + passedS) * 1000)
+}
+
+const WITH_FILE = ['mosquitto-missing-file', 'redis-corrupt-dump']
+
+for (const [name, kind, subject, quote] of [
+  ['caddy-port-taken', 'port-taken', /^80$/, 'address already in use'],
+  ['caddy-typo', 'bad-config', /^.etc.caddy.Caddyfile:\d+$/, 'reverse_prxy'],
+  ['homeassistant-broken-venv', 'missing-program', /python3$/, 'No such file'],
+  ['mariadb-typo', 'bad-config', /^$/, 'innodb_bufer_pool_size'],
+  ['mosquitto-missing-file', 'missing-file', /^.etc.mosquitto.passwd$/, 'Unable to open'],
+  ['nodered-typo', 'bad-config', /settings\.js/, 'SyntaxError'],
+  ['prometheus-permissions', 'denied', /^.var.lib.prometheus/, 'permission denied'],
+  ['prometheus-typo', 'bad-config', /prometheus\.yml$/, 'scrape_intervall'],
+  ['redis-corrupt-dump', 'damaged-data', /^$|dump\.rdb/, /Short read|Unexpected EOF/],
+  ['stale-pid-file', 'stale-lock', /server\.pid$/, 'already running'],
+  ['syncthing-port-taken', 'port-taken', /^8384$/, 'address already in use'],
+])
+  test(`${name} is ${kind}`, () => {
+    const FILE = WITH_FILE.includes(name) ? recorded(`failed-starts/${name}-file`) : ''
+    const { flaw, lines } = read(recorded(`failed-starts/${name}`), { FILE })
+    assert.is(flaw.kind, kind)
+    assert.match(flaw.subject ?? '', subject)
+    assert.match(lines.join(), quote)
+  })
+
+test('the unit that holds the port is named', () => {
+  assert.is(read(recorded('failed-starts/caddy-port-taken')).flaw.holder, 'other.service')
+})
+
+test('a service that was killed is not explained by what it logged while it worked', () => {
+  assert.is(
+    read(recorded('failed-starts/caddy-typo'), { result: 'signal', passedS: 60 }),
+    undefined,
+  )
+})
+
+const toJournal = (at, lines) => lines.map((line) => `${at}.0 host app[7]: ${line}\n`).join('')
+
+test('an error that the good start logged too gives way to the new one', () => {
+  const usual = 'ERROR: cannot read /etc/app/extra.conf: permission denied'
+  const log = toJournal(1000, [usual]) + toJournal(9000, [usual, 'the licence check failed'])
+  assert.equal(read(log), { lines: ['the licence check failed'], flaw: undefined })
+})
+
+test('without any word of error, the last new lines are quoted', () => {
+  const log =
+    toJournal(1000, ['hello', 'bye']) + toJournal(9000, ['hello', 'pool size is 0', 'bye'])
+  assert.equal(read(log).lines, ['pool size is 0'])
+})
+
+test('JSON, colours and passwords do not reach the quote', () => {
+  const line =
+    '\u001b[31m{"level":"error","msg":"cannot use postgres://app:Quince7@db/app","token":"Damson4"}'
+  assert.match(read(toJournal(9000, [line])).lines[0], /^cannot use postgres:..app:\*+@db.app$/)
+})
+
+test.run()
