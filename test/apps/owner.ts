@@ -16,7 +16,7 @@ const MOST_CONFIRMATIONS = 3
 export const isApproval = (path: string): boolean => path.startsWith(`${paths.approvals()}/`)
 
 export const becomeOwner = async ({ url, welcomeCode }: Jarvis, trace: Trace) => {
-  // On a busy machine, Jarvis may close a kept connection just as it is used again.
+  // On a busy machine, Jarvis may close a kept connection during the next request.
   const headers = { connection: 'close', origin: url, accept: 'text/html', cookie: '' }
   const welcome = await fetch(url + paths.welcome(), {
     method: 'POST',
