@@ -25,8 +25,11 @@ const resultIn = (guest: Guest, world: World, check: Check): Result => {
   const answer = answerOn(guest, port, world)
   if (answer === 'closed') return { code: 'refused', text: 'connection refused' }
   // The kernel accepts a connection also for a process that hangs.
-  if (type === 'tcp') return { code: 'ok', text: `port ${port} is open`, ms }
+  if (type === 'tcp' && !check.protocol) return { code: 'ok', text: `port ${port} is open`, ms }
   if (answer === 'silent' || answer === 'slow') return silence
+  if (type === 'tcp' && answer >= 500)
+    return { code: 'server-error', text: 'not ready for clients' }
+  if (type === 'tcp') return { code: 'ok', text: 'answers', ms }
   if (type === 'dns' && answer >= 500) return { code: 'no-record', text: 'SERVFAIL' }
   if (type === 'dns') return { code: 'ok', text: 'resolves', ms }
   const { certificateEnd: until } = insideOf(guest)

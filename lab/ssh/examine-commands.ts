@@ -185,3 +185,28 @@ export const askPort = ([, port, query, limit]: string[], guest: Guest, world: W
     ? { out: 'silent', takes: Number(limit) * 1000 }
     : { out: `rcode ${answer >= 500 ? SERVFAIL : 0}` }
 }
+
+/** Each row has a word of the client's opening, the answer of a working server, and that of one that is not ready. */
+const FIRST_ANSWERS = [
+  ['PING', '+PONG\r\n', '-LOADING Redis is loading the dataset in memory\r\n'],
+  ['MQTT', '\x20\x02\0\x05', '\x20\x02\0\x03'],
+  ['mysql', '\x03\0\0\0\xff\x6a\x04', '\x03\0\0\0\xff\x10\x04'],
+  ['postgres', 'R\0\0\0\x08\0\0\0\x03', 'E\0\0\0\x13SFATAL\0C57P03\0\0'],
+  ['', '220 Ready\r\n', '421 Try again later\r\n'],
+] as const
+
+export const askProtocol = (
+  [, port, limit, , opening = '']: string[],
+  guest: Guest,
+  world: World,
+): Answer => {
+  const answer = answerOn(guest, Number(port), world)
+  if (answer === 'closed' || insideOf(guest).firewall === 'inside') return { out: 'refused' }
+  if (typeof answer === 'string') return { out: 'silent', takes: Number(limit) * 1000 }
+  const [, ready, unready] = FIRST_ANSWERS.find(([word]) =>
+    Buffer.from(opening, 'hex').includes(word),
+  )!
+  return {
+    out: `received ${Buffer.from(answer < 500 ? ready : unready, 'latin1').toString('hex')}`,
+  }
+}

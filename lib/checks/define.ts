@@ -13,18 +13,24 @@ export const checkOf = (definition: CheckDefinition, origin: Check['origin']): C
 const destinationOf = (
   definition: CheckDefinition,
 ): { host: string; port?: number } | undefined => {
-  const { http, tcp, ping, certificate, server } = definition
+  const { http, tcp, ping, certificate, server, connectTo } = definition
   if (ping) return { host: ping }
   if (tcp) return placeOf(tcp)
   if (certificate) return placeOf(certificate, 443)
   if (server) return placeOf(server, 53)
-  return http ? destinationOfUrl(new URL(http)) : undefined
+  if (!http) return undefined
+  const { host, port } = destinationOfUrl(new URL(http))
+  return { host: connectTo ?? host, port }
 }
 
 export const destinationOfUrl = ({ hostname, port, protocol }: URL) => ({
   host: hostname.replace(/^\[|\]$/g, ''),
   port: Number(port || (protocol === 'https:' ? 443 : 80)),
 })
+
+/** No cache holds a name that nobody has asked for, so the resolver has to ask its upstream. */
+export const pickDnsName = ({ dns = '', uncached }: Check): string =>
+  uncached ? `jarvis-${crypto.randomUUID().slice(0, 8)}.${dns}` : dns
 
 /** Names of checks ignore case. */
 export const idOf = (name: string): string => name.toLowerCase()

@@ -6,7 +6,7 @@ import type { Check } from './types.ts'
 export const isMovable = ({ origin, host }: Check, from: string | undefined): boolean =>
   origin === 'added' && host !== undefined && host === from
 
-const PLACES = ['http', 'tcp', 'ping', 'certificate', 'server'] as const
+const PLACES = ['http', 'tcp', 'ping', 'certificate', 'server', 'connectTo'] as const
 
 export const moveCheck = (check: Check, to: string): CheckDefinition => {
   const { type, host = '', port, origin, lacksSecrets, ...definition } = check

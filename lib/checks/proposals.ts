@@ -4,6 +4,7 @@ import type { Inside, ListeningPort } from '../cluster/inside/types.ts'
 import type { CheckDefinition } from '../config/checks.ts'
 import { checkOf, idOf } from './define.ts'
 import { applicationOf, partOf, plainName, withParts } from './names.ts'
+import { guessProtocol } from './protocols.ts'
 import type { Check, RunCheck } from './types.ts'
 
 export type ListeningGuest = { ref: string; name: string; address: string; inside: Inside }
@@ -80,6 +81,12 @@ export const definitionFor = async (
   const { name, guest, address, port } = proposal
   const place = `${isIPv6(address) ? `[${address}]` : address}:${port}`
   const common = { name, guest, everySeconds: 60, timeoutSeconds: 10 }
+  const protocol = guessProtocol(port, proposal.owner)
+  if (protocol) {
+    const definition = { ...common, tcp: place, protocol }
+    const { code } = await run(checkOf(definition, 'added'))
+    if (code === 'ok' || code === 'server-error') return definition
+  }
   const candidates: Partial<CheckDefinition>[] =
     port === 53
       ? // A name that needs no internet comes first.

@@ -15,6 +15,8 @@ export const recordTypes = ['A', 'AAAA', 'CNAME', 'MX', 'NS', 'PTR', 'SOA', 'SRV
 
 export const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'] as const
 export const starttlsProtocols = ['smtp', 'imap', 'pop3'] as const
+export const protocols = ['redis', 'mqtt', 'mysql', 'postgres', 'greeting'] as const
+export type Protocol = (typeof protocols)[number]
 
 export const MOST_CHECKS = 2000
 /** Enough for a monthly job. */
@@ -120,6 +122,15 @@ const fields = z.strictObject(
       .optional()
       .meta({ example: 'mail.example.org:993' }),
     push: yesOrNo().optional().meta({ example: 'true' }),
+    protocol: z
+      .enum(protocols, { error: 'expected redis, mqtt, mysql, postgres or greeting' })
+      .optional()
+      .meta({ example: 'postgres' }),
+    connectTo: text
+      .refine((typed) => isIP(typed) > 0, 'expected an IP address')
+      .optional()
+      .meta({ example: '192.168.1.5' }),
+    uncached: yesOrNo().optional().meta({ example: 'true' }),
     keyword: text.max(255).optional().meta({ example: 'Welcome' }),
     invertKeyword: yesOrNo().optional().meta({ example: 'true' }),
     json: text.max(1000).optional().meta({ example: 'database = "ok"' }),
@@ -185,6 +196,9 @@ export type CheckDefinition = z.infer<typeof fields>
 
 /** Settings that only some types have. */
 export const ONLY_FOR: Partial<Record<keyof CheckDefinition, readonly CheckType[]>> = {
+  protocol: ['tcp'],
+  connectTo: ['http'],
+  uncached: ['dns'],
   keyword: ['http'],
   invertKeyword: ['http'],
   json: ['http'],
@@ -221,6 +235,10 @@ export const checkShape = fields.superRefine((check, context) => {
   if (check.schedule && check.everySeconds !== EVERY_S)
     mistake('a check has an interval or a schedule, not both', 'everySeconds')
   if (check.invertKeyword && !check.keyword) mistake('is missing', 'keyword')
+  if (check.uncached && check.answer)
+    mistake('must be empty if the check bypasses the cache', 'answer')
+  if (check.uncached && isIP(check.dns ?? ''))
+    mistake('expected a domain if the check bypasses the cache', 'dns')
   if (check.retrySeconds && !check.retries) mistake('is missing', 'retries')
   if (check.method === 'HEAD' && (check.keyword || check.json))
     mistake('HEAD gets no page to search; choose GET', 'method')

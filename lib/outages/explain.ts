@@ -96,7 +96,7 @@ const factsOf = ({ service, suspectedNeed }: Diagnosis, facts: Facts, scene: Sce
     'Runs as': service && `${nameOf(service.name)} in ${guestName(guest)}`,
     'Asked inside the guest':
       answer &&
-      `${ANSWER_WORDS[answer.is]}${answer.status ? ` (${state.check.type === 'dns' ? 'code' : 'HTTP'} ${answer.status})` : ''}`,
+      `${ANSWER_WORDS[answer.is]}${answer.status && !state.check.protocol ? ` (${state.check.type === 'dns' ? 'code' : 'HTTP'} ${answer.status})` : ''}`,
     'Boot of the guest':
       (state.passedAt ?? 0) < bootedAt &&
       recent(bootedAt) &&

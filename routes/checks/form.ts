@@ -17,7 +17,7 @@ import { checkBody } from '../http/validate.ts'
 const SETTINGS =
   `name keyword invertKeyword json method headers body login status insecure server record
   answer starttls warnDays guest unit container dependsOn everySeconds timeoutSeconds graceSeconds
-  schedule retries retrySeconds statusPage mayReboot restartAfterMinutes`.split(
+  schedule retries retrySeconds statusPage mayReboot restartAfterMinutes protocol connectTo uncached`.split(
     /\s+/,
   ) as (keyof CheckDefinition)[]
 
@@ -72,7 +72,8 @@ export const definitionIn = async (app: AppContext, fields: Fields): Promise<Che
   const asked = { [type]: type === 'push' ? true : target.trim() }
   // Found first, because a unit or container needs a guest.
   const address = type === 'dns' ? fields.server : type === 'push' ? undefined : target
-  const guest = guestAt(app, placeOf(address?.trim() ?? '', 0)?.host)
+  const connectTo = type === 'http' && fields.connectTo?.trim()
+  const guest = guestAt(app, connectTo || placeOf(address?.trim() ?? '', 0)?.host)
   const settings = { ...(guest && { guest }), ...Object.fromEntries(given), ...asked }
   const definition = checkBody(checkShape, settings)
   const mistake = definition.json && (await mistakeInQuery(definition.json))

@@ -3,11 +3,13 @@ import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Remark } from '../../lib/checks/kuma/import.ts'
+import { PROTOCOL_WORDS } from '../../lib/checks/protocols.ts'
 import {
   type CheckDefinition,
   checkTypes,
   methods,
   ONLY_FOR,
+  protocols,
   recordTypes,
   starttlsProtocols,
   WITH_ADDRESS,
@@ -37,6 +39,8 @@ const LABELS = {
   target: 'Address',
   period: 'How often the job runs',
   schedule: 'Schedule, instead of an interval',
+  protocol: 'Expected protocol',
+  connectTo: 'Connect to',
   keyword: 'Keyword',
   json: 'JSON query',
   method: 'Method',
@@ -63,7 +67,7 @@ const LABELS = {
 type Name = keyof typeof LABELS
 
 /** These stand before "Advanced". */
-const BASIC: readonly string[] = ['name', 'type', 'target', 'period', 'schedule']
+const BASIC: readonly string[] = ['name', 'type', 'target', 'protocol', 'period', 'schedule']
 
 /** A push check connects to nothing and restarts nothing. */
 export const ASKED_FOR: typeof ONLY_FOR = {
@@ -135,6 +139,7 @@ ${input('name')}${select(
   checkTypes.map((value) => ({ value, text: typeWords[value] })),
 )}
 <div data-for="${WITH_ADDRESS.join(' ')}">${input('target', 'A URL, a host with its port, or the name to look up')}</div>
+${onlyFor('protocol', select('protocol', [{ value: '', text: 'none: an open port is enough' }, ...protocols.map((value) => ({ value, text: PROTOCOL_WORDS[value] }))]))}
 <div data-for="push">${input('period', 'Such as 5 min or 1 day. Empty: every 60 s')}${input('schedule', 'As in Proxmox, such as mon..fri 02:00')}</div>
 <details${isOpen ? html` open` : ''}><summary>Advanced</summary><div class="check-form">
 ${onlyFor('keyword', input('keyword', 'Text that the page must contain'))}
@@ -144,6 +149,7 @@ ${onlyFor('method', select('method', [{ value: '', text: 'GET, or POST with a bo
 ${onlyFor('login', input('login', 'user:password, for basic authentication'))}
 ${onlyFor('headers', lines('headers', 'One a line, such as X-Api-Key: abc'))}
 ${onlyFor('body', lines('body', 'JSON, XML or form fields'))}
+${onlyFor('connectTo', input('connectTo', 'An IP address. Empty: the name is looked up'))}
 ${onlyFor('server', input('server', 'An IP address. Empty: that of Jarvis'))}
 ${onlyFor('record', select('record', recordTypes.map(plain)))}
 ${onlyFor('answer', input('answer', 'An address, name or text. Empty: any'))}
@@ -160,6 +166,7 @@ ${onlyFor('restartAfterMinutes', input('restartAfterMinutes', 'A time, or never.
 ${onlyFor('timeoutSeconds', input('timeoutSeconds', 'Empty: 10 s'))}
 ${onlyFor('warnDays', input('warnDays', 'Empty: 14; 0: never'))}
 ${onlyFor('invertKeyword', box('invertKeyword', 'The keyword must be absent'))}
+${onlyFor('uncached', box('uncached', 'Bypass the cache with a random subdomain'))}
 ${onlyFor('insecure', box('insecure', 'Accept any certificate, and old TLS'))}
 ${onlyFor('mayReboot', box('mayReboot', 'Jarvis may reboot its guest without asking'))}
 </div></details>

@@ -62,7 +62,7 @@ export const coded = (code: string): Error => Object.assign(new Error(code), { c
 const contexts: { usual?: SecureContext; lenient?: SecureContext } = {}
 
 /** Old management cards speak only TLS 1.0, with ciphers that OpenSSL 3 allows only at its level 0. */
-const contextFor = ({ insecure }: Check): SecureContext => {
+export const contextFor = ({ insecure }: Pick<Check, 'insecure'>): SecureContext => {
   if (!insecure) {
     contexts.usual ??= createSecureContext()
     return contexts.usual

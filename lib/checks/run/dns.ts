@@ -1,5 +1,6 @@
 import { Resolver } from 'node:dns/promises'
 import { isIP, isIPv6, SocketAddress } from 'node:net'
+import { pickDnsName } from '../define.ts'
 import type { Result } from '../types.ts'
 import type { Attempt } from './connection.ts'
 
@@ -45,7 +46,8 @@ const judge = (records: readonly string[], expected: string | undefined): Result
 
 export const askDns = async (attempt: Attempt): Promise<Result> => {
   const { check, signal } = attempt
-  const { dns: name = '', record = 'A', host, port } = check
+  const name = pickDnsName(check)
+  const { record = 'A', host, port } = check
   const resolver = new Resolver(RETRIES)
   if (host) resolver.setServers([`${isIPv6(host) ? `[${host}]` : host}:${port}`])
   const cancel = () => resolver.cancel()
@@ -57,6 +59,8 @@ export const askDns = async (attempt: Attempt): Promise<Result> => {
     const { code = '' } = error as NodeJS.ErrnoException
     // UDP loses packets, so the question is repeated until the time limit of the check.
     if (code === 'ETIMEOUT' && !signal.aborted) return askDns(attempt)
+    if (check.uncached && (code === 'ENOTFOUND' || code === 'ENODATA'))
+      return { code: 'ok', text: 'resolves' }
     if (code in REFUSALS) return { code: 'no-record', text: REFUSALS[code]! }
     throw error
   } finally {

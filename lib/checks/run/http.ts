@@ -51,7 +51,7 @@ const headersFor = (check: Check, url: URL, body: string | undefined, isOwn: boo
 
 const destinationFor = async (attempt: Attempt, url: URL, named: string): Promise<Destination> => {
   const { host, port } = destinationOfUrl(url)
-  const isOwn = host === attempt.check.host
+  const isOwn = url.hostname === new URL(attempt.check.http ?? '').hostname
   const address = isOwn ? (attempt.address ?? '') : isIP(host) ? host : await lookUp(host)
   // A proxy that is asked by its IP address picks the certificate by the name in `Host`.
   return { host: isIP(host) ? named.replace(/:\d+$|[[\]]/g, '') : host, address, port }

@@ -3,11 +3,12 @@ import { isIP } from 'node:net'
 import { type Clock, seconds } from '../../base/clock.ts'
 import { AppError, errorText } from '../../base/errors.ts'
 import type { Check, Result, ResultCode } from '../types.ts'
-import { type Attempt, connect, connectAndUpgrade, connectSecurely, lookUp } from './connection.ts'
+import { type Attempt, connectAndUpgrade, connectSecurely, lookUp } from './connection.ts'
 import { askDns } from './dns.ts'
 import { askHttp } from './http.ts'
 import { askPing } from './ping.ts'
 import { askForTls, starttlsOf } from './starttls.ts'
+import { askTcp } from './tcp.ts'
 
 /** Never rejects. `tunnel`: opens the connection, in place of the network. */
 export const runCheck = (check: Check, clock: Clock, tunnel?: Attempt['tunnel']): Promise<Result> =>
@@ -47,10 +48,7 @@ const ask = async (attempt: Attempt): Promise<Result> => {
   if (type === 'dns') return askDns(attempt)
   if (type === 'ping') return askPing(attempt)
   const to = { host, address: attempt.address ?? '', port }
-  if (type === 'tcp') {
-    await connect(attempt, to)
-    return { code: 'ok', text: `port ${port} is open` }
-  }
+  if (type === 'tcp') return askTcp(attempt, to)
   const protocol = starttlsOf(attempt.check)
   if (protocol) await connectAndUpgrade(attempt, to, (socket) => askForTls(socket, protocol))
   else await connectSecurely(attempt, to)

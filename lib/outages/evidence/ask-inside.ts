@@ -1,6 +1,8 @@
 /** Asks a service from inside the network of its guest, where no proxy, bridge or firewall of a node is in the way. */
 import { isIPv4 } from 'node:net'
 import { seconds } from '../../base/clock.ts'
+import { pickDnsName } from '../../checks/define.ts'
+import { DIALOGUES, type Dialogue, MOST_BYTES, type Readiness } from '../../checks/protocols.ts'
 import type { Check } from '../../checks/types.ts'
 import { guestScript, runInside } from '../../cluster/inside/run.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
@@ -54,6 +56,34 @@ $enter perl -MIO::Socket::INET -e '
     my $length = sysread $socket, my $reply, 512;
     next if $query && !$length;
     print $query ? "rcode " . (ord(substr $reply, 3, 1) & 15) : $length ? "open" : "closed";
+    exit;
+  }
+  print "refused";' "$@"`,
+)
+
+/** Takes the port, the seconds, the addresses with commas, and a `Dialogue`. Bytes go in and out in hex. */
+export const ASK_PROTOCOL = guestScript(
+  'ask-protocol',
+  `${entering('perl')}
+$enter perl -MIO::Socket::INET -e '
+  my ($port, $limit, $addresses, $opening, $ends, @replies) = @ARGV;
+  $SIG{PIPE} = "IGNORE";
+  $SIG{ALRM} = sub { print "silent"; exit };
+  for my $to (split /,/, $addresses) {
+    my $socket = IO::Socket::INET->new(PeerAddr => $to, PeerPort => $port, Timeout => 3) or next;
+    alarm $limit;
+    syswrite $socket, pack "H*", $opening;
+    my $received = "";
+    while (sysread $socket, $received, ${MOST_BYTES} - length($received), length $received) {
+      for (my $i = 0; $i < @replies; $i += 2) {
+        next unless $received =~ $replies[$i];
+        syswrite $socket, pack "H*", $replies[$i + 1];
+        @replies = ();
+      }
+      last if $received =~ $ends;
+    }
+    alarm 0;
+    print length $received ? "received " . unpack "H*", $received : "closed";
     exit;
   }
   print "refused";' "$@"`,
@@ -148,18 +178,53 @@ const askPort = async (asking: Asking, question: Question): Promise<Reply> => {
   const limitS = Math.min(question.limitS, 5)
   const args = [
     `${port}`,
-    check.dns ? dnsQuery(check.dns) : '',
+    check.dns ? dnsQuery(pickDnsName(check)) : '',
     `${limitS}`,
     ...addressesFor(question),
   ]
   const output = await run(asking, ASK_PORT, args, limitS)
   if (output === undefined) return 'no-program'
+  // The code 3 is NXDOMAIN, which only the upstream can know of a random name.
+  if (check.uncached && output === 'rcode 3') return { is: 'passes' }
   const is = PORT_ANSWERS.get(output)
   if (is) return { is }
   const code = /^rcode (\d+)$/.exec(output)?.[1]
   return code ? { is: 'error', status: Number(code) } : undefined
 }
 
+/** A server that asks for patience is judged like a page with the status 503. */
+const PROTOCOL_ANSWERS: Record<Readiness, Answer> = {
+  ready: { is: 'passes' },
+  starting: { is: 'error', status: 503 },
+  full: { is: 'error', status: 503 },
+  unavailable: { is: 'error', status: 503 },
+  foreign: { is: 'broken' },
+}
+
+const toHex = (bytes: string): string => Buffer.from(bytes, 'latin1').toString('hex')
+
+const askProtocol = async (
+  asking: Asking,
+  question: Question,
+  dialogue: Dialogue,
+): Promise<Reply> => {
+  const { check, port = check.port } = question
+  const limitS = Math.ceil(Math.min(question.limitS, check.timeoutSeconds))
+  // Loopback comes first, because neither MySQL nor fail2ban ever blocks it.
+  const addresses = addressesFor(question).toReversed().join()
+  const replies = dialogue.replies.flatMap(([pattern, reply]) => [pattern.source, toHex(reply)])
+  const args = [`${port}`, `${limitS}`, addresses, toHex(dialogue.opening), dialogue.ends.source]
+  const output = await run(asking, ASK_PROTOCOL, [...args, ...replies], limitS)
+  if (output === undefined) return 'no-program'
+  const hex = /^received ([\da-f]+)$/.exec(output)?.[1]
+  if (hex) return PROTOCOL_ANSWERS[dialogue.judge(Buffer.from(hex, 'hex').toString('latin1'))]
+  const is = PORT_ANSWERS.get(output)
+  return is && { is }
+}
+
 /** Throws like `Ssh.exec`. */
-export const askInside = (asking: Asking, question: Question): Promise<Reply> =>
-  (question.check.type === 'http' ? askHttp : askPort)(asking, question)
+export const askInside = (asking: Asking, question: Question): Promise<Reply> => {
+  const { type, protocol } = question.check
+  if (protocol) return askProtocol(asking, question, DIALOGUES[protocol])
+  return (type === 'http' ? askHttp : askPort)(asking, question)
+}

@@ -31,8 +31,8 @@ export const namedOwner = ({ check: { unit, container }, owner }: CheckState): O
 const stateOf = ({ kind, name }: Owner, { units, containers }: Inside): string | undefined =>
   (kind === 'unit' ? units : containers)?.find((one) => one.name === name)?.state
 
-/** `port` replaces that of the check, and may speak another protocol. In a VM without curl, an open port must do. */
-const askHttp = async (
+/** `port` replaces that of the check, and may speak another protocol. In a VM without curl or Perl, an open port must do. */
+const askService = async (
   { ssh, copy, signal }: Asking,
   check: Check,
   address: string | undefined,
@@ -46,6 +46,7 @@ const askHttp = async (
   if (is === 'no-keyword') return { text: 'keyword not found' }
   if (is === 'broken' && port) return 'starts'
   if (is !== 'error') return { text: 'no answer' }
+  if (check.protocol) return { text: 'not ready for clients', isStarting: true }
   if (sendsSecrets(check) && !GATEWAY_ERRORS.includes(status)) return 'passes'
   return { text: `HTTP ${status}`, isStarting: status === 503 }
 }
@@ -67,11 +68,11 @@ const askOwnPorts = async (
   const { site } = asking
   const { check } = state
   const ports = listOwnPorts(state, inside)
-  if (check.type !== 'http' && ports.length > 0) return 'passes'
+  if (check.type !== 'http' && !check.protocol && ports.length > 0) return 'passes'
   let verdict: Verdict =
     ports.length < listOwnPorts(state, site.insideOf(vmid)).length ? CLOSED : 'starts'
   for (const port of ports) {
-    const answer = await askHttp(
+    const answer = await askService(
       asking,
       check,
       site.addressOf(vmid),
@@ -105,5 +106,5 @@ export const judgeCheck = async (
   const isDirect = check.host === (asking.site.addressOf(vmid) ?? guestAddress)
   if (named && !isDirect) return askOwnPorts(asking, state, inside, vmid)
   if (!isOpen) return CLOSED
-  return check.type === 'http' ? askHttp(asking, check, check.host) : 'passes'
+  return check.type === 'http' || check.protocol ? askService(asking, check, check.host) : 'passes'
 }

@@ -1,0 +1,28 @@
+/** Opens a port, and speaks the first step of the check's protocol if it has one. */
+import { DIALOGUES, type Readiness } from '../protocols.ts'
+import type { Result } from '../types.ts'
+import { type Attempt, coded, connect, type Destination } from './connection.ts'
+import { converse } from './converse.ts'
+import { greetMysql } from './mysql.ts'
+
+const RESULTS: Record<Readiness, Result> = {
+  ready: { code: 'ok', text: 'answers' },
+  starting: { code: 'server-error', text: 'not ready for clients' },
+  full: { code: 'server-error', text: 'too many connections' },
+  unavailable: { code: 'server-error', text: 'refuses to serve' },
+  foreign: { code: 'broken', text: 'answers in another protocol' },
+}
+
+export const askTcp = async (attempt: Attempt, to: Destination): Promise<Result> => {
+  const { protocol } = attempt.check
+  if (!protocol) {
+    await connect(attempt, to)
+    return { code: 'ok', text: `port ${to.port} is open` }
+  }
+  const received =
+    protocol === 'mysql' && !attempt.tunnel
+      ? await greetMysql(attempt, to)
+      : await converse(await connect(attempt, to), DIALOGUES[protocol])
+  if (!received) throw coded('ECONNRESET')
+  return RESULTS[DIALOGUES[protocol].judge(received)]
+}
