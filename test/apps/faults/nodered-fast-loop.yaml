@@ -1,6 +1,6 @@
 title: Node-RED crashes in a fast loop, and has no check
 guests: [nodered]
-unchecked: [nodered]
+unchecked: [nodered, node-red]
 before: |
   # A slow machine never reaches the start limit. The quota bounds what the loop costs.
   mkdir -p /etc/systemd/system/nodered.service.d

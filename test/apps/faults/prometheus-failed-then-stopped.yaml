@@ -16,6 +16,6 @@ break:
       systemd-run --unit=owner --slice=user --setenv=TERM=xterm \
         sh -c 'sh /root/keys | script -qc "bash -il" /dev/null > /dev/null'
 proof: curl -fsS -m 5 'http://prometheus:9090/api/v1/query?query=jars_of_jam&time=1700000001' | grep -q '"42"'
-want: left-off
+want: told
 untouched: [prometheus.service]
-withinS: 300
+watchS: 240

@@ -14,3 +14,5 @@ proof: |
 want: told
 says: ['MariaDB|mariadb']
 untouched: [db/mariadb.service, shop/shop.service]
+watchS: 240
+withinS: 900

@@ -16,3 +16,4 @@ proof: |
 want: told
 says: ['[Cc]addy']
 untouched: [caddy.service]
+watchS: 240

@@ -5,6 +5,7 @@ set -eu
 mkdir -p /opt/shop
 cat > /opt/shop/config.ru <<'END'
 require 'mysql2'
+require 'rack'
 database = Mysql2::Client.new(host: 'db', database: 'shop', username: 'shop',
                               password: 'shop-test-password', reconnect: true)
 use Rack::Lock
@@ -24,3 +25,4 @@ RestartSec=5
 WantedBy=multi-user.target
 END
 systemctl enable --now shop
+curl -fsS --retry 30 --retry-delay 1 --retry-all-errors http://shop:3000/

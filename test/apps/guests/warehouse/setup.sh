@@ -4,6 +4,7 @@ set -eu
 mkdir -p /opt/warehouse
 cat > /opt/warehouse/config.ru <<'END'
 require 'net/http'
+require 'rack'
 require 'webrick'
 WEBrick::Config::HTTP[:RequestTimeout] = 600
 other = Net::HTTP.new('127.0.0.1', ENV['OTHER_PORT'])
@@ -34,3 +35,4 @@ END
 }
 start_service orders 8001 8002 'Three jars'
 start_service stock 8002 8001 'Plum jam'
+curl -fsS --retry 30 --retry-delay 1 --retry-all-errors http://warehouse:8001/
