@@ -1,4 +1,5 @@
 /** An incident owns its next step. It is stored with it, so that pages, alerts and answers agree. */
+import { findEvidence } from '../base/account/problem.ts'
 import { meaningOf } from '../outages/reasons.ts'
 import type { NextStep, Problem } from '../problems/problems.ts'
 import type { Incident } from './store.ts'
@@ -10,8 +11,13 @@ export type StepOf = (problem: Problem, incident: Incident | undefined) => NextS
 export const withKeptWords = (found: Problem, incident: Incident | undefined): Problem => {
   const { cause, reason } = found.outage?.diagnoses[0] ?? {}
   const isRepaired = incident?.stage === 'acting' || incident?.stage === 'verifying'
+  // The checks that needed the service pass before the next look shows it at work.
+  const hasFreedOthers =
+    isRepaired && cause && !found.affected && findEvidence(incident, 'affected')
   const isOnItsWay =
-    reason === 'recovering' || (isRepaired && (cause === 'starting' || cause === 'unknown'))
+    hasFreedOthers ||
+    reason === 'recovering' ||
+    (isRepaired && (cause === 'starting' || cause === 'unknown'))
   if (!(found.keepsWords || isOnItsWay) || incident?.name !== found.name)
     return withFirstCause(found, incident)
   return {

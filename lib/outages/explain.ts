@@ -158,7 +158,10 @@ const isBeingExamined = (
   if (scene.obstacleOf?.(guest.vmid) === 'frozen') return scene.now - state.since < 2 * EXAMINED_MS
   if (!scene.examinationOf || scene.whyUnseen?.(guest.vmid) !== undefined) return false
   const samples = scene.examinationOf(state.check.name)?.samples.length ?? 0
-  const isOpen = diagnosis.cause === 'starting' || (diagnosis.cause === 'unknown' && samples < 2)
+  const isOpen =
+    diagnosis.cause === 'starting' ||
+    (diagnosis.reason === 'waits-for' && samples < 3) ||
+    (diagnosis.cause === 'unknown' && samples < 2)
   return isOpen && scene.now - state.since < EXAMINED_MS
 }
 

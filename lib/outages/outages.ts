@@ -74,7 +74,8 @@ export const recordUnchecked = (
   if (!reason) return undefined
   const { cause, isBroken } = meaningOf(reason)
   const passedAt = dependents[0]?.passedAt
-  const diagnosis: Diagnosis = { reason, cause, detail, service }
+  const crashedAt = examinedIn(inside, service)?.crashes.at(-1)?.at
+  const diagnosis: Diagnosis = { reason, cause, detail, service, crashedAt }
   if (cause === 'hangs' && reason !== 'unhealthy') {
     const restraint = restrainRestart(service, guest, dependents, scene)
     return { checks: [], diagnoses: [diagnosis], restraint, passedAt }

@@ -34,7 +34,7 @@ export type RunbookJobOptions = ToolStepOptions & {
   readAgain(incident: Incident): Promise<void>
   stillFits: StillFits
   reviewStep(incident: number): void
-  outcomeOf(input: RunbookInput): Outcome
+  outcomeOf(input: RunbookInput, job: number): Outcome
   onEnd(job: Job, code?: OutcomeCode): void
   reportsItself(job: Job, code?: OutcomeCode): boolean
   /** Receives the approval that each job waits for, by job. */
@@ -63,16 +63,18 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
     title: 'Verify the fix',
     timeoutMs: hours(2),
     isDone: ({ input }) => isOver(input.problem),
-    async run({ input, signal, save }) {
+    async run({ job, input, signal, save }) {
       const until = clock.monotonic() + (input.overWithinMs ?? 0)
       let hasAsked = false
       let isRead = false
       for (let next = 0; !isOver(input.problem); ) {
-        const outcome = options.outcomeOf(input)
+        const outcome = options.outcomeOf(input, job)
         if (outcome === 'other-cause') {
           save(outcome)
           return 'This cause is gone, but the problem has another one.'
         }
+        if (outcome === 'failed-again')
+          throw new AppError('failed', 'The service has failed again.', { code: 'persists' })
         if (clock.monotonic() >= until + (outcome === 'starting' ? STARTING_MS : 0)) {
           const incident = incidents.find(input.incident)
           if (isRead || !incident)

@@ -151,6 +151,11 @@ const describeRunning = (job: Job, { now, timeZone }: Occasion): string => {
   )
 }
 
+const describeProgress = (job: Job): string =>
+  job.steps.some(({ name, state }) => name === PROOF && state === 'running')
+    ? `Jarvis ${sayJob(job, 'past')}, and is checking whether that has helped.`
+    : `Jarvis is now trying to ${sayJob(job, 'plain')}.`
+
 const isResting = (
   plan: RunbookPlan,
   { attempts }: Course,
@@ -199,6 +204,7 @@ const describeChoice = (
     !next ||
     mayPass(next.decision) ||
     problem.outage?.mayReboot ||
+    listDiagnoses(problem)[0]?.doubtfulNeed ||
     (problem.failedStart && next.decision.code === 'left-by-rule')
   const lead = automatic === next ? 'If you do not want to wait' : 'To take the next step'
   return sentences(
@@ -219,7 +225,7 @@ export const describeCourse = (course: Course, occasion: Occasion): NextStep => 
   if (job)
     return {
       text: sentences(tried, describeRunning(job, occasion)),
-      inAlert: sentences(tried, `Jarvis is now trying to ${sayJob(job, 'plain')}.`),
+      inAlert: sentences(tried, describeProgress(job)),
     }
   if (state === 'due')
     return {

@@ -20,6 +20,7 @@ import { type Course, deriveCourse } from '../outages/course.ts'
 import type { RunbookInput, RunbookPlan } from '../outages/plan.ts'
 import { inputOf, isAttemptOf, isRequested } from '../outages/plan.ts'
 import { findFault } from '../outages/same-fault.ts'
+import { hasFailedAgain } from '../outages/steps/service.ts'
 import { type NextStep, type Problem, sentenceOf } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { Outcome } from '../problems/repair.ts'
@@ -254,8 +255,11 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
       (!plan?.decision.isDiscouraged || input.isDiscouraged === true)
     )
   }
-  const outcomeOf = (input: RunbookInput): Outcome => {
+  const outcomeOf = (input: RunbookInput, job: number): Outcome => {
     const problem = problemOf(input)
+    const { startedAt = clock.now() } = jobs.find(job) ?? {}
+    if (problem && builtInOf(input)?.does === 'service' && hasFailedAgain(problem, startedAt))
+      return 'failed-again'
     return problem && builtInOf(input)?.outcome?.(problem, input.steps)
   }
   const kind = createRunbookJob({

@@ -9,12 +9,14 @@ const FIELD =
 const IS_STRUCTURED = /^\{.*"(?:msg|message|event)"|\bmsg="/
 const TIME =
   /^.{0,24}?\d?\d:\d\d:\d\d(?:[.,]\d+)?(?:Z| UTC| ?[+-]\d\d:?\d\d)?(?: \d{4})?\]?[\s:#-]*|^\[?\d{10}\]?:? /
+const PROCESS = /^\[?\d+\]? (?=\[?[A-Z])/
 /** nginx appends the request, whose query may hold a key. */
 const REQUEST = /, client: .*/
 const LONGEST_QUOTE = 300
 
 const readMessage = (line: string): string => {
-  if (!IS_STRUCTURED.test(line)) return line.replace(TIME, '').replace(REQUEST, '')
+  if (!IS_STRUCTURED.test(line))
+    return line.replace(TIME, '').replace(PROCESS, '').replace(REQUEST, '')
   return [...line.matchAll(FIELD)]
     .map(([, value = '']) => value.replace(/\\u001b\[[\d;]*m/g, '').replace(/\\[nt]\s*/g, ' '))
     .map((value) => value.replace(/\\(.)/g, '$1'))

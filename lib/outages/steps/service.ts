@@ -62,6 +62,17 @@ export const outcomeOf = (problem: Finding, steps: readonly AnyStep[]): Outcome 
   return left.every(({ cause }) => cause === 'starting') && wasStart ? 'starting' : undefined
 }
 
+/** True if the service has crashed since this time (ms), for a flaw that will not go away by itself. */
+export const hasFailedAgain = (problem: Finding, since: number): boolean => {
+  const [{ flaw, cause, crashedAt = 0 } = {}] = listDiagnoses(problem)
+  return flaw !== undefined && cause === 'crashed' && crashedAt > since
+}
+
+const adviseOnFlaw = (problem: Finding): string | undefined => {
+  const [{ flaw } = {}] = listDiagnoses(problem)
+  return flaw && meaningOfFlaw(flaw).advice
+}
+
 /** After a boot, a share or a database on another machine may take this long to come. */
 const SETTLES_MS = minutes(30)
 
@@ -100,8 +111,8 @@ const countTries: NonNullable<Repair['tries']> = (problem, scene) => {
 const nameSteps: NonNullable<Repair['words']> = (problem, _, decision) => {
   const all = selectToRepair(listDiagnoses(problem))
   const names = list(all.map(({ service }) => nameOf(service?.name)))
-  const [{ reason, flaw } = {}] = all
-  const advice = flaw && meaningOfFlaw(flaw).advice
+  const [{ reason } = {}] = all
+  const advice = adviseOnFlaw(problem)
   if (all.every(isStart))
     return { action: `Start ${names}`, phrase: [['start', names]], why: advice }
   return {
@@ -187,10 +198,11 @@ export const restartLooping: Repair = {
   title: 'Restart container',
   when: 'A Docker container in a guest is in a restart loop. It waits for a click, because Docker restarts it already.',
   tools: ['guest_docker_restart'],
-  words: ({ detail }) => ({
-    action: `Restart ${nameOf(detail)}`,
-    phrase: [['restart', nameOf(detail)]],
-    why: 'Read its log and remove the cause first, or it will crash again.',
+  words: (problem) => ({
+    action: `Restart ${nameOf(problem.detail)}`,
+    phrase: [['restart', nameOf(problem.detail)]],
+    why:
+      adviseOnFlaw(problem) ?? 'Read its log and remove the cause first, or it will crash again.',
   }),
   needsClick: true,
   isAlternative: true,

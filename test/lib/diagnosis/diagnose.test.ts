@@ -146,7 +146,7 @@ test('a card that is not up yet in the first seconds of a boot is not called dis
 
 test('an enabled unit that has never run was not stopped', () => {
   const services = [
-    { ...unit('idle'), hasNeverRun: true, unmetNeeds: [], runningNeeds: [], log: [] },
+    { ...unit('idle'), hasNeverRun: true, unmetNeeds: [], runningNeeds: [], log: [], crashes: [] },
   ]
   const look = { ...inside, examined: { services } }
   assert.is(reasonFor(unit('idle'), { look }), 'not-started')
