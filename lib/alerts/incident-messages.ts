@@ -32,7 +32,11 @@ const orderCause = (
 ): (string | undefined)[] => {
   const { cause, reason } = outage?.diagnoses[0] ?? {}
   if (!error || cause !== 'crashed' || words?.isPlural) return [why.join(' '), step, error]
-  return [error, why.slice(reason === 'failed' && words?.why?.length ? 1 : 0).join(' '), step]
+  return [
+    error,
+    why.slice(reason === 'failed' && outage?.checks.length && words?.why?.length ? 1 : 0).join(' '),
+    step,
+  ]
 }
 
 /** `step`: the next step in the words of an alert, if its problem has them. */

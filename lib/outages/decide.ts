@@ -45,6 +45,7 @@ export type WhyClick =
   | 'stopped'
   | 'may-be-stopped'
   | 'serves-others'
+  | 'has-flaw' // Its log names a mistake that a restart would meet again.
   | 'not-proved' // Nothing shows that a restart would interrupt no work.
   | 'protected'
   | 'installing' // A package manager runs in the guest, and may hang.
@@ -251,6 +252,7 @@ const timeRestart = (diagnosis: Diagnosis, now: number): Time | WhyClick => {
     return reason === 'deadlocked' ? putOffForNeeds(proved, diagnosis, signs) : proved
   }
 
+  if (diagnosis.flaw && !meaningOfFlaw(diagnosis.flaw).isCommon) return 'has-flaw'
   if (signs.servesOthers) return 'serves-others'
   if (!signs.failsInside) return 'not-proved'
   const idleSince = Math.max(since, startedAt, progressAt)

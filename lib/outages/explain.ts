@@ -162,7 +162,7 @@ const isBeingExamined = (
     diagnosis.cause === 'starting' ||
     (diagnosis.reason === 'waits-for' && samples < 3) ||
     (diagnosis.cause === 'unknown' && samples < 2)
-  return isOpen && scene.now - state.since < EXAMINED_MS
+  return isOpen && !diagnosis.flaw && scene.now - state.since < EXAMINED_MS
 }
 
 /** A start without progress is critical after this time. */

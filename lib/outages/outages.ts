@@ -16,9 +16,9 @@ import type { GuestState } from '../cluster/state/types.ts'
 import type { RepairScene } from '../problems/repair.ts'
 import type { Finding, Scene } from '../problems/types.ts'
 import { decideStep, type StepKind } from './decide.ts'
+import { selectOwnFlaw } from './diagnosis/at-fault.ts'
 import { diagnoseUnchecked, restrainUnchecked } from './diagnosis/unchecked.ts'
 import { findError } from './errors/decisive-line.ts'
-import { meaningOfFlaw } from './errors/flaws.ts'
 import {
   checksOf,
   diagnosisOf,
@@ -80,8 +80,8 @@ export const recordUnchecked = (
     const restraint = restrainRestart(service, guest, dependents, scene)
     return { checks: [], diagnoses: [diagnosis], restraint, passedAt }
   }
-  const { flaw } = findError(examinedIn(inside, service), inside, passedAt) ?? {}
-  if (isBroken && flaw && !meaningOfFlaw(flaw).isOfNeed) diagnosis.flaw = flaw
+  if (isBroken)
+    diagnosis.flaw = selectOwnFlaw(findError(examinedIn(inside, service), inside, passedAt))
   const { restraint, lacksPolicy } = restrainUnchecked(service, inside, guest, scene)
   return { checks: [], diagnoses: [diagnosis], restraint, lacksPolicy, passedAt }
 }

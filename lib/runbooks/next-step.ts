@@ -179,6 +179,7 @@ const isMakingProgress = (problem: Problem): boolean =>
 /** "Give it time" would contradict a restart that has been made or is announced. */
 const selectAdvice = (problem: Problem, { automatic, attempts }: Course): string | undefined => {
   if (automatic?.decision.code === 'need-is-down') return undefined
+  if (listDiagnoses(problem)[0]?.flaw) return problem.nextStep
   const cause = findFault(problem)?.cause
   const isRestarted = attempts.length > 0 || (automatic && !isMakingProgress(problem))
   return isRestarted && (cause === 'starting' || cause === 'busy') ? undefined : problem.nextStep
@@ -195,6 +196,7 @@ const describeChoice = (
     if (!otherButton || !other?.decision.isDiscouraged) return invite(otherButton, false)
     // An alert invites nobody to interrupt a migration.
     if (isMakingProgress(problem)) return undefined
+    if (listDiagnoses(problem)[0]?.flaw) return `Afterwards, ${sayPress(otherButton)}.`
     return automatic === other
       ? `It may only need more time, but you can ${sayPress(otherButton)}.`
       : `Jarvis does not advise a restart yet, but the incident has the button "${otherButton.text}".`

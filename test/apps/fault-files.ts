@@ -62,6 +62,7 @@ const schema = z.strictObject({
   firstSays: patterns,
   neverSays: patterns,
   untouched: z.array(z.string()).default([]),
+  mayOffer: z.boolean().default(false),
   mayReboot: z.boolean().default(false),
   clicks: z.int().min(0).default(2),
   withinS: z.number().positive().default(600),

@@ -45,10 +45,14 @@ const isTouching = ({ untouched, guests }: Fault, { guest, args }: Action): bool
   })
 
 /** Only the text of a button names the service that it restarts. */
-const isMisleading = ({ untouched, mayReboot }: Fault, { text, url }: Button): boolean => {
+const isMisleading = (
+  { untouched, mayReboot, mayOffer }: Fault,
+  { text, url }: Button,
+): boolean => {
   if (LEADS_TO_INTERRUPTION.test(url)) return !mayReboot
   const [verb, ...names] = text.split(/,? /).map(shorten)
   return (
+    !mayOffer &&
     verb === 'Restart' &&
     untouched.some((entry) => names.includes(shorten(entry.split('/').at(-1))))
   )

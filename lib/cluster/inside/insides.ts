@@ -206,6 +206,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     let isSoon = entry.uptime < BOOT_S
     try {
       const inside = await read(guest, entry, at)
+      inside.tookMs = clock.now() - at
       markWhatRan(guest.vmid, inside)
       inside.lastActiveAt = findGoneUnits(entry.last, inside)
       memory.learn(guest.vmid, inside)

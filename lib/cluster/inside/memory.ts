@@ -74,7 +74,7 @@ const updateServers = (known: readonly Server[], inside: Inside): Server[] => {
 const identify = ({ direction, address, port, isBrief, client }: Connection): string =>
   [direction, address, port, isBrief, client?.name].join()
 
-/** The peers of a torrent client or a public site would push out the guests next door, so only private networks count. */
+/** The peers of a torrent client or a public site would push out the other guests, so only private networks count. */
 const NEARBY = /^(?:10|100|127|172|192)\./
 
 const updateConnections = (known: readonly Seen[], { connections = [], at }: Inside): Seen[] => {

@@ -121,7 +121,7 @@ const SHARES = `shares() {
 
 /**
  * Prints `tcp 00000000:0050 CGROUP` and `unix PATH CGROUP` for what listens, `to 0A01A8C0 1538 CGROUP` for each
- * server that the guest talks to, and `from ADDRESS PORT` for each client. PHP connects anew for each page, so a
+ * server that the guest is connected to, and `from ADDRESS PORT` for each client. PHP connects anew for each page, so a
  * connection that has just ended (06) counts too, as `brief`. The kernel lists listening sockets (0A) first.
  * Process 1 holds the sockets of the units that it activates.
  */

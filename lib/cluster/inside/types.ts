@@ -162,6 +162,8 @@ export type InsidePart = 'units' | 'containers' | 'fileSystems' | 'mounts' | 're
 export type Inside = {
   /** When the look began (ms). */
   at: number
+  /** The times that it takes from the guest may be too early by this much (ms). */
+  tookMs?: number | undefined
   /** No command can run in the guest. Its agent has told the file systems at most; the rest is unknown. */
   isFromAgent?: boolean | undefined
   ports: readonly ListeningPort[]

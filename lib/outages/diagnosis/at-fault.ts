@@ -1,6 +1,8 @@
 /** Moves the blame from a failing service to a service that it needs, or to the flaw that its log names. Pure. */
+
 import { minutes } from '../../base/clock.ts'
-import { findError } from '../errors/decisive-line.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import { findError, type ServiceError } from '../errors/decisive-line.ts'
 import { type Flaw, meaningOfFlaw } from '../errors/flaws.ts'
 import { examinedIn, isSameService, serviceOf } from '../evidence/target.ts'
 import type { Evidence, Found, NeedState } from '../evidence/types.ts'
@@ -22,6 +24,9 @@ const readErrorOf = ({ need, inside }: NeedState, { state }: Evidence) =>
 
 const isOfNeed = (flaw: Flaw | undefined): boolean =>
   flaw !== undefined && meaningOfFlaw(flaw).isOfNeed === true
+
+export const selectOwnFlaw = (error: ServiceError | undefined): Flaw | undefined =>
+  isOfNeed(error?.flaw) ? undefined : error?.flaw
 
 const hasFailed = (one: NeedState, evidence: Evidence): boolean => {
   const { need, inside, checks } = one
@@ -68,7 +73,9 @@ const doubtNeed = (found: Found, evidence: Evidence, needs: readonly NeedState[]
   )
   const likely = others.filter(({ tie }) => tie !== 'beside')
   const database = [...likely, ...others].find(({ need }) => isStore(need.service))
-  const isFull = readOwnError(found, evidence)?.flaw?.kind === 'no-slots'
+  const isFull = [found, { reason: found.reason }].some(
+    (one) => readOwnError(one, evidence)?.flaw?.kind === 'no-slots',
+  )
   const full =
     others.findLast(
       (one) => isStore(one.need.service) && readErrorOf(one, evidence)?.flaw?.kind === 'no-slots',
@@ -121,11 +128,22 @@ export const findFlaw = (found: Found, evidence: Evidence): Pick<Diagnosis, 'fla
   ].includes(found.reason)
   if (lies || cause === 'hangs' || !(isBroken || isUnready)) return {}
   const own = readOwnError(found, evidence)
-  if (own || cause === 'crashed') return { flaw: isOfNeed(own?.flaw) ? undefined : own?.flaw }
+  if (own || cause === 'crashed') return { flaw: selectOwnFlaw(own) }
+  // PHP leaves its errors in the log of its web server.
+  const front = serviceOf(evidence.state)
+  const passedOn = readOwnError({ reason: found.reason }, evidence)
+  if (front && passedOn) {
+    const errorIn = {
+      vmid: Number(evidence.state.check.guest),
+      service: front,
+      name: nameOf(front.name),
+    }
+    return { errorIn, flaw: selectOwnFlaw(passedOn) }
+  }
   for (const one of evidence.needs ?? []) {
     const error = one.tie === 'beside' ? undefined : readErrorOf(one, evidence)
     if (error && (error.flaw || !isStore(one.need.service)))
-      return { errorIn: one.need, flaw: isOfNeed(error.flaw) ? undefined : error.flaw }
+      return { errorIn: one.need, flaw: selectOwnFlaw(error) }
   }
   return {}
 }

@@ -17,7 +17,7 @@ import {
   spanOf,
   streakOf,
 } from '../evidence/samples.ts'
-import { examinedIn, isSameService, stalledIn } from '../evidence/target.ts'
+import { examinedIn, isSameService, isSurelyBefore, stalledIn } from '../evidence/target.ts'
 import type { Evidence, Found, Sample } from '../evidence/types.ts'
 import { keepsRestarting } from './crashes.ts'
 import {
@@ -32,8 +32,6 @@ import { STARTS_WITHIN_MS } from './state.ts'
 
 /** A service that neither answers nor makes progress is no longer starting after this time. */
 const IDLE_START_MS = minutes(5)
-/** The time of a start is known only as exactly as a look takes. */
-const LOOK_MS = seconds(30)
 /** This time is shorter than the proof of a hang, because nothing is interrupted for it. */
 const WAITS_AFTER_MS = seconds(45)
 const OVERLOADED = 0.9
@@ -177,7 +175,7 @@ const diagnoseUnready = (
     return { reason: 'no-process' }
   if (inside?.examined?.isInstalling) return { reason: 'installing' }
   const workedAt = Math.max(state.passedAt ?? 0, examination?.workedAt ?? 0)
-  if (startedAt === undefined || startedAt < workedAt - LOOK_MS) return undefined
+  if (startedAt === undefined || isSurelyBefore(startedAt, workedAt, inside)) return undefined
   if (keepsRestarting(evidence)) return { reason: 'crash-loop' }
   if (isMakingProgress(samples)) return { reason: 'migrating' }
   const idleMs = now - Math.max(startedAt, examination?.progressAt ?? 0)
@@ -223,6 +221,9 @@ const diagnoseUnresponsive = (
   const isUpdated = isNew(inside?.examined?.updatedAt)
   if (TRY_LATER.includes(answer?.status))
     return { reason: isUpdated ? 'just-updated' : 'unavailable' }
+  // A web server only passes on the errors of its application.
+  const service = answer?.is === 'error' && inside && findApplicationBehind(inside, examined)
+  if (service) return { reason: 'fails-inside', service }
   if (answer && !isSilent(newest))
     return { reason: isUpdated && answer.is !== 'error' ? 'just-updated' : 'fails-inside' }
   if (isMakingProgress(samples)) return { reason: 'working' }

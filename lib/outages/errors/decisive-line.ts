@@ -20,7 +20,7 @@ const FATAL = /\b(?:fatal|panic|emerg|crit(?:ical)?|alert)\b|^[\w.]+(?:Error|Exc
 const ERROR =
   /error|\berr\b|fail|cannot|can't|could not|unable|denied|refused|exception|no space|invalid|out of memory/i
 const MINOR =
-  /^.{0,80}?(?:level"?[=:] ?"?(?:info|debug)|\b(?:INFO|DEBUG|NOTICE)\b|\[(?:[Nn]ote|info|notice|debug)\])/
+  /^.{0,80}?(?:level"?[=:] ?"?(?:info|debug)|\b(?:INFO|DEBUG)\b|\[(?:[Nn]ote|info|debug)\])/
 const WARNING = /^.{0,80}?\bwarn(?:ing)?\b/i
 /** These lines only say that there was an error, or that a client has left. */
 const EMPTY =

@@ -8,6 +8,8 @@ type Meaning = {
   advice: string
   /** Whether a backup is the next step after a failed start, or only the second choice. */
   backup?: 'next' | 'second'
+  /** A service that works logs this too, as for a request of a missing page. */
+  isCommon?: true
   /** The fault lies in another service. */
   isOfNeed?: true
 }
@@ -44,6 +46,7 @@ const meanings = {
       /permission denied|EACCES|(?:invalid|wrong) (?:permissions|owner)|not writ[e]?able|readonly database|access to the path .* is denied|(?:errno|errcode|error number):? 13\b/i,
     says: ['It has no permission to use {subject}.', 'It lacks a permission.'],
     advice: 'Correct the owner or the mode.',
+    isCommon: true,
   },
   'stale-lock': {
     pattern:
@@ -76,6 +79,7 @@ const meanings = {
       /no such file|ENOENT|FileNotFound|(?:unable to|cannot|can't|could not|failed to) open \S*(?: file)? ?["'`]?\//i,
     says: ['It cannot open {subject}.', 'A file or folder that it needs is missing.'],
     advice: 'Put back what is missing, or correct its path in the configuration.',
+    isCommon: true,
     backup: 'second',
   },
   'bad-config': {

@@ -1,6 +1,6 @@
 /** Finds the services that a service needs, in any guest. Pure. */
 
-import { hours, seconds } from '../../base/clock.ts'
+import { hours } from '../../base/clock.ts'
 import { isWebServer } from '../../checks/names.ts'
 import { mayBeHttp } from '../../checks/proposals.ts'
 import type { CheckState } from '../../checks/types.ts'
@@ -8,7 +8,7 @@ import type { Connection, Inside, Insides, Owner } from '../../cluster/inside/ty
 import type { Vmid } from '../../proxmox/types.ts'
 import { findApplicationBehind, findProject, isStore, listNeeded } from '../diagnosis/needs.ts'
 import { findError } from '../errors/decisive-line.ts'
-import { examinedIn, isSameService, parentIn, serviceOf } from './target.ts'
+import { examinedIn, isSameService, isSurelyBefore, parentIn, serviceOf } from './target.ts'
 import type { Tie } from './types.ts'
 
 export type Need = { vmid: Vmid; service: Owner; tie: Tie }
@@ -20,8 +20,6 @@ export type Network = {
 
 /** An admin who is logged in is no need. */
 const SSH_PORT = 22
-/** The time of a start is known only as exactly as a look takes. */
-const LOOK_MS = seconds(30)
 /** A database that serves others too is always at work, so its work counts for this long after a start. */
 const LONGEST_START_MS = hours(6)
 const MOST_NEEDS = 4
@@ -158,7 +156,7 @@ export const selectNeedsOfStart = (
   inside: Inside,
 ): Need[] => {
   const { startedAt = 0 } = examinedIn(inside, serviceOf(state)) ?? {}
-  const hasWorked = startedAt < (state.passedAt ?? 0) - LOOK_MS
+  const hasWorked = isSurelyBefore(startedAt, state.passedAt ?? 0, inside)
   if (hasWorked || inside.at - startedAt > LONGEST_START_MS) return []
   return needs
     .filter(({ tie, service }) => tie !== 'beside' || isStore(service))

@@ -1,5 +1,5 @@
 /** Which service of a guest stands behind a check, and on which port it can be asked. Pure. */
-import { minutes } from '../../base/clock.ts'
+import { minutes, seconds } from '../../base/clock.ts'
 import { isService, mayBeHttp } from '../../checks/proposals.ts'
 import type { Check, CheckState } from '../../checks/types.ts'
 import type { ExaminedService, Inside, ListeningPort, Owner } from '../../cluster/inside/types.ts'
@@ -104,3 +104,12 @@ export const portsToAsk = (state: CheckState, inside: Inside): number[] => {
   const isBehindProxy = check.type === 'http' && !isOwn && others.length > 0
   return isBehindProxy ? others.map(({ port }) => port).slice(0, 3) : [check.port]
 }
+
+/** No look takes longer. */
+const LONGEST_LOOK_MS = seconds(30)
+/** systemd tells its times in whole seconds, and so does the clock of the guest. */
+const ROUNDING_MS = seconds(2)
+
+/** True if a time that a look has taken from its guest is certainly before `at`. */
+export const isSurelyBefore = (seenAt: number, at: number, inside: Inside | undefined): boolean =>
+  seenAt + (inside?.tookMs ?? LONGEST_LOOK_MS) + ROUNDING_MS < at

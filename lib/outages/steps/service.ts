@@ -64,8 +64,8 @@ export const outcomeOf = (problem: Finding, steps: readonly AnyStep[]): Outcome 
 
 /** True if the service has crashed since this time (ms), for a flaw that will not go away by itself. */
 export const hasFailedAgain = (problem: Finding, since: number): boolean => {
-  const [{ flaw, cause, crashedAt = 0 } = {}] = listDiagnoses(problem)
-  return flaw !== undefined && cause === 'crashed' && crashedAt > since
+  const [{ flaw, reason, crashedAt = 0 } = {}] = listDiagnoses(problem)
+  return flaw !== undefined && reason === 'failed' && crashedAt > since
 }
 
 const adviseOnFlaw = (problem: Finding): string | undefined => {

@@ -16,3 +16,4 @@ says: ['MariaDB|mariadb']
 untouched: [db/mariadb.service, shop/shop.service]
 watchS: 240
 withinS: 900
+mayOffer: true
