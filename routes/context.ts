@@ -55,6 +55,7 @@ export type RouteServices = Omit<Services, Withheld> & {
       | 'guestAddresses'
       | 'guestUpdates'
       | 'insides'
+      | 'virtualHosts'
       | 'changes'
       | 'inventory'
       | 'owners'

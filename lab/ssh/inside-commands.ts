@@ -206,6 +206,7 @@ const scripts = new Map<string | undefined, Script>([
   ['log', log],
   ['ask-http', (args, guest, _, world) => askHttp(args, guest, world)],
   ['ask-protocol', (args, guest, _, world) => askProtocol(args, guest, world)],
+  ['virtual-hosts', () => lines('source host')],
   ['ask-port', (args, guest, _, world) => askPort(args, guest, world)],
   ...Object.entries(imageScripts),
   ...Object.entries(growScripts),

@@ -26,8 +26,12 @@ const PARTS: Record<number, string> = {
 
 const squeezed = (name: string): string => name.toLowerCase().replace(/[^a-z\d]/g, '')
 
+export const isNodeExporter = (name = ''): boolean => /node[-_]?exporter/i.test(name)
+
 /** Compose puts the project first, so the last application counts: `immich_redis` is Redis. */
 const knownAs = (name: string): string | undefined => {
+  if (isNodeExporter(name)) return 'Node exporter'
+  if (/^(?:smbd?|samba)$/.test(name)) return 'Samba'
   const words = name.split(/[^a-z\d]+/i)
   const candidates = words.flatMap((word, i) => [word, word + (words[i + 1] ?? '')])
   return candidates

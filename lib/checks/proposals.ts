@@ -1,13 +1,18 @@
-/** Checks that follow from the ports on which guests listen. */
-import { isIPv6 } from 'node:net'
+/** Checks that follow from the ports on which guests listen, and from the sites of their web servers. */
 import type { Inside, ListeningPort } from '../cluster/inside/types.ts'
-import type { CheckDefinition } from '../config/checks.ts'
-import { checkOf, idOf } from './define.ts'
-import { applicationOf, partOf, plainName, withParts } from './names.ts'
+import type { VirtualHost } from '../cluster/inside/virtual-hosts.ts'
+import { idOf } from './define.ts'
+import { applicationOf, isNodeExporter, partOf, plainName, withParts } from './names.ts'
 import { guessProtocol } from './protocols.ts'
-import type { Check, RunCheck } from './types.ts'
+import type { Check } from './types.ts'
 
-export type ListeningGuest = { ref: string; name: string; address: string; inside: Inside }
+export type ListeningGuest = {
+  ref: string
+  name: string
+  address: string
+  inside: Inside
+  sites?: readonly VirtualHost[] | undefined
+}
 
 export type Proposal = {
   /** Holds the address, so that a click accepts only what was shown. */
@@ -17,6 +22,9 @@ export type Proposal = {
   address: string
   port: number
   owner: string | undefined
+  site?: VirtualHost
+  /** The check of this name exists, and would do this from now on. */
+  improvement?: string
 }
 
 /** SSH, RPC, NetBIOS and LLMNR: they listen in many guests, and nobody misses them. */
@@ -28,6 +36,7 @@ const NOT_HTTP = new Set([
   ...[21, 25, 110, 143, 465, 587, 993, 995, 389, 636, 445, 2049, 853],
   ...[1433, 3306, 5432, 6379, 11_211, 27_017, 1883, 8883, 5672, 3389, 5900, 515, 9100],
 ])
+export const HTTPS_PORTS = [443, 8443]
 const MOST_PER_GUEST = 20
 
 export const isService = ({ port, protocol, isLocal }: ListeningPort): boolean =>
@@ -35,11 +44,11 @@ export const isService = ({ port, protocol, isLocal }: ListeningPort): boolean =
 
 export const mayBeHttp = ({ port }: { port: number }): boolean => !NOT_HTTP.has(port)
 
-export const proposalsFor = (
+const proposePorts = (
   guests: readonly ListeningGuest[],
   checks: readonly Check[],
+  names: Set<string>,
 ): Proposal[] => {
-  const names = new Set(checks.map(({ name }) => idOf(name)))
   const checked = new Set(
     checks.flatMap(({ guest, host, port }) => [`${guest} ${port}`, `${host} ${port}`]),
   )
@@ -71,32 +80,71 @@ export const proposalsFor = (
   })
 }
 
-const TRY_S = 3
+const proposeSites = (
+  guests: readonly ListeningGuest[],
+  checks: readonly Check[],
+  names: Set<string>,
+): Proposal[] => {
+  const checked = new Set(
+    checks.flatMap(({ http, connectTo }) =>
+      http ? `${new URL(http).hostname} ${connectTo ?? 'anywhere'}` : [],
+    ),
+  )
+  return guests.flatMap(({ ref, address, inside, sites = [] }) =>
+    sites.flatMap(({ name: host, ports }): Proposal[] => {
+      if (checked.has(`${host} anywhere`) || checked.has(`${host} ${address}`)) return []
+      const listeners = ports.flatMap(
+        (port) => inside.ports.find((one) => one.port === port && isService(one)) ?? [],
+      )
+      if (!listeners[0] || !URL.canParse(`http://${host}`)) return []
+      const { port, owner } = listeners[0]
+      let name = host.slice(0, 60)
+      for (let number = 2; names.has(idOf(name)); number++) name = `${host.slice(0, 54)} ${number}`
+      names.add(idOf(name))
+      const site = { name: host, ports: listeners.map((one) => one.port) }
+      const id = `${ref} ${address} ${port} ${host}`
+      return [{ id, name, guest: ref, address, port, owner: owner?.name, site }]
+    }),
+  )
+}
 
-/** Asks the port, and takes the most telling kind of check that passes now; else an open port is enough. */
-export const definitionFor = async (
-  proposal: Proposal,
-  run: RunCheck,
-): Promise<CheckDefinition> => {
-  const { name, guest, address, port } = proposal
-  const place = `${isIPv6(address) ? `[${address}]` : address}:${port}`
-  const common = { name, guest, everySeconds: 60, timeoutSeconds: 10 }
-  const protocol = guessProtocol(port, proposal.owner)
-  if (protocol) {
-    const definition = { ...common, tcp: place, protocol }
-    const { code } = await run(checkOf(definition, 'added'))
-    if (code === 'ok' || code === 'server-error') return definition
-  }
-  const candidates: Partial<CheckDefinition>[] =
-    port === 53
-      ? // A name that needs no internet comes first.
-        ['localhost', 'example.com'].map((dns) => ({ dns, server: address }))
-      : [{ http: `https://${place}/`, insecure: true }, { http: `http://${place}/` }]
-  for (const candidate of NOT_HTTP.has(port) ? [] : candidates) {
-    const definition = { ...common, ...candidate }
-    const { code, status } = await run(checkOf({ ...definition, timeoutSeconds: TRY_S }, 'added'))
-    if (code === 'ok') return definition
-    if (code === 'status' && status) return { ...definition, status: [200, status] }
-  }
-  return { ...common, tcp: place }
+/** Says what a check that cannot see its service fail should do instead. */
+const describeImprovement = (check: Check, owner: string | undefined): string | undefined => {
+  const { type, port = 0, dns, answer, http, status } = check
+  if (dns === 'localhost' && !answer) return 'ask for an outside name'
+  if (http?.startsWith('http:') && HTTPS_PORTS.includes(port) && status?.includes(400))
+    return 'stop sending plain HTTP to an HTTPS port'
+  if (type !== 'tcp' || check.protocol) return undefined
+  if (isNodeExporter(owner)) return 'load its page'
+  return guessProtocol(port, owner) && 'expect an answer, not only an open port'
+}
+
+const proposeImprovements = (
+  guests: readonly ListeningGuest[],
+  checks: readonly Check[],
+): Proposal[] => {
+  const byRef = new Map(guests.map((guest) => [guest.ref, guest]))
+  return checks.flatMap((check): Proposal[] => {
+    const { name, guest = '', host, port = 0, origin } = check
+    const { address, inside } = byRef.get(guest) ?? {}
+    const listener = inside?.ports.find((one) => one.port === port && isService(one))
+    if (origin !== 'added' || !listener || !address || host !== address) return []
+    const owner = listener.owner?.name
+    const improvement = describeImprovement(check, owner)
+    const id = `${guest} ${address} ${port} for ${name}`
+    return improvement ? [{ id, name, guest, address, port, owner, improvement }] : []
+  })
+}
+
+/** Sites come last, so that a proxy with hundreds of them does not push other guests off the page. */
+export const proposalsFor = (
+  guests: readonly ListeningGuest[],
+  checks: readonly Check[],
+): Proposal[] => {
+  const names = new Set(checks.map(({ name }) => idOf(name)))
+  return [
+    ...proposePorts(guests, checks, names),
+    ...proposeImprovements(guests, checks),
+    ...proposeSites(guests, checks, names),
+  ]
 }

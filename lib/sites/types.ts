@@ -7,6 +7,7 @@ import type { GuestAddresses } from '../cluster/guest-addresses.ts'
 import type { Inventory } from '../cluster/guest-inventory.ts'
 import type { GuestUpdates } from '../cluster/guest-updates.ts'
 import type { Insides } from '../cluster/inside/types.ts'
+import type { VirtualHosts } from '../cluster/inside/virtual-hosts.ts'
 import type { Self } from '../cluster/own-location.ts'
 import type { SiteConfig } from '../config/cluster.ts'
 import type { Events } from '../events/types.ts'
@@ -29,6 +30,7 @@ export type Site = {
   inventory: Inventory
   changes: Changes
   guestAddresses: GuestAddresses
+  virtualHosts: VirtualHosts | undefined
   /** Whether its probes log in over SSH. Decided at the start. */
   hasSsh: boolean
   /** Undefined without SSH. */

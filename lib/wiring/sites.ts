@@ -9,6 +9,7 @@ import { createGuestAddresses } from '../cluster/guest-addresses.ts'
 import { createInventory } from '../cluster/guest-inventory.ts'
 import { createGuestUpdates } from '../cluster/guest-updates.ts'
 import { createInsides } from '../cluster/inside/insides.ts'
+import { createVirtualHosts } from '../cluster/inside/virtual-hosts.ts'
 import { createSelf, type Self } from '../cluster/own-location.ts'
 import { type SiteConfig, tokenFor } from '../config/cluster.ts'
 import { ownProbes } from '../problems/registry.ts'
@@ -170,5 +171,6 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
     ...{ id, name, place, bus, proxmox, cluster, macs, inventory, changes },
     ...{ guestAddresses, guestUpdates, insides, self, containerHosts, hasSsh },
     owners,
+    virtualHosts: insides && createVirtualHosts(ssh, known.clock, insides.of),
   }
 }

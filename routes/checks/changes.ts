@@ -12,7 +12,8 @@ import type { NewCheck } from '../../lib/checks/checks.ts'
 import { checksOf } from '../../lib/checks/kuma/import.ts'
 import { readMonitors } from '../../lib/checks/kuma/read.ts'
 import { isMovable, moveCheck } from '../../lib/checks/move.ts'
-import { definitionFor } from '../../lib/checks/proposals.ts'
+import type { Proposal } from '../../lib/checks/proposals.ts'
+import { definitionFor, improveCheck } from '../../lib/checks/try-proposal.ts'
 import { checkPage } from '../../views/checks/check.ts'
 import { newCheckPage } from '../../views/checks/form.ts'
 import type { AppContext } from '../context.ts'
@@ -200,17 +201,28 @@ export const remove = route(
   },
 )
 
+/** Returns false if the check stays as it is. */
+const improve = async (c: Ctx, app: AppContext, proposal: Proposal): Promise<boolean> => {
+  const { check } = app.checks.find(proposal.name)
+  const definition = await improveCheck(check, proposal, app.checks.attempt)
+  // Somebody may have saved the check while its server was asked.
+  if (!definition || app.checks.find(check.name).check !== check) return false
+  app.checks.change(check.name, definition)
+  audit(c, app, 'change', check.name)
+  return true
+}
+
 export const accept = route(
   {
     ...change,
     path: paths.checkProposals(),
-    summary: 'Adds checks that Jarvis has proposed.',
+    summary: 'Adds or improves checks as Jarvis has proposed.',
     body: () =>
       z.strictObject({
         id: z.array(z.string().max(200)).max(MOST_PROPOSALS).default([]),
         next: next(),
       }),
-    outcomes: { 409: 'None of them is proposed any more.' },
+    outcomes: { 409: 'None of them is proposed any more, or none could be improved.' },
   },
   async ({ c, body, done }, app) => {
     const chosen = proposalsOf(app).filter(({ id }) => body.id.includes(id))
@@ -219,13 +231,20 @@ export const accept = route(
         next: 'Reload the page.',
       })
     const definitions = await Promise.all(
-      chosen.map((one) => definitionFor(one, app.checks.attempt)),
+      chosen.filter((one) => !one.improvement).map((one) => definitionFor(one, app.checks.attempt)),
     )
     const names = addAll(
       c,
       app,
       definitions.map((definition) => ({ definition })),
     )
+    const stored = chosen.filter((one) => one.improvement)
+    const outcomes = await Promise.all(stored.map((one) => improve(c, app, one)))
+    names.push(...stored.filter((_, i) => outcomes[i]).map(({ name }) => name))
+    if (names.length === 0 && stored.length > 0)
+      throw new AppError('conflict', 'The better checks do not pass now, so nothing was changed.', {
+        next: 'Try again when the services work. A port that begins with TLS, or a resolver without an upstream, keeps its check.',
+      })
     await tryOut(app, names)
     return done(backTo(c, body.next ?? paths.services()), { json: () => ({ names }) })
   },

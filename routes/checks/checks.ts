@@ -37,11 +37,17 @@ export const proposalsOf = (
   const guests = among.flatMap((guest) => {
     const inside = app.sites.find(guest.site)?.insides?.of(guest.vmid)
     const address = inside && addressOf(app, guest)
-    return inside && address ? { ref: guestRef(guest), name: guest.name, address, inside } : []
+    const sites = app.sites.find(guest.site)?.virtualHosts?.of(guest.vmid)
+    return inside && address
+      ? { ref: guestRef(guest), name: guest.name, address, inside, sites }
+      : []
   })
   const checks = app.checks.list().map(({ check }) => check)
   return proposalsFor(guests, checks)
 }
+
+const readVirtualHosts = (app: AppContext, guests: readonly GuestState[]): Promise<void>[] =>
+  guests.flatMap((guest) => app.sites.find(guest.site)?.virtualHosts?.read(guest) ?? [])
 
 const adminPartOf = (app: AppContext): ServicesAdmin => {
   const taken = new Set(app.auth.wallKeys.list().map(({ name }) => name))
@@ -68,10 +74,10 @@ export const list = route(
   async ({ c, caller, query, send }, app) => {
     // Guests with DHCP are asked for their address only once somebody needs it.
     if (isAdmin(c) && !query.part)
-      await briefly(
-        app.clock,
-        app.sites.all.map((site) => site.guestAddresses.watch()),
-      )
+      await briefly(app.clock, [
+        ...app.sites.all.map((site) => site.guestAddresses.watch()),
+        ...readVirtualHosts(app, app.cluster.snapshot().guests),
+      ])
     const snapshot = app.cluster.snapshot()
     const extra = { ...extraOf(app, false, caller), asked: askedOf(c) }
     const containers = containersOf(app, snapshot)
@@ -101,7 +107,10 @@ export const pageOf = (c: Ctx, app: AppContext, name: string): CheckPage => {
     history: checks.history(name),
     results: checks.results(name),
     outages: checks.outages(name),
-    proposals: isAdmin(c) && guest && last?.advice ? proposalsOf(app, [guest]) : [],
+    proposals:
+      isAdmin(c) && guest && last?.advice
+        ? proposalsOf(app, [guest]).filter((one) => !one.site && !one.improvement)
+        : [],
     hasParent: checks
       .list()
       .some(({ check }) => idOf(check.name) === idOf(state.check.dependsOn ?? '')),

@@ -1,6 +1,6 @@
 /** JSON responses of the routes for service checks. */
 import * as z from 'zod'
-import { checkTypes } from '../../lib/config/checks.ts'
+import { checkTypes, protocols } from '../../lib/config/checks.ts'
 import { moment } from '../http/schemas.ts'
 
 export const checkRow = () =>
@@ -8,6 +8,9 @@ export const checkRow = () =>
     name: z.string(),
     type: z.enum(checkTypes),
     target: z.string().meta({ description: 'A URL without its query, a host, or a name' }),
+    protocol: z.enum(protocols).nullable(),
+    connectTo: z.string().nullable(),
+    uncached: z.boolean(),
     guest: z.string().nullable(),
     origin: z.enum(['file', 'added', 'environment']),
     everySeconds: z.number(),

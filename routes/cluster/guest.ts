@@ -27,7 +27,7 @@ import type { Got } from '../../views/cluster/loaded.ts'
 import { type RangeName, ranges } from '../../views/cluster/time-range.ts'
 import { reachWords } from '../../views/components/labels.ts'
 import { shown } from '../../views/components/safe-text.ts'
-import { proposalsOf } from '../checks/checks.ts'
+import { MOST_PROPOSALS, proposalsOf } from '../checks/checks.ts'
 import type { AppContext, RouteServices } from '../context.ts'
 import { guestIn, protectedObjectOf } from '../http/find-or-404.ts'
 import { formIn, spanQuery } from '../http/page-formats.ts'
@@ -105,7 +105,9 @@ export const showGuest = route(
         ({ check }) => check.guest === guestRef(guest),
       ),
       proposals:
-        caller.scope === 'admin' && !guest.template ? proposalsOf(app, [guest]) : undefined,
+        caller.scope === 'admin' && !guest.template
+          ? proposalsOf(app, [guest]).slice(0, MOST_PROPOSALS)
+          : undefined,
       config: asked.config,
       changes: { changes: app.sites.of(guest.site).changes.of(keyOf('guest', guest.vmid)) },
       edit:

@@ -81,7 +81,7 @@ const proposalsPanel = (
   panel({
     id: 'proposals',
     title: 'Proposed checks',
-    count: count(proposals.length, 'listening port'),
+    count: count(proposals.length, 'proposal'),
     state: 'fresh',
     now,
     limit: Number.POSITIVE_INFINITY,

@@ -450,6 +450,31 @@ routes('an upload of monitors adds checks, and lists the others with the reason'
   await send('/checks/cron/delete', {})
 })
 
+routes('a stored check takes its better form, and keeps its results and settings', async () => {
+  const { checks, sites } = jarvis.services
+  const { guests } = jarvis.lab.world
+  const findResolver = () =>
+    guests.find(({ vmid }) =>
+      sites.home.insides.of(vmid)?.ports.some(({ port, isLocal }) => port === 53 && !isLocal),
+    )
+  await until(findResolver)
+  const { vmid, net } = findResolver()
+  await send('/services', {
+    name: 'old',
+    type: 'dns',
+    target: 'localhost',
+    server: net.ip,
+    guest: `${vmid}`,
+    retries: '2',
+  })
+  const [first] = checks.results('old')
+  assert.match(await read('/services', 'alice', 'text/html'), 'Change old to')
+  await send('/services/proposals', { id: `${vmid} ${net.ip} 53 for old` })
+  const { uncached, retries } = checks.find('old').check
+  assert.equal([uncached, retries, checks.results('old')[0].at], [true, 2, first.at])
+  await send('/checks/old/delete', {})
+})
+
 routes('a proposed check is accepted, finds its failed unit, and proves the restart', async () => {
   const { checks, sites } = jarvis.services
   await until(() => sites.home.insides.of(303) && jarvis.inventory.of(303))
