@@ -27,7 +27,7 @@ const resultIn = (guest: Guest, world: World, check: Check): Result => {
   // The kernel accepts a connection also for a process that hangs.
   if (type === 'tcp' && !check.protocol) return { code: 'ok', text: `port ${port} is open`, ms }
   if (answer === 'silent' || answer === 'slow') return silence
-  if (type === 'tcp' && answer >= 500)
+  if (type === 'tcp' && answer === 503)
     return { code: 'server-error', text: 'not ready for clients' }
   if (type === 'tcp') return { code: 'ok', text: 'answers', ms }
   if (type === 'dns' && answer >= 500) return { code: 'no-record', text: 'SERVFAIL' }

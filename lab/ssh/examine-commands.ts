@@ -207,6 +207,6 @@ export const askProtocol = (
     Buffer.from(opening, 'hex').includes(word),
   )!
   return {
-    out: `received ${Buffer.from(answer < 500 ? ready : unready, 'latin1').toString('hex')}`,
+    out: `received ${Buffer.from(answer === 503 ? unready : ready, 'latin1').toString('hex')}`,
   }
 }
