@@ -104,14 +104,6 @@ const greeting: Dialogue = {
 
 export const DIALOGUES: Record<Protocol, Dialogue> = { redis, mqtt, mysql, postgres, greeting }
 
-export const PROTOCOL_WORDS: Record<Protocol, string> = {
-  redis: 'Redis',
-  mqtt: 'MQTT',
-  mysql: 'MySQL or MariaDB',
-  postgres: 'PostgreSQL',
-  greeting: 'a greeting, as in SMTP, IMAP or FTP',
-}
-
 const SERVERS: { protocol: Protocol; ports: number[]; names: RegExp }[] = [
   { protocol: 'redis', ports: [6379], names: /redis|valkey|keydb/i },
   { protocol: 'mqtt', ports: [1883], names: /mosquitto|emqx|nanomq|(?<![a-z\d])mqtt/i },

@@ -3,6 +3,7 @@ import { minutes } from '../base/clock.ts'
 import { openKnownSecrets } from '../base/mask/mask.ts'
 import { DEFAULT_SITE, keyIn, keysOf, parseRef, type SiteId, unknownSite } from '../base/sites.ts'
 import { createChanges } from '../changes/changes.ts'
+import { isWebServer } from '../checks/names.ts'
 import { type BackupOwners, createBackupOwners } from '../cluster/backup-owners.ts'
 import { createCluster } from '../cluster/cluster.ts'
 import { createGuestAddresses } from '../cluster/guest-addresses.ts'
@@ -171,6 +172,6 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
     ...{ id, name, place, bus, proxmox, cluster, macs, inventory, changes },
     ...{ guestAddresses, guestUpdates, insides, self, containerHosts, hasSsh },
     owners,
-    virtualHosts: insides && createVirtualHosts(ssh, known.clock, insides.of),
+    virtualHosts: insides && createVirtualHosts(ssh, known.clock, insides.of, isWebServer),
   }
 }

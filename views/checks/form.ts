@@ -3,12 +3,12 @@ import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Remark } from '../../lib/checks/kuma/import.ts'
-import { PROTOCOL_WORDS } from '../../lib/checks/protocols.ts'
 import {
   type CheckDefinition,
   checkTypes,
   methods,
   ONLY_FOR,
+  type Protocol,
   protocols,
   recordTypes,
   starttlsProtocols,
@@ -31,6 +31,14 @@ export type CheckForm = {
   fault?: string | undefined
   /** By the name of the field. */
   mistakes?: Readonly<Record<string, string>> | undefined
+}
+
+const PROTOCOL_WORDS: Record<Protocol, string> = {
+  redis: 'Redis',
+  mqtt: 'MQTT',
+  mysql: 'MySQL or MariaDB',
+  postgres: 'PostgreSQL',
+  greeting: 'a greeting, as in SMTP, IMAP or FTP',
 }
 
 const LABELS = {

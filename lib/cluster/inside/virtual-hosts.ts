@@ -1,6 +1,5 @@
 /** The sites that the web servers of a guest serve by name. They are read only when an admin looks at proposals. */
 import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
-import { isWebServer } from '../../checks/names.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
@@ -102,6 +101,7 @@ export const createVirtualHosts = (
   ssh: Pick<Ssh, 'exec'>,
   clock: Pick<Clock, 'now'>,
   insideOf: (vmid: Vmid) => Inside | undefined,
+  isWebServer: (owner: Owner) => boolean,
 ): VirtualHosts => {
   const known = new Map<Vmid, VirtualHost[]>()
   const reads = new Map<Vmid, { at: number; done: Promise<void> }>()
