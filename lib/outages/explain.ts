@@ -59,6 +59,11 @@ const nameInPast = ({ service }: Diagnosis, all: readonly Diagnosed[]): string =
 
 const tellFlaw = ({ flaw }: Diagnosis): string[] => (flaw ? [describeFlaw(flaw)] : [])
 
+const tellDoubt = ({ doubtfulNeed, detail, flaw }: Diagnosis): string[] =>
+  doubtfulNeed && !flaw && detail !== doubtfulNeed.name
+    ? [`It uses ${doubtfulNeed.name}, which runs but may be at fault.`]
+    : []
+
 /** The words of a service without a check. */
 export const wordUnchecked = ({ diagnoses: [first] }: Outage, headline: string): ProblemWords => ({
   headline,
@@ -232,6 +237,7 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
         ? [
             `${sentence}.`,
             ...tellFlaw(diagnosis),
+            ...tellDoubt(diagnosis),
             ...recallLack(diagnosis, facts),
             ...quoteResult(diagnosis, facts),
             ...others.slice(0, 1).map(withStop),

@@ -74,6 +74,7 @@ const serviceIn = (
       wasSignalled: wasSignalled(propertiesOf(block)),
       startsOnDemand: /^(?:TriggeredBy=.|Type=dbus)/m.test(block),
       hasNeverRun: hasNeverRun(propertiesOf(block)),
+      folder: /^WorkingDirectory=(\/[\w./@-]{1,120})$/m.exec(block)?.[1],
       run,
       startedAt: toOwnTime(run),
       processes: processesIn(block),

@@ -26,13 +26,14 @@ const PROCESSES = `processes() {
   done
 }`
 
-/** These properties tell whether a unit has ended by itself, or has never run. */
+/** These properties tell whether a unit has ended by itself or has never run, and where it runs. */
 const OF_ITS_END = [
   'ActiveState',
   'Type',
   'UnitFileState',
   'ExecMainCode',
   'TriggeredBy',
+  'WorkingDirectory',
   'InactiveExitTimestampMonotonic',
   'ActiveExitTimestampMonotonic',
   'ExecMainExitTimestampMonotonic',

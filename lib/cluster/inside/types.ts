@@ -124,6 +124,8 @@ export type ExaminedService = Owner & {
   stalledSince?: number | undefined
   /** This unit is enabled, but nothing has started it since the boot. */
   hasNeverRun: boolean
+  /** The working directory of a unit. */
+  folder?: string | undefined
   /** Changes with each start. */
   run: number
   startedAt: number | undefined

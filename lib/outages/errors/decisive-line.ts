@@ -24,7 +24,10 @@ const MINOR =
 const WARNING = /^.{0,80}?\bwarn(?:ing)?\b/i
 /** These lines only say that there was an error, or that a client has left. */
 const EMPTY =
-  /\babort(?:ing|ed connection)\b(?! now)|^traceback|due to (?:the |previous )?errors|test failed$|^https?:\S+$|^raise |^throw |\d+ \w+ failure\(s\)|\*\*\* FATAL/i
+  /\babort(?:ing|ed connection)\b(?! now)|^traceback|due to (?:the |previous )?errors|test failed$|^https?:\S+$|^raise |^throw |\d+ \w+ failure\(s\)|\*\*\* FATAL|Failed at step (?!EXEC|USER|GROUP)/i
+
+/** The checks of Jarvis log in without a name, and its proposals try TLS on every port. */
+const OF_A_CHECK = /for user ''@|user "jarvis"|no PostgreSQL user name|\\x16\\x03/
 
 type Rated = LogLine & { kind: FlawKind | undefined; isNew: boolean; score: number }
 
@@ -67,6 +70,7 @@ const nameFlaw = (
 ): Flaw | undefined => {
   const { kind } = best
   if (!kind) return undefined
+  if (best.text.includes('requested working directory')) return { kind, subject: service.folder }
   const subjects = [best, ...nearby].map(({ text }) => findSubject(text, kind))
   if (kind !== 'port-taken') return { kind, subject: subjects.find(Boolean) }
   const ports = [subjects[0], ...(service.closedPorts ?? []).map(String)]
@@ -103,6 +107,7 @@ export const findError = (
   const from = Math.max(workedAt - LOOK_MS, findStartOfRun(service, inside))
   const lines = service.log
     .filter(({ lastAt = from }) => lastAt >= from)
+    .filter(({ text }) => !OF_A_CHECK.test(text))
     .map((line) => rate(line, workedAt))
   const hasFailed = hasFailedWithCode(service, inside)
   // The same mistake may have been made before, so an old line still counts if it is fatal or ends a failed run.
@@ -121,7 +126,7 @@ export const findError = (
   const later = lines.slice(index + 1, index + 1 + NEARBY_LINES + 1).filter(counts)
   const earlier = lines.slice(Math.max(0, index - NEARBY_LINES), index).filter(counts)
   const nearby = [...later, ...earlier].filter(
-    ({ text, score }) => score > 0 || text.startsWith('/'),
+    ({ text, score }) => score > 1 || text.startsWith('/'),
   )
   const sequel = findSequel(best, later)
   return {

@@ -234,6 +234,7 @@ export const evidenceFor = (state: CheckState, scene: Scene): Evidence => {
       (one) =>
         one.status === 'up' &&
         one.check.type === state.check.type &&
+        one.check.protocol === state.check.protocol &&
         isSameService(serviceOf(one), serviceOf(state)),
     ),
     diskFaults: guest && inside ? listDiskFaults(inside, guest, state, scene) : [],

@@ -3,7 +3,7 @@
 import { isWithin } from '../../base/clock.ts'
 import { describeLacks } from '../diagnosis/needs.ts'
 import type { Signs } from '../record.ts'
-import { FRESH_MS, isMakingProgress, isSeenTwice } from './samples.ts'
+import { FRESH_MS, isMakingProgress, isQueued, isSeenTwice } from './samples.ts'
 import { examinedIn, serviceOf, stalledIn } from './target.ts'
 import type { Evidence, Sample } from './types.ts'
 
@@ -48,6 +48,8 @@ export const readSigns = (evidence: Evidence): Signs => {
     firstSampleAt: samples[0]?.at,
     isWatched: isWatched(evidence),
     failsInside: isSeenTwice(samples, failsInside),
-    servesOthers,
+    // A resolver without its upstream still answers from its cache, which a restart would empty.
+    servesOthers:
+      servesOthers || (state.check.uncached === true && !samples.slice(-1).some(isQueued)),
   }
 }

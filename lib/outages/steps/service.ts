@@ -148,10 +148,8 @@ export const restartNeed: Repair = {
     return [planRestart(doubtfulNeed.service, doubtfulNeed.vmid)]
   },
   words(problem) {
-    const { doubtfulNeed, detail } = listDiagnoses(problem)[0]!
-    const { name } = doubtfulNeed!
-    const why = detail === name ? undefined : `It uses ${name}, which may be at fault.`
-    return { action: `Restart ${name}`, phrase: [['restart', name]], why }
+    const { name } = listDiagnoses(problem)[0]!.doubtfulNeed!
+    return { action: `Restart ${name}`, phrase: [['restart', name]] }
   },
   needsClick: true,
   isTriedOnce: true,

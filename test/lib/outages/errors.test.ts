@@ -33,6 +33,7 @@ for (const [name, kind, subject, quote] of [
   ['homeassistant-broken-venv', 'missing-program', /python3$/, 'No such file'],
   ['mariadb-typo', 'bad-config', /^$/, 'innodb_bufer_pool_size'],
   ['mosquitto-missing-file', 'missing-file', /^.etc.mosquitto.passwd$/, 'Unable to open'],
+  ['missing-working-directory', 'missing-file', /^$/, 'working directory'],
   ['nodered-typo', 'bad-config', /settings\.js/, 'SyntaxError'],
   ['prometheus-permissions', 'denied', /^.var.lib.prometheus/, 'permission denied'],
   ['prometheus-typo', 'bad-config', /prometheus\.yml$/, 'scrape_intervall'],
@@ -77,6 +78,10 @@ test('JSON, colours and passwords do not reach the quote', () => {
   const line =
     '\u001b[31m{"level":"error","msg":"cannot use postgres://app:Quince7@db/app","token":"Damson4"}'
   assert.match(read(toJournal(9000, [line])).lines[0], /^cannot use postgres:..app:\*+@db.app$/)
+})
+
+test('the login of a check is no error of the database', () => {
+  assert.is(read(toJournal(9000, ["[Warning] Access denied for user ''@'pve'"])), undefined)
 })
 
 test.run()
