@@ -113,6 +113,8 @@ export const spaceScripts: Record<string, Script> = {
   'space-use': use,
   'space-parts': parts,
   'space-offer': offer,
+  'space-logs': () => lines(END),
+  'space-files': () => lines('48211 ./sessions', END),
   'space-pins': () => lines(END),
   'space-free': free,
   'space-pool': pool,

@@ -30,6 +30,7 @@ export type WatchedSite = {
   boots?: Pick<NodeBoots, 'all'>
   reportOf?: Scene['reportOf']
   storageReasonOf?: Scene['storageReasonOf']
+  consumerOf?: Scene['consumerOf']
   inside?: Scene['inside']
   examine?: Insides['examine'] | undefined
   diagnosis?: DiagnosisReaders
@@ -80,6 +81,7 @@ export const readingsOf = (watch: Watch): Omit<Scene, 'now' | 'thresholds' | 'ow
   boots: watch.boots?.all(),
   reportOf: watch.reportOf,
   storageReasonOf: watch.storageReasonOf,
+  consumerOf: watch.consumerOf,
   inside: watch.inside,
   ...watch.diagnosis,
   storagesOf: watch.storagesOf,

@@ -10,6 +10,7 @@ import { findGuest } from '../cluster/state/find-guest.ts'
 import { withoutHarmfulAdvice } from './backup-advice.ts'
 import { withOneCause } from './causes.ts'
 import { withCausesInGuests } from './causes-in-guests.ts'
+import { withDiskConsumers } from './disk-consumers.ts'
 import { list } from './fact-rules.ts'
 import { withLostVotes } from './lost-votes.ts'
 import { withRestartStory } from './node-restart.ts'
@@ -82,6 +83,7 @@ const MERGES = [
   // The next two merge the problems of storages, which have got their failed checks by then.
   withPoolCauses,
   withSharedCauses,
+  withDiskConsumers,
   withOverdueChecks,
   // The restart of a node lists what is left.
   withRestartStory,

@@ -17,6 +17,7 @@ import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Examination } from '../outages/evidence/types.ts'
 import type { Outage } from '../outages/record.ts'
 import type { BackupServerState } from '../pbs/types.ts'
+import type { GuestRef } from '../proxmox/guests.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
 import type {
   GuestEnd,
@@ -80,6 +81,10 @@ export type Finding = {
   faults?: readonly string[] | undefined
   /** The last start of its guest failed, and its reason still holds. */
   failedStart?: { at: number; code: Reason['code'] } | undefined
+  /** This log fills its disk. `item` is the id for `space_free`, and `unit` writes the log. */
+  floodingLog?: { item: string; unit: string; file: string } | undefined
+  /** Its file system lies on a volume that can be enlarged. */
+  canGrow?: boolean | undefined
   /** Its object is being worked on, so what was said of it before is closer to the cause. */
   keepsWords?: boolean | undefined
   /** Its one button. It takes the place of the usual one, the runbook and the commands of its kind. */
@@ -119,6 +124,14 @@ export type FailedJob = Pick<Finding, 'says' | 'nextStep' | 'button'> & {
 export type Assessment = Omit<Finding, 'object' | 'name' | 'severity'> &
   Partial<Pick<Finding, 'severity'>>
 
+/** Asks for the largest growing log, the folder with most files, or the largest part of a pool or storage. */
+export type ConsumerQuery =
+  | { of: 'logs' | 'files'; guest: GuestRef; mount: string }
+  | { of: 'parts'; node: string; storage?: string | undefined; pool?: string | undefined }
+
+/** `amount` is in bytes, or a number of files. */
+export type Consumer = { name: string; amount: number; log?: { item: string; unit: string } }
+
 /** Everything that the rules look at. `Own`: the thresholds of the subject that a rule reads. */
 export type Scene<Own extends string = never> = {
   site?: SiteId
@@ -138,6 +151,8 @@ export type Scene<Own extends string = never> = {
   reportOf?: ((upid: Upid, status?: string) => TaskReport | undefined) | undefined
   /** Why the node cannot use a storage, if its journal has been read and tells. */
   storageReasonOf?: ((node: string, storage: SoughtStorage) => Reason | undefined) | undefined
+  /** Tells what takes most of a full disk, once that has been counted. */
+  consumerOf?: ((query: ConsumerQuery) => Consumer | 'counting' | undefined) | undefined
   /** When the problem with this id began (ms); undefined unless it has an open incident. */
   sinceOf?: ((problem: string) => number | undefined) | undefined
   /** When Jarvis first saw the problem with this id (ms), also if it does not count yet. */

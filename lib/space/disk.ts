@@ -14,10 +14,12 @@ import { parsePool } from './pools.ts'
 import { POOL, USE } from './scripts.ts'
 import type { Disk, Place } from './types.ts'
 
+export type SpaceSite = Pick<JobSite, 'ssh' | 'proxmox' | 'cluster'>
+
 const READ_MS = seconds(22)
 const MOST_BYTES = 2 * 2 ** 20
 
-export const sshOf = ({ ssh }: JobSite): NonNullable<JobSite['ssh']> => {
+export const sshOf = ({ ssh }: SpaceSite): NonNullable<JobSite['ssh']> => {
   if (ssh) return ssh
   throw new AppError('conflict', 'This needs access to the nodes over SSH.', {
     next: 'Connect SSH at /settings/ssh.',
@@ -26,7 +28,7 @@ export const sshOf = ({ ssh }: JobSite): NonNullable<JobSite['ssh']> => {
 
 /** In its guest, or else on its node. Throws unless the script reaches its end. */
 export const runAt = async (
-  site: JobSite,
+  site: SpaceSite,
   { node, guest }: Pick<Disk, 'node' | 'guest'>,
   script: string,
   args: readonly string[],
@@ -56,7 +58,7 @@ export const diskInGuest = (guest: GuestRef, label: string, mount = '/'): Disk =
 })
 
 /** Throws `not-found` for a storage that the node cannot use. */
-export const diskOnNode = async (site: JobSite, node: string, place: Place): Promise<Disk> => {
+export const diskOnNode = async (site: SpaceSite, node: string, place: Place): Promise<Disk> => {
   const snapshot = site.cluster.snapshot()
   const all = snapshot.storages.filter(
     ({ nodes, condition }) => nodes.includes(node) && condition === 'available',
@@ -101,7 +103,7 @@ export const diskOnNode = async (site: JobSite, node: string, place: Place): Pro
 }
 
 /** As its incident counts: Proxmox includes the reserve of root in the size of a node's or container's disk. */
-export const readUse = async (site: JobSite, disk: Disk): Promise<Use> => {
+export const readUse = async (site: SpaceSite, disk: Disk): Promise<Use> => {
   const { node, guest, storage, pool, mount = '/' } = disk
   if (storage) {
     const { used, avail } = await site.proxmox.nodes.storageStatus(node, storage)

@@ -17,6 +17,7 @@ import type { UpdateServices } from '../updates/services.ts'
 import { deleteSnapshots } from '../updates/way-back.ts'
 import { purgeKernel, trimGuest } from './commands.ts'
 import { readUse, runAt, sshOf } from './disk.ts'
+import { EMPTY_LOG } from './growing-logs.ts'
 import { offerFiles, offerKernels } from './offer-files.ts'
 import { isExpired } from './offer-volumes.ts'
 import { sizeOf } from './parts.ts'
@@ -112,7 +113,9 @@ const remove = async (
   }
   if (guest) await requireSame(site, step, guest)
   const limits = { timeoutMs: COMMAND_MS, signal: step.signal }
-  await runAt(site, disk, FREE, [disk.mount ?? '/', item.kind, ...ids], limits)
+  const { mount = '/' } = disk
+  if (item.kind === 'growing-log') await runAt(site, disk, EMPTY_LOG, [mount, ...ids], limits)
+  else await runAt(site, disk, FREE, [mount, item.kind, ...ids], limits)
 }
 
 const stepsOf = (services: UpdateServices, input: FreeInput, item: Item): JobStep<FreeInput>[] => {

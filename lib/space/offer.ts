@@ -4,6 +4,7 @@ import { harmless } from '../base/sanitize.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import { keepsOldImages } from '../updates/probation/store.ts'
 import type { UpdateServices } from '../updates/services.ts'
+import { offerGrowingLogs } from './growing-logs.ts'
 import { offerBackups } from './offer-backups.ts'
 import { offerFiles, offerKernels } from './offer-files.ts'
 import { offerSnapshots, offerTrims } from './offer-volumes.ts'
@@ -31,6 +32,7 @@ export const readOffer = async (
     .filter(keepsOldImages)
     .flatMap(({ packages }) => packages.flatMap(({ from }) => from ?? []))
   if (mount) add('Caches and logs', offerFiles(site, disk, kept))
+  if (guest) add('Growing logs', offerGrowingLogs(site, disk))
   if (mount && !guest && site.ssh) add('Kernels', offerKernels(site, disk))
   if (site.ssh) add('The disks of guests', offerTrims(site, disk))
   add('Snapshots', offerSnapshots(services, site, disk))

@@ -4,10 +4,9 @@ import { seconds } from '../base/clock.ts'
 import { bytes } from '../base/format.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
 import type { Use } from '../cluster/state/types.ts'
-import type { JobSite } from '../job-steps/types.ts'
 import { contentRows } from '../proxmox/storage.ts'
 import type { StorageContent } from '../proxmox/types.ts'
-import { runAt } from './disk.ts'
+import { runAt, type SpaceSite } from './disk.ts'
 import { parsePool } from './pools.ts'
 import { CONTENT, COUNTS_S, PARTS, POOL } from './scripts.ts'
 import type { Disk, Part } from './types.ts'
@@ -50,7 +49,7 @@ export const parseParts = (output: string, mount: string, used: number): Counted
   }
 }
 
-export const countFiles = async (site: JobSite, disk: Disk, { used }: Use): Promise<Counted> => {
+export const countFiles = async (site: SpaceSite, disk: Disk, { used }: Use): Promise<Counted> => {
   const { mount = '/' } = disk
   const least = String(Math.ceil((used * LISTED) / 1024) || 1)
   return parseParts(await runAt(site, disk, PARTS, [mount, least]), mount, used)
@@ -58,7 +57,7 @@ export const countFiles = async (site: JobSite, disk: Disk, { used }: Use): Prom
 
 /** PVEAuditor sees no backups. */
 export const listContent = (
-  site: JobSite,
+  site: SpaceSite,
   node: string,
   storage: string,
 ): Promise<StorageContent[]> =>
@@ -72,7 +71,7 @@ export const holdsDisks = ({ content }: Disk['storages'][number]): boolean =>
 
 /** Proxmox shows the disks of guests only to those who may change them, so root has to ask. */
 export const listWithDisks = async (
-  site: JobSite,
+  site: SpaceSite,
   node: string,
   one: Disk['storages'][number],
 ): Promise<StorageContent[]> => {
@@ -91,12 +90,12 @@ const NOUNS: Record<string, string> = {
   vztmpl: 'Container templates',
 }
 
-export const labelOf = ({ cluster }: JobSite, vmid: number): string => {
+export const labelOf = ({ cluster }: SpaceSite, vmid: number): string => {
   const guest = cluster.guest(vmid)
   return guest ? `${vmid} ${nameOf(guest.name)}` : `${vmid}, which is no guest here`
 }
 
-const countContent = async (site: JobSite, { node, storages }: Disk): Promise<Counted> => {
+const countContent = async (site: SpaceSite, { node, storages }: Disk): Promise<Counted> => {
   const lists = await Promise.all(storages.map((one) => listWithDisks(site, node, one)))
   const byName = new Map<string, Part>()
   for (const { content, vmid, size = 0, used = size, ctime = 0 } of lists.flat()) {
@@ -110,14 +109,14 @@ const countContent = async (site: JobSite, { node, storages }: Disk): Promise<Co
   return { parts, counted: sizeOf(parts) }
 }
 
-const countPool = async (site: JobSite, disk: Disk): Promise<Counted> => {
+const countPool = async (site: SpaceSite, disk: Disk): Promise<Counted> => {
   const { pool = '' } = disk
   const { parts } = parsePool(pool, await runAt(site, disk, POOL, [pool]))
   return { parts, counted: sizeOf(parts) }
 }
 
 /** How the disk is counted, and what that way cannot see. */
-const methodFor = ({ ssh }: JobSite, { pool, mount, storage }: Disk) => {
+const methodFor = ({ ssh }: SpaceSite, { pool, mount, storage }: Disk) => {
   if (ssh && pool && !(storage && pool.includes('/')))
     return { count: countPool, unseen: 'snapshots, or volumes that are not active' }
   if (ssh && mount)
@@ -129,7 +128,7 @@ const methodFor = ({ ssh }: JobSite, { pool, mount, storage }: Disk) => {
   return { count: countContent, unseen: `${disks}snapshots, or files that Proxmox does not list` }
 }
 
-export const readParts = async (site: JobSite, disk: Disk, use: Use): Promise<Parts> => {
+export const readParts = async (site: SpaceSite, disk: Disk, use: Use): Promise<Parts> => {
   const { count, unseen } = methodFor(site, disk)
   const { parts, counted, isCutOff } = await count(site, disk, use)
   const rest = use.used - counted

@@ -3,7 +3,7 @@ import { guestScript } from '../cluster/inside/run.ts'
 import { END } from '../cluster/probes/command.ts'
 import { CLEAN_PACKAGES, JOURNAL_KEPT_MIB } from './commands.ts'
 
-const DONE = `echo '${END.trim()}'`
+export const DONE = `echo '${END.trim()}'`
 const JOURNAL_KEPT_KIB = JOURNAL_KEPT_MIB * 1024
 /** A page must be ready within 30 s. */
 export const COUNTS_S = 18
@@ -15,6 +15,13 @@ export const USE = guestScript(
   `timeout -s KILL 5 stat -f -c '%S %b %f %a' "$1" && ${DONE}`,
 )
 
+const COUNTING = `cd "$1" || exit
+ulimit -v 524288
+idle="timeout -s KILL ${COUNTS_S} nice -n 19"
+if ionice -c 3 true 2>/dev/null; then idle="$idle ionice -c 3"; fi
+alone() { unshare -m --propagation private sh -c 'mount -n --bind . /dev && cd /dev && exec "$@"' sh "$@"; }
+alone true 2>/dev/null || alone() { "$@"; }`
+
 /**
  * Lists what has at least `$2` KiB, each folder after its content. du touches every mount point that it
  * meets, so a share that hangs would stop it. A private bind mount has none, and also shows the files
@@ -22,13 +29,8 @@ export const USE = guestScript(
  */
 export const PARTS = guestScript(
   'space-parts',
-  `cd "$1" || exit
-ulimit -v 524288
+  `${COUNTING}
 least=$2
-idle="timeout -s KILL ${COUNTS_S} nice -n 19"
-if ionice -c 3 true 2>/dev/null; then idle="$idle ionice -c 3"; fi
-alone() { unshare -m --propagation private sh -c 'mount -n --bind . /dev && cd /dev && exec "$@"' sh "$@"; }
-alone true 2>/dev/null || alone() { "$@"; }
 if du -0 -t 1 /dev/null >/dev/null 2>&1; then
   alone $idle du -0xak -t "$least"K --time --time-style=+%s . | tr '\\n\\000' '?\\n'
 else
@@ -38,13 +40,29 @@ ${DONE}`,
 )
 
 /**
+ * Prints the number of files in the folder that has most, and its path. A cache spreads its files over
+ * folders with short or hexadecimal names, which count for the folder above them.
+ */
+export const MOST_FILES = guestScript(
+  'space-files',
+  `${COUNTING}
+alone $idle find . -xdev -print0 2>/dev/null | tr '\\n\\000' '?\\n' |
+  awk '{ sub("/[^/]*$", ""); sub("(/[0-9a-fA-F-]+|/.)+$", ""); if (++files[$0] > most) { most = files[$0]; folder = $0 } }
+    END { print most, folder }' | cut -c -500
+${DONE}`,
+)
+
+/** `here` tells whether a path lies on the file system, and `share` is 2 % of its size in KiB. */
+export const FILE_SYSTEM = `device=$(timeout -s KILL 5 stat -L -c %d "$1") || exit
+share=$(($(stat -f -c '%b / 50 * %S / 1024' "$1")))
+here() { [ "$(timeout -s KILL 2 stat -L -c %d "$1" 2>/dev/null)" = "$device" ]; }`
+
+/**
  * The offer and the deletion find their files in the same way. Of the archived journals, the newest stay
  * up to 2 % of the disk or 500 MiB. A log is oversized from 2 % or 100 MiB. Both limits are in KiB.
  * The restart of a `shared` container would cut off those that use its network.
  */
-const FILES = `device=$(timeout -s KILL 5 stat -L -c %d "$1") || exit
-share=$(($(stat -f -c '%b / 50 * %S / 1024' "$1")))
-here() { [ "$(timeout -s KILL 2 stat -L -c %d "$1" 2>/dev/null)" = "$device" ]; }
+const FILES = `${FILE_SYSTEM}
 packages() { here /var/cache/apt/archives && find /var/cache/apt/archives/ -maxdepth 2 -type f -name '*.deb' -exec stat -c %b {} +; }
 journals() {
   here /var/log/journal && cd /var/log/journal || return 0

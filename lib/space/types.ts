@@ -43,7 +43,7 @@ export type Part = {
 /** The closed list of what Jarvis frees, each with what its step needs. */
 export type Removal =
   | { kind: 'packages' | 'journals' | 'build-cache' }
-  | { kind: 'logs' | 'open-logs' | 'images' | 'kernels'; ids: string[] }
+  | { kind: 'logs' | 'open-logs' | 'growing-log' | 'images' | 'kernels'; ids: string[] }
   | { kind: 'trim'; guest: ApprovedGuest }
   | { kind: 'snapshot'; guest: ApprovedGuest; name: string }
   | { kind: 'backups'; prune: PruneInput; newestAt: number }

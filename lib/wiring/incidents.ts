@@ -4,6 +4,7 @@ import { seconds } from '../base/clock.ts'
 import { keyOf } from '../base/keys.ts'
 import { keyIn } from '../base/sites.ts'
 import { taskState } from '../cluster/state/tasks.ts'
+import { createConsumers } from '../incidents/consumers.ts'
 import { createSignReader } from '../incidents/end-sign.ts'
 import { createGuestEnds } from '../incidents/guest-ends.ts'
 import { createIncidents } from '../incidents/incidents.ts'
@@ -13,13 +14,16 @@ import type { WatchedSite } from '../incidents/site-watch.ts'
 import { createStorageReasons } from '../incidents/storage-reasons.ts'
 import { createTaskReports } from '../incidents/task-reports.ts'
 import type { TaskFilter } from '../proxmox/tasks/tasks.ts'
+import { sshOfSite } from '../sites/site-ssh.ts'
 import type { Site } from '../sites/types.ts'
 import { isOpen } from '../updates/probation/store.ts'
 import { checksIn } from './checks.ts'
 import { openDiagnosis } from './diagnosis.ts'
 import type { Needs } from './services.ts'
 
-type Watched = Needs<'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'failure'> &
+type Watched = Needs<
+  'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'failure' | 'hasSshKey'
+> &
   Needs<'auditLog' | 'ssh' | 'sites' | 'checks' | 'backupServers' | 'records' | 'probations'>
 
 /** A node is busy when its guests start and stop, and goes on with a read that Jarvis has given up. */
@@ -74,9 +78,17 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
   onStop(() => reports.close())
   const { probes, probeAgain } = cluster
   const { recordDisks } = cluster.history
+  const ssh = watched.hasSshKey ? sshOfSite(watched.ssh, id) : undefined
   const reads = {
     reportOf: reports.of,
     storageReasonOf: createStorageReasons({ clock, log, journal }),
+    consumerOf: createConsumers({
+      clock,
+      log,
+      find: async (query) =>
+        (await import('../space/largest.ts')).findLargest({ ssh, proxmox, cluster }, query),
+      onRead: cluster.lookSoon,
+    }),
     inside: site.insides?.of,
     examine: site.insides?.examine,
     diagnosis: openDiagnosis(watched, site, onStop),

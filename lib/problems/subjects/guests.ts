@@ -25,6 +25,7 @@ import type { Rule, Scene } from '../types.ts'
 import { describeFill, nameDisk, pageLine } from '../words.ts'
 import { MAKE_ROOM, makeRoomInPool, storageLimiting } from '../zfs.ts'
 import { raiseMemory, unwantedEnd } from './guests-down.ts'
+import { emptyLog } from './inside-file-systems.ts'
 
 /**
  * Virtual machines that run on the node without a configuration there, so that Proxmox does not show them.
@@ -324,6 +325,7 @@ export const guestProblems = subject({
     {
       recovery: 'The disk of {name} has room again',
       repair: growDisk,
+      sequence: [emptyLog, growDisk],
       manual: (target) =>
         target.problem.cause === 'pool-full' ? makeRoomInPool() : resize(target),
     },

@@ -49,14 +49,16 @@ const judgeFileSystem = (
   const common = { detail: mount, severity: share >= FULL ? ('crit' as const) : ('warn' as const) }
   const evidence = [pageLine('Mount point', mount), usedLine(usage('Space', bytes))]
   const { cause, nextStep } = remedyFor({ mount, bytes }, guest, scene)
+  const canGrow = cause === 'volume' && !isFromAgent
   return [
     isInodes
       ? {
           ...common,
           cause: 'inodes',
+          canGrow,
           says: `has too many files on ${mount}: ${percent(share)} of its inodes are used`,
           evidence: [...evidence, { label: 'Inodes', value: `${inodes.used} of ${inodes.total}` }],
-          nextStep: 'Delete small files in it, such as sessions, caches or queued mail.',
+          nextStep: `Delete the files that you no longer need${canGrow ? ', or enlarge the disk, which adds inodes' : ''}.`,
         }
       : {
           ...common,
@@ -79,15 +81,43 @@ export const FILE_SYSTEMS: Repeated = {
   judge: judgeFileSystems,
 }
 
+export const emptyLog: Repair = {
+  name: 'empty-log',
+  title: 'Empty the log',
+  when: 'A log that a unit keeps writing takes at least a fifth of the used space on the full disk of a guest.',
+  tools: ['space_free'],
+  needsClick: true,
+  startsJob: true,
+  isTriedOnce: true,
+  steps(problem) {
+    const { floodingLog, detail: mount = '/' } = problem
+    if (!floodingLog) return undefined
+    return [
+      { tool: 'space_free', args: { vmid: vmidOf(problem), mount, items: [floodingLog.item] } },
+    ]
+  },
+  words: ({ floodingLog: log }) =>
+    log && {
+      action: `Empty ${log.file} and restart its service`,
+      phrase: [
+        ['empty', log.file],
+        ['restart', log.unit],
+      ],
+      why: 'Emptying the log keeps only its last lines.',
+    },
+  overWithinMs: minutes(3),
+  onRealNode: 'no; in a container with real systemd',
+}
+
 const growVolume: Repair = {
   name: 'grow-volume',
   title: 'Enlarge the disk',
   phrase: [['enlarge', 'the disk']],
-  when: 'A file system of a VM is full. Or a mount point of a container is full, and its ZFS pool is not the cause.',
+  when: 'A file system of a VM is full. Or a mount point of a container is full, and its ZFS pool is not the cause. Or a volume has run out of inodes.',
   tools: ['guest_disk_grow'],
   needsClick: true,
   steps: (problem) =>
-    problem.cause === 'volume'
+    problem.cause === 'volume' || problem.canGrow
       ? [{ tool: 'guest_disk_grow', args: { vmid: vmidOf(problem), mount: problem.detail } }]
       : undefined,
   overWithinMs: minutes(3),
@@ -140,6 +170,7 @@ export const fileSystemProblems = subject({
     {
       recovery: (detail) => `${nameDisk(detail)} has room again`,
       repair: growVolume,
+      sequence: [emptyLog, growVolume],
       manual: makeRoom,
     },
   ),
