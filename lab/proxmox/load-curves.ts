@@ -50,7 +50,7 @@ export const createFigures = (
       disk: Math.round(rootUsed(n) * (1 + 0.004 * wave(`${n.name}/root`, at))),
       netin: around(`${n.name}/in`, at, n.load.in),
       netout: around(`${n.name}/out`, at, n.load.out),
-      iowait: 0.01 * wave(`${n.name}/wait`, at),
+      iowait: n.load.ioWait ?? 0.01 * wave(`${n.name}/wait`, at),
       loadavg: cpu * n.cpus * (0.8 + 0.4 * wave(`${n.name}/load`, at)),
       celsius: Math.round(n.load.celsius + 4 * (wave(`${n.name}/heat`, at) - 0.5)),
       pressure: 2 * wave(`${n.name}/psi`, at),

@@ -118,6 +118,10 @@ export const createHandler = ({
     // pveproxy passes these calls on to pvedaemon, and answers the others itself.
     if (route.privileged && !isRunningOn(call.node, 'pvedaemon'))
       throw new Refusal(595, 'Connection refused', { form: 'empty' })
+    if (route.privileged && call.node.services.some(({ isHanging }) => isHanging)) {
+      await wait(seconds(30))
+      throw new Refusal(596, 'Connection timed out', { form: 'empty' })
+    }
     if (call.node !== entry) await faults.delay(call.node)
     if (!route.lenient) validate(route, { ...given, ...uri }, uri)
     const data = await route.run(call)

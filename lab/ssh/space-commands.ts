@@ -101,6 +101,18 @@ const free: Script = ([, kind = ''], { guest, node }) => {
   return { ...lines(END), takes: 1000 }
 }
 
+const logs: Script = ([mount = '/'], { guest }) => {
+  const inside = guest && insideOf(guest)
+  if (!inside?.hasFloodingLog || !inside.full.has(mount)) return lines(END)
+  const unit = inside.units[0]?.name
+  return lines(`${LEFTOVERS.logs / 512} 75 ${unit} /proc/210/fd/3 ${mount}/debug.log`, END)
+}
+
+const emptyLog: Script = ([mount = '/'], { guest }) => {
+  if (guest) insideOf(guest).full.delete(mount)
+  return { ...lines(END), takes: 1000 }
+}
+
 const pool: Script = ([name, ...snapshots], { node }, world) => {
   const found = poolsOn(node, world).find((one) => one.name === name)
   if (!found) return failure('the pool is not online')
@@ -113,7 +125,8 @@ export const spaceScripts: Record<string, Script> = {
   'space-use': use,
   'space-parts': parts,
   'space-offer': offer,
-  'space-logs': () => lines(END),
+  'space-logs': logs,
+  'space-empty-log': emptyLog,
   'space-files': () => lines('48211 ./sessions', END),
   'space-pins': () => lines(END),
   'space-free': free,

@@ -149,6 +149,13 @@ export const systemCommands: Record<string, Command> = {
   ps,
   ip,
   ...networkCommands,
+  // Jarvis asks only the daemons of the API, and reads only the exit code; 28 is a timeout.
+  curl: (words, { node }) => {
+    const url = words.at(-1) ?? ''
+    if (!url.includes('//127.0.0.1:')) return failure('curl: (7) Failed to connect', 7)
+    const hangs = url.includes(':85/') && node.services.some(({ isHanging }) => isHanging)
+    return hangs ? { code: 28, takes: 15_000 } : {}
+  },
   whoami: () => lines('root'),
   id: () => lines('uid=0(root) gid=0(root) groups=0(root)'),
   pwd: () => lines('/root'),

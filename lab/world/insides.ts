@@ -41,6 +41,8 @@ export type LabInside = {
   full: Map<string, 'bytes' | 'inodes'>
   /** The kinds of items that have been deleted on its full data disk. */
   freed: Set<string>
+  /** The log of its main unit is what fills its full disk. */
+  hasFloodingLog?: boolean
   /** The bytes by which the first disk of a VM has grown without its partition. */
   unpartitioned?: number | undefined
   needsReboot: boolean

@@ -17,6 +17,8 @@ export type Service = {
   enabled: boolean
   running: boolean
   isMasked?: boolean
+  /** pvedaemon runs, but answers no call until it is restarted. */
+  isHanging?: boolean
 }
 export type LogLine = { at: number; tag: string; text: string }
 
@@ -31,7 +33,7 @@ export type Node = {
   memory: number
   root: { total: number; used: number }
   /** Typical load: CPU and memory as fractions, traffic in bytes per second, temperature in °C. */
-  load: { cpu: number; mem: number; in: number; out: number; celsius: number }
+  load: { cpu: number; mem: number; in: number; out: number; celsius: number; ioWait?: number }
   options: { wakeonlan?: string; acmedomain0?: string; description?: string }
   runs: Run[]
   reports: Reporting[]

@@ -173,6 +173,7 @@ export const createWorld = (options: WorldOptions) => {
     const service = n.services.find((s) => s.name === name)
     if (!service) return
     service.running = running
+    delete service.isHanging
     if (name === 'pvestatd' && running && n.reports.at(-1)!.to !== undefined)
       n.reports.push({ from: clock.now() })
     if (name === 'pvestatd' && !running) endReports(n, clock.now())

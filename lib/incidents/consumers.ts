@@ -23,7 +23,7 @@ export const createConsumers = ({ clock, log, find, onRead }: Options): Scene['c
   const counts = new Map<string, Count>()
 
   const read = async (query: ConsumerQuery, count: Count): Promise<void> => {
-    count.readAt = clock.now()
+    count.readAt = count.askedAt
     try {
       count.largest = await find(query)
     } catch (error) {

@@ -54,6 +54,7 @@ export type WhyClick =
   | 'reboot-not-allowed'
   | 'loses-unsaved'
   | 'may-leak'
+  | 'starved' // Its node is overloaded, which no step in the guest can end.
   | 'read-log-first'
   | 'owners-choice'
   | 'left-by-rule'
@@ -102,6 +103,8 @@ const UNSEEN_REBOOT_MS = minutes(5)
 /** After a person has acted on an object, repairs leave that object alone for this long. */
 const PERSON_MS = minutes(5)
 
+const ADD_LOAD: readonly StepKind[] = ['reboot', 'force-stop', 'search', 'restore']
+
 const NEVER: Decision = { when: 'never', code: 'cannot-help' }
 const click = (code: WhyClick): Decision => ({ when: 'click', code })
 const atOnce = (code: WhyUnasked): Decision => ({ when: 'now', code })
@@ -112,6 +115,10 @@ export const isUnasked = ({ when }: Decision): boolean => when === 'now' || when
 export const decideStep = (step: StepKind, facts: Facts): Decision => {
   const { now, outage, isLeftByRule, personActedAt, atWork, isInstalling } = facts
   const decision = decideByEvidence(step, facts)
+  // The load may be a coincidence, so a restart is tried until it has proved not to last.
+  const isFutile = step === 'service' ? facts.keepsRelapsing : ADD_LOAD.includes(step)
+  if (outage?.isStarved && isFutile && decision.when !== 'never')
+    return { when: 'click', code: 'starved', isDiscouraged: true }
   // A search works in a copy, and leaves the guest alone.
   if (!isUnasked(decision) || step === 'search') return decision
 

@@ -35,6 +35,7 @@ const WHY_CLICK: Partial<Record<WhyClick, string>> = {
   'reboot-not-allowed': 'Jarvis does not reboot a guest by itself.',
   installing: 'A package manager is still running in the guest, so Jarvis waits for you.',
   'loses-unsaved': 'A forced stop loses what the guest has not saved.',
+  starved: 'This is unlikely to help while its node is overloaded.',
   'may-leak': 'A leak would fill that memory too.',
   'read-log-first':
     'Read the log of the container first: a backup helps only if its data is damaged.',
@@ -63,6 +64,7 @@ const PASSING: readonly Decision['code'][] = [
   'flapping',
   'may-be-waiting',
   'lacks-mount',
+  'starved',
   'not-proved',
   'serves-others',
   'unseen',

@@ -85,6 +85,8 @@ export type Outage = {
   awaitsLook?: boolean | undefined
   /** A file system of its guest is full, read-only or missing. */
   hasDiskFault?: boolean | undefined
+  /** It answers too late while its node is short of disk speed, CPU or memory. */
+  isStarved?: boolean | undefined
   /** Its container has no restart policy, so it may be a job that must not run again and again. */
   lacksPolicy?: boolean | undefined
 }

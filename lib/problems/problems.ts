@@ -18,6 +18,7 @@ import { withPoolCauses } from './pool-causes.ts'
 import { withRecentUpdate } from './recent-updates.ts'
 import { kindInfo, type ProblemKind, rules } from './registry.ts'
 import { withSharedCauses } from './shared-causes.ts'
+import { withShortages } from './shortages.ts'
 import { withOverdueChecks } from './silence-guard.ts'
 import type { Evidence, Finding, FindingButton, ProblemSeverity, Rule, Scene } from './types.ts'
 import { pageLine } from './words.ts'
@@ -83,6 +84,7 @@ const MERGES = [
   // The next two merge the problems of storages, which have got their failed checks by then.
   withPoolCauses,
   withSharedCauses,
+  withShortages,
   withDiskConsumers,
   withOverdueChecks,
   // The restart of a node lists what is left.

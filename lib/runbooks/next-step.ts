@@ -99,6 +99,7 @@ const describeAttempts = (course: Course, { problem }: Occasion): string => {
     relapsed && 'Restarts do not last: it has failed again after each of them.',
     describe('failed', 'failed'),
     describe('persists', 'did not help'),
+    problem.kind === 'storage.full' ? describe('done', 'has not made enough room') : undefined,
     isRefusal ? `Jarvis could not ${sayJob(last.job, 'plain')}: ${last.job.text}` : undefined,
   )
 }
@@ -180,6 +181,7 @@ const isMakingProgress = (problem: Problem): boolean =>
 const selectAdvice = (problem: Problem, { automatic, attempts }: Course): string | undefined => {
   if (automatic?.decision.code === 'need-is-down') return undefined
   if (listDiagnoses(problem)[0]?.flaw) return problem.nextStep
+  if (problem.outage?.isStarved) return problem.nextStep
   const cause = findFault(problem)?.cause
   const isRestarted = attempts.length > 0 || (automatic && !isMakingProgress(problem))
   return isRestarted && (cause === 'starting' || cause === 'busy') ? undefined : problem.nextStep

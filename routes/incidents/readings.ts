@@ -41,8 +41,9 @@ const diskReadings = (app: RouteServices, incident: Incident, disk: Disk): Readi
   const outlook = outlookOf(app.cluster.history.series(subject, 'used', week), use, now)
   const span = Math.max(age, outlook.growth?.within ?? 0)
   const range = (['hour', 'day', 'week'] as const).find((name) => span < ranges[name].ms) ?? 'month'
+  const past = pastOf(app, { subject, range, own: ['used'], isNow: true })
   return {
-    past: pastOf(app, { subject, range, own: ['used'], isNow: true }),
+    past: { ...past, present: { used: use.used } },
     capacity: use.total,
     disk: { title, isShare, outlook: isOpen ? outlook : undefined },
   }

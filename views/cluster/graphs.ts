@@ -51,6 +51,8 @@ export type Past = {
   series: Partial<Record<PastKey, (number | null)[]>>
   /** The newest reading is current; false for an object that does not answer. */
   isNow: boolean
+  /** These present readings are shown in place of the last mean, which lags behind a fast change. */
+  present?: Partial<Record<PastKey, number>>
   /** Incidents of the object in this time. */
   incidents?: readonly Pick<Incident, 'says' | 'severity' | 'seenSince' | 'endedAt'>[]
   /** Why readings are missing. */
@@ -142,29 +144,34 @@ ${graph({
 }
 
 /** The newest reading, unless it is older than three steps or the object does not answer. */
-const latest = ({ isNow }: Past, points: Points): number | undefined =>
-  isNow ? (points.slice(-4).findLast((v) => v !== null && v !== undefined) ?? undefined) : undefined
+const latest = ({ isNow, present, series }: Past, key: PastKey): number | undefined =>
+  isNow
+    ? (present?.[key] ??
+      series[key]?.slice(-4).findLast((v) => v !== null && v !== undefined) ??
+      undefined)
+    : undefined
 
 const headOf = (past: Past, c: Curve, m: Moment) =>
   c.series.map(({ key, words }, i) => {
-    const points = past.series[key] ?? []
-    const shownFigure = figure(partsOf(c, latest(past, points)), words)
+    const shownFigure = figure(partsOf(c, latest(past, key)), words)
     if (c.series.length === 1) {
-      const peak = peakOf(past, points, c, m)
+      const peak = peakOf(past, key, c, m)
       return html`<span>${shownFigure}</span>${peak ? html` <span>${peak}</span>` : ''}`
     }
     return i === 0
       ? html`<span class="key">${shownFigure}</span> `
-      : html`<span class="key second">${valueText(c, latest(past, points))} ${words}</span>`
+      : html`<span class="key second">${valueText(c, latest(past, key))} ${words}</span>`
   })
 
 /** `peak 52 % at 13:41`. */
-const peakOf = (past: Past, points: Points, c: Curve, m: Moment): string => {
+const peakOf = (past: Past, key: PastKey, c: Curve, m: Moment): string => {
+  const points = past.series[key] ?? []
   let best = -1
   points.forEach((v, i) => {
     if (v !== null && v !== undefined && (best < 0 || v > points[best]!)) best = i
   })
   if (best < 0) return ''
+  if ((past.present?.[key] ?? 0) > points[best]!) return 'at its peak now'
   const at = timeIn(past.range, past.from + best * past.step, m.timeZone)
   return `peak ${valueText(c, points[best]!)} ${past.range === 'year' ? 'on' : 'at'} ${at}`
 }
@@ -194,8 +201,7 @@ const rounded = (v: number): string =>
 
 const sentenceOf = (past: Past, c: Curve, m: Moment): string => {
   const said = c.series.map(({ key, words }) => {
-    const points = past.series[key] ?? []
-    return `${valueText(c, latest(past, points))} ${words}, ${peakOf(past, points, c, m)}`
+    return `${valueText(c, latest(past, key))} ${words}, ${peakOf(past, key, c, m)}`
   })
   const gaps = gapsOf(past, past.series[c.series[0]!.key] ?? [])
   return `${c.title} over ${ranges[past.range].words}: ${said.join('; ')}${gaps.length ? `; ${count(gaps.length, 'gap')} without readings` : ''}.`.replace(
@@ -234,7 +240,7 @@ export const curveLines = (past: Past, curves: readonly Curve[], m: Moment): str
   const widest = Math.max(0, ...rows.map(({ c }) => c.title.length))
   return rows.map(({ c, s, points }) => {
     const top = topOf(c, [points])
-    const said = `${valueText(c, latest(past, points))} ${s.words}, ${peakOf(past, points, c, m) || 'no readings'}`
+    const said = `${valueText(c, latest(past, s.key))} ${s.words}, ${peakOf(past, s.key, c, m) || 'no readings'}`
     return `  ${c.title.padEnd(widest)}  ${sparks(points, top)}  ${said}`.replace(/\u2009/g, ' ')
   })
 }

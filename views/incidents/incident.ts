@@ -113,8 +113,9 @@ const endPanel = ({ incident, now, reader }: IncidentPage): Html => {
 /** The commands matter only where no button does their work. */
 const manualFix = (m: IncidentPage): Html | '' => {
   const manual = manualPanel(m)
-  const isHandled =
-    m.step?.button || m.approval || m.closerLook === 'space' || m.job?.state === 'running'
+  // After a repair that has not helped, the panel of a full disk may have nothing left to offer.
+  const mayFree = m.closerLook === 'space' && !m.job
+  const isHandled = m.step?.button || m.approval || mayFree || m.job?.state === 'running'
   return manual && isHandled ? fold('by-hand', 'Fix it by hand', manual) : manual
 }
 

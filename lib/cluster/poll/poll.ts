@@ -64,7 +64,11 @@ const updateRates = ({ rates, readings }: PollOptions, { guests }: Resources) =>
   rates.update(guests)
   readings.guestNet = new Map()
   for (const [vmid, net] of rates.current)
-    readings.guestNet.set(vmid, { in: coarseRate(net.in), out: coarseRate(net.out) })
+    readings.guestNet.set(vmid, {
+      in: coarseRate(net.in),
+      out: coarseRate(net.out),
+      disk: coarseRate(net.disk),
+    })
 }
 
 /** The poll interval grows only if resources and status both fail. */

@@ -51,6 +51,7 @@ export type BackupReading = {
 }
 
 export type Net = { in: number; out: number }
+export type GuestRates = Net & { disk: number }
 /** Averages of the last minute. */
 export type NodeRates = Net & {
   /** When it was read (ms): the clock of the node may be wrong. */
@@ -94,7 +95,7 @@ export type Readings = {
   nodeRates: Map<string, NodeRates>
   /** How far the clock of each node is ahead of ours (ms). Replaced, never changed. */
   clocks: ClockOffsets
-  guestNet: Map<Vmid, Net>
+  guestNet: Map<Vmid, GuestRates>
   /** By storage id. */
   fullInDays: Map<string, number>
   directStates: DirectStates

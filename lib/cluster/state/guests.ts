@@ -8,6 +8,9 @@ import type { Net, Readings } from '../poll/readings.ts'
 import { useOf } from './nodes.ts'
 import type { ClusterSnapshot, GuestCondition, GuestState, NodeState } from './types.ts'
 
+/** Below this IO delay, the disk rate of a guest would only make its state change with each poll. */
+const NOTABLE_IO_WAIT = 0.05
+
 /** Every guest of the last successful poll, sorted by vmid. */
 export const guestStates = (
   previous: ClusterSnapshot,
@@ -40,7 +43,7 @@ const createLookup = (states: GuestState[]) => {
 const guestState = (
   row: GuestResource,
   before: GuestState | undefined,
-  node: Pick<NodeState, 'reach' | 'justBack'> | undefined,
+  node: Pick<NodeState, 'reach' | 'justBack' | 'ioWait'> | undefined,
   readings: Readings,
   now: number,
 ): GuestState => {
@@ -78,6 +81,10 @@ const guestState = (
     disk: row.type === 'lxc' && current?.disk ? useOf(current.disk, current.maxdisk) : undefined,
     uptime: current?.uptime,
     net: isRunning ? netOf(readings.guestNet.get(row.vmid)) : undefined,
+    diskRate:
+      isRunning && (node?.ioWait ?? 0) >= NOTABLE_IO_WAIT
+        ? readings.guestNet.get(row.vmid)?.disk
+        : undefined,
   }
 }
 

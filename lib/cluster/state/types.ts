@@ -183,6 +183,8 @@ export type GuestState = InSite & {
   disk?: Use | undefined
   uptime?: number | undefined
   net?: { in: number; out: number } | undefined
+  /** It reads and writes this many bytes a second. Set only while its node waits for its disks. */
+  diskRate?: number | undefined
 }
 
 export type StorageState = InSite & {

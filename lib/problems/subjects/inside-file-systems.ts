@@ -22,7 +22,9 @@ const remedyFor = (
 ): Pick<Assessment, 'cause' | 'nextStep'> => {
   const nextStep = 'See what takes the space and free it, or make its disk larger.'
   if (kind === 'qemu') return { cause: 'volume', nextStep }
-  const volume = hardwareOf?.(vmid)?.disks?.find((disk) => disk.mount === mount)
+  const volume = hardwareOf?.(vmid)?.disks?.find(
+    (one) => (one.disk === 'rootfs' ? '/' : one.mount) === mount,
+  )
   if (!volume) return { cause: 'space', nextStep }
   const isZfs = snapshot.storages.some(
     (s) => s.storage === volume.storage && s.plugin === 'zfspool',

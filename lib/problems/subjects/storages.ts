@@ -36,6 +36,11 @@ const titleOf = (storage: StorageState) => ({
   name: `Storage ${nameOf(storage.id)}`,
 })
 
+const ROOM_IN_POOL: Record<string, string> = {
+  zfspool: MAKE_ROOM,
+  lvmthin: 'If a trim frees too little, extend the pool or move a disk to another storage.',
+}
+
 const full: Rule = {
   reads: 'poll',
   find: (scene) =>
@@ -49,9 +54,8 @@ const full: Rule = {
         severity: share >= storageCrit ? ('crit' as const) : ('warn' as const),
         evidence: [useOf(storage)],
         nextStep:
-          storage.plugin === 'zfspool'
-            ? MAKE_ROOM
-            : 'See what takes the space, and free what is no longer needed.',
+          ROOM_IN_POOL[storage.plugin] ??
+          'See what takes the space, and free what is no longer needed.',
       }
     }),
   sees: seesStorage,
@@ -255,11 +259,27 @@ const reconnect: ManualFor = ({ storage }) => ({
   tab: 'dc/storage',
 })
 
+const relieveThinPool = (storage: string): ReturnType<Reasoned> => ({
+  why: 'Only you know whether the pool should grow, or which disk can move.',
+  commands: [
+    [
+      'See the pools, and the free room of their volume groups',
+      'lvs -S segtype=thin-pool -o lv_full_name,lv_size,data_percent,vg_free',
+    ],
+    ['Extend the pool; it cannot shrink again', 'lvextend -L +10G GROUP/POOL'],
+    ['See the disks in it', sh`pvesm list ${storage}`],
+    ['Move the disk of a VM', 'qm disk move VMID DISK STORAGE --delete 1'],
+    ['Move the volume of a stopped container', 'pct move-volume VMID DISK STORAGE --delete 1'],
+  ],
+  tab: 'storage/summary',
+})
+
 const makeRoom: Reasoned = ({ storage, problem, snapshot }) => {
   const { content = [], plugin } =
     snapshot.storages.find((s) => storageKey(s) === problem.object) ?? {}
   // Proxmox lists neither the snapshots of other tools nor other datasets.
   if (plugin === 'zfspool') return makeRoomInPool()
+  if (plugin === 'lvmthin') return relieveThinPool(storage)
   const prune = sh`pvesm prune-backups ${storage} --keep-last 3 --dry-run 1`
   return {
     why: 'Only you know which backups, images and disks are no longer needed.',

@@ -180,6 +180,12 @@ const fullVolume = all(
   ({ sites }) => sites.home.insides.look(303),
   pause(seconds(30)),
 )
+const floodingLog = all(
+  inGuest((guest) => {
+    insideOf(guest).hasFloodingLog = true
+  }),
+  fullVolume,
+)
 const fullVm = all(
   fault('vm-disk-full', '103'),
   ({ sites }) => sites.home.insides.look(103),
@@ -425,6 +431,7 @@ const groups: Record<string, Case[]> = {
       { byHand: undo('pbs-verify-fails') },
     ),
   ],
+  logs: [runs('guest.filesystem', floodingLog, 'empty-log', ['space_free'])],
 }
 
 test('each tool of each runbook has a case, and so has each button and each lasting fix', () => {
