@@ -26,13 +26,15 @@ const quoteLog = (incident: Incident, logLines: readonly string[]): string | und
 /** The error of a crashed service is its cause, so it comes first, and says more than "Its service has failed". */
 const orderCause = (
   { outage, words }: Incident,
-  why: readonly string[],
+  account: readonly string[],
   error: string | undefined,
   step: string,
 ): (string | undefined)[] => {
   const { cause, reason } = outage?.diagnoses[0] ?? {}
-  if (!error || cause !== 'crashed' || words?.isPlural) return [why.join(' '), step, error]
+  if (!error || cause !== 'crashed' || words?.isPlural) return [account.join(' '), step, error]
+  const why = account.slice(words?.changed ? 1 : 0)
   return [
+    words?.changed,
     error,
     why.slice(reason === 'failed' && outage?.checks.length && words?.why?.length ? 1 : 0).join(' '),
     step,

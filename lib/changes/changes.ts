@@ -1,4 +1,5 @@
-/** What has changed on the guests and nodes of one site: configurations and packages. */
+/** What has changed on the guests and nodes of one site: configurations, packages, and the files of services. */
+
 import { isDeepStrictEqual } from 'node:util'
 import { type Clock, days, isWithin, minutes } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
@@ -11,8 +12,11 @@ import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
+import type { FileCopies } from './copies.ts'
 import { RUN_GAP_MS } from './dpkg-log.ts'
 import { createPackageReader, nodeIn } from './package-reader.ts'
+import { createSurveyor, type Surveyor } from './services/surveyor.ts'
+import type { OwnPaths, Survey } from './services/types.ts'
 import { changedSettings, isRevertible, type Reading, readingOf } from './settings.ts'
 import { createChangeStore, KEPT_MS } from './store.ts'
 import type { Change, PackageRun, Revert, SettingChange } from './types.ts'
@@ -36,6 +40,13 @@ export type Changes = {
     vmid: number,
     at: number,
   ): { id: number; at: number; ageMs: number; settings: SettingChange[] }[]
+  /** What Jarvis knows of the services of a guest and of their files. */
+  surveyOf(vmid: number): Survey | undefined
+  ownPathsOf(vmid: number): OwnPaths
+  setOwnPaths(vmid: number, paths: OwnPaths): void
+  copies: FileCopies
+  /** Undefined without SSH. */
+  surveyor: Surveyor | undefined
   /** Deletes what is too old, of all sites. Returns the number of rows. */
   sweep(): number
   close(): void
@@ -44,6 +55,7 @@ export type Changes = {
 export type ChangesOptions = {
   site: SiteId
   db: Db
+  copies: FileCopies
   clock: Pick<Clock, 'now' | 'after'>
   log: Pick<Log, 'debug' | 'warn'>
   bus: Pick<Bus<Events>, 'on'>
@@ -60,7 +72,7 @@ const SAVE_TIMES_MS = minutes(10)
 const UNFINISHED = ['create', 'clone', 'destroyed']
 
 export const createChanges = (options: ChangesOptions): Changes => {
-  const { site, clock, log, bus, ssh, snapshot } = options
+  const { site, clock, log, bus, ssh, snapshot, copies } = options
   const store = createChangeStore(options.db)
   const hashes = new Map<string, Reading['hashes']>()
   /** Times of readings without a change, which are stored together. */
@@ -87,6 +99,7 @@ export const createChanges = (options: ChangesOptions): Changes => {
     hashes.delete(keyIn(site, object))
     readTimes.delete(keyIn(site, object))
     unread.delete(object)
+    surveyor?.forget(vmid)
     tryToStore(() => store.forget(keyIn(site, object)))
   }
   /** A guest that is deleted and created between two polls never vanishes from the list. */
@@ -124,6 +137,9 @@ export const createChanges = (options: ChangesOptions): Changes => {
     tryToStore(() => store.replacePackages(keyIn(site, object), since, recent))
   }
   const packages = ssh && createPackageReader({ ...options, ssh, onRead: recordPackages })
+  const readPackages = (vmid: number) => packages!.readNow(keyOf('guest', vmid))
+  const surveyor = ssh && createSurveyor({ ...options, ssh, store, readPackages })
+  const toObject = (vmid: number): string => keyIn(site, keyOf('guest', vmid))
 
   options.inventory.onRead((reading) => tryToStore(() => recordConfig(reading)))
   const stopListening = [
@@ -177,7 +193,16 @@ export const createChanges = (options: ChangesOptions): Changes => {
     },
     revertOf,
     suspects,
-    sweep: () => store.deleteBefore(clock.now() - KEPT_MS),
+    copies,
+    surveyor,
+    surveyOf: (vmid) => store.surveyOf(toObject(vmid)),
+    ownPathsOf: (vmid) => store.ownPathsOf(toObject(vmid)),
+    setOwnPaths: (vmid, paths) => store.saveOwnPaths(toObject(vmid), paths),
+    sweep() {
+      // A survey that is under way has made copies that no row names yet.
+      copies.sweep(store.listContents(), clock.now() - days(1))
+      return store.deleteBefore(clock.now() - KEPT_MS)
+    },
     close() {
       tryToStore(saveReadTimes)
       packages?.close()

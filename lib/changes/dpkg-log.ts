@@ -62,6 +62,7 @@ export const parseDpkg = (output: string, now: number): PackageRun[] => {
     // An installation names a former version if its configuration files were left.
     const item: PackageChange = {
       name,
+      at,
       ...(verb !== 'install' && { before: from }),
       ...(verb !== 'remove' && { after: to }),
     }

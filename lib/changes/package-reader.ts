@@ -19,7 +19,11 @@ type Options = {
   onRead(object: string, runs: PackageRun[] | undefined): void
 }
 
-export type PackageReader = { readFor(object: string): void; close(): void }
+export type PackageReader = {
+  readFor(object: string): void
+  readNow(object: string): Promise<PackageRun[]>
+  close(): void
+}
 
 const LIMIT_MS = seconds(10)
 /** Incidents come in bursts, and each would read the log of the same node. */
@@ -82,6 +86,11 @@ export const createPackageReader = (options: Options): PackageReader => {
       if (guest) enqueue(object)
       const node = guest?.node ?? nodeIn(object)
       if (node) enqueue(keyOf('node', node))
+    },
+    async readNow(object) {
+      const runs = await read(object)
+      if (!isClosed) onRead(object, runs)
+      return runs ?? []
     },
     close() {
       isClosed = true

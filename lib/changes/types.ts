@@ -12,6 +12,35 @@ export type PackageChange = {
   name: string
   before?: string | undefined
   after?: string | undefined
+  /** When dpkg logged it (ms). */
+  at?: number | undefined
+}
+
+/** `id` names the content of a small file or the target of a link, also in the copies. Other files have `size` alone. */
+export type FileVersion = {
+  type: 'file' | 'folder' | 'link'
+  uid: number
+  gid: number
+  /** In octal digits. */
+  mode: string
+  id?: string | undefined
+  size?: number | undefined
+}
+
+/** `unproved`: when Jarvis first saw the file, it was newer than the running service, so `before` is unknown. */
+export type FileChange = {
+  path: string
+  how: 'edited' | 'added' | 'deleted' | 'permissions' | 'unproved'
+  before?: FileVersion | undefined
+  after?: FileVersion | undefined
+}
+
+/** `name` is the container, and the versions are for people. `from` and `to` are the ids of its images. */
+export type ImageChange = PackageChange & {
+  from: string
+  to: string
+  formerTag: string
+  tag: string
 }
 
 /** It happened between these times (ms). */
@@ -19,10 +48,18 @@ export type Span = { earliest: number; latest: number }
 
 export type PackageRun = Span & { items: PackageChange[] }
 
-export type Change = Span & { id: number; object: string } & (
-    | { kind: 'configuration'; items: SettingChange[] }
-    | { kind: 'packages'; items: PackageChange[] }
-  )
+/** `version`: of an application or its libraries, which no package manager of the system has installed. */
+export type ChangeItems =
+  | { kind: 'configuration'; items: SettingChange[] }
+  | { kind: 'packages'; items: PackageChange[] }
+  | { kind: 'version'; items: PackageChange[] }
+  | { kind: 'files'; items: FileChange[] }
+  | { kind: 'image'; items: ImageChange[] }
+
+/** `services`: the units and containers that it belongs to, by name. None: it concerns the whole guest. */
+export type NewChange = Span & ChangeItems & { services?: readonly string[] | undefined }
+
+export type Change = NewChange & { id: number; object: string }
 
 /** The keys of a configuration change that may be set back, and the others. */
 export type Revert = { settings: SettingChange[]; left: string[] }

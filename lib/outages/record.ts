@@ -1,5 +1,6 @@
 /** The record of an outage, which is stored with its incident. It holds facts, and no sentences. Times in ms since 1970. */
 
+import type { Change, FileChange } from '../changes/types.ts'
 import type { Owner } from '../cluster/inside/types.ts'
 import type { Flaw } from './errors/flaws.ts'
 import type { Cause, Reason } from './reasons.ts'
@@ -68,7 +69,33 @@ export type Restraint =
   | 'lacks-mount' // A start could write to the folder below a missing mount.
   | 'lacks-nesting' // The unit cannot set up its sandbox.
 
+/**
+ * A change that may have caused an outage. `named`: the error names it. `first-start`: the service has failed when it
+ * first loaded the change. `needed`: it belongs to something that the service needs. `nearby`: it only came shortly before.
+ */
+export type Suspect = {
+  vmid: number
+  /** The id of the change, and of the changes that must go back with it. */
+  changes: readonly number[]
+  /** Of a run of the package manager, the packages that are meant. */
+  packages?: readonly string[] | undefined
+  evidence: 'named' | 'first-start' | 'needed' | 'nearby'
+  /** No other change has as much against it. */
+  isCause?: boolean | undefined
+  kind: Change['kind']
+  at: number
+  /** The file, package or container, with what has happened to it. */
+  subject: string
+  how?: FileChange['how'] | undefined
+  before?: string | undefined
+  after?: string | undefined
+  /** Jarvis has what it takes to put the former state back. */
+  canRevert: boolean
+}
+
 export type Outage = {
+  /** The likeliest comes first. */
+  suspects?: readonly Suspect[] | undefined
   /** The names of its failed checks. A service without a check has none. */
   checks: readonly string[]
   /** The first diagnosis decides the next step. There is none for a push check, or while the guest is busy. */

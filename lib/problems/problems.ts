@@ -3,6 +3,7 @@
  * metrics, alerts and runbooks all draw from this list.
  */
 
+import { withSuspects } from '../outages/suspects/suspects.ts'
 import { isFresh } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
@@ -87,6 +88,7 @@ const MERGES = [
   withShortages,
   withDiskConsumers,
   withOverdueChecks,
+  withSuspects,
   // The restart of a node lists what is left.
   withRestartStory,
 ]

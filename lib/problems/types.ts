@@ -7,6 +7,7 @@ import type { Evidence, ProblemWords } from '../base/account/problem.ts'
 import type { SoughtStorage } from '../base/failures/journal.ts'
 import type { Reason } from '../base/failures/reasons.ts'
 import type { SiteId } from '../base/sites.ts'
+import type { Changes } from '../changes/changes.ts'
 import type { CheckState } from '../checks/types.ts'
 import type { Inventory } from '../cluster/guest-inventory.ts'
 import type { Insides } from '../cluster/inside/types.ts'
@@ -187,6 +188,7 @@ export type Scene<Own extends string = never> = {
   /** The guest gets its address by DHCP, and has none. */
   lacksAddress?: ((vmid: Vmid) => boolean) | undefined
   connectionsOf?: Insides['connectionsOf'] | undefined
+  changes?: Pick<Changes, 'of' | 'surveyOf' | 'copies'> | undefined
   /** The checks of this site; their `guest` is a bare VMID. */
   checks?: readonly CheckState[] | undefined
   /** The names of the checks of all sites, in small letters. */
@@ -273,6 +275,7 @@ export type Rule<Own extends string = never> = {
 export type DiagnosisReaders = Pick<
   Scene,
   | 'addressOf'
+  | 'changes'
   | 'connectionsOf'
   | 'lacksAddress'
   | 'lastAddressOf'

@@ -27,7 +27,7 @@ export const openDiagnosis = (
   const { of: addressOf, lastOf: lastAddressOf, isMissing: lacksAddress } = site.guestAddresses
   if (!insides) {
     const why = site.hasSsh ? 'Looking into guests is switched off' : 'Jarvis has no SSH'
-    return { addressOf, lastAddressOf, lacksAddress, whyUnseen: () => why }
+    return { addressOf, lastAddressOf, lacksAddress, changes: site.changes, whyUnseen: () => why }
   }
   const examiner = createExaminer({
     clock,
@@ -60,6 +60,7 @@ export const openDiagnosis = (
     lastAddressOf,
     lacksAddress,
     connectionsOf: insides.connectionsOf,
+    changes: site.changes,
     examinationOf: examiner.of,
     wasAskedToStop: (vmid, at) =>
       stops.some(

@@ -3,6 +3,7 @@ import { minutes } from '../base/clock.ts'
 import { openKnownSecrets } from '../base/mask/mask.ts'
 import { DEFAULT_SITE, keyIn, keysOf, parseRef, type SiteId, unknownSite } from '../base/sites.ts'
 import { createChanges } from '../changes/changes.ts'
+import { createFileCopies } from '../changes/copies.ts'
 import { isWebServer } from '../checks/names.ts'
 import { type BackupOwners, createBackupOwners } from '../cluster/backup-owners.ts'
 import { createCluster } from '../cluster/cluster.ts'
@@ -135,6 +136,7 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
     site: id,
     db,
     inventory,
+    copies: createFileCopies(config.data),
     ssh: hasSsh ? ssh : undefined,
   })
   onStop(() => changes.close())
@@ -146,6 +148,7 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
       ? createInsides({
           ...{ ...known, ssh, site: id, actions: needs.bus, source: proxmox.guests },
           db,
+          surveyor: changes.surveyor,
           isWindows: (vmid) => inventory.of(vmid)?.isWindows === true,
           everyMs: minutes(insideMinutes),
           onRead(): void {

@@ -61,7 +61,7 @@ export const incidentDetail = () =>
         z.strictObject({
           id: z.number(),
           object: z.string(),
-          kind: z.enum(['configuration', 'packages']),
+          kind: z.enum(['configuration', 'packages', 'files', 'image', 'version']),
           earliest: moment(),
           latest: moment(),
           items: z.array(
@@ -70,6 +70,7 @@ export const incidentDetail = () =>
               before: z.string().nullable(),
               after: z.string().nullable(),
               hidden: z.boolean(),
+              how: z.string().optional(),
             }),
           ),
           revertible: z.boolean(),

@@ -31,8 +31,16 @@ const nameOf = (object: string): string => {
   return `${kind} ${shown(ref)}`
 }
 
+const HEADINGS: Record<Change['kind'], string> = {
+  configuration: 'Configuration',
+  packages: 'Packages',
+  version: 'Version',
+  files: 'Files',
+  image: 'Image',
+}
+
 const headingOf = ({ kind, object }: Change, { incident }: ChangeList): string =>
-  `${kind === 'packages' ? 'Packages' : 'Configuration'}${incident ? ` of ${nameOf(object)}` : ''}`
+  `${HEADINGS[kind]}${incident ? ` of ${nameOf(object)}` : ''}`
 
 /** Proxmox does not record when a configuration changed; Jarvis knows the readings around it. */
 const timeOf = ({ kind, earliest, latest }: Change, list: ChangeList, m: Moment): string => {
@@ -59,10 +67,15 @@ const packageLine = ({ name, before, after }: PackageChange): string => {
   return after ? `${name} ${after} installed` : `${name} ${before} removed`
 }
 
+const describeItems = (change: Change): string[] => {
+  if (change.kind === 'configuration') return change.items.map(settingLine)
+  return change.kind === 'files'
+    ? change.items.map(({ path, how }) => `${path}: ${how}`)
+    : change.items.map(packageLine)
+}
+
 export const linesOf = (change: Change): string[] =>
-  (change.kind === 'packages' ? change.items.map(packageLine) : change.items.map(settingLine)).map(
-    (line) => shown(line),
-  )
+  describeItems(change).map((line) => shown(line))
 
 const notesOf = ({ changes, unread = [], incident }: ChangeList): string[] => [
   ...(changes.length > 0 ? [] : [`None recorded${incident ? ' in the week before' : ''}.`]),
@@ -124,11 +137,20 @@ export const changesJson = (list: ChangeList | undefined) =>
     kind: change.kind,
     earliest: iso(change.earliest),
     latest: iso(change.latest),
-    items: change.items.map((item) => ({
-      name: 'key' in item ? item.key : item.name,
-      before: item.before ?? null,
-      after: item.after ?? null,
-      hidden: 'isHidden' in item,
-    })),
+    items:
+      change.kind === 'files'
+        ? change.items.map(({ path, how }) => ({
+            name: path,
+            how,
+            before: null,
+            after: null,
+            hidden: true,
+          }))
+        : change.items.map((item) => ({
+            name: 'key' in item ? item.key : item.name,
+            before: item.before ?? null,
+            after: item.after ?? null,
+            hidden: 'isHidden' in item,
+          })),
     revertible: change.canRevert ?? false,
   }))

@@ -25,6 +25,8 @@ export type ProblemWords = {
   headline?: string | undefined
   /** The cause in whole sentences. They take the place of the evidence that is not essential. */
   why?: string[] | undefined
+  /** What has changed since it worked, as a sentence. It comes before `why`. */
+  changed?: string | undefined
   /** What had happened, as a clause for the recovery: `It ran out of memory`. */
   past?: string | undefined
   /** The `past` of the lack that took the service down, once that lack is over. */
@@ -87,7 +89,11 @@ export const headlineTemplate = ({ words, says }: Told): string =>
 
 export const describeProblem = (told: Told): Account => ({
   headline: fillName(headlineTemplate(told), told),
-  why: [...(told.words?.why ?? []), ...describeEvidence(told)],
+  why: [
+    ...(told.words?.changed ? [told.words.changed] : []),
+    ...(told.words?.why ?? []),
+    ...describeEvidence(told),
+  ],
 })
 
 export const headlineOf = (told: Told): string => describeProblem(told).headline

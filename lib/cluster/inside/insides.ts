@@ -39,6 +39,10 @@ export type InsidesOptions = {
   /** By its configuration. */
   isWindows(vmid: Vmid): boolean
   everyMs: number
+  /** It follows the files of each guest. `follow` never rejects. */
+  surveyor?:
+    | { listRoots(vmid: Vmid): string[]; follow(guest: GuestRef, inside: Inside): Promise<void> }
+    | undefined
   /** After a look on request. The next poll judges the others. */
   onRead(): void
 }
@@ -164,7 +168,15 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     const firstPollMs = Math.max((entry.tookMs ?? 0) / 2, FIRST_POLL_MS)
     const lookFor = async (owners: readonly Owner[]) => {
       const began = clock.now()
-      const found = await lookInto(ssh, ref, at, closing.signal, owners, firstPollMs)
+      const found = await lookInto(
+        ssh,
+        ref,
+        at,
+        closing.signal,
+        owners,
+        firstPollMs,
+        options.surveyor?.listRoots(ref.vmid),
+      )
       if (typeof found !== 'string') entry.tookMs = clock.now() - began
       return found
     }
@@ -211,6 +223,8 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
       inside.lastActiveAt = findGoneUnits(entry.last, inside)
       memory.learn(guest.vmid, inside)
       markQuietFailures(inside, entry.last)
+      // The first alert of an outage needs what has changed.
+      if (inside.fileDigest) await options.surveyor?.follow(guest, inside)
       // A second look confirms what is new before it counts as a problem.
       isSoon ||= failuresIn(inside) !== failuresIn(entry.last)
       isSoon ||= mayHaveRecovered(inside) || hasJustStarted(inside) || hasFullFileSystem(inside)

@@ -47,12 +47,19 @@ export const lookInto = async (
   signal: AbortSignal,
   suspects: readonly Owner[] = [],
   firstPollMs?: number,
+  roots: readonly string[] = [],
 ): Promise<Inside | Obstacle> => {
   const args = [...new Set(suspects.map(({ kind, name }) => `${kind}:${name}`))].slice(
     0,
     MOST_EXAMINED,
   )
-  const call = { script: LOOK, args, timeoutMs: TIME_LIMIT_MS, firstPollMs, signal }
+  const call = {
+    script: LOOK,
+    args: [...args, ...roots],
+    timeoutMs: TIME_LIMIT_MS,
+    firstPollMs,
+    signal,
+  }
   const { stdout, code, agent } = await runInside(ssh, guest, call)
   if (stdout.endsWith(`\n${END}`)) return parseLook(stdout, at)
   if (code === null || code === 0 || code === BUSY) return 'no-answer'

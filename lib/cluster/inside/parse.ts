@@ -108,6 +108,7 @@ export const parseLook = (output: string, at: number): Inside => {
       member: members.get(container.id),
     })),
     fileSystems: read('fileSystems', parseFileSystems),
+    fileDigest: parts.get('files')?.slice(0, 2000).trim().split('\n').slice(1),
     hasLink: /^carrier 1$/m.test(parts.get('links')!),
     incomplete,
     strangeRow,

@@ -2,7 +2,9 @@
  * The read-only script of a look, for dash, bash and BusyBox. Each part begins with `== NAME`, and
  * ends with `ok` if it is complete. A part is absent if the guest lacks its program.
  */
+
 import { PREFIX } from './compose.ts'
+import { LISTING } from './file-script.ts'
 import { guestScript } from './run.ts'
 import { SERVICES } from './service-script.ts'
 
@@ -214,7 +216,7 @@ const LINKS = `links() {
 }`
 
 /**
- * Its arguments are the services to examine. A process that cannot be killed keeps the lock, so that later
+ * Its arguments are the services to examine, and the roots of their files. A process that cannot be killed keeps the lock, so that later
  * looks add no more of them.
  */
 export const LOOK = guestScript(
@@ -222,7 +224,8 @@ export const LOOK = guestScript(
   `[ -e /proc/net/tcp ] && command -v awk >/dev/null || exit ${UNSUITED}
 exec 9</proc/1
 if command -v flock >/dev/null; then flock -n 9 || exit ${BUSY}; fi
-suspects=$*
+${LISTING}
+split_roots "$@"
 [ -z "$suspects" ] || began=$(date +%s)
 ${[PARTS, HAS_DOCKERD, PORTS, READ_ONLY, FILE_SYSTEMS, MOUNTS, SHARES, CONTAINERS, ENDED, MEMBERS, LINKS, SERVICES].join('\n')}
 if [ -d /run/systemd/system ]; then
@@ -244,6 +247,7 @@ if has_dockerd; then
   case $suspects in *container:*) part members; esac
 fi
 [ -z "$suspects" ] || part services 130000
+printf '\\n== files\\n'; files 2>/dev/null
 part links
 printf '\\n== end\\n'`,
 )

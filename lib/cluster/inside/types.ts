@@ -174,6 +174,8 @@ export type Inside = {
   servers?: readonly Server[] | undefined
   /** The enabled units among them that have ended without an error, and without a stop. */
   endedUnits?: readonly GuestUnit[] | undefined
+  /** The digest of the files of its services, and then the times of their starts. */
+  fileDigest?: readonly string[] | undefined
   connections?: readonly Connection[] | undefined
   /** Services that are not inactive. Undefined without systemd and OpenRC. */
   units?: readonly GuestUnit[] | undefined

@@ -1,0 +1,169 @@
+/** Turns two surveys of a guest into changes, each of which can be taken back alone. Pure. */
+import { seconds } from '../../base/clock.ts'
+import type { FileChange, FileVersion, NewChange, PackageChange, Span } from '../types.ts'
+import { isBelow, type ListedFile } from './parse.ts'
+import type { KnownFile, ServiceState, Survey } from './types.ts'
+
+/** An application may write its own configuration for this long after its start. */
+const STARTS_MS = seconds(60)
+/** dpkg moves the files of a package into place within this time after its line in the log. */
+const UNPACKS_MS = seconds(60)
+const ROUNDING_MS = seconds(3)
+/** A new release of an application changes more files than anybody would take back one by one. */
+const MOST_SINGLE = 10
+
+export const isFileOf = ({ roots }: Pick<ServiceState, 'roots'>, path: string): boolean =>
+  roots.some((root) => isBelow(path, root.path))
+
+export const hasSamePermissions = (a: FileVersion, b: FileVersion): boolean =>
+  a.uid === b.uid && a.gid === b.gid && a.mode === b.mode
+
+export const hasSameContent = (a: FileVersion | undefined, b: FileVersion | undefined): boolean =>
+  a?.type === b?.type && a?.id === b?.id && a?.size === b?.size
+
+const toVersion = ({ stamp: _, ...version }: KnownFile): FileVersion => version
+
+/** `since`: the last look that found the guest as it was in `before`. `packageRuns`: when dpkg has worked. */
+export type Comparison = {
+  before: Survey | undefined
+  now: Survey
+  listed: ReadonlyMap<string, ListedFile>
+  since: number
+  packageRuns: readonly Span[]
+  /** Whether each of the two surveys would have listed this path. */
+  wasFollowed(path: string): boolean
+  isFollowed(path: string): boolean
+}
+
+const findHow = (path: string, comparison: Comparison): FileChange['how'] | undefined => {
+  const { before, now, listed } = comparison
+  const [was, is] = [before?.files[path], now.files[path]]
+  if (was && is) {
+    if (was.stamp && is.stamp && !hasSameContent(was, is)) return 'edited'
+    return hasSamePermissions(was, is) ? undefined : 'permissions'
+  }
+  if (!(was ?? is)?.stamp) return undefined
+  if (was) return comparison.isFollowed(path) ? 'deleted' : undefined
+  if (comparison.wasFollowed(path)) return 'added'
+  const { writtenAt = 0 } = listed.get(path) ?? {}
+  const isNewer = (service: ServiceState): boolean =>
+    isFileOf(service, path) && writtenAt > (service.loadedAt ?? now.at) + STARTS_MS
+  return now.services.some(isNewer) ? 'unproved' : undefined
+}
+
+/** dpkg gives its files the time at which they were built. */
+const cameWithPackage = (
+  { path, how }: FileChange,
+  { listed, packageRuns, since }: Comparison,
+): boolean => {
+  const { changedAt = 0, writtenAt = 0 } = listed.get(path) ?? {}
+  const recent = packageRuns.filter(({ latest }) => latest > since - UNPACKS_MS)
+  if (how === 'deleted') return /^\/(?:usr|lib)\/(?!local)/.test(path) && recent.length > 0
+  const isFromArchive =
+    how !== 'permissions' && (writtenAt < changedAt - ROUNDING_MS || path.startsWith('/usr/'))
+  return (
+    isFromArchive &&
+    recent.some(
+      (run) => changedAt > run.earliest - ROUNDING_MS && changedAt < run.latest + UNPACKS_MS,
+    )
+  )
+}
+
+/** A change without a time of its own is taken to have come before a start that lies in its span. */
+const guessSpan = (services: readonly ServiceState[], { since, now }: Comparison): Span => {
+  const starts = services.flatMap(({ loadedAt = 0 }) => (loadedAt > since ? loadedAt : []))
+  return { earliest: since, latest: Math.min(now.at, ...starts) }
+}
+
+const listOwners = (path: string, { before, now }: Comparison): ServiceState[] =>
+  now.services.filter(
+    (one) =>
+      isFileOf(one, path) ||
+      before?.services.some((was) => was.name === one.name && isFileOf(was, path)),
+  )
+
+/** A file that was renamed is one change, and so is a `chown -R`. */
+const groupFiles = (items: readonly FileChange[], comparison: Comparison): FileChange[][] => {
+  const isBulk = items.filter(({ how }) => how !== 'permissions').length > MOST_SINGLE
+  const findKey = ({ path, how, after }: FileChange): string => {
+    if (how === 'permissions')
+      return `mode ${items.find((one) => one.how === how && isBelow(path, one.path))?.path}`
+    if (isBulk)
+      return listOwners(path, comparison)
+        .map(({ name }) => name)
+        .join()
+    const source = items.find(
+      (one) => how === 'added' && one.how === 'deleted' && hasSameContent(one.before, after),
+    )
+    return source?.path ?? path
+  }
+  const groups = new Map<string, FileChange[]>()
+  for (const item of items) groups.set(findKey(item), [...(groups.get(findKey(item)) ?? []), item])
+  return [...groups.values()]
+}
+
+const compareFiles = (comparison: Comparison): NewChange[] => {
+  const { before, now, listed } = comparison
+  const items: FileChange[] = []
+  for (const path of Object.keys({ ...before?.files, ...now.files }).sort()) {
+    const [how, was, is] = [findHow(path, comparison), before?.files[path], now.files[path]]
+    const item = how && { path, how, before: was && toVersion(was), after: is && toVersion(is) }
+    if (item && !cameWithPackage(item, comparison)) items.push(item)
+  }
+  return groupFiles(items, comparison).map((group) => {
+    const owners = listOwners(group[0]!.path, comparison)
+    const at = Math.max(...group.map(({ path }) => listed.get(path)?.changedAt ?? 0))
+    const { earliest, latest } = at ? { earliest: at, latest: at } : guessSpan(owners, comparison)
+    return {
+      kind: 'files',
+      items: group,
+      earliest,
+      latest,
+      services: owners.map(({ name }) => name),
+    }
+  })
+}
+
+/** Two images behind one tag differ in their label, or else only in their ids. */
+const nameImages = (images: NonNullable<ServiceState['image']>[]): (string | undefined)[] =>
+  [
+    images.map(({ version }) => version),
+    images.map(({ tag }) => /:([\w.-]+)$/.exec(tag)?.[1]),
+    images.map(({ id }) => `image ${id.slice(7, 19)}`),
+  ].find(([a, b]) => a && b && a !== b) ?? []
+
+const compareService = (
+  was: ServiceState,
+  is: ServiceState,
+  comparison: Comparison,
+): NewChange[] => {
+  const common = { ...guessSpan([is], comparison), services: [is.name] }
+  if (was.image && is.image && was.image.id !== is.image.id) {
+    const [before, after] = nameImages([was.image, is.image])
+    const item = {
+      name: is.name,
+      before,
+      after,
+      from: was.image.id,
+      to: is.image.id,
+      formerTag: was.image.tag,
+      tag: is.image.tag,
+    }
+    return [{ ...common, kind: 'image', items: [item] }]
+  }
+  // A unit that no longer finds its program shows no versions, although they are still installed.
+  if (Object.keys(is.versions).length === 0 || Object.keys(was.versions).length === 0) return []
+  const items = Object.keys({ ...was.versions, ...is.versions })
+    .map((name): PackageChange => ({ name, before: was.versions[name], after: is.versions[name] }))
+    .filter(({ before, after }) => before !== after)
+  return items.length > 0 ? [{ ...common, kind: 'version', items }] : []
+}
+
+export const compareSurveys = (comparison: Comparison): NewChange[] => {
+  const changes = compareFiles(comparison)
+  for (const is of comparison.now.services) {
+    const was = comparison.before?.services.find(({ name }) => name === is.name)
+    if (was) changes.push(...compareService(was, is, comparison))
+  }
+  return changes.sort((a, b) => a.latest - b.latest)
+}

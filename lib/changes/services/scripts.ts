@@ -1,0 +1,119 @@
+/** The read-only scripts of a survey. They run only after a look has shown a difference. */
+
+import { PREFIX } from '../../cluster/inside/compose.ts'
+import { LISTING, MOST_LISTED } from '../../cluster/inside/file-script.ts'
+import { guestScript } from '../../cluster/inside/run.ts'
+import { HAS_DOCKERD, PARTS } from '../../cluster/inside/script.ts'
+
+export const LARGEST_FILE = 256 * 1024
+
+/** A package is split into several, such as mariadb-server and mariadb-common, which share their source. */
+const OF_PACKAGE = `of_package() {
+  package=$(dpkg-query -S "$1" "\${1#/usr}" | sed -n '/^diversion/!s/[:,].*//p' | head -n 1)
+  [ -n "$package" ] || return
+  source=$(printf '%s\\n' "$installed" | awk -v name="$package" '$1 == name { print $2; exit }')
+  own=$(printf '%s\\n' "$installed" | awk -v source="$source" '$2 == source { print $1 }')
+  for one in $own; do echo "$2 $one"; done
+  dpkg-query -W -f '\${Depends},' $own | tr ',|' '\\n\\n' | awk 'NF { sub(/:.*/, "", $1); print "library", $1 }' | sort -u
+  [ "$2" = library ] || for one in $own; do cut -d/ -f1-3 "/var/lib/dpkg/info/$one.conffiles"; done | sort -u | sed 's/^/path /'
+}`
+
+/** The community scripts keep the version in a file of the application's name. */
+const VERSIONS = `versions() {
+  for file in "/root/.$word" $(find /opt -maxdepth 1 -iname "\${word}_version.txt") "$folder/VERSION"; do
+    [ ! -f "$file" ] || echo "version $word $(head -c 60 "$file" | head -n 1)"
+  done
+  for path in "$folder/-" $paths; do
+    real=$(readlink -f "$path")
+    sed -n "s/^[[:space:]]\\\\{1,4\\\\}\\"version\\": \\"\\\\([^\\"]*\\\\).*/version $word \\\\1/p" "\${real%/*}/package.json" | head -n 1
+  done
+  [ ! -f "\${program%/bin/*}/pyvenv.cfg" ] || printf '%s\\n' "\${program%/bin/*}"/lib/python*/site-packages/*.dist-info |
+    sed -n 's,.*/\\([^/-]*\\)-\\([^/]*\\)[.]dist-info$,version \\1 \\2,p' | head -n 300
+}`
+
+/** Only the paths of a command line leave the guest, because its other words may be passwords. */
+const OF_UNIT = `of_unit() {
+  shown=$(TZ=UTC $limit systemctl show -p FragmentPath,EnvironmentFiles,ExecStart,ExecReload,WorkingDirectory,User,InactiveExitTimestamp -- "$1")
+  value() { printf '%s\\n' "$shown" | sed -n "s/^$1=//p"; }
+  word=\${1%.service}; word=\${word%%@*}; unit=$(value FragmentPath); folder=$(value WorkingDirectory | sed 's/^[!-]//')
+  paths=$({ value ExecStart; value EnvironmentFiles; } | tr ' =' '\\n\\n' | grep -E '^/[A-Za-z0-9_./@+-]+$' | grep -vE '^/(mnt|media)/' | uniq | head -n 10)
+  program=$(printf '%s\\n' "$paths" | head -n 1); user=$(value User); home=$(getent passwd "\${user:-root}" | cut -d: -f6)
+  { value InactiveExitTimestamp; value ExecReload | grep -v kill | grep 'status=0' | sed 's/.*start_time=.//'; } |
+    sed -n 's/^[A-Za-z]* \\([0-9-]*\\) \\([0-9:]*\\) UTC.*/loaded \\1T\\2Z/p'
+  printf 'file %s\\n' "/etc/systemd/system/$1" "/etc/systemd/system/$1.d" "/etc/conf.d/$word" "$unit"
+  sites=; case $word in nginx|apache2|caddy)
+    sites=$(grep -RhoE '^[[:space:]]*(root|DocumentRoot)( [*])? +/[A-Za-z0-9_./-]+' "/etc/$word" | sed 's/.* //; s,/$,,' | sort -u | head -n 5)
+  esac
+  script=$(value ExecStart | tr ' ' '\\n' | grep -xE '[A-Za-z0-9_./-]+[.](js|py|rb|ru|sh)' | grep -v '^/' | head -n 1)
+  for path in $paths \${script:+"$folder/$script"}; do
+    if [ -d "$path" ]; then echo "path $path"; else echo "file $path"; fi
+  done
+  printf 'path %s\\n' "$folder" $sites
+  for name in $(printf '%s\\n' "$word" "\${word%%[-_0-9]*}" "$program" $sites | sed 's,.*/,,' | grep -vxE '|env|(ba)?sh|python.*|node|java|perl|ruby' | sort -u); do
+    for path in "/etc/$name" "/var/lib/$name" "/var/log/$name" "/opt/$name" "$home/.$name" "$home/.config/$name" "$home/.local/state/$name"; do
+      [ ! -d "$path" ] || echo "path $path"
+    done
+    for path in "/etc/$name".*; do [ ! -e "$path" ] || echo "file $path"; done
+  done
+  of_package "$unit" package || of_package "$(readlink -f "$program")" library
+  versions
+}`
+
+const label = (name: string): string => `{{json (index .Config.Labels "${name}")}}`
+
+const OF_CONTAINER = `of_container() {
+  has_dockerd && $limit docker container inspect --format 'loaded {{.State.StartedAt}}
+image {{.Image}} {{.Config.Image}} ${label('org.opencontainers.image.version')}
+compose ${label(`${PREFIX}project.working_dir`)} ${label(`${PREFIX}project.config_files`)}
+{{range .Mounts}}mount {{json .Source}} {{json .Destination}}
+{{end}}' "$1"
+}`
+
+/** Takes `unit:NAME` or `container:NAME`, and prints where each service keeps its files, and its versions. */
+export const FIND_FILES = guestScript(
+  'survey-services',
+  `exec 2>/dev/null
+${[PARTS, HAS_DOCKERD, OF_PACKAGE, VERSIONS, OF_UNIT, OF_CONTAINER].join('\n')}
+date '+now %s'
+awk '$3 != "overlay" && n++ < 200 { print "mounted", $2, $3 }' /proc/mounts
+installed=$(dpkg-query -W -f '\${Package} \${source:Package}\\n')
+for service; do
+  printf 'service %s\\n' "$service"
+  case $service in unit:*) of_unit "\${service#*:}" ;; *) of_container "\${service#*:}"; esac
+done
+echo end`,
+)
+
+/** Takes the roots, and prints their files. The digest comes first, so that a change in between shows in the next look. */
+export const LIST_FILES = guestScript(
+  'survey-files',
+  `exec 2>/dev/null
+${PARTS}
+${LISTING}
+split_roots "$@"
+date '+now %s'
+files | sed 's/^/digest /'
+listing | awk '$0 == "cut" || NR <= ${MOST_LISTED}'
+echo end`,
+)
+
+/**
+ * `$1` is `copy` or `hash`. Prints `SHA256 PATH BASE64` for each further argument; a link counts by its target. A private key and
+ * a binary file never leave the guest.
+ */
+export const READ_FILES = guestScript(
+  'survey-contents',
+  `exec 2>/dev/null
+wanted=$1; shift
+content() { if [ -L "$1" ]; then readlink -n "$1"; else head -c ${LARGEST_FILE} "$1"; fi; }
+for path; do
+  [ -L "$path" ] || [ -f "$path" ] || continue
+  sum=$(content "$path" | sha256sum)
+  printf '%s %s ' "\${sum%% *}" "$path"
+  if [ "$wanted" = copy ] && { [ -L "$path" ] || { grep -qI '' "$path" && ! grep -qE 'PRIVATE KEY|^PrivateKey' "$path"; }; }; then
+    content "$path" | base64 -w 0
+  fi
+  echo
+done
+echo end`,
+)

@@ -1,0 +1,163 @@
+/** Takes one survey of a guest: finds the files of its services, lists them, and reads those that differ. */
+import { createHash } from 'node:crypto'
+import { MOST_LISTED } from '../../cluster/inside/file-script.ts'
+import type { Owner } from '../../cluster/inside/types.ts'
+import type { FileCopies } from '../copies.ts'
+import { isFileOf } from './compare.ts'
+import { isBelow, type ListedFile, parseListing, parseServiceStates } from './parse.ts'
+import { FIND_FILES, LARGEST_FILE, LIST_FILES, READ_FILES } from './scripts.ts'
+import type { OwnPaths, Root, ServiceState, Survey } from './types.ts'
+
+export const MOST_FILES = 300
+const MOST_ROOTS = 40
+const BATCH = { files: 100, bytes: 500_000 }
+/** Any service may fail by these files. */
+const OF_THE_GUEST = [
+  '/etc/hosts',
+  '/etc/resolv.conf',
+  '/etc/fstab',
+  '/etc/nftables.conf',
+  '/etc/docker/daemon.json',
+]
+/** A change of these logs only leads to a survey. */
+const PACKAGE_LOGS = ['/var/log/dpkg.log', '/var/log/apk.log']
+const NEVER_COPIED = /\/g?shadow-?$|\.(?:key|p12|pfx)$|\/id_\w+$/
+
+/** `run` returns the output of a script, and throws unless the script has run to its end. */
+export type Surveying = {
+  run(script: string, args: readonly string[]): Promise<string>
+  now(): number
+  copies: FileCopies
+  own: OwnPaths
+  before: Survey | undefined
+}
+
+export const listRoots = (services: readonly ServiceState[], { added }: OwnPaths): Root[] => [
+  ...[...OF_THE_GUEST, ...PACKAGE_LOGS, ...added].map((path): Root => ({ scope: 'whole', path })),
+  ...services.flatMap(({ roots }) => roots),
+]
+
+/** Returns the arguments with which a look or a listing finds the files and runs of these services. */
+export const toArguments = (services: readonly ServiceState[], own: OwnPaths): string[] => [
+  ...new Set(listRoots(services, own).map(({ scope, path }) => `${scope}:${path}`)),
+  ...services.filter(({ kind }) => kind === 'unit').map(({ name }) => `run:${name}`),
+]
+
+/** A service that is broken or removed no longer tells where its files were. */
+const joinWithKnown = (found: ServiceState, { before }: Surveying): ServiceState => {
+  const known = before?.services.find(({ name }) => name === found.name)
+  if (!known) return found
+  const former = known.roots.filter(({ path }) => !found.roots.some((one) => one.path === path))
+  return {
+    ...found,
+    roots: [...found.roots, ...former].slice(0, MOST_ROOTS),
+    packages: [...new Set([...found.packages, ...known.packages])],
+    libraries: [...new Set([...found.libraries, ...known.libraries])],
+    image: found.image ?? known.image,
+    provedAt: known.provedAt,
+  }
+}
+
+/** Configuration is kept before folders, and the upper levels before the lower ones. */
+const applyLimits = (
+  files: Map<string, ListedFile>,
+  services: ServiceState[],
+  { excluded }: OwnPaths,
+): void => {
+  const isFull = files.size >= MOST_LISTED * 0.9
+  for (const path of files.keys())
+    if ([...excluded, ...PACKAGE_LOGS].some((one) => isBelow(path, one))) files.delete(path)
+  const rank = (path: string): number =>
+    (files.get(path)?.file.stamp ? 0 : 3) + path.split('/').length
+  for (const service of services) {
+    const own = [...files.keys()].filter((path) => isFileOf(service, path)).sort()
+    const rest = own.sort((a, b) => rank(a) - rank(b)).slice(MOST_FILES)
+    service.isCut = isFull || rest.some((path) => files.get(path)?.file.stamp) || undefined
+    for (const path of rest) files.delete(path)
+  }
+}
+
+const readBatch = async (
+  batch: ReadonlyMap<string, ListedFile>,
+  wanted: 'copy' | 'hash',
+  { run, copies }: Surveying,
+): Promise<void> => {
+  const output = await run(READ_FILES, [wanted, ...batch.keys()])
+  for (const [, sum = '', path = '', encoded = ''] of output.matchAll(/^(\w{64}) (\S+) (\S*)$/gm)) {
+    const { file } = batch.get(path) ?? {}
+    if (!file) continue
+    file.id = copies.identify(sum)
+    const content = Buffer.from(encoded, 'base64')
+    if (createHash('sha256').update(content).digest('hex') === sum) copies.keep(file.id, content)
+  }
+}
+
+const readAll = async (
+  files: readonly [string, ListedFile][],
+  wanted: 'copy' | 'hash',
+  surveying: Surveying,
+): Promise<void> => {
+  const batch = new Map<string, ListedFile>()
+  let bytes = 0
+  for (const [path, listed] of files) {
+    batch.set(path, listed)
+    bytes += listed.file.size ?? 0
+    if (batch.size < BATCH.files && bytes < BATCH.bytes) continue
+    await readBatch(batch, wanted, surveying)
+    batch.clear()
+    bytes = 0
+  }
+  if (batch.size > 0) await readBatch(batch, wanted, surveying)
+}
+
+const readContents = async (
+  files: ReadonlyMap<string, ListedFile>,
+  surveying: Surveying,
+): Promise<void> => {
+  const { before, copies } = surveying
+  const mayCopy = ([path]: [string, ListedFile]): boolean =>
+    copies.isOn() && !NEVER_COPIED.test(path)
+  const unread: [string, ListedFile][] = []
+  for (const entry of files) {
+    const [path, { file }] = entry
+    if (!file.stamp || (file.size ?? 0) > LARGEST_FILE) continue
+    const known = before?.files[path]
+    if (known?.stamp === file.stamp) file.id = known.id
+    if (!file.id || (mayCopy(entry) && !copies.has(file.id))) unread.push(entry)
+  }
+  await readAll(unread.filter(mayCopy), 'copy', surveying)
+  await readAll(
+    unread.filter((entry) => !mayCopy(entry)),
+    'hash',
+    surveying,
+  )
+}
+
+export type Surveyed = {
+  services: ServiceState[]
+  listed: Map<string, ListedFile>
+  digest: string[]
+}
+
+export const takeSurvey = async (
+  asked: readonly Owner[],
+  surveying: Surveying,
+): Promise<Surveyed> => {
+  const { run, now, own } = surveying
+  const askedAt = now()
+  const found = await run(
+    FIND_FILES,
+    asked.map(({ kind, name }) => `${kind}:${name}`),
+  )
+  const services = parseServiceStates(found, asked, askedAt).map((one) =>
+    joinWithKnown(one, surveying),
+  )
+  const listedAt = now()
+  const listing = await run(LIST_FILES, toArguments(services, own))
+  // What a slow listing has left out would count as deleted.
+  if (/^cut$/m.test(listing)) throw new Error('the files were not listed in time')
+  const { files, digest } = parseListing(listing, listedAt)
+  applyLimits(files, services, own)
+  await readContents(files, surveying)
+  return { services, listed: files, digest }
+}

@@ -1,0 +1,180 @@
+/** Surveys a guest when its look shows a difference, and notes when a service has proved its state. */
+import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
+import { messageOf } from '../../base/errors.ts'
+import { keyOf } from '../../base/keys.ts'
+import type { Log } from '../../base/log.ts'
+import { keyIn, type SiteId } from '../../base/sites.ts'
+import { runInside } from '../../cluster/inside/run.ts'
+import type { Inside } from '../../cluster/inside/types.ts'
+import type { GuestRef } from '../../proxmox/guests.ts'
+import type { Vmid } from '../../proxmox/types.ts'
+import type { Ssh } from '../../ssh/ssh.ts'
+import type { FileCopies } from '../copies.ts'
+import type { ChangeStore } from '../store.ts'
+import type { Span } from '../types.ts'
+import { compareSurveys, isFileOf } from './compare.ts'
+import { isBelow } from './parse.ts'
+import { listRoots, takeSurvey, toArguments } from './survey.ts'
+import type { OwnPaths, ServiceState, Survey } from './types.ts'
+
+export type Surveyor = {
+  /** The arguments with which a look takes the digest of the files. */
+  listRoots(vmid: Vmid): string[]
+  /** Never rejects. */
+  follow(guest: GuestRef, inside: Inside): Promise<void>
+  forget(vmid: Vmid): void
+}
+
+export type SurveyorOptions = {
+  site: SiteId
+  clock: Pick<Clock, 'now'>
+  log: Pick<Log, 'debug'>
+  ssh: Pick<Ssh, 'exec'>
+  store: ChangeStore
+  copies: FileCopies
+  /** Reads and stores the package log of a guest, and returns its runs. */
+  readPackages(vmid: Vmid): Promise<readonly Span[]>
+}
+
+/** A service has proved its files once it has worked for this long after loading them. */
+const PROVES_MS = minutes(3)
+const LIMIT_MS = seconds(20)
+const MOST_BYTES = 1_500_000
+const MOST_SERVICES = 50
+/** A service in a crash loop has a new run at each look, and a slow guest would fail each survey. */
+const REST_MS = minutes(2)
+
+/** The files of a guest would take too much memory, so only this part of its survey stays there. */
+type Followed = Pick<Survey, 'digest' | 'runs'> & {
+  roots: string[]
+  hasUnproved: boolean
+  sameAt: number
+  restsSince?: number
+  hasFailed?: boolean
+}
+
+const isUnproved = ({ loadedAt = 0, provedAt = 0 }: ServiceState): boolean =>
+  loadedAt > provedAt + seconds(5)
+
+const describeRuns = (
+  starts: readonly string[],
+  { containers = [], servers = [], examined }: Inside,
+): string =>
+  [
+    ...starts,
+    ...servers.map(({ name }) => name).sort(),
+    ...containers.map(({ id, isYoung }) => `${id?.slice(0, 12)}${isYoung ? '+' : ''}`),
+    examined ? 'failing' : '',
+  ].join()
+
+const isWorking = ({ name }: ServiceState, { servers, examined }: Inside): boolean =>
+  servers?.some((one) => one.name === name && !one.goneAt) === true &&
+  !examined?.services.some((one) => one.name === name)
+
+const isFollowedIn = (survey: Survey | undefined, own: OwnPaths, path: string): boolean =>
+  survey !== undefined &&
+  isFileOf({ roots: listRoots(survey.services, own) }, path) &&
+  !own.excluded.some((one) => isBelow(path, one)) &&
+  !survey.services.some((one) => one.isCut && isFileOf(one, path))
+
+export const createSurveyor = (options: SurveyorOptions): Surveyor => {
+  const { clock, ssh, store, copies } = options
+  const followed = new Map<Vmid, Followed>()
+  const toObject = (vmid: Vmid): string => keyIn(options.site, keyOf('guest', vmid))
+  /** The consent to copies and the paths of the owner lead to a survey too. */
+  const extendDigest = (vmid: Vmid, digest = ''): string =>
+    JSON.stringify([digest, copies.isOn(), store.ownPathsOf(toObject(vmid))])
+
+  const remember = (vmid: Vmid, survey: Survey | undefined): Followed => {
+    const { digest = '', runs = '', at = 0, services = [] } = survey ?? {}
+    const roots = survey ? toArguments(services, survey.own) : []
+    followed.set(vmid, { digest, runs, roots, hasUnproved: services.some(isUnproved), sameAt: at })
+    return followed.get(vmid)!
+  }
+  const recall = (vmid: Vmid): Followed =>
+    followed.get(vmid) ?? remember(vmid, store.surveyOf(toObject(vmid)))
+
+  const survey = async (guest: GuestRef, inside: Inside): Promise<void> => {
+    const { vmid } = guest
+    const [before, own] = [store.surveyOf(toObject(vmid)), store.ownPathsOf(toObject(vmid))]
+    const run = async (script: string, args: readonly string[]): Promise<string> => {
+      const { stdout } = await runInside(ssh, guest, {
+        script,
+        args,
+        timeoutMs: LIMIT_MS,
+        maxBytes: MOST_BYTES,
+      })
+      if (!/(?:^|\n)end\n$/.test(stdout)) throw new Error('a script has not ended')
+      return stdout
+    }
+    const asked = (inside.servers ?? []).slice(0, MOST_SERVICES)
+    const { services, listed, digest } = await takeSurvey(asked, {
+      run,
+      now: () => clock.now(),
+      copies,
+      own,
+      before,
+    })
+    const now: Survey = {
+      at: clock.now(),
+      digest: extendDigest(vmid, digest[0]),
+      runs: describeRuns(digest.slice(1), inside),
+      own,
+      services,
+      files: Object.fromEntries([...listed].map(([path, { file }]) => [path, file])),
+    }
+    // What came before the first sight of a service that works is no suspect.
+    for (const service of services.filter((one) => isWorking(one, inside)))
+      service.provedAt ??= service.loadedAt
+    const changes = compareSurveys({
+      before,
+      now,
+      listed,
+      since: recall(vmid).sameAt,
+      packageRuns: await options.readPackages(vmid),
+      wasFollowed: (path) => isFollowedIn(before, before?.own ?? own, path),
+      isFollowed: (path) => isFollowedIn(now, own, path),
+    })
+    store.saveSurvey(toObject(vmid), now, changes)
+    const state = remember(vmid, now)
+    if (inside.examined) state.restsSince = now.at
+  }
+
+  const prove = (vmid: Vmid, inside: Inside): void => {
+    const known = store.surveyOf(toObject(vmid))
+    const proved = (known?.services ?? [])
+      .filter((one) => isUnproved(one) && isWorking(one, inside))
+      .filter(({ loadedAt = 0 }) => inside.at - loadedAt >= PROVES_MS)
+    if (!known || proved.length === 0) return
+    for (const service of proved) service.provedAt = service.loadedAt
+    store.saveSurvey(toObject(vmid), known, [])
+    recall(vmid).hasUnproved = known.services.some(isUnproved)
+  }
+
+  const follow = async (guest: GuestRef, inside: Inside): Promise<void> => {
+    const state = recall(guest.vmid)
+    const [digest, ...starts] = inside.fileDigest ?? []
+    const hasSameFiles = extendDigest(guest.vmid, digest) === state.digest
+    if (hasSameFiles && describeRuns(starts, inside) === state.runs) state.sameAt = inside.at
+    else if (
+      (hasSameFiles || state.hasFailed) &&
+      isWithin(state.restsSince ?? 0, REST_MS, clock.now())
+    )
+      return
+    else await survey(guest, inside)
+    if (recall(guest.vmid).hasUnproved) prove(guest.vmid, inside)
+  }
+
+  return {
+    listRoots: (vmid) => recall(vmid).roots,
+    follow: (guest, inside) =>
+      follow(guest, inside).catch((error: unknown) => {
+        Object.assign(followed.get(guest.vmid) ?? {}, { hasFailed: true, restsSince: clock.now() })
+        options.log.debug('changes: a guest was not surveyed', {
+          vmid: guest.vmid,
+          reason: messageOf(error),
+        })
+      }),
+    forget: (vmid) => void followed.delete(vmid),
+  }
+}

@@ -1,0 +1,38 @@
+/** What Jarvis knows of the services of one guest. Times in ms since 1970. */
+import type { Owner } from '../../cluster/inside/types.ts'
+import type { FileVersion } from '../types.ts'
+
+/** `whole`: every file below it is configuration. `top`: only files with the usual names in its top two levels are. */
+export type Root = { scope: 'whole' | 'top'; path: string }
+
+export type ServiceState = Owner & {
+  roots: Root[]
+  /** The packages that come from its own source, and those that it depends on. */
+  packages: string[]
+  libraries: string[]
+  /** By the name of the application or its library. */
+  versions: Record<string, string>
+  image?: { id: string; tag: string; version: string | undefined } | undefined
+  /** Its last start, or its last reload that has checked the configuration. */
+  loadedAt?: number | undefined
+  /** It has loaded its files at this time, and has then worked. That clears all earlier changes. */
+  provedAt?: number | undefined
+  /** It has more files than Jarvis follows. */
+  isCut?: boolean | undefined
+}
+
+/** `stamp` holds its size and times, and is missing where only owner and mode count. */
+export type KnownFile = FileVersion & { stamp?: string | undefined }
+
+export type Survey = {
+  at: number
+  /** The digest of the files, and the runs of the services, as the look shows them. */
+  digest: string
+  runs: string
+  own: OwnPaths
+  services: ServiceState[]
+  files: Record<string, KnownFile>
+}
+
+/** What the owner has added for a guest, and left out. */
+export type OwnPaths = { added: readonly string[]; excluded: readonly string[] }

@@ -1,0 +1,209 @@
+/** Lists what differs from the state in which a service last worked, and whether an error names it. */
+import { basename } from 'node:path'
+import { seconds } from '../../base/clock.ts'
+import type { FileCopies } from '../../changes/copies.ts'
+import { hasSameContent, hasSamePermissions } from '../../changes/services/compare.ts'
+import { isBelow } from '../../changes/services/parse.ts'
+import type { ServiceState, Survey } from '../../changes/services/types.ts'
+import type { Change, FileChange, PackageChange } from '../../changes/types.ts'
+import type { Flaw } from '../errors/flaws.ts'
+import type { Suspect } from '../record.ts'
+
+/** `isOwn`: it belongs to the service, and not to its libraries or its guest. `naming` says how exactly the error names it, from 0 to 3. */
+export type OpenChange = Omit<Suspect, 'evidence' | 'vmid'> & {
+  earliest: number
+  isOwn: boolean
+  naming: number
+}
+
+/** `changes` has the newest first. `error` is the decisive text of the log. */
+export type Inquiry = {
+  service: ServiceState
+  survey: Survey
+  changes: readonly Change[]
+  copies: Pick<FileCopies, 'read' | 'has'>
+  passedAt: number
+  error: string
+  flaw: Flaw | undefined
+}
+
+/** The times of files and of starts are whole seconds, read by two scripts. */
+export const ROUNDING_MS = seconds(3)
+
+const isCleared = (at: number, { service }: Inquiry): boolean =>
+  at <= (service.provedAt ?? 0) + ROUNDING_MS
+
+const listWords = (text: string): Set<string> => new Set(text.match(/[\w./-]{3,}\w/g))
+
+/** The lines of both versions without comments. Undefined without a copy. */
+const readVersions = (
+  { before, after, how }: FileChange,
+  { copies }: Inquiry,
+): string[] | undefined => {
+  const texts = [before, after].map((one) => (one ? copies.read(one.id)?.toString() : ''))
+  if (how === 'permissions' || texts.includes(undefined)) return undefined
+  return texts.map((text = '') => text.replace(/^[ \t]*(?:(?:#(?!!)|;|\/\/).*)?(?:\n|$)/gm, ''))
+}
+
+const rateNaming = (item: FileChange, inquiry: Inquiry): number => {
+  const { error, flaw } = inquiry
+  const subject = flaw?.subject?.replace(/:\d+$/, '')
+  const isMentioned =
+    subject === item.path ||
+    [...listWords(error)].some((word) => basename(word) === basename(item.path))
+  if (item.before && item.after && !hasSamePermissions(item.before, item.after)) {
+    if (isMentioned || (flaw?.kind !== 'bad-config' && subject && isBelow(subject, item.path)))
+      return 2
+    if (flaw?.kind === 'denied') return 1
+  }
+  const [was, is] = readVersions(item, inquiry)?.map(listWords) ?? []
+  // Plain short words, such as "file" or "error", are in every log.
+  const differs = (word: string): boolean =>
+    was?.has(word) !== is?.has(word) && /[\d_/-]|\w{10}/.test(word)
+  if (item.how !== 'unproved' && [...listWords(error)].some(differs)) return isMentioned ? 3 : 2
+  return isMentioned ? 2 : 0
+}
+
+/** A change of comments, a copy beside a file, and a change that was taken back alter nothing. */
+const hasEffect = (item: FileChange, inquiry: Inquiry): boolean => {
+  const { path, before, how } = item
+  const now = inquiry.survey.files[path]
+  if (before && now && !hasSamePermissions(before, now)) return true
+  if (how === 'permissions' || hasSameContent(before, now)) return false
+  if (rateNaming(item, inquiry) > 0 && how !== 'edited') return true
+  if (/\.(?:bak|orig|old|save|md|txt)$|README/.test(path)) return false
+  const [was, is] = readVersions(item, inquiry) ?? []
+  return was === undefined || was !== is
+}
+
+type FilesChange = Change & { kind: 'files' }
+
+const listFileChanges = (inquiry: Inquiry): OpenChange[] => {
+  const { service, changes, passedAt, copies } = inquiry
+  const open = changes
+    .filter(
+      (change): change is FilesChange =>
+        change.kind === 'files' && !isCleared(change.latest, inquiry),
+    )
+    .filter(({ services = [] }) => services.length === 0 || services.includes(service.name))
+    .filter(({ items }) => items.some((item) => hasEffect(item, inquiry)))
+  // The way back from a failed correction leads to the version that last worked.
+  const isCorrection = ({ id, items: [first] }: FilesChange): boolean =>
+    open.some(
+      ({ id: other, latest, items: [item] }) =>
+        other < id &&
+        item?.path === first?.path &&
+        item?.how === first?.how &&
+        (latest > passedAt || hasSameContent(item?.before, first?.before)),
+    )
+  return open
+    .filter((change) => !isCorrection(change))
+    .map(({ id, items, earliest, latest, services = [] }) => {
+      const [main] = [...items].sort((a, b) => rateNaming(b, inquiry) - rateNaming(a, inquiry))
+      const { path, how } = items[0]!.how === 'permissions' ? items[0]! : main!
+      return {
+        changes: [id],
+        kind: 'files',
+        at: latest,
+        earliest,
+        subject: path,
+        how,
+        isOwn: services.length > 0,
+        naming: rateNaming(main!, inquiry),
+        canRevert: items.every(
+          (one) => one.how === 'permissions' || one.how === 'added' || copies.has(one.before?.id),
+        ),
+      }
+    })
+}
+
+/** Joins the steps of each package into the way from its proved version to its present one. */
+const joinVersions = (
+  changes: readonly Change[],
+  inquiry: Inquiry,
+): (PackageChange & { change: Change })[] => {
+  const joined = new Map<string, PackageChange & { change: Change }>()
+  for (const change of changes.toReversed())
+    for (const item of change.items as PackageChange[])
+      if (!isCleared(item.at ?? change.latest, inquiry))
+        joined.set(item.name, {
+          ...(joined.get(item.name) ?? { ...item, change }),
+          after: item.after,
+        })
+  return [...joined.values()].filter(
+    ({ before, after }) => before !== undefined && before !== after,
+  )
+}
+
+const listVersionChanges = (
+  kind: 'packages' | 'version' | 'image',
+  inquiry: Inquiry,
+): OpenChange[] => {
+  const { service, changes, error, flaw } = inquiry
+  const own = changes.filter(
+    (one) => one.kind === kind && (one.services?.includes(service.name) ?? true),
+  )
+  const isOwn = ({ name }: PackageChange): boolean =>
+    kind !== 'packages' || service.packages.includes(name)
+  // A service has its own name in every line of its log.
+  const isNamed = ({ name, after }: PackageChange): boolean => {
+    const stem = name
+      .toLowerCase()
+      .replace(/^(?:python3|php[\d.]*|ruby|node)-|[\d.-]+(?:t64)?$/g, '')
+    const mayBeMeant = flaw?.kind === 'missing-program' || after === undefined
+    return (
+      mayBeMeant &&
+      stem.length > 2 &&
+      !service.name.includes(stem) &&
+      error.toLowerCase().includes(stem)
+    )
+  }
+  const isLibrary = ({ name }: PackageChange): boolean =>
+    service.libraries.includes(name) ||
+    (service.kind === 'container' && /^(?:docker|containerd|runc)/.test(name))
+  const rank = (item: PackageChange): number =>
+    4 * Number(isNamed(item)) + 2 * Number(isOwn(item)) + Number(service.name.includes(item.name))
+  const all = joinVersions(own, inquiry)
+    .filter((item) => isOwn(item) || isLibrary(item) || isNamed(item))
+    .sort((a, b) => rank(b) - rank(a))
+  const [main] = all
+  if (!main) return []
+  const items = all.filter((item) => isOwn(item) || isNamed(item) || rank(main) < 2)
+  return [
+    {
+      changes: [...new Set(items.map(({ change }) => change.id))],
+      packages: kind === 'packages' ? items.map(({ name }) => name) : undefined,
+      kind,
+      at: main.at ?? main.change.latest,
+      earliest: main.at ?? main.change.earliest,
+      subject: main.name,
+      before: main.before,
+      after: main.after,
+      isOwn: isOwn(main),
+      naming: isNamed(main) ? 2 : 0,
+      canRevert: kind !== 'version',
+    },
+  ]
+}
+
+export const listOpenChanges = (inquiry: Inquiry): OpenChange[] => {
+  const files = listFileChanges(inquiry)
+  const versions = [
+    ...listVersionChanges('packages', inquiry),
+    ...listVersionChanges('version', inquiry),
+  ]
+  const [image] = listVersionChanges('image', inquiry)
+  if (!image) return [...files, ...versions]
+  // A new tag stands in the Compose file, so the two are one change.
+  const hasNewTag = inquiry.changes.some(
+    (one) =>
+      one.kind === 'image' &&
+      image.changes.includes(one.id) &&
+      one.items.some(({ tag, formerTag }) => tag !== formerTag),
+  )
+  const tagged = files.filter(
+    ({ subject }) => hasNewTag && /compose[^/]*\.ya?ml$|\/\.env$/.test(subject),
+  )
+  image.changes = [...image.changes, ...tagged.flatMap(({ changes }) => changes)]
+  return [image, ...files.filter((one) => !tagged.includes(one)), ...versions]
+}
