@@ -151,9 +151,9 @@ test('a failed start leads to the reboot on a click, and the log is in the alert
     [[...new Set(actions())], step().button.text],
     [['guest_unit_restart'], 'Reboot 303 homeassistant'],
   )
-  assert.match(alerts().at(-1).text, /^Its log says: "fatal: cannot parse/s)
+  assert.match(alerts().at(-1).text, /^Its log says: "fatal: the main worker/s)
   const { incident } = outages()[0]
-  assert.match(await alice.read(paths.incidentLook(incident, 'log')), 'fatal: cannot parse')
+  assert.match(await alice.read(paths.incidentLook(incident, 'log')), 'fatal: the main worker')
   const { text } = await stage.tools.call({ tool: 'incident_list', args: {}, caller: butler })
   const stored = JSON.stringify([text, stage.incidents.find(incident), outages()])
   assert.not.match(stored, 'fatal', 'viewers and models read these')
