@@ -53,6 +53,7 @@ const allowed: Use[] = [
     file: /^lib\/(terminals|mcp)\/|^static\/terminal\.js$/,
     reason: 'a log level of MCP, a message of the terminal protocol',
   },
+  { word: 'diary', file: /^test\/apps\//, reason: 'the title of a blog on the test bed' },
   { word: 'notice', file: /^cli\/bundled\.ts$/, reason: 'a file of the Apache licence' },
   {
     word: '',

@@ -201,7 +201,7 @@ export const remove = route(
   },
 )
 
-/** Returns false if the check stays as it is. */
+/** Returns false if the check is unchanged. */
 const improve = async (c: Ctx, app: AppContext, proposal: Proposal): Promise<boolean> => {
   const { check } = app.checks.find(proposal.name)
   const definition = await improveCheck(check, proposal, app.checks.attempt)

@@ -22,9 +22,10 @@ export type Offer = { steps: Step[]; others: FindingButton[] }
 const listReverts = (app: BeforeChat, incident: Incident): Step[] =>
   (changesBefore(app, incident, true)?.changes ?? [])
     .filter(({ canRevert, isSuspect }) => canRevert && isSuspect)
+    .filter((change) => change.kind === 'configuration')
     .map(({ id, items }) => ({
       name: `revert-change-${id}`,
-      text: `Revert the change of ${items.map((item) => ('key' in item ? item.key : item.name)).join(', ')}`,
+      text: `Revert the change of ${items.map(({ key }) => key).join(', ')}`,
       plan: planRevert(incident, id),
     }))
 

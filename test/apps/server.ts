@@ -1,4 +1,5 @@
 /** Runs the bundled Jarvis in a bed, with its default level and timings. */
+
 import { spawn } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, connect, type Server } from 'node:net'
@@ -7,6 +8,7 @@ import { createInterface } from 'node:readline'
 import { pipeline } from 'node:stream'
 import type { Lab } from '../../lab/lab.ts'
 import { systemClock } from '../../lib/base/clock.ts'
+import { createFileCopies } from '../../lib/changes/copies.ts'
 import { type Db, openDb } from '../../lib/db/db.ts'
 import { changeHostKeys } from '../../lib/setup/store-host-keys.ts'
 import type { Trace } from './trace.ts'
@@ -33,6 +35,7 @@ const writeConfig = (lab: Lab, port: number): void => {
     projects: { everyHours: 0 },
   }
   mkdirSync(DATA, { mode: 0o700 })
+  createFileCopies(DATA).setOn(true)
   writeFileSync(join(DATA, 'ca.pem'), lab.ca)
   writeFileSync(join(DATA, 'ssh_key'), lab.ssh!.key, { mode: 0o600 })
   writeFileSync(CONFIG, JSON.stringify(config), { mode: 0o600 })

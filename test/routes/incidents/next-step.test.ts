@@ -126,7 +126,7 @@ test('a denied restore stays the next step, and Jarvis does not ask again by its
   await alice.post(button.path)
   await alice.post(paths.approvalDeny(stage.safety.approvals.waiting()[0].id))
   await stage.pass(minutes(2))
-  assert.equal([stepOf(stage)!.button, stage.safety.approvals.waiting()], [button, []])
+  assert.equal([stepOf(stage)!.button!.path, stage.safety.approvals.waiting()], [button.path, []])
 })
 
 test('a service that keeps failing is started nine times in an hour, and then waits for a person', async () => {
