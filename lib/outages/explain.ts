@@ -57,7 +57,8 @@ const nameInPast = ({ service }: Diagnosis, all: readonly Diagnosed[]): string =
   return service ? nameOf(service.name) : harmless(all[0]!.state.check.name)
 }
 
-const tellFlaw = ({ flaw }: Diagnosis): string[] => (flaw ? [describeFlaw(flaw)] : [])
+const tellFlaw = ({ flaw }: Diagnosis): string[] =>
+  flaw ? [describeFlaw(flaw)].filter(Boolean) : []
 
 const tellDoubt = ({ doubtfulNeed, detail, flaw }: Diagnosis): string[] =>
   doubtfulNeed && !flaw && detail !== doubtfulNeed.name

@@ -29,6 +29,10 @@ const EMPTY =
 /** The checks of Jarvis log in without a name, and its proposals try TLS on every port. */
 const OF_A_CHECK = /for user ''@|user "jarvis"|no PostgreSQL user name|\\x16\\x03/
 
+/** A reboot may end these errors. */
+const OF_THE_SYSTEM =
+  /memory|device|busy|mount|timed? ?out|open files|temporarily|network|address|input.output|no space|read-only/i
+
 type Rated = LogLine & { kind: FlawKind | undefined; isNew: boolean; score: number }
 
 /** What the service also logged while it worked is rarely the cause, however alarming it sounds. */
@@ -128,9 +132,10 @@ export const findError = (
   const nearby = [...later, ...earlier].filter(
     ({ text, score }) => score > 1 || text.startsWith('/'),
   )
+  const isOwnError = hasFailed && best.lastAt !== undefined && !OF_THE_SYSTEM.test(best.text)
   const sequel = findSequel(best, later)
   return {
     lines: (sequel ? [best, sequel] : [best]).map(({ text }) => quoteLine(text)),
-    flaw: nameFlaw(best, nearby, service, inside),
+    flaw: nameFlaw(best, nearby, service, inside) ?? (isOwnError ? { kind: 'other' } : undefined),
   }
 }

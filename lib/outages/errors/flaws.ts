@@ -2,7 +2,7 @@
 
 type Meaning = {
   /** Most of these are the texts of the C library and of runtimes, which every application passes on. */
-  pattern: RegExp
+  pattern?: RegExp
   /** Whole sentences, with and without a `{subject}`. */
   says: readonly [named: string, unnamed: string]
   advice: string
@@ -69,7 +69,7 @@ const meanings = {
   },
   'damaged-data': {
     pattern:
-      /corrupt|image is malformed|not a database|short read|checksum (?:mismatch|error|fail)|(?:bad|wrong|invalid|incorrect) (?:magic|signature|checksum|file format|database)|valid checkpoint|unexpected EOF reading/i,
+      /corrupt|image is malformed|not a database|short read|checksum (?:mismatch|error|fail)|(?:bad|wrong|invalid|incorrect|unrecogni[sz]ed) (?:magic|signature|checksum|file format|database)|valid checkpoint|unexpected EOF reading/i,
     says: ['Its data in {subject} seems to be damaged.', 'Its data seems to be damaged.'],
     advice: 'Keep a copy of the damaged data before you repair or restore it.',
     backup: 'next',
@@ -89,6 +89,8 @@ const meanings = {
     advice: 'It will not work until the error is corrected.',
     backup: 'second',
   },
+  // The service has ended with a new error of no known kind. Its line says all that is known.
+  other: { says: ['', ''], advice: 'It will not work until that error is gone.', backup: 'second' },
 } satisfies Record<string, Meaning>
 
 export type FlawKind = keyof typeof meanings
@@ -99,7 +101,7 @@ export type Flaw = { kind: FlawKind; subject?: string | undefined; holder?: stri
 export const meaningOfFlaw = ({ kind }: Flaw): Meaning => meanings[kind]
 
 export const classifyLine = (text: string): FlawKind | undefined =>
-  (Object.keys(meanings) as FlawKind[]).find((kind) => meanings[kind].pattern.test(text))
+  (Object.keys(meanings) as FlawKind[]).find((kind) => meaningOfFlaw({ kind }).pattern?.test(text))
 
 export const describeFlaw = ({ kind, subject, holder = 'another program' }: Flaw): string => {
   const [named, unnamed] = meanings[kind].says

@@ -17,7 +17,7 @@ const ORDER: readonly Suspect['evidence'][] = ['named', 'first-start', 'needed',
 /** A new version can bring any error, while a file that the error does not name can bring only some. */
 const fitsFlaw = ({ kind, how, subject }: Candidate, flaw: Flaw | undefined): boolean => {
   if (how === 'permissions' || how === 'unproved') return false
-  if (!flaw) return true
+  if (!flaw || flaw.kind === 'other') return true
   if (flaw.kind === 'stale-lock' || flaw.kind === 'port-taken') return false
   if (kind !== 'files' || flaw.kind === 'login-refused') return true
   if (flaw.kind === 'bad-config') return !flaw.subject
