@@ -134,6 +134,7 @@ export const paths = {
   limits: () => '/incidents/limits',
   revertChange: (id: Id) => `/incidents/${id}/revert`,
   guestEdit: (vmid: number | string) => `/guests/${part(String(vmid))}/edit`,
+  guestFiles: (vmid: string) => `/guests/${part(vmid)}/files`,
   guestWork: (vmid: string, incident?: number) =>
     `/guests/${part(vmid)}/work${incident ? `?incident=${incident}` : ''}`,
   restartPolicy: (vmid: number | string) => `/guests/${part(String(vmid))}/restart-policy`,

@@ -11,7 +11,8 @@ const SQLITE = 'SQLite format 3\0'
 const NEVER =
   /^(?:(?:jarvis|lock)\.db[^/]*|jarvis\.(?:pid|yaml\.last-valid)|control\.(?:sock|path)|backups|lab|lost\+found)(?:\/|$)|\.(?:incoming|replaced(?:-\d+)?)$/
 /** The secret store, keys, and copies of the configuration. The HTTPS switch is no secret. */
-const PRIVATE = /^(?:secrets|ssh_key|jarvis\.ya?ml|\.env|\.ssh\/|tls\/(?!settings\.json$))/
+const PRIVATE =
+  /^(?:secrets|file-copies|ssh_key|jarvis\.ya?ml|\.env|\.ssh\/|tls\/(?!settings\.json$))/
 /** Packed or half-written backups, and the logs of SQLite. */
 const DATABASE = /^(?!environments\/).*\.db[.-][^/]*$/
 

@@ -106,7 +106,14 @@ import { temperatures } from './nodes/temperatures.ts'
 import { wakeNode } from './nodes/wake.ts'
 import { guestHold } from './pages/hold.ts'
 import { incidentRepair, incidentStatus } from './pages/incident.ts'
-import { backupList, dailyReport, guestInside, jobStatus, updateStatus } from './pages/readings.ts'
+import {
+  backupList,
+  changeList,
+  dailyReport,
+  guestInside,
+  jobStatus,
+  updateStatus,
+} from './pages/readings.ts'
 import { publishContext } from './projects/publish-context.ts'
 import { projectSearch } from './projects/search.ts'
 import { backupJobAdd } from './restores/job-add.ts'
@@ -142,6 +149,7 @@ export const tools: readonly Tool[] = [
   guestList,
   guestStatus,
   guestInside,
+  changeList,
   storageStatus,
   recentTasks,
   jobStatus,

@@ -5,6 +5,7 @@ import { actOnGuests, reviewGuests } from '../cluster/guests-bulk.ts'
 import * as power from '../cluster/power.ts'
 import type { Route } from '../http/route.ts'
 import * as recovery from '../incidents/guest-recovery.ts'
+import { setWatchedFiles, showWatchedFiles } from '../incidents/watched-files.ts'
 import { setWork, showWork } from '../incidents/work.ts'
 
 /** Actions. */
@@ -23,6 +24,8 @@ export const routes = (): Route[] => [
   recovery.setPolicy,
   showWork,
   setWork,
+  showWatchedFiles,
+  setWatchedFiles,
   recovery.unlock,
   power.show,
   power.statusText,

@@ -35,6 +35,7 @@ import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { undescribed } from '../http/schemas.ts'
 import { problemsOf } from '../incidents/objects.ts'
+import { withDifferences } from '../incidents/watched-files.ts'
 import { probationsIn } from '../updates/probations.ts'
 import { updatesIn } from '../updates/waiting.ts'
 import { deferring, deferringQuery } from './deferred-reads.ts'
@@ -109,7 +110,12 @@ export const showGuest = route(
           ? proposalsOf(app, [guest]).slice(0, MOST_PROPOSALS)
           : undefined,
       config: asked.config,
-      changes: { changes: app.sites.of(guest.site).changes.of(keyOf('guest', guest.vmid)) },
+      changes: withDifferences(
+        { changes: app.sites.of(guest.site).changes.of(keyOf('guest', guest.vmid)) },
+        app,
+        caller,
+        subject,
+      ),
       edit:
         caller.scope === 'view' || guest.template || asked.config.error
           ? undefined

@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { minutes } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
-import { parseKey } from '../../lib/base/keys.ts'
+import { keyOf, parseKey } from '../../lib/base/keys.ts'
 import { splitKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
@@ -43,9 +43,16 @@ export const changesBefore = (
   const suspects = SETTINGS_MATTER.includes(kind)
     ? known.suspects(Number(parseKey(key).ref), began)
     : []
-  const changes = found.changes.map((change) => ({
+  // A suspect may be weeks old, or lie in another guest. The files of other services are left out.
+  const ranked = (incident.outage?.suspects ?? []).flatMap(({ vmid, changes }) =>
+    known.of(keyOf('guest', vmid)).filter((change) => changes.includes(change.id)),
+  )
+  const others = found.changes.filter(
+    (change) => !change.services?.length && !ranked.some((one) => one.id === change.id),
+  )
+  const changes = [...ranked, ...others].map((change) => ({
     ...change,
-    isSuspect: suspects.some((suspect) => suspect.id === change.id),
+    isSuspect: ranked.includes(change) || suspects.some((suspect) => suspect.id === change.id),
     canRevert:
       mayAct &&
       endedAt === undefined &&

@@ -34,6 +34,7 @@ import { manualFix, repairOffers } from './fixes.ts'
 import { recoveryOf } from './guest-recovery.ts'
 import { loadDiskHistory, readingsFor } from './readings.ts'
 import * as schemas from './schemas.ts'
+import { withDifferences } from './watched-files.ts'
 
 export const list = route(
   {
@@ -121,7 +122,7 @@ export const buildPage = (
     readings: readingsFor(app, incident),
     mayBeRemoved: mayBeRemoved(incident),
     log: incidents.entries(incident.id),
-    changes: changesBefore(app, incident, mayAct),
+    changes: withDifferences(changesBefore(app, incident, mayAct), app, reader, incident.object),
     notes: mayAct ? incidents.keptNotes.about(incident) : [],
     work: guest && { vmid: guest.vmid, announced: guest.announced, incident: incident.id },
     hold: holdsOn(app, incident.object)[0],

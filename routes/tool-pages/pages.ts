@@ -8,7 +8,7 @@ import type { Pages } from '../../lib/tools/pages/pages.ts'
 import { MAX_LOG_BYTES, withPlainSpaces } from '../../lib/tools/text-table.ts'
 import { guestBackupsJson, guestBackupsText } from '../../views/backups/guest.ts'
 import { insideBlocks, insideJson } from '../../views/cluster/guest-inside.ts'
-import { changeLines } from '../../views/incidents/changes.ts'
+import { changeLines, changesJson } from '../../views/incidents/changes.ts'
 import { jobJson, jobText } from '../../views/jobs/job.ts'
 import { jobsText } from '../../views/jobs/jobs.ts'
 import { reportText } from '../../views/report/daily.ts'
@@ -66,6 +66,14 @@ export const createPages = (app: RouteServices): Pages => ({
     const moment = { now: app.clock.now(), timeZone: app.config.timeZone }
     if (blocks.length === 0) blocks.push('Jarvis has not looked into this guest.')
     return asResult([...blocks, ...changeLines({ changes }, moment)], { inside: insideJson(view) })
+  },
+  readChanges(site, vmid) {
+    guestIn(app.cluster.snapshot(), refIn(site, vmid))
+    const list = { changes: app.sites.of(site).changes.of(keyOf('guest', vmid)) }
+    const lines = changeLines(list, { now: app.clock.now(), timeZone: app.config.timeZone })
+    return asResult(lines.length > 0 ? lines : ['No change is recorded.'], {
+      changes: changesJson(list),
+    })
   },
   readJobs(id) {
     if (id === undefined) {

@@ -161,7 +161,7 @@ const stateColumn = (m: GuestPage): (Html | '')[] => [
   graphsOf(m),
   m.inside?.mayAct && !m.guest.template ? logPanel(m.guest, m.now) : '',
   m.events.length > 0 ? eventsPanel(m) : '',
-  m.changes?.changes.length ? changesPanel(m.changes, m) : '',
+  m.changes?.changes.length || m.changes?.files ? changesPanel(m.changes, m) : '',
 ]
 
 const settingsColumn = (m: GuestPage): (Html | '')[] => [

@@ -1,18 +1,33 @@
-/** Changes of configurations and packages: on the page of a guest, and before an incident. */
+/** Changes of configurations, packages and files: on the page of a guest, and before an incident. */
+
 import { html } from 'hono/html'
 import { parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Change, PackageChange, SettingChange } from '../../lib/changes/types.ts'
+import type {
+  Change,
+  FileChange,
+  FileVersion,
+  PackageChange,
+  SettingChange,
+} from '../../lib/changes/types.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button } from '../components/button.ts'
 import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
+import { listingFigure, shownListing } from '../safety/listings.ts'
+import { consentForm } from './watched-files.ts'
 
 export type ChangeList = {
   /** The newest first. */
-  changes: readonly (Change & { canRevert?: boolean; isSuspect?: boolean })[]
+  changes: readonly (Change & {
+    canRevert?: boolean
+    isSuspect?: boolean
+    differences?: readonly { title: string; lines: string[] }[]
+  })[]
+  /** Only for an admin. `vmid` has its site. */
+  files?: { vmid: string; keepsCopies: boolean } | undefined
   /** Keys of the objects whose package log could not be read. */
   unread?: readonly string[]
   /** Set for the changes before an incident. `began` in ms. */
@@ -67,11 +82,18 @@ const packageLine = ({ name, before, after }: PackageChange): string => {
   return after ? `${name} ${after} installed` : `${name} ${before} removed`
 }
 
+const describePermissions = (version: FileVersion | undefined): string =>
+  `${version?.uid}:${version?.gid} ${version?.mode}`
+
+const fileLine = ({ path, how, before, after }: FileChange): string => {
+  if (how === 'permissions')
+    return `${path}: owner and mode ${describePermissions(before)} → ${describePermissions(after)}`
+  return how === 'unproved' ? `${path}: edited before Jarvis first saw it` : `${path}: ${how}`
+}
+
 const describeItems = (change: Change): string[] => {
   if (change.kind === 'configuration') return change.items.map(settingLine)
-  return change.kind === 'files'
-    ? change.items.map(({ path, how }) => `${path}: ${how}`)
-    : change.items.map(packageLine)
+  return change.kind === 'files' ? change.items.map(fileLine) : change.items.map(packageLine)
 }
 
 export const linesOf = (change: Change): string[] =>
@@ -93,15 +115,20 @@ const revertForm = (incident: number, { id }: Change, how: Parameters<typeof but
 
 const changeBlock = (change: ChangeList['changes'][number], list: ChangeList, m: Moment): Html => {
   const lines = linesOf(change)
-  const rest = change.kind === 'packages' ? lines.splice(MOST_LINES) : []
+  const rest = change.kind === 'configuration' ? [] : lines.splice(MOST_LINES)
   const time = timeOf(change, list, m)
   return html`<div class="change"><h3>${headingOf(change, list)} <span class="note">${time}</span></h3>
-${lineList(lines)}${rest.length > 0 ? html`<details><summary>${rest.length} more</summary>${lineList(rest)}</details>` : ''}${
+${lineList(lines)}${rest.length > 0 ? html`<details><summary>${rest.length} more</summary>${lineList(rest)}</details>` : ''}${(change.differences ?? []).map((one) => listingFigure(shownListing({ ...one, isDiff: true })))}${
   change.canRevert && change.isSuspect && list.incident
     ? revertForm(list.incident.id, change, { text: 'Revert…', label: `Revert the change ${time}` })
     : ''
 }</div>`
 }
+
+const filesNote = ({ files }: ChangeList): Html | '' =>
+  files
+    ? html`${files.keepsCopies ? '' : consentForm(files.vmid)}<p><a href="${paths.guestFiles(files.vmid)}">Watched files</a></p>`
+    : ''
 
 export const changesPanel = (list: ChangeList | undefined, m: Moment): Html | '' =>
   list
@@ -111,7 +138,7 @@ export const changesPanel = (list: ChangeList | undefined, m: Moment): Html | ''
         state: 'fresh',
         now: m.now,
         limit: Number.POSITIVE_INFINITY,
-        body: html`${list.changes.slice(0, MOST_CHANGES).map((change) => changeBlock(change, list, m))}${notesOf(list).map((note) => html`<p class="note">${note}</p>`)}`,
+        body: html`${list.changes.slice(0, MOST_CHANGES).map((change) => changeBlock(change, list, m))}${notesOf(list).map((note) => html`<p class="note">${note}</p>`)}${filesNote(list)}`,
       })
     : ''
 
@@ -123,7 +150,7 @@ export const changeLines = (list: ChangeList | undefined, m: Moment): string[] =
         ...list.changes
           .slice(0, MOST_CHANGES)
           .flatMap((change) => [
-            `  ${headingOf(change, list)}, ${timeOf(change, list, m)}`,
+            `  ${headingOf(change, list)}, ${timeOf(change, list, m)} (change ${change.id})`,
             ...linesOf(change).map((line) => `    ${line}`),
           ]),
         ...notesOf(list).map((note) => `  ${note}`),

@@ -15,6 +15,9 @@ export const isBelow = (path: string, folder: string): boolean =>
 /** These folders belong to the whole system, or to many services. */
 const SHARED =
   /^\/(?:proc|sys|dev|run|var\/run|tmp|etc\/(?:ssh|sudoers[.\w]*|g?shadow|localtime|timezone))(?:\/|$)|\/\.ssh|^\/(?:root|home(?:\/[^/]+)?|usr|opt|srv|var(?:\/lib(?:\/docker)?|\/log)?|etc(?:\/(?:default|init\.d|cron[.\w]*|logrotate\.d|logcheck|pam\.d|apparmor\.d|ufw|systemd|ssl|security|profile\.d|sysctl\.d|insserv\.conf\.d|dhcp|network))?)$/
+
+export const isSharedPath = (path: string): boolean => SHARED.test(path)
+
 const MOST_ROOTS = 25
 
 const listValues = (block: string, word: string): string[] => [
@@ -29,7 +32,7 @@ const toRoot = (path: string): Root => ({ scope: path.startsWith('/etc/') ? 'who
 
 /** Of a disk beside the root disk, only folders of configuration are read, because a disk with media may sleep. */
 const mayRead = ({ path, scope }: Root, mounts: readonly string[][]): boolean => {
-  if (!isPlainPath(path) || SHARED.test(path)) return false
+  if (!isPlainPath(path) || isSharedPath(path)) return false
   const [, type] = mounts.findLast(([at = '']) => isBelow(path, at)) ?? []
   if (type === undefined) return true
   const isLocal = new RegExp(`^(?:${LOCAL_TYPES}|tmpfs)$`).test(type)

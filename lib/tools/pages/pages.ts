@@ -14,6 +14,7 @@ export type Pages = {
   requestStep(incident: number, step: string, from: ToolRequest): Promise<Result>
   readUpdates(site: SiteId, vmid: number | undefined, reader: Reader): Promise<ReadResult>
   readBackups(site: SiteId, vmid: number, reader: Reader): Promise<ReadResult>
+  readChanges(site: SiteId, vmid: number): ReadResult
   readInside(site: SiteId, vmid: number, reader: Reader): Promise<ReadResult>
   readWork(site: SiteId, vmid: number): Announcement | undefined
   /** With `ms` 0, it ends the announcement. */

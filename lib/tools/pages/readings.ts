@@ -46,6 +46,16 @@ export const guestInside = defineReadOnlyTool({
     (await pagesOf(context)).readInside(context.site, vmid, reader),
 })
 
+export const changeList = defineReadOnlyTool({
+  name: 'change_list',
+  title: 'Changes of a guest',
+  description: 'Lists the changed files, packages, images and settings of a guest.',
+  topic: 'guests',
+  rules: reads('the changes of a guest'),
+  input: () => z.strictObject({ vmid: vmidInput }),
+  read: async (context, { vmid }) => (await pagesOf(context)).readChanges(context.site, vmid),
+})
+
 export const jobStatus = defineReadOnlyTool({
   name: 'job_status',
   title: 'Jobs',

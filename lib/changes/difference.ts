@@ -1,0 +1,36 @@
+/** The lines in which two versions of a file differ, masked. A mask can miss a password, so only admins see them. */
+import { lineDiff } from '../base/line-diff.ts'
+import { withoutSecrets } from '../base/mask/mask.ts'
+import type { FileCopies } from './copies.ts'
+import type { FileChange } from './types.ts'
+
+const MOST_LINES = 60
+const LONGEST_LINE = 300
+/** Configuration has many more forms than a log, so the whole rest of a line goes after such a name. */
+const AFTER_NAME =
+  /((?:pass(?<!(?:proxy|cgi|wsgi)_pass)|pwd|secret|token|salt|credential|psk|auth\b|key\b)[\w.-]*["']?[\s=:,>]+)\S.*/i
+/** Hashes of passwords, and keys without a name. */
+const RANDOM = /\$\w{1,8}\$\S{8,}|(?=[A-Za-z+=]*\d)[A-Za-z\d+=]{24,}/g
+const OF_PASSWORDS = /(?:secret|passw|credential|token)[^/]*$|\/users$/i
+
+const maskLine = (line: string, path: string): string => {
+  const text = withoutSecrets(line).slice(0, LONGEST_LINE)
+  if (OF_PASSWORDS.test(path)) return text.replace(/^(..(?:\s*[\w.-]+ ?[=:] ?(?=\S))?).+/, '$1***')
+  return text.replace(AFTER_NAME, '$1***').replace(RANDOM, '***')
+}
+
+export const maskedDifference = (path: string, before: string, after: string): string[] => {
+  const lines = lineDiff(before, after)
+  const shown = lines.slice(0, MOST_LINES).map((line) => maskLine(line, path))
+  return lines.length > MOST_LINES ? [...shown, '…'] : shown
+}
+
+/** Returns undefined without copies of both versions. */
+export const readDifference = (
+  { path, how, before, after }: FileChange,
+  copies: Pick<FileCopies, 'read'>,
+): string[] | undefined => {
+  if (how === 'permissions' || how === 'unproved') return undefined
+  const [was, is] = [before, after].map((one) => (one ? copies.read(one.id)?.toString() : ''))
+  return was === undefined || is === undefined ? undefined : maskedDifference(path, was, is)
+}

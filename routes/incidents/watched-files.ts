@@ -1,0 +1,161 @@
+/** The files that Jarvis follows in a guest, the consent to their copies, and the differences that admins see. */
+import * as z from 'zod'
+import { AppError } from '../../lib/base/errors.ts'
+import { isKeyOf, keyOf, parseKey } from '../../lib/base/keys.ts'
+import { harmless } from '../../lib/base/sanitize.ts'
+import { guestRef, splitKey } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
+import { readDifference } from '../../lib/changes/difference.ts'
+import { isFileOf } from '../../lib/changes/services/compare.ts'
+import { isPlainPath, isSharedPath } from '../../lib/changes/services/parse.ts'
+import type { GuestState } from '../../lib/cluster/state/types.ts'
+import type { ChangeList } from '../../views/incidents/changes.ts'
+import {
+  type WatchedFiles,
+  watchedFilesPage,
+  watchedFilesText,
+} from '../../views/incidents/watched-files.ts'
+import type { AppContext } from '../context.ts'
+import { guestIn } from '../http/find-or-404.ts'
+import { pageTypes, route } from '../http/route.ts'
+import { changed } from '../safety/record-change.ts'
+
+const MOST_PATHS = 20
+const MOST_DIFFERENCES = 3
+
+/** Contents are for an admin in person. `object` is a key with its site. */
+export const withDifferences = (
+  list: ChangeList | undefined,
+  { sites }: Pick<AppContext, 'sites'>,
+  { kind, scope }: { kind: string; scope: string },
+  object: string,
+): ChangeList | undefined => {
+  if (!list || kind !== 'person' || scope !== 'admin') return list
+  const { copies } = sites.home.changes
+  const changes = list.changes.map((change, index) => {
+    if (change.kind !== 'files' || index >= MOST_DIFFERENCES) return change
+    const differences = change.items.slice(0, MOST_DIFFERENCES).flatMap((item) => {
+      const lines = readDifference(item, copies)
+      return lines ? { title: item.path, lines } : []
+    })
+    return { ...change, differences }
+  })
+  const { site, key } = splitKey(object)
+  const isSurveyed =
+    isKeyOf('guest', key) && sites.find(site)?.changes.surveyOf(Number(parseKey(key).ref))
+  return {
+    ...list,
+    changes,
+    files: isSurveyed ? { vmid: parseKey(object).ref, keepsCopies: copies.isOn() } : undefined,
+  }
+}
+
+const readWatched = ({ sites }: AppContext, { site, vmid }: GuestState): WatchedFiles => {
+  const { changes } = sites.of(site)
+  const { services = [], files = {} } = changes.surveyOf(vmid) ?? {}
+  const { added, excluded } = changes.ownPathsOf(vmid)
+  return {
+    keepsCopies: changes.copies.isOn(),
+    added: [...added],
+    excluded: [...excluded],
+    services: services.map((service) => ({
+      name: service.name,
+      isCut: service.isCut === true,
+      files: Object.keys(files)
+        .filter((path) => files[path]?.stamp && isFileOf(service, path))
+        .sort(),
+    })),
+  }
+}
+
+const names = () => z.array(z.string())
+const filesRoute = {
+  path: paths.guestFiles(':vmid'),
+  scope: 'admin',
+  params: { vmid: 'The number of the guest.' },
+  response: () =>
+    z.object({
+      keepsCopies: z.boolean(),
+      added: names(),
+      excluded: names(),
+      services: z.array(z.object({ name: z.string(), isCut: z.boolean(), files: names() })),
+    }),
+} as const
+
+export const showWatchedFiles = route(
+  {
+    ...filesRoute,
+    method: 'get',
+    summary: 'The files whose changes Jarvis records in a guest.',
+    types: pageTypes,
+  },
+  ({ params, send }, app) => {
+    const guest = guestIn(app.cluster.snapshot(), params.vmid)
+    const watched = readWatched(app, guest)
+    return send({
+      html: () =>
+        watchedFilesPage({
+          ...watched,
+          vmid: guestRef(guest),
+          name: guest.name,
+          now: app.clock.now(),
+        }),
+      text: () => watchedFilesText(watched),
+      json: () => watched,
+    })
+  },
+)
+
+const parsePaths = (text: string): string[] => {
+  const all = [
+    ...new Set(text.split(/[\r\n]+/).map((line) => line.trim().replace(/(.)\/+$/, '$1'))),
+  ].filter(Boolean)
+  const wrong = all.find((path) => !isPlainPath(path))
+  if (wrong)
+    throw new AppError('invalid', `Jarvis cannot follow ${harmless(wrong)}.`, {
+      next: 'Give one absolute path in each line, without blanks or wildcards.',
+    })
+  if (all.length > MOST_PATHS) throw new AppError('invalid', `Give at most ${MOST_PATHS} paths.`)
+  return all
+}
+
+const pathList = () =>
+  z.string().max(5000).optional().meta({ description: 'One path in each line.' })
+
+export const setWatchedFiles = route(
+  {
+    ...filesRoute,
+    method: 'post',
+    person: 'Only a person decides which files Jarvis reads.',
+    summary: 'Adds or excludes paths of a guest, or switches the copies of all guests on or off.',
+    body: () =>
+      z.strictObject({
+        added: pathList(),
+        excluded: pathList(),
+        copies: z.enum(['keep', 'delete']).optional(),
+      }),
+    outcomes: { 404: 'There is no such guest.' },
+  },
+  ({ c, params, body, done }, app) => {
+    const guest = guestIn(app.cluster.snapshot(), params.vmid)
+    const { changes, insides } = app.sites.of(guest.site)
+    const was = changes.ownPathsOf(guest.vmid)
+    const added = body.added === undefined ? was.added : parsePaths(body.added)
+    const excluded = body.excluded === undefined ? was.excluded : parsePaths(body.excluded)
+    const shared = added.find(isSharedPath)
+    if (shared)
+      throw new AppError(
+        'invalid',
+        `${shared} belongs to the whole system or its logins, so Jarvis does not follow it.`,
+      )
+    const describe = (): string =>
+      JSON.stringify({ copies: changes.copies.isOn(), paths: changes.ownPathsOf(guest.vmid) })
+    const before = describe()
+    changes.setOwnPaths(guest.vmid, { added, excluded })
+    if (body.copies) changes.copies.setOn(body.copies === 'keep')
+    const target = keyOf('guest', guestRef(guest))
+    changed(c, app, { key: `watched files of ${target}`, before, after: describe(), target })
+    void insides?.look(guest.vmid)
+    return done(paths.guestFiles(guestRef(guest)), { json: () => readWatched(app, guest) })
+  },
+)
