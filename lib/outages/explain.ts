@@ -12,7 +12,7 @@ import { allowRepair } from '../problems/inside-rules.ts'
 import { buildGuestButton } from '../problems/repair.ts'
 import { guestName } from '../problems/scene.ts'
 import type { Assessment, Evidence, Scene } from '../problems/types.ts'
-import { listStartedSince } from './diagnosis/needs.ts'
+import { isStore, listStartedSince } from './diagnosis/needs.ts'
 import { describeFlaw, meaningOfFlaw } from './errors/flaws.ts'
 import { checksOf } from './evidence/collect.ts'
 import { isPausedOnPurpose, isShutDownOnPurpose, outlastsBackupExcuse } from './evidence/excuses.ts'
@@ -230,6 +230,8 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
     [...distinct.values()].map((one) => sentenceOf(one, all)).filter(Boolean),
   )
   const [sentence, ...others] = sentences
+  // A recovery must say which of a web server and the service behind it was restarted.
+  const isApplication = diagnosis.service && !facts.needs?.some(({ need }) => !isStore(need.service))
   const explanation: Explanation = {
     outage,
     sentence,
@@ -245,7 +247,7 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
           ]
         : undefined,
       past: describePast(diagnosis.reason, diagnosis.detail, nameInPast(diagnosis, all)),
-      service: diagnosis.service && !meaning.lies ? nameOf(diagnosis.service.name) : undefined,
+      service: isApplication && !meaning.lies ? nameOf(diagnosis.service?.name) : undefined,
     },
     facts: [
       ...(guest || sentence

@@ -31,7 +31,7 @@ const OF_A_CHECK = /for user ''@|user "jarvis"|no PostgreSQL user name|\\x16\\x0
 
 /** A reboot may end these errors. */
 const OF_THE_SYSTEM =
-  /memory|device|busy|mount|timed? ?out|open files|temporarily|network|address|input.output|no space|read-only/i
+  /memory|device|busy|mount|timed? ?out|open files|temporarily|network|input.output|no space|read-only/i
 
 type Rated = LogLine & { kind: FlawKind | undefined; isNew: boolean; score: number }
 
@@ -66,6 +66,12 @@ const findHolder = (port: string | undefined, { name }: ExaminedService, { ports
   ports.find((one) => String(one.port) === port && one.owner && one.owner.name !== name)?.owner
     ?.name
 
+/** Another service listens on a port that this one had while it worked. That needs no help from the log. */
+const findTakenPort = (service: ExaminedService, inside: Inside): Flaw | undefined => {
+  const subject = service.closedPorts?.map(String).find((port) => findHolder(port, service, inside))
+  return subject ? { kind: 'port-taken', subject, holder: findHolder(subject, service, inside) } : undefined
+}
+
 const nameFlaw = (
   best: Rated,
   nearby: readonly Rated[],
@@ -77,9 +83,8 @@ const nameFlaw = (
   if (best.text.includes('requested working directory')) return { kind, subject: service.folder }
   const subjects = [best, ...nearby].map(({ text }) => findSubject(text, kind))
   if (kind !== 'port-taken') return { kind, subject: subjects.find(Boolean) }
-  const ports = [subjects[0], ...(service.closedPorts ?? []).map(String)]
-  const subject = ports.find((port) => findHolder(port, service, inside)) ?? subjects[0]
-  return { kind, subject, holder: findHolder(subject, service, inside) }
+  const [subject] = subjects
+  return findTakenPort(service, inside) ?? { kind, subject, holder: findHolder(subject, service, inside) }
 }
 
 /** A message may go on in the next line, and a line that names the file may leave the mistake to a later one. */
@@ -120,10 +125,11 @@ export const findError = (
   const [best] = lines
     .filter((line) => line.score > 1 && counts(line))
     .sort((a, b) => b.score - a.score)
+  const taken = hasFailed ? findTakenPort(service, inside) : undefined
   if (!best) {
     const last = lines.filter(({ isNew, lastAt }) => hasFailed && isNew && lastAt).slice(-2)
-    return last.length > 0
-      ? { lines: last.map(({ text }) => quoteLine(text)), flaw: undefined }
+    return last.length > 0 || taken
+      ? { lines: last.map(({ text }) => quoteLine(text)), flaw: taken }
       : undefined
   }
   const index = lines.indexOf(best)
@@ -132,10 +138,12 @@ export const findError = (
   const nearby = [...later, ...earlier].filter(
     ({ text, score }) => score > 1 || text.startsWith('/'),
   )
+  // A last word such as "could not open ports" follows the error that says why.
+  const prequel = best.kind || !hasFailed ? undefined : earlier.find(({ score, isNew }) => isNew && score > 1)
   const isOwnError = hasFailed && best.lastAt !== undefined && !OF_THE_SYSTEM.test(best.text)
   const sequel = findSequel(best, later)
   return {
-    lines: (sequel ? [best, sequel] : [best]).map(({ text }) => quoteLine(text)),
-    flaw: nameFlaw(best, nearby, service, inside) ?? (isOwnError ? { kind: 'other' } : undefined),
+    lines: [prequel, best, sequel].filter((line) => line !== undefined).map(({ text }) => quoteLine(text)),
+    flaw: nameFlaw(best, nearby, service, inside) ?? taken ?? (isOwnError ? { kind: 'other' } : undefined),
   }
 }
