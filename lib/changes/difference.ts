@@ -13,10 +13,13 @@ const AFTER_NAME =
 const RANDOM = /\$\w{1,8}\$\S{8,}|(?=[A-Za-z+=]*\d)[A-Za-z\d+=]{24,}/g
 const OF_PASSWORDS = /(?:secret|passw|credential|token)[^/]*$|\/users$/i
 
+export const maskSetting = (line: string): string =>
+  line.replace(AFTER_NAME, '$1***').replace(RANDOM, '***')
+
 const maskLine = (line: string, path: string): string => {
   const text = withoutSecrets(line).slice(0, LONGEST_LINE)
   if (OF_PASSWORDS.test(path)) return text.replace(/^(..(?:\s*[\w.-]+ ?[=:] ?(?=\S))?).+/, '$1***')
-  return text.replace(AFTER_NAME, '$1***').replace(RANDOM, '***')
+  return maskSetting(text)
 }
 
 export const maskedDifference = (path: string, before: string, after: string): string[] => {

@@ -44,6 +44,7 @@ export const watchedFilesPage = (
   const form = html`<form method="post" action="${paths.guestFiles(m.vmid)}"><p class="note">Give one file or folder in each line.</p>${pathField('added', 'Also watch', m.added)}${pathField('excluded', 'Leave out', m.excluded)}${button({ text: 'Save', kind: 'primary' })}</form>`
   return {
     title: TITLE,
+    assets: ['changes.css'],
     body: html`${head([guest, { text: TITLE }], { title: `${TITLE} of ${guest.text}`, facts: [] })}
 ${part('copies', 'Copies', m.keepsCopies ? deleteForm(m.vmid) : consentForm(m.vmid))}
 ${part('watched', 'Services', m.services.length > 0 ? html`${m.services.map(serviceBlock)}` : html`<p class="note">${NONE}</p>`)}

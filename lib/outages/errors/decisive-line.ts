@@ -1,5 +1,7 @@
 /** Picks the line of a log that explains a failure. Alerts, pages and the choice of a step all go by it. Pure. */
+
 import { minutes, seconds } from '../../base/clock.ts'
+import { maskSetting } from '../../changes/difference.ts'
 import type { ExaminedService, Inside, LogLine } from '../../cluster/inside/types.ts'
 import { classifyLine, type Flaw, type FlawKind } from './flaws.ts'
 import { findSubject, quoteLine } from './log-text.ts'
@@ -69,7 +71,9 @@ const findHolder = (port: string | undefined, { name }: ExaminedService, { ports
 /** Another service listens on a port that this one had while it worked. That needs no help from the log. */
 const findTakenPort = (service: ExaminedService, inside: Inside): Flaw | undefined => {
   const subject = service.closedPorts?.map(String).find((port) => findHolder(port, service, inside))
-  return subject ? { kind: 'port-taken', subject, holder: findHolder(subject, service, inside) } : undefined
+  return subject
+    ? { kind: 'port-taken', subject, holder: findHolder(subject, service, inside) }
+    : undefined
 }
 
 const nameFlaw = (
@@ -84,7 +88,13 @@ const nameFlaw = (
   const subjects = [best, ...nearby].map(({ text }) => findSubject(text, kind))
   if (kind !== 'port-taken') return { kind, subject: subjects.find(Boolean) }
   const [subject] = subjects
-  return findTakenPort(service, inside) ?? { kind, subject, holder: findHolder(subject, service, inside) }
+  return (
+    findTakenPort(service, inside) ?? {
+      kind,
+      subject,
+      holder: findHolder(subject, service, inside),
+    }
+  )
 }
 
 /** A message may go on in the next line, and a line that names the file may leave the mistake to a later one. */
@@ -128,9 +138,12 @@ export const findError = (
   const taken = hasFailed ? findTakenPort(service, inside) : undefined
   if (!best) {
     const last = lines.filter(({ isNew, lastAt }) => hasFailed && isNew && lastAt).slice(-2)
-    return last.length > 0 || taken
-      ? { lines: last.map(({ text }) => quoteLine(text)), flaw: taken }
-      : undefined
+    if (last.length === 0 && !taken) return undefined
+    // Such a line may repeat a line of the configuration.
+    return {
+      lines: last.map(({ text }) => maskSetting(quoteLine(text))),
+      flaw: taken ?? { kind: 'other' },
+    }
   }
   const index = lines.indexOf(best)
   const later = lines.slice(index + 1, index + 1 + NEARBY_LINES + 1).filter(counts)
@@ -139,11 +152,17 @@ export const findError = (
     ({ text, score }) => score > 1 || text.startsWith('/'),
   )
   // A last word such as "could not open ports" follows the error that says why.
-  const prequel = best.kind || !hasFailed ? undefined : earlier.find(({ score, isNew }) => isNew && score > 1)
+  const prequel =
+    best.kind || !hasFailed ? undefined : earlier.find(({ score, isNew }) => isNew && score > 1)
   const isOwnError = hasFailed && best.lastAt !== undefined && !OF_THE_SYSTEM.test(best.text)
   const sequel = findSequel(best, later)
   return {
-    lines: [prequel, best, sequel].filter((line) => line !== undefined).map(({ text }) => quoteLine(text)),
-    flaw: nameFlaw(best, nearby, service, inside) ?? taken ?? (isOwnError ? { kind: 'other' } : undefined),
+    lines: [prequel, best, sequel]
+      .filter((line) => line !== undefined)
+      .map(({ text }) => quoteLine(text)),
+    flaw:
+      nameFlaw(best, nearby, service, inside) ??
+      taken ??
+      (isOwnError ? { kind: 'other' } : undefined),
   }
 }

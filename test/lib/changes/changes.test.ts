@@ -27,6 +27,7 @@ const start = (t: { db: Db; now: number }, site?: string) => {
   const changes = createChanges({
     ...{ site, db: t.db, bus, log: silentLog, ssh: undefined },
     clock: { now: () => t.now },
+    copies: { sweep() {} },
     inventory: { onRead: (reader) => void readers.push(reader) },
     snapshot: () => ({ guests: [], nodes: [], tasks }),
   })

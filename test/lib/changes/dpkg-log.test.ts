@@ -35,17 +35,18 @@ dpkg('finds upgrades and installations in both files, each run by itself', () =>
     name: 'libudev1',
     before: '252.36-1~deb12u1',
     after: '252.38-1~deb12u1',
+    at: Date.parse('2025-06-24T14:36:25Z'),
   })
   assert.equal(
     runs.map(({ items }) => items.map((item) => Object.keys(item).join())),
-    [['name,before,after', 'name,before,after'], ['name,after']],
+    [['name,at,before,after', 'name,at,before,after'], ['name,at,after']],
   )
 })
 
 dpkg('a removal has no version after it', () => {
   const log = '2025-09-22 04:55:18 remove clang-19:amd64 1:19.1.7-3~deb12u1 <none>\n'
   const [run] = parseDpkg(outputFor({ 'dpkg.log': log }), Date.now())
-  assert.equal(run!.items, [{ name: 'clang-19', before: '1:19.1.7-3~deb12u1' }])
+  assert.equal(run!.items, [{ name: 'clang-19', at: run!.latest, before: '1:19.1.7-3~deb12u1' }])
 })
 
 dpkg('times follow the zone of the machine, with the summer time of their day', () => {
@@ -104,7 +105,7 @@ dpkg('reads the log of apk, whose times are UTC in every zone', () => {
     { name: 'libSvt_Av1', before: '3.1.2_git20250101-r0' },
   ]
   const runs = parseDpkg(outputFor({ 'apk.log': APK }, 'CET-1'), Date.now())
-  assert.equal(runs, [{ earliest: at, latest: at, items }])
+  assert.equal(runs, [{ earliest: at, latest: at, items: items.map((one) => ({ ...one, at })) }])
   assert.equal(parseDpkg(outputFor({ 'apk.log': '' }), Date.now()), [])
 })
 

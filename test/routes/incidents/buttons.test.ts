@@ -129,6 +129,34 @@ const failedRestore = all(
   },
   pause(minutes(1)),
 )
+const checkedPage =
+  (vmid: number, port: number): Cause =>
+  async ({ checks, world, sites }) => {
+    const [name, http] = [`page ${port}`, `http://${world.guest(vmid)!.net.ip}:${port}/`]
+    await sites.home.insides.look(vmid)
+    checks.add([{ definition: checkShape.parse({ name, http, guest: vmid }) }], person.name)
+    checks.start()
+    await checks.runNow(name)
+  }
+/** The server has just started, so its silence proves no hang. */
+const stall = (client, server): void => {
+  client.conduct = { answers: 'silent', isAccepting: true }
+  server.conduct = { answers: 'silent' }
+  server.onStart = () => Object.assign(client, { conduct: undefined })
+}
+const stalledUnit: Cause = ({ world }) => {
+  const inside = insideOf(world.guest(303)!)
+  const [application, broker] = inside.units
+  inside.servers = [{ vmid: 303, port: 1883 }]
+  broker.startedAt = world.now()
+  stall(application, broker)
+}
+const stalledContainer: Cause = ({ world: { docker } }) => {
+  const [application, model] = ['ai-open-webui-1', 'ai-llama-1'].map(docker.find)
+  application.dependsOn = ['llama']
+  docker.restart(model)
+  stall(application, model)
+}
 const hungContainer: Cause = async ({ checks, world, pass }) => {
   const http = `http://${world.guest(103)!.net.ip}:3000/`
   const definition = checkShape.parse({
@@ -272,6 +300,20 @@ const groups: Record<string, Case[]> = {
       },
       inVain: 'guest_unit_restart',
     },
+  ],
+  'services that wait for another': [
+    runs(
+      'check.down',
+      all(checkedPage(303, 8123), stalledUnit, pause(minutes(4))),
+      'restart-needed-service',
+      ['guest_unit_restart'],
+    ),
+    runs(
+      'check.down',
+      all(checkedPage(103, 3000), stalledContainer, pause(minutes(4))),
+      'restart-needed-service',
+      ['guest_docker_restart'],
+    ),
   ],
   'virtual machines without a check': [
     runs(

@@ -1,0 +1,181 @@
+/** The record of a service under the real systemd: what is found, what is sent, and what is blamed. */
+import { execFile } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import * as assert from 'uvu/assert'
+import { days, hours } from '../../../lib/base/clock.ts'
+import { createChanges } from '../../../lib/changes/changes.ts'
+import { createFileCopies } from '../../../lib/changes/copies.ts'
+import { readDifference } from '../../../lib/changes/difference.ts'
+import { createInsides } from '../../../lib/cluster/inside/insides.ts'
+import { dataFilesIn } from '../../../lib/db/backup-files.ts'
+import { listOpenChanges } from '../../../lib/outages/suspects/open-changes.ts'
+import { rankChanges } from '../../../lib/outages/suspects/rank.ts'
+import { openTestDb } from '../../support/database.ts'
+import { suiteNeeding } from '../../support/requirements.ts'
+import { bootSystem, noSystemd } from '../../support/systemd.ts'
+import { until } from '../../support/until.ts'
+
+const test = suiteNeeding('the record of a real service', noSystemd())
+
+const SETUP = `mkdir -p /etc/shop /var/lib/shop
+printf 'workers 4\\nrequirepass Quince7Marmalade\\n' >/etc/shop/shop.conf
+echo 'colour blue' >/etc/shop/theme.conf; echo '# notes' >/etc/shop/extra.conf
+echo '-----BEGIN PRIVATE KEY-----' >/etc/shop/tls.pem; echo 1 >/var/lib/shop/shop.db
+printf '[Service]\\nExecStart=/usr/bin/node /mnt/shop.js\\n' >/etc/systemd/system/shop.service
+systemctl start shop`
+
+test.before(async (t) => {
+  t.folder = mkdtempSync(join(tmpdir(), 'jarvis-record-'))
+  writeFileSync(join(t.folder, 'shop.js'), "require('net').createServer().listen(8080)")
+  t.system = await bootSystem(t.folder)
+  await t.system.sh(SETUP)
+  await until(async () => (await t.system.sh('ss -ltn')).said.includes(':8080'))
+  Object.assign(t, {
+    db: await openTestDb(),
+    now: days(20_000),
+    scripts: [],
+    copies: createFileCopies(t.folder),
+  })
+  const exec = (_, words) =>
+    new Promise((done) => {
+      const line = words.slice(words.indexOf('sh'))
+      t.scripts.push(/^# jarvis (\S+)/.exec(line[2])?.[1])
+      execFile('nsenter', ['--all', `--target=${t.system.pid}`, ...line], (error, stdout) =>
+        done({ code: error?.code ?? 0, stdout }),
+      )
+    })
+  const guests = [{ vmid: 100, node: 'pve', kind: 'lxc', condition: 'running', uptime: 999 }]
+  const bus = { on: () => () => {} }
+  const common = {
+    db: t.db,
+    bus,
+    ssh: { exec },
+    clock: { now: () => t.now },
+    log: { debug() {}, warn() {} },
+    snapshot: () => ({ guests, nodes: [], tasks: [] }),
+  }
+  t.changes = createChanges({ ...common, copies: t.copies, inventory: { onRead() {} } })
+  const { surveyor } = t.changes
+  const insides = createInsides({
+    ...common,
+    surveyor,
+    actions: bus,
+    everyMs: hours(1),
+    isWindows: () => false,
+    onRead() {},
+  })
+  /** Runs the commands, and looks an hour later. Returns the names of the scripts that this took. */
+  t.after = async (commands = 'true') => {
+    await t.system.sh(commands)
+    t.now += hours(1)
+    await insides.look(100)
+    return t.scripts.splice(0)
+  }
+  t.edits = () => t.changes.of('guest/100').filter(({ kind }) => kind === 'files')
+  t.blame = (error, flaw, failedLoadAt = t.now) => {
+    const survey = t.changes.surveyOf(100)
+    const open = listOpenChanges({
+      service: survey.services[0],
+      survey,
+      changes: t.edits(),
+      copies: t.copies,
+      passedAt: 0,
+      error,
+      flaw,
+    })
+    return rankChanges(open, { since: failedLoadAt || t.now, failedLoadAt, flaw })
+      .map(({ subject, evidence, isCause }) => `${subject} ${evidence}${isCause ? ' cause' : ''}`)
+      .sort()
+  }
+})
+test.after(async ({ system, folder }) => {
+  await system?.close()
+  rmSync(folder, { recursive: true })
+})
+
+test('contents are copied only with consent, and a private key never', async (t) => {
+  const isCopied = (name) => t.copies.has(t.changes.surveyOf(100).files[`/etc/shop/${name}`].id)
+  await t.after()
+  assert.not.ok(isCopied('shop.conf'))
+  t.copies.setOn(true)
+  await t.after()
+  assert.equal([isCopied('shop.conf'), isCopied('tls.pem'), t.edits()], [true, false, []])
+})
+
+test('while only data changes, a look reads no file and writes nothing', async (t) => {
+  await t.after()
+  const countWrites = () => t.db.first('select total_changes() n').n
+  const before = countWrites()
+  assert.equal(await t.after('echo 2 >>/var/lib/shop/shop.db'), ['look'])
+  assert.is(countWrites(), before)
+})
+
+test('of three edits, only the one that the error names is the cause', async (t) => {
+  await t.after(
+    "cd /etc/shop; sed -i s/workers/max_wrokers/ shop.conf; echo 'colour red' >theme.conf; echo '# more' >>extra.conf",
+  )
+  assert.equal(t.blame("unknown option 'max_wrokers'", { kind: 'bad-config' }), [
+    '/etc/shop/shop.conf named cause',
+    '/etc/shop/theme.conf first-start',
+  ])
+})
+
+test('without such an error none is, also when the start comes weeks later', (t) => {
+  assert.equal(t.blame('', undefined, t.now + days(30)), [
+    '/etc/shop/shop.conf first-start',
+    '/etc/shop/theme.conf first-start',
+  ])
+})
+
+test('a crash without a start only has edits that came shortly before', (t) => {
+  assert.equal(t.blame('', undefined, 0), [
+    '/etc/shop/shop.conf nearby',
+    '/etc/shop/theme.conf nearby',
+  ])
+})
+
+test('the password is in no difference, no row and no backup without secrets', (t) => {
+  const item = t
+    .edits()
+    .flatMap(({ items }) => items)
+    .find(({ path }) => path.endsWith('shop.conf'))
+  assert.equal(readDifference(item, t.copies), [
+    '- workers 4',
+    '+ max_wrokers 4',
+    '  requirepass ***',
+  ])
+  assert.not.match(JSON.stringify([t.edits(), t.changes.surveyOf(100)]), 'Quince')
+  assert.equal(dataFilesIn(t.folder, { withSecrets: false, except: [] }).paths, ['shop.js'])
+})
+
+test('a service that has loaded its edits and works has cleared them', async (t) => {
+  await t.after('systemctl restart shop')
+  await t.after()
+  assert.equal(t.blame("unknown option 'max_wrokers'"), [])
+})
+
+test('a chown -R is one change, and so is a rename', async (t) => {
+  await t.after('chown -R 7 /var/lib/shop; mv /etc/shop/theme.conf /etc/shop/look.conf')
+  const kinds = t
+    .edits()
+    .slice(0, 2)
+    .map(({ items }) => items.map(({ how }) => how).join())
+  assert.equal(kinds.sort(), ['added,deleted', 'permissions,permissions'])
+})
+
+test('a file that keeps changing keeps its proved version and the four newest', async (t) => {
+  for (let round = 1; round <= 6; round++)
+    await t.after(`echo 'workers ${10 ** round}' >/etc/shop/shop.conf`)
+  const items = t
+    .edits()
+    .flatMap(({ items }) => items)
+    .filter(({ path }) => path.endsWith('shop.conf'))
+  t.now += days(20_000)
+  t.changes.sweep()
+  assert.is(items.length, 5)
+  assert.match(String(t.copies.read(items.at(-1).before.id)), 'max_wrokers')
+})
+
+test.run()
