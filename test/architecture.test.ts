@@ -69,12 +69,24 @@ const arrows: Record<string, string[]> = {
     'memory',
     'claude',
     'changes',
+    'reverts',
     'environments',
     'job-steps',
     'restores',
     'updates',
     'schedules',
     'space',
+  ],
+  reverts: [
+    'base',
+    'proxmox',
+    'cluster',
+    'changes',
+    'problems',
+    'jobs',
+    'job-steps',
+    'restores',
+    'updates',
   ],
   space: ['base', 'proxmox', 'cluster', 'problems', 'jobs', 'job-steps', 'restores', 'updates'],
   'job-steps': ['base', 'proxmox', 'cluster', 'jobs'],
@@ -113,6 +125,8 @@ const LISTS = ['lib/problems/subjects', 'lib/alerts/channels', 'cli/commands', '
 /** The module of a file: its folder in lib/, or its top folder. Configuration and former names belong to the base. */
 const moduleOf = (file: string): string => {
   const [top = '', folder = ''] = file.split('/')
+  // The rules of problems read the record of changes, and the job that takes one back builds on those rules.
+  if (file.startsWith('lib/changes/revert/')) return 'reverts'
   // Outages are the problems of services, and use the same scenes and repairs.
   if (top === 'lib' && folder === 'outages') return 'problems'
   if (top === 'lib') return ['config', 'compat'].includes(folder) ? 'base' : folder

@@ -69,7 +69,8 @@ const print = (reply: unknown, takes = 0): Answer => ({ ...lines(JSON.stringify(
 const encode = (text: string): string => Buffer.from(text).toString('base64')
 
 const callAgent = (guest: Guest, words: string[], world: World, runInGuest: RunInGuest): Answer => {
-  const [limit, , command = '', script = '', , ...args] = words
+  const [limit, , asked = '', script = '', , ...args] = words
+  const command = asked === 'feed' ? 'exec' : asked
   if (!guest.agent) return { code: NO_SOCKET }
   if (!isAgentStarted(guest, world) || haltOf(guest)) return { code: SILENT }
   const error = refusalOf(guest, command)

@@ -52,6 +52,7 @@ const FAR_REACHING = [
   'guest_command',
   'guest_configure',
   'guest_revert_change',
+  'change_revert',
   'guest_rollback',
   'guest_update_revert',
   'guest_restore_over',

@@ -2,6 +2,7 @@
 
 import type { Clock } from '../base/clock.ts'
 import type { SiteId } from '../base/sites.ts'
+import type { Changes } from '../changes/changes.ts'
 import type { CheckState } from '../checks/types.ts'
 import type { BackupOwners } from '../cluster/backup-owners.ts'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -19,6 +20,7 @@ export type JobSite = {
   clock: Clock
   proxmox: Proxmox
   cluster: Cluster
+  changes: Changes
   owners: BackupOwners
   /** Undefined without an SSH key. */
   ssh: Pick<Ssh, 'exec'> | undefined

@@ -220,7 +220,9 @@ export const createToolSteps = (
     for (;;) {
       const job = jobs.find(id)
       if (job?.state === 'done') return job.steps.at(-1)?.text ?? job.text ?? 'done'
-      if (job?.state !== 'running') throw new AppError('failed', job?.text ?? 'The job is unknown.')
+      const code = job?.code === 'persists' ? job.code : undefined
+      if (job?.state !== 'running')
+        throw new AppError('failed', job?.text ?? 'The job is unknown.', { code })
       await sleep(clock, LOOK_EVERY_MS, signal).catch((reason) => {
         if (reason instanceof AppError && jobs.find(id)?.state === 'running') jobs.cancel(id, by)
         throw reason

@@ -1,5 +1,6 @@
 /** The jobs that restore and update, and the clean-up after them. */
 
+import { changeRevertJob } from '../changes/revert/job.ts'
 import { guestKey } from '../job-steps/holds.ts'
 import type { Holds } from '../jobs/holds.ts'
 import type { Jobs } from '../jobs/jobs.ts'
@@ -34,6 +35,7 @@ const kindsOf = (services: Services) => ({
   updateRehearsal: rehearsalJob(services),
   updateAccept: acceptJob(services),
   updateRevert: revertJob(services),
+  changeRevert: changeRevertJob(services),
   spaceFree: freeJob(services),
   nodeUpdate: nodeUpdateJob(services),
 })

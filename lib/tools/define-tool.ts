@@ -12,6 +12,7 @@ import { keyIn, type SiteId } from '../base/sites.ts'
 import type { ActionRules, ReadRules, ToolRules, Wording } from '../base/tools/types.ts'
 import type { ToolTopic } from '../base/topic-words.ts'
 import type { Changes } from '../changes/changes.ts'
+import type { FileChange } from '../changes/types.ts'
 import type { Checks } from '../checks/checks.ts'
 import type { Claude } from '../claude/claude.ts'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -149,6 +150,8 @@ export type Plan = {
   keepsData?: boolean | undefined
   /** Text that the card shows in full. It is as its author wrote it, so views must clean it. */
   listings?: Listing[] | undefined
+  /** Versions of files, by their ids. Their lines are read when an admin looks at the card, and are never stored with it. */
+  differences?: FileChange[] | undefined
   /** Only an admin may approve it, although other calls of its tool need none. */
   needsAdmin?: boolean | undefined
   option?: PlanOption | undefined

@@ -4,6 +4,7 @@ import { nearest } from '../base/suggest.ts'
 import type { Requester } from './action-store.ts'
 import { backupServerRun, backupServerVerify } from './backup-servers/run.ts'
 import { backupServerStatus } from './backup-servers/status.ts'
+import { changeRevert } from './changes/revert.ts'
 import { claudeAnswer } from './claude/answer.ts'
 import { claudeCommit, claudeDiscard, claudeUndoDiscard } from './claude/changes.ts'
 import { claudeDispatch } from './claude/dispatch.ts'
@@ -258,6 +259,7 @@ export const tools: readonly Tool[] = [
   guestDiskGrow,
   guestConfigure,
   guestRevertChange,
+  changeRevert,
   serviceStart,
   journalTrim,
   crashEvidenceSet,

@@ -57,6 +57,7 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
     clock,
     proxmox,
     cluster,
+    changes: sites.of(id).changes,
     owners,
     checksOf,
     ssh: hasSshKey ? sshOfSite(ssh, id) : undefined,

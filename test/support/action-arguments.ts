@@ -63,6 +63,7 @@ export const ARGS: Record<string, Record<string, unknown>> = {
   guest_disk_grow: { vmid: 303 },
   guest_configure: { vmid: 303, cores: 1 },
   guest_revert_change: { vmid: 303, change: 1 },
+  change_revert: { vmid: 303, changes: [1] },
   service_start: { node: 'agent1', service: 'smbd' },
   journal_trim: { node: 'agent1' },
   package_cache_clean: { node: 'pve' },

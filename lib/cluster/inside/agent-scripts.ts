@@ -26,6 +26,7 @@ sub dial {
  * `exec`, a script and the arguments of `sh -s` follow. Prints the last answer of the agent. The byte 255
  * makes the agent drop the rest of an earlier request (QEMU, qga/qapi-schema.json, guest-sync-delimited).
  * The braces make the shell read the whole script before a command of it can read from the same input.
+ * `feed` is an `exec` that passes the standard input on to the script.
  */
 export const AGENT = String.raw`# jarvis agent
 ${PRELUDE}
@@ -44,8 +45,10 @@ sub ask {
   within(15, sub { print $socket qq({"execute":"guest-$name","arguments":{$arguments}}\n); scalar <$socket> }) // ''
 }
 sub quoted { '"' . ($_[0] =~ s/["\\\x00-\x1f]/sprintf '\\u%04x', ord $&/ger) . '"' }
+my $input = '</dev/null';
+($command, $input) = ('exec', "<<'JARVIS_INPUT'\n" . join('', <STDIN>) . 'JARVIS_INPUT') if $command eq 'feed';
 my $arguments = $command ne 'exec' ? '' : sprintf '"path":"sh","capture-output":true,"arg":[%s],"input-data":"%s"',
-  join(',', map { quoted($_) } '-s', @words), encode_base64("{ shift\n$script\n} </dev/null\n", '');
+  join(',', map { quoted($_) } '-s', @words), encode_base64("{ shift\n$script\n} $input\n", '');
 my $answer = ask($command, $arguments) // exit ${SILENT};
 $answer or exit ${SLOW};
 my ($pid) = $answer =~ /^\{"return": ?\{"pid": ?(\d+)/;

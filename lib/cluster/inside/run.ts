@@ -15,6 +15,8 @@ export type InsideCall = {
   script: string
   /** `$1`, `$2` … of the script; no shell interprets them. */
   args?: readonly string[]
+  /** Whole lines for its standard input, which no command line shows. None of them may be `JARVIS_INPUT`. */
+  input?: string | undefined
   timeoutMs: number
   /** In a VM, the agent is first asked for the result after this time, and logs a line for each question. */
   firstPollMs?: number | undefined
@@ -59,14 +61,27 @@ const toResult = (ran: ExecResult): InsideResult => {
 export const runInside = async (
   ssh: Pick<Ssh, 'exec'>,
   { kind, node, vmid }: GuestRef,
-  { script, args = [], timeoutMs, firstPollMs = FIRST_POLL_MS, maxBytes, signal }: InsideCall,
+  {
+    script,
+    args = [],
+    input,
+    timeoutMs,
+    firstPollMs = FIRST_POLL_MS,
+    maxBytes,
+    signal,
+  }: InsideCall,
 ): Promise<InsideResult> => {
-  const options = { timeoutMs, ...(maxBytes && { maxBytes }), ...(signal && { signal }) }
+  const options = {
+    timeoutMs,
+    ...(input && { input }),
+    ...(maxBytes && { maxBytes }),
+    ...(signal && { signal }),
+  }
   if (kind === 'lxc')
     return ssh.exec(node, [...enterContainer(vmid), 'sh', '-c', script, 'sh', ...args], options)
   // The agent logs the arguments, so the first one tells what this is.
   const name = `jarvis-${/^# jarvis (\S+)/.exec(script)?.[1] ?? 'script'}`
-  const call = buildAgentCall(vmid, 'exec', { timeoutMs, firstPollMs })
+  const call = buildAgentCall(vmid, input ? 'feed' : 'exec', { timeoutMs, firstPollMs })
   options.timeoutMs += REQUEST_MS
   if (maxBytes) options.maxBytes = Math.ceil(maxBytes * ENCODED_SHARE)
   return toResult(await ssh.exec(node, [...call, script, name, ...args], options))

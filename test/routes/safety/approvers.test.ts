@@ -84,6 +84,7 @@ approvers('deleting a guest and shell commands stay with admins', async (t) => {
     'guest_command',
     'run_command',
     'environment_reset',
+    'change_revert',
     'ssh_passwords_off',
   ])
 })
