@@ -80,11 +80,16 @@ const selectAttempts = (plan: DecidedPlan, { attempts, now }: Situation): Attemp
     .filter((one) => isAttemptOf(one, plan))
     .filter(({ job }) => job.startedAt >= (plan.countsFrom ?? 0) && job.startedAt <= now)
 
-const wasJustRefused = (plan: DecidedPlan, situation: Situation): boolean => {
-  const [{ result, job, isOfThisOutage } = {}] = selectAttempts(plan, situation)
-  const isRecent = situation.now - (job?.endedAt ?? 0) < REFUSED_MS
-  return result === 'refused' && job?.by.kind === 'person' && isOfThisOutage === true && isRecent
-}
+export const isFreshRefusal = ({ result, job, isOfThisOutage }: Attempt, now: number): boolean =>
+  result === 'refused' &&
+  job.by.kind === 'person' &&
+  isOfThisOutage &&
+  now - (job.endedAt ?? 0) < REFUSED_MS
+
+const wasJustRefused = (plan: DecidedPlan, situation: Situation): boolean =>
+  selectAttempts(plan, situation)
+    .slice(0, 1)
+    .some((one) => isFreshRefusal(one, situation.now))
 
 const hasGivenWay = (plan: DecidedPlan, situation: Situation): boolean =>
   plan.runbook.isTriedOnce === true &&
@@ -146,7 +151,10 @@ const chooseSteps = (plans: readonly DecidedPlan[], situation: Situation) => {
       runbook.does === 'service' && !losesNothing && doesNotLast(runbook.name, situation.attempts),
   )
   const advised = left.filter(({ decision }) => !decision.isDiscouraged)
-  const next = advised.find((plan) => plan !== relapsed) ?? advised[0]
+  const next =
+    advised.find(({ runbook }) => runbook.leads) ??
+    advised.find((plan) => plan !== relapsed) ??
+    advised[0]
   const others = plans.filter((plan) => plan !== next)
   const other =
     others.find((plan) => left.includes(plan) && plan.runbook.isAlternative) ??
@@ -154,7 +162,9 @@ const chooseSteps = (plans: readonly DecidedPlan[], situation: Situation) => {
     others.find((plan) => wasJustRefused(plan, situation)) ??
     others.find((plan) => left.includes(plan) && plan.decision.isDiscouraged) ??
     others.find((plan) => plan.losesNothing) ??
-    others.find((plan) => next?.runbook.isAlternative && left.includes(plan))
+    others.find(
+      (plan) => (next?.runbook.isAlternative || next?.runbook.leads) && left.includes(plan),
+    )
   // A harsher step never starts by itself while a milder one waits for its time.
   const first = left.find(
     ({ decision }) =>

@@ -153,7 +153,7 @@ const decideByEvidence = (step: StepKind, facts: Facts): Decision => {
     const { backup } = meaningOfFlaw(flaw)
     if (step === 'reboot' || step === 'force-stop') return NEVER
     // A restore loses a day of data, which is too much for a mistake in one file.
-    if ((step === 'search' || step === 'restore') && backup !== 'next')
+    if (((step === 'search' && !lacksCopy(outage)) || step === 'restore') && backup !== 'next')
       return backup && mayNeedWayBack(facts)
         ? { ...click('owners-choice'), isDiscouraged: true }
         : NEVER
@@ -331,6 +331,12 @@ const isRebootAllowed = (outage: Outage, now: number): boolean => {
   if (meaningOf(first.reason).isBroken) return true
   return now - since >= UNSEEN_REBOOT_MS && (!awaitsLook || callsFor('reboot', outage))
 }
+
+/** A file is at fault of which Jarvis has no copy, so a backup that works would provide that file. */
+export const lacksCopy = (outage: Outage | undefined): boolean =>
+  outage?.suspects?.some(
+    ({ isCause, kind, canRevert }) => isCause && kind === 'files' && !canRevert,
+  ) ?? false
 
 const callsFor = (step: StepKind, { diagnoses: [first] }: Outage): boolean =>
   first !== undefined && meaningOf(first.reason).guestStep === step

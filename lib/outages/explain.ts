@@ -231,7 +231,8 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
   )
   const [sentence, ...others] = sentences
   // A recovery must say which of a web server and the service behind it was restarted.
-  const isApplication = diagnosis.service && !facts.needs?.some(({ need }) => !isStore(need.service))
+  const isApplication =
+    diagnosis.service && !facts.needs?.some(({ need }) => !isStore(need.service))
   const explanation: Explanation = {
     outage,
     sentence,

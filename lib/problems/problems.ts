@@ -3,11 +3,11 @@
  * metrics, alerts and runbooks all draw from this list.
  */
 
-import { withSuspects } from '../outages/suspects/suspects.ts'
 import { isFresh } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
+import { withSuspects } from '../outages/suspects/suspects.ts'
 import { withoutHarmfulAdvice } from './backup-advice.ts'
 import { withOneCause } from './causes.ts'
 import { withCausesInGuests } from './causes-in-guests.ts'

@@ -58,6 +58,8 @@ export type RepairScene<Problem = Found> = {
   problemsOf?: ((object: string) => readonly Problem[]) | undefined
   /** The runbooks that were carried out in vain since the problem came. `hasFailed`: one of their steps has failed. */
   tried?: readonly { runbook: string; hasFailed: boolean }[] | undefined
+  /** The steps of those runbooks, and the steps that were just refused. */
+  spentSteps?: readonly AnyStep[] | undefined
   /** Two restarts of its service have each ended the problem only for a while. */
   keepsRelapsing?: boolean | undefined
   guest?: GuestFacts | undefined
@@ -118,6 +120,8 @@ export type Repair = {
   needsClick?: boolean | undefined
   /** It only starts what is down, so Jarvis repeats it with growing pauses. */
   losesNothing?: boolean | undefined
+  /** It has the main button, while Jarvis goes on with the earlier steps that it may take by itself. */
+  leads?: boolean | undefined
   /** It has a second button while a milder repair is the next step. */
   isAlternative?: boolean | undefined
   /** What lib/outages/decide.ts goes by. Default: `choice` with `needsClick`, and else `routine`. */

@@ -6,6 +6,7 @@ import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import { asItsSiteSees } from '../incidents/in-site.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { Incident } from '../incidents/store.ts'
+import { isFreshRefusal } from '../outages/course.ts'
 import { decideSteps } from '../outages/outages.ts'
 import type { DecidedPlan } from '../outages/plan.ts'
 import { type Attempt, doesNotLast, inputOf, wasInVain } from '../outages/plan.ts'
@@ -61,6 +62,9 @@ export const createPlanner = (options: PlanOptions) => {
       macOf: (node: string) => options.macOf?.(refIn(site, node)),
       guest: options.guestFacts?.(problem.object, incident),
       keepsRelapsing: doesNotLast(restartService.name, attempts),
+      spentSteps: attempts
+        .filter((one) => (one.isOfThisOutage && wasInVain(one)) || isFreshRefusal(one, clock.now()))
+        .flatMap(({ job }) => inputOf(job).steps),
       tried: attempts
         .filter((one) => one.isOfThisOutage && wasInVain(one))
         .map(({ job, result }) => ({

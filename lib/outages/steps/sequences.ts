@@ -1,7 +1,9 @@
 /** The repairs of an outage, the mildest first. */
+
 import type { Repair } from '../../problems/repair.ts'
 import { resumeGuest } from '../../problems/subjects/guests.ts'
 import { raiseMemory } from '../../problems/subjects/guests-down.ts'
+import { takeBackChange } from './changes.ts'
 import {
   findWorkingBackup,
   forceRestart,
@@ -22,6 +24,7 @@ import {
 export const CHECKED_STEPS: readonly Repair[] = [
   resumeGuest,
   restartService,
+  takeBackChange,
   restartNeed,
   revertChange,
   raiseMemory,
@@ -34,11 +37,22 @@ export const CHECKED_STEPS: readonly Repair[] = [
 ]
 
 /** Without a check, nothing could tell whether a reboot or a restore has helped. */
-export const UNIT_STEPS: readonly Repair[] = [restartUnit, revertImages, rollBackUpdate]
-export const CONTAINER_STEPS: readonly Repair[] = [startContainer, revertImages, rollBackUpdate]
+export const UNIT_STEPS: readonly Repair[] = [
+  restartUnit,
+  takeBackChange,
+  revertImages,
+  rollBackUpdate,
+]
+export const CONTAINER_STEPS: readonly Repair[] = [
+  startContainer,
+  takeBackChange,
+  revertImages,
+  rollBackUpdate,
+]
 
 /** Docker has tried restarts already, so a restart is the second button while a way back is left. */
 export const LOOP_STEPS: readonly Repair[] = [
+  takeBackChange,
   revertImages,
   rollBackUpdate,
   findWorkingBackup,

@@ -14,7 +14,7 @@ import {
   vmidOf,
 } from '../../problems/repair.ts'
 import type { Finding } from '../../problems/types.ts'
-import { selectToRepair } from '../decide.ts'
+import { lacksCopy, selectToRepair } from '../decide.ts'
 import { mayEndWithBoot, meaningOfFlaw } from '../errors/flaws.ts'
 import { liesElsewhere, meaningOf } from '../reasons.ts'
 import type { Diagnosis } from '../record.ts'
@@ -89,7 +89,8 @@ const staysNext = (
   scene: RepairScene,
 ): boolean => {
   const { flaw, suspectedNeed } = diagnosis ?? {}
-  if (flaw && !mayEndWithBoot(flaw)) return meaningOfFlaw(flaw).backup !== 'next'
+  if (flaw && !mayEndWithBoot(flaw))
+    return meaningOfFlaw(flaw).backup !== 'next' && !lacksCopy(problem.outage)
   return suspectedNeed !== undefined || hasFailedAtBoot(problem, scene)
 }
 

@@ -1,0 +1,92 @@
+/** The smallest ways back: one change after the other, and a stale lock file. */
+import { basename } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { conjugate, type Phrase } from '../../base/action-names.ts'
+import { minutes } from '../../base/clock.ts'
+import { capitalised } from '../../base/format.ts'
+import { type Repair, type RepairScene, vmidOf } from '../../problems/repair.ts'
+import type { Finding } from '../../problems/types.ts'
+import { listDiagnoses, type Suspect } from '../record.ts'
+import { nameWayBack } from '../suspects/words.ts'
+
+type WayBack = { args: Record<string, unknown>; phrase: Phrase }
+
+/** A start is tried first for a crash that nothing connects with the change. */
+const isWorthTrying = (
+  { evidence, at }: Suspect,
+  problem: Finding,
+  { tried = [] }: RepairScene,
+): boolean => {
+  const [{ flaw, cause, reason } = {}] = listDiagnoses(problem)
+  if (evidence === 'named' || evidence === 'first-start') return true
+  if (flaw) return flaw.kind !== 'damaged-data'
+  if (tried.length > 0 || reason === 'crash-loop') return true
+  return (
+    cause !== 'crashed' && cause !== 'stopped' && at > (problem.outage?.passedAt ?? 0) - minutes(1)
+  )
+}
+
+const listWaysBack = (problem: Finding, scene: RepairScene): WayBack[] => {
+  const [{ flaw, service } = {}] = listDiagnoses(problem)
+  const own = vmidOf(problem)
+  const toArgs = ([first, ...others]: readonly Suspect[]): WayBack['args'] => {
+    const { vmid, packages, canRevert } = first!
+    const args: WayBack['args'] = {
+      vmid,
+      changes: [first!, ...others].flatMap(({ changes }) => changes),
+    }
+    if (packages) args.packages = packages
+    if (service && vmid === own) args.service = service.name
+    if (!canRevert) args.backup = scene.guest?.workingBackup()?.volid
+    return args
+  }
+  const isInBackup = ({ kind, vmid }: Suspect): boolean =>
+    kind === 'files' && vmid === own && scene.guest?.workingBackup() !== undefined
+  const suspects = (problem.outage?.suspects ?? [])
+    .filter((one) => one.canRevert || isInBackup(one))
+    .filter((one) => isWorthTrying(one, problem, scene))
+  const ways = suspects.map((one): WayBack => ({ args: toArgs([one]), phrase: nameWayBack(one) }))
+  const files = suspects.filter(
+    ({ kind, vmid, canRevert }) => kind === 'files' && vmid === own && canRevert,
+  )
+  if (files.length > 1)
+    ways.push({ args: toArgs(files), phrase: [['revert', `${files.length} changes together`]] })
+  if (flaw?.kind === 'stale-lock' && flaw.subject && service)
+    ways.unshift({
+      args: { vmid: own, lock: flaw.subject, service: service.name },
+      phrase: [['set', `the lock file ${basename(flaw.subject)} aside`]],
+    })
+  return ways
+}
+
+export const findWayBack = (problem: Finding, scene: RepairScene): WayBack | undefined =>
+  listWaysBack(problem, scene).find(
+    ({ args }) =>
+      !scene.spentSteps?.some(
+        (step) =>
+          step.tool === 'change_revert' &&
+          isDeepStrictEqual(step.args.changes, args.changes) &&
+          step.args.backup === args.backup,
+      ),
+  )
+
+export const takeBackChange: Repair = {
+  name: 'take-back-change',
+  title: 'Take back a change',
+  when: 'A service fails after a change of its files, packages or image, or a stale lock file keeps it from starting. If that has not helped, the next suspect is offered.',
+  tools: ['change_revert'],
+  steps(problem, scene) {
+    const way = findWayBack(problem, scene)
+    return way && [{ tool: 'change_revert', args: way.args }]
+  },
+  words(problem, scene) {
+    const { phrase } = findWayBack(problem, scene)!
+    return { action: capitalised(conjugate(phrase, 'plain')), phrase }
+  },
+  needsClick: true,
+  leads: true,
+  isTriedOnce: true,
+  startsJob: true,
+  overWithinMs: minutes(3),
+  onRealNode: 'in part: with real applications, without Proxmox',
+}
