@@ -4,11 +4,12 @@ import { ownerCaveat } from '../../lib/base/backups/condition.ts'
 import { isFresh } from '../../lib/base/clock.ts'
 import { onlySite } from '../../lib/base/site-rows.ts'
 import { guestRef, siteOfKey, splitKey } from '../../lib/base/sites.ts'
+import { readDifference } from '../../lib/changes/difference.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
 import { riskOf } from '../../lib/safety/risk.ts'
 import type { Safety } from '../../lib/safety/safety.ts'
-import type { Plan } from '../../lib/tools/define-tool.ts'
+import type { Listing, Plan } from '../../lib/tools/define-tool.ts'
 import { toolNamed } from '../../lib/tools/registry.ts'
 import { whenOf } from '../../views/cluster/time-range.ts'
 import { actionWords, toolWords, verbWords } from '../../views/components/action-labels.ts'
@@ -62,6 +63,22 @@ export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
     option: plan.option,
     replaces: a.replaces,
   }
+}
+
+const MOST_DIFFERENCES = 10
+
+/** Returns the masked lines that a plan changes in files. They are only for an admin in a browser. */
+export const listDifferences = ({ sites }: Pick<AppContext, 'sites'>, a: Approval): Listing[] => {
+  const { differences = [] } = a.plan as Partial<Plan>
+  return differences.slice(0, MOST_DIFFERENCES).map((file) => {
+    const copies = sites.find(siteOfKey(a.target))?.changes.copies
+    const lines = copies && readDifference(file, copies)
+    return shownListing({
+      title: `What changes in ${file.path}`,
+      lines: lines ?? ['Jarvis does not have copies of both versions.'],
+      isDiff: lines !== undefined,
+    })
+  })
 }
 
 /** Its target is only the first of them, which may even be left out. */

@@ -37,7 +37,7 @@ import { approverIn, backTo, callerIn, idFrom, isPerson } from '../http/request.
 import { type Ctx, formOf, sendJson, sendPage, sendText } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { evidenceOf, loadEvidence } from './approval-evidence.ts'
-import { factsOf, isForSeveral } from './approval-facts.ts'
+import { factsOf, isForSeveral, listDifferences } from './approval-facts.ts'
 import { actionOf, jobOf, outcomeOf } from './approval-outcome.ts'
 import * as schemas from './schemas.ts'
 
@@ -442,10 +442,13 @@ const pageOf = (c: Ctx, app: AppContext, approval: Approval): ApprovalPage => {
   // An expired approval is closed, even if its state is not updated yet.
   const isOpen = a.state === 'open' && a.expiresAt > now
   const isQuestion = isOpen && isOwnClick(c, approval)
+  const facts = factsOf(app, a)
+  if (isOpen && isPerson(c) && callerIn(c).scope === 'admin' && formOf(c) === 'html')
+    facts.listings.push(...listDifferences(app, a))
   return {
     now,
     timeZone: config.timeZone,
-    facts: factsOf(app, a),
+    facts,
     waiting: lineOf(a),
     state: a.state === 'open' && !isOpen ? 'expired' : a.state,
     rule: a.rule,

@@ -1,4 +1,11 @@
+import { filesKind } from './files/contents.ts'
+import { lockKind } from './files/lock.ts'
+import { permissionsKind } from './files/permissions.ts'
 import type { RevertKind } from './types.ts'
 
 /** Stored jobs name these keys. A job keeps and changes in this order, and returns in reverse. */
-export const REVERT_KINDS: Record<string, RevertKind<unknown>> = {}
+export const REVERT_KINDS: Record<string, RevertKind<unknown>> = {
+  files: filesKind,
+  permissions: permissionsKind,
+  lock: lockKind,
+}

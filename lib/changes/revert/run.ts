@@ -14,6 +14,7 @@ const REFUSALS = {
     'Jarvis cannot keep the present state in {subject}. The disk may be full or read-only.',
   unwritable: 'Jarvis cannot write {subject}. Its disk may be full or read-only.',
   'too-many': '{subject} holds too many files to keep their owners and modes.',
+  'no-lock': '{subject} does not look like a lock file.',
   held: 'A running process holds the lock file {subject}.',
   shared: '{subject} lies on a share, so a process on another machine may hold it.',
   compose: 'Docker Compose could not start {subject}.',
