@@ -206,7 +206,7 @@ export const paths = {
     const query = given.map(([name, value]) => `${name}=${part(String(value))}`).join('&')
     return query ? `/updates?${query}` : '/updates'
   },
-  updatesOf: (what: 'guests' | 'nodes' | 'schedule' | 'probations') => `/updates/${what}`,
+  updatesOf: (what: 'guests' | 'nodes' | 'schedule' | 'probations' | 'holds') => `/updates/${what}`,
   drills: () => '/drills',
   runbooks: () => '/runbooks',
   runbook: (name: string) => `/runbooks/${part(name)}`,

@@ -134,6 +134,7 @@ import { guestUpdate } from './updates/guests.ts'
 import { nodeUpdate } from './updates/nodes.ts'
 import { guestPackagesRefresh } from './updates/refresh.ts'
 import { guestUpdateRehearse } from './updates/rehearse.ts'
+import { guestVersionRelease } from './updates/release-hold.ts'
 import { guestUpdateRevert } from './updates/revert.ts'
 import { nodeRollingReboot } from './updates/rolling-reboot.ts'
 import { guestUpdateSchedule } from './updates/schedule.ts'
@@ -191,6 +192,7 @@ export const tools: readonly Tool[] = [
   guestUpdateRehearse,
   guestUpdateSchedule,
   guestUpdateAccept,
+  guestVersionRelease,
   guestUpdateRevert,
   guestUpdateDue,
   guestUpdateLists,

@@ -4,6 +4,7 @@ import type { Db } from '../db/db.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { Advisory } from './application/advisories.ts'
 import type { ApplicationLook } from './application/look.ts'
+import { dropHolds, type Hold, isSuperseded } from './former/holds.ts'
 import type { TagLook } from './images/tag-look.ts'
 import type { ImageLook } from './images/types.ts'
 import { type Leftovers, withLastRefresh } from './leftovers.ts'
@@ -20,6 +21,7 @@ type Findings = {
   /** The last advisories of the application outlast its looks, because their website forgets them. */
   advisories: Advisory[]
   tags: TagLook[]
+  holds: Hold[]
   /** A clause that says why the guest needs a reboot. */
   reboot: string
   /** A clause that says what a rollback would not bring back. */
@@ -46,7 +48,7 @@ export type LookStore = {
   see(guest: InGuest, waiting: readonly Package[], now: number): void
   versionOf(guest: InGuest, update: Package): Version | undefined
   setTried(guest: InGuest, tried: readonly Package[], job: number, now: number): void
-  /** After a rollback, no look holds any more. The versions that were tried stay, and so do advisories. */
+  /** After a rollback, no look holds any more. The versions that were tried stay, and so do advisories and held versions. */
   outdate(guest: InGuest): void
   /** The next guest with this number is another one. */
   forget(guest: InGuest): void
@@ -84,7 +86,9 @@ export const createLookStore = (db: Db): LookStore => {
       }
     })
   const outdate: LookStore['outdate'] = (guest) => {
-    db.run("delete from update_looks where guest = ? and topic != 'advisories'", [guestRef(guest)])
+    db.run("delete from update_looks where guest = ? and topic not in ('advisories', 'holds')", [
+      guestRef(guest),
+    ])
     cache.delete(guestRef(guest))
   }
 
@@ -133,6 +137,7 @@ export const keepWaiting = (
 ): void => {
   looks.see(guest, waitingIn(look), look.at)
   looks.set(guest, kind, look)
+  dropHolds(looks, guest, (hold) => hold.at < look.at && isSuperseded(hold, waitingIn(look)))
   const { at, found } = look
   const advisories = found && 'application' in found ? found.application?.advisories : undefined
   if (advisories?.length) looks.set(guest, 'advisories', { at, found: advisories })

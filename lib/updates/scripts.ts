@@ -3,6 +3,7 @@
 import { guestScript } from '../cluster/inside/run.ts'
 import { LIST_UPGRADABLE } from '../cluster/upgradable.ts'
 import { detachedScript, UNCHANGED } from './detached.ts'
+import { APT_BACK } from './former/apt-scripts.ts'
 
 /** Exit codes of sysexits.h. */
 export const NOT_REFRESHED = 68
@@ -198,13 +199,14 @@ apt_install() {
   get -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold \\
     -o "DPkg::Pre-Invoke::=touch $dir/began" install "$@" || { [ -e "$dir/began" ] && return 1; return ${UNCHANGED}; }
   apt-mark showmanual | grep -vxF "$manual" | xargs -r apt-mark auto
-  [ -d /etc/pve ] || apt-get clean; return 0
+  [ -d /etc/pve ] || [ -n "$keeps_cache" ] || apt-get clean; return 0
 }
+${APT_BACK}
 ${APK_WORK}
 if command -v apt-get >/dev/null; then manager=apt; else manager=apk; fi
 "\${manager}_$verb" "$@" >"$dir/log" 2>&1 </dev/null
 echo $? >"$dir/exit"`,
 )
 
-/** Its arguments are `download`, `subset` or `install`, and then the packages. */
+/** Its arguments are `download`, `subset` or `install`, and then the packages. `APT_BACK` adds two verbs. */
 export const RUN = detachedScript('updates-run', WORK)

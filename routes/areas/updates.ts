@@ -1,6 +1,14 @@
 import type { Route } from '../http/route.ts'
+import { releaseHold } from '../updates/holds.ts'
 import { endProbation } from '../updates/probations.ts'
 import { saveSchedule, show, updateGuests, updateNodes } from '../updates/updates.ts'
 
 /** Updates of guests and nodes. */
-export const routes = (): Route[] => [show, updateGuests, updateNodes, saveSchedule, endProbation]
+export const routes = (): Route[] => [
+  show,
+  updateGuests,
+  updateNodes,
+  saveSchedule,
+  endProbation,
+  releaseHold,
+]

@@ -30,6 +30,7 @@ import { formOf, sendPage } from '../http/respond.ts'
 import { type Mistake, pageTypes, route } from '../http/route.ts'
 import { readBody } from '../http/validate.ts'
 import { refreshListsOfVms } from './fresh-lists.ts'
+import { holdSchema } from './holds.ts'
 import { probationSchema } from './probations.ts'
 import { scheduleSchema } from './schedule.ts'
 import { updatesIn } from './waiting.ts'
@@ -95,6 +96,7 @@ const response = () =>
         job: z.int().nullable().meta({ description: 'The update or rehearsal that runs' }),
         schedule: scheduleSchema(),
         probations: z.array(probationSchema()),
+        holds: z.array(holdSchema()),
         guests: z.array(
           z.strictObject({
             ...{ vmid: z.int(), name: z.string(), waiting: counted(), checks: z.int() },

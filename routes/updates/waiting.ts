@@ -1,6 +1,7 @@
 /** What waits in the guests and on the nodes of each site, for `/updates` and the chat. */
 
 import { days, isWithin, seconds, sleep } from '../../lib/base/clock.ts'
+import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { needsReboot } from '../../lib/cluster/probes/commands/kernel.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
@@ -18,6 +19,7 @@ import type { LastRun } from '../../views/updates/last-run.ts'
 import type { LeftOut } from '../../views/updates/leftovers.ts'
 import type { SiteUpdates } from '../../views/updates/updates.ts'
 import type { AppContext } from '../context.ts'
+import { listHoldRows } from './holds.ts'
 import { lastRuns } from './last-runs.ts'
 import { probationsIn } from './probations.ts'
 import { scheduleIn } from './schedule.ts'
@@ -67,7 +69,7 @@ export const updatesIn = (app: UpdatesContext, only?: GuestState): SiteUpdates[]
   for (const { check } of app.checks.list().filter((one) => !one.isOfEarlierGuest))
     checks.set(check.guest, (checks.get(check.guest) ?? 0) + 1)
   const sites = only ? [app.sites.of(only.site)] : app.sites.all
-  return sites.map(({ id: site, hasSsh, cluster, guestUpdates }) => {
+  return sites.map(({ id: site, hasSsh, cluster, guestUpdates, changes }) => {
     const { guests, nodes } = only ? { guests: [only], nodes: [] } : cluster.snapshot()
     const runs = lastRuns(app.jobs, site)
     const { looks, isVital } = app.clusterJobs
@@ -90,6 +92,15 @@ export const updatesIn = (app: UpdatesContext, only?: GuestState): SiteUpdates[]
       const { at = 0, found } = looks.of({ site, vmid }, 'packages') ?? {}
       const looked = isWithin(at, days(1), app.clock.now()) ? found?.packages : undefined
       return guestUpdates?.packagesOf(vmid) ?? looked
+    }
+    const listVersions = (vmid: number, since: number): Package[] => {
+      const installed = changes
+        .of(keyOf('guest', vmid))
+        .flatMap((change) =>
+          change.kind === 'packages' && change.earliest > since ? change.items : [],
+        )
+        .map(({ name, after }) => ({ name, to: after }))
+      return [...installed, ...(packagesOf(vmid) ?? [])]
     }
     const applicationOf = (vmid: number) =>
       looks.of({ site, vmid }, 'application')?.found?.application
@@ -114,6 +125,9 @@ export const updatesIn = (app: UpdatesContext, only?: GuestState): SiteUpdates[]
       hasSsh,
       running: app.jobs.openOn(updatesTarget({ site })),
       probations: probationsIn(app.clusterJobs, site),
+      holds: own.flatMap((one) =>
+        listHoldRows(looks, one, (since) => listVersions(one.vmid, since)),
+      ),
       schedule: scheduleIn(app, site),
       unseen: [
         ...nodes.flatMap(({ name, reach }) => (reach === 'online' ? [] : `node ${name}`)),

@@ -86,7 +86,9 @@ day('a node that needs a reboot fits the page of updates', async ({ page, jarvis
   const last = { job: 1, at: 0, text: '', outcome: 'interrupted' }
   const nodes = [{ name: 'agent1', waiting: 1, security: 0, kernel, last }]
   const schedule = { words: '', lacking: [], tags: [] }
-  const sites = [{ hasSsh: true, guests: [], nodes, schedule, probations: [], unseen: [] }]
+  const sites = [
+    { hasSsh: true, guests: [], nodes, schedule, probations: [], holds: [], unseen: [] },
+  ]
   const { body } = updatesPage({ now: 0, mayAct: true, sites, all: { form: 'nodes' } })
   await page.goto(jarvis.url + paths.updates())
   await page.locator('main').evaluate((main, html) => (main.innerHTML = html), String(body))

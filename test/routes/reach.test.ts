@@ -107,6 +107,7 @@ const BUTTONS = {
   '/updates/guests': 'guest_update guest_update_rehearse guest_packages_refresh',
   '/updates/nodes': 'node_update node_rolling_reboot',
   '/updates/schedule': 'guest_update_schedule',
+  '/updates/holds': 'guest_version_release',
   '/updates/probations': 'guest_update_accept guest_update_revert guest_rollback',
   '/claude': 'claude_dispatch',
   '/claude/:id/answer': 'claude_answer',

@@ -25,6 +25,7 @@ export const ARGS: Record<string, Record<string, unknown>> = {
   guest_update_schedule: { day: 'sunday' },
   space_free: { node: 'pve', storage: 'cluster-backup', keepLast: 1 },
   guest_update_accept: { vmid: 303 },
+  guest_version_release: { vmid: 303, job: 1 },
   guest_update_revert: { vmid: 303 },
   guest_update_due: { vmid: 303 },
   guest_update_lists: {},

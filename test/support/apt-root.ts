@@ -62,7 +62,7 @@ Dir::Bin::ischroot "/bin/false"; Dpkg::Options { "--root=${root}"; "--log=/dev/n
     script
       .replaceAll('systemd-run', 'false')
       .replaceAll(
-        new RegExp(`${FOLDER}|/boot/|/etc/(kernel|default)/|/var/lib/dkms`, 'g'),
+        new RegExp(`${FOLDER}|/boot/|/etc/(kernel|default|apt/preferences.d)/|/var/lib/dkms`, 'g'),
         `${root}$&`,
       )
   const exec = async (_: string, words: string | string[]) => {

@@ -43,6 +43,7 @@ export const changes: Record<string, Change> = {
   '/incidents/:id/revert': { json: { change: 1 }, needs: 'a change before an incident' },
   '/updates/guests': { json: { verb: 'update', vmid: [303] }, needs: 'SSH' },
   '/updates/schedule': { json: { day: 'sunday' }, needs: 'SSH' },
+  '/updates/holds': { json: { vmid: 303, job: 1 }, needs: 'an update' },
   '/updates/probations': { json: { id: 'a', verb: 'accept' }, needs: 'an update' },
   '/updates/nodes': { json: { node: ['agent'] }, needs: 'SSH' },
   '/backup-servers/:server/run': { json: { kind: 'gc', id: 'main' }, needs: 'a backup server' },

@@ -13,6 +13,7 @@ type Args = Record<string, unknown>
 /** They need more than this cluster has, so only their own tests cover their proofs. */
 export const NOT_PREPARED = {
   'an update on probation': ['guest_update_accept', 'guest_update_revert'],
+  'a version that was taken back': ['guest_version_release'],
   'a schedule that is due': ['guest_update_due', 'guest_update_lists', 'backup_test_due'],
   'a coding agent': [
     'claude_dispatch',

@@ -21,6 +21,7 @@ import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 import { applicationJson, applicationLines, type GuestApplication } from './applications.ts'
 import { entriesOf } from './entries.ts'
+import { type HoldRow, holdJson, holdLines, holdsPanel } from './holds.ts'
 import { countOutdated, type GuestImages, imageLines, imagesJson, withDocker } from './images.ts'
 import { type LastRun, lastRunHtml, lastRunWords } from './last-run.ts'
 import { type LeftOut, leftoverLines, leftoversJson } from './leftovers.ts'
@@ -75,6 +76,7 @@ export type SiteUpdates = {
   unseen: string[]
   schedule: ScheduleState
   probations: ProbationRow[]
+  holds: HoldRow[]
 }
 export type UpdatesPage = Selection & {
   now: number
@@ -228,7 +230,7 @@ const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
     running
       ? html`<p role="status">${glyph('working')} <a href="${paths.job(running.id)}">${shown(running.title)}</a> is running. The next can start after it.</p>`
       : ''
-  }<div class="updates">${scheduleHtml(site, one.schedule, m.mayAct && hasSsh, refusedSchedule)}${isUrgent ? [recent, list] : [list, recent]}</div>`
+  }<div class="updates">${scheduleHtml(site, one.schedule, m.mayAct && hasSsh, refusedSchedule)}${isUrgent ? [recent, list] : [list, recent]}${holdsPanel(one.holds, now, m.mayAct)}</div>`
 }
 
 const here = ({ chosenSite, page, from }: UpdatesPage): string =>
@@ -259,6 +261,7 @@ export const updatesText = (m: UpdatesPage): string =>
         ...applicationLines(one.guests),
         ...imageLines(one.guests, m.now),
         ...probationLines(one.probations, m.now),
+        ...holdLines(one.holds, m.now),
         ...scheduleLines(one.schedule),
         '',
       ]
@@ -275,10 +278,11 @@ const kernelJson = (kernel: KernelState | undefined) => {
 }
 
 export const updatesJson = ({ sites }: UpdatesPage) => ({
-  sites: sites.map(({ site, running, guests, nodes, schedule, probations }) => ({
+  sites: sites.map(({ site, running, guests, nodes, schedule, probations, holds }) => ({
     site: site ?? null,
     schedule: scheduleJson(schedule),
     probations: probations.map(probationJson),
+    holds: holds.map(holdJson),
     job: running?.id ?? null,
     guests: guests.map(
       ({

@@ -3,6 +3,7 @@ import { harmless } from '../../base/sanitize.ts'
 import { UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
 import { describeUnseen, foreignOf, isOnZfs, lossesOfVolumes } from '../../job-steps/zfs-losses.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
+import { isHeld } from '../../updates/former/holds.ts'
 import { countUpdates, flagsOf } from '../../updates/guest-notes.ts'
 import { howToRollBack } from '../../updates/images/own-guest.ts'
 import type { Image } from '../../updates/images/types.ts'
@@ -155,6 +156,9 @@ const warningsOf = (context: ToolContext, guest: Planned): string[] => {
   if (rehearsal?.outcome === 'broke') warnings.push(`The rehearsal failed: ${rehearsal.text}`)
   const needs = describeNeeds(site, ref.vmid)
   if (needs) warnings.push(`${label} ${needs}`)
+  for (const one of packages)
+    if (isHeld(clusterJobs.looks, { site: site.id, vmid: ref.vmid }, one))
+      warnings.push(`This version of ${harmless(one.name)} was taken back in ${label}`)
   const holders = new Set(packages.flatMap((one) => holderOf(clusterJobs.probations, one) ?? []))
   for (const holder of holders)
     warnings.push(

@@ -108,7 +108,7 @@ const countProven = (project: Project | Unread): number =>
   'fault' in project ? -1 : project.members.filter((one) => !whyNotAsFiled(project, one)).length
 
 /** No label tells who has started a project, so `~` is taken for the home that gives its containers. */
-const readProject = async (
+export const readProject = async (
   { site, ref, label }: Target,
   members: Members,
 ): Promise<Project | Unread> => {

@@ -221,15 +221,30 @@ const BACK = `back() {
   [ -z "$failed" ]
 }`
 
+/**
+ * `$1`: lines of `CONTAINER SERVICE ID IMAGE`. Then the words of the project, and what `up` gets. Watchtower copies
+ * the label in which Compose has noted the former image, so Compose would see no reason to recreate the container.
+ */
+const FORMER = `former() {
+  echo "$1" | while read -r container service id image; do
+    docker container inspect "$container" >/dev/null || { echo "E: The container of $service has been replaced meanwhile."; exit 1; }
+    docker image inspect "$id" >/dev/null || { echo "E: The former image of $service has been deleted."; exit 1; }
+    compose "$2" config --images "$service" </dev/null | sed 's/:latest$//' | grep -qxF "\${image%:latest}" ||
+      { echo "E: The files of $service do not name the image $image."; exit 1; }
+  done || return ${UNCHANGED}
+  echo "$1" | grep -v @ | while read -r container service id image; do docker tag "$id" "$image" || exit; done || return 1
+  up "$2" "--force-recreate $3"
+}`
+
 /** After a pull that has filled the disk, containerd frees it only some seconds later. */
 const WORK = guestScript(
   'images-work',
   `dir=$1 verb=$2; shift 2
 mkdir "$dir" || exit; echo $$ >"$dir/pid"
-( ${[PRELUDE.replace(`exit ${NO_DOCKER}`, `{ echo 'E: Docker does not run.'; exit ${UNCHANGED}; }`), COMPOSE, REMOVE_IMAGE, PULL, UP, AWAIT, RECREATE, CHECK_BACK, BACK].join('\n')}
+( ${[PRELUDE.replace(`exit ${NO_DOCKER}`, `{ echo 'E: Docker does not run.'; exit ${UNCHANGED}; }`), COMPOSE, REMOVE_IMAGE, PULL, UP, AWAIT, RECREATE, CHECK_BACK, BACK, FORMER].join('\n')}
 "$verb" "$@" ) >"$dir/log" 2>&1 </dev/null
 code=$?; for try in 1 2 3 4 5 6 7 8 9; do echo $code >"$dir/exit" && break; sleep 1; done`,
 )
 
-/** Its first argument is `pull`, `recreate` or `back`. */
+/** Its first argument is `pull`, `recreate`, `back` or `former`. */
 export const RUN = detachedScript('images-run', WORK)

@@ -30,7 +30,7 @@ const STOPPED: Why = [
   'does not run, and Jarvis does not start it. Start it to get updates.',
 ]
 
-const UNREAD: Record<Unread['fault'], (folder: string) => string> = {
+export const UNREAD: Record<Unread['fault'], (folder: string) => string> = {
   missing: (folder) =>
     `was started in ${folder} with a file that the guest does not have. Put it back, or update the project in the tool that manages it, such as Portainer.`,
   'no-plugin': () =>

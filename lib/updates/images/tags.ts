@@ -45,6 +45,8 @@ const DATABASE =
 /** These also change the format of their data with their second number. */
 const BY_SERIES = /mariadb|mysql|percona|mongo/
 
+export const isDatabase = (name: string): boolean => DATABASE.test(name) || BY_SERIES.test(name)
+
 /** A database does not start on the data of another major version, or converts it for good. */
 export const isDatabaseStep = (image: string, to: string): boolean => {
   const [, name = '', from = ''] = /([^/]*):([^:/]*)$/.exec(image) ?? []

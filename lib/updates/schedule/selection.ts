@@ -7,6 +7,7 @@ import type { GuestState } from '../../cluster/state/types.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import type { Application } from '../application/look.ts'
 import { isDowngrade, isNewMajor } from '../application/updater.ts'
+import { isHeld } from '../former/holds.ts'
 import type { Image, LeftImage } from '../images/types.ts'
 import { describeLeftovers, type KeptPackage, keptFor, listOf } from '../leftovers.ts'
 import { type UpdateKind, waitingIn } from '../looks.ts'
@@ -95,7 +96,11 @@ export const selectionOf = (
     lastJob = Math.max(lastJob, triedIn ?? 0)
     const outside = images?.outside[update.name] ?? []
     const holder = holderOf(probations, update)
-    if (update.replaces)
+    if (isHeld(looks, guest, update))
+      held.push(
+        `this version of ${namesOf([update])} was taken back, and is held until you release it`,
+      )
+    else if (update.replaces)
       held.push(`its files now name ${namesOf([update])}, which only you can ask for`)
     else if (kind === 'application' && isDowngrade(update))
       held.push(`${namesOf([update])} would go back to ${update.to}, which only you can ask for`)

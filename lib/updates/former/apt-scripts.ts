@@ -1,0 +1,74 @@
+/** The shell scripts that find, install and hold former packages. */
+import { guestScript } from '../../cluster/inside/run.ts'
+import { UNCHANGED } from '../detached.ts'
+
+/**
+ * Takes `NAME=FORMER`. Prints what is installed, and the word under which apt gets the former version. The cache
+ * comes first, because old lists may name a file that is gone. dpkg and ucf keep the owner's configuration
+ * when he accepts that of a package, and the package's list of files dates its installation.
+ */
+export const FIND_FORMER = guestScript(
+  'former-packages',
+  `command -v apt-get >/dev/null || { echo no-apt; exit; }
+exec 2>/dev/null
+names=$(printf '%s\\n' "$@" | cut -d= -f1) native=$(dpkg --print-architecture)
+dpkg-query -W -f '\${db:Status-Status} \${Package} \${Version} \${source:Package}\\n' $names |
+  awk '$1 != "not-installed" && $1 != "config-files" { print "installed", $2, $3, $4 }'
+eval "$(apt-config shell cache Dir::Cache::archives/d)"
+for pin; do
+  name=\${pin%%=*} version=\${pin#*=}
+  case $version in *:*) version=\${version%%:*}%3a\${version#*:}; esac
+  for file in "$cache\${name}_\${version}_$native.deb" "$cache\${name}_\${version}_all.deb"; do
+    [ ! -f "$file" ] || echo "offered $pin $file"
+  done
+done
+apt-cache madison $names | awk '/ Packages$/ { print "offered", $1 "=" $3, $1 "=" $3 }'
+find /etc -xdev -type f '(' -name '*.dpkg-old' -o -name '*.ucf-old' ')' | while read -r old; do
+  name=$({ dpkg-query -S "\${old%.*}" || awk -v file="\${old%.*}" '$2 == file { print $1 }' /var/lib/ucf/registry; } | sed 's/[:,].*//; q')
+  find "$old" -cnewer "/var/lib/dpkg/info/$name.list" -printf "replaced $name %p\\n"
+done
+echo end`,
+)
+
+const PLAN_BACK = `backwards='--allow-downgrades --no-install-recommends'
+plan_back() { apt-get -sy $backwards install "$@" 2>&1; }
+sum_plan() { awk '/^(Inst|Remv) / { print $1, $2, $3 }' | sort | md5sum | cut -c1-32; }`
+
+/** Takes the words for `apt-get install`, and changes nothing. A plan that works ends with its checksum. */
+export const SIMULATE = guestScript(
+  'former-plan',
+  `${PLAN_BACK}
+plan=$(plan_back "$@"); code=$?
+printf '%s\\n' "$plan"
+[ $code != 0 ] || echo "sum $(printf '%s\\n' "$plan" | sum_plan)"`,
+)
+
+/** Unlike `apt-mark hold`, a pin of one version lets the next fix in. apt ignores a file with other characters in its name. */
+const PINS = `pin_file() { echo "/etc/apt/preferences.d/jarvis-$(printf %s "$1" | tr -c 'A-Za-z0-9.-' _).pref"; }
+hold() {
+  for pin; do
+    printf 'Explanation: Jarvis has taken this version back. Release it on the page Updates.\\nPackage: %s\\nPin: version %s\\nPin-Priority: -1\\n' \\
+      "\${pin%%=*}" "\${pin#*=}" >"$(pin_file "$pin")" || return
+  done
+}
+release() { for pin; do rm -f "$(pin_file "$pin")" || return; done; }`
+
+/** Takes `NAME=VERSION`. */
+export const RELEASE = guestScript('former-release', `${PINS}\nrelease "$@"`)
+
+/**
+ * Two more verbs for the run of apt. `back` takes the checksum of the plan, then three lists: the versions to hold,
+ * the packages that were removed, and the configuration to put back. The words for apt follow.
+ */
+export const APT_BACK = `${PLAN_BACK}
+${PINS}
+apt_fetch() { get $backwards --download-only install "$@"; }
+apt_back() {
+  sum=$1 held=$2 removed=$3 replaced=$4 keeps_cache=1; shift 4
+  [ "$(plan_back "$@" | sum_plan)" = "$sum" ] ||
+    { echo 'E: apt now plans other changes than those that were approved.'; return ${UNCHANGED}; }
+  hold $held || { release $held; echo 'E: /etc/apt/preferences.d cannot be written.'; return ${UNCHANGED}; }
+  apt_install $backwards "$@" || { code=$?; [ $code != ${UNCHANGED} ] || release $held; return $code; }
+  [ -z "$removed" ] || apt-mark manual $removed
+  for old in $replaced; do cp -pv --remove-destination "$old" "\${old%.*}" || return 1; done
+}`

@@ -1,0 +1,60 @@
+/** The versions that were taken back in a guest, and that no update brings again. */
+import { isSameTag } from '../images/registry.ts'
+import type { InGuest, LookStore } from '../looks.ts'
+import type { Package } from '../packages.ts'
+
+/** Only an image has `digests`. Its `name` is then its tag, and its `version` is for people. */
+export type HeldVersion = { name: string; version: string; digests?: string[] }
+
+/** `job` has taken it back at the time `at` (ms). */
+export type Hold = HeldVersion & { job: number; at: number }
+
+export const listHolds = (looks: LookStore, guest: InGuest): Hold[] =>
+  looks.of(guest, 'holds')?.found ?? []
+
+export const dropHolds = (
+  looks: LookStore,
+  guest: InGuest,
+  isOver: (hold: Hold) => boolean,
+): void => {
+  const { at = 0, found = [] } = looks.of(guest, 'holds') ?? {}
+  if (found.some(isOver))
+    looks.set(guest, 'holds', { at, found: found.filter((one) => !isOver(one)) })
+}
+
+/** Can be repeated. */
+export const addHolds = (
+  looks: LookStore,
+  guest: InGuest,
+  versions: readonly HeldVersion[],
+  { job, at }: Pick<Hold, 'job' | 'at'>,
+): void => {
+  const earlier = listHolds(looks, guest).filter((one) => one.job !== job)
+  looks.set(guest, 'holds', {
+    at,
+    found: [...earlier, ...versions.map((one) => ({ ...one, job, at }))],
+  })
+}
+
+export const isHeld = (looks: LookStore, guest: InGuest, { name, to = '' }: Package): boolean =>
+  listHolds(looks, guest).some((hold) =>
+    hold.digests ? hold.digests.includes(to) : hold.name === name && hold.version === to,
+  )
+
+/** Debian Policy 5.6.12: numbers count by their value, a tilde comes before the end, and letters before other signs. */
+const toSortKey = (version: string): string => {
+  const [, epoch = '0', upstream, revision = '0'] =
+    /^(?:(\d+):)?(.*?)(?:-([^-]*))?$/.exec(version) ?? []
+  return `${epoch}#${upstream}#${revision}#`
+    .replaceAll('~', '!')
+    .replace(/[.+-]/g, '|$&')
+    .replace(/\d+/g, (digits) => digits.padStart(20, '0'))
+}
+
+/** `seen` are versions that wait or were installed. A registry offers only the newest image of a tag. */
+export const isSuperseded = ({ name, version, digests }: Hold, seen: readonly Package[]): boolean =>
+  seen.some(({ name: other, to = '' }) =>
+    digests
+      ? to.startsWith('sha256:') && isSameTag(name, other) && !digests.includes(to)
+      : name === other && toSortKey(to) > toSortKey(version),
+  )

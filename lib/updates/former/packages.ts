@@ -1,0 +1,137 @@
+/** Plans how apt brings back the packages that a guest had before. It changes nothing. */
+import { someOf } from '../../base/format.ts'
+import { isPlainPath } from '../../changes/services/parse.ts'
+import type { PackageChange } from '../../changes/types.ts'
+import { causeIn } from '../detached.ts'
+import { linesAfter } from '../images/projects.ts'
+import { type Package, parsePlan, whyNoUpdate } from '../packages.ts'
+import { FIND_FORMER, SIMULATE } from './apt-scripts.ts'
+import { holdsDatabase, whyNotOlder } from './databases.ts'
+import type { HeldVersion } from './holds.ts'
+import { refuse } from './refusal.ts'
+
+/** `words` are for `apt-get install`, and `sum` is the checksum of its plan. `replaced` names files such as `*.dpkg-old`. */
+export type FormerPackages = {
+  packages: Package[]
+  words: string[]
+  sum: string
+  replaced: string[]
+  held: HeldVersion[]
+}
+
+/** Runs a script in the guest, and returns its output. */
+export type Ask = (script: string, args: readonly string[]) => Promise<string>
+
+/** `word` is missing if the former version is gone. `source` names the package from which Debian builds it. */
+type Candidate = Package & { source: string | undefined; word: string | undefined }
+
+/** Each round adds the packages that apt has complained about, and a request has 30 s. */
+const MOST_ROUNDS = 5
+
+const listCandidates = (firsts: readonly PackageChange[], output: string): Candidate[] =>
+  firsts.flatMap(({ name, before: to }) => {
+    const [from, source] = linesAfter(output, `installed ${name}`)[0]?.split(' ') ?? []
+    const word = to ? linesAfter(output, `offered ${name}=${to}`)[0] : `${name}-`
+    return from === to ? [] : { name, from, to, source, word }
+  })
+
+/** What an upgrade has newly installed stays, unless it is in the way. Packages of one source go back together. */
+const choose = (candidates: readonly Candidate[], only?: readonly string[]): Candidate[] => {
+  const named = candidates.filter(({ name }) => only?.includes(name) ?? true)
+  if (!named.some(({ to }) => to)) return named
+  const isSibling = ({ source, word }: Candidate): boolean =>
+    Boolean(source && word) && named.some((one) => one.source === source)
+  return candidates.filter((one) => one.to && (named.includes(one) || isSibling(one)))
+}
+
+const requireSafe = (packages: readonly Package[]): void => {
+  const major = whyNoUpdate(packages)
+  if (major) throw refuse('unsupported', `The packages cannot go back, because ${major}`)
+  for (const { name, from, to } of packages) {
+    if (!to && holdsDatabase(name))
+      throw refuse('database', `Going back would remove the database ${name}. Do that by hand.`)
+    const why = from && whyNotOlder(name, from, to)
+    if (why) throw refuse('database', why)
+  }
+}
+
+const listWords = (chosen: readonly Candidate[]): string[] => {
+  const gone = chosen.filter(({ word }) => !word).map(({ name, to }) => `${name} ${to}`)
+  if (gone.length === 0) return chosen.map(({ word }) => word!)
+  throw refuse(
+    'gone',
+    `Neither a repository nor the cache of apt still has ${someOf(gone)}. If you have the package file, put it into /var/cache/apt/archives.`,
+  )
+}
+
+const resolve = async (ask: Ask, candidates: readonly Candidate[], first: readonly Candidate[]) => {
+  const chosen = [...first]
+  for (let round = 1; ; round++) {
+    requireSafe(chosen)
+    const words = listWords(chosen)
+    const output = await ask(SIMULATE, words)
+    const [[sum], packages] = [linesAfter(output, 'sum'), parsePlan(output)]
+    const others = packages
+      .filter(({ name, from }) => from && !chosen.some((one) => one.name === name))
+      .map(({ name }) => name)
+    if (sum && others.length === 0) return { packages, words, sum }
+    const unmet = output.match(/^ .*(?:Depends|Breaks|Conflicts): .*/gm)?.join(' ') ?? ''
+    const blamed = sum ? others : unmet.split(/[\s:]+/)
+    const more = candidates.filter((one) => blamed.includes(one.name) && !chosen.includes(one))
+    if (more.length === 0 || round === MOST_ROUNDS)
+      throw refuse(
+        'dependencies',
+        sum
+          ? `apt would also remove or replace ${someOf(others)}, which this change did not touch.`
+          : `apt refuses to go back: ${unmet.trim() || causeIn(output)}`,
+      )
+    chosen.push(...more)
+  }
+}
+
+/** `items` come with the oldest first, and `only` limits them by name. Throws `conflict` with the reason. */
+export const planFormerPackages = async (
+  ask: Ask,
+  items: readonly PackageChange[],
+  only?: readonly string[],
+): Promise<FormerPackages> => {
+  const firsts = items.filter((item) => item === items.find(({ name }) => name === item.name))
+  const unknown = only?.find((name) => !firsts.some((one) => one.name === name))
+  if (unknown) throw refuse('state', `These changes did not touch the package ${unknown}.`)
+  const output = await ask(
+    FIND_FORMER,
+    firsts.map(({ name, before = '' }) => `${name}=${before}`),
+  )
+  if (output === 'no-apt\n')
+    throw refuse('unsupported', 'Jarvis takes packages back only with apt.')
+  if (!output.endsWith('end\n')) throw refuse('state', 'The guest has not listed its packages.')
+  const candidates = listCandidates(firsts, output)
+  const chosen = choose(candidates, only)
+  if (chosen.length === 0) throw refuse('state', 'The packages already have their former versions.')
+  const { packages, words, sum } = await resolve(ask, candidates, chosen)
+  const changed = packages.filter(({ from, to }) => from && to)
+  const replaced = changed.flatMap(({ name }) => linesAfter(output, `replaced ${name}`))
+  const held = changed.flatMap(({ name, from, to }) => {
+    // After two upgrades, apt would otherwise install the version in between.
+    const passed = items.flatMap((one) => (one.name === name && one.after) || [])
+    return [...new Set([from!, ...passed])]
+      .filter((version) => version !== to)
+      .map((version): HeldVersion => ({ name, version }))
+  })
+  return { packages, words, sum, replaced: replaced.filter(isPlainPath), held }
+}
+
+export const toPins = (held: readonly HeldVersion[]): string[] =>
+  held.filter(({ digests }) => !digests).map(({ name, version }) => `${name}=${version}`)
+
+/** Returns the arguments for the run of apt. */
+export const toAptArguments = ({
+  packages,
+  words,
+  sum,
+  replaced,
+  held,
+}: FormerPackages): string[] => {
+  const removed = packages.filter(({ from }) => !from).map(({ name }) => name)
+  return ['back', sum, toPins(held).join(' '), removed.join(' '), replaced.join(' '), ...words]
+}

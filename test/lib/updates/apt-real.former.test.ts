@@ -1,0 +1,95 @@
+/** Takes packages back with the real apt. */
+import { existsSync } from 'node:fs'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { follow, newRunName, runOn, UNCHANGED } from '../../../lib/updates/detached.ts'
+import { RELEASE } from '../../../lib/updates/former/apt-scripts.ts'
+import { isSuperseded } from '../../../lib/updates/former/holds.ts'
+import { planFormerPackages, toAptArguments, toPins } from '../../../lib/updates/former/packages.ts'
+import { parsePlan, pinsOf } from '../../../lib/updates/packages.ts'
+import { RUN } from '../../../lib/updates/scripts.ts'
+import { openAptRoot } from '../../support/apt-root.ts'
+
+const real = existsSync('/usr/bin/apt-get') ? test : test.skip
+let apt: ReturnType<typeof openAptRoot>
+test.before.each(() => {
+  apt = openAptRoot()
+})
+test.after.each(() => apt.remove())
+
+const ask = async (script, args) => (await runOn(apt.site, 'pve', script, args)).stdout
+const plan = (items, only?) => planFormerPackages(ask, items, only)
+const findRefusal = (items) => plan(items).catch((error) => error.details.rule)
+const goBack = async (planned) => {
+  const run = { script: RUN, name: newRunName(), args: toAptArguments(planned) }
+  return (await follow(apt.site, apt.newStep(), 'pve', run)).code
+}
+const publish = (suite, debs) => {
+  apt.publish(suite, debs)
+  apt.sh('apt-get update')
+}
+const listUpgrades = () => pinsOf(parsePlan(apt.sh('apt-get -s upgrade').stdout))
+const upgraded = (name, before = '1', after = '2') => ({ name, before, after })
+
+real(
+  'a package goes back with its library, and is held until a newer version or its release',
+  async () => {
+    const build = (n) => [[`app ${n}`, `Depends: lib++ (= ${n})`], [`lib++ ${n}`], [`other ${n}`]]
+    apt.install(build(2))
+    publish('stable', [...build(1), ...build(2)])
+    const planned = await plan([upgraded('app'), upgraded('lib++'), upgraded('other')], ['app'])
+    assert.equal(pinsOf(planned.packages), ['app=1', 'lib++=1'])
+    assert.is(await goBack(planned), 0)
+    assert.equal(listUpgrades(), [])
+    publish('fixes', [['app 3']])
+    assert.equal(listUpgrades(), ['app=3'])
+    await ask(RELEASE, toPins(planned.held))
+    assert.equal(listUpgrades(), ['app=3', 'lib++=2'])
+  },
+)
+
+real('a version that is gone is refused, unless the cache has it', async () => {
+  apt.install([['app 1:1']])
+  apt.install([['app 1:2']])
+  const items = [upgraded('app', '1:1', '1:2')]
+  assert.is(await findRefusal(items), 'gone')
+  apt.sh('cp app_1:1.deb var/cache/apt/archives/app_1%3a1_all.deb')
+  assert.is(await goBack(await plan(items)), 0)
+  assert.is(await findRefusal(items), 'state')
+})
+
+real('a removed package replaces its rival, and autoremove leaves it', async () => {
+  apt.install([['rival 1', 'Conflicts: app']])
+  publish('stable', [['app 1']])
+  const removal = { name: 'app', before: '1' }
+  assert.is(await findRefusal([removal]), 'dependencies')
+  assert.is(await goBack(await plan([removal, { name: 'rival', after: '1' }])), 0)
+  assert.is(apt.sh('apt-mark showmanual').stdout, 'app\n')
+})
+
+real('nothing changes or is held if apt plans something else after the approval', async () => {
+  apt.install([['app 2']])
+  publish('stable', [['app 1']])
+  const planned = await plan([upgraded('app')])
+  apt.install([['plugin 1', 'Depends: app (>= 2)']])
+  assert.is(await goBack(planned), UNCHANGED)
+  assert.is(apt.sh('ls etc/apt/preferences.d').stdout, '')
+})
+
+real('a database keeps its major version', async () => {
+  apt.install([['mariadb-server 1:11.8.3-1']])
+  assert.is(await findRefusal([upgraded('mariadb-server', '1:11.4.5-1')]), 'database')
+})
+
+real('a hold ends by the order in which dpkg puts versions', () => {
+  const versions = '1.9-1 1.10~rc1-1 1.10-1 1.10-1+deb13u1 1.10a-1 1.10.1-1 1:0.5'.split(' ')
+  for (const version of versions)
+    for (const to of versions)
+      assert.is(
+        isSuperseded({ name: 'app', version }, [{ name: 'app', to }]),
+        apt.sh(`dpkg --compare-versions ${to} gt ${version}`).code === 0,
+        `${to} after ${version}`,
+      )
+})
+
+test.run()
