@@ -30,7 +30,8 @@ done
 echo end`,
 )
 
-const PLAN_BACK = `backwards='--allow-downgrades --no-install-recommends'
+/** A dpkg that is set to refuse downgrades skips them, and apt then reports success. */
+const PLAN_BACK = `backwards='--allow-downgrades --no-install-recommends -o Dpkg::Options::=--force-downgrade'
 plan_back() { apt-get -sy $backwards install "$@" 2>&1; }
 sum_plan() { awk '/^(Inst|Remv) / { print $1, $2, $3 }' | sort | md5sum | cut -c1-32; }`
 
