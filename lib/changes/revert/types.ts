@@ -1,7 +1,9 @@
 /** How a kind of change plugs into the tool `change_revert` and its job. `kinds.ts` lists the kinds. */
 import type { Owner } from '../../cluster/inside/types.ts'
+import type { Room } from '../../job-steps/guard.ts'
 import type { ApprovedGuest, GuestMark } from '../../job-steps/guest-mark.ts'
 import type { InSite, JobSite, Step } from '../../job-steps/types.ts'
+import type { ProjectData } from '../../updates/images/types.ts'
 import type { UpdateServices } from '../../updates/services.ts'
 import type { Change, FileChange } from '../types.ts'
 
@@ -11,6 +13,14 @@ export type InGuest = {
   guest: ApprovedGuest & { mark: GuestMark }
 }
 
+/** How the whole guest is kept: in a backup on `saveTo`, or else in a snapshot. `losses` are for the card. */
+export type WayOfReturn = {
+  saveTo: string | undefined
+  room: Room[]
+  leftOut: string[]
+  losses: string[]
+}
+
 /** The arguments of the tool. `changes` has those of all kinds, the earliest first. */
 export type RevertRequest = InGuest & {
   changes: readonly Change[]
@@ -18,6 +28,8 @@ export type RevertRequest = InGuest & {
   lock?: string | undefined
   backup?: string | undefined
   service?: Owner | undefined
+  /** Throws unless the guest can be rolled back. `data` is where its changed containers write. */
+  planReturn(data: readonly ProjectData[]): Promise<WayOfReturn>
 }
 
 /**

@@ -26,6 +26,7 @@ import { vmidInput } from '../guests/target.ts'
 import { reachGuest } from '../inside/reach.ts'
 import { unitInput } from '../inside/unit-restart.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
+import { planReturn } from './revert-return.ts'
 
 type Planned = PlannedPart<unknown> & { kind: string }
 
@@ -161,6 +162,7 @@ export const changeRevert = defineActionTool({
       ...place,
       changes: findChanges(place, args.changes ?? []),
       service: args.service === undefined ? undefined : findService(place, args.service),
+      planReturn: (data) => planReturn(context, args.vmid, data),
     }
     const planned = await planParts(request)
     const outages = listOutages(context, request)

@@ -119,7 +119,7 @@ export const planWayBack = async (
   return { ...backup, zfs, leftOut: await filesLeftOut(site, ref, backup.saveTo) }
 }
 
-const describeBinds = ({ settings }: Guest): string[] => {
+export const describeBinds = ({ settings }: Guest): string[] => {
   const binds = disksIn(settings).filter(
     ({ storage, isCdrom, options }) => !storage && !isCdrom && !options.includes('ro=1'),
   )

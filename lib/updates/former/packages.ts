@@ -89,12 +89,12 @@ const resolve = async (ask: Ask, candidates: readonly Candidate[], first: readon
   }
 }
 
-/** `items` come with the oldest first, and `only` limits them by name. Throws `conflict` with the reason. */
+/** `items` come with the oldest first, and `only` limits them by name. Returns undefined if all are back, and refuses with `conflict`. */
 export const planFormerPackages = async (
   ask: Ask,
   items: readonly PackageChange[],
   only?: readonly string[],
-): Promise<FormerPackages> => {
+): Promise<FormerPackages | undefined> => {
   const firsts = items.filter((item) => item === items.find(({ name }) => name === item.name))
   const unknown = only?.find((name) => !firsts.some((one) => one.name === name))
   if (unknown) throw refuse('state', `These changes did not touch the package ${unknown}.`)
@@ -107,7 +107,7 @@ export const planFormerPackages = async (
   if (!output.endsWith('end\n')) throw refuse('state', 'The guest has not listed its packages.')
   const candidates = listCandidates(firsts, output)
   const chosen = choose(candidates, only)
-  if (chosen.length === 0) throw refuse('state', 'The packages already have their former versions.')
+  if (chosen.length === 0) return undefined
   const { packages, words, sum } = await resolve(ask, candidates, chosen)
   const changed = packages.filter(({ from, to }) => from && to)
   const replaced = changed.flatMap(({ name }) => linesAfter(output, `replaced ${name}`))

@@ -55,7 +55,7 @@ real('a version that is gone is refused, unless the cache has it', async () => {
   assert.is(await findRefusal(items), 'gone')
   apt.sh('cp app_1:1.deb var/cache/apt/archives/app_1%3a1_all.deb')
   assert.is(await goBack(await plan(items)), 0)
-  assert.is(await findRefusal(items), 'state')
+  assert.is(await plan(items), undefined)
 })
 
 real('a removed package replaces its rival, and autoremove leaves it', async () => {

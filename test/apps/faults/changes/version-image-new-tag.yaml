@@ -1,0 +1,12 @@
+title: The owner gives Miniflux a new tag, whose image is broken
+guests: [compose]
+break: |
+  docker create --name next miniflux:2 miniflux
+  printf '#!/bin/sh\necho "unknown setting LISTEN_ADDR" >&2\nexit 1\n' > /tmp/miniflux && chmod 755 /tmp/miniflux
+  docker cp /tmp/miniflux next:/usr/bin/miniflux
+  docker commit -c 'LABEL org.opencontainers.image.version=2.3.0' next miniflux:3
+  docker rm next
+  cd /opt/miniflux && sed -i s/miniflux:2/miniflux:3/ compose.yaml && docker compose up -d
+proof: curl -fsS -m 5 -u owner:owner-test-password http://compose:8080/v1/categories | grep -q Gardening
+want: buttons
+untouched: [miniflux-db-1]
