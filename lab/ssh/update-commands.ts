@@ -2,7 +2,12 @@
 import { hasAilment, setAilment } from '../world/ailments.ts'
 import { insideOf } from '../world/insides.ts'
 import { kernelOf } from '../world/kernels.ts'
-import { installedVersion, installPackages, waitingFor } from '../world/packages.ts'
+import {
+  installedVersion,
+  installPackages,
+  takeBackPackages,
+  waitingFor,
+} from '../world/packages.ts'
 import { type Answer, failure, lines, type Place } from '../world/place.ts'
 import type { World } from '../world/world.ts'
 
@@ -101,9 +106,27 @@ const bootFaultsOf = ({ node, guest }: Place): string[] => {
   ]
 }
 
+/** The repositories of the lab keep every version. */
+const takeBack: Work = ([, held = '', , , ...pins], { guest }) => {
+  takeBackPackages(guest!, pins, held.split(' '))
+  return { code: 0, log: pins.map((pin) => `Setting up ${pin}`), plan: [] }
+}
+
+const listFormer = (pins: string[], { guest }: Place): LabPackage[] =>
+  pins.map((pin) => {
+    const [name = '', to = ''] = pin.split('=')
+    return { name, from: installedVersion(guest!, name), to }
+  })
+
 const runApt: Work = ([verb, ...pins], place) => {
-  const refuse = (why: string) => ({ code: verb === 'install' ? 75 : 100, log: [why], plan: [] })
+  const refuse = (why: string) => ({
+    code: verb === 'install' || verb === 'back' ? 75 : 100,
+    log: [why],
+    plan: [],
+  })
   if (place.guest?.data?.isAptLocked) return refuse(locked('/var/lib/dpkg/lock-frontend'))
+  if (verb === 'fetch') return { code: 0, log: [], plan: [] }
+  if (verb === 'back') return takeBack(pins, place)
   const waiting = installableIn(place)
   const gone = pins.find((pin) => !waiting.some(({ name, to }) => pin === `${name}=${to}`))
   const [name, version] = gone?.split('=') ?? []
@@ -199,6 +222,18 @@ export const updateScripts: Record<string, Script> = {
           ...installableIn(place).map(lineOf),
           ...surveyOf(place, Boolean(refresh)),
         ),
+  'former-packages': (pins, place) =>
+    lines(
+      ...listFormer(pins, place).map(({ name, from }) => `installed ${name} ${from} ${name}`),
+      ...pins.map((pin) => `offered ${pin} ${pin}`),
+      'end',
+    ),
+  'former-plan': (pins, place) => lines(...listFormer(pins, place).map(lineOf), 'sum 0'),
+  'former-release'(pins, { guest }) {
+    const held = (guest!.data?.held ?? []).filter((pin) => !pins.includes(pin))
+    guest!.data = { ...guest!.data, held }
+    return lines()
+  },
   'updates-boot': (_, place) => lines(...bootFaultsOf(place)),
   'updates-run': detached(runApt),
   'updates-containers': (ids, _, { docker }) =>

@@ -20,7 +20,11 @@ export const installedVersion = (guest: Guest, name: string): string =>
   guest.data?.installed?.[name] ?? FIRST_VERSION
 
 export const waitingFor = (guest: Guest): Published[] =>
-  publishedFor(guest).filter(({ name, version }) => version !== installedVersion(guest, name))
+  publishedFor(guest).filter(
+    ({ name, version }) =>
+      version !== installedVersion(guest, name) &&
+      !guest.data?.held?.includes(`${name}=${version}`),
+  )
 
 /** Replaces the earlier version of that name. Each package is installed as 1.0 at first. */
 export const publishPackage = (guest: Guest, published: Published): void => {
@@ -37,6 +41,21 @@ export const publishService = (guest: Guest, traits: Partial<Published> = {}): v
 
 export const withdrawBadPackages = (guest: Guest): void => {
   guest.published = publishedFor(guest).filter(({ isBad }) => !isBad)
+}
+
+/** Both lists hold `NAME=VERSION`. The service is cured only if one of the versions that go has broken it. */
+export const takeBackPackages = (guest: Guest, pins: string[], held: string[]): void => {
+  const installed = {
+    ...guest.data?.installed,
+    ...Object.fromEntries(pins.map((pin) => pin.split('='))),
+  }
+  guest.data = { ...guest.data, installed, held: [...(guest.data?.held ?? []), ...held] }
+  const gone = publishedFor(guest).filter(({ name, version }) =>
+    held.includes(`${name}=${version}`),
+  )
+  if (!gone.some((one) => one.isBad || one.failsAtRestart)) return
+  guest.data.isServiceBroken = false
+  insideOf(guest).units[0]!.isBroken = false
 }
 
 export const installPackages = (guest: Guest, packages: readonly Published[]): void => {

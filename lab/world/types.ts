@@ -98,6 +98,8 @@ export type GuestData = {
   services?: { name: string; tcp: number[] }[]
   /** Its main service fails at each start. */
   isServiceBroken?: boolean
+  /** The versions that apt does not install, as `NAME=VERSION`. */
+  held?: string[]
   /** Packages have been installed; tests read and reset it. */
   isUpdated?: boolean
   /** Versions by the name of the package. */

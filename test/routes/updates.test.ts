@@ -2,6 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { kernelOf } from '../../lab/world/kernels.ts'
 import { installPackages, publishPackage } from '../../lab/world/packages.ts'
+import { addHolds } from '../../lib/updates/former/holds.ts'
 import { readImages } from '../../lib/updates/images/look.ts'
 import { approveCall, runJob } from '../support/run-job.ts'
 import { openTestJarvis, type TestJarvis } from '../support/test-jarvis.ts'
@@ -202,6 +203,23 @@ page('the button of a newer tag says why a file in git is left alone', async () 
     const json = { verb: 'images', vmid: 103, image, tag: '13.0.2' }
     const answer = await jarvis.post('/updates/guests', { json, as: 'admin' })
     assert.match(await answer.text(), 'belongs to git')
+  } finally {
+    await jarvis.close()
+  }
+})
+
+page('a held version is listed, and its button leads to a card', async () => {
+  const jarvis = await openTestJarvis({ ssh: true, inside: true })
+  try {
+    const versions = [{ name: 'app', version: '2' }]
+    addHolds(jarvis.services.clusterJobs.looks, { vmid: 302 }, versions, { job: 7, at: 0 })
+    const read = async (who, type) => (await jarvis.get('/updates', who, type)).text()
+    assert.match(await read('alice', 'text/html'), 'action="/updates/holds"')
+    assert.not.match(await read('view', 'text/html'), 'action="/updates/holds"')
+    const [hold] = JSON.parse(await read('view', 'application/json')).sites[0].holds
+    assert.equal(hold.versions, versions)
+    await jarvis.post('/updates/holds', { as: 'alice', json: { vmid: 302, job: 7 } })
+    assert.is(jarvis.safety.approvals.waiting()[0].tool, 'guest_version_release')
   } finally {
     await jarvis.close()
   }

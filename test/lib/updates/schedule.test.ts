@@ -7,6 +7,7 @@ import { installedVersion, publishPackage, publishService } from '../../../lab/w
 import { secretNameOf } from '../../../lib/alerts/secret-fields.ts'
 import { days, hours, minutes } from '../../../lib/base/clock.ts'
 import { windowsAround } from '../../../lib/schedules/window.ts'
+import { addHolds, listHolds } from '../../../lib/updates/former/holds.ts'
 import { listsDue } from '../../../lib/updates/schedule/look.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 
@@ -307,6 +308,23 @@ test('registries are asked once a day without a schedule', async () => {
     waiting().map(({ name }) => name),
     [IMAGE],
   )
+})
+
+test('an image that was taken back is not installed, and a newer one ends its hold', async () => {
+  const t = await open()
+  const where = { vmid: 302 }
+  const looks = () => t.scene.jarvis.clusterJobs.looks
+  runImage(t.world, 302, IMAGE)
+  publishImage(t.world, 302, IMAGE)
+  await t.plan('guest_update', { vmids: [302], images: true })
+  const [{ to }] = looks().of(where, 'images').found.waiting
+  addHolds(looks(), where, [{ name: IMAGE, version: '2.1', digests: [to] }], { job: 1, at: 0 })
+  await t.schedule({ packages: 'none', images: true })
+  assert.match((await t.report()).text, 'was taken back')
+  assert.equal(t.jobs(), [])
+  publishImage(t.world, 302, IMAGE)
+  await t.plan('guest_update', { vmids: [302], images: true })
+  assert.equal(listHolds(looks(), where), [])
 })
 
 test('nothing starts while a backup runs on the node, or after the window', async () => {
