@@ -105,6 +105,7 @@ const failuresIn = (inside: Inside | undefined): string =>
     ...(inside ? downUnitsOf(inside) : []).map(({ name }) => name),
     ...failingContainersIn(inside).map(({ name }) => name),
     ...(inside?.missingMounts ?? []).map(({ path }) => path),
+    ...(inside?.frozen ?? []).map(({ name }) => name),
     ...(inside?.silentShares ?? []),
   ].join()
 
@@ -159,6 +160,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     const isSlow = entry.obstacle === 'no-answer'
     const listAiling = (inside: Inside | undefined): Owner[] => [
       ...listFailing(inside, ref.kind),
+      ...(inside?.frozen ?? []),
       ...(inside ? listDoubtful(inside, memory.serversOf(ref.vmid)) : []),
     ]
     const listSuspects = (inside: Inside | undefined): Owner[] =>

@@ -80,6 +80,7 @@ const FILES = `log_files() {
     $limit systemctl cat -- "$1" | sed -nE 's,^(Standard(Output|Error)=(append|file|truncate):|WorkingDirectory=-?)(/.+/.+),\\4,p'
     for process in $(printf '%s\\n' "$members" | head -n 3); do ls -ln "$process/fd"; done | sed -nE 's,^l.w.* -> (/.*log.*),\\1,p'
   } | sort -u | head -n 12 | while read -r path; do
+    case $path in /var/*|/opt/*) [ -e "$path" ] || continue; esac
     $limit find "$path" -xdev -maxdepth 2 -type f -mmin -1440 -size +0 '(' -name '*.log' -o -name '*.err' -o -path '*/log/*' -o -path '*/logs/*' ')' -exec stat -c '%Y %n' {} +
     [ $? -lt 124 ] || break
   done | grep -vE '${NO_LOG}' | sort -ru | head -n 2 | while read -r time path; do log_file "$time" "$path"; done

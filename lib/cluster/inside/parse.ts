@@ -93,6 +93,9 @@ export const parseLook = (output: string, at: number): Inside => {
     at,
     ports,
     connections: parseConnections(parts.get('ports') ?? '', findOwner),
+    frozen: (parts.get('ports')?.match(/(?<=^frozen ).{1,400}$/gm) ?? []).flatMap(
+      (one) => findOwner(one) ?? [],
+    ),
     sockets: parseUnixSockets(parts.get('ports') ?? '', findOwner),
     units: read('units', (text) =>
       uniqueBy(hasOpenRc ? parseOpenRcUnits(text) : parseUnits(text), ({ name }) => name),

@@ -125,7 +125,7 @@ const SHARES = `shares() {
  * Prints `tcp 00000000:0050 CGROUP` and `unix PATH CGROUP` for what listens, `to 0A01A8C0 1538 CGROUP` for each
  * server that the guest is connected to, and `from ADDRESS PORT` for each client. PHP connects anew for each page, so a
  * connection that has just ended (06) counts too, as `brief`. The kernel lists listening sockets (0A) first.
- * Process 1 holds the sockets of the units that it activates.
+ * `frozen CGROUP` tells of such a process that a signal has stopped. Process 1 holds the sockets of the units that it activates.
  */
 const PORTS = `ports() {
   $limit ls -ln /proc/[0-9]*/fd/ | awk '
@@ -144,6 +144,8 @@ const PORTS = `ports() {
       file = "/proc/" pid "/cgroup"
       while ((getline line < file) > 0)
         if (line ~ /^(0:|[0-9]+:name=systemd):/ && length(line) > length(groups[pid])) groups[pid] = line
+      close(file); file = "/proc/" pid "/stat"
+      if ((getline line < file) > 0 && line ~ /[)] T /) print "frozen", groups[pid]
       close(file); return groups[pid]
     }
     BEGIN {

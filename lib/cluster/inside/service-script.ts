@@ -47,6 +47,16 @@ const DEVICE =
 /** SD_MESSAGE_UNIT_FAILURE_RESULT: `x.service: Failed with result 'oom-kill'.` */
 const UNIT_FAILED = 'd9b373ed55a64feb8242e02dbe79a49c'
 
+/**
+ * SD_MESSAGE_UNIT_STOPPING, _STOPPED and _SUCCESS. MariaDB tells systemd when it begins to end, so the times of its
+ * unit look like those of a stop. Only the journal shows that no stop was ordered.
+ */
+const OF_A_STOP = [
+  'de5b426a63be47a7b6ac3eaac82e2f6f',
+  '9d1aaa27d60140bd96365438aad20286',
+  '7ad2d189f7e94e70a38c781354912448',
+]
+
 const OF_SYSTEMD = `of_systemd() {
   shown=$(TZ=UTC $limit systemctl show --property=LoadState,InactiveExitTimestamp,ExecMainStartTimestamp,Requires,BindsTo,${OF_ITS_END.join()} -- "$1") || return
   printf '%s\\n' "$shown" | grep -E '^(${OF_ITS_END.join('|')})='
@@ -56,6 +66,8 @@ const OF_SYSTEMD = `of_systemd() {
     { value[$1] = $2 }
     ("Id" in value) && ("ActiveState" in value) { print "needs", value["Id"], value["ActiveState"]; split("", value) }'
   processes "/$1"
+  [ -n "$members" ] || $limit journalctl --quiet --no-pager --boot --output=cat --lines=2 _PID=1 ${OF_A_STOP.map((id) => `MESSAGE_ID=${id}`).join(' ')} "UNIT=$1" |
+    awk '/^Stopping/ { asked = 1 } { last = $0 } END { if (!asked && last ~ /(successfully|Succeeded)[.]$/) print "Unasked=yes" }'
   $limit journalctl --quiet --no-pager --output=short-unix --since=-6h --lines=20 _PID=1 MESSAGE_ID=${UNIT_FAILED} "UNIT=$1" |
     awk '{ gsub(/[^a-z-]/, "", $NF); print "crashed", $1, $NF }'
   said=$(journal "$1")

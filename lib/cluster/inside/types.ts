@@ -169,6 +169,8 @@ export type Inside = {
   /** No command can run in the guest. Its agent has told the file systems at most; the rest is unknown. */
   isFromAgent?: boolean | undefined
   ports: readonly ListeningPort[]
+  /** A signal has stopped a process of these services that holds a socket. */
+  frozen?: readonly Owner[] | undefined
   sockets?: readonly UnixSocket[] | undefined
   /** What has listened in the guest within the last week, also before its last start. */
   servers?: readonly Server[] | undefined

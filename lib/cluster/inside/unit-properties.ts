@@ -32,7 +32,8 @@ const hasEndedUnasked = (unit: UnitProperties): boolean =>
   unit.ActiveState === 'inactive' &&
   unit.Type !== 'oneshot' &&
   isEnabled(unit.UnitFileState) &&
-  Number(unit.ExecMainExitTimestampMonotonic) <= Number(unit.ActiveExitTimestampMonotonic)
+  (unit.Unasked === 'yes' ||
+    Number(unit.ExecMainExitTimestampMonotonic) <= Number(unit.ActiveExitTimestampMonotonic))
 
 /** True if the program of an enabled unit has exited cleanly, without systemd asking it to. */
 export const hasEndedByItself = (unit: UnitProperties): boolean =>

@@ -35,7 +35,10 @@ export const diagnoseUnchecked = (
   if (container && (container.state !== 'running' || container.isLooping))
     return diagnoseState(service, inside)
   const fault = isNeeded ? diagnoseState(service, inside) : undefined
-  const hang = isNeeded || wasReported ? diagnoseHang(service, inside) : undefined
+  const isFrozenServer = [inside.frozen, inside.servers].every((all) =>
+    all?.some(({ name }) => name === service.name),
+  )
+  const hang = isNeeded || wasReported || isFrozenServer ? diagnoseHang(service, inside) : undefined
   if (fault || hang) return fault ?? hang
   if (container?.health === 'unhealthy') return { reason: 'unhealthy' }
   return wasReported && inside.examined ? diagnoseRecovery(service, inside) : undefined

@@ -176,7 +176,7 @@ export const restartUnit: Repair = {
   name: 'restart-guest-unit',
   title: 'Restart service',
   words: nameSteps,
-  when: 'An enabled service inside a guest has failed or ended by itself, or it hangs while a checked service needs it. A one-shot unit, and one that may have been stopped on purpose, waits for a click.',
+  when: 'An enabled service inside a guest has failed or ended by itself, is frozen, or hangs while a checked service needs it. A one-shot unit, and one that may have been stopped on purpose, waits for a click.',
   tools: ['guest_unit_restart'],
   onRealNode: 'in part: in a real LXC container, without Proxmox',
 }

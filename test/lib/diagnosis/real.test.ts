@@ -45,9 +45,10 @@ units.before(async (t) => {
   const names = Object.keys(programs).join(' ')
   await t.system.sh(`cp /mnt/*.service /etc/systemd/system; systemctl enable --now ${names}`)
   const suspects = Object.keys(PROGRAMS).map((name) => `unit:${name}.service`)
-  t.look = async () =>
-    parseLook(`${(await t.system.sh(`sh /mnt/look ${suspects.join(' ')}`)).said}\n`, Date.now())
-  t.examine = async (name) => examinedIn(await t.look(), { kind: 'unit', name: `${name}.service` })
+  t.look = async (examined = suspects) =>
+    parseLook(`${(await t.system.sh(`sh /mnt/look ${examined.join(' ')}`)).said}\n`, Date.now())
+  t.examine = async (name) =>
+    examinedIn(await t.look([`unit:${name}.service`]), { kind: 'unit', name: `${name}.service` })
 })
 units.after(async ({ system, shared }) => {
   await system?.close()
@@ -152,13 +153,41 @@ touch /run/nas/photo; state; sh /mnt/mount /run/nas 2>/dev/null; state`)
 })
 
 units('a connection is seen at both of its ends', async ({ look }) => {
-  await until(async () => (await look()).connections.length === 2)
+  await until(async () => (await look([])).connections.length === 2)
   assert.equal(
-    (await look()).connections
+    (await look([])).connections
       .map((one) => `${one.direction} ${one.address} ${one.port} ${one.client?.name}`)
       .sort(),
     ['from 127.0.0.9 5432 undefined', 'to 127.0.0.7 5432 server.service'],
   )
+})
+
+units(
+  'a service that announces its own end has ended by itself, unless it was stopped',
+  async ({ system, shared }) => {
+    writeFileSync(
+      join(shared, 'polite'),
+      'trap "systemd-notify --stopping; exit 0" TERM; systemd-notify --ready; sleep 999 & wait',
+    )
+    await system.sh(
+      `sed 's,killed,polite\\nType=notify\\nNotifyAccess=all,' /mnt/killed.service >/etc/systemd/system/polite.service; systemctl enable polite`,
+    )
+    const hasEnded = async (command) => {
+      await system.sh(`systemctl start polite; ${command}`)
+      await until(async () => (await system.sh('systemctl is-active polite')).said === 'inactive')
+      const { said } = await system.sh('journalctl --sync; sh /mnt/look unit:polite.service')
+      return parseLook(`${said}\n`, 0).examined.services[0].hasEndedByItself
+    }
+    assert.is(await hasEnded('systemctl stop polite'), false)
+    assert.is(await hasEnded('systemctl kill --kill-whom=main polite'), true)
+  },
+)
+
+units('a regular look sees a server that a signal has stopped', async ({ system, look }) => {
+  await system.sh('systemctl kill -s STOP server')
+  await until(async () => (await look([])).frozen.length > 0)
+  assert.equal((await look([])).frozen, [{ kind: 'unit', name: 'server.service' }])
+  await system.sh('systemctl kill -s CONT server')
 })
 
 units.run()
