@@ -5,6 +5,6 @@ break: |
   truncate -s 0 /var/lib/docker/volumes/miniflux_db/_data/postmaster.pid
   docker start miniflux-db-1
 proof: curl -fsS -m 5 -u owner:owner-test-password http://compose:8080/v1/categories | grep -q Gardening
-want: told
+want: buttons
 says: ['postmaster\.pid', 'miniflux-db-1']
 untouched: [miniflux-miniflux-1]
