@@ -11,9 +11,11 @@ import type { ConfigReading, Inventory } from '../cluster/guest-inventory.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
+import type { Guests } from '../proxmox/guests.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import type { FileCopies } from './copies.ts'
 import { RUN_GAP_MS } from './dpkg-log.ts'
+import { createGuestPast, type GuestPast } from './guest-past.ts'
 import { createPackageReader, nodeIn } from './package-reader.ts'
 import { createSurveyor, type Surveyor } from './services/surveyor.ts'
 import type { OwnPaths, Survey } from './services/types.ts'
@@ -22,7 +24,7 @@ import { createChangeStore, KEPT_MS } from './store.ts'
 import type { Change, PackageRun, Revert, SettingChange } from './types.ts'
 
 /** Objects are keys without the site, such as `guest/303`; the `object` of a change has it. */
-export type Changes = {
+export type Changes = Pick<GuestPast, 'snapshotsOf' | 'startsOf'> & {
   /** The newest first. */
   of(object: string): Change[]
   /**
@@ -60,6 +62,7 @@ export type ChangesOptions = {
   log: Pick<Log, 'debug' | 'warn'>
   bus: Pick<Bus<Events>, 'on'>
   inventory: Pick<Inventory, 'onRead'>
+  source: Pick<Guests, 'snapshots'>
   /** Without it, no package logs are read. */
   ssh: Pick<Ssh, 'exec'> | undefined
   snapshot(): Pick<ClusterSnapshot, 'guests' | 'nodes' | 'tasks'>
@@ -74,6 +77,7 @@ const UNFINISHED = ['create', 'clone', 'destroyed']
 export const createChanges = (options: ChangesOptions): Changes => {
   const { site, clock, log, bus, ssh, snapshot, copies } = options
   const store = createChangeStore(options.db)
+  const past = createGuestPast(options)
   const hashes = new Map<string, Reading['hashes']>()
   /** Times of readings without a change, which are stored together. */
   const readTimes = new Map<string, number>()
@@ -99,6 +103,7 @@ export const createChanges = (options: ChangesOptions): Changes => {
     hashes.delete(keyIn(site, object))
     readTimes.delete(keyIn(site, object))
     unread.delete(object)
+    past.forget(vmid)
     surveyor?.forget(vmid)
     tryToStore(() => store.forget(keyIn(site, object)))
   }
@@ -142,6 +147,7 @@ export const createChanges = (options: ChangesOptions): Changes => {
   const toObject = (vmid: number): string => keyIn(site, keyOf('guest', vmid))
 
   options.inventory.onRead((reading) => tryToStore(() => recordConfig(reading)))
+  options.inventory.onRead(past.follow)
   const stopListening = [
     bus.on('incident.opened', ({ target, severity }) => {
       // Advice, such as a missing backup, comes for hundreds of guests at once.
@@ -193,6 +199,8 @@ export const createChanges = (options: ChangesOptions): Changes => {
     },
     revertOf,
     suspects,
+    snapshotsOf: past.snapshotsOf,
+    startsOf: past.startsOf,
     copies,
     surveyor,
     surveyOf: (vmid) => store.surveyOf(toObject(vmid)),

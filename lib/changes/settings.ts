@@ -13,6 +13,7 @@ export type Reading = { settings: Settings; hashes?: Record<string, string> | un
 
 /** Proxmox sets these by itself, for locks, snapshots and hibernation. */
 const NOISE = /^(?:digest|lock|parent|snaptime|snapstate|vmstate|vmgenid|meta|running.*)$/
+const MASKED = '***'
 const LONGEST_VALUE = 500
 
 /** Whatever Proxmox adds in the future is hidden until it is listed. */
@@ -21,7 +22,11 @@ const mayStore = (key: string, value: string): boolean =>
   value.length <= LONGEST_VALUE &&
   withoutSecrets(value) === value
 
-export const readingOf = ({ all, rawHash }: Pick<GuestConfig, 'all' | 'rawHash'>): Reading => {
+export const readingOf = ({
+  all,
+  rawHash,
+  rawHashes = {},
+}: Pick<GuestConfig, 'all' | 'rawHash' | 'rawHashes'>): Reading => {
   const settings: Settings = {}
   const hashes: Record<string, string> = {}
   for (const [key, value] of Object.entries({ ...all, ...(rawHash && { lxc: rawHash }) })) {
@@ -29,18 +34,33 @@ export const readingOf = ({ all, rawHash }: Pick<GuestConfig, 'all' | 'rawHash'>
     settings[key] = mayStore(key, value) ? value : null
     if (settings[key] === null) hashes[key] = createHash('sha256').update(value).digest('base64')
   }
+  for (const [key, hash] of Object.entries(rawHashes)) {
+    settings[key] = MASKED
+    hashes[key] = hash
+  }
   return { settings, hashes }
 }
+
+const isRawLine = (key: string): boolean => key.startsWith('lxc.')
+
+/** Earlier releases stored only that a container has raw lines. */
+const lacksRawKeys = ({ settings }: Reading): boolean =>
+  'lxc' in settings && !Object.keys(settings).some(isRawLine)
 
 /** Without the earlier hashes, a hidden value counts as changed only if it was added or removed. */
 export const changedSettings = (was: Reading, is: Reading): SettingChange[] =>
   Object.keys({ ...was.settings, ...is.settings })
+    .filter((key) => !(isRawLine(key) && lacksRawKeys(was)))
     .sort()
     .flatMap((key): SettingChange[] => {
       const [before, after] = [was.settings[key], is.settings[key]]
       const hasOtherHash = was.hashes !== undefined && was.hashes[key] !== is.hashes?.[key]
       if (before === after && !hasOtherHash) return []
-      return [before === null || after === null ? { key, isHidden: true } : { key, before, after }]
+      return [
+        before === null || after === null || before === after
+          ? { key, isHidden: true }
+          : { key, before, after },
+      ]
     })
 
 /**
@@ -51,8 +71,9 @@ export const changedSettings = (was: Reading, is: Reading): SettingChange[] =>
 const PRIVILEGES: [key: RegExp, privilege: string][] = [
   [/^(?:net\d+|ipconfig\d+|nameserver|searchdomain)$/, 'VM.Config.Network'],
   [/^(?:memory|swap|balloon)$/, 'VM.Config.Memory'],
-  [/^(?:cores|sockets|vcpus|cpu|cpulimit|cpuunits)$/, 'VM.Config.CPU'],
-  [/^(?:onboot|agent)$/, 'VM.Config.Options'],
+  [/^(?:cores|sockets|vcpus|cpu|cpulimit|cpuunits|numa)$/, 'VM.Config.CPU'],
+  [/^(?:onboot|agent|bios)$/, 'VM.Config.Options'],
+  [/^(?:machine|scsihw|vga|tablet|hotplug)$/, 'VM.Config.HWType'],
   [/^boot$/, 'VM.Config.Disk'],
 ]
 

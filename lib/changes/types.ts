@@ -46,6 +46,9 @@ export type ImageChange = PackageChange & {
 /** It happened between these times (ms). */
 export type Span = { earliest: number; latest: number }
 
+/** `at` in ms. */
+export type PastSnapshot = { name: string; at: number }
+
 export type PackageRun = Span & { items: PackageChange[] }
 
 /** `version`: of an application or its libraries, which no package manager of the system has installed. */

@@ -7,7 +7,7 @@
 import { type Clock, hours, isWithin, minutes, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
-import { isKeyOf, parseKey } from '../base/keys.ts'
+import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
 import { type Identity, uidIn } from '../base/ownership.ts'
 import type { Events } from '../events/types.ts'
@@ -62,6 +62,8 @@ export type Inventory = {
   onChange(listener: () => void): void
   /** Called with every configuration that was read. */
   onRead(listener: (reading: ConfigReading) => void): void
+  /** Reads a guest whose service has failed at this time (ms), unless it has been read since. */
+  readAfter(vmid: Vmid, at: number): void
   close(): void
 }
 
@@ -159,7 +161,10 @@ export const createInventory = (options: InventoryOptions): Inventory => {
       void readDue()
     }),
     options.bus.on('task.finished', expireStopped),
-    options.bus.on('task.finished', ({ object }) => void attempts.delete(Number(object))),
+    options.bus.on('task.finished', ({ object, outcome }) => {
+      // The first alert of a failed start names the settings that have changed.
+      if (attempts.delete(Number(object)) && outcome === 'failed') void readDue()
+    }),
     options.bus.on('action.finished', readAgain),
     options.bus.on('incident.opened', readInTurn),
   ]
@@ -171,6 +176,10 @@ export const createInventory = (options: InventoryOptions): Inventory => {
       !isReading && snapshot().guests.length > 0 && dueGuests().every((g) => attempts.has(g.vmid)),
     onChange: (listener) => void listeners.push(listener),
     onRead: (listener) => void readers.push(listener),
+    readAfter(vmid, at) {
+      if ((attempts.get(vmid)?.at ?? at) < Math.min(at, clock.now()))
+        readAgain({ target: keyOf('guest', vmid) })
+    },
     close() {
       closed = true
       for (const stop of stopListening) stop()

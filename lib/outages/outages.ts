@@ -97,7 +97,7 @@ export const decideSteps = <Problem extends Finding & { kind: string }>(
   problem: Problem,
   scene: RepairScene<Problem>,
 ): DecidedPlan[] =>
-  runbooks.flatMap((runbook) => {
+  putInOrder(runbooks, problem).flatMap((runbook) => {
     const kind = findKind(runbook, problem)
     // A check may watch a host, in which Jarvis can repair nothing.
     if (runbook.does && problem.outage && !isKeyOf('guest', problem.object)) return []
@@ -119,6 +119,16 @@ export const decideSteps = <Problem extends Finding & { kind: string }>(
     if (!steps) return []
     return { runbook, steps, decision, words: runbook.words?.(problem, scene, decision), ...tries }
   })
+
+const putInOrder = <One extends RunbookPlan['runbook']>(
+  runbooks: readonly One[],
+  problem: Finding,
+): readonly One[] => {
+  const reboot = runbooks.findIndex(({ does }) => does === 'reboot')
+  if (reboot < 0) return runbooks
+  const early = runbooks.filter((one, index) => index < reboot || one.precedesReboot?.(problem))
+  return [...early, ...runbooks.filter((one) => !early.includes(one))]
+}
 
 /** The diagnosis that allows most comes first, and of two alike the newer. */
 const diagnoseAll = (states: readonly CheckState[], scene: Scene): Diagnosed[] =>

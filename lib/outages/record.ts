@@ -1,6 +1,6 @@
 /** The record of an outage, which is stored with its incident. It holds facts, and no sentences. Times in ms since 1970. */
 
-import type { Change, FileChange } from '../changes/types.ts'
+import type { Change, FileChange, SettingChange } from '../changes/types.ts'
 import type { Owner } from '../cluster/inside/types.ts'
 import type { Flaw } from './errors/flaws.ts'
 import type { Cause, Reason } from './reasons.ts'
@@ -84,6 +84,9 @@ export type Suspect = {
   isCause?: boolean | undefined
   kind: Change['kind']
   at: number
+  /** Of a change of a guest's configuration: the settings that are meant, and the last reading without them. */
+  settings?: readonly SettingChange[] | undefined
+  unchangedAt?: number | undefined
   /** The file, package or container, with what has happened to it. */
   subject: string
   how?: FileChange['how'] | undefined
@@ -92,6 +95,10 @@ export type Suspect = {
   /** Jarvis has what it takes to put the former state back. */
   canRevert: boolean
 }
+
+/** More than its time speaks against the change. */
+export const isStrong = ({ evidence }: Pick<Suspect, 'evidence'>): boolean =>
+  evidence === 'named' || evidence === 'first-start'
 
 export type Outage = {
   /** The likeliest comes first. */

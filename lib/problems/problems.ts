@@ -7,6 +7,7 @@ import { isFresh } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
+import { withChangesAround } from '../outages/suspects/around.ts'
 import { withSuspects } from '../outages/suspects/suspects.ts'
 import { withoutHarmfulAdvice } from './backup-advice.ts'
 import { withOneCause } from './causes.ts'
@@ -89,6 +90,7 @@ const MERGES = [
   withDiskConsumers,
   withOverdueChecks,
   withSuspects,
+  withChangesAround,
   // The restart of a node lists what is left.
   withRestartStory,
 ]

@@ -43,7 +43,11 @@ const describe = (
   return `The guest ${label} got an update of ${what} on ${dateTime(at, timeZone).slice(0, -3)}${gone}`
 }
 
-export const rollbackOf = ({ vmid, snapshot, backup }: RecentUpdate): Step =>
+export const rollbackOf = ({
+  vmid,
+  snapshot,
+  backup,
+}: Pick<RecentUpdate, 'vmid' | 'snapshot' | 'backup'>): Step =>
   snapshot
     ? { tool: 'guest_rollback', args: { vmid, snapshot, backUp: true } }
     : { tool: 'guest_restore_over', args: { vmid, backup } }

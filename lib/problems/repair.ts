@@ -5,7 +5,7 @@ import { parseKey } from '../base/keys.ts'
 import { parseRef } from '../base/sites.ts'
 import type { ToolName } from '../base/tools/generated.ts'
 import { paths } from '../base/urls.ts'
-import type { SettingChange } from '../changes/types.ts'
+import type { PastSnapshot } from '../changes/types.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Decision, StepKind } from '../outages/decide.ts'
 import type { AtWork } from '../outages/presence/signs.ts'
@@ -20,21 +20,12 @@ export type Step = {
   isDetached?: boolean
 }
 
-/** Settings that can be set back. `ageMs`: how long before the problem they were changed. */
-export type GuestChange = {
-  id: number
-  /** At the latest. */
-  at: number
-  ageMs: number
-  settings: readonly SettingChange[]
-}
-
 /** What is known about the guest of a problem. Times in ms. */
 export type GuestFacts = {
   now: number
   timeZone: string
   /** The newest first. */
-  changes(): readonly GuestChange[]
+  snapshots(): readonly PastSnapshot[]
   /** The checks have passed in a copy of it since the problem came. */
   workingBackup(): { volid: string; at: number } | undefined
   /** Jarvis depends on it, so the policy forbids a restore over it. */
@@ -126,6 +117,8 @@ export type Repair = {
   isAlternative?: boolean | undefined
   /** What lib/outages/decide.ts goes by. Default: `choice` with `needsClick`, and else `routine`. */
   does?: StepKind | ((problem: Finding) => StepKind)
+  /** For this problem, it moves ahead of the reboot in its sequence. */
+  precedesReboot?(problem: Finding): boolean
   /** It takes the place of `losesNothing`. */
   tries?(problem: Found, scene: RepairScene): Tries
   outcome?(problem: Finding, steps: readonly AnyStep[]): Outcome

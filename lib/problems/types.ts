@@ -16,7 +16,7 @@ import type { ProbeResults } from '../cluster/probes/results.ts'
 import type { ClusterFacts, NodeFacts } from '../cluster/probes/topics.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Examination } from '../outages/evidence/types.ts'
-import type { Outage } from '../outages/record.ts'
+import type { Outage, Suspect } from '../outages/record.ts'
 import type { BackupServerState } from '../pbs/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
@@ -81,7 +81,9 @@ export type Finding = {
    */
   faults?: readonly string[] | undefined
   /** The last start of its guest failed, and its reason still holds. */
-  failedStart?: { at: number; code: Reason['code'] } | undefined
+  failedStart?: ({ at: number } & Pick<Reason, 'code' | 'subject'>) | undefined
+  /** The changes of the settings of its guest that may have caused it, the newest first. */
+  suspectSettings?: readonly Suspect[] | undefined
   /** This log fills its disk. `item` is the id for `space_free`, and `unit` writes the log. */
   floodingLog?: { item: string; unit: string; file: string } | undefined
   /** Its file system lies on a volume that can be enlarged. */
@@ -188,7 +190,7 @@ export type Scene<Own extends string = never> = {
   /** The guest gets its address by DHCP, and has none. */
   lacksAddress?: ((vmid: Vmid) => boolean) | undefined
   connectionsOf?: Insides['connectionsOf'] | undefined
-  changes?: Pick<Changes, 'of' | 'surveyOf' | 'copies'> | undefined
+  changes?: Pick<Changes, 'of' | 'startsOf' | 'surveyOf' | 'copies'> | undefined
   /** The checks of this site; their `guest` is a bare VMID. */
   checks?: readonly CheckState[] | undefined
   /** The names of the checks of all sites, in small letters. */

@@ -14,6 +14,8 @@ export type GuestConfig = {
   digest?: string | undefined
   /** Changes with the raw `lxc.*` lines of a container, which can hold secrets. */
   rawHash?: string | undefined
+  /** The same for each key of those lines, such as `lxc.idmap`. */
+  rawHashes?: Record<string, string> | undefined
   /** Every key as text: net0, rootfs, cores, … */
   all: Record<string, string>
 }
@@ -42,6 +44,17 @@ export const guestStatus = (vmid: Vmid, data: unknown): GuestStatus => {
   }
 }
 
+/** Proxmox sends each line as a pair of key and value. */
+const hashRawLines = (lines: readonly unknown[]): Record<string, string> => {
+  const hashes: Record<string, string> = {}
+  for (const [key, value] of lines.filter(Array.isArray))
+    if (/^lxc\.[\w.-]{1,80}$/.test(key))
+      hashes[key] = createHash('sha256')
+        .update(`${hashes[key] ?? ''}${value}`)
+        .digest('hex')
+  return hashes
+}
+
 export const guestConfig = (data: unknown): GuestConfig => {
   const r = row(data)
   return {
@@ -55,6 +68,7 @@ export const guestConfig = (data: unknown): GuestConfig => {
     digest: filled(r.digest),
     ...(Array.isArray(r.lxc) && {
       rawHash: createHash('sha256').update(JSON.stringify(r.lxc)).digest('hex'),
+      rawHashes: hashRawLines(r.lxc),
     }),
     all: Object.fromEntries(
       sorted(

@@ -42,6 +42,13 @@ export const openDiagnosis = (
   })
   onStop(examiner.close)
   onStop(bus.on('checks.changed', examiner.wake))
+  onStop(
+    bus.on('checks.changed', () => {
+      // The first alert of an outage names the settings that have changed.
+      for (const { status, check, since } of checksIn(needs, site))
+        if (status === 'down' && check.guest) site.inventory.readAfter(Number(check.guest), since)
+    }),
+  )
 
   const stops: { target: string; from: number; until: number }[] = []
   onStop(

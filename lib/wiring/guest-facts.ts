@@ -1,4 +1,4 @@
-/** What the later repairs of a guest go by: its changes, its tested backups and its protection. */
+/** What the later repairs of a guest go by: its snapshots, its tested backups and its protection. */
 import { days, isWithin } from '../base/clock.ts'
 import { parseKey } from '../base/keys.ts'
 import { splitKey } from '../base/sites.ts'
@@ -22,7 +22,7 @@ export const guestFactsOf =
     return {
       now,
       timeZone: config.timeZone,
-      changes: () => sites.find(site)?.changes.suspects(vmid, began()) ?? [],
+      snapshots: () => sites.find(site)?.changes.snapshotsOf(vmid) ?? [],
       workingBackup() {
         const since = began()
         const { backup, backupAt } =

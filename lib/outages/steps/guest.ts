@@ -1,90 +1,31 @@
 /** The steps after the first repair of a guest: a revert, a reboot, and the ways back. */
 
 import { isNeverBackedUp } from '../../base/backups/condition.ts'
-import { hours, minutes, seconds } from '../../base/clock.ts'
-import type { ReasonCode } from '../../base/failures/reasons.ts'
+import { hours, minutes } from '../../base/clock.ts'
 import { dateTime, dayName, lostTime, someOf, timeOfDay } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
-import type { SettingChange } from '../../changes/types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
-import { list } from '../../problems/fact-rules.ts'
 import type { RecentUpdate } from '../../problems/history.ts'
 import { revertOf, rollbackOf } from '../../problems/recent-updates.ts'
-import { type GuestChange, type Repair, type RepairScene, vmidOf } from '../../problems/repair.ts'
+import { type Repair, type RepairScene, vmidOf } from '../../problems/repair.ts'
 import { guestName } from '../../problems/scene.ts'
 import type { Finding } from '../../problems/types.ts'
-import { isBrokenInside } from '../decide.ts'
 import { meaningOf } from '../reasons.ts'
-import { listDiagnoses } from '../record.ts'
+import { isStrong, listDiagnoses, type Suspect } from '../record.ts'
+import { chooseSnapshot, followsChange, updateToUndo } from './least-loss.ts'
 import { outcomeOf } from './service.ts'
 
-const NETWORK = /^(?:net|ipconfig)\d+$/
-const MEMORY = /^(?:memory|swap|balloon)$/
-/** The settings that can be behind the reason of a failed start. */
-const BEHIND_START: Partial<Record<ReasonCode | 'unknown', RegExp>> = {
-  'bridge-missing': NETWORK,
-  'no-memory': MEMORY,
-  'cpu-too-small': /^(?:cores|sockets|vcpus|cpu)$/,
-}
-const SILENCE = ['unreachable', 'timeout']
-/** A service that has worked for longer than this after a change does not fail because of it. */
-const SUSPECT_MS = hours(1)
-/** Proxmox writes a setting before it applies it, and connections that are open may outlast it. */
-const TAKES_EFFECT_MS = seconds(30)
-
-/** Its service may be well, and only out of reach. */
-const mayBeCutOff = ({ outage, cause = '' }: Finding): boolean =>
-  listDiagnoses({ outage }).some(
-    ({ cause: found, reason }) =>
-      reason === 'no-link' ||
-      ((found === 'blocked' || meaningOf(reason).isUnseen) && SILENCE.includes(cause)),
+/** A change that only came shortly before waits until a restart has failed, and the log names nothing else. */
+const suspectOf = (problem: Finding, { tried = [] }: RepairScene): Suspect | undefined =>
+  problem.suspectSettings?.find(
+    (one) =>
+      one.canRevert && (isStrong(one) || (tried.length > 0 && !listDiagnoses(problem)[0]?.flaw)),
   )
-
-/** A change of the network takes effect at once, or with the next start. */
-const hasWorkedWith = (change: GuestChange, problem: Finding, scene: RepairScene): boolean => {
-  const { uptime = 0 } = findGuest(scene.snapshot, vmidOf(problem)) ?? {}
-  const startedAt = scene.guest!.now - seconds(uptime)
-  return (problem.outage?.passedAt ?? 0) > Math.max(change.at, startedAt) + TAKES_EFFECT_MS
-}
-
-const suspectOf = (problem: Finding, scene: RepairScene): GuestChange | undefined => {
-  const { guest, tried = [] } = scene
-  const newest = (keys: RegExp, withinMs = Number.POSITIVE_INFINITY) =>
-    guest?.changes().find(({ ageMs, settings }) => {
-      return ageMs <= withinMs && settings.some(({ key }) => keys.test(key))
-    })
-  if (problem.failedStart) {
-    // However old it is: a change may only take effect with the next start.
-    const keys = BEHIND_START[problem.failedStart.code]
-    return keys && newest(keys)
-  }
-  const cutOff = mayBeCutOff(problem) ? newest(NETWORK, SUSPECT_MS) : undefined
-  if (cutOff && !hasWorkedWith(cutOff, problem, scene)) return cutOff
-  return problem.outage && isBrokenInside(problem.outage) && tried.length > 0
-    ? newest(MEMORY, SUSPECT_MS)
-    : undefined
-}
 
 const nameIn = (problem: Finding, { snapshot }: RepairScene): string => {
   const guest = findGuest(snapshot, vmidOf(problem))
   return guest ? guestName(guest) : String(vmidOf(problem))
-}
-
-/** A network card has many options, of which only those that differ are named. */
-const describeSetting = ({ key, before, after }: SettingChange): string => {
-  const [was, is] = [before?.split(',') ?? [], after?.split(',') ?? []]
-  const [gone, come] = [
-    was.filter((one) => !is.includes(one)),
-    is.filter((one) => !was.includes(one)),
-  ]
-  const setting = /^net\d+$/.test(key) ? `network card ${key}` : `setting ${key}`
-  if (gone.length === 0) return `its ${setting} was given ${come.join(',')}`
-  if (come.length === 0) return `its ${setting} lost ${gone.join(',')}`
-  const [[option, from], [newOption, to]] = [gone[0]!.split('='), come[0]!.split('=')]
-  if (gone.length + come.length === 2 && option === newOption && from && to)
-    return `the ${option} of its ${setting} was changed from ${from} to ${to}`
-  return `its ${setting} was changed from ${gone.join(',')} to ${come.join(',')}`
 }
 
 export const revertChange: Repair = {
@@ -93,22 +34,14 @@ export const revertChange: Repair = {
   when: 'A change of the settings of a guest explains why it does not start, or why its service is down.',
   tools: ['guest_revert_change'],
   steps(problem, scene) {
-    const change = suspectOf(problem, scene)?.id
+    const change = suspectOf(problem, scene)?.changes[0]
     return change
       ? [{ tool: 'guest_revert_change', args: { vmid: vmidOf(problem), change } }]
       : undefined
   },
   words(problem, scene) {
-    const { settings = [], at = 0 } = suspectOf(problem, scene) ?? {}
-    const { now = at, timeZone = 'UTC' } = scene.guest ?? {}
-    const when =
-      now - at < hours(12) ? `At ${timeOfDay(at, timeZone)}` : `On ${dayName(at, timeZone)}`
-    const change = `the change of ${list(settings.map(({ key }) => key))}`
-    return {
-      action: `Revert ${change}`,
-      phrase: [['revert', change]],
-      why: `${when}, Jarvis noticed that ${harmless(list(settings.map(describeSetting)), 300)}.`,
-    }
+    const change = `the change of ${suspectOf(problem, scene)?.subject}`
+    return { action: `Revert ${change}`, phrase: [['revert', change]] }
   },
   // Time for the guest to boot, and for a check to pass again.
   overWithinMs: minutes(10),
@@ -163,10 +96,6 @@ export const forceRestart: Repair = {
   onRealNode: 'yes, after a kernel panic',
 }
 
-/** The newest update loses least. */
-const updateToUndo = ({ suspectUpdates = [] }: Finding): RecentUpdate | undefined =>
-  suspectUpdates.find(({ snapshot, backup, hasJarvis }) => (snapshot || backup) && !hasJarvis)
-
 /** In a loop, systemd, Docker or Jarvis has started the service again several times. */
 const hasRestartFailed = (
   problem: Finding & { kind: string },
@@ -209,7 +138,41 @@ export const revertImages: Repair = {
   onRealNode: 'yes',
 }
 
+const ROLLBACK = {
+  overWithinMs: minutes(5),
+  needsClick: true,
+  isAlternative: true,
+  isTriedOnce: true,
+  startsJob: true,
+  precedesReboot: followsChange,
+} satisfies Partial<Repair>
+
+export const rollBackSnapshot: Repair = {
+  ...ROLLBACK,
+  name: 'roll-back-snapshot',
+  title: 'Roll back to a snapshot',
+  when: 'A guest or its service fails after a change, or a restart has not helped, and a snapshot from before the fault loses less than any backup.',
+  tools: ['guest_rollback'],
+  does: (problem) => (followsChange(problem) ? 'choice' : 'restore'),
+  steps(problem, scene) {
+    const isDue = followsChange(problem) || hasRestartFailed(problem, scene)
+    const snapshot = isDue && chooseSnapshot(problem, scene)?.name
+    return snapshot ? [rollbackOf({ vmid: vmidOf(problem), snapshot })] : undefined
+  },
+  words(problem, scene) {
+    const { name, at } = chooseSnapshot(problem, scene)!
+    const back = `back to the snapshot ${harmless(name)}`
+    return {
+      action: `Roll ${back} (loses ${lostTime(scene.guest!.now - at)})`,
+      phrase: [['roll', back]],
+      why: `The guest has a snapshot from before the ${followsChange(problem) ? 'change' : 'failure'}.`,
+    }
+  },
+  onRealNode: 'in part: its tool',
+}
+
 export const rollBackUpdate: Repair = {
+  ...ROLLBACK,
   name: 'roll-back-update',
   title: 'Roll back the update',
   when: 'A service fails inside its guest, a restart has not helped, and an update of that guest, or of one that it depends on, is on probation.',
@@ -227,11 +190,6 @@ export const rollBackUpdate: Repair = {
       why: 'It worked before the update.',
     }
   },
-  overWithinMs: minutes(5),
-  needsClick: true,
-  isAlternative: true,
-  isTriedOnce: true,
-  startsJob: true,
   onRealNode: 'yes, to a snapshot',
 }
 

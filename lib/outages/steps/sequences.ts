@@ -11,6 +11,7 @@ import {
   restoreBackup,
   revertChange,
   revertImages,
+  rollBackSnapshot,
   rollBackUpdate,
 } from './guest.ts'
 import {
@@ -31,6 +32,7 @@ export const CHECKED_STEPS: readonly Repair[] = [
   revertImages,
   rebootGuest,
   forceRestart,
+  rollBackSnapshot,
   rollBackUpdate,
   findWorkingBackup,
   restoreBackup,
@@ -40,13 +42,17 @@ export const CHECKED_STEPS: readonly Repair[] = [
 export const UNIT_STEPS: readonly Repair[] = [
   restartUnit,
   takeBackChange,
+  revertChange,
   revertImages,
+  rollBackSnapshot,
   rollBackUpdate,
 ]
 export const CONTAINER_STEPS: readonly Repair[] = [
   startContainer,
   takeBackChange,
+  revertChange,
   revertImages,
+  rollBackSnapshot,
   rollBackUpdate,
 ]
 
@@ -54,6 +60,7 @@ export const CONTAINER_STEPS: readonly Repair[] = [
 export const LOOP_STEPS: readonly Repair[] = [
   takeBackChange,
   revertImages,
+  rollBackSnapshot,
   rollBackUpdate,
   findWorkingBackup,
   restoreBackup,

@@ -1,8 +1,11 @@
 /** Says what has changed, and names its way back. Alerts get no content of a file. Pure. */
+
 import { basename } from 'node:path'
 import type { Phrase } from '../../base/action-names.ts'
 import { hours } from '../../base/clock.ts'
 import { dayName, timeOfDay } from '../../base/format.ts'
+import { harmless } from '../../base/sanitize.ts'
+import type { SettingChange } from '../../changes/types.ts'
 import { list } from '../../problems/fact-rules.ts'
 import type { Suspect } from '../record.ts'
 
@@ -10,7 +13,27 @@ type Moment = { now: number; timeZone?: string | undefined }
 
 const MOST_NAMED = 3
 
-const describeChange = ({ subject, how, before, after }: Suspect): string => {
+/** A network card has many options, of which only those that differ are named. */
+const describeSetting = ({ key, before, after }: SettingChange): string => {
+  const [was, is] = [before?.split(',') ?? [], after?.split(',') ?? []]
+  const [gone, come] = [
+    was.filter((one) => !is.includes(one)),
+    is.filter((one) => !was.includes(one)),
+  ]
+  const setting = /^net\d+$/.test(key) ? `network card ${key}` : `setting ${key}`
+  if (key.startsWith('lxc.') && !before !== !after)
+    return `the line ${key} was ${after ? 'added' : 'removed'}`
+  if (gone.length + come.length === 0) return `its ${setting} was changed`
+  if (gone.length === 0) return `its ${setting} was given ${come.join(',')}`
+  if (come.length === 0) return `its ${setting} lost ${gone.join(',')}`
+  const [[option, from], [newOption, to]] = [gone[0]!.split('='), come[0]!.split('=')]
+  if (gone.length + come.length === 2 && option === newOption && from && to)
+    return `the ${option} of its ${setting} was changed from ${from} to ${to}`
+  return `its ${setting} was changed from ${gone.join(',')} to ${come.join(',')}`
+}
+
+const describeChange = ({ subject, how, before, after, settings }: Suspect): string => {
+  if (settings) return harmless(list(settings.map(describeSetting)), 300)
   if (how === 'permissions') return `the permissions of ${subject} were changed`
   if (how) return `${subject} was ${how === 'unproved' ? 'edited' : how}`
   return after ? `${subject} went from ${before} to ${after}` : `${subject} was removed`
@@ -26,7 +49,10 @@ export const describeSuspects = (
   moment: Moment,
 ): string => {
   const first = suspects[0]!
-  const change = `${describeChange(first)} ${describeTime(first, moment)}`
+  // Proxmox does not record when a setting was changed.
+  const change = first.settings
+    ? describeChange(first)
+    : `${describeChange(first)} ${describeTime(first, moment)}`
   if (first.isCause)
     return first.at < passedAt
       ? `It has failed on loading an earlier change: ${change}.`
@@ -34,6 +60,7 @@ export const describeSuspects = (
   const isStrong = first.evidence === 'named' || first.evidence === 'first-start'
   const named = suspects.filter(({ evidence }) => !isStrong || evidence === first.evidence)
   const changes = list([...new Set(named.slice(0, MOST_NAMED).map(describeChange))])
+  if (isStrong && named.length === 1) return `This change may be the cause: ${changes}.`
   return isStrong
     ? `One of these changes may be the cause: ${changes}.`
     : `Shortly before, ${changes}, which may be unrelated.`

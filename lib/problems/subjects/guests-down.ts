@@ -6,7 +6,7 @@ import { parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
-import { revertChange, rollBackUpdate } from '../../outages/steps/guest.ts'
+import { revertChange, rollBackSnapshot, rollBackUpdate } from '../../outages/steps/guest.ts'
 import { FACT, failure, STATE, subject } from '../define.ts'
 import { DEFAULT_POLICY, type GuestEnd, isCrash } from '../history.ts'
 import { logEvidence, withReason } from '../log-evidence.ts'
@@ -182,7 +182,7 @@ const failedStartOf = (
 ): Finding['failedStart'] => {
   if (isObstacleGone(guest, end, reason, scene)) return undefined
   const at = scene.snapshot.tasks.find(({ upid }) => upid === end.failedStart)?.end ?? end.at
-  return { at, code: reason.code }
+  return { at, code: reason.code, subject: reason.subject }
 }
 
 /** Undefined while the end is being explained. */
@@ -299,7 +299,7 @@ const start: ManualFor = (target) => ({
 
 const whenDown = {
   repair: startGuest,
-  sequence: [revertChange, startGuest],
+  sequence: [revertChange, startGuest, rollBackSnapshot],
   button: (ref: string) => buildGuestButton('Start', 'start', ref),
   manual: start,
 }
@@ -308,7 +308,7 @@ export const guestDownProblems = subject({
   'guest.crash-loop': failure('Guest crash loop', crashLoop, FACT, {
     recovery: '{name} no longer crashes repeatedly',
     repair: raiseMemory,
-    sequence: [raiseMemory, rollBackUpdate],
+    sequence: [raiseMemory, revertChange, rollBackSnapshot, rollBackUpdate],
     manual: findCause,
   }),
   'guest.crashed': failure('Guest crashed', downRule('guest.crashed'), STATE, whenDown),

@@ -146,6 +146,13 @@ export const guestRestoreOver = defineActionTool({
       onZfs.push(
         'Its volumes get new names, so a tool that selects them by name no longer finds them',
       )
+    const warnings =
+      owner === 'own' ? [] : ['The VM is empty, so Jarvis cannot tell whether the backup is of it']
+    const newer = listed.filter((name) => (mark.snapshots[name] ?? 0) * 1000 > backup.at)
+    if (newer.length > 0)
+      warnings.push(
+        `The restore deletes snapshots that are newer than this backup. A rollback to ${harmless(newer.join(' or '), 300)} would lose less`,
+      )
     const untouched =
       kind === 'lxc' ? 'folders of the node that it mounts' : 'disks that backups leave out'
     return {
@@ -182,10 +189,7 @@ export const guestRestoreOver = defineActionTool({
         checked: save
           ? [`${saveTo} has ${bytes(save.store.avail)} free`, 'the backup is of this guest']
           : [],
-        warnings:
-          owner === 'own'
-            ? []
-            : ['The VM is empty, so Jarvis cannot tell whether the backup is of it'],
+        warnings,
       },
       whyNot:
         job.whyNot ??

@@ -89,10 +89,20 @@ history('of a value that may be a secret, only the change is stored', (t) => {
   start(t).read(answer('hunter2-new'))
   assert.equal(
     all().map(({ items }) => items),
-    [keys.map((key) => ({ key, isHidden: true }))],
+    [[...keys, 'lxc.environment'].sort().map((key) => ({ key, isHidden: true }))],
   )
   const stored = [t.db.all('select * from changes'), t.db.all('select * from guest_settings')]
   assert.not.match(JSON.stringify(stored), 'hunter2')
+})
+
+history('a raw line is recorded by its key, and is not new after an upgrade', (t) => {
+  const idmap = ['lxc.idmap', 'u 0 100000 65536']
+  start(t).read({ lxc: [] })
+  const { read, all } = start(t)
+  read({ lxc: [idmap] })
+  assert.equal(all(), [])
+  read({ lxc: [idmap, ['lxc.mount.entry', '/dev/dri dev/dri none bind']] })
+  assert.equal(all()[0]!.items.at(-1), { key: 'lxc.mount.entry', after: '***' })
 })
 
 history('disks, names, root-only options and keys that changed again are not reverted', (t) => {

@@ -359,6 +359,22 @@ const groups: Record<string, Case[]> = {
       inVain: 'guest_unit_restart',
     },
   ],
+  'services with a snapshot of the owner': [
+    {
+      kind: 'check.down',
+      cause: all(
+        checked(303, 8123),
+        call('guest_snapshot', { vmid: 303, name: 'mine' }),
+        pause(minutes(2)),
+        inGuest((guest) => Object.assign(guest, { data: { isServiceBroken: true } })),
+      ),
+      runs: {
+        'restart-checked-service': ['guest_unit_restart'],
+        'roll-back-snapshot': ['guest_rollback'],
+      },
+      inVain: 'guest_unit_restart',
+    },
+  ],
   'services after an update of their image': [
     {
       kind: 'check.down',

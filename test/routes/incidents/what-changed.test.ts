@@ -1,0 +1,71 @@
+/** Changes of guests and nodes in the first alert, and their ways back, through the whole server. */
+import * as assert from 'uvu/assert'
+import { applyConfig, configOf } from '../../../lab/proxmox/endpoints/guests.ts'
+import { insideOf } from '../../../lab/world/insides.ts'
+import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { person } from '../../support/actions.ts'
+import { openChecked } from '../../support/checked-stage.ts'
+import { stageSuite } from '../../support/stage.ts'
+
+const { test, open } = stageSuite('what has changed around a service')
+
+const openWith = async (names, options = {}) => {
+  const checked = await openChecked(open, names, { level: 1, ...options })
+  const { stage } = checked
+  const guest = stage.world.guest(302)
+  return {
+    ...checked,
+    guest,
+    down: () => stage.incidents.problems().find(({ failedStart }) => failedStart),
+    set: (values) => applyConfig(guest, values, stage.random),
+    async inProxmox(verb, ...args) {
+      const { node, kind, vmid } = guest
+      await stage.proxmox.guests[verb]({ node, kind, vmid }, ...args)
+      await stage.pass(seconds(40))
+    },
+  }
+}
+
+test('any setting since the last good start is a suspect, and only a named one the cause', async () => {
+  const { guest, set, inProxmox, down, alerts, until } = await openWith([])
+  await inProxmox('stop')
+  set({ cores: '3' })
+  await inProxmox('start')
+  await inProxmox('stop')
+  set({ memory: '16', tags: 'new' })
+  guest.disk.damaged = true
+  await inProxmox('start')
+  await until(() => alerts().length > 0)
+  const suspects = () => down().suspectSettings.map(({ subject, isCause }) => [subject, isCause])
+  assert.equal(suspects(), [['memory', false]])
+  assert.match(alerts()[0].text, 'This change may be the cause: its setting memory')
+  assert.is(down().step.button.runbook, 'revert-change')
+
+  set({ net0: configOf(guest).net0.replace('vmbr0', 'vmbr9'), cores: '2' })
+  await inProxmox('start')
+  assert.equal(suspects(), [['net0', true]])
+})
+
+test('the first alert of a service names the setting that has cut it off', async () => {
+  const { stage, guest, set, alerts, until } = await openWith(['adguard'])
+  await stage.pass(minutes(1))
+  set({ net0: `${configOf(guest).net0},tag=30` })
+  insideOf(guest).firewall = 'outside'
+  await until(() => alerts().length > 0)
+  assert.match(alerts()[0].text, 'tag=30')
+})
+
+test('the snapshot from before a change comes before a reboot, and a restore warns of it', async () => {
+  const { stage, guest, inProxmox, step, until } = await openWith(['adguard'], { level: 4 })
+  await inProxmox('snapshot', { name: 'before' })
+  guest.own = { ...guest.own, features: 'fuse=1' }
+  await inProxmox('snapshot', { name: 'after' })
+  guest.data = { isServiceBroken: true }
+  await inProxmox('reboot')
+  await until(() => step()?.button?.runbook === 'roll-back-snapshot', minutes(10))
+  assert.match(step().button.text, /^Roll back to the snapshot before \(loses \d+.min/)
+  const restore = { tool: 'guest_restore_over', args: { vmid: 302 }, caller: person }
+  assert.match((await stage.tools.dryRun(restore)).plan.warnings[0], 'would lose less')
+})
+
+test.run()
