@@ -1,8 +1,10 @@
 /** Commands that mend what ails a simulated node. Each ends the fault that the real one would end. */
+
 import { applyConfig, configOf } from '../proxmox/endpoints/guests.ts'
 import { enlarge } from '../proxmox/endpoints/resize.ts'
 import { hasAilment, marksOf, setAilment } from '../world/ailments.ts'
 import { disksOf } from '../world/disks.ts'
+import { kernelOf } from '../world/kernels.ts'
 import { type Answer, type Command, columns, failure, lines } from '../world/place.ts'
 import { replicationOn } from '../world/replication.ts'
 import type { Guest, Node } from '../world/types.ts'
@@ -186,6 +188,13 @@ export const trimGuest = (node: Node): Answer => {
   return { takes: 2000 }
 }
 
+const bootTool: Command = ([command, verb, ...rest], { node }) => {
+  if (command === 'refresh') return {}
+  if (rest.at(-1) !== '--next-boot') return failure('E: This tool only pins the next boot.', 1)
+  kernelOf(node).once = verb === 'pin' ? rest[0] : undefined
+  return {}
+}
+
 export const cureCommands: Record<string, Command> = {
   install: changeFile(false),
   rm: changeFile(true),
@@ -198,6 +207,7 @@ export const cureCommands: Record<string, Command> = {
   // The key of the cluster's certificate is always readable.
   openssl: () => ({}),
   pvenode,
+  'proxmox-boot-tool': bootTool,
   ethtool,
   iptables,
   setsid,

@@ -36,6 +36,8 @@ const inNetworkOfGuest: Script = (args, _, world, text) => {
 
 const scripts: Record<string, Script> = {
   pvesh,
+  // A simulated node has no files that could change.
+  'survey-files': () => lines('end'),
   'ha-maintenance': haMaintenance,
   ceph: cephCommand,
   ...updateScripts,

@@ -137,9 +137,9 @@ const kernels: Answer = (node) =>
   ].join('\n')
 
 const bootKernels: Answer = (node) => {
-  const { running, installed, pinned } = kernelOf(node)
+  const { running, installed, pinned, former = running } = kernelOf(node)
   const pin = pinned ? `pinned ${pinned}\n` : ''
-  return `running ${running}\ninstalled ${running}\ninstalled ${installed}\n${pin}grub 0\n`
+  return `running ${running}\ninstalled ${former}\ninstalled ${running}\ninstalled ${installed}\n${pin}grub 0\n`
 }
 
 const thinPools: Answer = (node, world) =>

@@ -10,6 +10,9 @@ export const kernelOf = (node: Node): NonNullable<Node['kernel']> => {
 
 export const bootKernel = (node: Node): string => {
   const kernel = kernelOf(node)
-  kernel.running = kernel.pinned ?? kernel.installed
+  const next = kernel.once ?? kernel.pinned ?? kernel.installed
+  if (next !== kernel.running) kernel.former = kernel.running
+  kernel.running = next
+  kernel.once = undefined
   return kernel.running
 }

@@ -50,7 +50,15 @@ export type Node = {
   /** `exclude-path` of its vzdump.conf. */
   excludePaths?: string[]
   /** `installed`: the newest. */
-  kernel?: { running: string; installed: string; pinned?: string }
+  kernel?: {
+    running: string
+    installed: string
+    pinned?: string
+    former?: string
+    once?: string | undefined
+  }
+  /** While it runs this kernel, its containers fail in their pre-start hook. */
+  badKernel?: string
   /** A DKMS module that does not build for a new kernel, which then stays unconfigured. */
   brokenModule?: string
   /** `startall-onboot-delay`, in ms. */

@@ -16,6 +16,7 @@ import type { Ssh } from '../ssh/ssh.ts'
 import type { FileCopies } from './copies.ts'
 import { RUN_GAP_MS } from './dpkg-log.ts'
 import { createGuestPast, type GuestPast } from './guest-past.ts'
+import { createNodeRecord, type KernelReadings } from './node-record.ts'
 import { createPackageReader, nodeIn } from './package-reader.ts'
 import { createSurveyor, type Surveyor } from './services/surveyor.ts'
 import type { OwnPaths, Survey } from './services/types.ts'
@@ -62,6 +63,7 @@ export type ChangesOptions = {
   log: Pick<Log, 'debug' | 'warn'>
   bus: Pick<Bus<Events>, 'on'>
   inventory: Pick<Inventory, 'onRead'>
+  cluster: KernelReadings
   source: Pick<Guests, 'snapshots'>
   /** Without it, no package logs are read. */
   ssh: Pick<Ssh, 'exec'> | undefined
@@ -144,6 +146,7 @@ export const createChanges = (options: ChangesOptions): Changes => {
   const packages = ssh && createPackageReader({ ...options, ssh, onRead: recordPackages })
   const readPackages = (vmid: number) => packages!.readNow(keyOf('guest', vmid))
   const surveyor = ssh && createSurveyor({ ...options, ssh, store, readPackages })
+  const nodes = ssh && createNodeRecord({ ...options, ssh, store, readPackages: packages!.readNow })
   const toObject = (vmid: number): string => keyIn(site, keyOf('guest', vmid))
 
   options.inventory.onRead((reading) => tryToStore(() => recordConfig(reading)))
@@ -152,6 +155,10 @@ export const createChanges = (options: ChangesOptions): Changes => {
     bus.on('incident.opened', ({ target, severity }) => {
       // Advice, such as a missing backup, comes for hundreds of guests at once.
       if (severity !== 'info') packages?.readFor(target)
+    }),
+    bus.on('cluster.polled', () => void nodes?.follow()),
+    bus.on('task.finished', ({ node, outcome }) => {
+      if (outcome === 'failed') void nodes?.follow(node)
     }),
     bus.on('guest.vanished', ({ vmid }) => forget(vmid)),
   ]

@@ -45,7 +45,7 @@ const LINE = /^[A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d \S+ (.+)$/
 
 /** Of several signs the first counts: a container whose init the kernel has killed is also `killed`. */
 const signsOf = (vmid: Vmid): [JournalSign, RegExp][] => {
-  const unit = `systemd\\[1\\]: (?:pve-container@${vmid}\\.service|${vmid}\\.scope): `
+  const unit = `systemd\\[1\\]: (?:pve-container(?:-debug)?@${vmid}\\.service|${vmid}\\.scope): `
   // Other processes of a container can be killed without ending it.
   const victim = `task_memcg=(?:/lxc/${vmid}/ns(?:/init\\.scope)?,task=(?:systemd|init|[\\w.]+-init|runit)|/qemu\\.slice/${vmid}\\.scope,task=(?!swtpm|virtiofsd)[^,]+),`
   const init = `lxc(?:-start)?\\[\\d+\\]: ${vmid}: error - \\S+:lxc_error_set_and_log:\\d+ - Child <\\d+> ended on `
@@ -71,7 +71,7 @@ export const signIn = (lines: readonly string[], vmid: Vmid): JournalSign | unde
     line.includes(String(vmid)) ? (LINE.exec(line)?.[1] ?? []) : [],
   )
   const started = new RegExp(
-    `^systemd\\[1\\]: Started (?:pve-container@${vmid}\\.service|${vmid}\\.scope|PVE LXC Container: ${vmid})\\b`,
+    `^systemd\\[1\\]: Started (?:pve-container(?:-debug)?@${vmid}\\.service|${vmid}\\.scope|PVE LXC Container: ${vmid})\\b`,
   )
   const startedAt = messages.findLastIndex((text) => started.test(text))
   const lastRun = messages.slice(startedAt + 1)

@@ -84,6 +84,8 @@ export type Finding = {
   failedStart?: ({ at: number } & Pick<Reason, 'code' | 'subject'>) | undefined
   /** The changes of the settings of its guest that may have caused it, the newest first. */
   suspectSettings?: readonly Suspect[] | undefined
+  /** It has followed the boot of a newer kernel than this one. */
+  formerKernel?: { node: string; kernel: string } | undefined
   /** This log fills its disk. `item` is the id for `space_free`, and `unit` writes the log. */
   floodingLog?: { item: string; unit: string; file: string } | undefined
   /** Its file system lies on a volume that can be enlarged. */

@@ -88,6 +88,8 @@ export type Guests = Agent & {
   /** Any node can answer, even if the guest's node is dead. */
   rrd(ref: GuestRef, timeframe: Timeframe, options?: CallOptions): Promise<Sample[]>
   start: Verb
+  /** Containers only. The log of the task then has the output of LXC and of its hooks. */
+  startWithDebug: Verb
   /** Immediately, like pulling the power cord. */
   stop: Verb
   shutdown(ref: GuestRef, options?: WriteOptions & ShutdownOptions): Promise<Write>
@@ -213,6 +215,8 @@ const power = (write: StartWrite) => {
   const reset = verb('reset')
   return {
     start: verb('start'),
+    startWithDebug: (ref: GuestRef, options?: WriteOptions) =>
+      write('POST', `${at(ref)}/status/start`, { debug: 1 }, options),
     stop: verb('stop'),
     suspend: verb('suspend'),
     resume: verb('resume'),

@@ -74,7 +74,11 @@ export const judgeBoot = (node: string, output: string, next: string | undefined
 }
 
 /** Throws `conflict` if SSH is set up and the node cannot be asked. */
-export const readBoot = async (site: JobSite, node: string): Promise<Boot> => {
+export const readBoot = async (
+  site: JobSite,
+  node: string,
+  chosenKernel?: string,
+): Promise<Boot> => {
   if (!site.ssh)
     return {
       facts: [`without SSH, Jarvis cannot check that ${node} is ready to boot`],
@@ -86,7 +90,7 @@ export const readBoot = async (site: JobSite, node: string): Promise<Boot> => {
       runOn(site, node, BOOT, []),
     ])
     if (ran.code !== 0) throw new Error(causeIn(ran.stderr))
-    return judgeBoot(node, ran.stdout, next)
+    return judgeBoot(node, ran.stdout, chosenKernel ?? next)
   } catch (thrown) {
     const text = `Jarvis cannot check that ${node} is ready to boot: ${messageOf(thrown)}`
     throw new AppError('conflict', text)

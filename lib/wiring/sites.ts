@@ -136,6 +136,7 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
     site: id,
     db,
     inventory,
+    cluster,
     source: proxmox.guests,
     copies: createFileCopies(config.data),
     ssh: hasSsh ? ssh : undefined,

@@ -53,7 +53,8 @@ const verbs: Verb[] = [
       if (kind === 'lxc' && guest && isRunning(guest))
         throw died(`CT ${values.vmid} already running`)
     },
-    run: ({ world }, guest, _, work) => startGuest(world, guest, work),
+    run: ({ world }, guest, { values }, work) =>
+      startGuest(world, guest, work, values.debug === '1'),
   },
   {
     name: 'stop',

@@ -9,7 +9,12 @@ import type { Work } from '../tasks.ts'
 const STARTING: Record<Kind, number> = { lxc: 1200, qemu: 1500 }
 
 /** The texts are as recorded on PVE 9.2.11. */
-export const startGuest = async (world: World, guest: Guest, { take }: Work): Promise<void> => {
+export const startGuest = async (
+  world: World,
+  guest: Guest,
+  { take, log }: Work,
+  isDebugged = false,
+): Promise<void> => {
   const { kind, vmid, disk } = guest
   if (isRunning(guest)) throw new Error(`${inBrief(kind)} ${vmid} already running`)
   if (guest.isTemplate) throw new Error("you can't start a CT if it's a template")
@@ -21,6 +26,15 @@ export const startGuest = async (world: World, guest: Guest, { take }: Work): Pr
   if (world.node(guest.node)?.isCardRenamed !== undefined) bridges.push(SECOND_BRIDGE)
   if (bridge && !bridges.includes(bridge)) throw new Error(`bridge '${bridge}' does not exist`)
   await take(STARTING[kind])
+  const { badKernel, kernel } = world.node(guest.node) ?? {}
+  if (kind === 'lxc' && badKernel && badKernel === kernel?.running) {
+    log(`lxc_init: 845 Failed to run lxc.hook.pre-start for container "${vmid}"`)
+    if (isDebugged)
+      log(
+        `DEBUG    utils - utils.c:run_buffer:560 - Script exec hook ${vmid} produced output: mount: unknown filesystem type`,
+      )
+    throw new Error(`startup for container '${vmid}' failed`)
+  }
   if (disk.damaged || (kind === 'lxc' && !world.hasMajority())) throw notRunning(guest)
   world.become(guest, 'running')
 }

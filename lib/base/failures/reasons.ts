@@ -216,7 +216,7 @@ const reasons = {
   'pre-start': [
     /^Failed to run lxc\.hook\.pre-start/,
     'its pre-start hook failed',
-    'To see why, start it on the node with pct start --debug. Proxmox logs the output of the hook only then.',
+    'To see why, start it from its incident. Like pct start --debug, that logs the output of the hook.',
   ],
 } as const satisfies Record<string, readonly [RegExp, string, string]>
 

@@ -110,7 +110,7 @@ const readAll = async (
   if (batch.size > 0) await readBatch(batch, wanted, surveying)
 }
 
-const readContents = async (
+export const readContents = async (
   files: ReadonlyMap<string, ListedFile>,
   surveying: Surveying,
 ): Promise<void> => {

@@ -29,6 +29,8 @@ export type Survey = {
   /** The digest of the files, and the runs of the services, as the look shows them. */
   digest: string
   runs: string
+  /** Only the survey of a node has it. */
+  kernel?: string | undefined
   own: OwnPaths
   services: ServiceState[]
   files: Record<string, KnownFile>

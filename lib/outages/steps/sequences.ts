@@ -14,6 +14,7 @@ import {
   rollBackSnapshot,
   rollBackUpdate,
 } from './guest.ts'
+import { bootFormerKernel } from './node.ts'
 import {
   restartLooping,
   restartNeed,
@@ -32,6 +33,7 @@ export const CHECKED_STEPS: readonly Repair[] = [
   revertImages,
   rebootGuest,
   forceRestart,
+  bootFormerKernel,
   rollBackSnapshot,
   rollBackUpdate,
   findWorkingBackup,

@@ -7,6 +7,7 @@ import { nameOf } from '../../base/sanitize.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { revertChange, rollBackSnapshot, rollBackUpdate } from '../../outages/steps/guest.ts'
+import { bootFormerKernel } from '../../outages/steps/node.ts'
 import { FACT, failure, STATE, subject } from '../define.ts'
 import { DEFAULT_POLICY, type GuestEnd, isCrash } from '../history.ts'
 import { logEvidence, withReason } from '../log-evidence.ts'
@@ -299,7 +300,7 @@ const start: ManualFor = (target) => ({
 
 const whenDown = {
   repair: startGuest,
-  sequence: [revertChange, startGuest, rollBackSnapshot],
+  sequence: [revertChange, startGuest, bootFormerKernel, rollBackSnapshot],
   button: (ref: string) => buildGuestButton('Start', 'start', ref),
   manual: start,
 }
@@ -308,7 +309,7 @@ export const guestDownProblems = subject({
   'guest.crash-loop': failure('Guest crash loop', crashLoop, FACT, {
     recovery: '{name} no longer crashes repeatedly',
     repair: raiseMemory,
-    sequence: [raiseMemory, revertChange, rollBackSnapshot, rollBackUpdate],
+    sequence: [raiseMemory, revertChange, bootFormerKernel, rollBackSnapshot, rollBackUpdate],
     manual: findCause,
   }),
   'guest.crashed': failure('Guest crashed', downRule('guest.crashed'), STATE, whenDown),

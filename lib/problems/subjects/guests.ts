@@ -8,6 +8,7 @@ import { defineProbe, matches } from '../../cluster/probes/command.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import { hasStaleLock } from '../../cluster/state/locks.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
+import { bootFormerKernel } from '../../outages/steps/node.ts'
 import { advice, failure, LOAD, lasting, STATE, subject, twice } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
 import { type ManualFor, onlineNode, type Reasoned, sh } from '../manual.ts'
@@ -312,6 +313,7 @@ export const guestProblems = subject({
   'guest.panicked': failure('Guest kernel panic', panicked, STATE, {
     recovery: '{name} is no longer halted',
     repair: resetGuest,
+    sequence: [resetGuest, bootFormerKernel],
     manual: reset,
   }),
   'guest.ha-error': failure('HA error state', haError, STATE, {

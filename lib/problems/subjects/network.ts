@@ -3,6 +3,7 @@
 import { minutes, seconds } from '../../base/clock.ts'
 import { defineProbe, matches, plainName } from '../../cluster/probes/command.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
+import { bootFormerKernel } from '../../outages/steps/node.ts'
 import { FACT, failure, subject, twice } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
 import { type ManualFor, sh } from '../manual.ts'
@@ -147,6 +148,7 @@ export const networkProblems = subject({
   'network.hangs': failure('NIC hang', hungCard, FACT, {
     recovery: (detail) => `The network card ${detail} of {name} no longer hangs`,
     repair: relieveCard,
+    sequence: [relieveCard, bootFormerKernel],
     manual: offloadOff,
     persist: (card) => ({ tool: 'offload_persist', args: { card } }),
   }),

@@ -1,4 +1,5 @@
 /** What only a VM can suffer while Proxmox calls it running: frozen file systems, sleep, and a dead kernel. */
+
 import { minutes, seconds } from '../../base/clock.ts'
 import { parseKey } from '../../base/keys.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
@@ -6,6 +7,7 @@ import type { GuestState } from '../../cluster/state/types.ts'
 import { checksOf } from '../../outages/evidence/collect.ts'
 import { isUnderMaintenance } from '../../outages/evidence/excuses.ts'
 import { forceRestart } from '../../outages/steps/guest.ts'
+import { bootFormerKernel } from '../../outages/steps/node.ts'
 import { failure, lasting, STATE, subject } from '../define.ts'
 import { type ManualFor, sh } from '../manual.ts'
 import { type Repair, vmidOf } from '../repair.ts'
@@ -129,6 +131,7 @@ export const vmStateProblems = subject({
   'guest.unresponsive': failure('VM not responding', untilSeen(unresponsive), STATE, {
     recovery: '{name} no longer hangs',
     repair: forceRestart,
+    sequence: [forceRestart, bootFormerKernel],
     manual: reset,
   }),
   'guest.asleep': failure('VM asleep', asleep, STATE, {

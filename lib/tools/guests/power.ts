@@ -3,6 +3,7 @@
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
 import { decideStep } from '../../outages/decide.ts'
+import { isStartExplained } from '../../outages/suspects/settings.ts'
 import { type GuestVerb, whyNot } from '../../proxmox/guest-actions.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { GuestStatus, Write, WriteOptions } from '../../proxmox/types.ts'
@@ -34,6 +35,13 @@ type GuestPowerTool = Pick<
   isExpected?: (status: GuestStatus, seconds: number) => boolean
 }
 
+/** An ordinary start of a container often logs only that a hook has failed. */
+const needsDebugOutput = (context: ToolContext, { kind, vmid }: GuestRef): boolean =>
+  kind === 'lxc' &&
+  context
+    .problems()
+    .some((one) => one.object === keyOf('guest', vmid) && one.failedStart && !isStartExplained(one))
+
 const guestPowerTool = ({ verb, expected, undo, card, run, isExpected, ...tool }: GuestPowerTool) =>
   defineActionTool({
     ...tool,
@@ -45,13 +53,17 @@ const guestPowerTool = ({ verb, expected, undo, card, run, isExpected, ...tool }
       const target = await guestTarget(context, vmid)
       const { ref, label, state, guest } = target
       const isForced = verb === 'shutdown' && ref.kind === 'qemu' && target.status?.ha?.managed
+      const isDebugged = verb === 'start' && needsDebugOutput(context, ref)
+      const { guests } = context.proxmox
       return {
         label,
         targets: target.targets,
         fingerprint: isForced ? `${target.fingerprint}|forced` : target.fingerprint,
         plan: {
           before: `${label} is ${state} on ${ref.node}.`,
-          calls: [`POST /nodes/${ref.node}/${ref.kind}/${vmid}/status/${verb}`],
+          calls: [
+            `POST /nodes/${ref.node}/${ref.kind}/${vmid}/status/${verb}${isDebugged ? ' debug=1' : ''}`,
+          ],
           expected: `${label} is ${expected}.`,
           undo,
           ...card,
@@ -59,7 +71,10 @@ const guestPowerTool = ({ verb, expected, undo, card, run, isExpected, ...tool }
         },
         whyNot: whyNot(verb, guest),
         interruptsNothing: verb === 'start' && state === 'stopped',
-        run: ({ closing }) => run(context.proxmox.guests, ref, { signal: closing }),
+        run: ({ closing }) =>
+          isDebugged
+            ? guests.startWithDebug(ref, { signal: closing })
+            : run(guests, ref, { signal: closing }),
         readBack: (since, retry) =>
           readGuestBack(context, target, { state: expected, shows: isExpected }, since, retry),
       }

@@ -22,6 +22,7 @@ import {
 import { findNode, nodeInput } from '../find-target.ts'
 import { requireOperateRole } from '../guests/target.ts'
 import { describeUnpinnedCards } from './card-names.ts'
+import { prepareNextKernel } from './next-kernel.ts'
 import {
   describeMargin,
   describeRunningGuests,
@@ -47,14 +48,24 @@ const POLL_INTERVAL_MS = seconds(1)
 /** Allowed difference between a node's clock and ours. */
 const MAX_CLOCK_DIFFERENCE_S = 3
 
+const kernelInput = (): z.ZodOptional<z.ZodString> =>
+  z
+    .string()
+    .regex(/^\d[\w.+~-]{1,63}$/)
+    .optional()
+    .meta({ description: 'For this boot only.' })
+
 const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
   defineActionTool({
     ...tool,
     topic: 'nodes',
     tasks: [],
-    input: () => z.strictObject({ node: nodeInput }),
+    input: (): z.ZodType<{ node: string; kernel?: string | undefined }> =>
+      command === 'reboot'
+        ? z.strictObject({ node: nodeInput, kernel: kernelInput() })
+        : z.strictObject({ node: nodeInput }),
     key: ({ node }) => keyOf('node', node),
-    async prepare(context, { node: wanted }): Promise<PreparedAction> {
+    async prepare(context, { node: wanted, kernel }): Promise<PreparedAction> {
       requireOperateRole(context)
       const { name: node } = findNode(context.snapshot(), wanted)
       const votes = await readVotes(context, node)
@@ -63,12 +74,17 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
         findHazards(context, votes),
         votes.isOnline && !votes.standalone ? findObjections(context, node) : [],
         describeRunningGuests(context, node),
-        votes.isOnline ? checkBoot(context, node) : undefined,
+        votes.isOnline ? checkBoot(context, node, kernel) : undefined,
       ])
       const hazards = [...ofCluster, ...ofNode, ...(boot?.hazards ?? [])]
       if (boot?.whyNot && command === 'reboot') throw refusal('state', 'conflict', boot.whyNot)
       // A shutdown may be urgent, as in a power cut.
       if (boot?.whyNot) hazards.push(boot.whyNot.replace(/\.$/, ''))
+      const next =
+        kernel && votes.isOnline ? await prepareNextKernel(context, node, kernel) : undefined
+      const warnings = [...hazards, ...warnOfMargin(votes), ...describeUnpinnedCards(context, node)]
+      if (next) warnings.push(next.warning)
+      const back = kernel ? `runs kernel ${kernel} until its next boot` : 'is online again'
       const own = warningForJarvis(context, node)
       const state = votes.isOnline ? 'online' : 'offline'
       const wait = (since: number, signals: Signals) =>
@@ -85,25 +101,26 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
         ].join('|'),
         plan: {
           before: `${node} is ${state}.`,
-          calls: [`POST /nodes/${node}/status command=${command}`],
-          expected: command === 'reboot' ? `${node} is online again.` : `${node} is offline.`,
+          calls: [...(next?.calls ?? []), `POST /nodes/${node}/status command=${command}`],
+          expected: command === 'reboot' ? `${node} ${back}.` : `${node} is offline.`,
           undo,
           goes: [guests, ...own].join('; '),
           stays: 'The disks of its guests',
           checked: [describeMargin(votes), ...(boot?.facts ?? [])],
-          warnings: [...hazards, ...warnOfMargin(votes), ...describeUnpinnedCards(context, node)],
+          warnings,
         },
         whyNot: votes.isOnline ? undefined : `${node} is already offline.`,
         notForMachines:
           hazards[0] && `This is a bad time to take ${node} down: ${hazards.join('; ')}.`,
         async run(signals) {
           const since = context.clock.now()
-          await context.proxmox.nodes.power(node, command)
+          const power = (): Promise<unknown> => context.proxmox.nodes.power(node, command)
+          await (next ? next.boot(power, signals) : power())
           context.expectDown?.(node, command)
           return { outcome: wait(since, signals) }
         },
         resume: wait,
-        readBack: (since) => readBack(context, { node, command, since }),
+        readBack: (since) => readBack(context, { node, command, since }, kernel),
       }
     },
   })
@@ -112,9 +129,10 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
 const checkBoot = async (
   { clusterJobs, site }: ToolContext,
   node: string,
+  kernel: string | undefined,
 ): Promise<Boot | undefined> =>
   clusterJobs &&
-  readBoot(clusterJobs.siteOf(site), node).catch(() => ({
+  readBoot(clusterJobs.siteOf(site), node, kernel).catch(() => ({
     facts: [],
     hazards: [`whether ${node} is ready to boot is not known`],
   }))
@@ -147,18 +165,19 @@ const warningForJarvis = ({ protection }: ToolContext, node: string): string[] =
 }
 
 type PowerChange = { node: string; command: 'reboot' | 'shutdown'; since: number }
-type NodePower = { online: boolean | undefined; uptime?: number | undefined }
+type NodePower = {
+  online: boolean | undefined
+  uptime?: number | undefined
+  kernel?: string | undefined
+}
 
 const read = async ({ proxmox }: ToolContext, node: string): Promise<NodePower> => {
   try {
     const { cluster, nodes } = await proxmox.cluster.status()
     const online = nodes.some((n) => n.name === node && n.online)
     if (!online) return { online }
-    const uptime = await proxmox.nodes.status(node).then(
-      (s) => s.uptime,
-      () => undefined,
-    )
-    return { online: uptime === undefined && !cluster ? undefined : online, uptime }
+    const { uptime, kernel } = (await proxmox.nodes.status(node).catch(() => undefined)) ?? {}
+    return { online: uptime === undefined && !cluster ? undefined : online, uptime, kernel }
   } catch (thrown) {
     const { kind } = toAppError(thrown)
     if (kind === 'unreachable' || kind === 'timeout') return { online: undefined }
@@ -208,12 +227,18 @@ const timedOut = ({ command }: PowerChange, { online }: NodePower): Outcome => {
   }
 }
 
-const readBack = async (context: ToolContext, change: PowerChange): Promise<ReadBack> => {
+const readBack = async (
+  context: ToolContext,
+  change: PowerChange,
+  kernel: string | undefined,
+): Promise<ReadBack> => {
   const { node } = change
   const seen = await read(context, node).catch((): NodePower => ({ online: undefined }))
   await context.refresh?.().catch(() => undefined)
   if (seen.online === undefined)
     return { asExpected: false, text: `The state of ${node} is unknown.` }
+  if (kernel && seen.kernel && !seen.kernel.split(' ').includes(kernel))
+    return { asExpected: false, text: `${node} is online, but does not run kernel ${kernel}.` }
   const since = seen.uptime === undefined ? '' : `, up for ${duration(seen.uptime)}`
   return {
     asExpected: isComplete(change, seen, context.clock.now() - change.since),

@@ -229,6 +229,18 @@ const oldAcme = all(ails('certificate-old', 'agent'), ({ world }) =>
 )
 const newKernel: Cause = ({ world }) =>
   Object.assign(kernelOf(world.node('agent')!), { installed: '6.17.9-1-pve' })
+const badKernel = all(
+  ({ cluster }) => cluster.readNow('kernel'),
+  pause(minutes(1)),
+  ({ world }) => {
+    const node = Object.assign(world.node('agent1')!, { badKernel: '6.17.9-1-pve' })
+    kernelOf(node).installed = node.badKernel
+  },
+  call('node_reboot', { node: 'agent1' }),
+  pause(minutes(4)),
+  ({ cluster }) => cluster.readNow('kernel'),
+  pause(minutes(2)),
+)
 const withoutSsh: Cause = ({ replaceHostKey }) => replaceHostKey('agent1')
 const shutDown = all(call('node_shutdown', { node: 'agent' }), pause(minutes(2)))
 
@@ -411,6 +423,7 @@ const groups: Record<string, Case[]> = {
       stays: true,
     }),
   ],
+  'a bad kernel': [runs('guest.stopped', badKernel, 'boot-former-kernel', ['node_reboot'])],
   'what probes find': [
     runs('service.failed', ails('service-failed'), 'start-service', ['service_start']),
     runs('node.log', ails('log-large'), 'trim-log', ['journal_trim']),

@@ -1,7 +1,9 @@
 /** Changes of guests and nodes in the first alert, and their ways back, through the whole server. */
+
 import * as assert from 'uvu/assert'
 import { applyConfig, configOf } from '../../../lab/proxmox/endpoints/guests.ts'
 import { insideOf } from '../../../lab/world/insides.ts'
+import { kernelOf } from '../../../lab/world/kernels.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { person } from '../../support/actions.ts'
 import { openChecked } from '../../support/checked-stage.ts'
@@ -56,7 +58,8 @@ test('the first alert of a service names the setting that has cut it off', async
 })
 
 test('the snapshot from before a change comes before a reboot, and a restore warns of it', async () => {
-  const { stage, guest, inProxmox, step, until } = await openWith(['adguard'], { level: 4 })
+  const { stage, guest, set, inProxmox, step, until } = await openWith(['adguard'], { level: 4 })
+  set({ net0: configOf(guest).net0 })
   await inProxmox('snapshot', { name: 'before' })
   guest.own = { ...guest.own, features: 'fuse=1' }
   await inProxmox('snapshot', { name: 'after' })
@@ -66,6 +69,28 @@ test('the snapshot from before a change comes before a reboot, and a restore war
   assert.match(step().button.text, /^Roll back to the snapshot before \(loses \d+.min/)
   const restore = { tool: 'guest_restore_over', args: { vmid: 302 }, caller: person }
   assert.match((await stage.tools.dryRun(restore)).plan.warnings[0], 'would lose less')
+})
+
+test('a start that fails on a new kernel names it, and the next one says why', async () => {
+  const { stage, alice, down, alerts, until } = await openWith([], { probes: ['kernel'] })
+  await stage.cluster.readNow('kernel')
+  await stage.pass(minutes(1))
+  const node = stage.world.node('agent1')
+  node.badKernel = '6.17.9-1-pve'
+  kernelOf(node).installed = node.badKernel
+  await stage.proxmox.nodes.power('agent1', 'reboot')
+  const alert = () => alerts().find(({ subject }) => subject.includes('did not start'))
+  await until(alert, minutes(20))
+  assert.match(alert().text, 'the kernel on agent1 went from 6.17.4-1-pve to 6.17.9-1-pve')
+  assert.is(down().step.otherButton.runbook, 'boot-former-kernel')
+  await alice.post(down().step.button.path)
+  await until(() => down()?.evidence.some(({ value }) => value.includes('unknown filesystem')))
+
+  const args = { node: 'agent1', kernel: '5.0.1-pve' }
+  assert.match(
+    (await stage.tools.call({ tool: 'node_reboot', args, caller: person })).text,
+    'is not installed',
+  )
 })
 
 test.run()

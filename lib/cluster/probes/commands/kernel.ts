@@ -41,5 +41,7 @@ cat /etc/default/grub /etc/default/grub.d/*.cfg 2>/dev/null | sed -n 's/^GRUB_DE
   },
 })
 
+export const isNewerKernel = (one: string, other: string): boolean => compare(one, other) > 0
+
 export const needsReboot = ({ running, next, isPinned }: Kernel): boolean =>
-  next !== undefined && (isPinned ? next !== running : compare(next, running) > 0)
+  next !== undefined && (isPinned ? next !== running : isNewerKernel(next, running))
