@@ -379,6 +379,9 @@ const groups: Record<string, Case[]> = {
         call('guest_snapshot', { vmid: 303, name: 'mine' }),
         pause(minutes(2)),
         inGuest((guest) => Object.assign(guest, { data: { isServiceBroken: true } })),
+        inGuest((guest) =>
+          Object.assign(insideOf(guest).units[0]!, { state: 'failed', isBroken: true }),
+        ),
       ),
       runs: {
         'restart-checked-service': ['guest_unit_restart'],

@@ -65,6 +65,9 @@ test('the snapshot from before a change comes before a reboot, and a restore war
   await inProxmox('snapshot', { name: 'after' })
   guest.data = { isServiceBroken: true }
   await inProxmox('reboot')
+  // After a boot, a service may only be waiting for another one, so its start stays the main button.
+  await until(() => step()?.otherButton?.runbook === 'roll-back-snapshot')
+  await stage.skip(minutes(31))
   await until(() => step()?.button?.runbook === 'roll-back-snapshot', minutes(10))
   assert.match(step().button.text, /^Roll back to the snapshot before \(loses \d+.min/)
   const restore = { tool: 'guest_restore_over', args: { vmid: 302 }, caller: person }
