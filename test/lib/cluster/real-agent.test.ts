@@ -25,12 +25,12 @@ test.before.each((t) => {
   const socket = join(t.folder, '101.qga')
   t.socket = socket
   t.ssh = {
-    exec: (_, [program, ...words]) =>
+    exec: (_, [program, ...words], options) =>
       new Promise((resolve) => {
         const here = words.map((word) => word.replaceAll('/run/qemu-server', t.folder))
         execFile(program, here, (error, stdout, stderr) =>
           resolve({ code: error?.code ?? 0, stdout, stderr }),
-        )
+        ).stdin.end(options?.input)
       }),
   }
   t.start = async (...blocked) => {
@@ -50,6 +50,15 @@ test.before.each((t) => {
 test.after.each(async (t) => {
   await t.stop()
   rmSync(t.folder, { recursive: true })
+})
+
+test('a script gets a long input unchanged', async (t) => {
+  await t.start()
+  const input = `$HOME \\ 'é'\n${'a'.repeat(350_000)}\n`
+  assert.is(
+    (await t.run('read -r line; echo "$line"; wc -c', { input })).stdout,
+    "$HOME \\ 'é'\n350001\n",
+  )
 })
 
 test('a script gets its words in any script, and cannot read its own rest', async (t) => {
