@@ -47,3 +47,8 @@ export const chooseSnapshot = (problem: Finding, scene: RepairScene): PastSnapsh
   const backup = guest.workingBackup() ?? untested
   return backup && backup.at > found.at ? undefined : found
 }
+
+/** A change is the cause, and the guest has a state from before that change. */
+export const canRollBackCause = (problem: Finding, scene: RepairScene): boolean =>
+  listSuspects(problem).some(({ isCause, vmid }) => isCause && vmid === vmidOf(problem)) &&
+  (chooseSnapshot(problem, scene) ?? updateToUndo(problem)) !== undefined

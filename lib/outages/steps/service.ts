@@ -19,6 +19,7 @@ import { mayEndWithBoot, meaningOfFlaw } from '../errors/flaws.ts'
 import { liesElsewhere, meaningOf } from '../reasons.ts'
 import type { Diagnosis } from '../record.ts'
 import { listDiagnoses } from '../record.ts'
+import { canRollBackCause } from './least-loss.ts'
 
 const isStart = ({ reason }: Diagnosis): boolean => meaningOf(reason).step?.does === 'start'
 
@@ -105,7 +106,7 @@ const countTries: NonNullable<Repair['tries']> = (problem, scene) => {
     losesNothing: true,
     countsFrom: all[0]?.needBackAt,
     mostTries: problem.outage?.lacksPolicy ? 1 : undefined,
-    staysNext: staysNext(all[0], problem, scene),
+    staysNext: staysNext(all[0], problem, scene) && !canRollBackCause(problem, scene),
   }
 }
 
