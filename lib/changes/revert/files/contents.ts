@@ -74,13 +74,13 @@ const plan: RevertKind<FileWrite[]>['plan'] = async (request) => {
     nameWrites(writes.filter(({ to }) => to)),
     nameWrites(writes.filter(({ to }) => !to)),
   ]
-  const deeds = [back && `puts back the former ${back}`, away && `sets ${away} aside`].filter(
+  const verbs = [back && `puts back the former ${back}`, away && `sets ${away} aside`].filter(
     Boolean,
   )
   return {
     part: writes,
     title: back ? `Put back ${back}` : `Set aside ${away}`,
-    summary: `Jarvis ${deeds.join(' and ')}. It keeps what is there now in ${KEPT_IN}.`,
+    summary: `Jarvis ${verbs.join(' and ')}. It keeps what is there now in ${KEPT_IN}.`,
     calls: writes.map(({ path, to }) => (to ? `write ${path}` : `move ${path} to ${KEPT_IN}`)),
     starts: listStarts(request, subjects),
     warnings,

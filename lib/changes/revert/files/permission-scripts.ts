@@ -6,7 +6,7 @@ const MOST_ENTRIES = 200_000
 
 /**
  * Takes the folder of the job, the minutes since the change, and the topmost paths. Its input has a line
- * `PATH UID GID MODE UID GID MODE` for each recorded path, as it is and as it was. An entry that is not recorded follows
+ * `PATH UID GID MODE UID GID MODE` for each recorded path, now and formerly. An entry that is not recorded follows
  * the nearest folder that is, in what it shares with that folder, if its inode has changed within those minutes.
  * The script writes the list `permissions`, whose lines are `OWNER MODE NEW_OWNER NEW_MODE PATH`.
  */

@@ -73,7 +73,7 @@ export const permissionsKind: RevertKind<Part> = {
       const { real, version } = findPresent(run, output, path)
       if (real !== path || !isSameVersion(version, from)) throw refuseFor('changed', path)
     }
-    // A recorded path that has not changed stays as it is, with all that lies below it.
+    // A recorded path that has not changed is left alone, with all that lies below it.
     const rules = [
       ...Object.keys(site.changes.surveyOf(guest.ref.vmid)?.files ?? {}),
       ...entries.map(({ path, from, to }) => `${path} ${toWords(from)} ${toWords(to)}`),

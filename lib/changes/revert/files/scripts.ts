@@ -9,7 +9,7 @@ import { PRELUDE } from '../run.ts'
 export const FILE_FUNCTIONS = `${PRELUDE}
 umask 077
 state() {
-  if [ -L "$1" ]; then type=link; sum=$(readlink -n "$1" | sha256sum)
+  if [ -L "$1" ]; then type='link'; sum=$(readlink -n "$1" | sha256sum)
   elif [ -f "$1" ]; then type='file'; sum=$(sha256sum <"$1")
   elif [ -d "$1" ]; then type=folder; sum=-
   elif [ -e "$1" ]; then echo special; return
