@@ -1,4 +1,4 @@
-/** Remembers the snapshots and the starts of each guest, whoever made them. Times in ms. */
+/** Remembers the snapshots and the starts of each guest, also those made in Proxmox. Times in ms. */
 import { minutes, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
