@@ -3,6 +3,7 @@
  * The formats are those of test/recordings/inside/.
  */
 import { begin } from '../world/conduct.ts'
+import { revertScripts } from './revert-commands.ts'
 import { DATA_MOUNT, DOCKER_IN, hasLink, insideOf, type LabUnit } from '../world/insides.ts'
 import { type Answer, failure, figuresOf, lines, type Place } from '../world/place.ts'
 import type { Guest } from '../world/types.ts'
@@ -210,7 +211,7 @@ const scripts = new Map<string | undefined, Script>([
   ['ask-port', (args, guest, _, world) => askPort(args, guest, world)],
   ...Object.entries(imageScripts),
   ...Object.entries(growScripts),
-  ...Object.entries({ ...updateScripts, ...spaceScripts }).map(([name, run]): [string, Script] => [
+  ...Object.entries({ ...updateScripts, ...revertScripts, ...spaceScripts }).map(([name, run]): [string, Script] => [
     name,
     (args, _, place, world) => run(args, place, world),
   ]),

@@ -1,0 +1,102 @@
+/** The job that takes packages back, over the simulated cluster. */
+import * as assert from 'uvu/assert'
+import { insideOf } from '../../../lab/world/insides.ts'
+import { installedVersion, installPackages, publishPackage } from '../../../lab/world/packages.ts'
+import { days, minutes, seconds } from '../../../lib/base/clock.ts'
+import { createChangeStore } from '../../../lib/changes/store.ts'
+import { listHolds } from '../../../lib/updates/former/holds.ts'
+import { jobSuite } from '../../support/job-scene.ts'
+
+const { test, open: openScene } = jobSuite('former versions')
+
+/** The owner has upgraded `app`, which breaks the service, and the innocent `tool`. */
+const open = async (chosen, ...traits) => {
+  const t = await openScene(...traits)
+  const guest = () => t.world.guest(302)
+  await t.scene.during(t.scene.jarvis.sites.home.insides.look(302))
+  const upgrades = [
+    { name: 'app', version: '2.0', isBad: true },
+    { name: 'tool', version: '2.0' },
+  ]
+  for (const one of upgrades) publishPackage(guest(), one)
+  installPackages(guest(), upgrades)
+  const [store, at] = [createChangeStore(t.scene.jarvis.db), t.scene.clock.now()]
+  const items = upgrades.map(({ name }) => ({ name, before: '1.0', after: '2.0' }))
+  store.replacePackages('guest/302', 0, [{ earliest: at, latest: at, items }])
+  const changes = [store.of('guest/302')[0].id]
+  const args = { vmid: 302, changes, packages: [chosen], service: insideOf(guest()).units[0].name }
+  const read = () => ({
+    version: installedVersion(guest(), chosen),
+    pins: guest().data.held ?? [],
+    holds: listHolds(t.scene.jarvis.clusterJobs.looks, { vmid: 302 }).length,
+  })
+  return Object.assign(t, { args, read })
+}
+
+const BACK = { version: '1.0', pins: ['app=2.0'], holds: 1 }
+const AS_FOUND = { version: '2.0', pins: [], holds: 0 }
+
+/** Kills Jarvis at the begin of each step, and once more within it. */
+const runWithKills = async (t) => {
+  const id = await t.killAt('Keep', 'change_revert', t.args)
+  const findStep = () =>
+    t.scene.jarvis.jobs.find(id).steps.findLast(({ attempt }) => attempt > 0).name
+  for (;;) {
+    await t.away(seconds(1))
+    await t.scene.pass(700)
+    await t.away(seconds(1))
+    const step = findStep()
+    const hasEnded = () => t.scene.jarvis.jobs.find(id).state !== 'running'
+    assert.ok(await t.scene.pass(minutes(20), () => hasEnded() || findStep() !== step))
+    if (hasEnded()) return t.ended(id)
+  }
+}
+
+test('the former version comes back through kills, and is held until its release', async () => {
+  const t = await open('app')
+  const { id, state, text } = await runWithKills(t)
+  assert.is(state, 'done', text)
+  assert.equal([t.read(), t.tasksOn()], [BACK, ['vzsnapshot']])
+  await t.call('guest_version_release', { vmid: 302, job: id })
+  assert.equal(t.read(), { ...AS_FOUND, version: '1.0' })
+})
+
+test('a version that does not help is rolled back once through kills, and nothing stays', async () => {
+  const t = await open('tool')
+  const { left, text } = await runWithKills(t)
+  assert.ok(left.isAsBefore, text)
+  assert.equal([t.read(), t.statusOf()], [AS_FOUND, 'running'])
+  assert.equal(
+    t.tasksOn().filter((type) => /snapshot|rollback/.test(type)),
+    ['vzsnapshot', 'vzrollback', 'vzdelsnapshot'],
+  )
+})
+
+test('a guest without snapshots returns to its backup', async () => {
+  const t = await open('tool', 'folder')
+  const { left, text } = await t.ended(await t.runUntil('Keep', 'change_revert', t.args))
+  assert.ok(left.isAsBefore && t.tasksOn().includes('vzrestore'), text)
+  assert.equal([t.read(), t.statusOf()], [AS_FOUND, 'running'])
+})
+
+test('after an absence the rollback waits for the owner, who finds the snapshot and the hold', async () => {
+  for (const ms of [minutes(20), days(2)]) {
+    const t = await open('tool')
+    const id = await t.killAt('Return', 'change_revert', t.args)
+    await t.away(ms)
+    assert.not.ok((await t.ended(id)).left.isAsBefore)
+    assert.equal([t.tasksOn(), t.read().holds], [['vzsnapshot'], 1])
+    assert.ok(t.scene.jarvis.clusterJobs.probations.all()[0].snapshot)
+  }
+})
+
+test('a locked apt causes no rollback', async () => {
+  const t = await open('app')
+  const id = await t.runUntil('Make', 'change_revert', t.args, () => {
+    t.world.guest(302).data = { ...t.world.guest(302).data, isAptLocked: true }
+  })
+  await t.ended(id)
+  assert.equal([t.read(), t.tasksOn()], [AS_FOUND, ['vzsnapshot', 'vzdelsnapshot']])
+})
+
+test.run()
