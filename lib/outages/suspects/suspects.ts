@@ -91,6 +91,11 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
     for (const change of listOpenChanges(inquiry))
       candidates.push({ ...change, vmid: one.vmid, isOfNeed })
   }
+  // A unit that has gone with its package is no mistake of its check.
+  const removal =
+    diagnosis.reason === 'no-such-unit' &&
+    candidates.find((one) => one.kind === 'packages' && one.isOwn && !one.isOfNeed && !one.after)
+  if (removal) removal.naming = 2
   const hasFailed =
     loadedAt > passedAt - ROUNDING_MS && hasFailedToLoad(diagnosis, inside, loadedAt, since)
   const suspects = rankChanges(candidates, {
@@ -102,6 +107,8 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
   const changed = describeSuspects(suspects, passedAt, scene)
   return {
     ...problem,
+    button: removal ? undefined : problem.button,
+    nextStep: removal ? 'If you meant to remove it, delete its check.' : problem.nextStep,
     outage: { ...outage, suspects },
     words: { ...words, changed },
     evidence: [...problem.evidence, pageLine('What changed', changed)],

@@ -73,7 +73,7 @@ test('a version that does not help is rolled back once through kills, and nothin
 })
 
 test('a guest without snapshots returns to its backup', async () => {
-  const t = await open('tool', 'folder')
+  const t = await open('tool', 'bind')
   const { left, text } = await t.ended(await t.runUntil('Keep', 'change_revert', t.args))
   assert.ok(left.isAsBefore && t.tasksOn().includes('vzrestore'), text)
   assert.equal([t.read(), t.statusOf()], [AS_FOUND, 'running'])
