@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { paths } from '../../lib/base/urls.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
-import { isSuperseded, listHolds } from '../../lib/updates/former/holds.ts'
+import { hasLaterTag, isSuperseded, listHolds } from '../../lib/updates/former/holds.ts'
 import type { LookStore } from '../../lib/updates/looks.ts'
 import type { Package } from '../../lib/updates/packages.ts'
 import type { HoldRow } from '../../views/updates/holds.ts'
@@ -26,7 +26,7 @@ export const listHoldRows = (
   listSeen: (since: number) => Package[],
 ): HoldRow[] => {
   const holds = listHolds(looks, { site, vmid }).filter(
-    (one) => !isSuperseded(one, listSeen(one.at)),
+    (one) => !isSuperseded(one, listSeen(one.at)) && !hasLaterTag(looks, { site, vmid }, one),
   )
   return [...new Set(holds.map(({ job }) => job))].map((job) => {
     const versions = holds.filter((one) => one.job === job)

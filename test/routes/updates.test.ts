@@ -212,7 +212,10 @@ page('a held version is listed, and its button leads to a card', async () => {
   const jarvis = await openTestJarvis({ ssh: true, inside: true })
   try {
     const versions = [{ name: 'app', version: '2' }]
-    addHolds(jarvis.services.clusterJobs.looks, { vmid: 302 }, versions, { job: 7, at: 0 })
+    const { looks } = jarvis.services.clusterJobs
+    const overtaken = { name: 'wiki:3', version: '3', digests: [] }
+    looks.set({ vmid: 302 }, 'tags', { at: 0, found: [{ image: 'wiki:2', newer: { tag: '4' } }] })
+    addHolds(looks, { vmid: 302 }, [...versions, overtaken], { job: 7, at: 0 })
     const read = async (who, type) => (await jarvis.get('/updates', who, type)).text()
     assert.match(await read('alice', 'text/html'), 'action="/updates/holds"')
     assert.not.match(await read('view', 'text/html'), 'action="/updates/holds"')

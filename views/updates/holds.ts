@@ -21,12 +21,13 @@ export type HoldRow = {
   versions: HeldVersion[]
 }
 
+const nameVersion = ({ name, version, digests }: HeldVersion): string => {
+  if (!digests) return `${name} ${version}`
+  return name.endsWith(`:${version}`) ? name : `${name} (${version})`
+}
+
 const describeHold = ({ versions, at }: HoldRow, now: number): string => {
-  const names = someOf(
-    versions.map(({ name, version, digests }) =>
-      shown(digests ? `${name} (${version})` : `${name} ${version}`),
-    ),
-  )
+  const names = someOf(versions.map((one) => shown(nameVersion(one))))
   const who = versions.some(({ digests }) => digests)
     ? 'The schedule waits'
     : 'The schedule and apt upgrade wait'

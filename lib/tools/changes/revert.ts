@@ -83,7 +83,7 @@ const toPlan = (label: string, parts: readonly Planned[], starts: readonly Start
   const losses = parts.flatMap(({ goes }) => goes ?? [])
   const then = names ? `It then starts and checks ${names}` : 'It then runs the checks'
   return {
-    title: `${parts[0]!.title} in ${label}`,
+    title: `${(parts.find(({ goes }) => goes) ?? parts[0]!).title} in ${label}`,
     before: `${label} is running.`,
     summary: `${parts.map(({ summary }) => summary).join(' ')} ${then}, and returns to the present state if this has not helped.`,
     calls: parts.flatMap(({ calls }) => calls),

@@ -1,5 +1,6 @@
 /** The versions that were taken back in a guest, and that no update brings again. */
-import { isSameTag } from '../images/registry.ts'
+import { isSameTag, partsOf } from '../images/registry.ts'
+import { newerTag } from '../images/tags.ts'
 import type { InGuest, LookStore } from '../looks.ts'
 import type { Package } from '../packages.ts'
 
@@ -40,6 +41,21 @@ export const isHeld = (looks: LookStore, guest: InGuest, { name, to = '' }: Pack
   listHolds(looks, guest).some((hold) =>
     hold.digests ? hold.digests.includes(to) : hold.name === name && hold.version === to,
   )
+
+/** No look asks for the digest of a tag that the guest has left, so such a hold ends with a later tag. */
+export const hasLaterTag = (looks: LookStore, guest: InGuest, { name, digests }: Hold): boolean => {
+  const { repository, tag } = partsOf(name)
+  const related = (looks.of(guest, 'tags')?.found ?? []).filter(
+    ({ image }) => partsOf(image).repository === repository,
+  )
+  if (!digests || related.some(({ image }) => isSameTag(image, name))) return false
+  return (
+    newerTag(
+      tag,
+      related.flatMap(({ newer }) => newer?.tag ?? []),
+    ) !== undefined
+  )
+}
 
 /** Debian Policy 5.6.12: numbers count by their value, a tilde comes before the end, and letters before other signs. */
 const toSortKey = (version: string): string => {

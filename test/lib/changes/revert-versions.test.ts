@@ -10,8 +10,8 @@ import { jobSuite } from '../../support/job-scene.ts'
 const { test, open: openScene } = jobSuite('former versions')
 
 /** The owner has upgraded `app`, which breaks the service, and the innocent `tool`. */
-const open = async (chosen, ...traits) => {
-  const t = await openScene(...traits)
+const open = async (chosen) => {
+  const t = await openScene()
   const guest = () => t.world.guest(302)
   await t.scene.during(t.scene.jarvis.sites.home.insides.look(302))
   const upgrades = [
@@ -73,7 +73,8 @@ test('a version that does not help is rolled back once through kills, and nothin
 })
 
 test('a guest without snapshots returns to its backup', async () => {
-  const t = await open('tool', 'bind')
+  const t = await open('tool')
+  t.world.guest(302).own.mp0 = '/srv/pages,mp=/pages'
   const { left, text } = await t.ended(await t.runUntil('Keep', 'change_revert', t.args))
   assert.ok(left.isAsBefore && t.tasksOn().includes('vzrestore'), text)
   assert.equal([t.read(), t.statusOf()], [AS_FOUND, 'running'])
