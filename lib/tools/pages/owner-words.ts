@@ -22,6 +22,7 @@ export const OWNER_WORDS: Readonly<Partial<Record<string, string>>> = {
   update_status: 'updates upgrades pending waiting outdated patches packages images probation',
   guest_update: 'upgrade patch install packages images',
   guest_update_accept: 'probation keep',
+  guest_version_release: 'unpin held',
   guest_update_revert: 'probation undo images',
   backup_list: 'backups oldest newest restorable',
   job_status: 'jobs progress finished result',

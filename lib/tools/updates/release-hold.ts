@@ -18,9 +18,8 @@ import { clusterJobsOf } from '../start-job.ts'
 export const guestVersionRelease = defineActionTool({
   name: 'guest_version_release',
   title: 'Release a held version',
-  description: 'Lets updates install the versions again that a job of change_revert took back.',
+  description: 'Releases the versions that a job of change_revert holds.',
   topic: 'guests',
-  hidden: true,
   proof: 'the guest has deleted its pins, and Jarvis holds the versions no longer',
   rules: {
     ...LEAVES_GUEST_ALONE,

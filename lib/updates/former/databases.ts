@@ -1,7 +1,7 @@
 /** Decides whether an older version could damage the files of a database. Pure. */
 import { isDatabase, isDatabaseStep, isMajorStep } from '../images/tags.ts'
 
-/** These only talk to a database, although they carry its name. */
+/** These only connect to a database, although they carry its name. */
 const COMPANION =
   /^(?:lib|php|python|ruby|node)|common|client|exporter|backup|express|postgrest|postgrey|.-mysql$/
 /** They read the dumps of older versions, so only the way back is closed. */

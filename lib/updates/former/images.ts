@@ -39,7 +39,7 @@ describe() {
 describe present "$(within 20 docker container inspect --format '{{.Image}}' "$1")" && describe former "$2"`,
 )
 
-/** Returns the change as it is now, because the container may have got yet another image. */
+/** Returns the change with the present image, because the container may have got yet another image. */
 const confirm = async (
   { site, ref }: Target,
   change: ImageChange,

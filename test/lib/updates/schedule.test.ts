@@ -316,6 +316,7 @@ test('an image that was taken back is not installed, and a newer one ends its ho
   const looks = () => t.scene.jarvis.clusterJobs.looks
   runImage(t.world, 302, IMAGE)
   publishImage(t.world, 302, IMAGE)
+  await t.away(1000)
   await t.plan('guest_update', { vmids: [302], images: true })
   const [{ to }] = looks().of(where, 'images').found.waiting
   addHolds(looks(), where, [{ name: IMAGE, version: '2.1', digests: [to] }], { job: 1, at: 0 })
