@@ -48,7 +48,7 @@ const arrows: Record<string, string[]> = {
   cluster: ['base', 'db', 'events', 'proxmox', 'ssh'],
   changes: ['base', 'db', 'cluster', 'safety'],
   checks: ['base', 'db'],
-  problems: ['base', 'cluster', 'checks'],
+  problems: ['base', 'cluster', 'checks', 'changes'],
   incidents: ['base', 'db', 'cluster', 'events', 'problems'],
   alerts: ['base', 'db', 'incidents', 'problems'],
   sites: ['base', 'ssh'],

@@ -3,7 +3,7 @@
 import { PREFIX } from '../../cluster/inside/compose.ts'
 import { LISTING, MOST_LISTED } from '../../cluster/inside/file-script.ts'
 import { guestScript } from '../../cluster/inside/run.ts'
-import { HAS_DOCKERD, PARTS } from '../../cluster/inside/script.ts'
+import { HAS_DOCKERD, LIMIT } from '../../cluster/inside/script.ts'
 
 export const LARGEST_FILE = 256 * 1024
 
@@ -73,7 +73,7 @@ compose ${label(`${PREFIX}project.working_dir`)} ${label(`${PREFIX}project.confi
 export const FIND_FILES = guestScript(
   'survey-services',
   `exec 2>/dev/null
-${[PARTS, HAS_DOCKERD, OF_PACKAGE, VERSIONS, OF_UNIT, OF_CONTAINER].join('\n')}
+${[LIMIT, HAS_DOCKERD, OF_PACKAGE, VERSIONS, OF_UNIT, OF_CONTAINER].join('\n')}
 date '+now %s'
 awk '$3 != "overlay" && n++ < 200 { print "mounted", $2, $3 }' /proc/mounts
 installed=$(dpkg-query -W -f '\${Package} \${source:Package}\\n')
@@ -88,7 +88,7 @@ echo end`,
 export const LIST_FILES = guestScript(
   'survey-files',
   `exec 2>/dev/null
-${PARTS}
+${LIMIT}
 ${LISTING}
 split_roots "$@"
 date '+now %s'

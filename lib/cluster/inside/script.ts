@@ -19,7 +19,9 @@ export const HAS_DOCKERD = `has_dockerd() {
 }`
 
 /** The guest agent cannot end what it has started, so each program that may hang has its own limit. */
-export const PARTS = `engine=docker; limit=; command -v timeout >/dev/null && limit='timeout -s KILL 5'
+export const LIMIT = `limit=; command -v timeout >/dev/null && limit='timeout -s KILL 5'`
+
+export const PARTS = `engine=docker; ${LIMIT}
 part() { printf '\\n== %s\\n' "$1"; { "$1" && echo ok; } 2>/dev/null | head -c "\${2:-50000}"; }`
 
 /** A container that crashes after some seconds is "Up" most of the time; only its count tells. */
