@@ -11,7 +11,7 @@ export const FIND_FORMER = guestScript(
   'former-packages',
   `command -v apt-get >/dev/null || { echo no-apt; exit; }
 exec 2>/dev/null
-names=$(printf '%s\\n' "$@" | cut -d= -f1) native=$(dpkg --print-architecture)
+names=$(printf '%s\\n' "$@" | cut -d= -f1) native=$(dpkg --print-architecture) cache=
 dpkg-query -W -f '\${db:Status-Status} \${Package} \${Version} \${source:Package}\\n' $names |
   awk '$1 != "not-installed" && $1 != "config-files" { print "installed", $2, $3, $4 }'
 eval "$(apt-config shell cache Dir::Cache::archives/d)"
