@@ -100,7 +100,7 @@ export const changeRevert = defineActionTool({
   name: 'change_revert',
   title: 'Take back a change in a guest',
   description:
-    'Takes back recorded changes of files, packages or images in a guest, or sets a stale lock file aside. Undoes that if the service still fails. Requires approval by a person.',
+    'Takes back recorded changes of files, packages or images in a guest, or sets a stale lock file aside. Undoes that if the service still fails. Needs approval.',
   topic: 'guests',
   proof: 'the job runs; it starts and checks the services afterwards',
   rules: {

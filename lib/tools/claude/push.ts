@@ -10,8 +10,7 @@ import { claudeAction, requireClaude, runLabel, runNumber } from './action.ts'
 export const claudePush = defineActionTool({
   name: 'claude_push',
   title: 'Push the commits of Claude Code',
-  description:
-    'Pushes the commits of a run to a branch of origin, never by force. Requires approval by a person.',
+  description: 'Pushes the commits of a run to a branch of origin, never by force. Needs approval.',
   topic: 'jarvis',
   proof: 'the remote has accepted the push',
   rules: {

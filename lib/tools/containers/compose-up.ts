@@ -36,7 +36,7 @@ export const composeUp = defineActionTool({
   name: 'compose_up',
   title: 'Start a compose project',
   description:
-    'Runs docker compose up -d for an existing project: starts stopped containers and recreates those whose configuration changed. Requires approval by a person.',
+    'Runs docker compose up -d for an existing project: starts stopped containers and recreates those whose configuration changed. Needs approval.',
   topic: 'containers',
   scope: 'operate',
   proof: 'every container of the project is running or has exited with code 0',

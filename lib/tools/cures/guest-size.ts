@@ -104,7 +104,7 @@ export const guestMemoryRaise = defineActionTool({
   name: 'guest_memory_raise',
   title: 'Increase the memory of a guest',
   description:
-    'Increases the memory of a guest by 50 %. A virtual machine uses it after its next restart. Requires approval by a person.',
+    'Increases the memory of a guest by 50 %. A virtual machine uses it after its next restart. Needs approval.',
   topic: 'guests',
   hidden: true,
   proof: 'the configuration of the guest has the new size',
@@ -161,7 +161,7 @@ export const guestDiskGrow = defineActionTool({
   name: 'guest_disk_grow',
   title: 'Resize the disk of a guest',
   description:
-    'Grows the disk that holds a file system of a guest by 25 %, at least 2 GiB. In a virtual machine it also grows the partition and the file system, and uses unused room of the disk first. It cannot be shrunk again. Requires approval by a person.',
+    'Grows the disk that holds a file system of a guest by 25 %, at least 2 GiB. In a VM it also grows the partition and the file system. It cannot be shrunk again. Needs approval.',
   topic: 'guests',
   proof:
     'the disk has the new size, and the root file system of a running container has grown with it; so has the file system in a VM, unless the card leaves that to you',

@@ -111,7 +111,7 @@ export const environmentApply = defineActionTool({
   name: 'environment_apply',
   title: 'Apply the file of an environment',
   description:
-    'Brings a built environment to its changed file: sizes, packages, files, services, and new or changed scripts. Its plan names what needs a new build. Requires approval by a person.',
+    'Brings a built environment to its changed file: sizes, packages, files, services, and new or changed scripts. Its plan names what needs a new build. Needs approval.',
   topic: 'environments',
   proof: 'its job runs, and stores the settings at its end',
   rules: {

@@ -58,7 +58,7 @@ export const environmentCreate = defineActionTool({
   name: 'environment_create',
   title: 'Create an environment',
   description:
-    'Creates a container from an environment file and provisions it. Returns as soon as the build runs; environment_list shows its progress. Other guests are unchanged.',
+    'Creates a container from an environment file and provisions it. environment_list shows the progress of the build.',
   topic: 'environments',
   proof:
     'the build runs as a job, which proves an SSH login before the environment counts as running',

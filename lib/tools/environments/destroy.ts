@@ -44,7 +44,7 @@ export const environmentReset = defineActionTool({
   name: 'environment_reset',
   title: 'Reset an environment',
   description:
-    'Rolls an environment back to the snapshot taken after its build. Everything written since is lost. Requires approval by a person.',
+    'Rolls an environment back to the snapshot taken after its build. Everything written since is lost. Needs approval.',
   topic: 'environments',
   // Pages offer it; models have enough tools.
   proof: 'a command runs in it over SSH after the rollback',

@@ -61,7 +61,7 @@ export const guestConfigure = defineActionTool({
   name: 'guest_configure',
   title: 'Edit a guest',
   description:
-    'Sets cores, memory, start at boot and tags of a guest, and enlarges a disk. Requires approval by a person.',
+    'Sets cores, memory, start at boot and tags of a guest, and enlarges a disk. Needs approval.',
   topic: 'guests',
   proof: 'the configuration has the new values; those that wait for a restart are named',
   rules: {

@@ -25,7 +25,7 @@ export const guestMigrate = defineActionTool({
   name: 'guest_migrate',
   title: 'Migrate a guest to another node',
   description:
-    'Migrates a guest with its disks to another node. A running virtual machine migrates live. A running container is shut down, moved and started again, so it is offline meanwhile. Large disks take long.',
+    'Migrates a guest with its disks to another node. A VM migrates live, and a container is offline meanwhile. Large disks take long.',
   topic: 'guests',
   proof: 'the guest is on the other node, in the same state as before',
   rules: {

@@ -32,7 +32,7 @@ export const guestRevertChange = defineActionTool({
   name: 'guest_revert_change',
   title: 'Revert a configuration change',
   description:
-    'Sets back a recorded change of the network, memory, CPU or boot settings of a guest, and restarts it if the change needs that. Requires approval by a person.',
+    'Sets back a recorded change of the network, memory, CPU or boot settings of a guest, and restarts it if the change needs that. Needs approval.',
   topic: 'guests',
   hidden: true,
   proof: 'the configuration has the former values, and none of them is pending',

@@ -22,7 +22,7 @@ export const guestCommand = defineActionTool({
   name: 'guest_command',
   title: 'Run a command in a guest',
   description:
-    'Runs one simple shell command in a running container, or in a virtual machine with a guest agent, and returns its output. Same rules as run_command. Time limit: 30 s.',
+    'Runs one simple shell command in a running container, or in a VM with a guest agent. Same rules as run_command. Time limit: 30 s.',
   topic: 'guests',
   scope: 'operate',
   mayOnlyRead: true,

@@ -9,11 +9,7 @@ import type { Target } from '../../safety/tiers.ts'
 import { type ReadBack, refusal, type ToolContext } from '../define-tool.ts'
 import { readUntilExpected } from '../verify.ts'
 
-export const vmidInput = z
-  .int()
-  .min(100)
-  .max(999_999_999)
-  .meta({ description: 'VMID of the guest, such as 303.' })
+export const vmidInput = z.int().min(100).max(999_999_999).meta({ description: 'Such as 303.' })
 
 export type GuestTarget = {
   ref: GuestRef

@@ -28,7 +28,7 @@ export const tmuxInstall = defineActionTool({
   name: 'tmux_install',
   title: 'Install tmux on a node',
   description:
-    'Installs the package tmux on a node over SSH, so that terminals there survive a restart of Jarvis. Installs nothing else. STOP cancels the download, but not the installation, because an interrupted installation would leave a broken package.',
+    'Installs the package tmux on a node over SSH, so that terminals there survive a restart of Jarvis. STOP cancels only the download.',
   topic: 'nodes',
   proof: 'the node finds tmux in its PATH',
   idempotent: true,

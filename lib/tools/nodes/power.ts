@@ -251,7 +251,7 @@ export const nodeReboot = nodePowerTool({
   name: 'node_reboot',
   title: 'Reboot a node',
   description:
-    'Shuts down all guests of a node, reboots it, and waits up to 10 minutes until it is back. Refused if the cluster would lose quorum. Requires approval by a person.',
+    'Shuts down all guests of a node, reboots it, and waits up to 10 minutes until it is back. Refused if the cluster would lose quorum. Needs approval.',
   command: 'reboot',
   proof: 'the cluster shows the node online, and its uptime has restarted',
   rules: {
@@ -284,7 +284,7 @@ export const nodeShutdown = nodePowerTool({
   name: 'node_shutdown',
   title: 'Shut a node down',
   description:
-    'Shuts down all guests of a node and the node itself, and waits until it is offline. Refused if the cluster would lose quorum. Requires approval by a person.',
+    'Shuts down all guests of a node and the node itself, and waits until it is offline. Refused if the cluster would lose quorum. Needs approval.',
   command: 'shutdown',
   proof: 'the cluster shows the node offline',
   rules: {

@@ -9,6 +9,7 @@ export const OWNER_WORDS: Readonly<Partial<Record<string, string>>> = {
   guest_log: 'logs journal journalctl syslog errors service unit',
   guest_docker_logs: 'log container',
   guest_docker_stats: 'cpu memory ram usage container',
+  change_list: 'changed edited configuration files history',
   guest_inside: 'services units failed mounts docker containers filesystems changes',
   guest_unit_restart: 'service systemd daemon',
   guest_docker_restart: 'container',

@@ -42,7 +42,7 @@ export const backupPrune = defineActionTool({
   name: 'backup_prune',
   title: 'Prune backups',
   description:
-    'Deletes old backups of a guest on one storage, never its last good one. Without keep, the retention of the storage counts. Requires approval by a person.',
+    'Deletes old backups of a guest on one storage, never its last good one. Without keep, the retention of the storage counts. Needs approval.',
   topic: 'storage',
   proof: 'the storage lists none of the backups on the card',
   rules: {

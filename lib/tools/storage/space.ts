@@ -150,7 +150,7 @@ export const spaceFree = defineActionTool({
   name: 'space_free',
   title: 'Free space',
   description:
-    'Deletes the items that space_usage offers: caches, old logs and kernels, unused images, expired snapshots and old backups. Returns a job. Requires approval by a person.',
+    'Deletes the items that space_usage offers: caches, old logs and kernels, unused images, expired snapshots and old backups. Returns a job. Needs approval.',
   topic: 'storage',
   proof: 'the job runs; it measures the space afterwards',
   rules: {

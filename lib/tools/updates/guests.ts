@@ -47,7 +47,7 @@ export const guestUpdate = defineActionTool({
   name: 'guest_update',
   title: 'Update the packages or images of guests',
   description:
-    'Updates running guests with apt or apk, or their Compose images, in turn: snapshot or backup, update, rollback if services fail. Requires approval by a person. Returns a job.',
+    'Updates running guests with apt or apk, or their Compose images, in turn: snapshot or backup, update, rollback if services fail. Needs approval. Returns a job.',
   topic: 'guests',
   proof: 'the job runs; it ends when all that worked before works again',
   rules: {

@@ -57,7 +57,7 @@ export const nodeUpdate = defineActionTool({
   name: 'node_update',
   title: 'Update the packages of nodes',
   description:
-    'Updates nodes in turn, keeping quorum. A new kernel means a reboot; guests are shut down, or migrated, and brought back. Requires approval by a person. Returns a job.',
+    'Updates nodes in turn, keeping quorum. A new kernel means a reboot; guests are shut down, or migrated, and brought back. Needs approval. Returns a job.',
   topic: 'nodes',
   proof: 'the job runs; it ends when the services of each node run and its guests are back',
   rules: {

@@ -21,7 +21,7 @@ export const guestUpdateRevert = defineActionTool({
   name: 'guest_update_revert',
   title: 'Go back to the old images',
   description:
-    'Gives the Compose projects of an image update on probation their old images. Their data is kept. Requires approval by a person. Returns a job.',
+    'Gives the Compose projects of an image update on probation their old images. Their data is kept. Needs approval. Returns a job.',
   topic: 'guests',
   proof: 'the job runs; it ends when the old images run and the checks pass',
   rules: {

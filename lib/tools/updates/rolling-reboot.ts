@@ -21,7 +21,7 @@ export const nodeRollingReboot = defineActionTool({
   name: 'node_rolling_reboot',
   title: 'Reboot nodes in turn',
   description:
-    'Reboots nodes in turn, keeping quorum; guests are shut down, or migrated, and brought back. Requires approval by a person. Returns a job.',
+    'Reboots nodes in turn, keeping quorum; guests are shut down, or migrated, and brought back. Needs approval. Returns a job.',
   topic: 'nodes',
   proof: 'the job runs; it ends when each node and its guests are back',
   rules: {
