@@ -158,7 +158,13 @@ const startOnce = async (options: Options, onStop: OnStop, restart: Surroundings
   // Before an owner makes the folder for a first file, which would then stay without them.
   addShipped(join(config.data, 'environments'))
   const lab = config.mode === 'lab' ? await import('./lab/bring-up.ts') : undefined
-  const simulated = await lab?.bringUpLab({ data: config.data, clock, log, isDemo: true })
+  const simulated = await lab?.bringUpLab({
+    data: config.data,
+    clock,
+    log,
+    isDemo: true,
+    hasFiles: true,
+  })
   if (simulated) onStop(simulated.stop)
   if (simulated) storeDemoPast(storage, simulated.past())
   const machines = simulated ?? configuredMachines(config, clock)

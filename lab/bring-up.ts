@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { Auth } from '../lib/auth/auth.ts'
 import type { Clock } from '../lib/base/clock.ts'
 import type { Log } from '../lib/base/log.ts'
+import { createFileCopies } from '../lib/changes/copies.ts'
 import type { Check } from '../lib/checks/types.ts'
 import type { ClusterConfig } from '../lib/config/cluster.ts'
 import type { ProtectionSettings } from '../lib/safety/dependencies.ts'
@@ -15,6 +16,7 @@ import { type Lab, type LabOptions, startLab } from './lab.ts'
 import { pastOf } from './past.ts'
 import { startPbs } from './pbs/server.ts'
 import { addPbsStorage } from './pbs/storage.ts'
+import { giveFiles } from './world/files.ts'
 import { DEMO_IMAGE, publishImage } from './world/images.ts'
 import { pileUpBackups } from './world/storages.ts'
 import { GiB } from './world/types.ts'
@@ -26,6 +28,7 @@ export const bringUpLab = async ({
   clock,
   log,
   isDemo = false,
+  hasFiles = false,
   ...options
 }: Pick<LabOptions, 'random' | 'cast' | 'keepsConnections' | 'network'> & {
   data: string
@@ -33,6 +36,8 @@ export const bringUpLab = async ({
   log: Log
   /** Adds a backup server, and room for a copy of each guest. */
   isDemo?: boolean
+  /** Gives the containers configuration files, and lets Jarvis keep copies of them. */
+  hasFiles?: boolean
 }) => {
   const lab = await startLab({ ...options, clock, log, ssh: true })
   addTemplates(lab.world, clock.now())
@@ -59,6 +64,10 @@ export const bringUpLab = async ({
       application: { name: 'AdGuard Home', version: '0.107.52', latest: '0.107.67' },
     }
   if (isDemo) publishImage(lab.world, 303, DEMO_IMAGE)
+  if (hasFiles) {
+    for (const guest of lab.world.guests) giveFiles(guest)
+    createFileCopies(data).setOn(true)
+  }
   const boardOf = (name: string) => (name.startsWith('pbs-') && pbs?.scenarios) || lab.scenarios
   const control: LabControl = {
     list: () => [...lab.scenarios.list(), ...(pbs?.scenarios.list() ?? [])],

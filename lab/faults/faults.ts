@@ -6,6 +6,7 @@
 import { AppError } from '../../lib/base/errors.ts'
 import { ailmentFaults } from './ailment-faults.ts'
 import { backupHangs } from './backup-hangs.ts'
+import { changeFaults } from './change-faults.ts'
 import { deviceFaults } from './device-faults.ts'
 import { guestFaults } from './guest-faults.ts'
 import { insideFaults } from './inside-faults.ts'
@@ -20,6 +21,7 @@ export const faults = (options: FaultOptions): Record<string, FaultSwitch> => {
     ...deviceFaults(options, finders),
     ...guestFaults(options, finders),
     ...insideFaults(options, finders),
+    ...changeFaults(options, finders),
     ...storageFaults(options, finders),
     ...callFaults(options, finders),
     ...ailmentFaults(finders),

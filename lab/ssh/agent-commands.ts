@@ -4,7 +4,12 @@ import { type Answer, lines } from '../world/place.ts'
 import { type Guest, haltOf, isRunning } from '../world/types.ts'
 import type { World } from '../world/world.ts'
 
-export type RunInGuest = (words: string[], guest: Guest, world: World) => Required<Answer>
+export type RunInGuest = (
+  words: string[],
+  guest: Guest,
+  world: World,
+  input?: string,
+) => Required<Answer>
 
 /** The exit codes of the scripts. */
 const NO_SOCKET = 69

@@ -197,6 +197,6 @@ export const guestAnswer = (
   const line = shell ? (script ?? '') : words.map(quoted).join(' ')
   const place = inGuest(guest, world)
   const said: Answer =
-    answerInside(line, words.slice(4), place, world) ?? runScript(line, place, world, input)
+    answerInside(line, words.slice(4), place, world, input) ?? runScript(line, place, world, input)
   return { out: said.out ?? '', err: said.err ?? '', code: said.code ?? 0, takes: said.takes ?? 0 }
 }

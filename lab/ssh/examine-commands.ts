@@ -1,6 +1,6 @@
 /** What the simulated guests show when their services are examined. Formats: test/recordings/inside/. */
 import { countWork, type Running } from '../world/conduct.ts'
-import { DOCKER_IN, insideOf } from '../world/insides.ts'
+import { DOCKER_IN, insideOf, type LabUnit } from '../world/insides.ts'
 import { answerOn } from '../world/listeners.ts'
 import { type Answer, lines } from '../world/place.ts'
 import { type Guest, isRunning } from '../world/types.ts'
@@ -59,7 +59,8 @@ const processRows = (service: Running, queued: readonly number[], now: number): 
   ...queued.map((port) => `queued ${port.toString(16).toUpperCase().padStart(4, '0')}`),
 ]
 
-const OWN_ERROR = 'fatal: the main worker has died'
+const describeError = ({ data }: Guest): string =>
+  data?.configError ?? 'fatal: the main worker has died'
 const NO_PROCESSES = 'processes 0 0 0 0 0'
 
 const unitRows = (name: string, guest: Guest, { now }: World): string[] => {
@@ -78,21 +79,13 @@ const unitRows = (name: string, guest: Guest, { now }: World): string[] => {
     ...(unit.lacks ? [`needs ${unit.lacks} inactive`] : []),
     ...(runs ? processRows(unit, queued, now()) : [NO_PROCESSES]),
     ...(unit.crashes ?? []).map(({ at, result }) => `crashed ${unix(at)}.000000 ${result}`),
-    ...(unit.isBroken ? [OWN_ERROR] : unitLog(unit)).map((line) => `log ${line}`),
+    ...(unit.isBroken ? [describeError(guest)] : unitLog(unit, guest)).map((line) => `log ${line}`),
   ]
 }
 
-export const unitLog = ({
-  name,
-  state,
-  isBroken,
-}: {
-  name: string
-  state: string
-  isBroken?: boolean
-}): string[] => [
+export const unitLog = ({ name, state, isBroken }: LabUnit, guest: Guest): string[] => [
   `Started ${name}.`,
-  ...(isBroken ? [OWN_ERROR] : []),
+  ...(isBroken ? [describeError(guest)] : []),
   ...(state === 'failed' ? [`${name}: Failed with result 'exit-code'.`] : []),
   ...(state === 'inactive' ? [`Stopped ${name}.`] : []),
 ]

@@ -2,9 +2,15 @@
  * Output of the scripts that Jarvis runs inside guests, each recognised by the name in its first line.
  * The formats are those of test/recordings/inside/.
  */
-import { begin } from '../world/conduct.ts'
-import { revertScripts } from './revert-commands.ts'
-import { DATA_MOUNT, DOCKER_IN, hasLink, insideOf, type LabUnit } from '../world/insides.ts'
+
+import {
+  DATA_MOUNT,
+  DOCKER_IN,
+  hasLink,
+  insideOf,
+  type LabUnit,
+  restartUnit,
+} from '../world/insides.ts'
 import { type Answer, failure, figuresOf, lines, type Place } from '../world/place.ts'
 import type { Guest } from '../world/types.ts'
 import type { World } from '../world/world.ts'
@@ -21,13 +27,13 @@ import {
   serviceRows,
   unitLog,
 } from './examine-commands.ts'
+import { digestFiles, fileScripts, type GuestScript as Script } from './file-commands.ts'
 import { growScripts } from './grow-commands.ts'
 import { imageScripts, ownContainerRows } from './image-commands.ts'
+import { revertScripts } from './revert-commands.ts'
 import { spaceScripts, useOf } from './space-commands.ts'
 import { journalctl } from './systemctl.ts'
 import { updateScripts } from './update-commands.ts'
-
-type Script = (args: string[], guest: Guest, place: Place, world: World) => Answer
 
 const part = (name: string, rows: string[]): string[] => ['', `== ${name}`, ...rows, 'ok']
 
@@ -96,7 +102,8 @@ const hasDockerd = (guest: Guest): boolean =>
 const listens = ({ state, conduct }: LabUnit): boolean =>
   state === 'active' && conduct?.answers !== 'closed'
 
-const look: Script = (suspects, guest, place, world) => {
+const look: Script = (words, guest, place, world) => {
+  const suspects = words.filter((word) => !/^(?:whole|top|run):/.test(word))
   const { units, readOnly, unmounted } = insideOf(guest)
   const own = ownContainerRows(world, guest)
   return lines(
@@ -116,6 +123,7 @@ const look: Script = (suspects, guest, place, world) => {
       : []),
     ...(own.length > 0 ? part('containers', own) : []),
     ...(suspects.length > 0 ? part('services', serviceRows(suspects, guest, world)) : []),
+    ...(guest.data?.files ? part('files', digestFiles(words, guest)) : []),
     ...part('links', [`carrier ${Number(hasLink(guest))}`]),
     '',
     '== end',
@@ -140,13 +148,7 @@ const unitState: Script = ([name], guest) => {
 const unitRestart: Script = ([name], guest, _, world) => {
   const unit = findUnit(guest, name)
   if (!unit) return failure(`Failed to restart ${name}: Unit ${name} not found.`, 5)
-  unit.runs += 1
-  unit.runsOldCode = false
-  unit.isOutOfMemory = false
-  unit.hasEndedByItself = false
-  unit.startedAt = world.now()
-  unit.state = unit.isBroken ? 'failed' : 'active'
-  begin(unit)
+  restartUnit(unit, world.now())
   return unit.state === 'failed'
     ? failure(`Job for ${name} failed because the control process exited with error code.`)
     : { takes: 1000 }
@@ -183,7 +185,9 @@ const docker: Script = ([, ...words], guest, place, world) => {
 const log: Script = ([count = '', name], guest, place, world) => {
   if (guest.busybox) return { code: 69 }
   const unit = findUnit(guest, name)
-  return name ? lines(...(unit ? unitLog(unit) : [])) : journalctl(['-n', count], place, world, '')
+  return name
+    ? lines(...(unit ? unitLog(unit, guest) : []))
+    : journalctl(['-n', count], place, world, '')
 }
 
 const scripts = new Map<string | undefined, Script>([
@@ -210,11 +214,11 @@ const scripts = new Map<string | undefined, Script>([
   ['virtual-hosts', () => lines('source host')],
   ['ask-port', (args, guest, _, world) => askPort(args, guest, world)],
   ...Object.entries(imageScripts),
+  ...Object.entries(fileScripts),
   ...Object.entries(growScripts),
-  ...Object.entries({ ...updateScripts, ...revertScripts, ...spaceScripts }).map(([name, run]): [string, Script] => [
-    name,
-    (args, _, place, world) => run(args, place, world),
-  ]),
+  ...Object.entries({ ...updateScripts, ...revertScripts, ...spaceScripts }).map(
+    ([name, run]): [string, Script] => [name, (args, _, place, world) => run(args, place, world)],
+  ),
 ])
 
 /** Undefined: the script is none of them. */
@@ -223,9 +227,10 @@ export const answerInside = (
   args: string[],
   place: Place,
   world: World,
+  input = '',
 ): Answer | undefined => {
   const answer = scripts.get(/^# jarvis (\S+)\n/.exec(script)?.[1])
   if (!place.guest || !answer) return undefined
   if (insideOf(place.guest).isSluggish) return { code: 124, takes: 90_000 }
-  return answer(args, place.guest, place, world)
+  return answer(args, place.guest, place, world, input)
 }

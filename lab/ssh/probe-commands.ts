@@ -14,7 +14,7 @@ import { containerPart } from './inside-commands.ts'
 /** Undefined: the script is none of them. */
 export const answerToProbe = (script: string, place: Place, world: World): string | undefined => {
   if (script.endsWith('\npart containers')) return `${containerPart(world).join('\n')}\n`
-  if (script.includes('/var/log/dpkg.log') && !/^qm |# jarvis look\n/.test(script))
+  if (script.includes('/var/log/dpkg.log') && !/^qm |# jarvis (?:look|survey-files)\n/.test(script))
     return dpkgLog(script, world)
   if (place.guest || /^(?:pct exec|lxc-attach|qm guest exec) /.test(script)) return undefined
   const pool = /zfs list -Hp -o used,avail '(.+)'$/.exec(script)?.[1]
@@ -26,10 +26,17 @@ export const answerToProbe = (script: string, place: Place, world: World): strin
 /** Containers were upgraded at the last midnight, UTC; nodes have no entries. */
 const dpkgLog = (script: string, world: World): string => {
   const now = Math.floor(world.now() / 1000)
-  const midnight = now - (now % 86_400)
-  const time = `${new Date(midnight * 1000).toISOString().slice(0, 10)} 00:00:00`
-  const upgrade = `${time} upgrade tzdata:all 2025b-4 2025b-4+deb13u1\n${time} = ${midnight}\n`
-  return `${script.startsWith('lxc-attach ') ? upgrade : ''}now ${now}\n`
+  const vmid = /^lxc-attach \D*(\d+)/.exec(script)?.[1]
+  if (!vmid) return `now ${now}\n`
+  const midnight = (now - (now % 86_400)) * 1000
+  const nightly = { name: 'tzdata', from: '2025b-4', to: '2025b-4+deb13u1', at: midnight }
+  const rows = [nightly, ...(world.guest(vmid)?.data?.upgrades ?? [])].map(
+    ({ name, from, to, at }) => {
+      const time = new Date(at).toISOString().slice(0, 19).replace('T', ' ')
+      return `${time} upgrade ${name}:all ${from} ${to}\n${time} = ${Math.floor(at / 1000)}\n`
+    },
+  )
+  return `${rows.join('')}now ${now}\n`
 }
 
 type Answer = (node: Node, world: World) => string

@@ -229,7 +229,12 @@ export const pveCommands = (runInGuest: RunInGuest): Record<string, Command> => 
   qm: guestTool('qemu', runInGuest),
   pct: guestTool('lxc', runInGuest),
   'lxc-attach': ([, vmid = '', ...rest], place, world, input) =>
-    guestTool('lxc', runInGuest)(['exec', vmid, ...rest], place, world, input),
+    guestTool('lxc', (words, guest) => runInGuest(words, guest, world, input))(
+      ['exec', vmid, ...rest],
+      place,
+      world,
+      input,
+    ),
   pvecm,
   pvesm,
   'ha-manager': (_, __, world) =>

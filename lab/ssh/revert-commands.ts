@@ -1,6 +1,7 @@
 /** How the job of `change_revert` reads and restarts the units of a simulated guest. */
-import { insideOf, type LabUnit } from '../world/insides.ts'
+import { insideOf, type LabUnit, restartUnit } from '../world/insides.ts'
 import { type Answer, lines, type Place } from '../world/place.ts'
+import type { World } from '../world/world.ts'
 
 const CONDITIONS: Record<string, string> = { active: 'running', failed: 'failed', inactive: 'off' }
 
@@ -10,13 +11,13 @@ const findUnits = (words: string[], { guest }: Place): LabUnit[] =>
 const describeRun = ({ name, state, runs }: LabUnit): string =>
   `unit:${name} ${CONDITIONS[state] ?? 'starting'} ${runs}`
 
-export const revertScripts: Record<string, (words: string[], place: Place) => Answer> = {
+export const revertScripts: Record<
+  string,
+  (words: string[], place: Place, world: World) => Answer
+> = {
   'revert-states': (words, place) => lines(...findUnits(words, place).map(describeRun), 'end'),
-  'revert-restart'(words, place) {
-    for (const unit of findUnits(words, place)) {
-      unit.runs += 1
-      unit.state = unit.isBroken ? 'failed' : 'active'
-    }
+  'revert-restart'(words, place, world) {
+    for (const unit of findUnits(words, place)) restartUnit(unit, world.now())
     return lines('end')
   },
 }

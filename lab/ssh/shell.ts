@@ -79,6 +79,12 @@ const runWords = async (channel: Channel, scene: Scene, words: string[], pid: nu
   if (isFollowing(words)) return followJournal(channel, words, scene.place.node, scene.world)
   const starting = scene.startProcess?.(words)
   if (starting) return followProcess(channel.pause(), scene, await starting, pid)
+  // The input of a terminal never ends, so only the script that needs its input waits for it.
+  if (words.some((word) => word.startsWith('# jarvis revert-keep\n'))) {
+    const said = answerToAll([words], scene.place, scene.world, await inputOf(channel))
+    channel.write(said.out ?? '')
+    return finish(channel, said.code ?? 0)
+  }
   const played = await scene.scripts?.answer(words, () => inputOf(channel))
   if (played) {
     channel.write(played.out)

@@ -5,6 +5,7 @@ import { kernelOf } from '../world/kernels.ts'
 import {
   installedVersion,
   installPackages,
+  logUpgrade,
   takeBackPackages,
   waitingFor,
 } from '../world/packages.ts'
@@ -74,7 +75,7 @@ const install = ({ guest, node }: Place, pins: string[]): void => {
 }
 
 type Result = { code: number; log: string[]; plan: string[] }
-type Work = (args: string[], place: Place) => Result
+type Work = (args: string[], place: Place, now: number) => Result
 type Script = (args: string[], place: Place, world: World) => Answer
 
 const runs = new WeakMap<World, Map<string, Result & { endsAt: number }>>()
@@ -84,7 +85,10 @@ const detached =
   (work: Work): Script =>
   ([name = '', known, ...args], place, world) => {
     const all = runs.get(world) ?? new Map<string, Result & { endsAt: number }>()
-    const run = all.get(name) ?? { ...work(args, place), endsAt: world.now() + TAKES_MS }
+    const run = all.get(name) ?? {
+      ...work(args, place, world.now()),
+      endsAt: world.now() + TAKES_MS,
+    }
     runs.set(world, all.set(name, run))
     const log = Buffer.from(run.log.map((line) => `${line}\n`).join(''))
     const more = log.subarray(Number(known)).toString('base64')
@@ -107,7 +111,9 @@ const bootFaultsOf = ({ node, guest }: Place): string[] => {
 }
 
 /** The repositories of the lab keep every version. */
-const takeBack: Work = ([, held = '', , , ...pins], { guest }) => {
+const takeBack: Work = ([, held = '', , , ...pins], { guest }, now) => {
+  for (const [name = '', to = ''] of pins.map((pin) => pin.split('=')))
+    logUpgrade(guest!, name, to, now)
   takeBackPackages(guest!, pins, held.split(' '))
   return { code: 0, log: pins.map((pin) => `Setting up ${pin}`), plan: [] }
 }
@@ -118,7 +124,7 @@ const listFormer = (pins: string[], { guest }: Place): LabPackage[] =>
     return { name, from: installedVersion(guest!, name), to }
   })
 
-const runApt: Work = ([verb, ...pins], place) => {
+const runApt: Work = ([verb, ...pins], place, now) => {
   const refuse = (why: string) => ({
     code: verb === 'install' || verb === 'back' ? 75 : 100,
     log: [why],
@@ -126,7 +132,7 @@ const runApt: Work = ([verb, ...pins], place) => {
   })
   if (place.guest?.data?.isAptLocked) return refuse(locked('/var/lib/dpkg/lock-frontend'))
   if (verb === 'fetch') return { code: 0, log: [], plan: [] }
-  if (verb === 'back') return takeBack(pins, place)
+  if (verb === 'back') return takeBack(pins, place, now)
   const waiting = installableIn(place)
   const gone = pins.find((pin) => !waiting.some(({ name, to }) => pin === `${name}=${to}`))
   const [name, version] = gone?.split('=') ?? []

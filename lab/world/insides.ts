@@ -91,6 +91,16 @@ const servicesOf = ({ vmid, name, data }: Guest): LabUnit[] => {
   return name.startsWith('db') ? [unit('postgresql', [5432])] : [unit('nginx', [80])]
 }
 
+export const restartUnit = (one: LabUnit, now: number): void => {
+  one.runs += 1
+  one.runsOldCode = false
+  one.isOutOfMemory = false
+  one.hasEndedByItself = false
+  one.startedAt = now
+  one.state = one.isBroken ? 'failed' : 'active'
+  begin(one)
+}
+
 const known = new WeakMap<Guest, { since: number | undefined; inside: LabInside }>()
 
 /** "Disconnect" in the options of its card takes the carrier away. */
@@ -102,7 +112,8 @@ export const insideOf = (guest: Guest): LabInside => {
   const last = known.get(guest)
   if (last && last.since === since) return last.inside
   const units = [...servicesOf(guest), unit('ssh', [22]), unit('cron'), unit('systemd-journald')]
-  if (guest.data?.isServiceBroken) Object.assign(units[0]!, { state: 'failed', isBroken: true })
+  if (guest.data?.isServiceBroken || guest.data?.configError)
+    Object.assign(units[0]!, { state: 'failed', isBroken: true })
   const fresh: LabInside = {
     units,
     full: new Map(),

@@ -31,12 +31,24 @@ export const publishPackage = (guest: Guest, published: Published): void => {
   guest.published = [...publishedFor(guest).filter((p) => p.name !== published.name), published]
 }
 
+export const nameMainPackage = (guest: Guest): string =>
+  insideOf(guest).units[0]!.name.replace('.service', '').toLowerCase()
+
+/** Call it before the version is installed. Only a guest with files has a log of dpkg. */
+export const logUpgrade = (guest: Guest, name: string, to: string, at: number): void => {
+  if (!guest.data?.files) return
+  const upgrade = { name, from: installedVersion(guest, name), to, at }
+  guest.data = { ...guest.data, upgrades: [...(guest.data.upgrades ?? []), upgrade] }
+}
+
 /** The next version of the package of its main service. */
-export const publishService = (guest: Guest, traits: Partial<Published> = {}): void => {
-  const name = insideOf(guest).units[0]!.name.replace('.service', '').toLowerCase()
+export const publishService = (guest: Guest, traits: Partial<Published> = {}): Published => {
+  const name = nameMainPackage(guest)
   const last = publishedFor(guest).find((p) => p.name === name)?.version
   const minor = Number((last ?? installedVersion(guest, name)).split('.')[1])
-  publishPackage(guest, { name, version: `1.${minor + 1}`, ...traits })
+  const published = { name, version: `1.${minor + 1}`, ...traits }
+  publishPackage(guest, published)
+  return published
 }
 
 export const withdrawBadPackages = (guest: Guest): void => {
@@ -55,7 +67,7 @@ export const takeBackPackages = (guest: Guest, pins: string[], held: string[]): 
   )
   if (!gone.some((one) => one.isBad || one.failsAtRestart)) return
   guest.data.isServiceBroken = false
-  insideOf(guest).units[0]!.isBroken = false
+  insideOf(guest).units[0]!.isBroken = guest.data.configError !== undefined
 }
 
 export const installPackages = (guest: Guest, packages: readonly Published[]): void => {

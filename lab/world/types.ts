@@ -106,6 +106,14 @@ export type GuestData = {
   services?: { name: string; tcp: number[] }[]
   /** Its main service fails at each start. */
   isServiceBroken?: boolean
+  /** Its configuration by path, with the time of the last write (ms). Jarvis surveys only a guest that has files. */
+  files?: Record<string, { text: string; at: number }>
+  /** Its main service logs this about its files, and fails at each start. */
+  configError?: string | undefined
+  /** The two texts that a revert has stored, by the folder of its job and the path. */
+  keptFiles?: Record<string, { found: string; wanted: string }>
+  /** What dpkg has logged. `at` in ms. */
+  upgrades?: { name: string; from: string; to: string; at: number }[]
   /** The versions that apt does not install, as `NAME=VERSION`. */
   held?: string[]
   /** Packages have been installed; tests read and reset it. */

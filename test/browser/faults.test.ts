@@ -50,7 +50,13 @@ const OF_GUESTS: Fault[] = [
   ['backup-hangs', '103', 'button'],
 ]
 
+const OF_CHANGES: Fault[] = [
+  ['config-typo', '303', 'button'],
+  ['updated-by-hand', '302', 'button'],
+]
+
 const OTHERS: Fault[] = [
+  ...OF_CHANGES,
   ['node-down', 'agent1', 'itself'],
   ['no-quorum', 'agent1,agent', 'itself'],
   ['service-dead', 'agent/pvestatd', 'itself'],
@@ -186,7 +192,7 @@ const add = (fault: Fault, level: number, isProtected: boolean) => {
   const isUsual = level === 3 && isProtected && partOf(OF_GUESTS, 4).includes(fault)
   if (FAULTS ? !new RegExp(FAULTS).test(title) : !isUsual) return
   test(title, async ({ owner }) => {
-    const demo = await openCheckedDemo({ level, isProtected })
+    const demo = await openCheckedDemo({ level, isProtected, hasFiles: OF_CHANGES.includes(fault) })
     const result = await play(demo, owner, fault).finally(demo.close)
     const { clicks, approvals, pressed, alerts, unresolved } = result
     const buttons = pressed.length > 0 ? ` (${pressed.join(' → ')})` : ''

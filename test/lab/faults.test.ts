@@ -137,6 +137,8 @@ scenarios('the remote control works for scripts, not for browsers', async ({ lab
     'no-inodes',
     'docker-crashed',
     'docker-loop',
+    'config-typo',
+    'updated-by-hand',
     'storage-full',
     'storage-unplugged',
     'token-revoked',

@@ -28,7 +28,12 @@ const listen = async (site, received: Received[]) => {
   return server
 }
 
-export const openCheckedDemo = async ({ level = 3, isProtected = true, off = [] } = {}) => {
+export const openCheckedDemo = async ({
+  level = 3,
+  isProtected = true,
+  off = [],
+  hasFiles = false,
+} = {}) => {
   const unmarked = isProtected ? [] : ['guest/103', 'guest/300', 'guest/302']
   const marks = isProtected ? undefined : {}
   // Its tests count every alert and incident, so no probe may be missing.
@@ -37,6 +42,7 @@ export const openCheckedDemo = async ({ level = 3, isProtected = true, off = [] 
     safety: { level, unmarked },
     marks,
     off,
+    hasFiles,
     probes: 'all',
   })
   const { checks, alerts, secrets, auth, sites } = stage

@@ -32,6 +32,7 @@ type Options = Partial<StageOptions> & {
   /** Commands pass through the SSH protocol. */
   ssh?: 'real'
   isDemo?: boolean
+  hasFiles?: boolean
   marks?: object
   sleeps?: boolean
   /** Polls are most of the work of a test that lets many minutes pass. */
@@ -52,6 +53,7 @@ export const openStage = async (options: Options = {}) => {
     random: seeded(seed),
     cast: isDemo ? undefined : (options.cast ?? ((now) => drawCast(random, now))),
     isDemo,
+    hasFiles: options.hasFiles,
     network: inMemory(options.ssh),
   })
   options.prepare?.(machines.world)
@@ -71,7 +73,7 @@ export const openStage = async (options: Options = {}) => {
     storageSeconds: 120,
     insideMinutes: 5,
   }
-  const { services, website, stop } = await startTestJarvis({
+  const { services, website, stop, lines } = await startTestJarvis({
     config: options.pollsRarely ? { ...config, poll: rarely } : config,
     clock,
     machines: {
@@ -97,6 +99,7 @@ export const openStage = async (options: Options = {}) => {
   return {
     ...services,
     website,
+    logged: lines,
     world: machines.world,
     scenarios: machines.control,
     replaceHostKey: machines.replaceHostKey,

@@ -30,6 +30,22 @@ const GUIDED: Guided[] = [
     watch: paths.hud(),
   },
   {
+    name: 'config-typo',
+    target: '303',
+    title: 'A typo breaks a service',
+    steps:
+      'Somebody mistypes an option of Home Assistant. The incident names the file and shows the line, and its button puts the former file back.',
+    watch: paths.hud(),
+  },
+  {
+    name: 'updated-by-hand',
+    target: '302',
+    title: 'A service fails after an update by hand',
+    steps:
+      'Somebody runs apt upgrade, and AdGuard no longer starts. The incident names the update, and its button goes back to the former version.',
+    watch: paths.hud(),
+  },
+  {
     name: 'service-corrupt',
     target: '302',
     title: 'A service is broken, and so is its newest backup',

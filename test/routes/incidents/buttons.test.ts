@@ -193,6 +193,8 @@ const lateBadImage = all(
     for (const image of Object.values(world.guest(103)!.data!.images!)) image.isBad = true
   },
 )
+const afterSurvey = (vmid: number, port: number, name: string): Cause =>
+  all(checkedPage(vmid, port), fault(name, `${vmid}`), pause(minutes(2)))
 const wrongBridge = all(
   fault('wrong-bridge', '303'),
   pause(seconds(30)),
@@ -357,6 +359,14 @@ const groups: Record<string, Case[]> = {
   'containers of a guest that is no container host': [
     runs('guest.docker-down', all(noContainerHost, sickContainer), 'start-guest-container', [
       'guest_docker_restart',
+    ]),
+  ],
+  'services after a change by hand': [
+    runs('check.down', afterSurvey(303, 8123, 'config-typo'), 'take-back-change', [
+      'change_revert',
+    ]),
+    runs('check.down', afterSurvey(302, 80, 'updated-by-hand'), 'take-back-change', [
+      'change_revert',
     ]),
   ],
   'services after an update': [
@@ -601,6 +611,7 @@ for (const [name, cases] of Object.entries(groups))
     const stage = await open({
       isDemo: true,
       isIdle: true,
+      hasFiles: name === 'services after a change by hand',
       // A stalled backup shows only in two readings of this probe.
       probes: ['runningBackups'],
       pollsRarely: !AT_USUAL_PACE.includes(name),

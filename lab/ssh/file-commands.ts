@@ -1,0 +1,96 @@
+/** The files of a simulated guest, as the scripts of lib/changes/ list, read and write them. */
+import { createHash } from 'node:crypto'
+import { isBelow } from '../../lib/changes/services/parse.ts'
+import { locateFolder, writeFile } from '../world/files.ts'
+import { insideOf, type LabUnit } from '../world/insides.ts'
+import { nameMainPackage } from '../world/packages.ts'
+import { type Answer, lines, type Place } from '../world/place.ts'
+import type { Guest } from '../world/types.ts'
+import type { World } from '../world/world.ts'
+
+export type GuestScript = (
+  args: string[],
+  guest: Guest,
+  place: Place,
+  world: World,
+  input: string,
+) => Answer
+
+const unix = (ms: number): number => Math.floor(ms / 1000)
+const hash = (text: string): string => createHash('sha256').update(text).digest('hex')
+const read = ({ data }: Guest, path: string): string | undefined => data?.files?.[path]?.text
+const findStart = (guest: Guest, unit: LabUnit): number =>
+  unit.startedAt ?? guest.states.at(-1)!.since
+
+/** Every file is root's, with the mode 640, which `stat` prints as 81a0. */
+const listFiles = (words: string[], { data }: Guest): string[] =>
+  Object.entries(data?.files ?? {})
+    .filter(([path]) => words.some((word) => isBelow(path, word.replace(/^(?:whole|top):/, ''))))
+    .map(([path, { text, at }]) => `81a0 0 0 ${text.length} ${unix(at)} ${unix(at)} ${path}`)
+
+/** The log of dpkg is among the roots of every look, so it counts for the checksum. */
+export const digestFiles = (words: string[], guest: Guest): string[] => {
+  const listing = JSON.stringify([listFiles(words, guest), guest.data?.upgrades])
+  const starts = insideOf(guest)
+    .units.filter(({ name, state }) => state === 'active' && words.includes(`run:${name}`))
+    .map((unit) => `${unix(findStart(guest, unit))}`)
+  return [`${Number.parseInt(hash(listing).slice(0, 8), 16)} ${listing.length}`, ...starts]
+}
+
+const describeService = (word: string, guest: Guest): string[] => {
+  const { units } = insideOf(guest)
+  const unit = units.find(({ name }) => word === `unit:${name}`)
+  const rows = [`service ${word}`]
+  if (unit) rows.push(`loaded ${new Date(findStart(guest, unit)).toISOString().slice(0, 19)}Z`)
+  if (unit === units[0])
+    rows.push(`path ${locateFolder(guest)}`, `package ${nameMainPackage(guest)}`)
+  return rows
+}
+
+const describeFile = (guest: Guest, path: string): string => {
+  const text = read(guest, path)
+  return `is ${path} ${path} ${text === undefined ? 'none' : `file 0 0 640 ${hash(text)}`}`
+}
+
+const keep: GuestScript = ([folder], guest, _, __, input) => {
+  const [path = '', , , , , content = ''] = input.trim().split(' ')
+  const kept = { found: read(guest, path) ?? '', wanted: Buffer.from(content, 'base64').toString() }
+  guest.data = { ...guest.data, keptFiles: { ...guest.data?.keptFiles, [folder + path]: kept } }
+  return lines(describeFile(guest, path), 'end')
+}
+
+const put =
+  (version: 'found' | 'wanted'): GuestScript =>
+  ([folder, ...paths], guest, _, world) => {
+    for (const path of paths) {
+      const kept = guest.data?.keptFiles?.[folder + path]
+      if (!kept) return { ...lines(`refused changed ${folder}`), code: 1 }
+      writeFile(guest, path, kept[version], world.now())
+    }
+    return lines('end')
+  }
+
+export const fileScripts: Record<string, GuestScript> = {
+  'survey-services': (words, guest, _, { now }) =>
+    lines(`now ${unix(now())}`, ...words.flatMap((word) => describeService(word, guest)), 'end'),
+  'survey-files': (words, guest, _, { now }) =>
+    lines(
+      `now ${unix(now())}`,
+      ...digestFiles(words, guest).map((row) => `digest ${row}`),
+      ...listFiles(words, guest),
+      'end',
+    ),
+  'survey-contents'([wanted, ...paths], guest) {
+    const rows = paths.flatMap((path) => {
+      const text = read(guest, path)
+      if (text === undefined) return []
+      return `${hash(text)} ${path} ${wanted === 'copy' ? Buffer.from(text).toString('base64') : ''}`
+    })
+    return lines(...rows, 'end')
+  },
+  'revert-inspect': ([, ...paths], guest) =>
+    lines(...paths.map((path) => describeFile(guest, path)), 'end'),
+  'revert-keep': keep,
+  'revert-write': put('wanted'),
+  'revert-return': put('found'),
+}

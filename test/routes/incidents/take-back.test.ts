@@ -1,0 +1,150 @@
+/** Changes by hand inside a guest, from the first alert to the way back, through the whole server. */
+import * as assert from 'uvu/assert'
+import { FILE_PASSWORD, writeFile } from '../../../lab/world/files.ts'
+import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { paths } from '../../../lib/base/urls.ts'
+import { person } from '../../support/actions.ts'
+import { openChecked } from '../../support/checked-stage.ts'
+import { approveIn } from '../../support/people-on-stage.ts'
+import { stageSuite } from '../../support/stage.ts'
+
+const { test, open } = stageSuite('taking back a change by hand', { hasFiles: true })
+
+const CONFIG = '/etc/homeassistant/configuration.yaml'
+const LOGGING = '/etc/homeassistant/logging.yaml'
+const FILES = paths.guestFiles('303')
+
+const openHome = async () => {
+  const checked = await openChecked(open, ['home'])
+  const { stage, alice, step, until } = checked
+  const { site } = stage.website()
+  const { secret } = stage.auth.tokens.create({
+    name: 'wall',
+    scope: 'view',
+    by: 'alice',
+    byKind: 'person',
+  })
+  return {
+    ...checked,
+    guest: stage.world.guest(303),
+    view: (path, accept = 'text/html', method = 'GET') =>
+      site.request(`http://localhost${path}`, {
+        method,
+        headers: { accept, authorization: `Bearer ${secret}` },
+      }),
+    /** Presses the main button, and returns the id of its card. */
+    async press() {
+      await until(() => step()?.button && stage.jobs.open().length === 0)
+      assert.is(step().button.runbook, 'take-back-change')
+      await alice.post(step().button.path)
+      await until(() => stage.safety.approvals.waiting().length > 0)
+      return stage.safety.approvals.waiting()[0].id
+    },
+    async approve(card) {
+      await approveIn(stage, alice, card)
+      await until(() => stage.jobs.open().length === 0, minutes(10))
+    },
+  }
+}
+
+test('the first alert names the file of a typo, and only an admin sees its masked lines', async () => {
+  const { stage, guest, alice, alerts, outages, until, view, press, approve } = await openHome()
+  const good = guest.data.files[CONFIG].text
+  stage.scenarios.on('config-typo', '303')
+  await until(() => alerts().length > 0)
+  const [{ incident, outage, words }] = outages()
+  assert.equal(
+    outage.suspects.map(({ subject, isCause }) => [subject, isCause]),
+    [[CONFIG, true]],
+  )
+  assert.match(words.changed, CONFIG)
+  assert.match(alerts()[0].text, words.changed)
+
+  const card = await press()
+  const texts = {}
+  for (const path of [paths.incident(incident), paths.guest('303'), paths.approval(card)]) {
+    const page = await alice.read(path)
+    for (const line of ['timeuot: 60', 'timeout: 30', 'password: ***'])
+      assert.ok(page.includes(line), `${path} lacks ${line}`)
+    assert.not.ok(page.includes(FILE_PASSWORD), path)
+    for (const type of ['text/html', 'text/plain', 'application/json']) {
+      const answer = await view(path, type)
+      if (path !== paths.approval(card)) assert.is(answer.status, 200)
+      texts[`${path} as ${type}`] = await answer.text()
+    }
+  }
+  await approve(card)
+  await until(() => outages().length === 0)
+  assert.is(guest.data.files[CONFIG].text, good)
+
+  const { db, tools } = stage
+  texts.tool = JSON.stringify(
+    await tools.call({ tool: 'change_list', args: { vmid: 303 }, caller: person }),
+  )
+  assert.match(texts.tool, CONFIG)
+  texts.alerts = JSON.stringify(alerts())
+  texts.log = stage.logged.join('\n')
+  // The audit log and the answers of all tools are among the tables.
+  for (const { name } of db.all("select name from sqlite_master where type = 'table'"))
+    texts[`table ${name}`] = JSON.stringify(db.all(`select * from "${name}"`))
+  const contents = [FILE_PASSWORD, 'timeout: 30', Buffer.from(good).toString('base64')]
+  assert.equal(
+    Object.keys(texts).filter((where) => contents.some((one) => texts[where].includes(one))),
+    [],
+  )
+})
+
+test('a revert that does not help returns, and the next suspect comes before a snapshot', async () => {
+  const { stage, guest, outages, actions, until, press, approve } = await openHome()
+  await stage.proxmox.guests.snapshot(guest, { name: 'mine' })
+  await stage.pass(minutes(2))
+  stage.scenarios.on('updated-by-hand', '303')
+  await stage.pass(seconds(2))
+  writeFile(guest, LOGGING, 'level: debug\n', stage.world.now())
+
+  const first = await press()
+  assert.equal(
+    outages()[0].outage.suspects.map(({ subject }) => subject),
+    [LOGGING, 'homeassistant'],
+  )
+  const before = guest.data.files[LOGGING]
+  await approve(first)
+  assert.is(guest.data.files[LOGGING].text, before.text)
+  assert.ok(guest.data.files[LOGGING].at > before.at)
+
+  await approve(await press())
+  assert.equal(
+    [guest.data.installed.homeassistant, guest.data.files[LOGGING].text],
+    ['1.0', before.text],
+  )
+  await until(() => outages().length === 0)
+  assert.not.ok(actions().includes('guest_rollback'))
+})
+
+test('an admin chooses the watched files, and bad input changes nothing', async () => {
+  const { stage, alice, view } = await openHome()
+  const read = async () =>
+    (await alice.ask(FILES, { headers: { accept: 'application/json' } })).json()
+  assert.match(await alice.read(FILES), LOGGING)
+  await alice.post(FILES, { added: ' /opt/shop/ \r\n\r\n/opt/shop', excluded: LOGGING })
+  await stage.pass(seconds(5))
+  const saved = await read()
+  assert.equal(
+    [saved.added, saved.services.flatMap(({ files }) => files)],
+    [['/opt/shop'], [CONFIG]],
+  )
+
+  const many = Array.from({ length: 21 }, (_, index) => `/opt/${index}`).join('\n')
+  for (const added of ['etc/shop', '/', '/opt/*', '/opt/a b', '/opt/../etc', '/etc/shadow', many])
+    assert.is((await alice.post(FILES, { added, copies: 'delete' })).status, 422, added)
+  assert.is((await alice.post(FILES, { copies: 'perhaps' })).status, 422)
+  assert.is((await alice.ask(paths.guestFiles('999'))).status, 404)
+  for (const method of ['GET', 'POST'])
+    assert.is((await view(FILES, 'application/json', method)).status, 403)
+  assert.equal(await read(), saved)
+
+  await alice.post(FILES, { copies: 'delete' })
+  assert.equal([saved.keepsCopies, (await read()).keepsCopies], [true, false])
+})
+
+test.run()
