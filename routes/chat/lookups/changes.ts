@@ -14,6 +14,7 @@ export const changeLookups = ({ sites, clock, config }: BeforeChat): Lookup[] =>
     claims: /\b(what('?s| has| was| got)?|(any|some)(thing|one|body)) (changed?|different)\b/,
     beside: 'changed change setting config',
     page: paths.guests(),
+    covers: ['change_list'],
     tainted: true,
     all: () => undefined,
     guest(_, guest) {
@@ -21,7 +22,7 @@ export const changeLookups = ({ sites, clock, config }: BeforeChat): Lookup[] =>
       const lines = changeLines({ changes }, { now: clock.now(), timeZone: config.timeZone })
       return lines.length > 0
         ? asTable(lines.join('\n'))
-        : `I have recorded no change of the settings or packages of ${guestLabel(guest)}.`
+        : `I have recorded no change of the settings, packages or files of ${guestLabel(guest)}.`
     },
   },
 ]
