@@ -30,7 +30,7 @@ const findConfigError = ({ data }: Guest): string | undefined => {
   for (const [path, { text }] of Object.entries(data?.files ?? {})) {
     const options = text.split('\n').map((line) => line.split(':')[0])
     const index = options.findIndex((option) => option && !OPTIONS.includes(option))
-    if (index >= 0) return `fatal: unknown option "${options[index]}" in ${path}:${index + 1}`
+    if (index >= 0) return `fatal: unknown option '${options[index]}' in ${path}:${index + 1}`
   }
   return undefined
 }

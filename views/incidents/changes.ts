@@ -60,7 +60,7 @@ const headingOf = ({ kind, object }: Change, { incident }: ChangeList): string =
 /** Proxmox does not record when a configuration changed; Jarvis knows the readings around it. */
 const timeOf = ({ kind, earliest, latest }: Change, list: ChangeList, m: Moment): string => {
   const [from, to] = [whenOf(earliest, m), whenOf(latest, m)]
-  if (kind === 'packages') return from === to ? from : `${from} to ${to}`
+  if (kind === 'packages') return from === to ? `at ${from}` : `from ${from} to ${to}`
   const span = from === to ? `at ${from}` : `between ${from} and ${to}`
   return latest > (list.incident?.began ?? latest) ? `${span}, noticed after it began` : span
 }
@@ -114,11 +114,17 @@ const revertForm = (incident: number, { id }: Change, how: Parameters<typeof but
   html`<form method="post" action="${paths.revertChange(incident)}"><input type="hidden" name="change" value="${id}">${button(how)}</form>`
 
 const changeBlock = (change: ChangeList['changes'][number], list: ChangeList, m: Moment): Html => {
-  const lines = linesOf(change)
+  const { differences = [] } = change
+  // The caption of a difference names its file already.
+  const needsLine = ({ path, how }: FileChange): boolean =>
+    how !== 'edited' || !differences.some(({ title }) => title === path)
+  const lines = linesOf(
+    change.kind === 'files' ? { ...change, items: change.items.filter(needsLine) } : change,
+  )
   const rest = change.kind === 'configuration' ? [] : lines.splice(MOST_LINES)
   const time = timeOf(change, list, m)
   return html`<div class="change"><h3>${headingOf(change, list)} <span class="note">${time}</span></h3>
-${lineList(lines)}${rest.length > 0 ? html`<details><summary>${rest.length} more</summary>${lineList(rest)}</details>` : ''}${(change.differences ?? []).map((one) => listingFigure(shownListing({ ...one, isDiff: true })))}${
+${lines.length > 0 ? lineList(lines) : ''}${rest.length > 0 ? html`<details><summary>${rest.length} more</summary>${lineList(rest)}</details>` : ''}${differences.map((one) => listingFigure(shownListing({ ...one, isDiff: true })))}${
   change.canRevert && change.isSuspect && list.incident
     ? revertForm(list.incident.id, change, { text: 'Revert…', label: `Revert the change ${time}` })
     : ''

@@ -24,13 +24,15 @@ const CUT = 'It has more files than Jarvis follows. Exclude a folder that does n
 const NONE = 'Jarvis has not found a service in this guest yet. That needs SSH and a running guest.'
 
 export const consentForm = (vmid: string): Html =>
-  html`<form method="post" action="${paths.guestFiles(vmid)}"><p class="note">${KEEPS_NONE}</p>${button({ text: 'Keep copies', name: 'copies', value: 'keep' })}</form>`
+  html`<form class="files-form" method="post" action="${paths.guestFiles(vmid)}"><p class="note">${KEEPS_NONE}</p>${button({ text: 'Keep copies', name: 'copies', value: 'keep' })}</form>`
 
 const deleteForm = (vmid: string): Html =>
-  html`<p>${KEEPS} Only admins see their contents.</p><details><summary>Stop keeping copies</summary><form method="post" action="${paths.guestFiles(vmid)}"><p class="note">Earlier edits can then no longer be reverted.</p>${button({ text: 'Delete all copies', name: 'copies', value: 'delete' })}</form></details>`
+  html`<p>${KEEPS} Only admins see their contents.</p><details><summary>Stop keeping copies</summary><form class="files-form" method="post" action="${paths.guestFiles(vmid)}"><p class="note">Earlier edits can then no longer be reverted.</p>${button({ text: 'Delete all copies', name: 'copies', value: 'delete' })}</form></details>`
 
 const serviceBlock = ({ name, files, isCut }: WatchedFiles['services'][number]): Html =>
-  html`<details class="change"><summary>${shown(name)}: ${count(files.length, 'file')}</summary><ul>${files.map((path) => html`<li><code>${shown(path)}</code></li>`)}</ul></details>${isCut ? html`<p class="note">${CUT}</p>` : ''}`
+  files.length === 0 && !isCut
+    ? html`<p class="change note">Jarvis has found no files of ${shown(name)}.</p>`
+    : html`<details class="change"><summary>${shown(name)}: ${count(files.length, 'file')}</summary><ul>${files.map((path) => html`<li><code>${shown(path)}</code></li>`)}</ul></details>${isCut ? html`<p class="note">${CUT}</p>` : ''}`
 
 const pathField = (name: string, label: string, value: readonly string[]): Html =>
   html`<div class="field"><label for="files-${name}">${label}</label><textarea class="input" id="files-${name}" name="${name}" rows="3" spellcheck="false" autocapitalize="off">${value.join('\n')}</textarea></div>`
@@ -41,7 +43,7 @@ export const watchedFilesPage = (
   const guest = { text: `${m.vmid} ${shown(m.name)}`, href: paths.guest(m.vmid) }
   const part = (id: string, title: string, body: Html): Html =>
     panel({ id, title, body, state: 'fresh', now: m.now, limit: Number.POSITIVE_INFINITY })
-  const form = html`<form method="post" action="${paths.guestFiles(m.vmid)}"><p class="note">Give one file or folder in each line.</p>${pathField('added', 'Also watch', m.added)}${pathField('excluded', 'Leave out', m.excluded)}${button({ text: 'Save', kind: 'primary' })}</form>`
+  const form = html`<form class="files-form" method="post" action="${paths.guestFiles(m.vmid)}"><p class="note">Give one file or folder in each line.</p>${pathField('added', 'Also watch', m.added)}${pathField('excluded', 'Leave out', m.excluded)}${button({ text: 'Save', kind: 'primary' })}</form>`
   return {
     title: TITLE,
     assets: ['changes.css'],
