@@ -35,7 +35,7 @@ const findConfigError = ({ data }: Guest): string | undefined => {
   return undefined
 }
 
-/** The service notices the new text at its next start. `at` in ms. */
+/** The service reads the new text at its next start. `at` in ms. */
 export const writeFile = (guest: Guest, path: string, text: string, at: number): void => {
   guest.data = { ...guest.data, files: { ...guest.data?.files, [path]: { text, at } } }
   guest.data.configError = findConfigError(guest)
