@@ -52,6 +52,11 @@ const rate = (line: LogLine, workedAt: number): Rated => {
   return { ...line, kind, isNew, score }
 }
 
+/** A look may catch a crash loop in the middle of a run. */
+const isBetweenCrashes = ({ crashes }: ExaminedService, { at }: Inside): boolean =>
+  crashes.filter((crash) => at - crash.at < REPEATS_MS).length > 1 &&
+  at - crashes.at(-1)!.at < LAST_RUN_MS
+
 const hasEnded = ({ name, processes }: ExaminedService, { units, containers }: Inside): boolean =>
   processes?.count === 0 ||
   units?.some((one) => one.name === name && one.end) === true ||
@@ -60,7 +65,8 @@ const hasEnded = ({ name, processes }: ExaminedService, { units, containers }: I
 /** A run that has just begun has logged nothing yet, so the run before it counts after a crash. */
 const findStartOfRun = (service: ExaminedService, inside: Inside): number => {
   const { log, startedAt = 0 } = service
-  if (!hasEnded(service, inside)) return Math.max(startedAt - seconds(1), inside.at - REPEATS_MS)
+  if (!hasEnded(service, inside) && !isBetweenCrashes(service, inside))
+    return Math.max(startedAt - seconds(1), inside.at - REPEATS_MS)
   return Math.max(0, ...log.map(({ lastAt = 0 }) => lastAt)) - LAST_RUN_MS
 }
 
@@ -128,7 +134,9 @@ export const findError = (
     .filter(({ lastAt = from }) => lastAt >= from)
     .filter(({ text }) => !OF_A_CHECK.test(text))
     .map((line) => rate(line, workedAt))
-  const hasFailed = hasFailedWithCode(service, inside)
+  const hasFailed =
+    hasFailedWithCode(service, inside) ||
+    (!hasEnded(service, inside) && isBetweenCrashes(service, inside))
   // The same mistake may have been made before, so an old line still counts if it is fatal or ends a failed run.
   const counts = (line: Rated): boolean =>
     line.isNew || FATAL.test(line.text) || (hasFailed && lines.slice(-LAST_LINES).includes(line))
@@ -152,8 +160,9 @@ export const findError = (
     ({ text, score }) => score > 1 || text.startsWith('/'),
   )
   // A last word such as "could not open ports" follows the error that says why.
-  const prequel =
-    best.kind || !hasFailed ? undefined : earlier.find(({ score, isNew }) => isNew && score > 1)
+  const prequel = hasFailed
+    ? earlier.find(({ kind, score, isNew }) => isNew && score > 1 && !kind)
+    : undefined
   const isOwnError = hasFailed && best.lastAt !== undefined && !OF_THE_SYSTEM.test(best.text)
   const sequel = findSequel(best, later)
   return {

@@ -50,7 +50,10 @@ const rateNaming = (item: FileChange, inquiry: Inquiry): number => {
   const subject = flaw?.subject?.replace(/:\d+$/, '')
   const isMentioned =
     subject === item.path ||
-    [...listWords(error)].some((word) => basename(word) === basename(item.path))
+    [...listWords(error)].some(
+      (word) =>
+        word === item.path || (word.includes('.') && basename(word) === basename(item.path)),
+    )
   if (item.before && item.after && !hasSamePermissions(item.before, item.after)) {
     if (isMentioned || (flaw?.kind !== 'bad-config' && subject && isBelow(subject, item.path)))
       return 2
@@ -195,12 +198,14 @@ export const listOpenChanges = (inquiry: Inquiry): OpenChange[] => {
   const [image] = listVersionChanges('image', inquiry)
   if (!image) return [...files, ...versions]
   // A new tag stands in the Compose file, so the two are one change.
-  const hasNewTag = inquiry.changes.some(
-    (one) =>
-      one.kind === 'image' &&
-      image.changes.includes(one.id) &&
-      one.items.some(({ tag, formerTag }) => tag !== formerTag),
+  const steps = inquiry.changes.flatMap((one) =>
+    one.kind === 'image' && image.changes.includes(one.id) ? one.items : [],
   )
+  const { tag, formerTag } = steps[0]!
+  const hasNewTag = tag !== formerTag
+  if (hasNewTag)
+    Object.assign(image, { before: formerTag, after: inquiry.service.image?.tag ?? tag })
+  else image.subject = tag
   const tagged = files.filter(
     ({ subject }) => hasNewTag && /compose[^/]*\.ya?ml$|\/\.env$/.test(subject),
   )

@@ -1,4 +1,5 @@
 /** Ranks changes by the evidence against them. Only a change that stands out is called the cause. Pure. */
+import { dirname } from 'node:path'
 import { minutes } from '../../base/clock.ts'
 import type { Flaw } from '../errors/flaws.ts'
 import type { Suspect } from '../record.ts'
@@ -20,7 +21,7 @@ const fitsFlaw = ({ kind, how, subject }: Candidate, flaw: Flaw | undefined): bo
   if (!flaw || flaw.kind === 'other') return true
   if (flaw.kind === 'stale-lock' || flaw.kind === 'port-taken') return false
   if (kind !== 'files' || flaw.kind === 'login-refused') return true
-  if (flaw.kind === 'bad-config') return !flaw.subject
+  if (flaw.kind === 'bad-config') return !flaw.subject || dirname(flaw.subject) === dirname(subject)
   return flaw.kind !== 'damaged-data' && /\/systemd\/|compose/.test(subject)
 }
 

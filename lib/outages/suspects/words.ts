@@ -66,7 +66,8 @@ export const describeSuspects = (
     : `Shortly before, ${changes}, which may be unrelated.`
 }
 
-export const nameWayBack = ({ subject, how, before, after }: Suspect): Phrase => {
+export const nameWayBack = ({ kind, subject, how, before, after }: Suspect): Phrase => {
+  if (kind === 'image') return [['go', `back to the former image of ${subject}`]]
   if (how === 'permissions') return [['restore', `the permissions of ${basename(subject)}`]]
   if (how === 'added') return [['set', `${basename(subject)} aside`]]
   if (how === 'deleted') return [['restore', basename(subject)]]
