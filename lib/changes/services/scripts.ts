@@ -41,6 +41,7 @@ const OF_UNIT = `of_unit() {
   { value InactiveExitTimestamp; value ExecReload | grep -v kill | grep 'status=0' | sed 's/.*start_time=.//'; } |
     sed -n 's/^[A-Za-z]* \\([0-9-]*\\) \\([0-9:]*\\) UTC.*/loaded \\1T\\2Z/p'
   printf 'file %s\\n' "/etc/systemd/system/$1" "/etc/systemd/system/$1.d" "/etc/conf.d/$word" "$unit"
+  case $1 in *@*) printf 'file %s\\n' "/etc/systemd/system/$word@.service" "/etc/systemd/system/$word@.service.d"; esac
   sites=; case $word in nginx|apache2|caddy)
     sites=$(grep -RhoE '^[[:space:]]*(root|DocumentRoot)( [*])? +/[A-Za-z0-9_./-]+' "/etc/$word" | sed 's/.* //; s,/$,,' | sort -u | head -n 5)
   esac

@@ -225,12 +225,13 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
       inside.lastActiveAt = findGoneUnits(entry.last, inside)
       memory.learn(guest.vmid, inside)
       markQuietFailures(inside, entry.last)
-      // The first alert of an outage needs what has changed.
-      if (inside.fileDigest) await options.surveyor?.follow(guest, inside)
       // A second look confirms what is new before it counts as a problem.
       isSoon ||= failuresIn(inside) !== failuresIn(entry.last)
       isSoon ||= mayHaveRecovered(inside) || hasJustStarted(inside) || hasFullFileSystem(inside)
       isSoon ||= Boolean(inside.readOnlyMounts?.length)
+      // Only the first alert of an outage must wait for what has changed.
+      if (!inside.examined) entry.last = inside
+      if (inside.fileDigest) await options.surveyor?.follow(guest, inside)
       Object.assign(entry, { last: inside, failures: 0 })
     } catch (error) {
       isSoon ||= entry.obstacle === 'frozen' || entry.stillness?.isConnected === true

@@ -2,7 +2,7 @@
 
 import { basename } from 'node:path'
 import type { Phrase } from '../../base/action-names.ts'
-import { hours } from '../../base/clock.ts'
+import { hours, minutes } from '../../base/clock.ts'
 import { dayName, timeOfDay } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { SettingChange } from '../../changes/types.ts'
@@ -54,7 +54,7 @@ export const describeSuspects = (
     ? describeChange(first)
     : `${describeChange(first)} ${describeTime(first, moment)}`
   if (first.isCause)
-    return first.at < passedAt
+    return first.at < passedAt - minutes(1)
       ? `It has failed on loading an earlier change: ${change}.`
       : `It has failed since ${change}.`
   const isStrong = first.evidence === 'named' || first.evidence === 'first-start'

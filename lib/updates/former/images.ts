@@ -33,8 +33,9 @@ const COMPARE = guestScript(
   `${PRELUDE}
 describe() {
   said=$(within 20 docker image inspect --format '{{json .Config}}' "$2") || return
-  echo "$1 $2" $(printf '%s\\n' "$said" |
+  version=$(printf '%s\\n' "$said" |
     grep -oE '"((PG|MARIADB|MYSQL|MONGO|INFLUXDB|REDIS|VALKEY)_VERSION=|${VERSION_LABEL}":")[^" ]+' | sed 's/.*[="]//; q')
+  echo "$1 $2\${version:+ $version}"
 }
 describe present "$(within 20 docker container inspect --format '{{.Image}}' "$1")" && describe former "$2"`,
 )
