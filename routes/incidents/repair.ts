@@ -21,6 +21,12 @@ const startOffered = (app: AppContext, incident: Incident, name: string, by: Job
   const problem = app.incidents.problemsOf(object).find((p) => p.incident === id)
   const next = `Open the incident again: ${paths.incident(id)}`
   if (!problem) throw new AppError('conflict', 'The problem is over or muted.', { next })
+  if (running?.state === 'running' && running.by.kind === 'machine')
+    throw new AppError(
+      'conflict',
+      'Jarvis is just trying another step. Press the button again when that step has ended.',
+      { next },
+    )
   const step = app.runbooks.reviewStep(id)
   const isOffered = [step?.button, step?.otherButton].some(
     (button) => button?.path === paths.incidentRepair(id, name),

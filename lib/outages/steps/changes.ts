@@ -15,12 +15,12 @@ type WayBack = { args: Record<string, unknown>; phrase: Phrase }
 const isWorthTrying = (
   { evidence, at }: Suspect,
   problem: Finding,
-  { tried = [] }: RepairScene,
+  { spentSteps = [] }: RepairScene,
 ): boolean => {
   const [{ flaw, cause, reason } = {}] = listDiagnoses(problem)
   if (evidence === 'named' || evidence === 'first-start') return true
   if (flaw) return flaw.kind !== 'damaged-data'
-  if (tried.length > 0 || reason === 'crash-loop') return true
+  if (spentSteps.length > 0 || reason === 'crash-loop') return true
   return (
     cause !== 'crashed' && cause !== 'stopped' && at > (problem.outage?.passedAt ?? 0) - minutes(1)
   )

@@ -48,6 +48,8 @@ export const rankChanges = (candidates: readonly Candidate[], failure: Failure):
         ORDER.indexOf(a.evidence) - ORDER.indexOf(b.evidence) ||
         b.naming - a.naming ||
         Number(b.isOwn) - Number(a.isOwn) ||
+        // The scripts of a package change files too, so the package comes before those files.
+        Number(a.kind === 'files') - Number(b.kind === 'files') ||
         b.at - a.at,
     )
     .filter(
