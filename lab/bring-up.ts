@@ -1,10 +1,9 @@
 /** Starts the simulated cluster for demo mode and returns what a configuration would contain. */
-import { rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Auth } from '../lib/auth/auth.ts'
 import type { Clock } from '../lib/base/clock.ts'
 import type { Log } from '../lib/base/log.ts'
-import { createFileCopies } from '../lib/changes/copies.ts'
 import type { Check } from '../lib/checks/types.ts'
 import type { ClusterConfig } from '../lib/config/cluster.ts'
 import type { ProtectionSettings } from '../lib/safety/dependencies.ts'
@@ -66,7 +65,8 @@ export const bringUpLab = async ({
   if (isDemo) publishImage(lab.world, 303, DEMO_IMAGE)
   if (hasFiles) {
     for (const guest of lab.world.guests) giveFiles(guest)
-    createFileCopies(data).setOn(true)
+    // This folder is the consent to copies of files (lib/changes/copies.ts).
+    mkdirSync(join(data, 'file-copies'), { recursive: true, mode: 0o700 })
   }
   const boardOf = (name: string) => (name.startsWith('pbs-') && pbs?.scenarios) || lab.scenarios
   const control: LabControl = {

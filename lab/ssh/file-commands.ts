@@ -1,6 +1,6 @@
 /** The files of a simulated guest, as the scripts of lib/changes/ list, read and write them. */
 import { createHash } from 'node:crypto'
-import { isBelow } from '../../lib/changes/services/parse.ts'
+import { isBelow } from '../../lib/base/sanitize.ts'
 import { locateFolder, writeFile } from '../world/files.ts'
 import { insideOf, type LabUnit } from '../world/insides.ts'
 import { nameMainPackage } from '../world/packages.ts'

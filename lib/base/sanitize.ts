@@ -73,3 +73,10 @@ export const quoted = (lines: readonly string[], mostBytes: number): Quoted => {
     left: lines.length - kept.length,
   }
 }
+
+/** Paths become words of a shell and parts of alerts, so a path with other characters is not followed. */
+export const isPlainPath = (path: string): boolean =>
+  /^(?:\/[\w.@+:-]+){1,20}$/.test(path) && path.length <= 200 && !/\/\.\.?(?:\/|$)/.test(path)
+
+export const isBelow = (path: string, folder: string): boolean =>
+  path === folder || path.startsWith(`${folder}/`)

@@ -1,7 +1,8 @@
 /** Turns two surveys of a guest into changes, each of which can be taken back alone. Pure. */
 import { seconds } from '../../base/clock.ts'
+import { isBelow } from '../../base/sanitize.ts'
 import type { FileChange, FileVersion, NewChange, PackageChange, Span } from '../types.ts'
-import { isBelow, type ListedFile } from './parse.ts'
+import type { ListedFile } from './parse.ts'
 import type { KnownFile, ServiceState, Survey } from './types.ts'
 
 /** An application may write its own configuration for this long after its start. */

@@ -1,16 +1,10 @@
 /** Reads what the scripts of a survey print. A guest can write anything there. Pure. */
+import { isBelow, isPlainPath } from '../../base/sanitize.ts'
 import { clockIn } from '../../cluster/inside/parse-services.ts'
 import { LOCAL_TYPES } from '../../cluster/inside/script.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
 import type { FileVersion } from '../types.ts'
 import type { KnownFile, Root, ServiceState } from './types.ts'
-
-/** Paths become words of a shell and parts of alerts, so a path with other characters is not followed. */
-export const isPlainPath = (path: string): boolean =>
-  /^(?:\/[\w.@+:-]+){1,20}$/.test(path) && path.length <= 200 && !/\/\.\.?(?:\/|$)/.test(path)
-
-export const isBelow = (path: string, folder: string): boolean =>
-  path === folder || path.startsWith(`${folder}/`)
 
 /** These folders belong to the whole system, or to many services. */
 const SHARED =

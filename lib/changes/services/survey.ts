@@ -1,10 +1,11 @@
 /** Takes one survey of a guest: finds the files of its services, lists them, and reads those that differ. */
 import { createHash } from 'node:crypto'
+import { isBelow } from '../../base/sanitize.ts'
 import { MOST_LISTED } from '../../cluster/inside/file-script.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
 import type { FileCopies } from '../copies.ts'
 import { isFileOf } from './compare.ts'
-import { isBelow, type ListedFile, parseListing, parseServiceStates } from './parse.ts'
+import { type ListedFile, parseListing, parseServiceStates } from './parse.ts'
 import { FIND_FILES, LARGEST_FILE, LIST_FILES, READ_FILES } from './scripts.ts'
 import type { OwnPaths, Root, ServiceState, Survey } from './types.ts'
 

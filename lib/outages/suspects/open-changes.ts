@@ -1,9 +1,9 @@
 /** Lists what differs from the state in which a service last worked, and whether an error names it. */
 import { basename } from 'node:path'
 import { seconds } from '../../base/clock.ts'
+import { isBelow } from '../../base/sanitize.ts'
 import type { FileCopies } from '../../changes/copies.ts'
 import { hasSameContent, hasSamePermissions } from '../../changes/services/compare.ts'
-import { isBelow } from '../../changes/services/parse.ts'
 import type { ServiceState, Survey } from '../../changes/services/types.ts'
 import type { Change, FileChange, PackageChange } from '../../changes/types.ts'
 import type { Flaw } from '../errors/flaws.ts'

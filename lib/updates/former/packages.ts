@@ -1,6 +1,6 @@
 /** Plans how apt brings back the packages that a guest had before. It changes nothing. */
 import { someOf } from '../../base/format.ts'
-import { isPlainPath } from '../../changes/services/parse.ts'
+import { isPlainPath } from '../../base/sanitize.ts'
 import type { PackageChange } from '../../changes/types.ts'
 import { causeIn } from '../detached.ts'
 import { linesAfter } from '../images/projects.ts'

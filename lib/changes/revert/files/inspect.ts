@@ -1,6 +1,7 @@
 /** Finds what recorded changes have done to each file, and how that file is now. */
+
+import { isPlainPath } from '../../../base/sanitize.ts'
 import { hasSamePermissions } from '../../services/compare.ts'
-import { isPlainPath } from '../../services/parse.ts'
 import type { FileChange, FileVersion } from '../../types.ts'
 import { refuseFor, runScript } from '../run.ts'
 import { listComposeFiles, toOwner } from '../services.ts'

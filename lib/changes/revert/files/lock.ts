@@ -1,7 +1,7 @@
 /** The kind for a lock file that a crash has left behind. */
 import { basename } from 'node:path'
 import { someOf } from '../../../base/format.ts'
-import { isPlainPath } from '../../services/parse.ts'
+import { isPlainPath } from '../../../base/sanitize.ts'
 import { refuse, refuseFor, runScript } from '../run.ts'
 import { KEPT_IN, type RevertKind, type RevertRun } from '../types.ts'
 import { FIND_LOCK, MOVE_LOCK } from './lock-scripts.ts'

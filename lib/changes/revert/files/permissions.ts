@@ -1,8 +1,8 @@
 /** The kind for owners and modes. The record has only the top levels of a folder, so the rest follows those. */
 import { minutes } from '../../../base/clock.ts'
 import { someOf } from '../../../base/format.ts'
+import { isBelow } from '../../../base/sanitize.ts'
 import { hasSamePermissions } from '../../services/compare.ts'
-import { isBelow } from '../../services/parse.ts'
 import type { FileVersion } from '../../types.ts'
 import { refuseFor, runScript } from '../run.ts'
 import { KEPT_IN, type RevertKind } from '../types.ts'
