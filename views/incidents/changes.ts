@@ -11,7 +11,7 @@ import type {
   SettingChange,
 } from '../../lib/changes/types.ts'
 import { whenOf } from '../cluster/time-range.ts'
-import { button } from '../components/button.ts'
+import { button, linkButton } from '../components/button.ts'
 import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
@@ -133,7 +133,7 @@ ${lines.length > 0 ? lineList(lines) : ''}${rest.length > 0 ? html`<details><sum
 
 const filesNote = ({ files }: ChangeList): Html | '' =>
   files
-    ? html`${files.keepsCopies ? '' : consentForm(files.vmid)}<p><a href="${paths.guestFiles(files.vmid)}">Watched files</a></p>`
+    ? html`${files.keepsCopies ? '' : consentForm(files.vmid)}<p>${linkButton({ text: 'Watched files', href: paths.guestFiles(files.vmid) })}</p>`
     : ''
 
 export const changesPanel = (list: ChangeList | undefined, m: Moment): Html | '' =>
