@@ -16,6 +16,8 @@ const UNAWARE_MS = minutes(10)
 /** A need that nobody has declared may be a wrong guess, so the service gets its own steps after this time. */
 const GUESS_MS = minutes(30)
 
+const INTERNAL_ERROR = 500
+
 const readOwnError = ({ service }: Found, { inside, state }: Evidence) =>
   findError(examinedIn(inside, service ?? serviceOf(state)), inside, state.passedAt)
 
@@ -93,7 +95,9 @@ const doubtNeed = (found: Found, evidence: Evidence, needs: readonly NeedState[]
   const only = applications.length === 1 ? applications[0] : undefined
   const isBehind = found.reason === 'behind-it' || found.reason === 'silent-server'
   if (isBehind) return { ...found, doubtfulNeed: only?.need }
-  return meaningOf(found.reason).isBroken || found.reason === 'idle-since-start'
+  // A service that is silent or unavailable since its start may still be starting.
+  const failsAgain = found.reason === 'idle-since-start' && answer?.status === INTERNAL_ERROR
+  return meaningOf(found.reason).isBroken || failsAgain
     ? { ...found, doubtfulNeed: (database ?? only)?.need }
     : found
 }

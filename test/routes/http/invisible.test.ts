@@ -112,6 +112,7 @@ const args: Record<string, Record<string, unknown>> = {
   find_tools: { words: 'backup' },
   guest_config: { vmid: 303 },
   guest_inside: { vmid: 303 },
+  change_list: { vmid: 303 },
   guest_log: { vmid: 303 },
   guest_docker_logs: { vmid: 103, container: 'monitoring-grafana-1' },
   guest_docker_stats: { vmid: 103 },

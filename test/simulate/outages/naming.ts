@@ -17,9 +17,9 @@ const MERGE_MS = minutes(1)
 const CAUSES_OF_KIND: Record<string, Cause[]> = {
   'bridge.no-port': ['blocked'],
   'cluster.unreachable': ['blocked'],
-  'guest.docker-down': ['crashed'],
+  'guest.docker-down': ['crashed', 'hangs'],
   'guest.docker-loop': ['crashed'],
-  'guest.unit-failed': ['crashed', 'stopped', 'dependency'],
+  'guest.unit-failed': ['crashed', 'hangs', 'stopped', 'dependency'],
   'guest.disk': ['dependency'],
   'guest.filesystem': ['dependency'],
   'guest.read-only': ['dependency'],
