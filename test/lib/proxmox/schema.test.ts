@@ -137,6 +137,7 @@ const writes: Record<string, (px: Proxmox) => Promise<unknown>> = {
       if (!/returned no process/.test(String(error))) throw error
     }),
   'guests.start': (px) => both((ref) => px.guests.start(ref))(),
+  'guests.startWithDebug': (px) => px.guests.startWithDebug(ct),
   'guests.stop': (px) => both((ref) => px.guests.stop(ref))(),
   'guests.shutdown': (px) =>
     both((ref) => px.guests.shutdown(ref, { seconds: 30, thenStop: true }))(),
