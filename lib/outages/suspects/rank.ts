@@ -37,6 +37,9 @@ const weigh = (
   return change.isOfNeed ? 'needed' : 'nearby'
 }
 
+/** The removal of a package deletes files too, so it comes before those files. */
+const isRemoval = ({ kind, after }: Candidate): boolean => kind === 'packages' && !after
+
 export const rankChanges = (candidates: readonly Candidate[], failure: Failure): Suspect[] => {
   const ranked = candidates
     .flatMap((change) => {
@@ -48,8 +51,7 @@ export const rankChanges = (candidates: readonly Candidate[], failure: Failure):
         ORDER.indexOf(a.evidence) - ORDER.indexOf(b.evidence) ||
         b.naming - a.naming ||
         Number(b.isOwn) - Number(a.isOwn) ||
-        // The scripts of a package change files too, so the package comes before those files.
-        Number(a.kind === 'files') - Number(b.kind === 'files') ||
+        Number(isRemoval(b)) - Number(isRemoval(a)) ||
         b.at - a.at,
     )
     .filter(
