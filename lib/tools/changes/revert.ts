@@ -33,7 +33,7 @@ type Planned = PlannedPart<unknown> & { kind: string }
 const findChanges = ({ site, guest }: InGuest, ids: readonly number[]): Change[] => {
   const all = site.changes.of(keyOf('guest', guest.ref.vmid))
   const unknown = ids.find((id) => !all.some((one) => one.id === id))
-  if (unknown) throw refusal('change', 'not-found', `${guest.label} has no change ${unknown}.`)
+  if (unknown) throw refusal('state', 'not-found', `${guest.label} has no change ${unknown}.`)
   const changes = all.filter(({ id }) => ids.includes(id)).reverse()
   const other = changes.find(({ kind }) => kind === 'configuration' || kind === 'version')
   if (other) throw refuse('kind', `Change ${other.id} is not one of files, packages or an image.`)
