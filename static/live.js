@@ -384,16 +384,13 @@
     }
   })
 
-  // An action that needs an approval leads to its card. Only a POST opens that, as after a plain form.
+  // An action that needs an approval leads to its card.
   document.addEventListener('htmx:before:response', (event) => {
     const { redirect = '' } = event.detail.ctx.hx
     if (!/^\/approvals\/\d+$/.test(redirect)) return
     event.preventDefault()
-    const form = Object.assign(document.createElement('form'), {
-      method: 'post',
-      action: `${redirect}/open`,
-    })
-    document.body.appendChild(form).submit()
+    if (!window.HTMLDialogElement) return location.assign(redirect)
+    import('/static/question.js').then(({ review }) => review(redirect, document.activeElement))
   })
 
   // A form in a row that is answered with a redirect leads to that page, which is no row.

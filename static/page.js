@@ -91,10 +91,17 @@
   document.addEventListener('click', ({ target }) => closeMenus(target))
   document.addEventListener('submit', (event) => {
     const { target, submitter } = event
-    if (event.defaultPrevented || !submitter?.hasAttribute('data-asks')) return
+    if (event.defaultPrevented || !submitter?.closest('[data-asks]')) return
     if (!window.HTMLDialogElement || target.method !== 'post') return
     event.preventDefault()
     import('/static/question.js').then(({ ask }) => ask(target, submitter))
+  })
+  document.addEventListener('click', (event) => {
+    const link = event.target.closest?.('a.btn[href^="/approvals/"]')
+    if (!link || !window.HTMLDialogElement || event.ctrlKey || event.metaKey || event.shiftKey)
+      return
+    event.preventDefault()
+    import('/static/question.js').then(({ review }) => review(link.href, link))
   })
   document.addEventListener('keydown', ({ key, target }) => {
     if (key !== 'Escape') return

@@ -1,4 +1,32 @@
-/** Sends the form of a button, and shows the question or the refusal that it leads to over the page. */
+/**
+ * Shows what follows a click in a dialog over the page: the question, the steps, the result and the next
+ * button. The server draws all of them. The dialog is outside `main`, so live updates leave it alone.
+ */
+const FOLLOW_MS = 1000
+const TIMEOUT_MS = 10000
+const headers = { accept: 'text/html', 'x-in-place': '1' }
+
+const dialog = document.createElement('dialog')
+dialog.className = 'asked'
+dialog.toggleAttribute('data-asks')
+// A click beside it closes it, so STOP is never more than two clicks away.
+dialog.setAttribute('closedby', 'any')
+
+const styles = Object.assign(document.createElement('link'), { rel: 'stylesheet' })
+styles.href = '/static/question.css'
+const styled = new Promise((resolve) => {
+  styles.onload = styles.onerror = resolve
+})
+document.head.append(styles)
+
+/** @type {HTMLElement} The control on the page that has opened the dialog. */
+let opener
+let isSending = false
+let hasActed = false
+
+/** @param {Response} response */
+const parse = async (response) =>
+  new DOMParser().parseFromString(await response.text(), 'text/html')
 
 /**
  * @param {HTMLFormElement} form
@@ -9,46 +37,72 @@ const send = (form, button, keepalive = false) => {
   const body = new URLSearchParams(/** @type {any} */ (new FormData(form)))
   if (button.name) body.append(button.name, button.value)
   const address = button.getAttribute('formaction') ?? form.getAttribute('action') ?? ''
-  return fetch(address, { method: 'POST', body, headers: { accept: 'text/html' }, keepalive })
+  return fetch(address, { method: 'POST', body, headers, keepalive })
 }
 
-/** @param {Node[]} content */
-const show = (content) => {
-  const dialog = document.createElement('dialog')
-  const styles = Object.assign(document.createElement('link'), { rel: 'stylesheet' })
-  styles.href = '/static/question.css'
-  styles.onload = styles.onerror = () => dialog.showModal()
-  dialog.className = 'asked'
-  // A click beside it closes it, so STOP is never more than two clicks away.
-  dialog.setAttribute('closedby', 'any')
-  dialog.append(styles, ...content)
-  /** @type {HTMLButtonElement | null} */
-  const cancel = dialog.querySelector('.question .refuse')
-  // The first button would get the focus, and a second Enter would run the action.
-  cancel?.toggleAttribute('autofocus', !dialog.querySelector('#approval-typed'))
-  cancel?.addEventListener('click', (event) => {
-    event.preventDefault()
-    dialog.close()
-  })
-  const withdraw = () => {
-    if (!dialog.isConnected) return
-    dialog.remove()
-    if (cancel?.form) send(cancel.form, cancel, true)
+/**
+ * The focus never lands on a button that acts, because a second Enter would press it.
+ * @param {HTMLElement} card
+ */
+const moveFocus = (card) => {
+  card.tabIndex = -1
+  const safe = card.querySelector('#approval-typed, .question .refuse, [method="dialog"] button')
+  const target = /** @type {HTMLElement} */ (safe ?? card)
+  target.focus({ preventScroll: true })
+}
+
+/**
+ * Replaces only the parts that have changed, so that a screen reader hears each change once.
+ * @param {HTMLElement} card
+ * @param {HTMLElement} newer
+ */
+const update = (card, newer) => {
+  for (const [i, part] of [...newer.children].entries())
+    if (!card.children[i].isEqualNode(part)) card.children[i].replaceChildren(...part.childNodes)
+  card.dataset.is = newer.dataset.is
+  card.dataset.next = newer.dataset.next ?? ''
+  if (!card.contains(document.activeElement)) moveFocus(card)
+}
+
+/** @param {HTMLElement} card */
+const follow = async (card) => {
+  while (card.dataset.next) {
+    await new Promise((resolve) => setTimeout(resolve, FOLLOW_MS))
+    if (!card.isConnected) return
+    if (document.hidden || isSending) continue
+    const signal = AbortSignal.timeout?.(TIMEOUT_MS)
+    const page = await fetch(card.dataset.next, { headers, signal })
+      .then(parse)
+      .catch(() => undefined)
+    const newer = page?.getElementById('progress')
+    const status = card.querySelector('[role="status"]')
+    const lost = 'Jarvis does not answer, so this may be out of date. The page keeps trying.'
+    if (newer) update(card, newer)
+    else if (status.textContent !== lost) status.textContent = lost
   }
-  dialog.addEventListener('close', withdraw)
-  // A question that is left open would wait for a day among the approvals.
-  addEventListener('pagehide', withdraw, { once: true })
-  dialog.addEventListener('submit', () => removeEventListener('pagehide', withdraw))
-  document.body.append(dialog)
+}
+
+/** @param {HTMLElement} card */
+const show = (card) => {
+  dialog.replaceChildren(card)
+  dialog.ariaLabel = card.querySelector('h2, .name')?.textContent ?? 'Answer from Jarvis'
+  // A live region is silent about the text with which it arrives.
+  dialog.ariaDescription = card.querySelector('[role="status"]:not(form *), p')?.textContent ?? null
+  if (!dialog.open) document.body.appendChild(dialog).showModal()
+  moveFocus(card)
+  dialog.scrollTop = 0
+  follow(card)
 }
 
 /** @param {(Node | string)[]} content */
-const showRefusal = (content) => {
-  const refusal = Object.assign(document.createElement('form'), { method: 'dialog' })
+const showMessage = (content) => {
+  const message = Object.assign(document.createElement('form'), { method: 'dialog' })
+  const text = Object.assign(document.createElement('div'), { role: 'alert' })
   const close = Object.assign(document.createElement('button'), { className: 'btn' })
+  text.append(...content)
   close.append('Close')
-  refusal.append(...content, close)
-  show([refusal])
+  message.append(text, close)
+  show(message)
 }
 
 /**
@@ -62,22 +116,92 @@ const findReason = (page) => {
 }
 
 /**
+ * Draws a page anew that does not follow the work by itself. A terminal or a console would not survive that.
+ * @param {boolean} isSuccess After a failure, the text in an editor stays for the next attempt.
+ */
+const renewPage = async (isSuccess) => {
+  const target = document.querySelector('html:not([data-posted]) main.place')
+  if (!target || target.querySelector('#panel-guests, #ask, .xterm, canvas')) return
+  const response = await fetch(location.href, { headers: { accept: 'text/html' } })
+  // The object of the page has been deleted, so its list takes its place.
+  if (response.status === 404) return location.assign(`/${location.pathname.split('/')[1]}`)
+  if (!response.ok || response.redirected) return
+  const page = await parse(response)
+  if (page.scripts.length > document.scripts.length) return location.reload()
+  const form = opener.closest('form')
+  if (form?.querySelector('textarea')) form.toggleAttribute('hx-morph-skip', !isSuccess)
+  const text = page.getElementById('main').outerHTML
+  await window.htmx.swap({ sourceElement: target, target, swap: 'outerMorph', text })
+}
+
+/** A question that is left open would wait for a day among the approvals. */
+const withdraw = () => {
+  /** @type {HTMLButtonElement | null} */
+  const cancel = dialog.querySelector('.question .refuse')
+  if (cancel && !isSending) send(cancel.form, cancel, true).catch(() => {})
+  dialog.replaceChildren()
+  dialog.close()
+  dialog.remove()
+}
+addEventListener('pagehide', withdraw)
+
+dialog.addEventListener('close', async () => {
+  const isSuccess = dialog.querySelector('[data-is="proven"]') !== null
+  withdraw()
+  if (hasActed) await renewPage(isSuccess).catch(() => {})
+  // The button of a repair is gone once that repair has begun.
+  for (const control of [opener, document.querySelector('main')])
+    if (document.activeElement === document.body) control?.focus({ preventScroll: true })
+})
+
+/**
+ * @param {HTMLElement} control
+ * @param {() => Promise<Response>} request
+ */
+const showAnswer = async (control, request) => {
+  if (isSending) return
+  const isFirst = !dialog.open
+  if (isFirst) {
+    // An open menu would delay the updates of its row.
+    const menu = control.closest('details.menu')
+    menu?.removeAttribute('open')
+    opener = menu?.querySelector('summary') ?? control
+    hasActed = false
+  }
+  isSending = true
+  control.ariaBusy = 'true'
+  try {
+    const response = await request()
+    const page = await parse(response)
+    await styled
+    /** @type {HTMLElement | null} */
+    const card = page.querySelector('#progress, #approval')
+    const isDenied = control.matches('.asked .refuse') && response.ok
+    hasActed ||= isDenied || card?.id === 'progress'
+    const isDismissed = !isFirst && !dialog.open && card?.dataset.is === 'working'
+    if (isDenied || isDismissed) dialog.close()
+    else if (card) show(card)
+    else if (response.redirected && response.ok) location.assign(response.url)
+    else showMessage(findReason(page) ?? [response.statusText])
+  } catch {
+    showMessage(['Jarvis does not answer. Look at Activity before you press the button again.'])
+  } finally {
+    isSending = false
+    control.ariaBusy = null
+  }
+}
+
+/**
  * @param {HTMLFormElement} form
  * @param {HTMLButtonElement} button
  */
-export const ask = async (form, button) => {
-  if (button.ariaBusy === 'true') return
-  button.ariaBusy = 'true'
-  try {
-    const response = await send(form, button)
-    const page = new DOMParser().parseFromString(await response.text(), 'text/html')
-    const question = page.querySelector('.question')
-    if (question) show([question])
-    else if (response.redirected && response.ok) location.assign(response.url)
-    else showRefusal(findReason(page) ?? [response.statusText])
-  } catch {
-    showRefusal(['Jarvis does not answer. Look at Activity before you press the button again.'])
-  } finally {
-    button.ariaBusy = null
-  }
-}
+export const ask = (form, button) =>
+  button.matches('.asked .question .refuse')
+    ? dialog.close()
+    : showAnswer(button, () => send(form, button))
+
+/**
+ * @param {string} address The page of an approval.
+ * @param {HTMLElement} control
+ */
+export const review = (address, control) => showAnswer(control, () => fetch(address, { headers }))

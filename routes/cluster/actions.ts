@@ -32,6 +32,7 @@ import {
   varies,
 } from '../http/respond.ts'
 import { type Route, route } from '../http/route.ts'
+import { isInPlace, sendActionProgress } from '../jobs/progress.ts'
 import { extraOf } from './panel-data.ts'
 import * as schemas from './schemas.ts'
 
@@ -237,6 +238,7 @@ export const show = route(
   ({ c, caller, params }, app) => {
     const action = app.tools.action(idFrom(params.id), { caller })
     if (!action) throw new AppError('not-found', 'There is no such action.')
+    if (isInPlace(c)) return sendActionProgress(c, app, action)
     return sendJson(c, actionJson(action))
   },
 )
@@ -308,6 +310,7 @@ export const asFailure = ({ error, id, text, site }: Result): AppError => {
 const asPage = (c: Ctx, result: Result, row: () => Html | string, next: string | undefined) => {
   const asked = c.req.header('hx-request') !== undefined
   if (result.approval) return toCard(c, result.approval.id, asked)
+  if (result.id !== undefined && isInPlace(c)) return c.redirect(paths.action(result.id), 303)
   if (!asked && result.error) throw asFailure(result)
   if (!asked) return c.redirect(backTo(c, next), 303)
   if (!result.error) return sendHtml(c, row())

@@ -28,6 +28,7 @@ import { text, wholeIn } from '../http/fields.ts'
 import { callerIn, idFrom, isPerson, siteIn } from '../http/request.ts'
 import { type Ctx, formOf } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { readCourse } from '../jobs/repair-of.ts'
 import { awaitedApproval } from './awaited-approval.ts'
 import { changesBefore } from './changes.ts'
 import { closerLookAt } from './closer-look.ts'
@@ -153,7 +154,7 @@ export const buildPage = (
     step: problem?.step,
     cause: problem?.outage?.diagnoses[0]?.cause,
     isTemporary: kindInfo(incident.kind).persist !== undefined,
-    ...repairOf(app, incident),
+    ...repairOf(app, incident, reader),
   }
 }
 
@@ -162,13 +163,15 @@ const holdsOn = ({ incidents }: RouteServices, object: string) =>
   incidents.mutes.list().filter((hold) => hold.object === object && !hold.kind && !hold.repeats)
 
 /** The runbook for the incident, and what it has done. */
-const repairOf = ({ incidents, runbooks }: RouteServices, { id }: Incident) => {
+const repairOf = (app: RouteServices, { id }: Incident, reader: Requester) => {
+  const { incidents, runbooks } = app
   const problem = incidents.problems().find((p) => p.incident === id)
   const job = runbooks.jobOf(id)
   const isAtWork = job?.state === 'running'
   return {
     repair: problem && !isAtWork ? runbooks.planFor(problem)?.runbook.title : undefined,
     job,
+    course: job && readCourse(app, job, reader),
   }
 }
 

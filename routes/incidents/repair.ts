@@ -1,4 +1,5 @@
 /** The button of an incident: starts its next step. */
+
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -10,6 +11,7 @@ import type { AppContext } from '../context.ts'
 import { text } from '../http/fields.ts'
 import { formOf } from '../http/respond.ts'
 import { route } from '../http/route.ts'
+import { isInPlace } from '../jobs/progress.ts'
 import { approvalOf } from './awaited-approval.ts'
 import { change, find, pageOf } from './incidents.ts'
 
@@ -59,6 +61,6 @@ export const repair = route(
     const job = startOffered(app, incident, runbook, caller)
     const approval = formOf(c) === 'html' ? await approvalOf(app, job) : undefined
     if (approval) return c.redirect(paths.approvalOpen(approval), 307)
-    return done(paths.incident(incident.id), { json })
+    return done(isInPlace(c) ? paths.job(job.id) : paths.incident(incident.id), { json })
   },
 )

@@ -16,6 +16,8 @@ import type { AppContext } from '../context.ts'
 import { idFrom } from '../http/request.ts'
 import { type Ctx, sendJson, sendText } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { isInPlace, sendJobProgress } from './progress.ts'
+import { readStanding } from './repair-of.ts'
 import * as schemas from './schemas.ts'
 
 /** Characters of the log on the page; the rest is in the text and in the stream. */
@@ -72,12 +74,12 @@ export const show = route(
   ({ c, params, query, send }, app) => {
     const [number = '', format] = params.id.split('.')
     const job = findJob(app, number)
-    const incident = app.incidents.problemsOf(job.target).find(({ outage }) => outage)?.incident
+    if (isInPlace(c)) return sendJobProgress(c, app, job)
     const page = {
       ...viewOf(app, job),
       ...logOf(app, job, query.step),
       mayAct: mayAct(c),
-      incident,
+      standing: readStanding(app, job.target, job),
     }
     const text = () => `${jobText(page)}\n${page.log}`
     if (format === 'txt') return sendText(c, text())
@@ -171,6 +173,7 @@ export const followUp = route(
       })
     const result = await app.tools.call({ tool, args, caller, waitMs: patienceFor(c) })
     const isContinued = findJob(app, params.id).state !== job.state
+    if (isContinued && isInPlace(c)) return c.redirect(paths.job(job.id), 303)
     return answerAction(c, result, () => '', isContinued ? paths.job(job.id) : paths.jobs())
   },
 )

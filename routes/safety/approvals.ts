@@ -36,6 +36,8 @@ import { statusOf } from '../http/errors.ts'
 import { approverIn, backTo, callerIn, idFrom, isPerson } from '../http/request.ts'
 import { type Ctx, formOf, sendJson, sendPage, sendText } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { isInPlace } from '../jobs/progress.ts'
+import { findWaitingJob, readStanding } from '../jobs/repair-of.ts'
 import { evidenceOf, loadEvidence } from './approval-evidence.ts'
 import { factsOf, isForSeveral, listDifferences } from './approval-facts.ts'
 import { actionOf, jobOf, outcomeOf } from './approval-outcome.ts'
@@ -135,7 +137,7 @@ export const show = route(
     types: pageTypes,
   },
   async ({ c, params, send }, app) => {
-    if (formOf(c) === 'html') await loadEvidence(app, find(app, params.id))
+    if (formOf(c) === 'html' && !isInPlace(c)) await loadEvidence(app, find(app, params.id))
     const page = pageOf(c, app, find(app, params.id))
     return send({
       html: () => approvalPage(page),
@@ -203,7 +205,7 @@ const armed = async (
   demandPage(c, id)
   neverCompress(c)
   try {
-    if (!isOwnClick(c, asked)) await loadEvidence(app, asked)
+    if (!isOwnClick(c, asked) && !isInPlace(c)) await loadEvidence(app, asked)
     const { approval, nonce, expiresAt } = await openCard(c, app, asked)
     const page = pageOf(c, app, approval)
     if (page.back) {
@@ -272,7 +274,10 @@ export const confirm = route(
       return notConfirmed(c, app, asked, thrown, body.typed)
     }
     if (!isPage && result.error) throw asFailure(result)
-    return done(landingOf(app, id), { json: () => resultJson(result), status: statusFor(result) })
+    return done(landingOf(c, app, id), {
+      json: () => resultJson(result),
+      status: statusFor(result),
+    })
   },
 )
 
@@ -322,7 +327,7 @@ const approveNow = async (
   const { id } = asked
   // A second click, or a second person, follows the first.
   if (asked.state === 'approved' || asked.state === 'used')
-    return c.redirect(landingOf(app, id), 303)
+    return c.redirect(landingOf(c, app, id), 303)
   try {
     const { approval, nonce } = await openCard(c, app, asked)
     // The plan of a request never changes, so the same id proves that its page showed this plan.
@@ -332,7 +337,7 @@ const approveNow = async (
   } catch (thrown) {
     return notConfirmed(c, app, asked, thrown, typed)
   }
-  return c.redirect(landingOf(app, id), 303)
+  return c.redirect(landingOf(c, app, id), 303)
 }
 
 const typedField = () =>
@@ -376,8 +381,14 @@ const notConfirmed = (
   return refused(c, app, asked.id, thrown, typed)
 }
 
-const landingOf = (app: AppContext, id: number): string => {
-  const job = jobOf(app, app.safety.approvals.find(id)!)
+const landingOf = (c: Ctx, app: AppContext, id: number): string => {
+  const approval = app.safety.approvals.find(id)!
+  if (isInPlace(c) && approval.action !== undefined) {
+    // The job that has waited goes on after this action, and verifies the result.
+    const waiting = findWaitingJob(app, approval)
+    return waiting ? paths.job(waiting.id) : paths.action(approval.action)
+  }
+  const job = jobOf(app, approval)
   return job === undefined ? paths.approval(id) : paths.job(job)
 }
 
@@ -454,11 +465,14 @@ const pageOf = (c: Ctx, app: AppContext, approval: Approval): ApprovalPage => {
     rule: a.rule,
     until: dateTime(a.expiresAt, config.timeZone),
     may: isPerson(c),
+    incident: readStanding(app, a.target, findWaitingJob(app, approval))?.incident.id,
     back: isQuestion ? findPageOfClick(c) : undefined,
     ...(isOpen
       ? {
           evidence:
-            isQuestion || isForSeveral(a) ? undefined : evidenceOf(app, a.target, callerIn(c)),
+            isQuestion || isInPlace(c) || isForSeveral(a)
+              ? undefined
+              : evidenceOf(app, a.target, callerIn(c)),
         }
       : { outcome: outcomeOf(c, app, a) }),
     ended: a.endedAt === undefined ? undefined : { by: a.endedBy, at: a.endedAt },

@@ -1,4 +1,5 @@
 /** An owner who follows a link and presses the main button, in a real Chromium. Counts what that takes. */
+import type { Locator, Page } from 'playwright-core'
 import type { CheckedDemo } from '../support/checked-demo.ts'
 import { openChromium } from './browser.ts'
 
@@ -15,35 +16,59 @@ export const openOwner = async () => {
   }
   setBusy(false)
 
-  const follow = async (demo: CheckedDemo, url: string, effort: Effort) => {
+  let page: Page | undefined
+  let loads = 0
+
+  const open = async (demo: CheckedDemo, url: string, effort: Effort) => {
     await context.addCookies([{ name: 'jv_session', value: demo.session(), url: demo.url }])
-    const page = await context.newPage()
-    const press = async (button) => {
-      effort.pressed.push((await button.innerText()).trim())
-      const question = page.locator('dialog[open] .question')
-      const isInQuestion = (await question.count()) > 0
-      const ends = [page.waitForEvent('load'), ...(isInQuestion ? [] : [question.waitFor()])]
-      await Promise.all([Promise.any(ends), button.click()])
-      effort.clicks += 1
-    }
+    page = await context.newPage()
     await page.goto(url)
     effort.clicks += 1
-    if (new URL(url).pathname.startsWith('/incidents/'))
-      await press(page.locator('#next .steps button').first())
-    const approve = page.locator('#approval-verb')
-    if ((await page.locator('#approval').count()) > 0) {
-      const [typed] = await page.locator('label[for="approval-typed"] b').allTextContents()
-      if (typed) await page.locator('#approval-typed').fill(typed)
-      await press(approve)
-      effort.approvals += 1
+    loads = 0
+    page.on('load', () => loads++)
+  }
+
+  /** A second decision is made in the dialog that the first one has left open. */
+  const follow = async (demo: CheckedDemo, url: string, effort: Effort) => {
+    const press = async (button: Locator, answer: string) => {
+      effort.pressed.push((await button.innerText()).trim())
+      await button.click()
+      await page.waitForSelector(`dialog[open] ${answer}:not(:has([aria-busy=true]))`)
+      effort.clicks += 1
     }
-    await page.close()
+    const isFirst = !page
+    if (isFirst) await open(demo, url, effort)
+    if (!isFirst || new URL(url).pathname.startsWith('/incidents/')) {
+      const buttons = page.locator(isFirst ? '#next [data-asks]' : '#progress .next .btn')
+      await press(buttons.first(), ':is(#approval, #progress)')
+    }
+    if ((await page.locator('#approval').count()) === 0) return
+    const [typed] = await page.locator('label[for="approval-typed"] b').allTextContents()
+    if (typed) await page.locator('#approval-typed').fill(typed)
+    await press(page.locator('#approval-verb'), '#progress')
+    effort.approvals += 1
+  }
+
+  const readResult = async () => {
+    if (!page) return undefined
+    const card = page.locator('#progress:is([data-next=""], :not([data-next]))')
+    const sign = await card.getAttribute('data-is')
+    return { sign, loads, text: await card.locator('[role=status]').innerText() }
   }
 
   return {
     async follow(demo: CheckedDemo, url: string, effort: Effort) {
       setBusy(true)
       await follow(demo, url, effort).finally(() => setBusy(false))
+    },
+    /** Closes the page, and returns what its dialog has said in the end. */
+    async leave() {
+      setBusy(true)
+      return readResult().finally(async () => {
+        await page?.close()
+        page = undefined
+        setBusy(false)
+      })
     },
     async close() {
       setBusy(true)

@@ -1,7 +1,7 @@
 /**
  * Every fault of the demo, from its first alert until it is resolved. Prints the clicks, approvals and
  * alerts of each. By default it plays faults of protected guests at level 3, where Jarvis asks most
- * often. `npm run faults` plays all, also at level 4 and without protection. FAULTS is a pattern for the titles, and
+ * often. `npm run faults` plays all, also at level 4 and without protection. FAULTS is a pattern for `title (fix)`, and
  * ALERTS=1 prints the messages.
  */
 import * as assert from 'uvu/assert'
@@ -170,11 +170,12 @@ const play = async (demo: CheckedDemo, owner: Owner, [name, target, fix]: Fault)
       await demo.ask(paths.incidentAction(incident, 'check'), 'POST')
   await demo.pass(minutes(2), isOver)
   const unresolved = left().map(({ id, nextStep }) => `${id}: ${nextStep}`)
+  const dialog = await owner.leave()
   const hasEnded = (id: number) =>
     incidents.find(id).endedAt || incidents.find(id).severity === 'info'
   if (unresolved.length === 0) await waitFor(demo, () => [...seen].every(hasEnded))
   await demo.pass(seconds(35))
-  return { ...effort, alerts: alerts(), unresolved }
+  return { ...effort, alerts: alerts(), unresolved, dialog }
 }
 
 const test = browserSuite<{ owner: Owner }>('every fault of the demo')
@@ -190,17 +191,18 @@ const add = (fault: Fault, level: number, isProtected: boolean) => {
   const title = `level ${level}, ${`${name} ${target}`.trim()}${isProtected ? '' : ', unprotected'}`
   const { FAULTS, ALERTS } = process.env
   const isUsual = level === 3 && isProtected && partOf(OF_GUESTS, 4).includes(fault)
-  if (FAULTS ? !new RegExp(FAULTS).test(title) : !isUsual) return
+  if (FAULTS ? !new RegExp(FAULTS).test(`${title} (${fix})`) : !isUsual) return
   test(title, async ({ owner }) => {
     const demo = await openCheckedDemo({ level, isProtected, hasFiles: OF_CHANGES.includes(fault) })
     const result = await play(demo, owner, fault).finally(demo.close)
-    const { clicks, approvals, pressed, alerts, unresolved } = result
-    const buttons = pressed.length > 0 ? ` (${pressed.join(' → ')})` : ''
+    const { clicks, approvals, pressed, alerts, unresolved, dialog } = result
+    const buttons = pressed.length > 0 ? ` (${pressed.join(' → ')} → ${dialog.text})` : ''
     console.log(
       `\nCOUNT ${title}: ${clicks} clicks${buttons}, ${approvals} approvals, ${alerts.length} alerts`,
     )
     if (ALERTS) for (const { subject, text } of alerts) console.log(`> ${subject}\n${text}`)
     assert.equal(unresolved, [])
+    if (dialog) assert.equal([dialog.sign, dialog.loads], ['proven', 0])
     assert.ok(clicks <= 3 * decisionsFor(fix) && approvals <= Math.max(1, decisionsFor(fix)))
     assert.ok(alerts.length <= mostAlerts(fault), alerts.map(({ subject }) => subject).join('\n'))
   })

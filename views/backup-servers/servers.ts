@@ -62,7 +62,7 @@ const actionColumn = <Row>(form: (row: Row) => Html | ''): Column<Row> => ({
 const form = (action: string, fields: Record<string, string>, text: string, label: string): Html =>
   html`<form method="post" action="${action}">${Object.entries(fields).map(
     ([name, value]) => html`<input type="hidden" name="${name}" value="${value}">`,
-  )}${button({ text, label: `${text}: ${label}` })}</form>`
+  )}${button({ text, asks: true, label: `${text}: ${label}` })}</form>`
 
 const CONDITIONS = {
   unmounted: 'not mounted',

@@ -115,7 +115,7 @@ export const powerButtons = (d: ActionStore): Html[] =>
               icon: labels[verb].icon,
               id: `action-${verb}`,
               opens,
-              asks: tier === 'RED',
+              asks: tier === 'RED' && !opens,
             }),
         )
       : html`${disabledButton(verb)}<span hidden id="action-${verb}-why">${shown(whyNot)}</span>`,

@@ -108,7 +108,7 @@ const resultItem = (r: TogetherResult): Html =>
 <p>${r.text}${r.next && r.approval === undefined ? html` <span class="note">${r.next}</span>` : ''}</p>${
     r.approval === undefined
       ? ''
-      : html`<form method="post" action="${paths.approvalOpen(r.approval)}"><button
+      : html`<form method="post" action="${paths.approvalOpen(r.approval)}" data-asks><button
   class="btn">Review<span class="unseen">: ${r.label}</span></button></form>`
   }</li>
 `

@@ -18,7 +18,7 @@ export type Button = {
   id?: string | undefined
   /** The attribute that names its popover. */
   opens?: Html | '' | undefined
-  /** Its form may lead to a question, which a script then shows in place. Default: its text ends with an ellipsis. */
+  /** Its form may lead to a question or start work, which a dialog then shows in place. Default: its text ends with an ellipsis. */
   asks?: boolean | undefined
   /** For readers, where the words alone are not enough: `Restart 303 homeassistant`. */
   label?: string | undefined

@@ -169,7 +169,7 @@ const waitingCard = ({ conversation }: TurnView, { decision: d }: CallView): Htm
     ? html`<section class="approval" id="decision-${d.id}" data-risk="${d.risk}" aria-label="${d.action}"><header>${tierBadge(d.risk)}<a class="name"
   href="${paths.approval(d.id)}">${d.action}</a></header>
 ${effectsOf(d)}${d.listings.filter(({ isDiff }) => isDiff).map(listingFigure)}
-<form method="post" action="${paths.approvalOpen(d.id)}">${button({ text: 'Approve…', kind: d.risk === 'RED' ? 'danger' : 'primary', asks: false })}${denyButton(d.id, paths.conversation(conversation))}</form></section>`
+<form method="post" action="${paths.approvalOpen(d.id)}">${button({ text: 'Approve…', kind: d.risk === 'RED' ? 'danger' : 'primary' })}${denyButton(d.id, paths.conversation(conversation))}</form></section>`
     : ''
 
 /** Only an `ending` is read aloud, and the line of a waiting turn will still change. */

@@ -28,7 +28,7 @@ export const guestForm = (click: Click, draw: (attributes: Html | '') => Html): 
   const back = next ? markup`<input type="hidden" name="next" value="${next}">` : ''
   const question = QUESTIONS[verb]
   if (!question || opensCard)
-    return markup`<form id="${id}" method="post" action="${action}">${back}${draw('')}</form>`
+    return markup`<form id="${id}" method="post" action="${action}">${back}${draw(opensCard && question ? markup` data-asks` : '')}</form>`
   const { text, effect } = question
   return markup`${draw(markup` popovertarget="${id}"`)}<form id="${id}" class="confirm" popover method="post" action="${action}">${back}<p><strong>${text} ${vmid} ${name}?</strong> ${effect}</p><button class="btn primary">${text}</button><button class="btn" type="button" popovertarget="${id}">Cancel</button></form>`
 }

@@ -139,7 +139,7 @@ const others = (name: string, extendedBy: readonly string[]): Html => {
       extendedBy.length > 0
         ? html`<p class="note">It cannot be renamed or deleted: ${extendedBy.join(', ')} ${extendedBy.length === 1 ? 'extends' : 'extend'} it.</p>`
         : html`${form('rename', html`${nameField('rename', 'Rename to', name)}${button({ text: 'Rename' })}`)}
-${form('delete', button({ text: 'Delete the file', kind: 'danger' }))}`
+${form('delete', button({ text: 'Delete the file', asks: true, kind: 'danger' }))}`
     }</div>`,
   )
 }

@@ -55,7 +55,7 @@ export const proposalOffer = ({ incident, investigation }: IncidentPage): Html |
     return html`<p class="proposed-fix">A model has proposed ${shown(name)}, which ${OUTCOMES[tried.state]} (<a href="${paths.job(tried.id)}">job ${tried.id}</a>).</p>`
   const text = diagnosis.edit ? 'Show the proposed fix' : diagnosis.step?.text
   return html`<form class="stack proposed-fix" method="post" action="${paths.investigation(incident.id, 'fix')}"><input type="hidden" name="job" value="${job.id}">
-<p class="next-step">A model proposes ${shown(name)}.</p><div class="steps">${text ? button({ text, kind: 'primary' }) : ''}${linkButton({ text: 'Read its opinion', href: '#diagnosis' })}</div></form>`
+<p class="next-step">A model proposes ${shown(name)}.</p><div class="steps">${text ? button({ text, kind: 'primary', asks: true }) : ''}${linkButton({ text: 'Read its opinion', href: '#diagnosis' })}</div></form>`
 }
 
 const passages = ({ edits }: ProposedEdit): Html =>
@@ -82,7 +82,7 @@ const plan = (
   if (steps.length === 0)
     return step || hasReadFiles ? '' : html`<p class="note">It proposes no change.</p>`
   const form = html`<form method="post" action="${paths.investigation(incident.id, 'plan')}"><input type="hidden" name="job" value="${job}">
-<div class="steps">${button({ text: 'Run this plan' })}<span class="reason">Steps that may lose data ask first.</span></div></form>`
+<div class="steps">${button({ text: 'Run this plan', asks: true })}<span class="reason">Steps that may lose data ask first.</span></div></form>`
   return html`<h3>Proposed plan</h3><ol>${steps.map((step) => html`<li><code>${callText(step)}</code></li>`)}</ol>
 ${mayAct && incident.endedAt === undefined ? form : ''}`
 }

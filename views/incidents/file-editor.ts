@@ -47,7 +47,7 @@ ${mistake ? html`<p class="mistake" role="alert">${glyph('attention')}${shown(mi
 <div class="field"><label for="replacement"><code>${shown(path)}</code>${from > 1 ? `, from line ${from}` : ''}</label><textarea class="input" id="replacement" name="replacement" rows="14" wrap="off" spellcheck="false" autocapitalize="off" autocorrect="off" autocomplete="off">
 ${replacement}</textarea></div>
 <p class="note">${passage.includes('⟦') ? 'Text in ⟦double brackets⟧ stands for a password or an invisible character, which stays unless you remove that text. ' : ''}${WHAT_FOLLOWS}</p>
-<p class="steps">${button({ text: 'Review the edit', kind: 'primary' })}${from > 1 ? linkTo('Start of the file', 1) : ''}${next ? linkTo('Later lines', next) : ''}</p></form>`
+<p class="steps">${button({ text: 'Review the edit', asks: true, kind: 'primary' })}${from > 1 ? linkTo('Start of the file', 1) : ''}${next ? linkTo('Later lines', next) : ''}</p></form>`
 }
 
 const fileList = ({ vmid, service, files }: FileEditor): Html =>

@@ -35,7 +35,7 @@ export const restartPolicyForm = ({ vmid, restartPolicy }: GuestRecovery): Html 
 export const staleLockLine = ({ vmid, staleLock }: GuestRecovery, mayAct: boolean): Html =>
   html`<li data-severity="warn">${glyph('attention')}<div><h3>is locked (${shown(staleLock)}) although no task works on it</h3>${
     mayAct
-      ? html`<div class="steps"><form method="post" action="${paths.guestAction(vmid, 'unlock')}">${button({ text: 'Unlock', kind: 'primary' })}</form></div>`
+      ? html`<div class="steps"><form method="post" action="${paths.guestAction(vmid, 'unlock')}">${button({ text: 'Unlock', asks: true, kind: 'primary' })}</form></div>`
       : ''
   }</div></li>
 `

@@ -22,6 +22,7 @@ import { button, linkButton } from '../components/button.ts'
 import { fold, panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
+import { type JobCourse, repairPanel } from '../jobs/progress.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 import { CLEARING, incidentJson, isClearing, signOf, stateOf } from '../panels/incidents.ts'
@@ -80,6 +81,7 @@ export type IncidentPage = {
   fileConsent?: FileConsent | undefined
   /** The newest job that worked on it. */
   job?: Job | undefined
+  course?: JobCourse | undefined
   approval?: AwaitedApproval | undefined
   cause?: Cause | undefined
 }
@@ -95,7 +97,7 @@ export const incidentPage = (m: IncidentPage): PageBody => {
       title: shown(titleOf(i)),
       facts: [factsOf(m)],
     })}
-<div class="columns aside"><div>${firstPanels(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${persistPanel(m)}${changesPanel(m.changes, m)}${manualFix(m)}${m.mayAct && i.kind !== 'job.failed' && m.notes.length > 0 ? keptNotesPanel(m.notes, m) : ''}</div>
+<div class="columns aside"><div>${firstPanels(m)}${repairPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${persistPanel(m)}${changesPanel(m.changes, m)}${manualFix(m)}${m.mayAct && i.kind !== 'job.failed' && m.notes.length > 0 ? keptNotesPanel(m.notes, m) : ''}</div>
 <div>${m.readings ? curvePanelOf(m, m.readings) : ''}${timelinePanel(m)}${detailsOf(m)}</div></div>
 ${updating('incidents', paths.incident(i.id))}
 ${formLinks([

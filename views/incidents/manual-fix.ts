@@ -107,7 +107,7 @@ export const persistPanel = ({ incident, job, isTemporary, mayAct, now }: Repair
         now,
         limit: Number.POSITIVE_INFINITY,
         body: html`<p>Unless you keep it, this fix ends when the node reboots. Keeping it adds one systemd unit to the node.</p>
-<form class="steps" method="post" action="${paths.incidentFix(incident.id)}">${button({ text: 'Keep after reboot', name: 'state', value: 'permanent' })}${button({ text: 'Undo fix', name: 'state', value: 'undone' })}</form>`,
+<form class="steps" method="post" action="${paths.incidentFix(incident.id)}">${button({ text: 'Keep after reboot', asks: true, name: 'state', value: 'permanent' })}${button({ text: 'Undo fix', asks: true, name: 'state', value: 'undone' })}</form>`,
       })
     : ''
 

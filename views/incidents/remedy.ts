@@ -19,7 +19,7 @@ export type AwaitedApproval = { id: number; risk: Risk; action: string }
 export const approvalForm = (a: AwaitedApproval, page: string, mayAct: boolean): Html =>
   html`<form class="awaited" method="post" action="${paths.approvalOpen(a.id)}"><p>Approval required: <a href="${paths.approval(a.id)}">${a.action}</a> ${tierBadge(a.risk)}</p>${
     mayAct
-      ? html`<div class="steps">${button({ text: 'Approve…', kind: 'primary', asks: false })}${denyButton(a.id, page)}</div>`
+      ? html`<div class="steps">${button({ text: 'Approve…', kind: 'primary' })}${denyButton(a.id, page)}</div>`
       : ''
   }</form>`
 

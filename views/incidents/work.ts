@@ -64,7 +64,7 @@ export const workNote = (
 const startButtons = ({ announced, whyNoSnapshot }: WorkPage): Html => {
   const verb = announced ? 'Extend' : 'Begin'
   if (whyNoSnapshot) return button({ text: verb, kind: 'primary' })
-  const snapshot = { name: 'snapshot', value: 'true' }
+  const snapshot = { name: 'snapshot', value: 'true', asks: true }
   return announced
     ? html`${button({ text: verb, kind: 'primary' })}${button({ ...snapshot, text: 'Take a snapshot and extend' })}`
     : html`${button({ ...snapshot, text: 'Take a snapshot and begin', kind: 'primary' })}${button({ text: 'Begin without a snapshot' })}`

@@ -1,6 +1,7 @@
 /** One job: its steps with their state, what a person can do, and its log. */
 
 import { html } from 'hono/html'
+import { titleOf } from '../../lib/base/account/incidents.ts'
 import { stepTitle } from '../../lib/base/display-names.ts'
 import { parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -12,6 +13,8 @@ import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown, shownLines } from '../components/safe-text.ts'
 import { objectPage } from '../incidents/remedy.ts'
 import type { Html } from '../layout.ts'
+import { updating } from '../live/updating.ts'
+import { nextOfIncident, type Standing } from './progress.ts'
 import { type JobView, jobSteps, stepSigns } from './steps.ts'
 
 /** A log, or its beginning and end. `step`: the name of the step, if only its part is shown. */
@@ -21,8 +24,7 @@ export type JobPage = JobView &
   ShownLog & {
     /** The viewer may act. */
     mayAct: boolean
-    /** The outage that is open on its target. */
-    incident?: number | undefined
+    standing?: Standing | undefined
   }
 
 export const jobPage = (m: JobPage): PageBody => {
@@ -35,8 +37,22 @@ export const jobPage = (m: JobPage): PageBody => {
       ...(job.state === 'running' && !m.step ? [`job-log-${job.id}` as const] : []),
     ],
     body: html`${head([{ text: 'Jobs', href: paths.jobs() }, { text: `#${job.id}` }], { title })}
-<div class="columns aside job"><div>${jobSteps(m)}${fold('job-log', 'Log', logPanel(m), m.step !== undefined)}</div><div>${aboutPanel(m)}${nextSteps(m)}</div></div>`,
+<div class="columns aside job"><div>${jobSteps(m)}${incidentPanel(m)}${fold('job-log', 'Log', logPanel(m), m.step !== undefined)}</div><div>${aboutPanel(m)}${nextSteps(m)}</div></div>`,
   }
+}
+
+const incidentPanel = ({ job, standing, mayAct, now }: JobPage): Html | '' => {
+  if (!standing) return ''
+  const { incident } = standing
+  return panel({
+    id: 'job-incident',
+    title: 'Incident',
+    state: 'fresh',
+    now,
+    limit: Number.POSITIVE_INFINITY,
+    action: html`<a href="${paths.incident(incident.id)}">View incident</a>`,
+    body: html`<p><strong>${shown(titleOf(incident))}</strong></p>${mayAct && job.state !== 'running' ? nextOfIncident(standing) : ''}${updating('incidents', paths.job(job.id), '#job-incident')}`,
+  })
 }
 
 const form = (id: number, action: 'cancel' | 'retry' | 'skip', text: string): Html =>
@@ -47,7 +63,10 @@ export const jobActions = (id: number): Html =>
   html`<div class="steps">${form(id, 'cancel', 'Cancel')}${form(id, 'retry', 'Try again')}${form(id, 'skip', 'Skip this step')}</div>`
 
 /** A restore test cannot continue, because its copy is deleted. It starts anew at the backups. */
-const nextSteps = ({ job, mayAct }: JobPage): Html | '' => {
+const nextSteps = ({ job, mayAct, standing }: JobPage): Html | '' => {
+  // After a repair, its incident knows better than the job what to try next.
+  if (standing?.isOfRepair && !job.needsAttention)
+    return mayAct ? html`<div class="steps">${form(job.id, 'cancel', 'Cancel')}</div>` : ''
   const { kind, ref } = parseKey(job.target)
   if (kind !== 'backup') return mayAct ? jobActions(job.id) : ''
   return html`<div class="steps">${mayAct ? form(job.id, 'cancel', 'Cancel') : ''}${linkButton({ text: 'Show backups', href: paths.guestBackups(ref) })}</div>`
@@ -83,7 +102,7 @@ const aboutPanel = (m: JobPage): Html => {
   return panel({
     ...own,
     state: 'fresh',
-    body: html`${pairs(rows)}${object ? html`<p><a href="${object}">View ${parseKey(job.target).kind.replace('-', ' ')}</a></p>` : ''}${m.incident ? linkButton({ text: 'View incident', href: paths.incident(m.incident) }) : ''}`,
+    body: html`${pairs(rows)}${object ? html`<p><a href="${object}">View ${parseKey(job.target).kind.replace('-', ' ')}</a></p>` : ''}`,
   })
 }
 

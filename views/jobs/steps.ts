@@ -64,7 +64,7 @@ ${job.state === 'running' ? html`${meter({ value: done / job.steps.length })}${p
 /** All viewers get it. The style sheet shows it to those who have the other buttons of a job. */
 const followUpForm = ({ job, followUp }: JobView): Html | '' =>
   followUp
-    ? html`<form class="job-follow-up" method="post" action="${paths.jobAction(job.id, 'follow-up')}">${button({ text: shown(followUp), kind: 'primary' })}</form>`
+    ? html`<form class="job-follow-up" method="post" action="${paths.jobAction(job.id, 'follow-up')}">${button({ text: shown(followUp), kind: 'primary', asks: true })}</form>`
     : ''
 
 const presentStep = ({ steps }: Job): Html | '' => {
@@ -109,7 +109,7 @@ const phaseList = (steps: readonly StepRow[], m: JobView): Html => {
   }<ol class="job-steps">${steps.map((step) => stepItem(step, m))}</ol>`
 }
 
-const signOfStep = ({ state, hasFailed }: StepRow) => stepSigns[hasFailed ? 'failed' : state]
+export const signOfStep = ({ state, hasFailed }: StepRow) => stepSigns[hasFailed ? 'failed' : state]
 
 const stepText = ({ state, text, approval }: StepRow): Html | string =>
   approval && state === 'running'

@@ -89,7 +89,7 @@ const waitingRow = (r: Drawn<WaitingRow>): Html => {
   const since = html`<time datetime="${r.iso}">${r.since}</time>`
   const asks = html`<span class="asks">Requested by ${named(r.by)}, ${since}</span>`
   const open = paths.approvalOpen(r.number)
-  const decide = html`<form method="post" action="${open}"><button class="btn">Review<span class="unseen">: ${r.action}</span></button><button class="btn refuse" formaction="${paths.approvalDeny(r.number)}">Deny<span class="unseen">: ${r.action}</span></button></form>`
+  const decide = html`<form method="post" action="${open}"><button class="btn" data-asks>Review<span class="unseen">: ${r.action}</span></button><button class="btn refuse" formaction="${paths.approvalDeny(r.number)}">Deny<span class="unseen">: ${r.action}</span></button></form>`
   return html`<div id="${r.id}" class="waiting" data-risk="${r.risk}">${tier}<strong class="name">${name}</strong><span class="effect">${r.effect}</span>${asks}${decide}</div>
 `
 }

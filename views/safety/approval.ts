@@ -16,6 +16,7 @@ import {
   closedCard,
   overCard,
 } from '../components/approval-card.ts'
+import { linkButton } from '../components/button.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
@@ -53,6 +54,7 @@ export type ApprovalPage = {
   rule: string
   until: string
   may: boolean
+  incident?: number | undefined
   /** Set when the request is decided. */
   outcome?: Outcome | undefined
   ended?: { by: string | undefined; at: number | undefined } | undefined
@@ -70,7 +72,10 @@ const LOOK_AGAIN_S = 3
 
 export const approvalPage = (m: ApprovalPage): PageBody => {
   const { facts: f, arming, evidence } = m
-  const card = html`<div class="decide">${cardOf(m)}${othersOf(m)}</div>`
+  const toIncident = m.incident
+    ? html`<p>${linkButton({ text: 'View incident', href: paths.incident(m.incident) })}</p>`
+    : ''
+  const card = html`<div class="decide"${m.incident ? html` data-asks` : ''}>${cardOf(m)}${toIncident}${othersOf(m)}</div>`
   return {
     title: f.action,
     assets: [...(evidence ? graphAssets : []), 'approval-pages.css', 'question.css'],

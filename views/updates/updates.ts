@@ -199,7 +199,7 @@ const selectionForms = (m: UpdatesPage, one: SiteUpdates): Html => {
     'update several, or rehearse first',
     html`${guestPager(site, guests, m)}${tables.guests.html(onPage)}${unchecked}`,
     html`${checkbox('keepSnapshot', 'yes', 'Keep the snapshot until the next update')}${checkbox('leaveOut', 'yes', 'Leave out guests that cannot be updated', m.all?.form === 'guests')}
-<div class="steps">${button({ text: 'Update…', kind: 'primary', name: 'verb', value: 'update', label: 'Update the selected guests' })}${withDocker(onPage).length > 0 ? button({ text: 'Update images…', name: 'verb', value: 'images' }) : ''}${button({ text: 'Rehearse in a copy', name: 'verb', value: 'rehearse' })}${selectAll(site, 'guests', m)}</div>`,
+<div class="steps">${button({ text: 'Update…', kind: 'primary', name: 'verb', value: 'update', label: 'Update the selected guests' })}${withDocker(onPage).length > 0 ? button({ text: 'Update images…', name: 'verb', value: 'images' }) : ''}${button({ text: 'Rehearse in a copy', asks: true, name: 'verb', value: 'rehearse' })}${selectAll(site, 'guests', m)}</div>`,
   )}${form(
     'nodes',
     'update several, or choose how to reboot',

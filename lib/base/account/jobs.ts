@@ -35,6 +35,9 @@ const describeUpdate = (result: JobResult): string | undefined => {
 
 const GOOD: readonly JobResult['outcome'][] = ['updated', 'rehearsal-passed', 'current']
 
+export const hasBadResult = ({ results = [] }: Job): boolean =>
+  results.some(({ outcome }) => !GOOD.includes(outcome))
+
 const nameGuest = (input: unknown): string => {
   const { site, label } = input as { site?: string; label: string }
   return refIn(site, label)

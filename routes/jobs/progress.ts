@@ -1,0 +1,105 @@
+import { hasBadResult, jobSentence } from '../../lib/base/account/jobs.ts'
+import { visibleTo } from '../../lib/base/hidden-commands.ts'
+import { paths } from '../../lib/base/urls.ts'
+import { buttonOf } from '../../lib/jobs/next-step.ts'
+import type { Job, StepRow } from '../../lib/jobs/types.ts'
+import { inputOf } from '../../lib/outages/plan.ts'
+import { RUNBOOK_JOB } from '../../lib/runbooks/job.ts'
+import type { Action } from '../../lib/tools/action-store.ts'
+import { actionWords } from '../../views/components/action-labels.ts'
+import { nameStep, type Progress, progressCard, type Standing } from '../../views/jobs/progress.ts'
+import type { AppContext } from '../context.ts'
+import { callerIn, isPerson } from '../http/request.ts'
+import { type Ctx, sendHtml } from '../http/respond.ts'
+import { readCourse, readStanding } from './repair-of.ts'
+
+const IN_PLACE = 'X-In-Place'
+
+/** The dialog sends this header, and a browser repeats it after each redirect. */
+export const isInPlace = (c: Ctx): boolean => c.req.header(IN_PLACE) !== undefined && isPerson(c)
+
+const sendProgress = (c: Ctx, progress: Progress) => {
+  c.header('Vary', IN_PLACE, { append: true })
+  return sendHtml(c, progressCard(progress))
+}
+
+type Verdict = Pick<Progress, 'sign' | 'text'>
+
+const describeRunning = (steps: readonly StepRow[]): Verdict => {
+  const at = steps.findIndex(({ state }) => state === 'running')
+  const step = steps[at]
+  if (!step) return { sign: 'working', text: 'Jarvis is working on it.' }
+  return { sign: 'working', text: `Step ${at + 1} of ${steps.length}: ${nameStep(step)}` }
+}
+
+/** A repair whose steps have all run is a success only if Jarvis has seen its problem end. */
+const judgeRepair = (job: Job, standing: Standing | undefined): Verdict => {
+  const text = job.text ?? ''
+  if (job.state === 'cancelled') return { sign: 'off', text }
+  if (job.state === 'failed') return { sign: 'failed', text }
+  if (standing && !standing.isPresent && standing.incident.end?.cause.is !== 'moot')
+    return { sign: 'proven', text: 'Jarvis has checked, and the problem is over.' }
+  if (inputOf(job).isPreparation) return { sign: 'attention', text }
+  return {
+    sign: 'attention',
+    text: 'All steps have run, but Jarvis has not seen a lasting recovery.',
+  }
+}
+
+const judgeEnd = (job: Job, standing: Standing | undefined): Verdict => {
+  if (job.kind === RUNBOOK_JOB) return judgeRepair(job, standing)
+  if (job.state === 'done')
+    return { sign: hasBadResult(job) ? 'attention' : 'proven', text: jobSentence(job) }
+  return { sign: job.state === 'failed' ? 'failed' : 'off', text: job.text ?? jobSentence(job) }
+}
+
+export const sendJobProgress = (c: Ctx, app: AppContext, job: Job) => {
+  const course = readCourse(app, job, callerIn(c))
+  const standing = readStanding(app, job.target, job)
+  const repair = job.kind === RUNBOOK_JOB ? inputOf(job) : undefined
+  const progress: Progress = {
+    ...(job.state === 'running' ? describeRunning(course.steps) : judgeEnd(job, standing)),
+    title: repair?.action ?? repair?.title ?? job.title,
+    href: paths.job(job.id),
+    job: job.id,
+    steps: course.steps,
+    standing,
+  }
+  const asked = course.steps.find(
+    ({ state, approval }) => state === 'running' && approval,
+  )?.approval
+  const awaited = app.safety.approvals.current(asked ?? 0)
+  if (awaited?.state === 'open') {
+    progress.text = `This step needs an approval: ${actionWords(visibleTo(callerIn(c), awaited))}`
+    progress.button = { text: 'Review', path: paths.approval(awaited.id), isPage: true }
+  }
+  if (job.needsAttention && !repair) progress.button = buttonOf(app.jobs, job)
+  return sendProgress(c, progress)
+}
+
+const SIGNS: Record<Action['state'], Progress['sign']> = {
+  running: 'working',
+  done: 'proven',
+  warnings: 'attention',
+  unknown: 'attention',
+  failed: 'failed',
+  stopped: 'off',
+}
+
+/** An action that has only started a job has no result of its own. */
+export const sendActionProgress = (c: Ctx, app: AppContext, action: Action) => {
+  const job = app.jobs.find(action.job ?? 0)
+  if (job) return sendJobProgress(c, app, job)
+  const { id, state, seen, text, output, target, approval } = action
+  const { plan } = app.safety.approvals.find(approval ?? 0) ?? {}
+  const result = (state === 'done' && seen) || text || state
+  return sendProgress(c, {
+    title: actionWords(visibleTo(callerIn(c), { ...action, plan })),
+    href: paths.action(id),
+    sign: SIGNS[state],
+    text: state === 'running' ? 'Jarvis is working on it.' : result,
+    steps: [],
+    output,
+    standing: readStanding(app, target, undefined),
+  })
+}

@@ -1,0 +1,73 @@
+/** Ties a job to its repair and to its incident. */
+import { visibleTo } from '../../lib/base/hidden-commands.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
+import type { Job } from '../../lib/jobs/types.ts'
+import { inputOf } from '../../lib/outages/plan.ts'
+import { RUNBOOK_JOB } from '../../lib/runbooks/job.ts'
+import { actionOf, approvalOf } from '../../lib/runbooks/tool-step.ts'
+import type { Approval } from '../../lib/safety/approvals.ts'
+import type { Requester } from '../../lib/tools/action-store.ts'
+import type { JobCourse, Standing } from '../../views/jobs/progress.ts'
+import type { RouteServices } from '../context.ts'
+
+/** A job is looked for among this many of the newest repairs. */
+const MOST_REPAIRS = 100
+
+const listSaved = ({ jobs }: RouteServices, job: Job): unknown[] =>
+  job.kind === RUNBOOK_JOB ? job.steps.map(({ name }) => jobs.saved(job.id, name)) : []
+
+/** Finds, for each step of a repair, the job that does its work, such as a restore. */
+const listInnerJobs = (app: RouteServices, job: Job): (Job | undefined)[] =>
+  listSaved(app, job).map((saved) =>
+    app.jobs.find(app.tools.action(actionOf(saved) ?? 0)?.job ?? 0),
+  )
+
+/** Returns the job itself if it is a repair, or else the repair that has started it. */
+export const findRepair = (app: RouteServices, job: Job): Job | undefined => {
+  if (job.kind === RUNBOOK_JOB) return job
+  return app.jobs
+    .list({ kind: RUNBOOK_JOB, limit: MOST_REPAIRS })
+    .filter(({ id, endedAt = job.startedAt }) => id < job.id && endedAt >= job.startedAt)
+    .find((repair) => listInnerJobs(app, repair).some((inner) => inner?.id === job.id))
+}
+
+export const readCourse = (app: RouteServices, job: Job, reader: Requester): JobCourse => {
+  const inner = listInnerJobs(app, job)
+  return {
+    steps: job.steps.flatMap((step, i) => inner[i]?.steps ?? step),
+    approvals: listSaved(app, job)
+      .flatMap((saved) => app.safety.approvals.current(approvalOf(saved) ?? 0) ?? [])
+      .map((approval) => visibleTo(reader, approval)),
+  }
+}
+
+const followMerges = (app: RouteServices, id: number): Incident | undefined => {
+  const incident = app.incidents.find(id)
+  const cause = incident?.end?.cause
+  return cause?.is === 'merged' ? followMerges(app, cause.into) : incident
+}
+
+/** Reads the incident of a repair. Other work gets the outage that is open on its target, if there is one. */
+export const readStanding = (
+  app: RouteServices,
+  target: string,
+  job: Job | undefined,
+): Standing | undefined => {
+  const { incidents } = app
+  const repair = job && findRepair(app, job)
+  const id = repair
+    ? inputOf(repair).incident
+    : incidents.problemsOf(target).find(({ outage, severity }) => outage || severity === 'crit')
+        ?.incident
+  const incident = id === undefined ? undefined : followMerges(app, id)
+  if (!incident) return undefined
+  return {
+    incident,
+    isOfRepair: repair !== undefined,
+    isPresent: incidents.active().some((one) => one.id === incident.id),
+    step: incidents.problemsOf(incident.object).find((one) => one.incident === incident.id)?.step,
+  }
+}
+
+export const findWaitingJob = ({ jobs }: RouteServices, { plan }: Approval): Job | undefined =>
+  jobs.find(Number(plan.job ?? 0))

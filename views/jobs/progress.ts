@@ -1,0 +1,120 @@
+/** What follows a click: the steps, the result, and the next button. */
+import { html } from 'hono/html'
+import { nameRefusal, withoutPaths } from '../../lib/base/account/actions.ts'
+import { titleOf } from '../../lib/base/account/incidents.ts'
+import { stepTitle } from '../../lib/base/display-names.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
+import type { Job, StepRow } from '../../lib/jobs/types.ts'
+import type { NextStep } from '../../lib/problems/problems.ts'
+import type { FindingButton } from '../../lib/problems/types.ts'
+import type { Approval } from '../../lib/safety/approvals.ts'
+import { whenOf } from '../cluster/time-range.ts'
+import { actionWords } from '../components/action-labels.ts'
+import { button } from '../components/button.ts'
+import { glyph, type State } from '../components/icons.ts'
+import { panel } from '../components/panel.ts'
+import { shown } from '../components/safe-text.ts'
+import { stepButton } from '../incidents/remedy.ts'
+import type { Html } from '../layout.ts'
+import { listingFigure, shownListing } from '../safety/listings.ts'
+import { signOfStep } from './steps.ts'
+
+/** The steps of a job that a repair has started stand in the place of the step that started it. */
+export type JobCourse = { steps: readonly StepRow[]; approvals: readonly Approval[] }
+
+/** How an incident stands now. Without `isOfRepair`, it only shares its object with the work. */
+export type Standing = {
+  incident: Incident
+  isOfRepair: boolean
+  isPresent: boolean
+  step: NextStep | undefined
+}
+
+export type Progress = {
+  title: string
+  /** The dialog reads the next state from this address. */
+  href: string
+  sign: Extract<State, 'working' | 'proven' | 'attention' | 'failed' | 'off'>
+  text: string
+  steps: readonly StepRow[]
+  job?: number
+  output?: string | undefined
+  /** The next button of the job itself. */
+  button?: FindingButton
+  standing: Standing | undefined
+}
+
+/** A repair numbers its steps, and those numbers are wrong among the steps of its inner job. */
+export const nameStep = (step: StepRow): string => stepTitle(step).replace(/^\d+\. /, '')
+
+const stepItem = (step: StepRow): Html => {
+  const isTold = step.state === 'running' ? !step.approval : step.hasFailed
+  return html`<li data-state="${step.state}">${glyph(...signOfStep(step))}<div>${shown(nameStep(step))}${isTold && step.text ? html`<p>${shown(step.text)}</p>` : ''}</div></li>`
+}
+
+const stepList = (steps: readonly StepRow[]): Html =>
+  html`<ol class="job-steps">${steps.map(stepItem)}</ol>`
+
+const stopForm = (job: number): Html =>
+  html`<form method="post" action="${paths.jobAction(job, 'cancel')}">${button({ text: 'Stop this job', asks: true })}</form>`
+
+/** Says what the incident needs next, with its buttons. */
+export const nextOfIncident = ({ incident, step, isPresent }: Standing): Html | '' => {
+  if (!isPresent) return ''
+  const { button: main, otherButton: other, besideButton } = step ?? {}
+  const advice = (main && besideButton) ?? incident.nextStep
+  return html`<p>${shown(advice, '')}</p><div class="steps">${main ? stepButton(incident, main, true) : ''}${other ? stepButton(incident, other, false) : ''}</div>`
+}
+
+const nextOf = ({ sign, standing, button: own, title }: Progress): Html | '' => {
+  if (own)
+    return html`<div class="steps">${stepButton({ name: title, severity: 'warn' }, own)}</div>`
+  if (sign === 'working' || !standing?.isPresent) return ''
+  return html`<p><strong>Still open: ${shown(titleOf(standing.incident))}</strong></p>${nextOfIncident(standing)}`
+}
+
+/** The dialog replaces each child of the card that has changed, so their number and order are fixed. */
+export const progressCard = (progress: Progress): Html => {
+  const { title, href, sign, text, steps, job, output, standing } = progress
+  const isRunning = sign === 'working'
+  const mayChange = isRunning || standing?.isPresent
+  return html`<section class="progress" id="progress" data-is="${sign}"${mayChange ? html` data-next="${href}"` : ''} aria-labelledby="progress-title">
+<h2 id="progress-title">${shown(title)}</h2>
+<p class="job-end" role="status">${glyph(sign)}<span>${shown(withoutPaths(text))}</span></p>
+<div>${steps.length > 0 ? stepList(steps) : ''}${output ? listingFigure(shownListing({ title: 'Output', lines: output.split('\n') })) : ''}</div>
+<div class="next" aria-live="polite">${nextOf(progress)}</div>
+<div class="steps"><form method="dialog">${button({ text: isRunning ? 'Close and let it run' : 'Close' })}</form>${job && isRunning ? stopForm(job) : ''}${standing ? html`<a href="${paths.incident(standing.incident.id)}">View incident</a>` : ''}${job ? html`<a href="${paths.job(job)}">View log</a>` : ''}</div>
+</section>`
+}
+
+type Repair = {
+  now: number
+  timeZone: string
+  mayAct: boolean
+  reader?: string | undefined
+  job?: Job | undefined
+  course?: JobCourse | undefined
+}
+
+const decisionLine = (approval: Approval, m: Repair): Html | '' => {
+  const { id, state, endedBy, endedAt } = approval
+  if (!endedBy || endedAt === undefined) return ''
+  const decision = state === 'denied' ? nameRefusal(approval) : 'Approved'
+  return html`<p class="job-end"><span>${decision} by ${endedBy === m.reader ? 'you' : shown(endedBy)}, ${whenOf(endedAt, m)}: <a href="${paths.approval(id)}">${actionWords(approval)}</a></span></p>`
+}
+
+/** The newest repair of an incident, for the page of that incident. */
+export const repairPanel = (m: Repair): Html | '' => {
+  const { job, course, now, mayAct } = m
+  if (!job || !course) return ''
+  const isRunning = job.state === 'running'
+  return panel({
+    id: 'repair',
+    title: isRunning ? 'Repair' : 'Last repair',
+    state: 'fresh',
+    now,
+    limit: Number.POSITIVE_INFINITY,
+    body: html`${course.approvals.map((one) => decisionLine(one, m))}${stepList(course.steps)}${isRunning && mayAct ? html`<div class="steps">${stopForm(job.id)}</div>` : ''}`,
+  })
+}
