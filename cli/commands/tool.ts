@@ -4,7 +4,7 @@
  */
 
 import { seconds, sleep } from '../../lib/base/clock.ts'
-import { tierLabels } from '../../lib/base/display-names.ts'
+import { tierLabels, withoutPlan } from '../../lib/base/display-names.ts'
 import { AppError, toAppError } from '../../lib/base/errors.ts'
 import { clean } from '../../lib/base/log.ts'
 import type { Tier } from '../../lib/base/tools/types.ts'
@@ -202,7 +202,7 @@ const printPlan = (planned: Planned, { values }: Args, io: Io): number => {
               `  undo      ${plan.undo}`,
             ]
           : []),
-        `  verdict   ${tierLabels[verdict.tier]}, ${verdict.verdict} (${verdict.rule}): ${verdict.reason}`,
+        `  verdict   ${tierLabels[withoutPlan(verdict.tier)]}, ${verdict.verdict} (${verdict.rule}): ${verdict.reason}`,
         ...(whyNot === null ? [] : [`  but       ${whyNot}`]),
         ...(verdict.next ? [`  next      ${verdict.next}`] : []),
       ]

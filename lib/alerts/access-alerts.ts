@@ -1,7 +1,9 @@
 /** What people hear of approvals and logins. */
+
 import { actionName } from '../base/action-names.ts'
 import { minutes } from '../base/clock.ts'
 import type { Bus } from '../base/event-bus.ts'
+import { QUESTION_MS } from '../base/limits.ts'
 import { UPDATE_SCHEDULE } from '../base/requester.ts'
 import { harmless } from '../base/sanitize.ts'
 import { paths } from '../base/urls.ts'
@@ -46,14 +48,17 @@ export const listenForAccess = (options: Options): (() => void)[] => {
   }
 
   return [
-    bus.on('approval.requested', ({ id, label, tool, by, isByPerson, isQuestion, replaces }) => {
-      if (isQuestion) return
+    bus.on('approval.requested', (request) => {
+      const { id, label, tool, by, isByPerson, isQuestion, holdsUpJob, replaces } = request
+      // A forgotten question would otherwise keep Jarvis from other repairs of its incident for a day, in silence.
+      if (isQuestion && !holdsUpJob) return
       // Its own message has the link, and wakes nobody.
       if (by === UPDATE_SCHEDULE && !isByPerson) return
       const action = harmless(actionName({ tool, label }))
       const isOwn = by === 'Jarvis' && !isByPerson
       // A new plan is usually made because a person is looking at the request.
       const isSeen = isByPerson || replaces !== undefined
+      const usualDelay = isSeen ? OWN_REQUEST_MS : isOwn ? PAIRING_MS : 0
       queue(
         {
           topic: 'approval',
@@ -62,7 +67,7 @@ export const listenForAccess = (options: Options): (() => void)[] => {
           text: `Requested by ${harmless(by)}. Open the link to approve or deny it.`,
           url: link(paths.approval(id)),
         },
-        { delay: isSeen ? OWN_REQUEST_MS : isOwn ? PAIRING_MS : 0 },
+        { delay: isQuestion ? QUESTION_MS : usualDelay },
       )
       if (isOwn && !isSeen) options.onOwnRequest(id, action)
     }),

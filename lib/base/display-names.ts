@@ -5,14 +5,18 @@ import type { Tier } from './tools/types.ts'
 export type Risk = 'LOW' | 'MEDIUM' | 'RED'
 
 /** What people read; JSON and the configuration use the keys. */
-export const tierLabels: Record<Tier | Risk, string> = {
+export const tierLabels: Record<Tier | Risk | 'ASKS', string> = {
   GREEN: 'Read-only',
-  YELLOW: 'Reversible',
+  YELLOW: 'Low risk',
   LOW: 'Low risk',
   MEDIUM: 'Medium risk',
   RED: 'High risk',
+  ASKS: 'Needs approval',
   BLACK: 'Forbidden',
 }
+
+/** Only a plan tells how much a RED action risks, so a tier without its plan says no more than that it asks. */
+export const withoutPlan = (tier: Tier): Tier | 'ASKS' => (tier === 'RED' ? 'ASKS' : tier)
 
 export const stepTitle = (step: { name: string; title?: string | undefined }): string =>
   step.title ?? step.name

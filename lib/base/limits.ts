@@ -35,3 +35,6 @@ export const amountOf = ({ most, unit }: Omit<Limit, 'of'>): string => {
 
 /** `the limit for a form is 64 KiB`. */
 export const limitText = (limit: Limit): string => `the limit for ${limit.of} is ${amountOf(limit)}`
+
+/** After this time, the person who was asked a question has probably walked away, and it counts as a pending approval. */
+export const QUESTION_MS = 15 * 60_000

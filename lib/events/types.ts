@@ -141,6 +141,8 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     isByPerson?: boolean
     /** The person who has clicked may approve it, and no job waits for it. */
     isQuestion?: boolean | undefined
+    /** A job waits for the answer to this question. */
+    holdsUpJob?: boolean
     /** The request whose plan had changed. */
     replaces?: number | undefined
   }

@@ -3,9 +3,11 @@
  * confirmation for two minutes; confirming checks it once more and works exactly once. A request
  * whose plan has changed meanwhile ends, and a new one with the new plan takes its place.
  */
+
 import { createHash, randomBytes } from 'node:crypto'
 import { type Clock, hours, seconds } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
+import { QUESTION_MS } from '../base/limits.ts'
 import { clean } from '../base/log.ts'
 import type { Db } from '../db/db.ts'
 import { rankOf, type Tier } from './tiers.ts'
@@ -22,8 +24,8 @@ export type Approval = {
   target: string
   label: string
   /**
-   * What will run, what it affects, and how to undo it. Three fields are about the request: `tainted`,
-   * the sentence `whyAsked`, and the `job` that waits for it.
+   * What will run, what it affects, and how to undo it. Four fields are about the request: `tainted`,
+   * `isQuestion`, the sentence `whyAsked`, and the `job` that waits for it.
    */
   plan: Record<string, unknown>
   /** The reason given by the requester, shown last and marked as theirs. */
@@ -101,6 +103,8 @@ export type Approvals = {
   /** Open requests, oldest first. */
   waiting(): Approval[]
   countWaiting(): number
+  /** Counts those that pages announce, which leaves out the open questions. */
+  countAnnounced(): number
   /** Requests that are no longer open, the last one to end first. */
   ended(limit: number): Approval[]
   list(limit: number): Approval[]
@@ -232,7 +236,7 @@ export const createApprovals = ({ db, clock, canonical }: Options): Approvals =>
 
   /** `old` may carry other arguments than its stored row. */
   const replace = (old: Row, now: Omit<Rechecked, 'verdict' | 'reason'>): Row => {
-    const { tainted, whyAsked, job } = decodeApproval(old).plan
+    const { tainted, whyAsked, job, isQuestion } = decodeApproval(old).plan
     const isHigher = rankOf(now.tier) > rankOf(old.tier as Tier)
     return db.tx(() => {
       if (close(old.id, 'void', 'its plan has changed') !== 1)
@@ -254,6 +258,7 @@ export const createApprovals = ({ db, clock, canonical }: Options): Approvals =>
             ...now.plan,
             tainted,
             job,
+            isQuestion,
             whyAsked: isHigher ? now.plan.whyAsked : whyAsked,
           }),
           stateHash: sha256(now.targetState),
@@ -303,6 +308,12 @@ export const createApprovals = ({ db, clock, canonical }: Options): Approvals =>
       db.first<{ n: number }>(
         "select count(*) as n from approvals where state = 'open' and expires_at > ?",
         [clock.now()],
+      )!.n,
+    countAnnounced: () =>
+      db.first<{ n: number }>(
+        `select count(*) as n from approvals where state = 'open' and expires_at > ?
+           and (asked_at <= ? or json_extract(plan, '$.isQuestion') is null)`,
+        [clock.now(), clock.now() - QUESTION_MS],
       )!.n,
     ended: (limit) =>
       db

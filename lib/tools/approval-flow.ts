@@ -108,7 +108,8 @@ export const createApprovalFlow = (options: Options) => {
     const { id, tool, target, label, askedBy: by, askedKind, plan, replaces } = approval
     const isByPerson = askedKind === 'person'
     const isQuestion =
-      isByPerson && !plan.job && caller?.name === by && hasRoleToApprove(approval, caller)
+      plan.isQuestion === true ||
+      (isByPerson && !plan.job && caller?.name === by && hasRoleToApprove(approval, caller))
     bus.emit('approval.requested', {
       id,
       tool,
@@ -117,9 +118,24 @@ export const createApprovalFlow = (options: Options) => {
       by,
       isByPerson,
       isQuestion,
+      ...(isQuestion && plan.job !== undefined && { holdsUpJob: true }),
       replaces,
     })
     if (replaces !== undefined) announceEnd(replaces, 'Jarvis')
+  }
+
+  /** A later step of a job may ask when nobody looks, and requests that share a card are reviewed from a list. */
+  const isAnsweredAtOnce = (
+    tool: ActionTool,
+    prepared: PreparedAction,
+    request: ToolRequest,
+  ): boolean => {
+    const { caller, card } = request
+    const asked = { tool: tool.name, typed: prepared.typed, plan: planOf(prepared) }
+    if (caller.kind !== 'person' || card || !hasRoleToApprove(asked, caller)) return false
+    const job = jobOf(request)
+    if (job === undefined) return caller.session !== undefined && !caller.via
+    return options.clusterJobs?.jobs.find(job)?.steps[0]?.state === 'running'
   }
 
   /** Creates the approval request. The same call by the same caller with the same plan reuses the open one. */
@@ -142,6 +158,7 @@ export const createApprovalFlow = (options: Options) => {
         tainted: tainted || undefined,
         whyAsked: verdict.reason,
         job: jobOf(request),
+        isQuestion: (!tainted && isAnsweredAtOnce(tool, prepared, request)) || undefined,
       },
       reason: request.reason === undefined ? undefined : clean(request.reason).slice(0, 1000),
       tier: verdict.tier,

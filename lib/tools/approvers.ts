@@ -32,8 +32,10 @@ export const roleToApprove = ({
   return isForAdmins || scopeFor(known) === 'admin' ? 'admin' : 'operate'
 }
 
-export const hasRoleToApprove = (approval: Approval, { scope }: Requester): boolean =>
-  scope === 'admin' || scope === roleToApprove(approval)
+export const hasRoleToApprove = (
+  approval: Pick<Approval, 'tool' | 'typed' | 'plan'>,
+  { scope }: Requester,
+): boolean => scope === 'admin' || scope === roleToApprove(approval)
 
 /** The error if this person may not approve the request; undefined if they may. */
 export const whyNotApprove = (

@@ -13,6 +13,7 @@ import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.
 import { OWN_TAG } from '../../lib/environments/build/ownership.ts'
 import { whyNot } from '../../lib/proxmox/guest-actions.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
+import { isOpenQuestion } from '../../lib/safety/questions.ts'
 import { riskOf } from '../../lib/safety/risk.ts'
 import type { Safety } from '../../lib/safety/safety.ts'
 import { selectDown } from '../../views/checks/down.ts'
@@ -123,8 +124,18 @@ export const extraOf = (
       const approval = id === undefined ? undefined : safety.approvals.current(id)
       return approval?.state === 'open' ? approval.id : undefined
     },
-    waiting: openOnly ? waitingOf(safety).map(hideCommand) : valueWithoutSecrets(waitingOf(safety)),
+    ...listRequests(app, openOnly),
   }
+}
+
+const listRequests = (
+  { safety, clock }: PanelContext,
+  openOnly: boolean,
+): Pick<PanelData, 'waiting' | 'requests'> => {
+  const open = safety.approvals.waiting()
+  const lines = open.map(lineOf)
+  const requests = openOnly ? lines.map(hideCommand) : valueWithoutSecrets(lines)
+  return { requests, waiting: requests.filter((_, i) => !isOpenQuestion(open[i]!, clock.now())) }
 }
 
 const claudeOf = ({ claude }: PanelContext) => ({

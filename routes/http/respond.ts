@@ -188,7 +188,7 @@ const unconfirmedFor = (caller: Caller | undefined, { auth }: AppContext) => {
 
 const waitingIn = ({ safety }: AppContext): number => {
   try {
-    return safety.approvals.countWaiting()
+    return safety.approvals.countAnnounced()
   } catch {
     return 0
   }

@@ -8,6 +8,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { isLog } from '../../lib/changes/edit/access.ts'
 import { readNewError } from '../../lib/changes/revert/new-error.ts'
 import { quoteError, readServiceError } from '../../lib/incidents/service-log.ts'
+import type { Approval } from '../../lib/safety/approvals.ts'
 import { type Excerpt, type FileEditor, fileEditorPage } from '../../views/incidents/file-editor.ts'
 import { actionOutcomes, answerAction, guestArgs, patienceFor } from '../cluster/actions.ts'
 import * as schemas from '../cluster/schemas.ts'
@@ -15,9 +16,9 @@ import type { AppContext } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
 import { maybe, whole } from '../http/fields.ts'
 import { guestIn } from '../http/find-or-404.ts'
-import { callerIn } from '../http/request.ts'
+import { callerIn, isPerson } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
-import { sendPage } from '../http/respond.ts'
+import { formOf, sendPage } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 
 const MOST_LINES = 300_000
@@ -81,6 +82,14 @@ const buildEditor = async (
   }
 }
 
+const isOwnEdit = (c: Ctx, edit: Approval, vmid: string, path: string): boolean =>
+  isPerson(c) &&
+  edit.tool === 'guest_file_edit' &&
+  edit.askedKind === 'person' &&
+  edit.askedBy === callerIn(c).name &&
+  edit.target === keyOf('guest', vmid) &&
+  edit.args.path === path
+
 const editorRoute = {
   path: paths.fileEditor(':vmid'),
   scope: 'admin',
@@ -97,13 +106,25 @@ export const showFileEditor = route(
     ...editorRoute,
     method: 'get',
     summary: 'The configuration files of a guest, and the masked text of one of them.',
-    query: () => z.object({ path: maybe(200), ...placeFields() }),
+    query: () =>
+      z.object({
+        path: maybe(200),
+        ...placeFields(),
+        draft: whole(1, 2 ** 31)
+          .optional()
+          .meta({ description: 'Your cancelled request, whose text the form gets back.' }),
+      }),
     response: () => z.object({ files: z.array(z.string()), passage: z.string().nullable() }),
     types: pageTypes,
   },
-  async ({ c, params: { vmid }, query: { path, from = 1, service }, send }, app) => {
+  async ({ c, params: { vmid }, query: { path, from = 1, service, draft }, send }, app) => {
     const editor = await buildEditor(c, app, vmid, service)
     if (path) editor.excerpt = await readExcerpt(c, app, vmid, path, from)
+    const edit = app.safety.approvals.find(draft ?? 0)
+    if (editor.excerpt && edit && isOwnEdit(c, edit, editor.vmid, editor.excerpt.path)) {
+      editor.excerpt.passage = String(edit.args.passage)
+      editor.excerpt.replacement = String(edit.args.replacement)
+    }
     return send({
       html: () => fileEditorPage(editor),
       text: () => editor.excerpt?.passage ?? editor.files.join('\n'),
@@ -143,6 +164,11 @@ export const editFile = route(
       caller,
       waitMs: patienceFor(c),
     })
+    // Without JavaScript, nothing has cancelled the question from which the person went back to the editor.
+    if (result.approval && formOf(c) === 'html')
+      for (const older of app.safety.approvals.waiting())
+        if (older.id !== result.approval.id && isOwnEdit(c, older, vmid, edit.path))
+          app.tools.deny(older.id, caller)
     return answerAction(c, result, () => '', paths.guest(vmid))
   },
 )

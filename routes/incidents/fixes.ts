@@ -41,7 +41,7 @@ export const manualFix = (
     const key = createHash('sha256')
       .update(JSON.stringify([tool, args]))
       .digest('base64url')
-    return { tool, args, key }
+    return { tool, args, key, isReading: found.isReading }
   }
   return {
     why: runbooks.planFor(problem) ? undefined : why,

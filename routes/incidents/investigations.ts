@@ -10,6 +10,7 @@ import { patienceFor } from '../cluster/actions.ts'
 import { text, whole } from '../http/fields.ts'
 import { idFrom } from '../http/request.ts'
 import { route } from '../http/route.ts'
+import { isInPlace } from '../jobs/progress.ts'
 
 const common = {
   method: 'post',
@@ -73,8 +74,9 @@ export const requestFix = route(
       throw new AppError('conflict', 'This fix is no longer proposed, or it needs an admin.', {
         next: 'Open the incident again.',
       })
-    const { error, approval } = await tools.call({ ...call, caller, waitMs: patienceFor(c) })
+    const { data, error, approval } = await tools.call({ ...call, caller, waitMs: patienceFor(c) })
     if (error) throw error
+    if (data?.job && !approval && isInPlace(c)) return c.redirect(paths.job(Number(data.job)), 303)
     return done(...goTo(approval ? paths.approval(approval.id) : paths.incident(incident)))
   },
 )

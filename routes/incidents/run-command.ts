@@ -1,4 +1,5 @@
 /** The button of a command that an incident prints. */
+
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -9,6 +10,7 @@ import { actionDone } from '../cluster/schemas.ts'
 import { text } from '../http/fields.ts'
 import { formOf, sendPage } from '../http/respond.ts'
 import { route } from '../http/route.ts'
+import { isInPlace } from '../jobs/progress.ts'
 import { manualFix } from './fixes.ts'
 import { find } from './incidents.ts'
 
@@ -43,7 +45,13 @@ export const runCommand = route(
       })
     const { tool, args } = command.call
     const result = await app.tools.call({ tool, args, caller, waitMs: patienceFor(c) })
-    if (formOf(c) !== 'html' || result.error || result.approval || result.state === 'running')
+    if (
+      formOf(c) !== 'html' ||
+      isInPlace(c) ||
+      result.error ||
+      result.approval ||
+      result.state === 'running'
+    )
       return answerAction(c, result, () => '', back)
     return sendPage(c, app, outputPage(incident, command, outputOf(result), app.clock.now()))
   },

@@ -8,13 +8,14 @@ import { seconds } from '../../lib/base/clock.ts'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { dateTime } from '../../lib/base/format.ts'
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
+import { parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Approval, OpenedCard } from '../../lib/safety/approvals.ts'
 import { whyNotApprove } from '../../lib/tools/approvers.ts'
 import type { Result } from '../../lib/tools/types.ts'
 import { actionWords } from '../../views/components/action-labels.ts'
 import { stillThere } from '../../views/components/approval-card.ts'
-import { nearestPage, approvals as panel } from '../../views/panels/approvals.ts'
+import { nearestPage, approvals as panel, questionList } from '../../views/panels/approvals.ts'
 import {
   type ApprovalPage,
   approvalJson,
@@ -107,7 +108,11 @@ const listOf = (c: Ctx, app: AppContext, wantedPage = 1): ApprovalsPage => {
   return {
     now: clock.now(),
     timeZone: config.timeZone,
-    panel: { html: () => panel.html({ ...model(), page }), text: () => panel.text(model()) },
+    panel: {
+      html: () => panel.html({ ...model(), page }),
+      questions: () => questionList(model()),
+      text: () => panel.text(model()),
+    },
     page,
     waiting,
     ended: safety.approvals
@@ -441,8 +446,14 @@ const isOwnClick = (c: Ctx, approval: Approval): boolean => {
 }
 
 /** A card that is shown again has itself as its Referer, and no page to return to. */
-const findPageOfClick = (c: Ctx): string => {
+const findPageOfClick = (c: Ctx, { id, tool, target, args }: Approval): string => {
   const page = backTo(c, undefined)
+  const { ref } = parseKey(target)
+  // The editor takes the typed text back from the request.
+  if (tool === 'guest_file_edit' && page.startsWith(paths.fileEditor(ref))) {
+    const query = Object.fromEntries(new URLSearchParams(page.split('?')[1]))
+    return paths.fileEditor(ref, { ...query, path: String(args.path), draft: id })
+  }
   return page.startsWith(`${paths.approvals()}/`) ? paths.hud() : page
 }
 
@@ -466,7 +477,7 @@ const pageOf = (c: Ctx, app: AppContext, approval: Approval): ApprovalPage => {
     until: dateTime(a.expiresAt, config.timeZone),
     may: isPerson(c),
     incident: readStanding(app, a.target, findWaitingJob(app, approval))?.incident.id,
-    back: isQuestion ? findPageOfClick(c) : undefined,
+    back: isQuestion ? findPageOfClick(c, a) : undefined,
     ...(isOpen
       ? {
           evidence:

@@ -64,20 +64,12 @@ approvals('a delete is requested on one device, approved on another, shown on bo
   await desk.page.click('#action-delete button')
   await desk.page.waitForSelector('dialog[open] .question[data-risk="RED"]')
   assert.match(await textOf(desk.page, '#approval'), 'Delete 100 Ubuntu-Desktop')
-  await showsWithin(
-    jarvis,
-    AT_ONCE,
-    screen.page,
-    `document.querySelector('#sentence').textContent.includes('approval')`,
-  )
-  await showsWithin(
-    jarvis,
-    AT_ONCE,
-    screen.page,
-    `document.querySelector('.bar .waits b').textContent === '1'`,
-  )
+  await screen.page.reload()
+  await isLive(screen.page)
+  assert.is(await screen.page.locator('.waiting, .bar .waits:visible').count(), 0)
 
   const phone = await takePhone(browser, jarvis)
+  await phone.page.goto(`${jarvis.url}/approvals`)
   await phone.page.click('.waiting button')
   await phone.page.waitForSelector('.question')
   const verb = phone.page.locator('#approval-verb')
@@ -88,9 +80,9 @@ approvals('a delete is requested on one device, approved on another, shown on bo
   const wide = await phone.page.evaluate('document.documentElement.scrollWidth')
   assert.is(wide, 360, 'no sideways scrolling')
   await verb.click()
-  await phone.page.waitForSelector('.approval.over')
+  await phone.page.waitForSelector('#progress')
   await jarvis.clock.pass(NEXT_POLL)
-  await holds(phone.page, `document.querySelector('.outcome').textContent.includes('is deleted')`)
+  await holds(phone.page, `document.querySelector('#progress').textContent.includes('is deleted')`)
   await showsWithin(jarvis, NEXT_POLL, screen.page, `!document.getElementById('guest-100')`)
   await showsWithin(jarvis, AT_ONCE, screen.page, `document.querySelector('.bar .waits').hidden`)
 
@@ -102,8 +94,8 @@ approvals('a delete is requested on one device, approved on another, shown on bo
   // The first card is no longer valid, in any session.
   await desk.page.fill('#approval-typed', '100')
   await desk.page.click('#approval-verb')
-  await desk.page.waitForSelector('.approval.over .outcome')
-  assert.match(await textOf(desk.page, '.outcome'), 'is deleted')
+  await desk.page.waitForSelector('#progress')
+  assert.match(await textOf(desk.page, '#progress'), 'is deleted')
   assert.equal(screen.said, [])
 })
 
@@ -147,21 +139,20 @@ approvals('a card expires after two minutes, keeps its text, and can be reopened
   assert.is(await page.evaluate(`document.querySelectorAll('[name="nonce"]').length`), 0)
   await page.click('.again button')
   await page.waitForSelector('#approval[data-until]:not(.over)')
-  await page.click('.refuse')
-  await page.waitForSelector('#panel-approvals')
-  assert.match(await textOf(page, '#ended'), 'Denied by alice.')
+  await page.click('.asked .refuse')
+  await page.waitForSelector('#ended:has-text("Denied by alice.")')
 })
 
-approvals('the page of an approval follows its action to the end', async ({ browser, jarvis }) => {
+approvals('the dialog follows an action to the end', async ({ browser, jarvis }) => {
   jarvis.lab.world.guest(302)!.ignoresShutdown = true
   const { page, said } = await sitDown(browser, jarvis, '/guests/302')
   await page.click('form[action="/guests/302/shutdown"] button')
   await page.click('#approval-verb')
-  await page.waitForSelector('.outcome .g-working')
+  await page.waitForSelector('#progress .g-working')
   await page.evaluate('window.stayed = true')
   // Proxmox gives up after a minute.
   await jarvis.clock.pass(seconds(70))
-  await holds(page, `document.querySelector('.outcome .g-failed')`)
+  await holds(page, `document.querySelector('#progress .g-failed')`)
   assert.is(await page.evaluate('window.stayed'), true)
   assert.equal(said, [])
   jarvis.lab.world.guest(302)!.ignoresShutdown = false

@@ -47,7 +47,7 @@ failed('its button starts the guest that it left off', async ({ browser, jarvis 
     assert.match(await page.locator(button).first().textContent(), 'Start it')
   }
   await page.click(button)
-  await page.waitForURL(({ pathname }) => pathname === '/jobs')
+  await page.waitForSelector('dialog[open] #progress')
   await jarvis.clock.pass(seconds(45))
   await page.goto(jarvis.url + incident)
   await holds(page, `document.body.textContent.includes('resolved after ')`)

@@ -61,6 +61,12 @@ export const openOwner = async () => {
       setBusy(true)
       await follow(demo, url, effort).finally(() => setBusy(false))
     },
+    context,
+    /** Time passes at its real pace while `work` uses the browser. */
+    use<Result>(work: () => Promise<Result>): Promise<Result> {
+      setBusy(true)
+      return work().finally(() => setBusy(false))
+    },
     /** Closes the page, and returns what its dialog has said in the end. */
     async leave() {
       setBusy(true)

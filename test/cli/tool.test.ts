@@ -42,7 +42,7 @@ tool('it plans, runs, is refused, waits for an approval; a password makes it a p
 
       const plan = await use('guest_shutdown', '--vmid=303', '--dry-run')
       assert.is(plan.code, 0, plan.out + plan.err)
-      assert.match(plan.out, /verdict +Reversible, run \(level\)/)
+      assert.match(plan.out, /verdict +Low risk, run \(level\)/)
       assert.match(plan.out, /POST .*303.*shutdown/)
       const risky = await use('guest_shutdown', '--vmid=302', '--dry-run', '--json')
       assert.is(risky.code, 1)
@@ -96,7 +96,7 @@ tool('it plans, runs, is refused, waits for an approval; a password makes it a p
           answers: [alice.password],
         },
       )
-      assert.match(auditLog.out, /Reversible, run \(consent\)/)
+      assert.match(auditLog.out, /Low risk, run \(consent\)/)
       assert.is(auditLog.code, 1, 'it runs already')
     })
   }),

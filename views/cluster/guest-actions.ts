@@ -1,7 +1,7 @@
 /** The actions of a guest as forms; a disabled one shows its reason. */
 
 import { html } from 'hono/html'
-import { tierLabels } from '../../lib/base/display-names.ts'
+import { tierLabels, withoutPlan } from '../../lib/base/display-names.ts'
 import { dateTime } from '../../lib/base/format.ts'
 import { type GuestAction, paths } from '../../lib/base/urls.ts'
 import { type TierName, tierBadge } from '../components/badge.ts'
@@ -157,7 +157,7 @@ const disabledButton = (verb: GuestAction): Html =>
 const action = (d: ActionStore, { verb, tier, whyNot }: Offer, m: Moment): Html => {
   const against = whyNot ?? nowhere(d, verb)
   return against === undefined
-    ? html`<li>${formOf(d, verb)}<span>${fieldOf(d, verb, m)}${tier === 'YELLOW' ? '' : tierBadge(tier)}${labels[verb].words}</span></li>`
+    ? html`<li>${formOf(d, verb)}<span>${fieldOf(d, verb, m)}${tier === 'YELLOW' ? '' : tierBadge(withoutPlan(tier))}${labels[verb].words}</span></li>`
     : html`<li>${disabledButton(verb)}<span id="action-${verb}-why">${shown(against)}</span></li>`
 }
 
@@ -208,6 +208,6 @@ export const actionLines = (d: ActionStore): string[] => [
     const how = against
       ? `not now: ${shown(against)}`
       : `POST ${paths.guestAction(d.vmid, verb)}${field ? ` ${field}` : ''}`
-    return [`  ${text.padEnd(9)}  ${tierLabels[offer.tier].padEnd(10)}  ${how}`]
+    return [`  ${text.padEnd(9)}  ${tierLabels[withoutPlan(offer.tier)].padEnd(14)}  ${how}`]
   }),
 ]

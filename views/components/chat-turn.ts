@@ -5,6 +5,7 @@
 
 import { html } from 'hono/html'
 import type { Risk } from '../../lib/base/display-names.ts'
+import { withoutPlan } from '../../lib/base/display-names.ts'
 import { dollars, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Evidence } from '../../lib/chat/evidence.ts'
@@ -136,7 +137,7 @@ const MOST_SHOWN = 4000
 
 const callLine = (c: CallView): Html =>
   html`<details id="call-${c.id}"
-  class="call"><summary>${c.tier ? tierBadge(c.risk ?? c.tier) : ''}${c.title ? html`<span>${c.title}</span>` : html`<code>${cut(shown(c.tool), 40)}${c.target ? ` ${cut(shown(c.target), 60)}` : ''}</code>`}<span
+  class="call"><summary>${c.tier ? tierBadge(c.risk ?? withoutPlan(c.tier)) : ''}${c.title ? html`<span>${c.title}</span>` : html`<code>${cut(shown(c.tool), 40)}${c.target ? ` ${cut(shown(c.target), 60)}` : ''}</code>`}<span
   class="end">${callWords(c)}</span></summary>
 ${c.args && c.args !== '{}' ? html`<pre tabindex="0">${shownLines(c.args.slice(0, MOST_SHOWN))}</pre>` : ''}${
   c.result
@@ -296,7 +297,7 @@ export const endLine = (t: TurnView): string => {
 
 const indented = (text: string) => shownLines(text).replaceAll('\n', '\n        ')
 const callText = ({ tier, risk, tool, target }: CallView) =>
-  `        ${tier ? `[${tierLabels[risk ?? tier]}] ` : ''}${shown(tool)}${target ? ` ${shown(target)}` : ''}`
+  `        ${tier ? `[${tierLabels[risk ?? withoutPlan(tier)]}] ` : ''}${shown(tool)}${target ? ` ${shown(target)}` : ''}`
 const callWordsText = ({ state, took, result }: CallView) =>
   `${signs[state].word}${took === undefined ? '' : `, ${seconds(took)}`}${state === 'done' ? '' : `: ${cut(shown(result, ''), 200)}`}`.replaceAll(
     '\u2009',

@@ -1,10 +1,10 @@
 /** The page that explains signs, risk tiers and keys. */
+
 import { html } from 'hono/html'
-import type { Risk } from '../../lib/base/display-names.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { block } from '../account/block.ts'
 import { head, type PageBody, type Pair } from '../cluster/page-header.ts'
-import { type TierName, tag, tierBadge } from '../components/badge.ts'
+import { type Badge, tag, tierBadge } from '../components/badge.ts'
 import { linkButton } from '../components/button.ts'
 import { glyph, type State } from '../components/icons.ts'
 import type { Html } from '../layout.ts'
@@ -24,19 +24,19 @@ const signs: Record<State, Pair> = {
   proven: ['Done', 'Finished successfully.'],
 }
 
-const tiers: Record<TierName | Risk, string> = {
+const tiers: Record<Badge, string> = {
   GREEN: 'Only reads, and runs at once.',
-  YELLOW: 'Can be undone. Your click runs it; whether Jarvis asks first depends on the level.',
-  LOW: 'Waits for an approval, but can be undone or harms nothing.',
-  MEDIUM: 'May interrupt a guest, but keeps its data. Needs the approval of a person.',
-  RED: 'May lose data or interrupt a node. Needs the approval of a person.',
+  LOW: 'Can be undone, or harms nothing.',
+  MEDIUM: 'Interrupts a guest or cannot be undone, but keeps your data.',
+  RED: 'May lose data or interrupt a node.',
+  ASKS: 'Jarvis asks first, and its question says what is at stake.',
   BLACK: 'Forbidden. Jarvis refuses it for everybody.',
 }
 
 const marks: Row[] = [
   [
     tag({ text: 'protected', icon: 'lock' }),
-    'Others depend on it, so interrupting it has a higher tier.',
+    'Others depend on it, so interrupting it needs an approval.',
   ],
   ['Lit edge', 'The line on top of a panel shrinks when its next reading is late.'],
   ['Level 1 to 5', 'What Jarvis may do unasked: from only looking to repairing at night too.'],
@@ -60,12 +60,12 @@ export const legendPage = (): PageBody => {
     ([state, [name, meaning]]): Row => [html`${glyph(state as State)} ${name}`, meaning],
   )
   const tierRows = Object.entries(tiers).map(
-    ([tier, meaning]): Row => [tierBadge(tier as TierName), meaning],
+    ([tier, meaning]): Row => [tierBadge(tier as Badge), meaning],
   )
   return {
     title: 'Help',
     body: html`${helpStyles()}${head([{ text: 'Help' }], { title: 'Help', right: tour })}
 <div class="help-topics">${block('help-manual', 'Manual', manualContents())}${block('help-signs', 'Signs', list(signRows))}${block('help-marks', 'Marks and words', list(marks))}
-${block('help-tiers', 'Risk tiers', list(tierRows))}${block('help-keys', 'Keys', list(keys))}</div>`,
+${block('help-tiers', 'Risk', list(tierRows))}${block('help-keys', 'Keys', list(keys))}</div>`,
   }
 }

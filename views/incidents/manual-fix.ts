@@ -14,7 +14,9 @@ export type ManualCommand = {
   does: string
   command: string
   /** What its button runs. The page sends only `key`, a digest of the call, so an old page can run no other. */
-  call?: { tool: string; args: Record<string, unknown>; key: string } | undefined
+  call?:
+    | { tool: string; args: Record<string, unknown>; key: string; isReading?: boolean | undefined }
+    | undefined
 }
 
 export type ManualFix = {
@@ -29,7 +31,7 @@ type Fixes = { manual?: ManualFix | undefined; repair?: string | undefined }
 
 const commandRow = ({ id }: Incident, { does, command, call }: ManualCommand): Html => {
   const title = call
-    ? html`<form method="post" action="${paths.incidentCommand(id)}"><input type="hidden" name="key" value="${call.key}">${button({ text: shown(does) })}</form>`
+    ? html`<form method="post" action="${paths.incidentCommand(id)}"><input type="hidden" name="key" value="${call.key}">${button({ text: shown(does), asks: !call.isReading })}</form>`
     : shown(does)
   return html`<dt>${title}</dt><dd><code>${shown(command)}</code></dd>`
 }

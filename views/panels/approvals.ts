@@ -31,8 +31,8 @@ export type WaitingRow = {
   source: PendingApproval
 }
 
-/** HTML shows one `page` of the rows, from 1. Text and JSON have all. */
-type ApprovalsModel = Model<WaitingRow> & { page: number }
+/** HTML shows one `page` of the rows, from 1. Text and JSON have `all`, with the open questions. */
+type ApprovalsModel = Model<WaitingRow> & { page: number; all: Model<WaitingRow> }
 
 const PAGE_SIZE = 20
 
@@ -41,10 +41,16 @@ export const nearestPage = (wanted: number, total: number): number =>
   Math.max(1, Math.min(wanted, Math.ceil(total / PAGE_SIZE)))
 
 const model = (_: ClusterSnapshot, extra: PanelData): ApprovalsModel => {
-  const rows = (extra.waiting ?? []).map((w) => rowOf(w, extra))
+  const { waiting = [], requests = waiting } = extra
+  const announced = buildList(waiting, extra)
+  const all = requests.length === waiting.length ? announced : buildList(requests, extra)
+  return { ...announced, page: 1, all }
+}
+
+const buildList = (requests: readonly PendingApproval[], extra: PanelData): Model<WaitingRow> => {
+  const rows = requests.map((w) => rowOf(w, extra))
   return {
     rows: [...byCard(rows).values()].flat(),
-    page: 1,
     frame: frameOf({
       name: 'approvals',
       title: 'Approvals',
@@ -99,6 +105,14 @@ const listOf = ({ rows, page }: ApprovalsModel): Html => {
   const onPage = byCard(rows.slice((page - 1) * PAGE_SIZE, page * PAGE_SIZE))
   const cards = [...onPage].map(([card, part]) => cardOf(part, all.get(card)!.length))
   return html`<div class="waitings">${cards}</div>${pagerOf(page, rows.length)}`
+}
+
+/** The page of approvals has the open questions too, so that one can be answered on another device. */
+export const questionList = ({ rows, all }: ApprovalsModel): Html | '' => {
+  const announced = new Set(rows.map(({ id }) => id))
+  const questions = all.rows.filter(({ id }) => !announced.has(id)).slice(-PAGE_SIZE)
+  if (questions.length === 0) return ''
+  return html`<section class="others"><h2>Being confirmed now</h2><div class="waitings">${questions.map((row) => waitingRow({ ...row, id: domId('question', row.number) }))}</div></section>`
 }
 
 const pagerOf = (page: number, total: number): Html | '' => {
@@ -162,10 +176,10 @@ export const approvals = {
   model,
   html: (m) => section(m.frame, listOf(m)),
   row: waitingRow,
-  text: (m) => textOf(m.frame, columns, m.rows),
-  json: (m) =>
+  text: ({ all }) => textOf(all.frame, columns, all.rows),
+  json: ({ all }) =>
     jsonOf(
-      m.frame,
-      m.rows.map((r) => waitingJson(r.source)),
+      all.frame,
+      all.rows.map((r) => waitingJson(r.source)),
     ),
 } satisfies Panel<ApprovalsModel>

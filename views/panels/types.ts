@@ -126,6 +126,8 @@ export type PanelData = Moment & {
   asked?: GuestQuery | undefined
   /** What waits for a person, oldest first. */
   waiting?: readonly PendingApproval[] | undefined
+  /** The same with the questions that people have just been asked after their own click. */
+  requests?: readonly PendingApproval[] | undefined
   /** Actions and events since midnight, as far as they are kept. */
   today?: Today | undefined
   /** Costs of models; absent without a model. */

@@ -31,7 +31,7 @@ export type ApprovalsPage = {
   timeZone: string
   /** From 1. Only the first page updates live, because all viewers share the stream. */
   page: number
-  panel: { html(): Html; text(): string }
+  panel: { html(): Html; questions(): Html | ''; text(): string }
   waiting: readonly PendingApproval[]
   ended: readonly EndedApproval[]
 }
@@ -41,7 +41,7 @@ export const approvalsPage = (m: ApprovalsPage): PageBody => ({
   assets: ['approval-pages.css'],
   live: m.page === 1 ? ['approvals'] : [],
   body: html`${head([{ text: 'Approvals' }], { title: 'Approvals', facts: ['Actions that need your approval before they run.'] })}
-${sideBySide([m.panel.html(), endedPanel(m)])}
+${sideBySide([html`${m.panel.questions()}${m.panel.html()}`, endedPanel(m)])}
 ${formLinks([
   { text: 'text', href: paths.approvalsAs('txt') },
   { text: 'JSON', href: paths.approvalsAs('json') },

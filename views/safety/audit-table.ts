@@ -1,6 +1,8 @@
 /** The columns of the audit log, as a page and as text. */
+
 import { html } from 'hono/html'
 import type { AuditAction, AuditRow } from '../../lib/audit/audit-log.ts'
+import { withoutPlan } from '../../lib/base/display-names.ts'
 import { dateTime } from '../../lib/base/format.ts'
 import { aboutOf } from '../cluster/events.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -68,7 +70,7 @@ export const auditTable = (m: { now: number; timeZone: string }) =>
 
 const tiers = new Set<string>(['GREEN', 'YELLOW', 'RED', 'BLACK'])
 const tierOf = (tier: string | undefined): Html | string =>
-  tier === undefined ? '' : tiers.has(tier) ? tierBadge(tier as TierName) : shown(tier)
+  tier === undefined ? '' : tiers.has(tier) ? tierBadge(withoutPlan(tier as TierName)) : shown(tier)
 
 const outcomes: Record<string, State> = {
   done: 'proven',

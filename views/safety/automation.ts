@@ -72,8 +72,8 @@ export type MachinesPage = {
 }
 
 export const limitWords: Record<keyof Limits, string> = {
-  yellowPerNode: 'Reversible changes, per node',
-  redPerNode: 'High-risk changes, per node',
+  yellowPerNode: 'Low-risk changes, per node',
+  redPerNode: 'Changes that need approval, per node',
   perTarget: 'Changes per target',
   nodeActions: 'Actions on nodes, whole cluster',
   perTool: 'Calls per tool and caller',
@@ -108,12 +108,12 @@ export const allowsWords = ({ levels, level, limits, night }: MachinesPage, to: 
       ? 'Jarvis may ask for your approval of reversible changes'
       : undefined,
     after.RED === 'ask' && before.RED === 'refuse'
-      ? 'Jarvis may ask for your approval of high-risk changes'
+      ? 'Jarvis may ask for your approval of riskier changes'
       : undefined,
     to === 3 ? 'repairs start and restart what has failed without asking' : undefined,
     to === 5 ? `this applies at night too${night ? ` (${nightWords(night)})` : ''}` : undefined,
   ].filter(Boolean)
-  return `From level ${level} to ${to}: ${gains.join('; ')}. High-risk changes still need your approval.`
+  return `From level ${level} to ${to}: ${gains.join('; ')}. Riskier changes still need your approval.`
 }
 
 const agreement = (

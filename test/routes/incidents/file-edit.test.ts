@@ -135,7 +135,18 @@ test('the owner edits the file from its incident, and a refusal keeps what he ha
   const refused = await save('patience\u200b')
   assert.is(refused.status, 409)
   assert.match(await refused.text(), /invisible character.*patience/s)
+  const opened = (await save('cancelled')).headers.get('location')
+  const card = await alice.ask(opened, {
+    method: 'POST',
+    headers: { referer: `http://localhost${editor}` },
+  })
+  const [, back] = /name="next" value="([^"]+)" formnovalidate/.exec(await card.text())
+  assert.match(await alice.read(back.replaceAll('&amp;', '&')), 'cancelled: 60')
   await save('timeout')
+  assert.is(stage.safety.approvals.countWaiting(), 1, 'the abandoned edit has ended')
+  assert.is(stage.safety.approvals.countAnnounced(), 0)
+  await stage.skip(minutes(15))
+  assert.is(stage.safety.approvals.countAnnounced(), 1)
   await approve(stage.safety.approvals.waiting()[0].id)
   await until(() => outages().length === 0)
   assert.match(guest.data.files[path].text, `password: ${FILE_PASSWORD}\ntimeout: 60\n`)

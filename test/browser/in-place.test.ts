@@ -1,0 +1,106 @@
+/** The question, the steps, the result and the next button appear over the page of the click. */
+import * as assert from 'uvu/assert'
+import { minutes } from '../../lib/base/clock.ts'
+import { paths } from '../../lib/base/urls.ts'
+import { type CheckedDemo, openCheckedDemo } from '../support/checked-demo.ts'
+import { violations } from './accessibility.ts'
+import { browserSuite } from './browser.ts'
+import { type Owner, openOwner } from './faults-owner.ts'
+
+const test = browserSuite<{ owner: Owner; demo: CheckedDemo }>('work in the place of its click')
+test.before(async (t) => {
+  t.owner = await openOwner()
+  t.demo = await openCheckedDemo({ hasFiles: true })
+  await t.owner.use(() =>
+    t.owner.context.addCookies([{ name: 'jv_session', value: t.demo.session(), url: t.demo.url }]),
+  )
+})
+test.after(async (t) => {
+  await t.owner.close()
+  await t.demo.close()
+})
+
+const breakGuest = async (demo: CheckedDemo, fault: string, vmid: string): Promise<number> => {
+  const find = () => demo.incidents.problemsOf(`guest/${vmid}`).find(({ outage }) => outage)
+  demo.scenarios.on(fault, vmid)
+  await demo.pass(minutes(9), () => find()?.step?.button && demo.runbooks.jobOf(find().incident))
+  return find().incident
+}
+
+test('on the dashboard of a phone, a failed repair leads to the next one, which can be stopped', async ({
+  owner,
+  demo,
+}) => {
+  const incident = await breakGuest(demo, 'service-corrupt', '302')
+  const page = await owner.use(() => owner.context.newPage())
+  const focused = () => page.evaluate('document.activeElement.textContent')
+  await owner.use(async () => {
+    await page.setViewportSize({ width: 360, height: 740 })
+    await page.goto(demo.url)
+    await page.evaluate('window.stayed = true')
+    await page.press(`[action^="/incidents/${incident}/repair"] button:visible`, 'Enter')
+    await page.waitForSelector('.asked .question')
+  })
+  const { id: job } = demo.runbooks.jobOf(incident)
+  const approval = demo.runbooks.approvalOf(incident)
+  await demo.pass(minutes(3))
+  assert.not(demo.received.some(({ url }) => url?.endsWith(paths.approval(approval))))
+  await owner.use(async () => {
+    assert.is(await page.locator('.waiting, .foot .waits:visible').count(), 0)
+    assert.is(await focused(), 'Cancel')
+    await page.press('#approval-verb', 'Enter')
+    await page.waitForSelector('#progress[data-is=working]')
+    assert.is(await focused(), 'Close and let it run')
+  })
+  await demo.pass(minutes(15), () =>
+    demo.runbooks.reviewStep(incident)?.button?.text.startsWith('Restore'),
+  )
+  await owner.use(async () => {
+    const next = page.locator('#progress[data-is=failed] .next button:has-text("Restore")')
+    await next.waitFor()
+    assert.is(await focused(), 'Close')
+    assert.equal(await violations(page, undefined, '.asked'), [])
+    for (const path of [paths.job(job), paths.approval(approval)]) {
+      const text = await (await page.request.get(demo.url + path)).text()
+      assert.match(text, `href="${paths.incident(incident)}"`)
+      assert.not.match(text, 'Try again')
+    }
+    await next.click()
+    await page.fill('#approval-typed', '302')
+    await page.click('#approval-verb')
+    await page.click('.asked >> text=Stop this job')
+    await page.waitForSelector('#progress[data-is=off]')
+    assert.is(await page.evaluate('window.stayed'), true)
+    await page.close()
+  })
+})
+
+test('an edit keeps its text through Cancel and through a failure, and its job outlives the dialog', async ({
+  owner,
+  demo,
+}) => {
+  await breakGuest(demo, 'config-typo', '303')
+  const page = await owner.use(() => owner.context.newPage())
+  const edit = () => demo.jobs.list({ kind: 'change-revert', limit: 1 })[0]
+  await owner.use(async () => {
+    await page.goto(
+      demo.url + paths.fileEditor('303', { path: '/etc/homeassistant/configuration.yaml' }),
+    )
+    const text = (await page.inputValue('#replacement')).replace('timeuot', 'patience')
+    await page.fill('#replacement', text)
+    await page.click('text=Review the edit')
+    await Promise.all([page.waitForResponse(/\/deny$/), page.click('.asked .refuse')])
+    assert.not(demo.safety.approvals.waiting().some(({ tool }) => tool === 'guest_file_edit'))
+    await page.keyboard.press('Enter')
+    await page.click('#approval-verb')
+    await page.waitForSelector('#progress')
+    await page.evaluate(`document.getElementById('errors').remove()`)
+    await page.keyboard.press('Escape')
+    await page.waitForSelector('#errors')
+    assert.is(await page.inputValue('#replacement'), text)
+  })
+  await demo.pass(minutes(10), () => edit().state !== 'running')
+  assert.is(edit().code, 'persists')
+})
+
+test.run()
