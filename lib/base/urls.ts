@@ -323,6 +323,7 @@ export const paths = {
   alertRemoval: (id: Id) => `/settings/alerts/${id}/remove`,
   schedule: () => '/settings/schedule',
   snapshots: () => '/snapshots',
+  deleteSnapshot: (vmid: string) => `/snapshots/${part(vmid)}/delete`,
   extras: () => '/settings/extras',
   alertTopics: () => '/settings/alerts/topics',
   alertQuiet: () => '/settings/alerts/quiet-hours',

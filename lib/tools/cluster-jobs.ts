@@ -48,7 +48,7 @@ export type ClusterJobs = Services &
   Leftovers & {
     jobs: Pick<
       Jobs,
-      'find' | 'list' | 'openOn' | 'ended' | 'saved' | 'whyHeld' | 'needingAttention'
+      'find' | 'list' | 'openOn' | 'ended' | 'saved' | 'whyHeld' | 'needingAttention' | 'objectsOf'
     >
     /** Only tools call it. Throws like `Jobs.start`. */
     start<Name extends KindName>(name: Name, input: InputOf<Name>, by: JobRequester): Job

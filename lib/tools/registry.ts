@@ -84,6 +84,7 @@ import { guestRevertChange } from './guests/revert-change.ts'
 import { guestRollback } from './guests/rollback.ts'
 import { guestCommand } from './guests/run-command.ts'
 import { guestSnapshot } from './guests/snapshot.ts'
+import { guestSnapshotDelete } from './guests/snapshot-delete.ts'
 import { guestStatus } from './guests/status.ts'
 import {
   guestDockerLogs,
@@ -186,6 +187,7 @@ export const tools: readonly Tool[] = [
   guestReboot,
   guestStop,
   guestSnapshot,
+  guestSnapshotDelete,
   guestRollback,
   guestBackup,
   guestRestore,

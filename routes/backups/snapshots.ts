@@ -1,4 +1,5 @@
-/** `GET /snapshots`. Proxmox lists snapshots only for one guest at a time, so they are read when somebody looks. */
+/** The list of snapshots, and their deletion. Proxmox lists snapshots only for one guest at a time, so they are read when somebody looks. */
+
 import * as z from 'zod'
 import { seconds } from '../../lib/base/clock.ts'
 import { guestRef } from '../../lib/base/sites.ts'
@@ -10,8 +11,11 @@ import {
   snapshotsPage,
   snapshotsText,
 } from '../../views/backups/snapshots.ts'
+import { actionOutcomes, answerAction, guestArgs, patienceFor } from '../cluster/actions.ts'
 import { createReader } from '../cluster/live-reads.ts'
+import { actionDone } from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
+import { next, text } from '../http/fields.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { moment } from '../http/schemas.ts'
 
@@ -67,12 +71,34 @@ export const listSnapshots = route(
       }),
     types: pageTypes,
   },
-  async ({ send }, app) => {
+  async ({ caller, send }, app) => {
     const page = await readSnapshots(app)
     return send({
-      html: () => snapshotsPage(page),
+      html: () => snapshotsPage(page, caller.scope !== 'view'),
       text: () => snapshotsText(page),
       json: () => snapshotsJson(page),
     })
+  },
+)
+
+export const deleteSnapshot = route(
+  {
+    method: 'post',
+    path: paths.deleteSnapshot(':vmid'),
+    scope: 'operate',
+    summary: 'Asks to delete a snapshot of a guest.',
+    params: { vmid: 'The number of the guest.' },
+    body: () => z.strictObject({ snapshot: text(100), next: next() }),
+    response: actionDone,
+    outcomes: actionOutcomes,
+  },
+  async ({ c, caller, params, body }, { tools }) => {
+    const result = await tools.call({
+      tool: 'guest_snapshot_delete',
+      args: { ...guestArgs(params.vmid), snapshot: body.snapshot },
+      caller,
+      waitMs: patienceFor(c),
+    })
+    return answerAction(c, result, () => '', body.next)
   },
 )

@@ -78,6 +78,7 @@ const BUTTONS = {
   '/guests/:vmid/snapshot': 'guest_snapshot',
   '/guests/:vmid/backup': 'guest_backup',
   '/guests/:vmid/migrate': 'guest_migrate',
+  '/snapshots/:vmid/delete': 'guest_snapshot_delete',
   '/guests/:vmid/rollback': 'guest_rollback',
   '/guests/:vmid/stop': 'guest_stop',
   '/guests/:vmid/delete': 'guest_delete',

@@ -14,6 +14,7 @@ export const ARGS: Record<string, Record<string, unknown>> = {
   guest_stop: { vmid: 303 },
   guest_stop_frozen: { vmid: 303 },
   guest_snapshot: { vmid: 303, name: 'good' },
+  guest_snapshot_delete: { vmid: 100, snapshot: 'fresh' },
   guest_rollback: { vmid: 100, snapshot: 'before-24-04' },
   guest_backup: { vmid: 303 },
   guest_restore: { vmid: 302 },

@@ -23,6 +23,7 @@ export const changes: Record<string, Change> = {
   ...guest('backup'),
   ...guest('migrate', { target: 'agent' }),
   ...guest('rollback', { snapshot: 'before' }),
+  '/snapshots/:vmid/delete': { path: '/snapshots/100/delete', json: { snapshot: 'fresh' } },
   ...guest('stop'),
   ...guest('delete'),
   ...guest('unlock'),

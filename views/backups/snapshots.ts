@@ -1,13 +1,16 @@
 /** `/snapshots`: the snapshots of all guests, the oldest first. */
+
 import { html } from 'hono/html'
 import { age, count, DASH, someOf } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
+import { button } from '../components/button.ts'
 import { panel } from '../components/panel.ts'
 import { isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
+import type { Html } from '../layout.ts'
 
 /** `guest`: its ref. `label`: with its name. `at`: milliseconds since 1970. */
 export type SnapshotRow = {
@@ -22,7 +25,10 @@ export type SnapshotRow = {
 /** `unread`: the labels of the guests whose snapshots are not known. */
 export type SnapshotsPage = { now: number; snapshots: SnapshotRow[]; unread: string[] }
 
-const tableOf = (now: number) =>
+export const deleteSnapshotForm = (guest: string, name: string): Html =>
+  html`<form method="post" action="${paths.deleteSnapshot(guest)}"><input type="hidden" name="snapshot" value="${shown(name)}">${button({ text: 'Delete…', label: `Delete the snapshot ${shown(name)} of ${guest}` })}</form>`
+
+const tableOf = (now: number, mayAct = false) =>
   createTable<SnapshotRow>({
     class: 'plain long',
     columns: [
@@ -53,6 +59,13 @@ const tableOf = (now: number) =>
         align: 'right',
         text: ({ at }) => (at ? age(at, now) : DASH),
       },
+      {
+        key: 'delete',
+        head: 'Action',
+        isHeadHidden: true,
+        class: 'right',
+        html: mayAct && (({ guest, name }) => deleteSnapshotForm(guest, name)),
+      },
     ],
   })
 
@@ -61,9 +74,9 @@ const describeUnread = ({ unread }: SnapshotsPage): string =>
 
 const NONE = 'Jarvis has found no snapshots.'
 
-export const snapshotsPage = (page: SnapshotsPage): PageBody => {
+export const snapshotsPage = (page: SnapshotsPage, mayAct: boolean): PageBody => {
   const { now, snapshots } = page
-  const list = snapshots.length > 0 ? tableOf(now).html(snapshots) : nothing(NONE)
+  const list = snapshots.length > 0 ? tableOf(now, mayAct).html(snapshots) : nothing(NONE)
   return {
     title: 'Snapshots',
     assets: ['backups.css'],

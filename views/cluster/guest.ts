@@ -18,6 +18,7 @@ import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import type { GuestConfig } from '../../lib/proxmox/guest-decode.ts'
 import type { NetworkAddress, Snapshot, StorageContent } from '../../lib/proxmox/types.ts'
 import { SAVED_STATE } from '../backups/model.ts'
+import { deleteSnapshotForm } from '../backups/snapshots.ts'
 import { checksPanel } from '../checks/of-guest.ts'
 import type { JudgedCheck } from '../checks/state.ts'
 import { tag } from '../components/badge.ts'
@@ -264,11 +265,11 @@ const snapshotsPanel = (m: GuestPage) =>
     body: (
       list,
     ) => html`<table class="plain"><thead class="unseen"><tr><th scope="col">Name</th><th scope="col">Taken</th>
-<th scope="col">With memory</th></tr></thead><tbody>
+<th scope="col">With memory</th><th scope="col">Action</th></tr></thead><tbody>
 ${list.toReversed().map(
   (s) => html`<tr><th scope="row" title="${shown(s.description, s.name)}">${shown(s.name)}</th>
 <td>${s.at === undefined ? '–' : html`<time datetime="${iso(s.at * 1000)}">${whenOf(s.at * 1000, m)}</time>`}</td>
-<td class="right">${s.vmstate ? 'with memory' : ''}</td></tr>\n`,
+<td class="right">${s.vmstate ? 'with memory' : ''}</td><td class="right">${m.problems.mayAct ? deleteSnapshotForm(m.actions.vmid, s.name) : ''}</td></tr>\n`,
 )}</tbody></table>`,
   })
 

@@ -19,7 +19,7 @@ export const updateToUndo = ({ suspectUpdates = [] }: Finding): RecentUpdate | u
   suspectUpdates.find(({ snapshot, backup, hasJarvis }) => (snapshot || backup) && !hasJarvis)
 
 /** Returns the time (ms) after which a state of the guest may hold the fault, or 0 if that is unknown. */
-const findLastGood = (problem: Finding): number => {
+export const findLastGood = (problem: Finding): number => {
   const { outage, suspectUpdates = [] } = problem
   const suspects = listSuspects(problem)
   const toTime = ({ at, unchangedAt = at }: Suspect): number => unchangedAt

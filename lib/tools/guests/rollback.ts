@@ -256,7 +256,7 @@ const withBackup = (
   }
 }
 
-const takenAt = ({ at }: Snapshot, now: number): string =>
+export const takenAt = ({ at }: Pick<Snapshot, 'at'>, now: number): string =>
   at === undefined
     ? 'at an unknown time'
     : `${dateTime(at * 1000, 'UTC')} UTC, ${age(at * 1000, now)} ago`

@@ -96,7 +96,7 @@ export const guestSnapshot = defineActionTool({
 })
 
 /** A failed snapshot stays in the list, and often leaves its lock (recorded on PVE 9.2.11). */
-const describeIncomplete = async (
+export const describeIncomplete = async (
   { proxmox }: ToolContext,
   { ref, label }: GuestTarget,
   name: string,

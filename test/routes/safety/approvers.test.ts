@@ -69,6 +69,7 @@ approvers('deleting a guest and shell commands stay with admins', async (t) => {
     .map((tool) => tool.name)
     .filter((tool) => roleToApprove({ tool }) === 'admin')
   assert.equal(forAdmins, [
+    'guest_snapshot_delete',
     'guest_rollback',
     'guest_restore_over',
     'guest_update',
