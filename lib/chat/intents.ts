@@ -215,13 +215,13 @@ export const createIntents = (
     const meant = answer.incidents?.length ? answer.incidents : findMeant(message, world)
     // During an outage, "since when" is not about the uptime of the guest.
     if (answer.intent === 'uptime' && meant.some(isOutage) && namedIn(message, world).length === 0)
-      return leadWithIncident({ ...answer, text: '' }, meant, world)
-    if (meant.length > 0) return leadWithIncident(answer, meant, world)
+      return leadWithIncident({ ...answer, text: '' }, meant, world, message)
+    if (meant.length > 0) return leadWithIncident(answer, meant, world, message)
     const outages = listNewOutages(world)
     if (!outages[0]) return answer
     const isVague = (answer.isUnsure || answer.tellsState) && namedIn(message, world).length === 0
     return isVague
-      ? leadWithIncident(answer, outages, world)
+      ? leadWithIncident(answer, outages, world, message)
       : endWithOutage(answer, outages[0], world)
   }
 

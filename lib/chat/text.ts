@@ -45,8 +45,8 @@ export type Extras = {
   /** Buttons that lead to a page. */
   links?: readonly PageLink[] | undefined
   mayAskModel?: true | undefined
-  /** The text is an incident above the words of a model. `steps` are the arguments of `incident_repair`. */
-  incident?: { steps: readonly string[]; hasFailedRepair: boolean } | undefined
+  /** The text is an incident above the words of a model. `steps` are the arguments of `incident_repair`, and `account` is the whole incident. */
+  incident?: { steps: readonly string[]; hasFailedRepair: boolean; account?: string } | undefined
 }
 
 /** A message that begins like this goes to the model, although the rules could answer it. */

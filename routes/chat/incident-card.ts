@@ -15,7 +15,6 @@ import type { Incident } from '../../lib/incidents/store.ts'
 import type { Requester } from '../../lib/tools/action-store.ts'
 import { whenOf } from '../../views/cluster/time-range.ts'
 import { summariseChanges } from '../../views/incidents/changes.ts'
-import { objectPage } from '../../views/incidents/remedy.ts'
 import { timelineOf } from '../../views/incidents/story.ts'
 import type { BeforeChat } from '../context.ts'
 import { changesBefore } from '../incidents/changes.ts'
@@ -56,7 +55,7 @@ const listLinks = (app: BeforeChat, incident: Incident, { scope }: Requester): P
   const { guests } = app.cluster.snapshot()
   const guest = guests.find((one) => keyOf('guest', guestRef(one)) === object)
   const look = closerLookAt(app, incident)
-  if (look) add(look === 'log' ? 'Log' : 'What takes the space', paths.incidentLook(id, look))
+  if (look) add(look === 'log' ? 'Log' : 'Largest parts', paths.incidentLook(id, look))
   const isRunning = guest?.condition === 'running'
   if (guest) {
     const ref = guestRef(guest)
@@ -70,8 +69,6 @@ const listLinks = (app: BeforeChat, incident: Incident, { scope }: Requester): P
   }
   const hasShell = scope === 'admin' && app.terminals.targets().some(({ key }) => key === object)
   if (hasShell) add('Terminal', paths.terminals(object))
-  const page = objectPage(object)
-  if (page) add(plainText(incident.name), page)
   return links
 }
 
@@ -89,26 +86,26 @@ export const buildCard = (
   const { headline, why } = describeProblem({ ...incident, evidence: problem.evidence })
   const error = mayAct && quoteError(readServiceError(app.sites, problem), incident)
   if (error) why.splice(1, 0, error)
-  const parts = [
-    `Incident ${id}: ${plainText(headline)}. Jarvis has seen this since ${whenOf(seenSince, moment)}, for ${age(seenSince, moment.now)}.`,
-    why.map(inFull).join(' '),
-  ]
   const list = mayAct && changesBefore(app, incident, true)
-  if (list) {
-    const lines = summariseChanges(list, moment).map(inFull)
-    const none = 'Jarvis has found no related change.'
-    parts.push(lines.length > 0 ? asLines('Changes', lines, MOST_LINES) : none)
-  }
+  const changes = list ? summariseChanges(list, moment).map(inFull) : []
+  const noChange = list ? 'Jarvis has found no related change.' : ''
   const actions = app.incidents.entries(id).filter(({ what }) => what === 'action')
   const rows = timelineOf(actions)
-  const attempts = [...new Set(rows.map(({ text }) => inFull(text)))]
-  if (attempts.length > 0)
-    parts.push(asLines(`${count(rows.length, 'attempt')} so far`, attempts.slice(-MOST_LINES)))
-  if (nextStep) parts.push(inFull(nextStep))
+  const attempts = [...new Set(rows.map(({ text }) => inFull(text)))].slice(-MOST_LINES)
   const diagnosis = mayAct && app.investigations.of(id)?.diagnosis
-  if (diagnosis) parts.push(inFull(describeOpinion(diagnosis)))
   return {
-    text: parts.filter(Boolean).join('\n\n'),
+    parts: {
+      headline: `Incident ${id}: ${plainText(headline)}.`,
+      since: `Jarvis has seen this since ${whenOf(seenSince, moment)}, for ${age(seenSince, moment.now)}.`,
+      cause: why.map(inFull).join(' '),
+      changes: changes.length > 0 ? asLines('Changes', changes, MOST_LINES) : noChange,
+      attempts:
+        rows.length > 0
+          ? asLines(`${count(rows.length, 'attempt')} so far`, attempts)
+          : 'Nothing has been tried yet.',
+      next: nextStep ? inFull(nextStep) : '',
+      opinion: diagnosis ? inFull(describeOpinion(diagnosis)) : '',
+    },
     orders: mayAct ? listOrders(app, incident, reader) : [],
     links: mayAct ? listLinks(app, incident, reader) : [],
     hasFailedRepair:

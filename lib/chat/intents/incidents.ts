@@ -95,7 +95,9 @@ export const listButtons = (
     )
 
 export const listUrgentButtons = (world: IntentContext): string[] =>
-  listButtons(listCritical([], world), world)
+  listCritical([], world)
+    .slice(0, MOST_INCIDENTS)
+    .flatMap((problem) => listButtons([problem], world).slice(0, 1))
 
 export const headlineOf = ({ incident, name, says }: PresentProblem): string =>
   `Incident ${incident}: ${plainText(name)} ${plainText(says)}.`

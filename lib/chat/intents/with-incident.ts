@@ -1,12 +1,19 @@
 /** Adds the incident that a message is about to its answer. */
+
 import { paths } from '../../base/urls.ts'
 import type { PresentProblem } from '../../incidents/incidents.ts'
 import { together } from '../lookups/lookup.ts'
 import type { IntentContext } from '../lookups/saying.ts'
 import type { IntentAnswer, ShownIncident } from './answer.ts'
+import { chooseParts, isAskedFor } from './incident-focus.ts'
 import { headlineOf, isOutage, listButtons, listNewOutages, MOST_INCIDENTS } from './incidents.ts'
 
-const show = (problems: readonly PresentProblem[], world: IntentContext): ShownIncident => {
+const show = (
+  problems: readonly PresentProblem[],
+  world: IntentContext,
+  message: string,
+  isAnswered: boolean,
+): ShownIncident => {
   const first = problems[0]!
   const id = first.incident
   const card = world.cardOf?.(first)
@@ -15,14 +22,18 @@ const show = (problems: readonly PresentProblem[], world: IntentContext): ShownI
   const more = headlines.splice(MOST_INCIDENTS).length
   if (more > 0) headlines.push(`The page Incidents has ${more} more.`)
   const alsoOpen = headlines.length > 0 ? `\n\nAlso open: ${headlines.join(' ')}` : ''
-  const offers = listButtons(problems, world)
-  for (const { text } of card?.orders ?? []) offers.push(`${text} (incident ${id})`)
-  const page = { text: `Incident ${id}`, href: paths.incident(id) }
+  const [next, ...further] = listButtons([first], world)
+  for (const { text } of card?.orders ?? []) further.push(`${text} (incident ${id})`)
+  const offers = further.filter((text) => isAskedFor(text, message))
+  const links = (card?.links ?? []).filter(({ text }) => isAskedFor(text, message))
+  const join = (parts: string[] = [headlineOf(first)]): string =>
+    parts.filter(Boolean).join('\n\n') + alsoOpen
   return {
-    text: (card?.text ?? headlineOf(first)) + alsoOpen,
-    offers,
-    links: [...(card?.links ?? []), page],
+    text: join(card && chooseParts(message, isAnswered).map((part) => card.parts[part])),
+    offers: next ? [next, ...offers] : offers,
+    links: [...links, { text: `Incident ${id}`, href: paths.incident(id) }],
     incident: {
+      account: join(card && Object.values(card.parts)),
       steps: (world.stepsOf?.(id) ?? []).map(({ name }) => name),
       hasFailedRepair: isOutage(first) && card?.hasFailedRepair === true,
     },
@@ -45,24 +56,27 @@ const withButtons = (
   links,
 })
 
-/** An outage stands before the answer in full, and a mere warning as one line. */
+/** An outage leads the answer with what was asked of it and its next button. A mere warning is one line. */
 export const leadWithIncident = (
   answer: IntentAnswer,
   problems: readonly PresentProblem[],
   world: IntentContext,
+  message: string,
 ): IntentAnswer => {
   if (!problems.some(isOutage) && !answer.tellsState)
     return surround(answer, problems.slice(0, MOST_INCIDENTS).map(headlineOf).join(' '), '')
-  const shown = show(problems, world)
+  const isAnswered = Boolean(answer.text || answer.read) && !answer.tellsState && !answer.isUnsure
+  const shown = show(problems, world, message, isAnswered)
   return { ...withButtons(surround(answer, shown.text, ''), shown), shown, tainted: true }
 }
 
-/** The answer to another topic only ends with the outage and its buttons. */
+/** The answer to another topic only ends with the outage and its next button. */
 export const endWithOutage = (
   answer: IntentAnswer,
   outage: PresentProblem,
   world: IntentContext,
-): IntentAnswer => withButtons(surround(answer, '', headlineOf(outage)), show([outage], world))
+): IntentAnswer =>
+  withButtons(surround(answer, '', headlineOf(outage)), show([outage], world, '', true))
 
 /** A guess about the whole cluster, such as the journals of all nodes, would bury the incident. So it becomes a button. */
 export const offerTopic = (answer: IntentAnswer): IntentAnswer => ({

@@ -43,7 +43,11 @@ export type Service = {
 
 /** What the page of an incident says, as Markdown, and the pages that help with it. */
 export type IncidentCard = {
-  text: string
+  /** A paragraph is empty if there is nothing to say. */
+  parts: Record<
+    'headline' | 'since' | 'cause' | 'changes' | 'attempts' | 'next' | 'opinion',
+    string
+  >
   /** The buttons that are no steps of its repair. */
   orders: { text: string; call: ToolCall }[]
   links: PageLink[]

@@ -97,7 +97,10 @@ test('the chat begins with the incident, keeps its subject, and its button is th
   const button = `Free space on 303 homeassistant (incident ${incident})`
   const why = await ask('why is home assistant down?')
   assert.match(said(why), /^Incident \d+: The disk \/srv\/data of homeassistant is full/)
-  assert.ok(buttonsOf(why).includes(button))
+  assert.equal([buttonsOf(why), extrasOf(why.steps[0]).links.length], [[button], 1])
+  assert.match(buttonsOf(await ask('what are my options')).join(), /Enlarge.*Mute/)
+  assert.not.match(said(why), 'has seen this since')
+  assert.match(said(await ask('since when?')), 'has seen this since')
 
   assert.not.match(said(await ask('is twingate up', 'last 20 log lines')), 'Journal of')
 
@@ -145,7 +148,7 @@ test('a complaint gets the outage with its change, and an unknown name is not th
     ['remote access stopped working'],
     ['is twingate up', 'how full is the storage', 'is it back?'],
   ])
-    assert.match(said(await ask(...messages)), /^Incident.*bridge=vmbr0 → bridge=vmbr9/s)
+    assert.match(said(await ask(...messages)), /^Incident.*from vmbr0 to vmbr9/s)
   const order = await ask('is pve up', 'restart plexd')
   assert.not.match(buttonsOf(order).join(), 'restart pve')
 })
