@@ -18,7 +18,7 @@ import { startPbs } from './pbs/server.ts'
 import { addPbsStorage } from './pbs/storage.ts'
 import { giveDockerFiles } from './ssh/docker-files.ts'
 import { giveFiles } from './world/files.ts'
-import { DEMO_IMAGE, publishImage } from './world/images.ts'
+import { DEMO_IMAGE, publishImage, TAGGED_IMAGE } from './world/images.ts'
 import { DOCKER_IN } from './world/insides.ts'
 import { pileUpBackups } from './world/storages.ts'
 import { GiB } from './world/types.ts'
@@ -66,6 +66,10 @@ export const bringUpLab = async ({
       application: { name: 'AdGuard Home', version: '0.107.52', latest: '0.107.67' },
     }
   if (isDemo) publishImage(lab.world, 303, DEMO_IMAGE)
+  const home = isDemo && lab.world.guest(303)
+  if (home) home.data = { ...home.data, release: 'debian 12' }
+  if (home && hasFiles)
+    home.data = { ...home.data, compose: { filed: TAGGED_IMAGE, running: TAGGED_IMAGE } }
   if (hasFiles) {
     for (const guest of lab.world.guests) giveFiles(guest)
     const host = lab.world.guest(DOCKER_IN)

@@ -1,5 +1,5 @@
 /** Docker images in the simulated guests, as the scripts of lib/updates/images/ show them. */
-import { digestOf, type RegistryFault, registryOf } from '../world/images.ts'
+import { digestOf, NEWER_TAGS, type RegistryFault, registryOf } from '../world/images.ts'
 import { DOCKER_IN, insideOf } from '../world/insides.ts'
 import { type Answer, failure, lines, type Place } from '../world/place.ts'
 import type { Guest } from '../world/types.ts'
@@ -10,19 +10,26 @@ type Service = Pick<Container, 'id' | 'name' | 'image' | 'project' | 'service'> 
 
 const serviceOf = (image: string): string => image.replace(/^.*\/|:.*$/g, '')
 
+const listImages = (world: World, vmid: number, tagged: string | undefined): string[] => {
+  const published = [...registryOf(world, vmid).published.keys()]
+  if (!tagged) return published
+  return [...published.filter((image) => serviceOf(image) !== serviceOf(tagged)), tagged]
+}
+
+const findFiled = ({ data }: Guest, image: string): string =>
+  data?.compose?.running === image ? data.compose.filed : image
+
 const servicesIn = (world: World, { vmid, data }: Guest): Service[] =>
   vmid === DOCKER_IN
     ? world.docker.containers.map((c) => ({ ...c, runs: world.docker.stateOf(c).running }))
-    : (data?.compose ? [data.compose.running] : [...registryOf(world, vmid).published.keys()]).map(
-        (image) => ({
-          id: digestOf(image).slice(7),
-          name: `app-${serviceOf(image)}-1`,
-          image,
-          project: 'app',
-          service: serviceOf(image),
-          runs: !data?.images?.[image]?.isBad,
-        }),
-      )
+    : listImages(world, vmid, data?.compose?.running).map((image) => ({
+        id: digestOf(image).slice(7),
+        name: `app-${serviceOf(image)}-1`,
+        image,
+        project: 'app',
+        service: serviceOf(image),
+        runs: !data?.images?.[image]?.isBad,
+      }))
 
 /** For the look into a guest other than the management VM. */
 export const ownContainerRows = (world: World, guest: Guest): string[] =>
@@ -130,7 +137,7 @@ export const imageScripts: Record<string, Script> = {
     const services = Object.fromEntries(
       members.map(({ service, image }) => [
         service,
-        { image: guest.data?.compose?.filed ?? image, network_mode: 'bridge' },
+        { image: findFiled(guest, image), network_mode: 'bridge' },
       ]),
     )
     return lines(
@@ -175,10 +182,12 @@ export const imageScripts: Record<string, Script> = {
     guest.data = { ...guest.data, compose: { ...compose, filed: `${name}:${to}` } }
     return lines()
   },
-  'images-tags': ([, path, tag = '', file]) =>
-    path === 'grafana/grafana'
-      ? lines(`line ${file}:14:    image: ${path}:${tag}`, 't 12.3.1', 't 13.0.2', 'status 200')
-      : lines('status 200'),
+  'images-tags'([, path = '', tag = '', file]) {
+    const tags = NEWER_TAGS[path]?.map((one) => `t ${one}`)
+    return tags
+      ? lines(`line ${file}:14:    image: ${path}:${tag}`, ...tags, 'status 200')
+      : lines('status 200')
+  },
   'images-can-go-back'([, tags], guest) {
     const refusal = whyNotBack(guest, tags)
     return refusal ? { out: refusal, code: 1 } : lines()

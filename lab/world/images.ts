@@ -12,6 +12,12 @@ type Registry = {
 }
 
 export const DEMO_IMAGE = 'ghcr.io/koenkk/zigbee2mqtt:latest'
+export const TAGGED_IMAGE = 'nodered/node-red:4.0.9'
+
+export const NEWER_TAGS: Record<string, string[]> = {
+  'grafana/grafana': ['12.3.1', '13.0.2'],
+  'nodered/node-red': ['4.1.1'],
+}
 
 /** Version 0 is the one that a guest runs at first. */
 export const digestOf = (image: string, version = 0): string =>
