@@ -21,10 +21,10 @@ import {
   checkJson,
   type JudgedCheck,
   linkOf,
+  nameProtocol,
   signs,
   statusText,
   targetOf,
-  typeWords,
 } from './state.ts'
 import { lettersOf, responseText, spansOf, uptimeBars, uptimeOf, uptimeText } from './uptime.ts'
 
@@ -67,7 +67,7 @@ const factsOf = (m: CheckPage): [string, string][] => {
   const lastAt = last && check.type !== 'push' ? `, at ${whenOf(last.at, m)}` : ''
   const facts: [string, string | undefined][] = [
     ['Status', `${statusText(m)}, since ${whenOf(m.since, m)}`],
-    [typeWords[check.type], targetOf(check)],
+    [nameProtocol(check), targetOf(check)],
     [
       'Last result',
       last && !m.isPaused

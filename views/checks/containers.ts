@@ -6,7 +6,7 @@ import type { GuestContainer } from '../../lib/cluster/inside/types.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import type { Moment } from '../components/panel-state.ts'
 import { domId, shown } from '../components/safe-text.ts'
-import type { ServiceRow } from '../panels/checks.ts'
+import { type CheckRow, type ServiceRow, table } from '../panels/checks.ts'
 import type { Status } from './state.ts'
 
 /** `host`: the name of its guest, or a host of jarvis.yaml. `isMissed`: it has failed, and should run. */
@@ -34,6 +34,7 @@ const wordsOf = ({ state, health, isLooping, exitCode }: Container): string => {
 export const containerRow = (one: Container, moment: Moment): ServiceRow => ({
   id: domId('container', `${one.guest ?? one.host}/${one.name}`),
   name: shown(one.name),
+  container: shown(one.name),
   href: one.guest
     ? `${paths.guest(one.guest)}#docker`
     : `${paths.services()}?q=${encodeURIComponent(one.host)}`,
@@ -44,6 +45,35 @@ export const containerRow = (one: Container, moment: Moment): ServiceRow => ({
   guest: one.guest ?? '',
   host: shown(one.host),
 })
+
+const isCheckOf = ({ guest, source }: CheckRow, container: Container): boolean => {
+  const owner = source.owner ?? source.likelyOwner
+  return guest === container.guest && owner?.kind === 'container' && owner.name === container.name
+}
+
+/** A container shares the row of its check. A fault of the container shows there even while the check passes. */
+export const joinContainers = (
+  checks: readonly CheckRow[],
+  containers: readonly Container[],
+  moment: Moment,
+): ServiceRow[] => {
+  const unchecked = new Set(containers)
+  const joined = checks.map((row): ServiceRow => {
+    const own = containers.find((one) => isCheckOf(row, one))
+    if (!own) return row
+    unchecked.delete(own)
+    const { container, is, status } = containerRow(own, moment)
+    if (is === 'up') return { ...row, container }
+    return {
+      ...row,
+      container,
+      is: row.is === 'up' && is !== 'paused' ? 'retrying' : row.is,
+      status: `${row.status} (container: ${status})`,
+    }
+  })
+  const others = [...unchecked].map((one) => containerRow(one, moment))
+  return [...joined, ...table.sorted(others, 'name')]
+}
 
 export const unseenNote = ({ unseen }: Containers): string =>
   `Docker containers are from the last reading of each running guest.${unseen.length > 0 ? ` Jarvis does not know those of ${shown(someOf(unseen))}.` : ''}`

@@ -8,7 +8,6 @@ import {
   checkTypes,
   methods,
   ONLY_FOR,
-  type Protocol,
   protocols,
   recordTypes,
   starttlsProtocols,
@@ -21,7 +20,7 @@ import { glyph } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { typeWords } from './state.ts'
+import { PROTOCOL_WORDS, typeWords } from './state.ts'
 
 export type CheckForm = {
   values: Readonly<Record<string, string | undefined>>
@@ -31,14 +30,6 @@ export type CheckForm = {
   fault?: string | undefined
   /** By the name of the field. */
   mistakes?: Readonly<Record<string, string>> | undefined
-}
-
-const PROTOCOL_WORDS: Record<Protocol, string> = {
-  redis: 'Redis',
-  mqtt: 'MQTT',
-  mysql: 'MySQL or MariaDB',
-  postgres: 'PostgreSQL',
-  greeting: 'a greeting, as in SMTP, IMAP or FTP',
 }
 
 const LABELS = {

@@ -8,7 +8,7 @@ import { checks, type ServiceRow, table } from '../panels/checks.ts'
 import { type Chip, chipLinks } from '../panels/guest-filters.ts'
 import { pageOf, pager, withWords } from '../panels/guests-search.ts'
 import type { GuestQuery, PanelData } from '../panels/types.ts'
-import { type Containers, containerRow, unseenNote } from './containers.ts'
+import { type Containers, joinContainers, unseenNote } from './containers.ts'
 import { judged, signs, summaryOf } from './state.ts'
 
 export type ServiceList = {
@@ -26,7 +26,7 @@ const chips: Chip<ServiceRow>[] = [
   { name: 'all', text: 'All', has: () => true },
   { name: 'problems', text: 'Problems', has: ({ is }) => is !== 'up' && signs[is] !== 'off' },
   { name: 'checks', text: 'Checks', has: ({ source }) => source !== undefined },
-  { name: 'docker', text: 'Docker', has: ({ source }) => source === undefined },
+  { name: 'docker', text: 'Docker', has: ({ container }) => container !== undefined },
 ]
 
 /** All that the live stream sends for this list. When it changes, static/refetch.js fetches its page. */
@@ -40,16 +40,12 @@ export const servicesRevision = (
 
 export const serviceList = ({ snapshot, extra, query, containers }: ServiceList): Html => {
   const { rows: checked, frame } = checks.model(snapshot, extra)
-  const docker = table.sorted(
-    containers.found.map((one) => containerRow(one, extra)),
-    'name',
-  )
-  const all = [...checked, ...docker]
+  const all = joinContainers(checked, containers.found, extra)
   const { has } = chips.find(({ name }) => name === query.only) ?? chips[0]!
   const found = withWords(
     all.filter(has),
     query.q,
-    (r) => `${r.name} ${r.status} ${r.target} ${r.guest} ${r.host}`,
+    (r) => `${r.name} ${r.status} ${r.target} ${r.guest} ${r.host} ${r.container ?? ''}`,
   )
   const sort = query.sort || 'status'
   const { page, rows } = pageOf(table.sorted(found, sort), query.page, PAGE_SIZE)
@@ -62,7 +58,7 @@ ${rows.map((row) => table.row(row))}</tbody></table>${pager({ ...query, page }, 
   return html`<div id="panel-services">${chipLinks('services', chips, all, query)}${panel({
     id: 'panel-checks',
     title: 'Services',
-    count: `${frame.count || 'no checks yet'}${docker.length > 0 ? `; Docker: ${running} of ${docker.length} running` : ''}`,
+    count: `${frame.count || 'no checks yet'}${containers.found.length > 0 ? `; Docker: ${running} of ${containers.found.length} running` : ''}`,
     state: 'fresh',
     now: extra.now,
     limit: frame.limit,

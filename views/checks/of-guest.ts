@@ -8,7 +8,7 @@ import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { storedPanel } from './form.ts'
 import { proposalsForm } from './proposals.ts'
-import { type JudgedCheck, signs, statusText } from './state.ts'
+import { type JudgedCheck, nameProtocol, signs, statusText } from './state.ts'
 
 /** `proposals` is undefined for those who may not add checks. */
 export const checksPanel = (
@@ -32,6 +32,6 @@ const listOf = (checks: readonly JudgedCheck[]): Html =>
   pairs(
     checks.map((one) => [
       shown(one.check.name),
-      html`${glyph(signs[one.is])} <a href="${paths.check(one.check.name)}">${statusText(one)}</a>`,
+      html`${glyph(signs[one.is])} <a href="${paths.check(one.check.name)}">${statusText(one)}</a> <span class="note">${nameProtocol(one.check)}</span>`,
     ]),
   )

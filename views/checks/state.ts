@@ -39,6 +39,19 @@ export const typeWords: Record<Check['type'], string> = {
   push: 'Push',
 }
 
+export const PROTOCOL_WORDS: Record<NonNullable<Check['protocol']>, string> = {
+  redis: 'Redis',
+  mqtt: 'MQTT',
+  mysql: 'MySQL or MariaDB',
+  postgres: 'PostgreSQL',
+  greeting: 'a greeting, as in SMTP, IMAP or FTP',
+}
+
+export const nameProtocol = ({ type, protocol }: Check): string => {
+  if (protocol === 'greeting') return 'TCP greeting'
+  return protocol ? PROTOCOL_WORDS[protocol] : typeWords[type]
+}
+
 /** A check that has not passed since its guest went down or out of sight is not up. */
 const overruledBy = (
   { condition, why, since }: GuestState,

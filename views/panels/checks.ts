@@ -9,12 +9,12 @@ import {
   type JudgedCheck,
   judged,
   linkOf,
+  nameProtocol,
   type Status,
   signs,
   statusText,
   summaryOf,
   targetOf,
-  typeWords,
 } from '../checks/state.ts'
 import {
   lettersOf,
@@ -46,6 +46,8 @@ export type ServiceRow = {
   guest: string
   /** The name of its guest. */
   host: string
+  /** The name of the Docker container that runs it. */
+  container?: string | undefined
 } & Partial<Measured>
 type Measured = { bars: string; uptime: string; response: string; source: JudgedCheck }
 export type CheckRow = ServiceRow & Measured
@@ -70,7 +72,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<CheckRow> => 
 const rowOf = (source: JudgedCheck, extra: PanelData): CheckRow => {
   const { check, is, day, last } = source
   const spans = spansOf(day, extra.now, hours(1), 24)
-  const type = typeWords[check.type]
+  const type = nameProtocol(check)
   return {
     id: domId('check', check.name),
     name: shown(check.name),
@@ -104,7 +106,7 @@ export const table = createTable<ServiceRow>({
       head: 'State',
       isHeadHidden: true,
       class: 'sign',
-      html: (r) => glyph(signs[r.is], r.bars ? r.is : r.status),
+      html: (r) => glyph(signs[r.is], r.container ? r.status : r.is),
     },
     {
       key: 'name',
@@ -113,7 +115,7 @@ export const table = createTable<ServiceRow>({
       text: (r) => r.name,
       most: 40,
       html: (r) =>
-        html`<a href="${r.href}">${r.name}</a>${r.bars ? '' : html` <span class="tag">Docker</span>`}`,
+        html`<a href="${r.href}">${r.name}</a>${r.container ? html` <span class="tag" title="${r.container}">Docker</span>` : ''}`,
       sort: (r) => r.name.toLowerCase(),
     },
     {

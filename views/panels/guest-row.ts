@@ -32,7 +32,7 @@ export type GuestRow = {
   kind: string
   node: string
   address: string
-  /** How full its root disk is: `42 %`. Proxmox knows it only of running containers. */
+  /** How full its fullest disk is: `42 %`. */
   disk: string
   /** Age of the newest backup: `7 h`, `never`. */
   backup: string
@@ -127,7 +127,7 @@ const rowOf = (
     kind: kindWords[g.kind],
     node: shown(g.node),
     address: extra.addressOf?.(g) ?? DASH,
-    disk: percent(wholePart(g.disk)),
+    disk: percent(findFullest(g, extra)),
     backup: backup.text,
     needsBackup: backup.isDue,
     updates: extra.updatesOf?.(g),
@@ -152,6 +152,16 @@ const rowOf = (
     guarded: extra.whyProtected?.(keyOf('guest', guestRef(g))),
     small,
   }
+}
+
+/** Proxmox knows only the root disk of a running container. The other figures are from the last look inside. */
+const findFullest = (guest: GuestState, { fileSystemsOf }: PanelData): number | undefined => {
+  const inside = guest.condition === 'running' ? (fileSystemsOf?.(guest) ?? []) : []
+  const others = inside.filter(({ mount }) => mount !== '/' || !guest.disk)
+  const shares = [guest.disk, ...others.map(({ bytes }) => bytes)].flatMap(
+    (one) => wholePart(one) ?? [],
+  )
+  return shares.length > 0 ? Math.max(...shares) : undefined
 }
 
 const checksOf = (states: readonly CheckState[]): GuestRow['checks'] => {

@@ -5,6 +5,7 @@ import type { PanelTopic } from '../../lib/base/topic-words.ts'
 import type { PanelName } from '../../lib/base/urls.ts'
 import type { CheckState } from '../../lib/checks/types.ts'
 import type { Run } from '../../lib/claude/types.ts'
+import type { FileSystem } from '../../lib/cluster/inside/types.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import type { Episode } from '../../lib/events/episodes.ts'
 import type { EventKind, Severity } from '../../lib/events/types.ts'
@@ -112,6 +113,7 @@ export type PanelData = Moment & {
   isCopy?: ((ref: string) => boolean) | undefined
   /** The IP address of a guest. */
   addressOf?: ((guest: GuestState) => string | undefined) | undefined
+  fileSystemsOf?: ((guest: GuestState) => readonly FileSystem[] | undefined) | undefined
   /** How many packages of a guest wait for an upgrade. */
   updatesOf?: ((guest: GuestState) => number | undefined) | undefined
   /** The Proxmox VE version of a node, and how many of its packages wait for an upgrade. */
