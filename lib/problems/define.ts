@@ -44,7 +44,7 @@ type More = Fixes & {
   /** All its repairs, `repair` among them, in the order in which they are tried. */
   sequence?: readonly Repair[]
   /** Its button, where one action or page helps. It takes the place of the button of `repair`. */
-  button?: (ref: string) => FindingButton
+  button?: (ref: string, cause: string | undefined) => FindingButton
   /** Its repair ends with a reboot. This tool keeps it or undoes it, by its argument `state`. */
   persist?: (detail: string) => { tool: ToolName; args: Record<string, unknown> }
   /** The kinds that take its place when the same object, or part of it, gets worse. */

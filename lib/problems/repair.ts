@@ -153,6 +153,7 @@ const GUEST_BUTTONS = {
   start: { tool: 'guest_start', pathOf: (ref) => paths.guestAction(ref, 'start') },
   backup: { tool: 'guest_backup', pathOf: (ref) => paths.guestAction(ref, 'backup') },
   unlock: { tool: 'guest_unlock', pathOf: (ref) => paths.guestAction(ref, 'unlock') },
+  addToJob: { tool: 'backup_job_add', pathOf: (ref) => paths.backupAction(ref, 'add-to-job') },
   test: { tool: 'backup_test', pathOf: (ref) => paths.backupAction(ref, 'test') },
 } satisfies Record<string, { tool: ToolName; pathOf(ref: string): string }>
 

@@ -47,8 +47,8 @@ const sayJob = (job: Job, tense: Tense): string =>
   conjugate(inputOf(job).phrase ?? quoteStep(nameJob(job)), tense)
 
 /** The button of a problem that needs no runbook for it. */
-export const plainButton = ({ kind, object, button }: Problem): FindingButton | undefined =>
-  button ?? kindInfo(kind).button?.(parseKey(object).ref)
+export const plainButton = ({ kind, object, button, cause }: Problem): FindingButton | undefined =>
+  button ?? kindInfo(kind).button?.(parseKey(object).ref, cause)
 
 const sayPress = ({ text }: FindingButton): string => `open the incident and press "${text}"`
 

@@ -45,7 +45,7 @@ const panelOf = (found: readonly PresentProblem[]): Html =>
 
 /** Kinds of which several are one line. */
 const together: { [kind in ProblemKind]?: string } = {
-  'guest.no-backup': 'guests have never been backed up',
+  'guest.no-backup': 'guests are not backed up regularly',
   'guest.old-backup': 'guests have no recent backup',
 }
 

@@ -2,7 +2,7 @@
 
 import { type CalendarEvent, parseCalendarEvent } from '../../base/calendar-event.ts'
 import { days, hours, isWithin, minutes } from '../../base/clock.ts'
-import { includes } from '../../proxmox/backup-jobs.ts'
+import { canTake, includes } from '../../proxmox/backup-jobs.ts'
 import { held } from '../../proxmox/rights.ts'
 import type { BackupJob, Vmid } from '../../proxmox/types.ts'
 import type { BackupReading, Readings } from '../poll/readings.ts'
@@ -69,7 +69,12 @@ const judge = (
     isOff: jobs.length > 0 && enabled.length === 0,
     isOnSchedule: enabled.length > 0,
   }
-  if (jobs.length === 0) state.dropout = dropoutOf(guest, points, scene)
+  if (jobs.length === 0) {
+    state.dropout = dropoutOf(guest, points, scene)
+    state.candidates = scene.reading.jobs?.filter(
+      (job) => job.enabled && canTake(job, guest),
+    ).length
+  }
   for (const job of enabled) {
     const next = nextRunOf(job, guest, scene)
     if (next !== undefined) state.nextRun = Math.min(next, state.nextRun ?? next)

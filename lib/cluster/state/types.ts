@@ -238,6 +238,8 @@ export type RestorePoint = {
 
 /** What the backup jobs of Proxmox do for one guest. */
 export type JobState = {
+  /** For a guest without a job, this many jobs could take it. */
+  candidates?: number | undefined
   /** One for each enabled job that includes it. */
   keys: string[]
   /** The ids of the other jobs that include it. */

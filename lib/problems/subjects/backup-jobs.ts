@@ -1,4 +1,5 @@
 /** Guests that no job backs up any more. */
+
 import { areBackupsListed } from '../../base/backups/condition.ts'
 import { isFresh, minutes } from '../../base/clock.ts'
 import { age } from '../../base/format.ts'
@@ -10,8 +11,9 @@ import type { BackupState } from '../../cluster/state/types.ts'
 import { FACT, failure, lasting, subject } from '../define.ts'
 import { list } from '../fact-rules.ts'
 import { type Reasoned, sh } from '../manual.ts'
+import { buildGuestButton } from '../repair.ts'
 import { guestName } from '../scene.ts'
-import type { Finding, Rule, Scene } from '../types.ts'
+import type { Finding, FindingButton, Rule, Scene } from '../types.ts'
 import { sentenceLine } from '../words.ts'
 
 const seesJobs: Rule['sees'] = ({ snapshot: { parts, backups }, now }, object) =>
@@ -26,6 +28,25 @@ const seesJobs: Rule['sees'] = ({ snapshot: { parts, backups }, now }, object) =
 const needsBackups = ({ snapshot, isCopy }: Scene, { vmid }: BackupState): boolean => {
   const guest = findGuest(snapshot, vmid)
   return guest !== undefined && !guest.template && !guest.tags.includes('jarvis') && !isCopy?.(vmid)
+}
+
+export const adviseJob = (job: BackupState['job']): { cause: string; nextStep: string } => {
+  if (job?.candidates === 0)
+    return {
+      cause: 'no-job',
+      nextStep: 'Create a backup job for it in Proxmox under Datacenter, Backup.',
+    }
+  return {
+    cause: job?.candidates === 1 ? 'one-job' : 'several-jobs',
+    nextStep: 'Add it to a backup job.',
+  }
+}
+
+/** The owner chooses among several jobs on the page of the backups. */
+export const buildJobButton = (ref: string, cause: string | undefined): FindingButton => {
+  if (cause === 'one-job') return buildGuestButton('Add to the job', 'addToJob', ref)
+  const text = cause === 'no-job' ? 'View backups' : 'Add to a job'
+  return { text, path: paths.guestBackups(ref), isPage: true }
 }
 
 const droppedOut: Rule = {
@@ -120,7 +141,7 @@ export const backupJobProblems = subject({
     {
       recovery: '{name} no longer lacks a backup job',
       manual: addToJob,
-      button: (ref) => ({ text: 'Add to a job', path: paths.guestBackups(ref), isPage: true }),
+      button: buildJobButton,
     },
   ),
   'backup.job-off': failure('Backup job switched off', switchedOff, FACT, {

@@ -31,6 +31,7 @@ import {
   taskReport,
 } from '../scene.ts'
 import type { Finding, Rule, Scene } from '../types.ts'
+import { adviseJob, buildJobButton } from './backup-jobs.ts'
 
 /** Only a complete list proves that a backup is missing. */
 const seesBackups: Rule['sees'] = ({ snapshot: { parts, backups }, now }, object) =>
@@ -57,22 +58,24 @@ const find = (
 const missing: Rule = {
   reads: 'backupLists',
   find: (scene) =>
-    find(scene, ({ last, uncovered, foreign }, { tags, lock }) =>
+    find(scene, ({ last, uncovered, foreign, job }, guest) => {
       // Environments have this tag and are rebuilt from their file. Tags are set when a creation ends.
-      last || tags.includes('jarvis') || lock === 'create'
-        ? undefined
-        : {
-            says: 'has never been backed up',
-            severity: 'info',
-            evidence: [
-              ...(uncovered ? [{ label: 'Backup jobs', value: 'none includes it' }] : []),
-              ...(foreign
-                ? [{ label: 'Backups of another guest with its number', value: String(foreign) }]
-                : []),
-            ],
-            nextStep: uncovered ? 'Add it to a backup job.' : 'Back it up now.',
-          },
-    ),
+      if (guest.tags.includes('jarvis') || guest.lock === 'create') return undefined
+      // A single backup does not end the advice to schedule them.
+      const wasAdvised = scene.sinceOf?.(`guest.no-backup ${guestKey(guest)}`) !== undefined
+      if (last && !(uncovered && wasAdvised && !job?.dropout)) return undefined
+      return {
+        says: last ? 'is in no backup job' : 'has never been backed up',
+        severity: 'info',
+        evidence: [
+          ...(uncovered ? [{ label: 'Backup jobs', value: 'none includes it' }] : []),
+          ...(foreign
+            ? [{ label: 'Backups of another guest with its number', value: String(foreign) }]
+            : []),
+        ],
+        ...(uncovered ? adviseJob(job) : { nextStep: 'Back it up now.' }),
+      }
+    }),
   sees: seesBackups,
 }
 
@@ -364,7 +367,8 @@ export const backupProblems = subject(
       recovery: 'The backup of {name} is no longer overdue',
     }),
     'guest.no-backup': advice('Guest without a backup', missing, FACT, {
-      ...withoutBackup,
+      manual: schedule,
+      button: (ref, cause) => (cause ? buildJobButton(ref, cause) : withoutBackup.button(ref)),
       recovery: '{name} no longer lacks a backup',
     }),
   },

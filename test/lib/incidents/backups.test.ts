@@ -31,6 +31,15 @@ test('an environment needs no backup', async () => {
   assert.not.match(never(), '303')
 })
 
+test('a single backup does not end the advice to add a guest to a job', async () => {
+  const stage = await open({ isIdle: true })
+  await stage.pass(seconds(20))
+  const guest = { node: stage.world.guest(303).node, kind: 'lxc', vmid: 303 }
+  await (await stage.proxmox.guests.backup(guest, { storage: 'cluster-backup' })).outcome
+  await stage.pass(seconds(60))
+  assert.match(said(stage, 'guest.no-backup').join(), '303 homeassistant is in no backup job')
+})
+
 test('a job names the guest that failed, until that guest is saved', async () => {
   const stage = await open({ isIdle: true })
   const failed = ['Backup of 302 adguard failed: another task held its lock']

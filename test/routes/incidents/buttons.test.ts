@@ -482,6 +482,7 @@ const groups: Record<string, Case[]> = {
     runs('storage.full', ails('pool-untrimmed', 'pve'), 'trim-thin-pools', ['thin_trim'], {
       of: 'local-lvm',
     }),
+    offers('guest.no-backup', () => {}, 'backup_job_add', { of: '303', stays: true }),
     offers('guest.no-backup', () => {}, 'guest_backup', { of: '303' }),
     runs('backup.failed', failedBackup, 'retry-backup', ['guest_backup'], { of: '303' }),
     offers('backup.test-not-run', testWithoutRoom, 'backup_test', { byHand: undo('storage-full') }),
