@@ -91,6 +91,8 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     text: string
     /** Its result without details; unset in events of former versions. */
     result?: string | undefined
+    /** That result only repeats the title and the state. */
+    isPlain?: boolean | undefined
   }
   'incident.opened': {
     incident: number

@@ -301,9 +301,9 @@ export const createRecorder = (options: Options): Recorder => {
         reload(id)
       }
     },
-    followJob({ id: job, result }, outcome) {
+    followJob({ id: job, result, isPlain }, outcome) {
       for (const [id, { who, action }] of store.entriesOfJob(job))
-        if (action) logAction(id, who, { ...action, outcome, result })
+        if (action) logAction(id, who, { ...action, outcome, result: isPlain ? undefined : result })
     },
     credit,
     reload,

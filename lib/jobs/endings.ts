@@ -1,6 +1,6 @@
 /** Ends jobs. After a failure or a cancellation, their kind first puts things right and says what it left. */
 
-import { jobSentence } from '../base/account/jobs.ts'
+import { hasPlainResult, jobSentence } from '../base/account/jobs.ts'
 import { type Clock, minutes, seconds } from '../base/clock.ts'
 import { type AppError, errorText, messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
@@ -95,7 +95,18 @@ export const createEndings = (
     const job = store.find(id)!
     const { kind, target, title } = job
     const result = jobSentence(job)
-    bus.emit('job.ended', { id, kind, target, title, state, text, result, ...byOf(job.by) })
+    const isPlain = hasPlainResult(job)
+    bus.emit('job.ended', {
+      id,
+      kind,
+      target,
+      title,
+      state,
+      text,
+      result,
+      isPlain,
+      ...byOf(job.by),
+    })
     changed(id)
     try {
       kinds.get(kind)?.onEnd?.(job, code)

@@ -184,7 +184,7 @@ export const freeJob = (services: UpdateServices): JobKind<FreeInput> =>
   defineJob<FreeInput>({
     kind: 'space-free',
     target: ({ site, disk }) => keyIn(site, disk.key),
-    title: ({ site, disk }) => textIn(site, `Clean-up of ${disk.label}`),
+    title: ({ site, disk }) => textIn(site, `Freeing space on ${disk.label}`),
     holds: (input) =>
       holdsIn(input.site, {
         guests: guestsOf(input).map(({ ref }) => ref),

@@ -25,6 +25,7 @@ import {
   OLD_IMAGES,
   REBOOT,
   RESTART,
+  REVERT_TITLE,
   record,
   saveStage,
   stepName,
@@ -245,7 +246,9 @@ const stepsOf = (
     ...(input.images ? [] : [stage(RESTART, restart)]),
     ...(input.mayReboot && !input.images ? [stage(REBOOT, reboot)] : []),
     stage(AFTER, checkAgain),
-    ...(input.images && !guest.hasJarvis ? [stage(OLD_IMAGES, undo.tryOldImages)] : []),
+    ...(input.images && !guest.hasJarvis
+      ? [{ ...stage(OLD_IMAGES, undo.tryOldImages), title: REVERT_TITLE }]
+      : []),
     stage(BACK, undo.rollBack),
     repeatable(resultStep(vmid), finish, { title: 'Result', phase: label }),
   ]

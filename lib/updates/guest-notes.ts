@@ -84,6 +84,8 @@ export const RESTART = 'Restart services'
 export const REBOOT = 'Reboot'
 export const AFTER = 'Check after'
 export const OLD_IMAGES = 'Go back to the old images'
+/** Stored jobs know the step by the name above, and pages show this title. */
+export const REVERT_TITLE = 'Revert to the old images'
 export const BACK = 'Roll back'
 export const saveStage = ({ saveTo }: GuestUpdate): string => (saveTo ? 'Back up' : 'Snapshot')
 

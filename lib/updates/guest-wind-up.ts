@@ -193,5 +193,5 @@ const offerOldImages = (
   const hasTried = context.savedBy(stepName(OLD_IMAGES, guest)) !== undefined
   if (hasTried || !recreationBy(context, stepName(INSTALL, guest))?.canGoBack) return undefined
   const args = { vmid: guest.ref.vmid, job: context.job.id }
-  return followUpIn(id, 'Go back to the old images', 'guest_update_revert', args)
+  return followUpIn(id, 'Revert to the old images', 'guest_update_revert', args)
 }

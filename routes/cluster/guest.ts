@@ -34,6 +34,7 @@ import { formIn, spanQuery } from '../http/page-formats.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { undescribed } from '../http/schemas.ts'
+import { listChanges } from '../incidents/changes.ts'
 import { problemsOf } from '../incidents/objects.ts'
 import { withDifferences } from '../incidents/watched-files.ts'
 import { probationsIn } from '../updates/probations.ts'
@@ -110,12 +111,7 @@ export const showGuest = route(
           ? proposalsOf(app, [guest]).slice(0, MOST_PROPOSALS)
           : undefined,
       config: asked.config,
-      changes: withDifferences(
-        { changes: app.sites.of(guest.site).changes.of(keyOf('guest', guest.vmid)) },
-        app,
-        caller,
-        subject,
-      ),
+      changes: withDifferences({ changes: listChanges(app, guest) }, app, caller, subject),
       edit:
         caller.scope === 'view' || guest.template || asked.config.error
           ? undefined

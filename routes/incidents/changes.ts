@@ -6,6 +6,8 @@ import { AppError } from '../../lib/base/errors.ts'
 import { keyOf, parseKey } from '../../lib/base/keys.ts'
 import { guestRef, splitKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { findOrigin } from '../../lib/changes/revert/origin.ts'
+import type { GuestState } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { RunbookPlan } from '../../lib/outages/plan.ts'
 import type { ProblemKind } from '../../lib/problems/registry.ts'
@@ -75,6 +77,16 @@ export const changesBefore = (
   }))
   const records = [...new Set(found.changes.map((change) => change.object))].sort()
   return { changes, records, unread: found.unread, incident: { id, began } }
+}
+
+/** Lists all changes of a guest, and marks those that Jarvis has made. */
+export const listChanges = (
+  { sites, jobs }: AppContext,
+  guest: GuestState,
+): ChangeList['changes'] => {
+  const own = jobs.list({ kind: 'change-revert', target: keyOf('guest', guestRef(guest)) })
+  const changes = sites.of(guest.site).changes.of(keyOf('guest', guest.vmid))
+  return changes.map((change) => ({ ...change, origin: findOrigin(change, own) }))
 }
 
 /** Time for a guest to boot, and for a check to pass again. */

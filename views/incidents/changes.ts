@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import { parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Origin } from '../../lib/changes/revert/origin.ts'
 import type {
   Change,
   FileChange,
@@ -24,6 +25,7 @@ export type ChangeList = {
   changes: readonly (Change & {
     canRevert?: boolean
     isSuspect?: boolean
+    origin?: Origin | undefined
     differences?: readonly { title: string; lines: string[] }[]
   })[]
   /** Only for an admin. `vmid` has its site. */
@@ -101,10 +103,8 @@ const describeItems = (change: Change): string[] => {
 export const linesOf = (change: Change): string[] =>
   describeItems(change).map((line) => shown(line))
 
-const notesOf = ({ changes, unread = [], incident }: ChangeList): string[] => [
-  ...(changes.length > 0
-    ? []
-    : [incident ? 'Jarvis has found no related change.' : 'None recorded.']),
+const notesOf = ({ changes, unread = [] }: ChangeList): string[] => [
+  ...(changes.length > 0 ? [] : ['None recorded.']),
   ...(changes.length > MOST_CHANGES ? [`And ${changes.length - MOST_CHANGES} older ones.`] : []),
   ...(unread.length > 0
     ? [`Package log not read: ${unread.map(nameOf).join(', ')}. It needs SSH and a running system.`]
@@ -117,8 +117,14 @@ const lineList = (lines: string[]): Html =>
 const revertForm = (incident: number, { id }: Change, how: Parameters<typeof button>[0]): Html =>
   html`<form method="post" action="${paths.revertChange(incident)}"><input type="hidden" name="change" value="${id}">${button(how)}</form>`
 
+const ORIGINS: Record<Origin['is'], string> = {
+  edit: 'edited through Jarvis',
+  revert: 'reverted by Jarvis',
+  undo: 'put back by Jarvis after a failed attempt',
+}
+
 const changeBlock = (change: ChangeList['changes'][number], list: ChangeList, m: Moment): Html => {
-  const { differences = [] } = change
+  const { differences = [], origin } = change
   // The caption of a difference names its file already.
   const needsLine = ({ path, how }: FileChange): boolean =>
     how !== 'edited' || !differences.some(({ title }) => title === path)
@@ -127,7 +133,7 @@ const changeBlock = (change: ChangeList['changes'][number], list: ChangeList, m:
   )
   const rest = change.kind === 'configuration' ? [] : lines.splice(MOST_LINES)
   const time = timeOf(change, list, m)
-  return html`<div class="change"><h3>${headingOf(change, list)} <span class="note">${time}</span></h3>
+  return html`<div class="change"><h3>${headingOf(change, list)} ${origin ? html`<a href="${paths.job(origin.job)}">${ORIGINS[origin.is]}</a> ` : ''}<span class="note">${time}</span></h3>
 ${lines.length > 0 ? lineList(lines) : ''}${rest.length > 0 ? html`<details><summary>${rest.length} more</summary>${lineList(rest)}</details>` : ''}${differences.map((one) => listingFigure(shownListing({ ...one, isDiff: true })))}${
   change.canRevert && change.isSuspect && list.incident
     ? revertForm(list.incident.id, change, { text: 'Revert…', label: `Revert the change ${time}` })

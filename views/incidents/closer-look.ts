@@ -15,7 +15,7 @@ export type CloserLook = 'log' | 'space'
 
 const WORDS: Record<CloserLook, { title: string; link: string }> = {
   log: { title: 'Last log lines', link: 'Show the last log lines' },
-  space: { title: 'What takes the space?', link: 'Show what takes the space' },
+  space: { title: 'Free space', link: 'Show what can be freed' },
 }
 
 const panelOf = (look: CloserLook, now: number, body: Html): Html =>
@@ -31,15 +31,13 @@ const panelOf = (look: CloserLook, now: number, body: Html): Html =>
 export type Host = { incident: Incident; now: number; closerLook?: CloserLook | undefined }
 
 /** It fetches its content once. Updates of the page neither repeat the read nor clear the fields. */
-export const closerLookPanel = ({ incident, now, closerLook: look }: Host): Html | '' => {
-  if (!look) return ''
-  const href = paths.incidentLook(incident.id, look)
-  return panelOf(
-    look,
-    now,
-    html`<div id="closer-look-slot" hx-morph-skip hx-get="${href}" hx-trigger="load" hx-select="#closer-look-content" hx-swap="innerHTML" hx-status:4xx="swap:none" hx-status:5xx="swap:none"><p><a href="${href}">${WORDS[look].link}</a></p></div>`,
-  )
+export const closerLookSlot = ({ id }: Incident, look: CloserLook): Html => {
+  const href = paths.incidentLook(id, look)
+  return html`<div id="closer-look-slot" hx-morph-skip hx-get="${href}" hx-trigger="load" hx-select="#closer-look-content" hx-swap="innerHTML" hx-status:4xx="swap:none" hx-status:5xx="swap:none"><p><a href="${href}">${WORDS[look].link}</a></p></div>`
 }
+
+export const lastLinesPanel = ({ incident, now, closerLook }: Host): Html | '' =>
+  closerLook === 'log' ? panelOf('log', now, closerLookSlot(incident, 'log')) : ''
 
 export const pageOf = ({ incident, now }: Host, look: CloserLook, content: Html): PageBody => {
   const { title } = WORDS[look]

@@ -33,7 +33,7 @@ import {
   changesPanel,
   listChangeAssets,
 } from './changes.ts'
-import { type CloserLook, closerLookPanel } from './closer-look.ts'
+import { type CloserLook, closerLookSlot, lastLinesPanel } from './closer-look.ts'
 import { curveFor, incidentAssets, marksFor, outlookRows, type Readings } from './curves.ts'
 import { diagnosisBlock, proposalOffer } from './diagnosis.ts'
 import { keptNotesPanel } from './kept-notes.ts'
@@ -97,7 +97,7 @@ export const incidentPage = (m: IncidentPage): PageBody => {
       title: shown(titleOf(i)),
       facts: [factsOf(m)],
     })}
-<div class="columns aside"><div>${firstPanels(m)}${repairPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${persistPanel(m)}${changesPanel(m.changes, m)}${manualFix(m)}${m.mayAct && i.kind !== 'job.failed' && m.notes.length > 0 ? keptNotesPanel(m.notes, m) : ''}</div>
+<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : endPanel(m)}${lastLinesPanel(m)}${repairPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${persistPanel(m)}${hasRelevantChange(m) ? changesPanel(m.changes, m) : ''}${manualFix(m)}${m.mayAct && i.kind !== 'job.failed' && m.notes.length > 0 ? keptNotesPanel(m.notes, m) : ''}</div>
 <div>${m.readings ? curvePanelOf(m, m.readings) : ''}${timelinePanel(m)}${detailsOf(m)}</div></div>
 ${updating('incidents', paths.incident(i.id))}
 ${formLinks([
@@ -105,12 +105,6 @@ ${formLinks([
   { text: 'JSON', href: `${paths.incident(i.id)}?as=json` },
 ])}`,
   }
-}
-
-/** Freeing a disk comes before making it larger. */
-const firstPanels = (m: IncidentPage): (Html | '')[] => {
-  const next = m.incident.endedAt === undefined ? nextPanel(m) : endPanel(m)
-  return m.closerLook === 'space' ? [closerLookPanel(m), next] : [next, closerLookPanel(m)]
 }
 
 const endPanel = ({ incident, now, reader }: IncidentPage): Html => {
@@ -130,9 +124,24 @@ const manualFix = (m: IncidentPage): Html | '' => {
   return manual && isHandled ? fold('by-hand', 'Fix it by hand', manual) : manual
 }
 
+/** Packages change all the time. Unless one is suspected, they matter only where a service has failed. */
+const hasRelevantChange = ({ changes, incident }: IncidentPage): boolean =>
+  (changes?.changes ?? []).some(
+    ({ kind, isSuspect }) => isSuspect || kind !== 'packages' || incident.outage,
+  )
+
+const otherChanges = (m: IncidentPage): Html | '' =>
+  m.changes?.changes.length && !hasRelevantChange(m) ? changesPanel(m.changes, m) : ''
+
+/** The panel of the changes has this link too. */
+const editorLink = (m: IncidentPage): Html | '' =>
+  m.changes?.files && m.incident.outage && !hasRelevantChange(m)
+    ? linkButton({ text: 'Edit a file', href: m.changes.files.editor })
+    : ''
+
 const detailsOf = (m: IncidentPage): Html => {
   const mayAddNote = m.mayAct && m.incident.kind !== 'job.failed' && m.notes.length === 0
-  const panels = html`${evidencePanel(m)}${earlierPanel(m)}${mayAddNote ? keptNotesPanel(m.notes, m) : ''}`
+  const panels = html`${evidencePanel(m)}${otherChanges(m)}${earlierPanel(m)}${mayAddNote ? keptNotesPanel(m.notes, m) : ''}`
   return fold('incident-details', 'Evidence, earlier incidents and notes', panels)
 }
 
@@ -198,13 +207,16 @@ const nextPanel = (m: IncidentPage): Html => {
   return panel({
     ...frame,
     title: 'What to do',
-    body: html`${why.length > 0 ? html`<p class="cause">${shown(why.join(' '))}</p>` : ''}${proposalOffer(m)}${lead}${m.mayAct ? answersTo(m) : html`<p class="note">You have read-only access.</p>`}`,
+    body: html`${why.length > 0 ? html`<p class="cause">${shown(why.join(' '))}</p>` : ''}${proposalOffer(m)}${lead}${m.closerLook === 'space' ? closerLookSlot(i, 'space') : ''}${m.mayAct ? answersTo(m) : html`<p class="note">You have read-only access.</p>`}`,
   })
 }
 
 /** None while a repair runs or waits for its approval. */
-const mainButtons = ({ incident, job, step }: IncidentPage): Html | '' => {
+const mainButtons = ({ incident, job, step, closerLook }: IncidentPage): Html | '' => {
   if (job?.state === 'running') return ''
+  // The list of what can be freed has the main button, and includes what this repair would delete.
+  if (closerLook === 'space' && step?.button)
+    return step.button.runbook === 'clean-root-disk' ? '' : stepButton(incident, step.button, false)
   const other = step?.otherButton ? stepButton(incident, step.otherButton, false) : ''
   return html`${remedyFor(incident, undefined, step?.button)}${other}`
 }
@@ -220,7 +232,7 @@ const answersToJob = ({ incident: i, step }: IncidentPage): Html => {
 const answersTo = (m: IncidentPage): Html => {
   const { incident: i, canAsk } = m
   if (i.kind === 'job.failed') return answersToJob(m)
-  return html`<div class="steps">${mainButtons(m)}${checkForm(i)}${workButton(m.work)}${canAsk && m.investigation?.job.state !== 'running' ? reasonForm(i) : ''}${offForm(i)}${m.mayBeRemoved ? removalForm(i) : ''}</div>
+  return html`<div class="steps">${mainButtons(m)}${editorLink(m)}${checkForm(i)}${workButton(m.work)}${canAsk && m.investigation?.job.state !== 'running' ? reasonForm(i) : ''}${offForm(i)}${m.mayBeRemoved ? removalForm(i) : ''}</div>
 ${workNote(m.work, m.timeZone, m.mayAct, i.nextStep)}${fold('silence', 'Acknowledge or mute', html`${acknowledgeForm(i)}${holdForm(m)}`, m.hold !== undefined)}`
 }
 

@@ -1,4 +1,4 @@
-/** The panel "What takes the space?", with the items that Jarvis can free. */
+/** What takes the space of a full disk, and the items that Jarvis can free. */
 import { html } from 'hono/html'
 import type { AppError } from '../../lib/base/errors.ts'
 import { age, bytes, count, freeing } from '../../lib/base/format.ts'

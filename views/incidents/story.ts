@@ -19,15 +19,22 @@ type Now = { now: number; timeZone: string }
 export type TimelineRow = { at: number; text: string; sign: State; author?: string | undefined }
 
 /** `isExplained`: a row before the end names the action that brought it. */
-const textOf = ({ what, text, who, action, cause }: LogEntry, isExplained: boolean): string => {
+const textOf = (
+  { what, text, who, action, cause }: LogEntry,
+  isExplained: boolean,
+  reason: string | undefined,
+): string => {
   if (what === 'opened') return withStop(`Detected: ${text}`)
   if (what === 'returned') return withStop(`Reopened: ${text}`)
   if (what === 'worse') return withStop(`Worse: ${text}`)
   if (what === 'state') return `${who} acknowledged the incident.`
   if (what === 'ended') return isExplained ? 'Resolved.' : `${capitalised(endText(cause))}.`
   if (!action) return who === 'Jarvis' ? withoutPaths(text) : text
-  const { name, phrase = formerPhrase(name), outcome, result } = action
-  return `${actionSentence(who ?? 'Somebody', phrase, result ? 'begun' : outcome)} ${result ?? ''}`.trim()
+  const { name, phrase = formerPhrase(name), outcome, result, job } = action
+  // A job may have made its change and then undone it, so "could not" would be untrue.
+  if (job && outcome === 'failed')
+    return `${actionSentence(who ?? 'Somebody', phrase, 'tried')} ${reason ?? result ?? 'That did not work.'}`
+  return `${actionSentence(who ?? 'Somebody', phrase, result ? 'begun' : outcome)} ${reason ?? result ?? ''}`.trim()
 }
 
 const signs: { [key in LogEntry['what'] | Progress]?: State } = {
@@ -65,9 +72,9 @@ export const timelineOf = (log: readonly LogEntry[], reader?: string): TimelineR
   for (const entry of joinActions(log.filter((one) => !errors.includes(one)))) {
     const { at, what, who, action, cause } = entry
     const told = reader && who === reader ? { ...entry, who: YOU } : entry
-    const sentence = textOf(told, cause?.is === 'action' && cause.who === actor)
+    const isExplained = cause?.is === 'action' && cause.who === actor
     const error = action && errors.find((one) => log[log.indexOf(one) - 1]?.action === action)
-    const text = shown(error ? `${sentence} ${extractReason(error)}` : sentence)
+    const text = shown(textOf(told, isExplained, error && extractReason(error)))
     const author = what === 'note' && who && who !== 'Jarvis' ? shown(who) : undefined
     rows.push({ at, text, sign: signs[action?.outcome ?? what] ?? 'off', author })
     if (action || what === 'returned') actor = who

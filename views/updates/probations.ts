@@ -62,7 +62,7 @@ const formOf = (row: ProbationRow, now: number): Html => {
   const isOpen = state !== 'rolled-back' && state !== 'over'
   const cleanUp = snapshot ? 'Delete the snapshot' : 'Remove the old images'
   return html`<form class="steps" method="post" action="${paths.updatesOf('probations')}"><input type="hidden" name="id" value="${run}">${
-    keepsImages ? press('Go back to the old images', 'revert') : ''
+    keepsImages ? press('Revert to the old images', 'revert') : ''
   }${
     canUndo ? press(`Roll back (loses ${lostTime(now - at)})`, 'roll-back') : ''
   }${isOpen || snapshot || keepsImages ? press(isOpen ? 'End the probation' : cleanUp, 'accept') : ''}</form>`

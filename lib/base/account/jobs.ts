@@ -43,18 +43,30 @@ const nameGuest = (input: unknown): string => {
   return refIn(site, label)
 }
 
-const stateOf = ({ kind, input, title, state, text, code }: Job): string => {
-  if (state === 'running') return `${title} is running.`
+/** Returns undefined if the title and the state of the job say it all. */
+const describeFinding = ({ kind, input, title, state, text, code }: Job): string | undefined => {
+  if (state === 'running') return undefined
   if (code === 'restored') return `${title} has an unknown result.`
-  if (state === 'cancelled') return `${title} was cancelled.`
+  if (state === 'cancelled') return undefined
   if (kind === 'restore-test' && state === 'done') return `${title} passed.`
   if (kind === 'restore-test' && code !== 'bad-backup') return `${title} could not be completed.`
-  if (state === 'failed') return `${title} failed.`
+  if (state === 'failed') return undefined
   if (kind === 'restore-over') return `${nameGuest(input)} was restored from its backup.`
   if (kind === 'backup-search') return `Jarvis has found a working backup of ${nameGuest(input)}.`
   // Its last step has measured what is free.
-  return kind === 'space-free' && text ? text : `${title} is complete.`
+  return kind === 'space-free' && text ? text : undefined
 }
+
+const STATES: Record<Job['state'], string> = {
+  running: 'is running',
+  cancelled: 'was cancelled',
+  failed: 'failed',
+  done: 'is complete',
+}
+
+const stateOf = (job: Job): string => describeFinding(job) ?? `${job.title} ${STATES[job.state]}.`
+
+export const hasPlainResult = (job: Job): boolean => !job.results?.length && !describeFinding(job)
 
 /** The result of a job, in words that every role may read. Its `text` has the details. */
 export const jobSentence = (job: Job): string => {

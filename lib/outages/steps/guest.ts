@@ -115,7 +115,7 @@ const findImageUpdate = (problem: Finding & { kind: string }): RecentUpdate | un
 
 export const revertImages: Repair = {
   name: 'revert-images',
-  title: 'Go back to the old images',
+  title: 'Revert to the old images',
   when: 'A service fails inside its guest, a restart has not helped, and an update of Docker images is on probation. Only the projects of that update go back, and their data is kept.',
   tools: ['guest_update_revert'],
   steps(problem, scene) {
@@ -125,8 +125,8 @@ export const revertImages: Repair = {
   words(problem) {
     const { oldImages } = findImageUpdate(problem)!
     return {
-      action: `Go back to the old images of ${someOf(oldImages!.projects)}`,
-      phrase: [['go', `back to the old images of ${someOf(oldImages!.projects)}`]],
+      action: `Revert to the old images of ${someOf(oldImages!.projects)}`,
+      phrase: [['revert', `to the old images of ${someOf(oldImages!.projects)}`]],
       why: 'It worked before the update.',
     }
   },

@@ -15,7 +15,7 @@ import { meaningOf } from '../reasons.ts'
 import type { Diagnosis } from '../record.ts'
 import { listOpenChanges, ROUNDING_MS } from './open-changes.ts'
 import { type Candidate, rankChanges } from './rank.ts'
-import { describeSuspects } from './words.ts'
+import { describePastCause, describeSuspects } from './words.ts'
 
 /** With these findings, no file or version of the service is at fault. */
 const isExplained = ({ reason, cause, failedNeed }: Diagnosis): boolean =>
@@ -120,12 +120,14 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
   })
   if (suspects.length === 0) return problem
   const changed = describeSuspects(suspects, passedAt, scene)
+  const cause = suspects.find(({ isCause }) => isCause)
+  const past = cause ? describePastCause(cause, words?.isPlural) : words?.past
   return {
     ...problem,
     button: removal ? undefined : problem.button,
     nextStep: removal ? 'If you meant to remove it, delete its check.' : problem.nextStep,
     outage: { ...outage, suspects },
-    words: { ...words, changed },
+    words: { ...words, changed, past },
     evidence: [...problem.evidence, pageLine('What changed', changed)],
   }
 }

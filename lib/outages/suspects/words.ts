@@ -67,6 +67,10 @@ export const describeSuspects = (
     : `Shortly before, ${changes}, which may be unrelated.`
 }
 
+/** Returns the clause for the account of a resolved outage. */
+export const describePastCause = (cause: Suspect, isPlural = false): string =>
+  `${isPlural ? 'They' : 'It'} failed after ${describeChange(cause)}`
+
 export const nameWayBack = ({ kind, subject, how, before, after }: Suspect): Phrase => {
   if (kind === 'image') return [['revert', `to the former image of ${subject}`]]
   if (how === 'permissions') return [['revert', `the permissions of ${basename(subject)}`]]

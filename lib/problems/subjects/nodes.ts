@@ -321,7 +321,8 @@ const CLEANERS = ['package_cache_clean', 'kernels_remove'] as const
 
 const cleanRootDisk: Repair = {
   name: 'clean-root-disk',
-  title: 'Clean up',
+  title: 'Free space',
+  phrase: [['free', 'space']],
   when: 'The root disk of a node is filling up.',
   tools: CLEANERS,
   steps: (problem) => CLEANERS.map((tool) => ({ tool, args: { node: nodeOf(problem) } })),

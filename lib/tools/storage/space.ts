@@ -160,9 +160,9 @@ export const spaceFree = defineActionTool({
   words: {
     action: 'Free space on {label}',
     button: 'Free the space',
-    event: 'clean-up of',
-    noun: 'Clean-up',
-    doing: 'being cleaned up',
+    event: 'freeing of space on',
+    noun: 'Freeing of space',
+    doing: 'having space freed',
     afterFailure: 'See its job.',
   },
   tasks: [],

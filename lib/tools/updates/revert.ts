@@ -19,7 +19,7 @@ const describeOld = ({ name, from = '', version }: Image): string =>
 
 export const guestUpdateRevert = defineActionTool({
   name: 'guest_update_revert',
-  title: 'Go back to the old images',
+  title: 'Revert to the old images',
   description:
     'Gives the Compose projects of an image update on probation their old images. Their data is kept. Needs approval. Returns a job.',
   topic: 'guests',
@@ -34,12 +34,12 @@ export const guestUpdateRevert = defineActionTool({
     approver: 'admin',
   },
   words: {
-    action: 'Go back to the old images of {label}',
-    button: 'Go back',
-    event: 'return to the old images of',
-    tag: 'going back',
-    noun: 'Return to the old images',
-    doing: 'going back to its old images',
+    action: 'Revert to the old images of {label}',
+    button: 'Revert',
+    event: 'revert to the old images of',
+    tag: 'reverting',
+    noun: 'Revert to the old images',
+    doing: 'being reverted to its old images',
     afterFailure: 'See its job.',
   },
   tasks: [],

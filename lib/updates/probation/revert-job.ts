@@ -1,4 +1,5 @@
 /** Takes the projects of an update on probation back to their old images, and checks them. */
+
 import { hours } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { textIn } from '../../base/sites.ts'
@@ -8,6 +9,7 @@ import { guestKey, holdsIn } from '../../job-steps/holds.ts'
 import { once, repeatable } from '../../job-steps/step.ts'
 import type { InSite, Step } from '../../job-steps/types.ts'
 import { defineJob, type JobKind, type JobStep } from '../../jobs/types.ts'
+import { REVERT_TITLE } from '../guest-notes.ts'
 import type { Health } from '../health.ts'
 import { removeImages } from '../images/images.ts'
 import { type ImageUpdate, recreateOld, whyNotOldImages } from '../images/old-images.ts'
@@ -59,7 +61,10 @@ const listSteps = (services: UpdateServices, input: RevertInput): JobStep<Revert
   }
 
   return [
-    { ...repeatable('Go back to the old images', goBack), timeoutMs: hours(2) },
+    {
+      ...repeatable('Go back to the old images', goBack, { title: REVERT_TITLE }),
+      timeoutMs: hours(2),
+    },
     repeatable('Check its services', check),
   ]
 }
@@ -68,7 +73,7 @@ export const revertJob = (services: UpdateServices): JobKind<RevertInput> =>
   defineJob<RevertInput>({
     kind: 'update-revert',
     target: ({ site, guest }) => guestKey(site, guest.ref.vmid),
-    title: ({ site, guest }) => textIn(site, `Return of ${guest.label} to its old images`),
+    title: ({ site, guest }) => textIn(site, `Revert of ${guest.label} to its old images`),
     holds: ({ site, guest }) => holdsIn(site, { guests: [guest.ref] }),
     isPatient: true,
     continuesAfterAbsence: true,

@@ -137,7 +137,7 @@ test('an action that starts a job has only begun, and ends with that job', async
     result: 'It failed.',
   })
   assert.equal(textsOf(stage.incidents.entries(id)).slice(1), [
-    'alice began to update 303 ha. It failed.',
+    'alice tried to update 303 ha. It failed.',
   ])
   assert.is(stage.incidents.find(id).state, 'open')
 })

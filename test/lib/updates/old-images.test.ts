@@ -57,7 +57,7 @@ test('a late failure offers the old images first, and the rollback beside them',
   await t.run(...UPDATE)
   t.failLate()
   const step = () => t.problem('check.down')?.step
-  await t.until(() => step()?.button?.text === 'Go back to the old images of app')
+  await t.until(() => step()?.button?.text === 'Revert to the old images of app')
   assert.match(step().otherButton.text, 'Roll back the update')
   const { goes } = (await t.plan(...REVERT)).plan
   assert.match(goes, /does not undo what the new version has migrated.*snapshot .* stays/)
