@@ -283,7 +283,7 @@ type Common = {
    * The scope that a caller needs. Default: `view` for read-only tools, `operate` for action tools.
    */
   scope?: 'view' | 'operate' | 'admin' | undefined
-  /** For runbooks and schedules only; models do not see it. */
+  /** For buttons, runbooks and schedules only; models do not see it. */
   hidden?: boolean | undefined
   /**
    * Validates the arguments and returns them with the key of the target. They have `cluster` unless

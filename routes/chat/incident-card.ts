@@ -108,6 +108,7 @@ export const buildCard = (
     },
     orders: mayAct ? listOrders(app, incident, reader) : [],
     links: mayAct ? listLinks(app, incident, reader) : [],
+    hasUntoldChange: changes.length > 0 && !incident.words?.changed,
     hasFailedRepair:
       actions.some(({ action }) => action?.outcome !== 'running') ||
       app.runbooks.jobOf(id)?.state === 'failed',

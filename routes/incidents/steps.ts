@@ -29,8 +29,8 @@ const listReverts = (app: BeforeChat, incident: Incident): Step[] =>
       plan: planRevert(incident, id),
     }))
 
-const isRevert = (step: Step): boolean =>
-  'plan' in step && step.plan.steps.some(({ tool }) => tool === 'guest_revert_change')
+const calls = (step: Step, name: string): boolean =>
+  'plan' in step && step.plan.steps.some(({ tool }) => tool === name)
 
 /** The steps are in the order of the page, the advised one first. */
 export const listOffer = (app: BeforeChat, incident: Incident): Offer => {
@@ -56,8 +56,12 @@ export const listOffer = (app: BeforeChat, incident: Incident): Offer => {
   const place = closerLookAt(app, incident) === 'space' && placeOf(app, incident)
   if (place) {
     const call = { tool: 'space_free', args: place }
-    offer.steps.push({ name: call.tool, text: `Free space on ${incident.name}`, call })
+    const free = { name: call.tool, text: `Free space on ${incident.name}`, call }
+    // A disk cannot be shrunk again, so freeing comes before enlarging.
+    if (offer.steps.some((step) => calls(step, 'guest_disk_grow'))) offer.steps.unshift(free)
+    else offer.steps.push(free)
   }
-  if (!offer.steps.some(isRevert)) offer.steps.push(...listReverts(app, incident))
+  if (!offer.steps.some((step) => calls(step, 'guest_revert_change')))
+    offer.steps.push(...listReverts(app, incident))
   return offer
 }

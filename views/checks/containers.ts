@@ -47,8 +47,10 @@ export const containerRow = (one: Container, moment: Moment): ServiceRow => ({
 })
 
 const isCheckOf = ({ guest, source }: CheckRow, container: Container): boolean => {
+  if (guest !== container.guest) return false
   const owner = source.owner ?? source.likelyOwner
-  return guest === container.guest && owner?.kind === 'container' && owner.name === container.name
+  if (!owner) return container.ports.some((port) => port === source.check.port)
+  return owner.kind === 'container' && owner.name === container.name
 }
 
 /** A container shares the row of its check. A fault of the container shows there even while the check passes. */

@@ -30,10 +30,10 @@ const panelOf = (look: CloserLook, now: number, body: Html): Html =>
 
 export type Host = { incident: Incident; now: number; closerLook?: CloserLook | undefined }
 
-/** It fetches its content once. Updates of the page neither repeat the read nor clear the fields. */
-export const closerLookSlot = ({ id }: Incident, look: CloserLook): Html => {
+/** It fetches its content once in each `round`. Updates of the page neither repeat the read nor clear the fields. */
+export const closerLookSlot = ({ id }: Incident, look: CloserLook, round = 0): Html => {
   const href = paths.incidentLook(id, look)
-  return html`<div id="closer-look-slot" hx-morph-skip hx-get="${href}" hx-trigger="load" hx-select="#closer-look-content" hx-swap="innerHTML" hx-status:4xx="swap:none" hx-status:5xx="swap:none"><p><a href="${href}">${WORDS[look].link}</a></p></div>`
+  return html`<div id="closer-look-slot-${round}" hx-morph-skip hx-get="${href}" hx-trigger="load" hx-select="#closer-look-content" hx-swap="innerHTML" hx-status:4xx="swap:none" hx-status:5xx="swap:none"><p><a href="${href}">${WORDS[look].link}</a></p></div>`
 }
 
 export const lastLinesPanel = ({ incident, now, closerLook }: Host): Html | '' =>

@@ -194,6 +194,12 @@ const curvePanelOf = (m: IncidentPage, readings: Readings): Html | '' => {
   return curve ? curvePanel(readings.past, curve, marksFor(m.incident, m.log), m) : ''
 }
 
+/** The disk is read again after each finished action, which may have freed something. */
+const spaceSlot = ({ incident, closerLook, log }: IncidentPage): Html | '' => {
+  const finished = log.filter(({ action }) => action?.outcome === 'done')
+  return closerLook === 'space' ? closerLookSlot(incident, 'space', finished.length) : ''
+}
+
 const nextPanel = (m: IncidentPage): Html => {
   const { incident: i, now } = m
   const frame = { ...own, id: 'next', now }
@@ -207,7 +213,7 @@ const nextPanel = (m: IncidentPage): Html => {
   return panel({
     ...frame,
     title: 'What to do',
-    body: html`${why.length > 0 ? html`<p class="cause">${shown(why.join(' '))}</p>` : ''}${proposalOffer(m)}${lead}${m.closerLook === 'space' ? closerLookSlot(i, 'space') : ''}${m.mayAct ? answersTo(m) : html`<p class="note">You have read-only access.</p>`}`,
+    body: html`${why.length > 0 ? html`<p class="cause">${shown(why.join(' '))}</p>` : ''}${proposalOffer(m)}${lead}${spaceSlot(m)}${m.mayAct ? answersTo(m) : html`<p class="note">You have read-only access.</p>`}`,
   })
 }
 

@@ -16,10 +16,13 @@ const QUESTIONS: [RegExp, Part[]][] = [
 ]
 
 /** `isAnswered` is true if a look-up answers the message, so that the incident is only its background. */
-export const chooseParts = (message: string, isAnswered: boolean): Part[] => {
-  if (isAnswered) return ['headline']
+export const chooseParts = (card: IncidentCard, message: string, isAnswered: boolean): string[] => {
+  if (isAnswered) return [card.parts.headline]
   const asked = QUESTIONS.flatMap(([pattern, parts]) => (pattern.test(message) ? parts : []))
-  return asked.length > 0 ? ['headline', ...new Set(asked)] : ['headline', 'cause', 'next']
+  if (asked.length === 0) asked.push('cause', 'next')
+  if (card.hasUntoldChange && asked.includes('cause'))
+    asked.splice(asked.indexOf('cause') + 1, 0, 'changes')
+  return [...new Set<Part>(['headline', ...asked])].map((part) => card.parts[part])
 }
 
 const OPTIONS = /\b(options|alternatives?|what else can|(an?other|better|less \w+) way)\b/i

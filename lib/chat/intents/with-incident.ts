@@ -29,7 +29,7 @@ const show = (
   const join = (parts: string[] = [headlineOf(first)]): string =>
     parts.filter(Boolean).join('\n\n') + alsoOpen
   return {
-    text: join(card && chooseParts(message, isAnswered).map((part) => card.parts[part])),
+    text: join(card && chooseParts(card, message, isAnswered)),
     offers: next ? [next, ...offers] : offers,
     links: [...links, { text: `Incident ${id}`, href: paths.incident(id) }],
     incident: {

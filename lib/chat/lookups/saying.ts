@@ -51,6 +51,8 @@ export type IncidentCard = {
   /** The buttons that are no steps of its repair. */
   orders: { text: string; call: ToolCall }[]
   links: PageLink[]
+  /** Something has changed, and the cause does not name it. */
+  hasUntoldChange: boolean
   hasFailedRepair: boolean
 }
 

@@ -51,6 +51,7 @@ export const guestSnapshotDelete = defineActionTool({
   title: 'Delete a snapshot of a guest',
   description: 'Deletes a snapshot for good. Needs approval.',
   topic: 'guests',
+  hidden: true,
   proof: 'the guest no longer lists the snapshot',
   rules: {
     ...LEAVES_GUEST_ALONE,
@@ -93,7 +94,7 @@ export const guestSnapshotDelete = defineActionTool({
       fingerprint: [target.fingerprint, name, snapshot?.at, description].join('|'),
       plan: {
         before: `The snapshot ${name} of ${label} was taken ${taken}.`,
-        summary: description ? `Its description is “${description}”.` : undefined,
+        summary: `Jarvis deletes this snapshot${description ? ` (“${description}”)` : ''}, and the guest keeps its present state.`,
         calls: [`DELETE /nodes/${ref.node}/${ref.kind}/${vmid}/snapshot/${name}`],
         expected: `${label} no longer has the snapshot ${name}.`,
         undo: 'none',

@@ -21,7 +21,6 @@ export const OWNER_WORDS: Readonly<Partial<Record<string, string>>> = {
   guest_hold: 'working maintenance leave alone',
   guest_unlock: 'lock locked',
   guest_resume: 'paused suspended asleep',
-  guest_snapshot_delete: 'remove',
   guest_rollback: 'undo revert',
   update_status: 'updates upgrades pending waiting outdated patches packages images probation',
   guest_update: 'upgrade patch install packages images',

@@ -148,7 +148,7 @@ test('a complaint gets the outage with its change, and an unknown name is not th
     ['remote access stopped working'],
     ['is twingate up', 'how full is the storage', 'is it back?'],
   ])
-    assert.match(said(await ask(...messages)), /^Incident.*from vmbr0 to vmbr9/s)
+    assert.match(said(await ask(...messages)), /^Incident.*bridge=vmbr0 → bridge=vmbr9/s)
   const order = await ask('is pve up', 'restart plexd')
   assert.not.match(buttonsOf(order).join(), 'restart pve')
 })
