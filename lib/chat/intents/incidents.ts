@@ -84,20 +84,15 @@ export const listNewOutages = ({ problems = [], snapshot }: IntentContext): Pres
 /** The whole message of a button. It names the step, so an incident that has moved on gets no other one. */
 const STEP_ORDER = /^(.+) \(incident (\d{1,9})\)$/
 
-export const listButtons = (
-  problems: readonly PresentProblem[],
-  { stepsOf }: IntentContext,
-): string[] =>
-  problems
-    .slice(0, MOST_INCIDENTS)
-    .flatMap(({ incident }) =>
-      (stepsOf?.(incident) ?? []).map(({ text }) => `${text} (incident ${incident})`),
-    )
+export const listSteps = ({ incident }: PresentProblem, { stepsOf }: IntentContext): string[] =>
+  (stepsOf?.(incident) ?? []).map(({ text }) => `${text} (incident ${incident})`)
+
+/** Each incident has one button, which is that of its next step. */
+export const listButtons = (problems: readonly PresentProblem[], world: IntentContext): string[] =>
+  problems.slice(0, MOST_INCIDENTS).flatMap((problem) => listSteps(problem, world).slice(0, 1))
 
 export const listUrgentButtons = (world: IntentContext): string[] =>
-  listCritical([], world)
-    .slice(0, MOST_INCIDENTS)
-    .flatMap((problem) => listButtons([problem], world).slice(0, 1))
+  listButtons(listCritical([], world), world)
 
 export const headlineOf = ({ incident, name, says }: PresentProblem): string =>
   `Incident ${incident}: ${plainText(name)} ${plainText(says)}.`

@@ -6,7 +6,7 @@ import { together } from '../lookups/lookup.ts'
 import type { IntentContext } from '../lookups/saying.ts'
 import type { IntentAnswer, ShownIncident } from './answer.ts'
 import { chooseParts, isAskedFor } from './incident-focus.ts'
-import { headlineOf, isOutage, listButtons, listNewOutages, MOST_INCIDENTS } from './incidents.ts'
+import { headlineOf, isOutage, listNewOutages, listSteps, MOST_INCIDENTS } from './incidents.ts'
 
 const show = (
   problems: readonly PresentProblem[],
@@ -22,7 +22,7 @@ const show = (
   const more = headlines.splice(MOST_INCIDENTS).length
   if (more > 0) headlines.push(`The page Incidents has ${more} more.`)
   const alsoOpen = headlines.length > 0 ? `\n\nAlso open: ${headlines.join(' ')}` : ''
-  const [next, ...further] = listButtons([first], world)
+  const [next, ...further] = listSteps(first, world)
   for (const { text } of card?.orders ?? []) further.push(`${text} (incident ${id})`)
   const offers = further.filter((text) => isAskedFor(text, message))
   const links = (card?.links ?? []).filter(({ text }) => isAskedFor(text, message))

@@ -111,7 +111,10 @@ export const incidentLookups = (
       (a, b) => b.seenSince - a.seenSince,
     )
     const outages = checkOutages(asked, object)
-    const recent = outages.filter(({ until }) => !until || (!isOnlyOpen && until >= span.from))
+    const isTold = all.some((one) => isLead(one) && one.outage && one.severity === 'crit')
+    const recent = outages.filter(({ until }) =>
+      until ? !isOnlyOpen && until >= span.from : !isTold,
+    )
     const heading = newest.some((one) => ofNode.includes(one))
       ? 'Incidents, with those of its present node'
       : 'Incidents'

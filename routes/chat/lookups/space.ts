@@ -1,7 +1,7 @@
 /** "What takes the space?", with the answer and the button of the page of a full disk. */
 import { bytes } from '../../../lib/base/format.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { findIncidents, listButtons } from '../../../lib/chat/intents/incidents.ts'
+import { findIncidents, listSteps } from '../../../lib/chat/intents/incidents.ts'
 import { en } from '../../../lib/chat/intents/languages/en.ts'
 import type { Subject } from '../../../lib/chat/intents/names.ts'
 import { nameOfGuest, wordsFor } from '../../../lib/chat/intents/orders.ts'
@@ -96,7 +96,7 @@ export const spaceLookups = (app: BeforeChat): Lookup[] => {
       store: (asked, stores) => describe(asked, { kind: 'store', key: '', stores }),
       offers: (asked, subject) =>
         listDisks(asked, subject).flatMap(({ name = '', incident }) =>
-          incident ? listButtons([incident], asked) : wordsFor('free', name, undefined, en),
+          incident ? listSteps(incident, asked) : wordsFor('free', name, undefined, en),
         ),
     },
   ]

@@ -79,6 +79,12 @@ test('the first alert names the file of a typo, and only an admin sees its maske
   await until(() => outages().length === 0)
   assert.is(guest.data.files[CONFIG].text, good)
 
+  await stage.pass(minutes(3))
+  const ended = await alice.read(paths.incident(incident))
+  assert.match(ended, `It failed after ${CONFIG} was edited`)
+  assert.not.match(ended, 'began to')
+  assert.is((await alice.read(paths.guest('303'))).match(/reverted by Jarvis/g)?.length, 1)
+
   const { db, tools } = stage
   texts.tool = JSON.stringify(
     await tools.call({ tool: 'change_list', args: { vmid: 303 }, caller: person }),
