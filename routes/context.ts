@@ -101,6 +101,8 @@ export type Env = {
   Bindings: Partial<HttpBindings> & { local?: boolean }
   /** Set by the guard before any route runs; `caller` only after authentication. */
   Variables: {
+    /** The response holds no data, so its route decides how long browsers keep it. */
+    mayKeep?: boolean
     caller?: Caller | undefined
     client: Client
     requestId: string

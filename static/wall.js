@@ -117,6 +117,7 @@
     if (!isSilent && wall) {
       isSilent = true
       wall.className = wall.className.replace(/well|amber|red|grey/, 'grey')
+      wall.setAttribute('data-silent', '1')
       write(element('rest'), 'This is the last known state.')
     }
     var says = element('says')

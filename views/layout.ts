@@ -2,12 +2,13 @@
 
 import { html } from 'hono/html'
 import { isFresh } from '../lib/base/clock.ts'
-import { duration } from '../lib/base/format.ts'
+import { timeOfDay } from '../lib/base/format.ts'
 import { type LiveName, paths } from '../lib/base/urls.ts'
 import { type UnconfirmedBanner, unconfirmedBanner } from './account/unconfirmed.ts'
 import { may, type Safety } from './components/automation-badge.ts'
 import { stopSwitch } from './components/button.ts'
 import { sprite } from './components/icons.ts'
+import { moment } from './components/labels.ts'
 import { feed, feedConfig } from './components/live-connection.ts'
 import {
   bar,
@@ -21,6 +22,8 @@ import {
 import { shown } from './components/safe-text.ts'
 import { palette } from './help/palette.ts'
 import { tourStrip } from './help/tour.ts'
+import { type Reloading, reloadingHead, reloadingNote, USUAL_RELOAD_S } from './live/reloading.ts'
+import { isUpdating } from './live/updating.ts'
 import { grouped, placesOf, tabsAt, type Whereabouts } from './places.ts'
 import { keepingSite, type SiteFilter, siteFilter } from './sites/filter.ts'
 
@@ -30,6 +33,9 @@ export type Html = ReturnType<typeof html>
 export type Surroundings = Whereabouts & {
   /** When it is drawn, milliseconds since 1970. */
   now: number
+  timeZone: string
+  /** The query of the address, with its question mark. */
+  query: string
   /** Of the server; by it an open page detects an update. */
   version?: string | undefined
   /** The page answers a form, which a reload would send again. */
@@ -84,26 +90,31 @@ export type Page = {
   since?: string | undefined
   /** Without JavaScript: where the page redirects to, and when. */
   onward?: { seconds: number; href: string } | undefined
+  /** Without JavaScript, the page reloads after so many seconds; 0 = never. A live page does so by default. */
+  reloadS?: number | undefined
+}
+
+export const page = (content: Page): Html => draw(content, planReloading(content))
+
+/** The answer to a form stays, because it holds what was typed and has no address of its own. */
+const planReloading = ({ around, body, live, onward, reloadS }: Page): Reloading | undefined => {
+  const seconds = reloadS ?? (live?.length || isUpdating(body) ? USUAL_RELOAD_S : 0)
+  if (seconds === 0 || onward || around.isPosted) return undefined
+  const clock = timeOfDay(around.now, around.timeZone)
+  return { seconds, path: around.here, query: around.query, clock }
 }
 
 /** Scripts come last and fonts are not preloaded: on a slow line they would hold up the style sheet. */
-export const page = ({
-  title,
-  body,
-  around,
-  whole,
-  isLogin,
-  assets = [],
-  live,
-  since,
-  onward,
-}: Page): Html => html`<!doctype html>
+const draw = (
+  { title, body, around, whole, isLogin, assets = [], live, since, onward }: Page,
+  reloading: Reloading | undefined,
+): Html => html`<!doctype html>
 <html lang="en"${around.look ? html` data-mode="${around.look}"` : ''}${around.dense ? html` data-density="dense"` : ''}${around.isSecure ? html` data-secure` : ''} data-now="${around.now}"${around.version ? html` data-version="${around.version}"` : ''}${around.isPosted ? html` data-posted` : ''}>
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="${around.look === 'calm' ? 'light' : 'dark'}">
-${onward ? html`<noscript><meta http-equiv="refresh" content="${`${onward.seconds}; url=${onward.href}`}"></noscript>\n` : ''}${feedConfig()}
+${onward ? html`<noscript><meta http-equiv="refresh" content="${`${onward.seconds}; url=${onward.href}`}"></noscript>\n` : ''}${reloading ? reloadingHead(reloading) : ''}${feedConfig()}
 <title>${title === 'Jarvis' ? title : `${title} · Jarvis`}${around.mode === 'lab' ? ' (demo)' : ''}</title>
 <link rel="icon" href="${around.icon}">
 <link rel="apple-touch-icon" href="${paths.asset('icon-192.png')}">
@@ -113,8 +124,8 @@ ${onward ? html`<noscript><meta http-equiv="refresh" content="${`${onward.second
 ${assets.filter(isSheet).map(sheetTag)}</head>
 <body${around.isViewer ? html` data-viewer` : ''}${around.isOperator ? html` data-operator` : ''}>
 ${sprite()}<a class="skip" href="#main">Skip to content</a>
-${isLogin ? '' : topBar(around)}
-${warnings(around)}${around.siteFilter ? siteFilter(around.siteFilter, around.here) : ''}${tourStrip(around.here, around.tourStep)}${
+${OLD_BROWSER}${isLogin ? '' : topBar(around)}
+${reloading ? reloadingNote(reloading) : ''}${warnings(around)}${around.siteFilter ? siteFilter(around.siteFilter, around.here) : ''}${tourStrip(around.here, around.tourStep)}${
   whole || isLogin
     ? body
     : html`<main id="main" class="place" tabindex="-1">\n${relatedPages(around)}${body}\n</main>`
@@ -125,6 +136,9 @@ ${around.who === undefined || around.mode === 'setup' ? '' : feed(['sentence', .
 ${[...around.scripts, ...assets.filter((url) => !isSheet(url))].map(scriptTag)}</body>
 </html>
 `
+
+/** The style sheet hides this note in browsers that can draw the page. */
+const OLD_BROWSER = html`<p class="page-note old-browser">This browser is too old to show this page properly. <a href="${paths.wall()}">Open the wall</a>, which is made for it.</p>`
 
 const isSheet = (url: string) => url.endsWith('.css')
 const sheetTag = (url: string) => html`<link rel="stylesheet" href="${url}">\n`
@@ -167,7 +181,6 @@ const topBar = (around: Surroundings) => {
     search: hasMenu ? palette() : undefined,
     live: hasMenu ? freshness(around) : undefined,
     may: known && around.safety ? may(around.safety) : undefined,
-    modes: modeSwitch(paths.look(), around.look ?? 'hud'),
     stop: known ? killSwitch(around) : undefined,
   })
 }
@@ -183,13 +196,14 @@ const thumb = (around: Surroundings): Place[] => {
   ]
 }
 
-const freshness = ({ heard, now }: Surroundings) => {
+/** Only the script of the page may call it live, once the stream is open. */
+const freshness = ({ heard, now, timeZone }: Surroundings) => {
   if (heard?.at === undefined)
     return lifeSign({ word: 'no data yet', age: '', at: undefined, limit: 0, well: false })
   const { at, limit } = heard
   const well = isFresh(heard, now)
-  const age = duration((now - at) / 1000)
-  return lifeSign({ word: well ? 'live' : 'stale', age, at, limit, well })
+  const age = html`<span>as of </span>${moment(at, { now, timeZone })}`
+  return lifeSign({ word: well ? '' : 'stale', age, at, limit, well })
 }
 
 const killSwitch = ({ stop: { pressed, may, proof }, now, isPosted }: Surroundings) =>

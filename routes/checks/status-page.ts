@@ -1,4 +1,5 @@
 /** `/wall/status`: the status page for the household. */
+
 import * as z from 'zod'
 import { timeOfDay } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -10,12 +11,12 @@ import {
   statusPageText,
 } from '../../views/checks/status-page.ts'
 import { shown } from '../../views/components/safe-text.ts'
-import { wallPage } from '../../views/components/wall-screen.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import { formIn } from '../http/page-formats.ts'
 import { sendHtml, sendJson, sendText, varies } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { assetsOf } from '../http/static-files.ts'
+import { sendWallPage } from '../http/wall-page.ts'
 import * as schemas from './schemas.ts'
 
 /** Seconds until a page without a script reloads. */
@@ -50,19 +51,16 @@ export const showStatusPage = route(
     const body = statusFrame(page, { now, clock: timeOfDay(now, timeZone), version, timeZone })
     if (query.part !== undefined) return sendHtml(c, body)
     const assets = assetsOf(config.root)
-    return sendHtml(
-      c,
-      wallPage({
-        title: shown(texts.title || 'Status'),
-        css: assets.url('status.css'),
-        body,
-        // Its style sheet has no night and no shift.
-        device: { minute: 0 },
-        isFluid: true,
-        refreshS: REFRESH_S,
-        // It polls, because a key for this page opens no stream.
-        live: { script: assets.url('wall.js'), part: `${paths.statusPage()}?part=wall` },
-      }),
-    )
+    return sendWallPage(c, app, {
+      title: shown(texts.title || 'Status'),
+      css: assets.url('status.css'),
+      body,
+      // Its style sheet has no night and no shift.
+      device: { minute: 0 },
+      isFluid: true,
+      refreshS: REFRESH_S,
+      // It polls, because a key for this page opens no stream.
+      live: { script: assets.url('wall.js'), part: `${paths.statusPage()}?part=wall` },
+    })
   },
 )

@@ -29,7 +29,7 @@ import { reachWords } from '../../views/components/labels.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import { MOST_PROPOSALS, proposalsOf } from '../checks/checks.ts'
 import type { AppContext, RouteServices } from '../context.ts'
-import { guestIn, protectedObjectOf } from '../http/find-or-404.ts'
+import { findGuestToShow, guestIn, protectedObjectOf } from '../http/find-or-404.ts'
 import { formIn, spanQuery } from '../http/page-formats.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
@@ -57,7 +57,7 @@ export const showGuest = route(
     path: paths.guest(':vmid'),
     scope: 'view',
     summary: 'One guest: state, load history, settings, snapshots, backups, events.',
-    params: { vmid: 'Its number.' },
+    params: { vmid: 'Its number, or its name if no other guest has it.' },
     query: deferringQuery(),
     response: undescribed,
     types: pageTypes,
@@ -67,7 +67,7 @@ export const showGuest = route(
     },
   },
   async ({ c, caller, params, query: { span: range }, send }, app) => {
-    const guest = guestIn(app.cluster.snapshot(), params.vmid)
+    const guest = findGuestToShow(app.cluster.snapshot(), params.vmid)
     const snapshot = onlySite(app.cluster.snapshot(), guest.site)
     formIn(c)
     const node = snapshot.nodes.find((n) => n.name === guest.node)

@@ -1,4 +1,5 @@
-/** `/`: the dashboard; as text, all panels one below the other. */
+/** `/`: the dashboard; as text, a summary. */
+
 import { randomBytes } from 'node:crypto'
 import * as z from 'zod'
 import { type Caller, covers } from '../../lib/auth/auth.ts'
@@ -9,6 +10,7 @@ import { terminalStrip } from '../../views/components/terminal-strip.ts'
 import { filterNames } from '../../views/panels/guest-filters.ts'
 import { hudGuests, isNarrowed } from '../../views/panels/hud-guests.ts'
 import type { MissingPart } from '../../views/panels/still-to-connect.ts'
+import { hudSummary } from '../../views/wall/hud-summary.ts'
 import { stateOf } from '../api/state.ts'
 import { conversationOf } from '../chat/latest.ts'
 import type { AppContext } from '../context.ts'
@@ -41,7 +43,10 @@ export const showHome = route(
           .min(1)
           .default(1)
           .meta({ description: 'HTML only: the page, of 30 guests each.' }),
-        part: z.string().optional().meta({ description: 'guests: only that panel, as HTML.' }),
+        part: z
+          .string()
+          .optional()
+          .meta({ description: 'guests: only that panel, as HTML. all: every panel, as text.' }),
       }),
     response: schemas.state,
     types: pageTypes,
@@ -54,7 +59,11 @@ export const showHome = route(
     const extra = extraOf(app, true, caller)
     varies(c)
     const form = formIn(c)
-    if (form === 'text') return sendText(c, hudText(snapshot, extra))
+    if (form === 'text')
+      return sendText(
+        c,
+        query.part === 'all' ? hudText(snapshot, extra) : hudSummary(snapshot, extra),
+      )
     // JSON contains the data of all panels.
     if (form === 'json') return sendJson(c, stateOf(app))
     if (query.part === 'guests')

@@ -11,6 +11,7 @@ import { nodePageJson, nodeText } from '../../views/cluster/node-text.ts'
 import { type RangeName, ranges } from '../../views/cluster/time-range.ts'
 import { reachWords } from '../../views/components/labels.ts'
 import { shown } from '../../views/components/safe-text.ts'
+import { signsOf } from '../../views/panels/problem-signs.ts'
 import type { AppContext } from '../context.ts'
 import { nodeIn, protectedObjectOf, wakeable } from '../http/find-or-404.ts'
 import { formIn } from '../http/page-formats.ts'
@@ -23,6 +24,7 @@ import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
 import { readHistory } from './history.ts'
 import { createReader, notAsked } from './live-reads.ts'
+import { extraOf } from './panel-data.ts'
 
 const SHOWN_EVENTS = 12
 
@@ -52,6 +54,7 @@ export const showNode = route(
       now,
       timeZone: app.config.timeZone,
       node,
+      signs: signsOf(snapshot, extraOf(app, false)),
       thresholds: app.incidents.thresholds.of(subject),
       at: snapshot.parts.resources.at,
       guests: snapshot.guests.filter((g) => g.node === node.name),

@@ -1,12 +1,13 @@
 /** One panel as fragment, text or JSON. A stale panel is still 200 and says that it is stale. */
 
 import { AppError } from '../../lib/base/errors.ts'
+import { siteNamed } from '../../lib/base/sites.ts'
 import { isForHall, isPanel, type PanelName, panels, paths } from '../../lib/base/urls.ts'
 import { taintOfPanel } from '../../lib/safety/taint-sources.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import { type Shown, shownPanels } from '../../views/panels/index.ts'
 import type { AppContext } from '../context.ts'
-import { callerIn, isNavigation } from '../http/request.ts'
+import { callerIn, isNavigation, siteIn } from '../http/request.ts'
 import {
   type Ctx,
   type Form,
@@ -15,6 +16,7 @@ import {
   sendHtml,
   sendJson,
   sendText,
+  sendUndeclaredJson,
   varies,
 } from '../http/respond.ts'
 import { type Route, route } from '../http/route.ts'
@@ -34,12 +36,13 @@ const showFragment = route(
     summary:
       'One panel as an HTML fragment; as text with the suffix .txt, for Accept: text/plain and for curl, wget and httpie; as JSON with .json.',
     response: undescribed,
-    params: { panel: `One of ${panels.join(', ')}.` },
+    params: { panel: `One of ${panels.join(', ')}, updates. The checks are also called services.` },
     types: ['text/html', 'text/plain'],
   },
   ({ c, params }, app) => {
     const { name, form = formOf(c) } = asked(params.panel)
     varies(c)
+    if (name === 'updates') return showUpdates(c, app, form)
     if (form === 'html' && isPanel(name) && isPageVisit(c)) return c.redirect(pageWith(name), 303)
     return show(c, app, name, form)
   },
@@ -87,7 +90,8 @@ const showJson = (name: PanelName) =>
   )
 
 const asked = (text: string): { name: string; form?: Form } => {
-  const [, name = text, suffix] = /^(.+)\.(txt|json)$/.exec(text) ?? []
+  const [, word = text, suffix] = /^(.+)\.(txt|json)$/.exec(text) ?? []
+  const name = word === 'services' ? 'checks' : word
   return suffix ? { name, form: suffix === 'txt' ? 'text' : 'json' } : { name }
 }
 
@@ -105,6 +109,19 @@ const show = (c: Ctx<PanelJson<PanelName>>, app: AppContext, name: string, form:
   if (form === 'json') return sendJson(c, panel.json(snapshot, extra))
   if (form === 'text') return sendText(c, panel.text(snapshot, extra))
   return sendHtml(c, panel.html(snapshot, extra))
+}
+
+/** The updates have a page but no fragment. Their code is loaded with the first request for it. */
+const showUpdates = async (c: Ctx, app: AppContext, form: Form): Promise<Response> => {
+  if (c.get('caller')?.kind === 'wall')
+    throw new AppError('forbidden', 'Wall screens do not show updates.')
+  if (form === 'html') return c.redirect(paths.updates(), 303)
+  const { updatesIn } = await import('../updates/waiting.ts')
+  const { updatesJson, updatesText } = await import('../../views/updates/updates.ts')
+  const chosen = siteIn(c)
+  const sites = updatesIn(app).filter(({ site }) => !chosen || site === siteNamed(chosen))
+  const page = { now: app.clock.now(), mayAct: false, isCounting: false, sites }
+  return form === 'json' ? sendUndeclaredJson(c, updatesJson(page)) : sendText(c, updatesText(page))
 }
 
 export const panelRoutes: readonly Route[] = [...panels.map(showJson), showFragment]

@@ -30,6 +30,7 @@ import { siteIn } from '../http/request.ts'
 import { type Ctx, type JsonOf, sendHtml, sendJson, sendText, varies } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { assetsOf } from '../http/static-files.ts'
+import { sendWallPage } from '../http/wall-page.ts'
 import type { LiveSource } from '../live/panel-source.ts'
 import { extraOf } from './panel-data.ts'
 import * as schemas from './schemas.ts'
@@ -103,22 +104,19 @@ const answer = (
   if (c.req.query('part') !== undefined) return sendHtml(c, body)
   const assets = assetsOf(app.config.root)
   const site = c.req.query('site') ? `&site=${siteIn(c)}` : ''
-  return sendHtml(
-    c,
-    wallPage({
-      title: name ? `${name} · Jarvis` : 'Jarvis',
-      css: assets.url('wall.css'),
-      refreshS: REFRESH_S,
-      body,
-      device: deviceOf(c, app),
-      voice: voiceOf(c, app),
-      live: {
-        script: assets.url('wall.js'),
-        stream: `${paths.wallStream(name)}${site}`,
-        part: `${paths.wall(name)}?part=wall${site}`,
-      },
-    }),
-  )
+  return sendWallPage(c, app, {
+    title: name ? `${name} · Jarvis` : 'Jarvis',
+    css: assets.url('wall.css'),
+    refreshS: REFRESH_S,
+    body,
+    device: deviceOf(c, app),
+    voice: voiceOf(c, app),
+    live: {
+      script: assets.url('wall.js'),
+      stream: `${paths.wallStream(name)}${site}`,
+      part: `${paths.wall(name)}?part=wall${site}`,
+    },
+  })
 }
 
 /** Each screen asks for sound in its own address. */

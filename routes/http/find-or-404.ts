@@ -37,6 +37,16 @@ export const guestIn = (snapshot: ClusterSnapshot, asked: string): GuestState =>
   )
 }
 
+/** For a page that only reads: a name will do as well, if just one guest has it. */
+export const findGuestToShow = (snapshot: ClusterSnapshot, asked: string): GuestState => {
+  const named = snapshot.guests.filter(({ name }) => name.toLowerCase() === asked.toLowerCase())
+  if (named.length === 0 || /^\d+$/.test(asked)) return guestIn(snapshot, asked)
+  if (named.length === 1) return named[0]!
+  throw new AppError('not-found', `Several guests are called ${cut(asked)}.`, {
+    next: `Use one of their IDs: ${named.map(guestRef).join(', ')}.`,
+  })
+}
+
 /** By name or alias, ignoring case. */
 export const nodeIn = (snapshot: ClusterSnapshot, asked: string): NodeState => {
   const { site, name } = parseRef(asked.toLowerCase())

@@ -23,6 +23,13 @@ export const contentPolicy = (nonce?: string): string =>
 
 const PLAIN_POLICY = contentPolicy()
 
+/** The policy of a wall, which has no forms and may show its own pages in a frame. */
+export const framingPolicy = (isFramed: boolean): string =>
+  `${PLAIN_POLICY}; frame-src 'self'; object-src 'self'`.replace(
+    "frame-ancestors 'none'",
+    `frame-ancestors '${isFramed ? 'self' : 'none'}'`,
+  )
+
 const ALWAYS: [string, string][] = [
   // `no-referrer` would make browsers send `Origin: null` with forms of this site (Fetch standard,
   // "append a request Origin header"), and the origin check would refuse every login.
@@ -67,9 +74,10 @@ export const setHeaders = (
   { mayKeep, ...jarvis }: HeaderOptions & { mayKeep: boolean },
 ) => {
   const headers = c.res.headers
-  for (const [name, value] of Object.entries(jarvisHeaders(jarvis))) headers.set(name, value)
+  for (const [name, value] of Object.entries(jarvisHeaders(jarvis)))
+    if (name !== 'X-Frame-Options' || !headers.has(name)) headers.set(name, value)
   if (!headers.has('Content-Security-Policy')) headers.set('Content-Security-Policy', PLAIN_POLICY)
-  if (mayKeep) return
+  if (mayKeep || c.get('mayKeep')) return
   const isMarked = headers.get('Cache-Control')?.includes('no-transform')
   headers.set('Cache-Control', isMarked ? 'no-store, no-transform' : 'no-store')
 }

@@ -117,7 +117,9 @@ export const around = (c: Ctx, app: AppContext): Surroundings => {
   return {
     mode: config.mode,
     now: clock.now(),
+    timeZone: config.timeZone,
     here: c.req.path,
+    query: new URL(c.req.url).search,
     version: caller && buildOf(app),
     isPosted: c.req.method === 'POST',
     tourStep: Number(c.req.query('tour')) || undefined,

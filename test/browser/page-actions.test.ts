@@ -25,10 +25,10 @@ pages('without JavaScript time spans, filters and tabs are links and forms', asy
   assert.is(await page.locator('html').getAttribute('data-mode'), 'calm')
 })
 
-pages('the look chosen in the bar is kept for the next page', async ({ browser, jarvis }) => {
-  const { page } = await sitDown(browser, jarvis, '/settings')
+pages('the look chosen under More is kept for the next page', async ({ browser, jarvis }) => {
+  const { page } = await sitDown(browser, jarvis, '/more')
   await send(page, '.modes button[value=calm]')
-  await page.goto(`${jarvis.url}/tasks`)
+  await page.goto(`${jarvis.url}/more`)
   assert.is(await page.getAttribute('html', 'data-mode'), 'calm')
   assert.is(await page.getAttribute('.modes button[value=calm]', 'aria-pressed'), 'true')
 })

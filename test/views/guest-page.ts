@@ -71,16 +71,15 @@ const snapshots = html`<table class="plain"><thead class="unseen"><tr><th scope=
     html`<tr><th scope="row">${name}</th><td>${when}</td><td class="n">${size}</td><td class="right"><a href="#back-${name}">roll back</a></td></tr>`,
 )}</tbody></table>`
 
-export const guestPage = (
-  mode: Mode,
-): Html => html`${barOf('Guests', mode)}<main id="main" class="place" tabindex="-1">
+export const guestPage =
+  (): Html => html`${barOf('Guests')}<main id="main" class="place" tabindex="-1">
 <div><ol class="crumbs"><li><a href="#guests">Guests</a> </li><li><a href="#agent1">agent1</a> </li><li>303</li></ol>
 <div class="subject">${glyph('well', 'up')}<h1 class="display"><span class="fig">303</span> homeassistant</h1><span>container on agent1</span><span>up 13 min</span><span>192.168.1.70</span>${tag({ text: 'protected: other devices depend on it' })}<form class="right" action="#span">${segments(
-  'span',
-  'Span',
-  ['1 h', '24 h', '7 d', '30 d'].map((text) => ({ text, value: text })),
-  '24 h',
-)}</form></div></div>
+    'span',
+    'Span',
+    ['1 h', '24 h', '7 d', '30 d'].map((text) => ({ text, value: text })),
+    '24 h',
+  )}</form></div></div>
 <div class="columns three">
 <div>${history('cpu', 'CPU', html`<span>${figure({ figure: '9', unit: '% of 4 cores' })}</span> peak 52 % at 13:41`, { label: 'CPU over 24 hours, mostly below 20 percent, a crash at 14:18.', scale: ['0', '50', '100'], top: 100, series: [gap(withPeak(wave(290, 9, 12, 2), 280, 45))], events: [{ at: 0.985, text: 'crash, restart 14:18' }] })}
 ${history('disk', 'Disk', html`<span class="key">${figure({ figure: '0.8', unit: 'MB/s read' })}</span><span class="key second">0.3 MB/s written</span>`, { label: 'Disk over 24 hours, read up to 39 MB/s at three.', scale: ['0', '25', '50'], top: 50, series: [gap(withPeak(wave(290, 4, 6, 3), 148, 34)), gap(wave(290, 2, 3, 9))] })}

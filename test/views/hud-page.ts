@@ -4,16 +4,7 @@ import { tag, tierBadge } from '../../views/components/badge.ts'
 import { iconButton, stopSwitch } from '../../views/components/button.ts'
 import { glyph, type Icon, icon, type State } from '../../views/components/icons.ts'
 import { meter, shares } from '../../views/components/meter.ts'
-import {
-  bar,
-  footBar,
-  hud,
-  live,
-  type Mode,
-  modeSwitch,
-  type Place,
-  votes,
-} from '../../views/components/navigation.ts'
+import { bar, footBar, hud, live, type Place, votes } from '../../views/components/navigation.ts'
 import { nodeInstrument } from '../../views/components/node-instrument.ts'
 import { figure } from '../../views/components/number-with-unit.ts'
 import { panel } from '../../views/components/panel.ts'
@@ -41,21 +32,18 @@ const thumb: Place[] = [
 
 const fresh = { state: 'fresh' as const, at: NOW - 2000, now: NOW, limit: 12_000 }
 
-export const barOf = (here: string, mode: Mode): Html =>
+export const barOf = (here: string): Html =>
   bar({
     home: '#home',
     cluster: 'HomeCluster',
     places: places(here),
     more: [{ title: 'System', places: [{ text: 'Audit log', href: '#audit' }] }],
     live: live({ word: 'live', age: '2\u2009s', at: NOW - 2000, limit: 12_000, well: true }),
-    modes: modeSwitch('#mode', mode),
     stop: stopSwitch({ action: '#stop' }),
   })
 
-export const hudPage = (
-  mode: Mode,
-): Html => html`<a class="skip" href="#sentence">To the sentence</a>
-${barOf('HUD', mode)}
+export const hudPage = (): Html => html`<a class="skip" href="#sentence">To the sentence</a>
+${barOf('HUD')}
 ${hud({
   sentence: 'Four nodes up. One approval is pending.',
   rest: 'Homeassistant fell over at 14:18 and is back; cluster-backup wants pruning within nine days.',

@@ -5,7 +5,7 @@ type Node = DefaultTreeAdapterTypes.Node
 type Element = DefaultTreeAdapterTypes.Element
 
 const ELEMENTS = new Set(
-  'html head meta noscript title link body div table tbody tr td h1 h2 p span b a script'.split(
+  'html head meta noscript title link body div table tbody tr td h1 h2 p span b a script iframe'.split(
     ' ',
   ),
 )

@@ -150,11 +150,25 @@ walls('without support for streams it polls', async (t) => {
   assert.equal(t.said, [])
 })
 
-walls('without JavaScript the same page reloads by itself', async (t) => {
+walls('without JavaScript it outlasts a restart, and shows no old state meanwhile', async (t) => {
   await hang(t, { javaScriptEnabled: false })
   await look(t)
-  assert.is(await text(t.page, 'says'), 'Storage cluster-backup is 88\u00a0% full.')
-  assert.is(await t.page.getAttribute('meta[http-equiv=refresh]', 'content'), '15')
+  const [reloader] = t.page.mainFrame().childFrames()
+  const headline = () => reloader.childFrames()[0].textContent('#says')
+  const followRefresh = async () => {
+    const content = await reloader.getAttribute('meta[http-equiv=refresh]', 'content')
+    await reloader.goto(content.replace('15; url=', t.server.url))
+  }
+  await followRefresh()
+  assert.is(await headline(), 'Storage cluster-backup is 88\u00a0% full.')
+  await t.server.close()
+  await followRefresh()
+  await reloader.waitForSelector('.no-news')
+  assert.not.ok(await t.page.isVisible('#says'))
+  t.site.world.snapshot = oneNodeOff()
+  await t.server.back()
+  await followRefresh()
+  assert.is(await headline(), LOST)
 })
 
 walls(

@@ -139,7 +139,7 @@ walls('a lost node: red band, its tile red with its age, its guests hollow squar
   assert.is(textOf(page, 'says'), 'agent1 is offline, with 2 guests.')
   assert.match(textOf(page, 'rest'), 'Since 11:27.')
   assert.is(textOf(page, 'since'), 'offline 33\u00a0min')
-  assert.match(page, /<td class="[^"]*offline"><h2><b class="g failed"/)
+  assert.match(page, /<h2><b class="g failed"/)
   const names = wallOf(snapshots.oneNodeOff(), extra).names
   const unseen = names.filter((n) => n.sign === 'unknown').map((n) => n.text)
   assert.equal(unseen, ['Ubuntu-Desktop', 'homeassistant'])
@@ -180,12 +180,10 @@ walls('a standalone node without guests has one tile and no empty table', () => 
   const page = pageOf({ ...standalone(), guests: [], storages: [] })
   assert.is(textOf(page, 'says'), 'All is well.')
   assert.is(page.match(/<h2>/g)?.length, 1)
-  assert.not.match(page, 'class="names"')
+  assert.not.match(page, 'class="names')
 })
 
-walls('five nodes take two rows; of more than eight only those with problems are shown', () => {
-  assert.match(pageOf(many(5, () => false)), 'class="well two"')
-  assert.not.match(pageOf(quiet()), ' two"')
+walls('of more than eight nodes only those with problems are shown', () => {
   const sixteen = wallOf(
     many(16, (i) => i === 3 || i === 9),
     extra,
@@ -210,9 +208,9 @@ walls('of 800 guests those with problems come first, and the count matches its s
   const big = { ...quiet(), guests: snapshots.eightHundred().guests }
   const names = (snapshot: ClusterSnapshot) =>
     wallOf(snapshot, extra).names.map((n) => `${n.sign} ${n.text}`)
-  assert.is(names(big)[7], 'well 793 more')
-  const bad = big.guests.map((g, i) => (i >= 790 ? { ...g, condition: 'unknown' as const } : g))
-  assert.equal(names({ ...big, guests: bad }).slice(3, 8), [
+  assert.is(names(big)[34], 'well 766 more')
+  const bad = big.guests.map((g, i) => (i >= 763 ? { ...g, condition: 'unknown' as const } : g))
+  assert.equal(names({ ...big, guests: bad }).slice(30, 35), [
     'unknown guest-793',
     'unknown guest-794',
     'unknown guest-795',
@@ -223,6 +221,41 @@ walls('of 800 guests those with problems come first, and the count matches its s
   assert.is(list.rows.length, 8)
   assert.equal(list.more, { count: 792, sign: 'unknown' })
   assert.ok(pageOf(big).length < 8000, 'a frame stays small with any number of guests')
+})
+
+const checksOn =
+  ({ guests }: ClusterSnapshot, length: number, down: number) =>
+  () =>
+    Array.from({ length }, (_, i) => ({
+      check: { name: `service ${i}`, type: 'tcp', guest: String(guests[i % guests.length].vmid) },
+      status: i < length - down ? 'up' : 'down',
+      day: [],
+    }))
+
+walls('one node shows all of its 25 guests, below its nine services', () => {
+  const snapshot = { ...standalone(), guests: snapshots.eightHundred().guests.slice(0, 25) }
+  const page = pageOf(snapshot, { checks: checksOn(snapshot, 9, 0) })
+  for (const { name } of snapshot.guests) assert.match(textOf(page, 'names'), name)
+  assert.match(page, /class="services.*service 8.*class="names.*class="nodes/s)
+  assert.equal(mistakesOf(page), [])
+})
+
+walls('any cluster fits into eleven rows, with each service that is down and its guest', () => {
+  for (const nodes of [1, 4, 8, 20])
+    for (const guests of [5, 25, 800])
+      for (const services of [5, 10, 200]) {
+        const all = snapshots.eightHundred().guests.slice(0, guests)
+        const snapshot = { ...many(nodes, () => false), guests: all }
+        const data = { ...extra, checks: checksOn(snapshot, services, 5) }
+        const page = String(wall(wallOf(snapshot, data), wallMoment(snapshot, data, '1')))
+        assert.ok(Number(/rows(\d+)/.exec(page)[1]) <= 11)
+        assert.is(page.match(/<td class="failed"/g).length, 10)
+      }
+})
+
+walls('long names keep the end by which they differ', () => {
+  const guests = quiet().guests.map((guest) => ({ ...guest, name: 'a'.repeat(57) + guest.vmid }))
+  assert.match(textOf(pageOf({ ...quiet(), guests }), 'names'), /a…a*303/)
 })
 
 walls('protected guests come first, and environments last', () => {
@@ -293,7 +326,7 @@ walls('a terminal gets the same in a dozen lines', () => {
   const text = wallText(wallOf(quiet(), extra))
   assert.match(
     text,
-    /^All is well\.\nFour nodes up\. 4 of 5 guests are running\.\n\n● {2}Home +CPU 12 % +RAM \d+ %/,
+    /^All is well\.\nFour nodes up\. 4 of 5 guests are running\.\n\n[\s\S]*\nNODES\n● {2}Home +CPU 12 % +RAM \d+ %/,
   )
   assert.match(
     wallListText(wallListOf('guests', quiet(), extra)),

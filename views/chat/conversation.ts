@@ -48,6 +48,7 @@ export const conversationPage = (m: ConversationPage): PageBody => {
   return {
     title: cut(shown(conversation.title), 80),
     live: isOld ? [] : [`conversation-${conversation.id}`],
+    reloadS: 0,
     onward: isOld ? undefined : onward(turns, href),
     assets: ['question.css'],
     body: html`${head(

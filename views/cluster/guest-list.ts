@@ -65,7 +65,9 @@ const urgency = ({ sign: [state] }: GuestRow) => ['unknown', 'attention', 'faile
 
 /** All that the live stream sends for this list. When it changes, static/guest-list.js fetches its page. */
 export const listRevision = ({ parts: { guests } }: ClusterSnapshot, extra: PanelData) => {
-  const counts = [extra.underWay, extra.waiting, extra.problems].map((list) => list?.length)
+  const counts = [extra.underWay, extra.waiting, extra.problems, extra.downChecks].map(
+    (list) => list?.length,
+  )
   const text = [guests.at, guests.failure?.kind, extra.stopped?.at, ...counts].join()
   return { text, html: html`<span id="guests-revision" hidden>${text}</span>` }
 }

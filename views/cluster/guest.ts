@@ -38,6 +38,7 @@ import {
 } from '../incidents/object-problems.ts'
 import { workButton, workNote } from '../incidents/work.ts'
 import type { Html } from '../layout.ts'
+import { isFailing } from '../panels/problem-signs.ts'
 import type { EventLine } from '../panels/types.ts'
 import { waitingPanel } from '../updates/list.ts'
 import { type ProbationRow, probationsPanel } from '../updates/probations.ts'
@@ -145,7 +146,7 @@ export const guestPage = (m: GuestPage): PageBody => {
         { text: guestRef(g) },
       ],
       {
-        sign: worstSign(m.problems) ?? signOf(g),
+        sign: worstSign(m.problems) ?? signOf(m),
         number: guestRef(g),
         title: name,
         facts: factsOf(m),
@@ -193,7 +194,9 @@ const consoleLink = ({ guest, mayOpenConsole }: GuestPage) =>
     ? linkButton({ text: 'Console', icon: 'terminal', href: paths.console(guestRef(guest)) })
     : ''
 
-const signOf = (g: GuestState): { state: State; label: string } => {
+const signOf = ({ guest: g, checks }: GuestPage): { state: State; label: string } => {
+  if (g.condition === 'running' && checks?.some(isFailing))
+    return { state: 'failed', label: 'running, but a service is down' }
   if (g.condition === 'running') return { state: 'well', label: 'running' }
   if (g.condition === 'unknown') return { state: 'unknown', label: 'unknown' }
   return { state: g.condition === 'stopped' ? 'off' : 'attention', label: guestWords(g) }

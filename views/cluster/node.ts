@@ -20,6 +20,7 @@ import { type ChangeList, changesPanel, listChangeAssets } from '../incidents/ch
 import { keptNotesPanel } from '../incidents/kept-notes.ts'
 import { type ObjectProblems, problemsPanel, worstSign } from '../incidents/object-problems.ts'
 import type { Html } from '../layout.ts'
+import type { Signs } from '../panels/problem-signs.ts'
 import type { EventLine } from '../panels/types.ts'
 import { marksOf } from './event-list.ts'
 import { type Curve, curvePanel, graphAssets, networkCurve, type Past } from './graphs.ts'
@@ -33,6 +34,7 @@ export type NodePage = {
   now: number
   timeZone: string
   node: NodeState
+  signs: Signs
   thresholds: Thresholds
   /** Time of the last good reading; undefined = none yet. */
   at: number | undefined
@@ -219,7 +221,7 @@ const guestsPanel = (m: NodePage) =>
 <th scope="col" class="n">Memory</th><th scope="col" class="right">State</th></tr></thead><tbody>
 ${m.guests.map((g) => {
   const on = g.condition === 'running' || g.condition === 'paused'
-  return html`<tr data-is="${g.condition}"><th scope="row">${glyph(guestSign(g))} <a href="${paths.guest(guestRef(g))}"><span
+  return html`<tr data-is="${g.condition}"><th scope="row">${glyph(m.signs.get(keyOf('guest', guestRef(g))) ?? guestSign(g))} <a href="${paths.guest(guestRef(g))}"><span
   class="fig">${guestRef(g)}</span> ${shown(g.name, '')}</a></th><td class="n">${on ? percent(g.cpu) : '–'}</td>
 <td class="n">${on ? bytes(g.memory?.used) : '–'}</td><td class="right">${guestWords(g)}</td></tr>
 `

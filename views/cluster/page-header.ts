@@ -53,4 +53,6 @@ export type PageBody = {
   since?: string | undefined
   /** Without JavaScript: where the page redirects to, and when. */
   onward?: { seconds: number; href: string } | undefined
+  /** Without JavaScript, the page reloads after so many seconds; 0 = never. */
+  reloadS?: number | undefined
 }

@@ -46,7 +46,6 @@ export type Bar = {
   live?: Html | undefined
   /** What Jarvis may do. */
   may?: Html | undefined
-  modes?: Html | undefined
   stop?: Html | undefined
 }
 
@@ -59,7 +58,7 @@ export const bar = (
 <nav class="places" aria-label="Places"><ul>${b.places.map((p) => html`<li>${place(p)}</li>`)}${
   b.more?.length ? html`<li>${furtherPlaces(b.more)}</li>` : ''
 }</ul></nav>
-<div class="right">${b.search ?? ''}${b.live ?? ''}${b.may ?? ''}${b.modes ?? ''}${b.stop ?? ''}</div>
+<div class="right">${b.search ?? ''}${b.live ?? ''}${b.may ?? ''}${b.stop ?? ''}</div>
 ${shortcutHelp(b.shortcuts ?? [])}</header>
 `
 
@@ -91,7 +90,7 @@ export const tabRow = (label: string, kind: string, tabs: readonly Place[]): Htm
 /** `● live 2 s`. The page's script counts on from `at`; `at` and `limit` are milliseconds. */
 export const live = (l: {
   word: string
-  age: string
+  age: Html | string
   /** Undefined = never heard. */
   at: number | undefined
   limit: number

@@ -33,6 +33,26 @@ export const columns = <Row>(all: readonly TextColumn<Row>[], rows: readonly Row
   )
 }
 
+const TERMINAL_COLUMNS = 80
+
+/** Puts as many items on each line as a terminal has room for. */
+export const fillLines = (items: readonly string[], gap: string): string[] => {
+  const lines: string[] = []
+  for (const item of items) {
+    const longer = `${lines.at(-1)}${gap}${item}`
+    if (lines.length > 0 && width(longer) <= TERMINAL_COLUMNS) lines[lines.length - 1] = longer
+    else lines.push(cut(item, TERMINAL_COLUMNS))
+  }
+  return lines.map(plain)
+}
+
+/** Breaks each paragraph between its words, and leaves out the empty ones. */
+export const wrapText = (paragraphs: readonly string[]): string =>
+  paragraphs
+    .filter(Boolean)
+    .flatMap((paragraph) => fillLines(paragraph.split(' '), ' '))
+    .join('\n')
+
 /** Spreadsheets take a cell that begins like this for a formula (OWASP, CSV injection). */
 const FORMULA = /^[=+\-@\t\r\uff1d\uff0b\uff0d\uff20]/
 

@@ -1,11 +1,13 @@
 /**
- * The status screen for old tablets, read from three metres: one sentence, the nodes, nine names, two
+ * The status screen for old tablets, read from three metres: one sentence, services, guests, nodes, two
  * lines of news; or one panel as a list. Markup of 2012: tables, classes for widths, letters in place
  * of drawings. What moves by itself (clock, ages) carries its moment, so that a script can count on.
  */
+
 import { html } from 'hono/html'
 import { age, DASH } from '../../lib/base/format.ts'
 import type { Html } from '../layout.ts'
+import { chooseGrid } from '../wall/grid.ts'
 import type { State } from './icons.ts'
 import { cut } from './safe-text.ts'
 
@@ -25,7 +27,7 @@ export type WallNode = {
   /** Figure in GiB, and the share 0-1. */
   ram: string
   ramShare: number | undefined
-  /** The last line: `Temp 58°C`, or what there is instead; left out where there are two rows. */
+  /** The last figure: `Temp 58°C`, or what there is instead; left out where two nodes share a row. */
   foot?: { word: string; figure: string; hot?: boolean } | undefined
   /** Set when the data is old. */
   since?: Since | undefined
@@ -38,9 +40,10 @@ export type WallHead = { band: Band; sentence: string; rest: string }
 
 /** What the wall shows; an equal one is not sent again. */
 export type Wall = WallHead & {
+  services: readonly WallName[]
   /** At most eight. */
   nodes: readonly WallNode[]
-  /** At most nine. */
+  /** The guests, and last the storage that matters most. */
   names: readonly WallName[]
   news: readonly string[]
   /** The stages of a repair; they replace the news. */
@@ -74,22 +77,37 @@ export type WallMoment = {
   version: string
 }
 
-export const wall = (w: Wall, m: WallMoment): Html => html`${open(w, m, w.nodes.length > 4)}
-${
-  w.nodes.length === 0
-    ? ''
-    : html`<table class="nodes"
-  role="presentation"><tbody>\n${rowsOf(w.nodes, 4).map((row) => html`<tr>${row.map((n, i) => nodeCell(n, i, m.now))}${blank(row, w.nodes, 4)}</tr>\n`)}</tbody>
-</table>\n`
-}${
-  w.names.length === 0
-    ? ''
-    : html`<table class="${w.names.length > 6 ? 'names three' : 'names'}"
-  role="presentation"><tbody>\n${rowsOf(w.names, 3).map((row) => html`<tr>${row.map(nameCell)}</tr>\n`)}</tbody>
-</table>\n`
-}<div class="news">${w.rails ? w.rails.map(rail) : w.news.map(newsLine)}</div>
+export const wall = (w: Wall, m: WallMoment): Html => {
+  const { services, names, nodes } = w
+  const { columns, rows } = chooseGrid({
+    services: services.length,
+    names: names.length,
+    nodes: nodes.length,
+  })
+  return html`${open(w, m)}
+<div class="tiles rows${Math.max(FEWEST_ROWS, rows)}">
+${tiles('services', services, columns.services, nameCell)}${tiles('names', names, columns.names, nameCell)}${tiles('nodes', nodes, columns.nodes, (node) => nodeCell(node, m.now))}</div>
+<div class="news">${w.rails ? w.rails.map(rail) : w.news.map(newsLine)}</div>
 </div>
 `
+}
+
+/** Fewer rows than these grow no higher. */
+const FEWEST_ROWS = 4
+
+const tiles = <T>(
+  kind: string,
+  all: readonly T[],
+  most: number,
+  cell: (one: T, perRow: number) => Html,
+): Html | '' => {
+  if (all.length === 0) return ''
+  const perRow = Math.min(all.length, most)
+  const rows = rowsOf(all, perRow).map(
+    (row) => html`<tr>${row.map((one) => cell(one, perRow))}${blank(perRow - row.length)}</tr>\n`,
+  )
+  return html`<table class="${kind} by${perRow}" role="presentation"><tbody>\n${rows}</tbody></table>\n`
+}
 
 const newsLine = (line: string, i: number) =>
   i === 0 ? html`<p>${plain(line)}</p>` : html`<p class="then">${plain(line)}</p>`
@@ -98,7 +116,7 @@ const rail = ({ text, share }: WallRail, i: number) =>
   html`<div class="${i === 0 ? 'stage down' : 'stage'}"><div class="rail"><div class="${step(share)}"></div></div>
 <p${share === 0.5 ? '' : html` class="then"`}>${plain(text)}</p></div>`
 
-export const wallList = (w: WallList, m: WallMoment): Html => html`${open(w, m, false)}
+export const wallList = (w: WallList, m: WallMoment): Html => html`${open(w, m)}
 <h2 class="title">${w.title} <span class="count">${w.count}</span></h2>
 ${w.note ? html`<p class="note">${plain(w.note)}</p>\n` : ''}${
   w.rows.length === 0
@@ -108,12 +126,12 @@ ${w.note ? html`<p class="note">${plain(w.note)}</p>\n` : ''}${
 }</div>
 `
 
-const open = (w: WallHead, m: WallMoment, two: boolean) => {
+const open = (w: WallHead, m: WallMoment) => {
   const length = w.sentence.length
   // Saira at 76 px takes 27 px a letter, and 740 px are free.
   const size = length <= 25 ? 'short' : length <= 32 ? 'middle' : 'long'
   const at = m.at === undefined ? html`` : html` data-at="${m.at}"`
-  return html`<div id="wall" class="${two ? `${w.band} two` : w.band}" data-now="${m.now}" data-clock="${m.clock}" data-version="${m.version}"${at}>
+  return html`<div id="wall" class="${w.band}" data-now="${m.now}" data-clock="${m.clock}" data-version="${m.version}"${at}>
 <table class="band" role="presentation"><tbody><tr><td><h1 id="says" class="${size}">${plain(w.sentence)}</h1>
 <p id="rest">${plain(w.rest)}</p></td><td class="right"><p class="clock n" id="clock">${m.clock}</p>
 <p id="age">${m.at === undefined ? 'no data yet' : `${old(m.at, m.now)} old`}</p></td></tr></tbody></table>`
@@ -129,35 +147,34 @@ const rowsOf = <T>(all: readonly T[], perRow: number): T[][] =>
   )
 
 /** The end of a last row that is shorter than those above. */
-const blank = (row: unknown[], all: readonly unknown[], perRow: number) =>
-  row.length < Math.min(all.length, perRow)
-    ? html`<td colspan="${perRow - row.length}">&nbsp;</td>`
-    : ''
+const blank = (cells: number): Html | '' =>
+  cells > 0 ? html`<td class="blank" colspan="${cells}">&nbsp;</td>` : ''
 
-const nodeCell = (n: WallNode, i: number, now: number) => {
-  const classes = [
-    i === 0 && 'first',
-    n.since && 'lost',
-    n.since && n.sign === 'failed' && 'offline',
-    n.foot?.hot && 'hot',
-  ].filter(Boolean)
-  return html`<td${classes.length > 0 ? html` class="${classes.join(' ')}"` : ''}><h2>${sign(n.sign)} ${n.name}</h2>
-<p class="what">CPU %</p><p class="cpu n">${n.cpu ?? DASH}</p><p class="line">RAM <span class="n">${n.ramShare === undefined ? DASH : `${Math.round(n.ramShare * 100)}%`}</span></p>
-<div class="rail"><div class="${step(n.ramShare)}"></div></div>${foot(n, now)}</td>`
+const nodeCell = (n: WallNode, now: number): Html =>
+  html`<td class="${n.sign}"><p class="figures">${n.since ? sinceWords(n.since, now) : figures(n)}</p>
+<h2>${sign(n.sign)} ${n.name}</h2></td>`
+
+const sinceWords = ({ at, off }: Since, now: number): Html =>
+  html`<span class="since" data-since="${at}"${off ? html` data-off="1"` : ''}>${off ? `offline ${old(at, now)}` : `${old(at, now)} old`}</span>`
+
+const figures = ({ cpu, ramShare, foot }: WallNode): Html =>
+  html`<span>CPU <b>${cpu === undefined ? DASH : `${cpu}%`}</b></span> <span>RAM <b>${ramShare === undefined ? DASH : `${Math.round(ramShare * 100)}%`}</b></span> <span class="${foot?.hot ? 'foot hot' : 'foot'}">${foot?.word} <b>${foot?.figure}</b></span>`
+
+/** About so many letters fit into a tile, by the number of tiles in its row. */
+const LETTERS: Record<number, number> = { 1: 48, 2: 24, 3: 18, 4: 14 }
+
+/** Long names often differ only at their end, so the middle goes. */
+const shorten = (name: string, most: number): string => {
+  const letters = [...name]
+  if (letters.length <= most) return name
+  const end = Math.floor(most / 3)
+  return `${cut(name, most - end - 2)}${letters.slice(-end).join('')}`
 }
 
-const foot = ({ since, foot: f }: WallNode, now: number) => {
-  if (since)
-    return html`<p class="line since"
-  data-since="${since.at}"${since.off ? html` data-off="1"` : ''}>${since.off ? `offline ${old(since.at, now)}` : `${old(since.at, now)} old`}</p>`
-  return f ? html`<p class="line foot">${f.word} <span class="n">${f.figure}</span></p>` : ''
-}
-
-const nameClasses: { [sign in WallSign]?: string } = { unknown: 'unseen', failed: 'down' }
-
-const nameCell = (n: WallName, i: number) =>
-  html`<td class="${i === 0 ? 'sign first' : 'sign'}${n.sign === 'failed' ? ' down' : ''}">${sign(n.sign)}</td>
-<td${nameClasses[n.sign] ? html` class="${nameClasses[n.sign]}"` : ''}><div${n.figure === undefined ? '' : html` class="figured"`}>${n.figure === undefined ? n.text : html`<span class="cut">${n.text}</span> <span class="n">${n.figure}</span>`}</div></td>`
+const nameCell = (n: WallName, perRow: number): Html =>
+  n.figure === undefined
+    ? html`<td class="${n.sign}"><p>${sign(n.sign)} ${shorten(n.text, LETTERS[perRow]!)}</p></td>`
+    : html`<td class="${n.sign}"><p class="figures">${n.figure}</p><p>${sign(n.sign)} ${n.text}</p></td>`
 
 const listRow = (r: WallRow) =>
   html`<tr${r.sign === 'unknown' ? html` class="unseen"` : ''}><td class="sign">${sign(r.sign)}</td>
@@ -210,6 +227,8 @@ export type WallPage = {
   isFluid?: boolean | undefined
   /** Seconds after which a page without a script reloads itself. */
   refreshS: number
+  /** Without a script, the page at `src` covers this one and does the reloading. */
+  reloader?: { src: string; css: string } | undefined
   /** What the script needs; a page without one (a refusal) has none. Without `stream`, it polls. */
   live?: { script: string; stream?: string; part: string } | undefined
   /** For a screen that reads problems aloud. `headline`: its URL as sound, if a server makes it. */
@@ -245,14 +264,36 @@ export const wallPage = (p: WallPage): Html => {
 <html lang="en"><head><meta charset="utf-8">
 <meta name="viewport" content="${p.reads || p.isFluid ? 'width=device-width, initial-scale=1' : 'width=1024'}">
 <meta name="apple-mobile-web-app-capable" content="yes">
-${p.live ? html`<noscript>${refresh}</noscript>` : p.refreshS > 0 ? refresh : ''}
+${p.live ? html`<noscript>${p.reloader ? html`<link rel="stylesheet" href="${p.reloader.css}">` : refresh}</noscript>` : p.refreshS > 0 ? refresh : ''}
 <title>${p.title}</title><link rel="icon" href="data:,"><link rel="stylesheet" href="${p.css}"></head>
 <body>
 <div id="page" class="${pageClass(p.device)}"${data}>
 ${p.body}</div>
-${p.live ? html`<script src="${p.live.script}"></script>\n` : ''}${p.voice ? soundButton(p.voice) : ''}</body></html>
+${p.reloader ? reloaderFrame(p.reloader.src, refresh) : ''}${p.live ? html`<script src="${p.live.script}"></script>\n` : ''}${p.voice ? soundButton(p.voice) : ''}</body></html>
 `
 }
+
+/** A browser without frames reads what is inside the element, and so reloads the whole page. */
+const reloaderFrame = (src: string, refresh: Html): Html =>
+  html`<noscript><iframe class="cover" title="Status" src="${src}">${refresh}</iframe></noscript>\n`
+
+type Reloader = { css: string; screen: string; next: string; refreshS: number }
+
+/** Shows the page at `screen`, or a warning if that fails to load, and then goes on to `next`. */
+export const reloaderPage = ({
+  css,
+  screen,
+  next,
+  refreshS,
+}: Reloader): Html => html`<!doctype html>
+<html lang="en"><head><meta charset="utf-8">
+<meta http-equiv="refresh" content="${refreshS}; url=${next}">
+<title>Jarvis</title><link rel="stylesheet" href="${css}"></head>
+<body><object class="cover" title="Status" type="text/html" data="${screen}"><div class="no-news">
+<h1>No news from Jarvis.</h1>
+<p>Jarvis is not responding, or this screen has lost its access. It tries again every ${refreshS} seconds.</p>
+</div></object></body></html>
+`
 
 const soundButton = ({ script, headline = '' }: NonNullable<WallPage['voice']>) =>
   html`<button id="sound" data-headline="${headline}"></button><script src="${script}"></script>\n`

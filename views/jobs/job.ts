@@ -32,6 +32,7 @@ export const jobPage = (m: JobPage): PageBody => {
   const title = shown(job.title)
   return {
     title,
+    reloadS: job.endedAt === undefined ? 5 : 0,
     live: [
       `job-${job.id}`,
       ...(job.state === 'running' && !m.step ? [`job-log-${job.id}` as const] : []),

@@ -11,3 +11,6 @@ export type PageEvent = 'incidents' | 'actions' | 'runs' | 'backups'
  */
 export const updating = (event: PageEvent, href: string, part = '#main'): Html =>
   html`<p class="unseen" data-follows="${event}" hx-get="${href}" hx-trigger="${event} from:#feed, htmx:sse:after:connection from:#feed" hx-target="${part}" hx-select="${part}" hx-swap="outerMorph" hx-status:4xx="swap:none" hx-status:5xx="swap:none">This page updates itself.</p>`
+
+/** Whether a page contains that element. Text cannot imitate it, because its quotes are escaped. */
+export const isUpdating = (body: Html): boolean => String(body).includes(' data-follows="')

@@ -19,7 +19,7 @@ import {
 } from '../components/labels.ts'
 import { cut, domId, shown } from '../components/safe-text.ts'
 import { standardOf } from './backups.ts'
-import { signOfProblem, worstOf } from './problem-signs.ts'
+import { isFailing, signOfProblem, worstOf } from './problem-signs.ts'
 import type { ActiveAction, Curve, GuestVerb, PanelData } from './types.ts'
 
 /** `crashed`: off, although nothing and nobody stopped it. */
@@ -132,7 +132,7 @@ const rowOf = (
     needsBackup: backup.isDue,
     updates: extra.updatesOf?.(g),
     is,
-    sign: problem ? [signOfProblem(problem), `${state}: ${shown(problem.says)}`] : signs[is],
+    sign: findAlarm(state, problem, checks) ?? signs[is],
     state,
     cpu: live ? percent(g.cpu) : DASH,
     memory: live ? use(g.memory) : DASH,
@@ -162,6 +162,16 @@ const findFullest = (guest: GuestState, { fileSystemsOf }: PanelData): number | 
     (one) => wholePart(one) ?? [],
   )
   return shares.length > 0 ? Math.max(...shares) : undefined
+}
+
+const findAlarm = (
+  state: string,
+  problem: PresentProblem | undefined,
+  checks: readonly CheckState[] = [],
+): GuestRow['sign'] | undefined => {
+  const down = checks.find(isFailing)
+  if (problem) return [down ? 'failed' : signOfProblem(problem), `${state}: ${shown(problem.says)}`]
+  return down && ['failed', `${state}: ${shown(down.check.name)} is down`]
 }
 
 const checksOf = (states: readonly CheckState[]): GuestRow['checks'] => {

@@ -19,7 +19,7 @@ import {
   guestsFrame,
 } from './guests.ts'
 import { chosen, pageOf, pager, searchForm } from './guests-search.ts'
-import { worstOf } from './problem-signs.ts'
+import { signsOf, worstOf } from './problem-signs.ts'
 import type { GuestQuery, Panel, PanelData } from './types.ts'
 
 const PAGE_SIZE = 30
@@ -69,10 +69,10 @@ const matching = (snapshot: ClusterSnapshot, extra: PanelData, { q, only }: Gues
 /** Load and state do not count: each change of the order sends the whole list again. */
 const byUrgency = (
   all: readonly GuestState[],
-  { nodes }: ClusterSnapshot,
+  { nodes, guests }: ClusterSnapshot,
   extra: PanelData,
 ): GuestState[] => {
-  const worst = worstOf(extra.problems)
+  const signs = signsOf({ guests }, extra)
   const waiting = new Set(extra.waiting?.map((w) => w.target))
   const places = new Map(nodes.map(({ name }, i) => [name, i]))
   const offline = new Set(
@@ -80,9 +80,9 @@ const byUrgency = (
   )
   const rank = (g: GuestState): number => {
     const key = keyOf('guest', guestRef(g))
-    if (worst.get(key)?.severity === 'crit') return 0
+    if (signs.get(key) === 'failed') return 0
     if (offline.has(g.node)) return 1
-    return waiting.has(key) || worst.has(key) ? 2 : 3
+    return waiting.has(key) || signs.has(key) ? 2 : 3
   }
   return all
     .map((guest) => ({ guest, at: rank(guest), node: places.get(guest.node) ?? nodes.length }))

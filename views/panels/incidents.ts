@@ -161,6 +161,7 @@ const table = createTable<IncidentRow>({
   is: (r) => r.sign,
   columns: [
     { key: 'sign', head: 'State', class: 'sign', html: (r) => glyph(r.sign, r.signText) },
+    { key: 'id', head: 'ID', text: (r) => String(r.source.id), align: 'right', html: false },
     {
       key: 'what',
       head: 'Incident',

@@ -1,6 +1,12 @@
 /** Which objects have a problem, for the signs beside their names. */
+
+import { keyOf } from '../../lib/base/keys.ts'
+import { guestRef } from '../../lib/base/sites.ts'
+import type { CheckState } from '../../lib/checks/types.ts'
+import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { WallSign } from '../components/wall-screen.ts'
+import type { PanelData } from './types.ts'
 
 export type Signs = ReadonlyMap<string, 'attention' | 'failed'>
 
@@ -19,9 +25,26 @@ export const worstOf = (
 export const signOfProblem = ({ severity }: Pick<PresentProblem, 'severity'>) =>
   severity === 'crit' ? 'failed' : 'attention'
 
-/** The sign of each object with a problem, by its key `guest/303`. */
-export const signsOf = (problems: readonly PresentProblem[] = []): Signs =>
-  new Map([...worstOf(problems)].map(([key, problem]) => [key, signOfProblem(problem)]))
+/** Whether a check speaks against the guest that it names. */
+export const isFailing = ({ status, isOfEarlierGuest }: CheckState): boolean =>
+  status === 'down' && !isOfEarlierGuest
+
+/**
+ * The sign of each object that is not well, by its key `guest/303`. A running guest follows its checks,
+ * because their incident may be muted, or belong to a node or a storage.
+ */
+export const signsOf = (
+  { guests }: Pick<ClusterSnapshot, 'guests'>,
+  { problems, checks }: Pick<PanelData, 'problems' | 'checks'>,
+): Signs => {
+  const signs = new Map<string, 'attention' | 'failed'>()
+  for (const [key, problem] of worstOf(problems)) signs.set(key, signOfProblem(problem))
+  const failing = new Set((checks?.() ?? []).filter(isFailing).map(({ check }) => check.guest))
+  for (const guest of guests)
+    if (guest.condition === 'running' && failing.has(guestRef(guest)))
+      signs.set(keyOf('guest', guestRef(guest)), 'failed')
+  return signs
+}
 
 /** The sign of the object's problem, or `otherwise`. */
 export const signFor = (signs: Signs, key: string, otherwise: WallSign): WallSign =>

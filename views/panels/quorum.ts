@@ -116,6 +116,9 @@ export const clusterJson = (c: ClusterState) => ({
 
 /** Beside the headline: a mark for each vote; opened, a table of the nodes. */
 const votesOfPage = ({ cluster, sites, frame, rows }: QuorumModel): Html => {
+  // The element stays for the live stream, because the node may join a cluster.
+  if (cluster.standalone && !sites && frame.state === 'fresh' && rows.length > 0)
+    return html`<section id="panel-quorum" hidden></section>`
   const votes = sites ?? cluster.votes
   const known = votes !== undefined && frame.state === 'fresh'
   const marks = known ? Math.min(votes.total, MOST_MARKS) : 0
@@ -123,7 +126,7 @@ const votesOfPage = ({ cluster, sites, frame, rows }: QuorumModel): Html => {
 <h2 id="panel-quorum-title" class="unseen">Quorum</h2>
 <details class="votes"><summary>${
     marks > 0 ? voteMarks(Math.min(votes!.online, marks), marks) : ''
-  }<span>${summaryOf(cluster, frame, known)}</span></summary>
+  }<span>${summaryOf(frame, known)}</span></summary>
 <div class="shown">${frame.notes.map((n) => html`<p>${n}</p>`)}${
     frame.next ? html`<p><code>${frame.next}</code></p>` : ''
   }${frame.empty ? html`<p class="empty">${frame.empty}</p>` : ''}${
@@ -134,9 +137,8 @@ const votesOfPage = ({ cluster, sites, frame, rows }: QuorumModel): Html => {
 
 const MOST_MARKS = 16
 
-const summaryOf = (cluster: ClusterState, frame: Frame, known: boolean) => {
+const summaryOf = (frame: Frame, known: boolean) => {
   if (known) return frame.count
-  if (cluster.standalone && frame.state === 'fresh') return 'no vote needed'
   if (frame.state === 'stale') return 'votes at the last update'
   return frame.state === 'forbidden' ? 'votes not permitted' : 'votes not known'
 }

@@ -179,7 +179,7 @@ const bind =
   ): Draw =>
   (snapshot, extra) => {
     const { frame, rows } = panel.model(snapshot, extra)
-    const signs = signsOf(extra.problems)
+    const signs = signsOf(snapshot, extra)
     return { frame, rows: rows.filter(isShown).map((r) => row(r, signs)) }
   }
 

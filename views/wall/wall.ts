@@ -1,17 +1,18 @@
 /**
- * The contents of the wall: the headline, the nodes, nine names, two lines of news. Where there is more
- * than a screen holds, problems come first and the rest is counted.
+ * The contents of the wall: the headline, services, guests, nodes and two lines of news. Where there is
+ * more than a screen holds, problems come first and the rest is counted.
  */
 
 import { DASH, percent, timeOfDay } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import type { ClusterSnapshot, GuestState, StorageState } from '../../lib/cluster/state/types.ts'
+import { judged } from '../checks/state.ts'
 import { partsOf, sentenceOf, stepWords, type Tone } from '../cluster/headline.ts'
 import { moment, part } from '../components/labels.ts'
 import { cut, shown, width } from '../components/safe-text.ts'
 import { taskTypeWords } from '../components/task-types.ts'
-import { columns, type TextColumn } from '../components/text-table.ts'
+import { columns, fillLines, type TextColumn, wrapText } from '../components/text-table.ts'
 import type {
   Band,
   Wall,
@@ -25,21 +26,39 @@ import { letterOf } from '../components/wall-screen.ts'
 import { type HistoryRow, historyOf } from '../panels/history.ts'
 import { type Signs, signFor, signsOf } from '../panels/problem-signs.ts'
 import type { PanelData } from '../panels/types.ts'
+import { checkSigns } from '../panels/wall.ts'
+import { shareRoom } from './grid.ts'
 import { railsOf } from './repair.ts'
 import { isSilent, tilesOf } from './tiles.ts'
 
-const MOST_NAMES = 9
+const NAME_COLUMNS = 64
 /** What fits into a line at 34 px beside the clock, and across the page. */
 const REST_COLUMNS = 52
 const NEWS_COLUMNS = 72
 
 export const wallOf = (snapshot: ClusterSnapshot, extra: PanelData): Wall => {
   const head = headOf(snapshot, extra)
-  const signs = signsOf(extra.problems)
+  const signs = signsOf(snapshot, extra)
+  const silent = isSilent(snapshot, extra.now)
+  const nodes = tilesOf(snapshot, extra.now, signs)
+  const services = servicesOf(snapshot, extra)
+  const guests = byImportance(snapshot.guests, extra).map(
+    (g): WallName => ({
+      text: `${cut(shown(g.name, String(g.vmid)), NAME_COLUMNS)}${g.site ? ` (${g.site})` : ''}`,
+      sign: guestSign(g, silent, signs),
+    }),
+  )
+  const storage = fullest(snapshot, silent, signs)
+  const storages = storage ? [storage] : []
+  const room = shareRoom(
+    { services: services.length, names: guests.length + storages.length, nodes: nodes.length },
+    services.filter(isUnwell).length,
+  )
   return {
     ...head,
-    nodes: tilesOf(snapshot, extra.now, signs),
-    names: namesOf(snapshot, extra, signs),
+    services: chosen(services, room.services),
+    nodes,
+    names: [...chosen(guests, room.names - storages.length), ...storages],
     news: newsOf(snapshot, extra, head.band),
     rails: railsOf(extra),
   }
@@ -105,26 +124,15 @@ const fitted = ([first = '', ...others]: string[]): { line: string; leftOut: num
   return { line, leftOut }
 }
 
-const namesOf = (snapshot: ClusterSnapshot, extra: PanelData, signs: Signs): WallName[] => {
-  const silent = isSilent(snapshot, extra.now)
-  const { downChecks = [] } = extra
-  const hasDownCheck = (guest: GuestState): boolean =>
-    guest.condition === 'running' && downChecks.some(({ check }) => check.guest === guestRef(guest))
-  const checks = downChecks.map(
-    ({ check }): WallName => ({ text: cut(shown(check.name), 30), sign: 'failed' }),
-  )
-  const guests = byImportance(snapshot.guests, extra).map(
-    (g): WallName => ({
-      text: `${cut(shown(g.name, String(g.vmid)), 30)}${g.site ? ` (${g.site})` : ''}`,
-      sign: hasDownCheck(g) ? 'failed' : guestSign(g, silent, signs),
-    }),
-  )
-  const storage = fullest(snapshot, silent, signs)
-  const room = MOST_NAMES - (storage ? 1 : 0)
-  const all = [...checks, ...guests.filter(({ text }) => !checks.some((one) => one.text === text))]
-  const fitted = all.length <= room ? byNeed(all) : chosen(all, room)
-  return storage ? [...fitted, storage] : fitted
-}
+/** The services of environments come and go. Those of another site are shown only while they are down. */
+const servicesOf = (snapshot: ClusterSnapshot, extra: PanelData): WallName[] =>
+  judged(snapshot, extra)
+    .filter(({ check }) => check.origin !== 'environment')
+    .filter(
+      ({ check, guest, is }) =>
+        guest || !check.guest || is === 'down' || snapshot.guests.length === 0,
+    )
+    .map(({ check, is }) => ({ text: cut(shown(check.name), NAME_COLUMNS), sign: checkSigns[is] }))
 
 /** Protected guests, such as DNS and the gateway, first; disposable environments last; no templates. */
 const byImportance = (all: readonly GuestState[], extra: PanelData): GuestState[] => {
@@ -150,14 +158,17 @@ const ranks: Record<WallSign, number> = { failed: 0, attention: 1, unknown: 2, w
 export const byNeed = <T extends { sign: WallSign }>(all: readonly T[]): T[] =>
   [...all].sort((a, b) => ranks[a.sign] - ranks[b.sign])
 
+const isUnwell = ({ sign }: WallName): boolean => ranks[sign] < ranks.well
+
 const chosen = (all: WallName[], room: number): WallName[] => {
   const sorted = byNeed(all)
+  if (all.length <= room) return sorted
   const left = sorted.slice(room - 1)
-  const unwell = left.filter((n) => ranks[n.sign] < ranks.well)
+  const unwell = left.filter(isUnwell)
   // The count is of those that the sign is true of.
   const of = unwell.length > 0 ? unwell : left
   const off = of.filter((n) => n.sign === 'off').length
-  const text = `${of.length} more${off > 0 && off < of.length ? `, ${off} off` : ''}`
+  const text = off > 0 && off < of.length ? `+${of.length}, ${off} off` : `${of.length} more`
   return [...sorted.slice(0, room - 1), { text, sign: of[0]!.sign }]
 }
 
@@ -213,19 +224,28 @@ const eventLines = (extra: PanelData): string[] =>
     .map((e) => `${moment(e.at, extra)} ${e.text}`)
 
 /** The same for a terminal; ends with a newline. */
-export const wallText = (w: Wall): string => {
-  const nodes = columns(nodeColumns, w.nodes).slice(1)
-  const names = w.names.map((n) => [letterOf(n.sign), n.text, n.figure].filter(Boolean).join(' '))
-  return [
-    [w.sentence, w.rest].filter(Boolean).join('\n'),
-    nodes.join('\n'),
-    names.join('   '),
-    w.news.join('\n'),
-  ]
+export const wallText = (w: Wall): string =>
+  [wrapText([w.sentence, w.rest]), tilesText(w), wrapText(w.news)]
     .filter(Boolean)
     .join('\n\n')
     .concat('\n')
-}
+
+/** The services, guests and nodes, each under its title. */
+export const tilesText = ({ services, names, nodes }: Wall): string =>
+  [
+    ['SERVICES', ...nameLines(services)],
+    ['GUESTS AND STORAGE', ...nameLines(names)],
+    ['NODES', ...columns(nodeColumns, nodes).slice(1)],
+  ]
+    .filter((lines) => lines.length > 1)
+    .map((lines) => lines.join('\n'))
+    .join('\n\n')
+
+const nameLines = (names: readonly WallName[]): string[] =>
+  fillLines(
+    names.map((n) => [letterOf(n.sign), n.text, n.figure].filter(Boolean).join(' ')),
+    '   ',
+  )
 
 const nodeColumns: TextColumn<WallNode>[] = [
   { head: '', text: (n) => letterOf(n.sign) },

@@ -317,7 +317,7 @@ routes('a key for the household opens names and states, and nothing else', async
   const json = await (await look('/wall/status', 'application/json')).json()
   for (const { name } of definitions) checks.remove(name)
   assert.equal(mistakesOf(page), [])
-  assert.match(page, /<noscript><meta http-equiv="refresh".*Films &amp; &lt;b&gt; is down/s)
+  assert.match(page, /Films &amp; &lt;b&gt; is down.*<noscript><iframe/s)
   assert.not.match(page, /private|keyword|127\.0|homeassistant|<a /)
   assert.equal(
     json.services.map(({ name, status }) => [name, status]),

@@ -168,7 +168,6 @@ pages('while STOP is pressed no page offers an action', async ({ jarvis }) => {
 pages('an unknown object is a 404 with a link to the nearest name', async ({ jarvis }) => {
   for (const [path, near] of [
     ['/guests/304', '/guests/30'],
-    ['/guests/homeassistant', '/guests/303'],
     ['/nodes/agnt1', '/nodes/agent1'],
     ['/storage/cluster-bakup', '/storage/cluster-backup'],
     ['/storage/Home/locale', '/storage/Home/local'],

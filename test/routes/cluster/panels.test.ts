@@ -138,7 +138,9 @@ routes(
     assert.match(html, /<h1>.*open problems?<\/a>/)
     assert.match(html, '/live?panels=sentence')
     assert.match(html, '<span class="tag lab">DEMO</span>')
-    const text = await (await site.ask('/', { headers: { 'user-agent': 'curl/8' } })).text()
+    const text = await (
+      await site.ask('/?part=all', { headers: { 'user-agent': 'curl/8' } })
+    ).text()
     for (const name of panels)
       assert.match(text, new RegExp(`^${name.replace('checks', 'services').toUpperCase()}`, 'm'))
   },

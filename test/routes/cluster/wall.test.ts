@@ -22,11 +22,24 @@ walls('a wall key opens a page that reloads without JavaScript', async ({ look }
   assert.is(answer.headers.get('cache-control'), 'no-store')
   const page = await answer.text()
   assert.equal(mistakesOf(page), [])
-  assert.match(page, '<noscript><meta http-equiv="refresh" content="15"></noscript>')
+  assert.match(page, '<meta http-equiv="refresh" content="15"></iframe></noscript>')
   assert.not.match(page, 'nonce')
-  const files = page.match(/\/static\/[\w.]+/g) ?? []
-  assert.is(files.length, 2)
+  const files = page.match(/\/static\/[\w.-]+/g) ?? []
+  assert.is(files.length, 3)
   for (const file of files) assert.is((await look(file)).status, 200, file)
+})
+
+walls('only pages without data are cached, and only the wall frames them', async ({ look }) => {
+  const reloader = await look('/wall/guests?night=off&frame=even')
+  assert.match(reloader.headers.get('cache-control'), 'private, max-age')
+  const page = await reloader.text()
+  assert.match(page, 'data="/wall/guests?night=off&amp;frame=screen')
+  assert.not.match(page, 'management')
+  const { headers } = await look('/wall?frame=screen')
+  assert.is(headers.get('cache-control'), 'no-store')
+  assert.match(headers.get('content-security-policy'), "frame-ancestors 'self'")
+  assert.is((await look('/wall?frame=other')).headers.get('x-frame-options'), 'DENY')
+  assert.is((await look('/f/updates.txt')).status, 403)
 })
 
 walls('the script can request the frame alone, as it stands in the page', async ({ look }) => {
