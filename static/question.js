@@ -12,6 +12,9 @@ dialog.toggleAttribute('data-asks')
 // A click beside it closes it, so STOP is never more than two clicks away.
 dialog.setAttribute('closedby', 'any')
 
+// The second half of a double click would press whatever has taken the place of its button.
+dialog.addEventListener('click', (event) => event.detail > 1 && event.preventDefault())
+
 const styles = Object.assign(document.createElement('link'), { rel: 'stylesheet' })
 styles.href = '/static/question.css'
 const styled = new Promise((resolve) => {

@@ -42,7 +42,7 @@ const judgeRepair = (job: Job, standing: Standing | undefined): Verdict => {
   if (inputOf(job).isPreparation) return { sign: 'attention', text }
   return {
     sign: 'attention',
-    text: 'All steps have run, but Jarvis has not seen a lasting recovery.',
+    text: 'All steps have run, but Jarvis has not seen the problem end.',
   }
 }
 
@@ -57,11 +57,16 @@ export const sendJobProgress = (c: Ctx, app: AppContext, job: Job) => {
   const course = readCourse(app, job, callerIn(c))
   const standing = readStanding(app, job.target, job)
   const repair = job.kind === RUNBOOK_JOB ? inputOf(job) : undefined
+  // A repair that is stopped ends before its inner job, and only that job knows the state which it leaves.
+  const deciding =
+    job.state === 'cancelled' && course.inner && course.inner.state !== 'done' ? course.inner : job
   const progress: Progress = {
-    ...(job.state === 'running' ? describeRunning(course.steps) : judgeEnd(job, standing)),
+    ...(deciding.state === 'running'
+      ? describeRunning(course.steps)
+      : judgeEnd(deciding, standing)),
     title: repair?.action ?? repair?.title ?? job.title,
     href: paths.job(job.id),
-    job: job.id,
+    job: deciding.id,
     steps: course.steps,
     standing,
   }
@@ -73,7 +78,10 @@ export const sendJobProgress = (c: Ctx, app: AppContext, job: Job) => {
     progress.text = `This step needs an approval: ${actionWords(visibleTo(callerIn(c), awaited))}`
     progress.button = { text: 'Review', path: paths.approval(awaited.id), isPage: true }
   }
-  if (job.needsAttention && !repair) progress.button = buttonOf(app.jobs, job)
+  const worker = course.inner ?? job
+  // After a repair, its incident knows better than "Try again" what comes next.
+  if (worker.needsAttention && (!standing?.isPresent || app.jobs.followUp(worker)))
+    progress.button = buttonOf(app.jobs, worker)
   return sendProgress(c, progress)
 }
 

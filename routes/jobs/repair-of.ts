@@ -34,7 +34,10 @@ export const findRepair = (app: RouteServices, job: Job): Job | undefined => {
 export const readCourse = (app: RouteServices, job: Job, reader: Requester): JobCourse => {
   const inner = listInnerJobs(app, job)
   return {
-    steps: job.steps.flatMap((step, i) => inner[i]?.steps ?? step),
+    steps: job.steps
+      .flatMap((step, i) => inner[i]?.steps ?? step)
+      .filter(({ state }) => job.state === 'running' || state !== 'waiting'),
+    inner: inner.findLast(Boolean),
     approvals: listSaved(app, job)
       .flatMap((saved) => app.safety.approvals.current(approvalOf(saved) ?? 0) ?? [])
       .map((approval) => visibleTo(reader, approval)),

@@ -20,8 +20,12 @@ import type { Html } from '../layout.ts'
 import { listingFigure, shownListing } from '../safety/listings.ts'
 import { signOfStep } from './steps.ts'
 
-/** The steps of a job that a repair has started stand in the place of the step that started it. */
-export type JobCourse = { steps: readonly StepRow[]; approvals: readonly Approval[] }
+/** The steps of the `inner` job, which a repair has started, stand in the place of the step that started it. */
+export type JobCourse = {
+  steps: readonly StepRow[]
+  inner: Job | undefined
+  approvals: readonly Approval[]
+}
 
 /** How an incident stands now. Without `isOfRepair`, it only shares its object with the work. */
 export type Standing = {
