@@ -79,7 +79,7 @@ test('if they do not help, the job says so and the rollback is still offered', a
   assert.match(job.text, 'runs its old images again, but')
   const offers = () => JSON.stringify(t.problem('check.down')?.step ?? '')
   await t.until(() => offers().includes('Roll back the update'))
-  assert.not.match(offers(), 'Go back')
+  assert.not.match(offers(), 'old images')
 })
 
 test('going back survives a restart of Jarvis, but does not begin days later', async () => {

@@ -42,9 +42,9 @@ test('every message gets the incident, with the log line and the buttons that it
   }
   assert.equal(actions(), [])
   const turn = await ask('help')
-  const own = await ask('what is wrong')
-  assert.equal(linksOf(turn), linksOf(own))
-  assert.equal(linksOf(own).slice(-7, -2), [
+  const own = await ask('what are my options')
+  assert.equal(linksOf(turn), linksOf(own).slice(-1))
+  assert.equal(linksOf(own).slice(-6, -1), [
     'Log',
     'Edit a file',
     'Backups',
@@ -54,7 +54,7 @@ test('every message gets the incident, with the log line and the buttons that it
   const asText = await alice.read(`${paths.conversation(own.conversation)}?as=text`)
   for (const { href } of extrasOf(own.steps[0]).links) assert.match(asText, href)
 
-  const ofOperator = await ask('what is wrong', { ...desk, scope: 'operate' })
+  const ofOperator = await ask('what are my options', { ...desk, scope: 'operate' })
   assert.not.match(linksOf(ofOperator).join(), /Edit a file|Terminal/)
 
   const complete = async (scope) => {
@@ -71,7 +71,7 @@ test('every message gets the incident, with the log line and the buttons that it
     })
     return (await response.json()).choices[0].message.content
   }
-  assert.match(await complete('operate'), /^Incident.*timeuot.*- Backups: /s)
+  assert.match(await complete('operate'), /^Incident.*timeuot.*- Incident \d+: /s)
   const viewed = await complete('view')
   assert.match(viewed, /^Incident/)
   assert.not.match(viewed, /timeuot|\(incident|Pause repairs/)

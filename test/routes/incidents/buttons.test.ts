@@ -583,7 +583,9 @@ const play = async (stage: Stage, browser: Browser, one: Case) => {
     const path = isHidden
       ? paths.incidentAction(incident, 'repair')
       : paths.incidentRepair(incident, name)
-    assert.ok(isHidden || (await page()).includes(`action="${path}"`), `${name} is not offered`)
+    // The page of a full root disk has its list of items in place of this button.
+    const offers = await (kind === 'node.disk' ? browser.read(paths.incidents()) : page())
+    assert.ok(isHidden || offers.includes(`action="${path}"`), `${name} is not offered`)
     await calls(tools, path)
     const job = stage.runbooks.jobOf(incident)!
     assert.is(inputOf(job).runbook, name)
