@@ -32,7 +32,7 @@ const areas: readonly Area[] = [
   },
   { under: ['settings', 'trust'], load: () => import('./areas/settings.ts') },
   {
-    under: ['', 'f', 'guests', 'nodes', 'storage', 'tasks', 'events', 'live', 'wall'],
+    under: ['', 'f', 'guests', 'nodes', 'storage', 'tasks', 'events', 'live', 'wall', 'jarvis'],
     load: () => import('./areas/cluster.ts'),
   },
   { under: ['search', 'more', 'help'], load: () => import('./areas/help.ts') },

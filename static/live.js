@@ -123,6 +123,7 @@
     if (silence > (state.open ? QUIET : LOST)) {
       live.removeAttribute('data-limit')
       live.dataset.lost = ''
+      root.toggleAttribute('data-lost', true)
       sign('old')
       put(live.querySelector('.word'), 'I have not heard from Jarvis for')
       return put(live.querySelector('.age'), words(silence))
@@ -132,6 +133,7 @@
     const stale = at === undefined || serverNow() - Number(live.dataset.at) > beat.limit
     if (at !== undefined) live.dataset.limit = limitOfLife ?? beat.limit
     delete live.dataset.lost
+    root.removeAttribute('data-lost')
     sign(stale ? 'old' : 'well')
     put(live.querySelector('.word'), at === undefined ? 'no data yet' : stale ? 'stale' : 'live')
   }

@@ -111,6 +111,9 @@
       .map((part) => part.textContent)
       .join(' ')
 
+  const readBriefing = () =>
+    [...document.querySelectorAll('#briefing .spoken')].map((part) => part.textContent).join(' ')
+
   /** Calls `onText` with the finished sentences that screen readers get, and for each new approval. */
   const followAnswers = (onText) => {
     new MutationObserver((changes) => {
@@ -136,7 +139,7 @@
       button.ariaPressed = !isOn()
       flag('read', isOn())
       reader.stop()
-      read(lastAnswer())
+      read(lastAnswer() || readBriefing())
     })
     form.addEventListener('submit', () => {
       reader.stop()
@@ -163,5 +166,15 @@
   if (listen) connectDictation(listen, addToDraft, reader)
   else if (isSecureContext)
     tell('This browser needs a speech server to listen: voice.transcription.')
+  // The ring moves while Jarvis listens or speaks.
+  new MutationObserver(() => {
+    const isActive =
+      element('voice-speak').ariaPressed === 'true' || element('voice-caption').textContent !== ''
+    document.documentElement.toggleAttribute('data-voice', isActive)
+  }).observe(element('voice'), {
+    subtree: true,
+    childList: true,
+    attributeFilter: ['aria-pressed'],
+  })
   element('voice').dataset.ready = ''
 })()

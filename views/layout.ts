@@ -53,6 +53,8 @@ export type Surroundings = Whereabouts & {
   unconfirmed?: readonly UnconfirmedBanner[] | undefined
   /** The viewer; undefined = not logged in. */
   who?: string | undefined
+  /** The viewer has only a wall key, so the frame has neither menus nor buttons. */
+  isWall?: boolean
   cluster?: string | undefined
   /** On pages that can show one of several sites. */
   siteFilter?: SiteFilter | undefined
@@ -122,7 +124,7 @@ ${onward ? html`<noscript><meta http-equiv="refresh" content="${`${onward.second
 <link rel="stylesheet" href="${around.css}">
 <link rel="stylesheet" href="${paths.asset('landscape.css')}" media="(min-width: 41.5em) and (max-width: 63.99em) and (max-height: 30em)">
 ${assets.filter(isSheet).map(sheetTag)}</head>
-<body${around.isViewer ? html` data-viewer` : ''}${around.isOperator ? html` data-operator` : ''}>
+<body${around.isWall ? html` data-wall` : ''}${around.isViewer ? html` data-viewer` : ''}${around.isOperator ? html` data-operator` : ''}>
 ${sprite()}<a class="skip" href="#main">Skip to content</a>
 ${OLD_BROWSER}${isLogin ? '' : topBar(around)}
 ${reloading ? reloadingNote(reloading) : ''}${warnings(around)}${around.siteFilter ? siteFilter(around.siteFilter, around.here) : ''}${tourStrip(around.here, around.tourStep)}${
@@ -130,7 +132,7 @@ ${reloading ? reloadingNote(reloading) : ''}${warnings(around)}${around.siteFilt
     ? body
     : html`<main id="main" class="place" tabindex="-1">\n${relatedPages(around)}${body}\n</main>`
 }
-${isLogin ? corner(around) : ''}${around.who === undefined || isLogin ? '' : footBar(thumb(around))}<div id="toasts" class="toasts"></div>
+${isLogin ? corner(around) : ''}${around.who === undefined || isLogin || around.isWall ? '' : footBar(thumb(around))}<div id="toasts" class="toasts"></div>
 <p id="say" class="unseen" role="status"></p><p id="alarm" class="unseen" role="alert"></p>
 ${around.who === undefined || around.mode === 'setup' ? '' : feed(['sentence', ...(live ?? [])], since, around.siteFilter?.chosen)}
 ${[...around.scripts, ...assets.filter((url) => !isSheet(url))].map(scriptTag)}</body>
@@ -167,6 +169,8 @@ const approvals = ({ waiting = 0, here }: Surroundings): Place => ({
 })
 
 const topBar = (around: Surroundings) => {
+  if (around.isWall)
+    return bar({ home: around.here, cluster: around.cluster, places: [], live: freshness(around) })
   const known = around.who !== undefined
   const places = known ? keepingSite(placesOf(around), around.siteFilter?.chosen) : []
   const hasMenu = known && around.mode !== 'setup'

@@ -125,6 +125,13 @@ export const pages: readonly MenuPage[] = [
   { text: 'Claude Code', parent: paths.environments(), href: paths.claude() },
   { text: 'Projects', parent: paths.environments(), href: paths.projects() },
   {
+    text: 'Full screen',
+    group: 'Jarvis',
+    href: paths.jarvis(),
+    tile: { icon: 'eye' },
+    keywords: 'ring briefing kiosk',
+  },
+  {
     text: 'Chat',
     group: 'Jarvis',
     needs: 'operate',

@@ -147,3 +147,9 @@ export const freeing = (size: number, { used, total }: { used: number; total: nu
 export const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 
 export const withStop = (text: string): string => (/[.!?…]$/.test(text) ? text : `${text}.`)
+
+export const namePartOfDay = (at: number, timeZone: string): string => {
+  const time = timeOfDay(at, timeZone)
+  if (time < '04:00' || time >= '18:00') return 'evening'
+  return time < '12:00' ? 'morning' : 'afternoon'
+}

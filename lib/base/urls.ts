@@ -54,7 +54,7 @@ export const backupActions = [
 ] as const
 export type BackupAction = (typeof backupActions)[number]
 
-export type HudBlock = 'hud-guests' | 'noticed' | 'workspaces' | 'hud-checks'
+export type HudBlock = 'hud-guests' | 'noticed' | 'workspaces' | 'hud-checks' | 'hud-ring' | 'ring'
 export const isPanel = (name: string): name is PanelName =>
   (panels as readonly string[]).includes(name)
 
@@ -108,6 +108,7 @@ const spanned = (path: string, span: string | undefined) => asked(path, { span }
 
 export const paths = {
   hud: () => '/',
+  jarvis: () => '/jarvis',
   guests: () => '/guests',
   guest: (vmid: number | string, span?: string) => spanned(`/guests/${part(String(vmid))}`, span),
   nodes: () => '/nodes',

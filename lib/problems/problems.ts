@@ -33,10 +33,16 @@ export type NextStep = {
   inAlert?: string | undefined
   /** The same without the name of its button. */
   besideButton?: string | undefined
+  /** The sentences of `text` that tell what has been tried. */
+  tried?: string | undefined
   /** It continues the subject of an alert about a failed repair. */
   news?: string | undefined
   /** The tools of its repair, while that runs. */
   runningTools?: readonly string[] | undefined
+  /** What Jarvis does about the problem. Undefined: the next move is that of a person. */
+  activity?: 'repairing' | 'examining' | undefined
+  /** The step at which its repair is, counted from 1. */
+  progress?: { step: number; steps: number } | undefined
   /** None while a repair runs, and when nothing is left that has not just failed. */
   button?: FindingButton | undefined
   /** A way back, or a repair that Jarvis advises against. */

@@ -221,11 +221,10 @@ const describeChoice = (
   )
 }
 
-export const describeCourse = (course: Course, occasion: Occasion): NextStep => {
+const wordCourse = (course: Course, occasion: Occasion, tried: string): NextStep => {
   const { problem, incident } = occasion
   const { state, job, approval, automatic, next, other, plans } = course
   if (approval) return { button: { text: 'Review', path: paths.approval(approval), isPage: true } }
-  const tried = describeAttempts(course, occasion)
   if (job)
     return {
       text: sentences(tried, describeRunning(job, occasion)),
@@ -289,4 +288,24 @@ export const describeCourse = (course: Course, occasion: Occasion): NextStep => 
     button,
     otherButton,
   }
+}
+
+/** Further tries of a step that has failed do not hide that the next step waits for a person. */
+const findActivity = ({ state, automatic, next }: Course): NextStep['activity'] => {
+  if (state === 'running' || state === 'due') return 'repairing'
+  return state === 'waiting' && (automatic === next || !next) ? 'examining' : undefined
+}
+
+const measureProgress = ({ steps }: Job): NextStep['progress'] => {
+  const over = steps.filter(({ endedAt }) => endedAt !== undefined).length
+  return { step: Math.min(over + 1, steps.length), steps: steps.length }
+}
+
+export const describeCourse = (course: Course, occasion: Occasion): NextStep => {
+  const tried = describeAttempts(course, occasion)
+  const step = wordCourse(course, occasion, tried)
+  step.tried = tried
+  step.activity = findActivity(course)
+  step.progress = course.job && measureProgress(course.job)
+  return step
 }

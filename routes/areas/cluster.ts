@@ -3,6 +3,7 @@ import { showEventLog } from '../cluster/events.ts'
 import { compareGuests, showGuest } from '../cluster/guest.ts'
 import { showGuests, showNodes, showStorages } from '../cluster/guests.ts'
 import { showHome } from '../cluster/hud.ts'
+import { showJarvis } from '../cluster/jarvis.ts'
 import { showNode } from '../cluster/node.ts'
 import { panelRoutes } from '../cluster/panels.ts'
 import * as storage from '../cluster/storage.ts'
@@ -14,6 +15,7 @@ import * as live from '../live/routes.ts'
 /** The cluster. */
 export const routes = (): Route[] => [
   showHome,
+  showJarvis,
   ...panelRoutes,
   showGuests,
   showGuest,

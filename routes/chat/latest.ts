@@ -1,5 +1,7 @@
 /** The last turns of a conversation, and the text of an empty one. */
+
 import { html } from 'hono/html'
+import { type Caller, covers } from '../../lib/auth/auth.ts'
 import type { Owner } from '../../lib/chat/chat.ts'
 import type { LogView } from '../../views/components/chat-turn.ts'
 import { says } from '../../views/components/panel.ts'
@@ -44,3 +46,10 @@ export const emptyConversation = (first = 'At your service.', isAlone = false): 
       rest: 'No model is connected; I go by rules. Try “how is the cluster?”, “how full is local-lvm?”, or /help.',
     }),
   })}`
+
+/** The live stream sends the same number of turns. */
+const MOST_TURNS = 6
+
+/** Returns the newest conversation of a caller who may act. */
+export const conversationFor = (app: AppContext, caller: Caller): ConversationPart | undefined =>
+  covers(caller.scope, 'operate') ? conversationOf(app, caller, undefined, MOST_TURNS) : undefined

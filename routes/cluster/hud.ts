@@ -12,13 +12,14 @@ import { hudGuests, isNarrowed } from '../../views/panels/hud-guests.ts'
 import type { MissingPart } from '../../views/panels/still-to-connect.ts'
 import { hudSummary } from '../../views/wall/hud-summary.ts'
 import { stateOf } from '../api/state.ts'
-import { conversationOf } from '../chat/latest.ts'
+import { conversationFor } from '../chat/latest.ts'
 import type { AppContext } from '../context.ts'
 import { formIn } from '../http/page-formats.ts'
 import { type Ctx, sendHtml, sendJson, sendPage, sendText, varies } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { terminalFiles } from '../terminals/terminals.ts'
 import { withVoice } from '../voice/with-voice.ts'
+import { JARVIS_ASSETS, readBriefing } from './jarvis.ts'
 import { readVersions } from './node-versions.ts'
 import { askedOf, extraOf, lastUpdate } from './panel-data.ts'
 import * as schemas from './schemas.ts'
@@ -69,7 +70,7 @@ export const showHome = route(
     if (query.part === 'guests')
       return sendHtml(c, hudGuests.html(hudGuests.model(snapshot, { ...extra, asked })))
     readVersions(app)
-    const conversation = conversationFor(c, app)
+    const conversation = conversationFor(app, caller)
     let isBroken = false
     const body = hudPage(
       snapshot,
@@ -81,10 +82,15 @@ export const showHome = route(
         app.log.error('site: a panel broke', { panel, error, stack })
         return error
       },
-      { terminal: stripFor(c, app), conversation, missing: missingFor(caller, app) },
+      {
+        briefing: () => readBriefing(c, app, { ...extra, asked }, 'panel'),
+        terminal: stripFor(c, app),
+        conversation,
+        missing: missingFor(caller, app),
+      },
     )
     const live = conversation ? [...blocks, 'conversation' as const] : blocks
-    const assets = isNarrowed(asked) ? ['refetch.js'] : []
+    const assets = isNarrowed(asked) ? [...JARVIS_ASSETS, 'refetch.js'] : JARVIS_ASSETS
     const page = {
       title: 'Jarvis',
       body,
@@ -108,16 +114,6 @@ const missingFor = (
   if (alerts.channels().length === 0) missing.push('alerts')
   if (!hasSshKey) missing.push('ssh')
   return missing
-}
-
-/** The same number as in the live stream. */
-const MOST_TURNS = 6
-
-/** The newest conversation, for callers who may act. */
-const conversationFor = (c: Ctx, app: AppContext) => {
-  const caller = c.get('caller')
-  if (!caller || !covers(caller.scope, 'operate')) return undefined
-  return conversationOf(app, caller, undefined, MOST_TURNS)
 }
 
 /**

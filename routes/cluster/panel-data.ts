@@ -37,6 +37,7 @@ import { versionOf } from './node-versions.ts'
 import { midnightOf, todayOf } from './today.ts'
 
 const SHOWN_ENDED = 5
+const MOST_REPAIRS = 50
 const SHOWN_RUNS = 2
 
 export type PanelContext = Pick<
@@ -60,6 +61,7 @@ export type PanelContext = Pick<
   | 'checks'
   | 'jobs'
   | 'records'
+  | 'investigations'
 >
 
 /** What panels show besides the cluster snapshot; `viewer` decides which events and commands. */
@@ -87,6 +89,10 @@ export const extraOf = (
       app.incidents
         .endedCounts(midnightOf(now, config.timeZone))
         .reduce((sum, { count }) => sum + count, 0),
+    repairedToday: () =>
+      app.incidents
+        .ended({ endedSince: midnightOf(now, config.timeZone), limit: MOST_REPAIRS })
+        .filter(({ end }) => end?.cause.is === 'action'),
     clearing: app.incidents.clearing(),
     hasSshKey: app.hasSshKey,
     past: curvesOf(cluster, snapshot, now, config.timeZone),
@@ -120,6 +126,7 @@ export const extraOf = (
       app.checks.list().map((one) => ({ ...one, day: app.checks.day(one.check.name) })),
     ),
     repairOf: repairOffers(app),
+    isInvestigated: (incident) => app.investigations.of(incident)?.job.state === 'running',
     approvalOf(incident) {
       const id = app.runbooks.approvalOf(incident)
       const approval = id === undefined ? undefined : safety.approvals.current(id)

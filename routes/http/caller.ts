@@ -97,7 +97,7 @@ const WALL_AGE_S = days(400) / 1000
 export const exchangeWallKey = (c: Ctx, { auth }: Pick<AppContext, 'auth'>, client: Client) => {
   const url = new URL(c.req.url)
   const key = url.searchParams.get('key')
-  if (key === null || !/^\/wall(\/|$)/.test(url.pathname) || c.req.method !== 'GET')
+  if (key === null || !/^\/(wall|jarvis)(\/|$)/.test(url.pathname) || c.req.method !== 'GET')
     return undefined
   url.searchParams.delete('key')
   if (!auth.wallKeys.find(key, client.from)) return unknownKey()

@@ -129,6 +129,7 @@ export const around = (c: Ctx, app: AppContext): Surroundings => {
     banner: app.failure(),
     unconfirmed: unconfirmedFor(caller, app),
     who: caller?.name,
+    isWall: caller?.kind === 'wall',
     cluster: snapshot && clusterWords(snapshot),
     siteFilter: snapshot && siteFilterOf(c, app),
     heard: snapshot?.parts.resources,

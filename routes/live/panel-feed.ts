@@ -15,6 +15,7 @@ import { checksSummary } from '../../views/checks/summary.ts'
 import { listRevision } from '../../views/cluster/guest-list.ts'
 import { headlineOf, sentenceOf } from '../../views/cluster/headline.ts'
 import { headline } from '../../views/components/navigation.ts'
+import { drawRing } from '../../views/jarvis/ring.ts'
 import { approvals } from '../../views/panels/approvals.ts'
 import { backups } from '../../views/panels/backups.ts'
 import { checks } from '../../views/panels/checks.ts'
@@ -101,6 +102,8 @@ const sourcesOf = (): Record<
   })),
   workspaces: liveWords('workspaces', (_, extra) => workspaces(extra)),
   'hud-checks': liveWords('hud-checks', checksSummary),
+  'hud-ring': liveWords('ring', (snapshot, extra) => drawRing(snapshot, extra, 'panel')),
+  ring: liveWords('ring', (snapshot, extra) => drawRing(snapshot, extra, 'screen')),
   'hud-guests': livePanel(withFiguresInTurn(hudGuests)),
   'guests-revision': liveWords('guests-revision', listRevision),
   'services-revision': liveWords('services-revision', servicesRevision),

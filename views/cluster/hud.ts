@@ -1,4 +1,5 @@
 /** The dashboard: the headline, then all panels; as text one below the other. */
+
 import { html } from 'hono/html'
 import { type LiveName, type PanelName, panels, paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
@@ -7,6 +8,8 @@ import { linkButton } from '../components/button.ts'
 import { askForm, conversationLog, type LogView } from '../components/chat-turn.ts'
 import { hud } from '../components/navigation.ts'
 import { panel, says } from '../components/panel.ts'
+import { drawRing } from '../jarvis/ring.ts'
+import { type BriefingView, jarvisPanel } from '../jarvis/screen.ts'
 import type { Html } from '../layout.ts'
 import { hudGuests, isNarrowed } from '../panels/hud-guests.ts'
 import { shownPanels } from '../panels/index.ts'
@@ -25,13 +28,12 @@ export const hudPanels = [
   'storage',
   'tasks',
   'incidents',
-  'jarvis',
-  'events',
 ] as const satisfies PanelName[]
 
 /** Everything on the page that updates live, except the conversation. */
 export const hudBlocks = [
   ...hudPanels,
+  'hud-ring',
   'hud-guests',
   'noticed',
   'workspaces',
@@ -41,6 +43,7 @@ export const hudBlocks = [
 /** The same with searched guests, which static/refetch.js fetches. */
 export const narrowedBlocks = [
   ...hudPanels,
+  'hud-ring',
   'guests-revision',
   'noticed',
   'workspaces',
@@ -51,6 +54,8 @@ export const narrowedBlocks = [
 export type Broken = (name: PanelName, error: unknown) => string
 
 export type Besides = {
+  /** A function, so that its failure breaks only its own panel. */
+  briefing(): BriefingView
   /** The strip of the open terminals, or `closed` if the viewer could open one. */
   terminal?: Html | 'closed' | undefined
   missing?: readonly MissingPart[]
@@ -64,7 +69,7 @@ export const hudPage = (
   snapshot: ClusterSnapshot,
   extra: PanelData,
   broken: Broken,
-  { terminal, conversation, missing = [] }: Besides = {},
+  { briefing, terminal, conversation, missing = [] }: Besides,
 ): Html => {
   const attempt = (name: PanelName, html: () => Html): Html => {
     try {
@@ -75,6 +80,9 @@ export const hudPage = (
   }
   const draw = (name: PanelName) => attempt(name, () => shownPanels[name].html(snapshot, extra))
   const guests = attempt('guests', () => hudGuests.html(hudGuests.model(snapshot, extra)))
+  const jarvis = attempt('jarvis', () =>
+    jarvisPanel(drawRing(snapshot, extra, 'panel').html, briefing()),
+  )
   const revision =
     extra.asked && isNarrowed(extra.asked) ? [listRevision(snapshot, extra).html] : []
   const toConnect = missing.length > 0 ? [stillToConnect(missing, extra.now)] : []
@@ -91,7 +99,7 @@ export const hudPage = (
       [draw('storage'), draw('tasks')],
       ...revision,
     ],
-    side: [draw('jarvis'), ...toConnect, noticed(extra), draw('events')],
+    side: [jarvis, ...toConnect, noticed(extra)],
     conversation: conversation && conversationPanel(conversation, extra.now),
     terminal: terminal === 'closed' ? undefined : terminal,
     button: terminal === 'closed' ? terminalButton : undefined,

@@ -98,6 +98,8 @@ export type PanelData = Moment & {
   /** Incidents that are open, and the last that have ended. */
   incidents?: { open: readonly Incident[]; ended: readonly Incident[] } | undefined
   resolvedToday?: (() => number) | undefined
+  /** The incidents that an action has ended since midnight, the newest first. */
+  repairedToday?: (() => readonly Incident[]) | undefined
   clearing?: readonly Incident[] | undefined
   hasSshKey?: boolean | undefined
   past?: Past | undefined
@@ -142,6 +144,8 @@ export type PanelData = Moment & {
   claude?: (() => { logins: readonly Login[]; runs: readonly Run[] }) | undefined
   /** The open approval that the repair of an incident waits for. */
   approvalOf?: ((incident: number) => number | undefined) | undefined
+  /** A model is looking for the cause of this incident. */
+  isInvestigated?: ((incident: number) => boolean) | undefined
   repairOf?: RepairOffers | undefined
 }
 

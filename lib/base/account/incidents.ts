@@ -113,3 +113,13 @@ export const titleOf = (
     ? writeRecoveryHeadline(incident, end, fill)
     : fill(headlineTemplate(incident), incident)
 }
+
+/** Returns how the butler tells of a problem that he has ended unasked, or undefined for any other end. */
+export const describeLiberty = (incident: Ended): string | undefined => {
+  const { end, words } = incident
+  if (end?.cause.is !== 'action' || end.cause.who !== 'Jarvis' || !end.cause.phrase)
+    return undefined
+  const past = end.cause.past ?? words?.past
+  const deed = conjugate(end.cause.phrase, 'progressive', listOwnNames(incident))
+  return `${writeRecoveryHeadline(incident, end)}. ${past ? `${past}, so ` : ''}I took the liberty of ${deed}.`
+}

@@ -1,6 +1,6 @@
 /** Greetings, thanks and other messages that need no look-up, in the voice of the butler. */
 import { isFresh } from '../../../base/clock.ts'
-import { count, timeOfDay } from '../../../base/format.ts'
+import { count, namePartOfDay } from '../../../base/format.ts'
 import type { IntentContext } from '../../lookups/saying.ts'
 
 /** `{, sir}` stands for how the reader is addressed, and `{day}` for the part of the day. */
@@ -62,10 +62,8 @@ const describeState = ({ problems = [], snapshot: { parts, now } }: IntentContex
 /** `text` is in lower case. Returns undefined for any other message. */
 export const replyToPleasantry = (text: string, world: IntentContext): string | undefined => {
   const { address, snapshot, timeZone } = world
-  const time = timeOfDay(snapshot.now, timeZone)
-  const day = time < '12:00' ? 'morning' : time < '18:00' ? 'afternoon' : 'evening'
   return PLEASANTRIES.find(([words]) => words.test(text))?.[1]
-    .replace('{day}', day)
+    .replace('{day}', namePartOfDay(snapshot.now, timeZone))
     .replace('{state}', () => describeState(world))
     .replace('{, sir}', () => (address ? `, ${address}` : ''))
 }

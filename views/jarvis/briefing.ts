@@ -1,0 +1,189 @@
+/** What Jarvis says unasked: what is so, what he has done since the reader last looked, and what he needs. */
+
+import { createHash } from 'node:crypto'
+import { isMerged } from '../../lib/base/account/facts.ts'
+import { putInFirstPerson } from '../../lib/base/account/first-person.ts'
+import {
+  describeLiberty,
+  describeRecovery,
+  incidentSentence,
+} from '../../lib/base/account/incidents.ts'
+import { describeProblem } from '../../lib/base/account/problem.ts'
+import { days } from '../../lib/base/clock.ts'
+import { count, namePartOfDay, withStop } from '../../lib/base/format.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import { isOpenEvent } from '../../lib/events/open-events.ts'
+import type { PresentProblem } from '../../lib/incidents/incidents.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
+import { describeDown } from '../checks/down.ts'
+import { judged } from '../checks/state.ts'
+import { sentenceOf } from '../cluster/headline.ts'
+import { shown } from '../components/safe-text.ts'
+import type { TimelineRow } from '../incidents/story.ts'
+import { historyOf } from '../panels/history.ts'
+import type { PanelData } from '../panels/types.ts'
+import { nameCause } from './readings.ts'
+import { findState, isBlind, type JarvisState, listUrgent } from './state.ts'
+
+export type Listener = {
+  /** The name of the account, which Jarvis calls "you". */
+  name?: string | undefined
+  address?: string | undefined
+  /** When this device last showed a briefing (ms). */
+  lookedAt: number
+}
+
+export type PastRow = TimelineRow & { href?: string | undefined; incident?: Incident }
+
+export type Briefing = {
+  state: JarvisState
+  /** Empty during an outage. */
+  greeting: string
+  /** What is so. The dashboard has its own headline and its list of problems for that. */
+  verdict: string
+  why: string
+  /** What he is doing or needs. */
+  need: string
+  /** The newest thing that has happened since the reader looked, or else a remark. */
+  news: string
+  /** The other problems, besides that of `state`. */
+  others: PresentProblem[]
+  /** What is over, the newest first, without the row that `news` tells. */
+  past: PastRow[]
+}
+
+/** He makes one remark a day. None claims anything but that no problem is open. */
+const REMARKS = [
+  'I have nothing to repair, and I bear it bravely.',
+  'The machines are behaving. I remain suspicious, as is my duty.',
+  'I could invent a crisis, but I gather that you prefer it this way.',
+  'It is all rather uneventful. I take that as a compliment.',
+  'Nothing needs you at present. I trust that you will find some use for the time.',
+  'I am keeping an eye on things, and they seem to know it.',
+  'I shall let you know the moment that it becomes interesting.',
+]
+
+const MOST_PAST = 6
+const SIGNS = { info: 'off', good: 'proven', warn: 'attention', crit: 'failed' } as const
+
+const describeNeed = ({ is, problem }: JarvisState, extra: PanelData): string => {
+  if (is === 'stopped') return 'I shall change nothing until you release STOP.'
+  if (is === 'blind') return 'I cannot vouch for anything until the cluster answers.'
+  if (!problem) {
+    if (is === 'examining') return 'I am looking into it.'
+    return is === 'waiting' ? 'A request is waiting for your approval.' : ''
+  }
+  const name = shown(nameCause(problem))
+  if (is === 'repairing') return `I am repairing ${name}.`
+  if (is === 'examining') return `I am examining ${name}.`
+  const { button } = problem.step ?? {}
+  if (extra.approvalOf?.(problem.incident) !== undefined || (button && !button.isPage))
+    return `I have the next step for ${name} ready, and need your word.`
+  return `I am afraid that I need your help with ${name}.`
+}
+
+/** A muted outage has no problem, so the verdict claims only what the readings show. */
+const describeCalm = (snapshot: ClusterSnapshot, extra: PanelData): string => {
+  const lost = snapshot.nodes.filter(({ reach }) => reach !== 'online').length
+  if (lost > 0) return `${count(lost, 'node')} ${lost === 1 ? 'is' : 'are'} not online.`
+  const checks = judged(snapshot, extra).filter(({ check }) => check.origin !== 'environment')
+  return checks.length > 0 && checks.every(({ is }) => is === 'up')
+    ? 'All services are up.'
+    : 'I have no outage to report.'
+}
+
+const tellEnd = (incident: Incident, at: number, { name }: Listener): PastRow[] => {
+  const { end, id, severity } = incident
+  if (!end || severity === 'info' || isMerged(incident)) return []
+  const { headline, how } = describeRecovery(incident, end, name)
+  const text = end.isOneOff ? incidentSentence(incident) : `${headline}. ${how}`.trim()
+  const sign = end.isOneOff ? 'attention' : 'proven'
+  return [{ at, sign, text: shown(text), href: paths.incident(id), incident }]
+}
+
+/** Logins and other routine stay on the page Activity, and an open problem has its own place on the screen. */
+const listPast = (extra: PanelData, listener: Listener, tellsClearing: boolean): PastRow[] => {
+  const { events, incidents, clearing = [], now } = extra
+  const ends = [...(tellsClearing ? clearing : []), ...(incidents?.ended ?? [])].flatMap((one) =>
+    tellEnd(one, one.endedAt ?? now, listener),
+  )
+  const deeds = historyOf(events).flatMap(({ at, text, href, severity, events: [event] }) => {
+    const { incident, job, action } = event?.episode ?? {}
+    if (incident || !(job || action)) return []
+    return { at, text, href, sign: SIGNS[severity] }
+  })
+  return [...ends, ...deeds]
+    .sort((a, b) => b.at - a.at)
+    .map((row) => ({ ...row, text: putInFirstPerson(row.text) }))
+}
+
+const tellNews = ({ incident, text }: PastRow): string =>
+  shown(incident && describeLiberty(incident), text)
+
+const tellTrouble = (
+  { problem }: JarvisState,
+  snapshot: ClusterSnapshot,
+  extra: PanelData,
+): Pick<Briefing, 'verdict' | 'why'> | undefined => {
+  if (isBlind(snapshot, extra.now))
+    return { verdict: sentenceOf(snapshot, extra).first, why: describeDown(extra.downChecks) }
+  if (problem) {
+    const { headline, why } = describeProblem(problem)
+    return { verdict: shown(withStop(headline)), why: shown(why.join(' '), '') }
+  }
+  const down = describeDown(extra.downChecks)
+  return down ? { verdict: down, why: '' } : undefined
+}
+
+/** `standsAlone`: no list of problems is on the same screen. */
+export const writeBriefing = (
+  snapshot: ClusterSnapshot,
+  extra: PanelData,
+  listener: Listener,
+  standsAlone: boolean,
+): Briefing => {
+  const { now, timeZone } = extra
+  const state = findState(snapshot, extra)
+  const urgent = listUrgent(extra)
+  const others = urgent.filter((one) => one !== state.problem)
+  const past = listPast(extra, listener, standsAlone).slice(0, MOST_PAST)
+  const need = describeNeed(state, extra)
+  const trouble = tellTrouble(state, snapshot, extra)
+  if (trouble) return { ...trouble, state, greeting: '', need, news: '', others, past }
+  const unseen = past.filter(({ at }) => at > listener.lookedAt)
+  const newest = unseen.find(({ incident }) => incident) ?? unseen[0]
+  const isAtEase = state.is === 'watching' && urgent.length === 0 && !extra.clearing?.length
+  const remark = isAtEase ? REMARKS[Math.floor(now / days(1)) % REMARKS.length]! : ''
+  const address = listener.address ? `, ${shown(listener.address)}` : ''
+  return {
+    state,
+    greeting: `Good ${namePartOfDay(now, timeZone)}${address}.`,
+    verdict: describeCalm(snapshot, extra),
+    why: '',
+    need: need || mentionWarnings(urgent.length),
+    news: newest ? tellNews(newest) : remark,
+    others,
+    past: past.filter((row) => row !== newest),
+  }
+}
+
+const mentionWarnings = (warnings: number): string => {
+  if (warnings === 0) return ''
+  return `Nothing is on fire, but ${warnings === 1 ? 'one matter deserves' : 'some matters deserve'} a look when you have a moment.`
+}
+
+/** The gist changes whenever the briefing of any reader may have changed. */
+export const gistOf = (snapshot: ClusterSnapshot, extra: PanelData): string => {
+  const facts = [
+    findState(snapshot, extra).is,
+    isBlind(snapshot, extra.now) || describeCalm(snapshot, extra),
+    namePartOfDay(extra.now, extra.timeZone),
+    describeDown(extra.downChecks),
+    extra.events.find(isOpenEvent)?.id,
+    extra.clearing?.length,
+    extra.safety?.level,
+    listUrgent(extra).map((one) => [one.incident, one.says, one.words, one.nextStep, one.state]),
+  ]
+  return createHash('sha256').update(JSON.stringify(facts)).digest('base64url').slice(0, 8)
+}

@@ -1,0 +1,147 @@
+/** What the outer ring stands for: each service, each guest without a check, and each cause of an outage. */
+
+import { nameSubject } from '../../lib/base/account/problem.ts'
+import { keyOf } from '../../lib/base/keys.ts'
+import { guestRef, refIn, siteOfKey } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { ClusterSnapshot, GuestState, NodeState } from '../../lib/cluster/state/types.ts'
+import type { PresentProblem } from '../../lib/incidents/incidents.ts'
+import { type JudgedCheck, judged, type Status } from '../checks/state.ts'
+import type { PanelData } from '../panels/types.ts'
+import { groupBy } from './group-by.ts'
+import { isOutage, listUrgent } from './state.ts'
+
+/** `affected`: it is down because something else is. `off`: it is off on purpose. */
+export type Health = 'up' | 'off' | 'unknown' | 'unsteady' | 'affected' | 'cause'
+
+export type Reading = {
+  kind: 'service' | 'guest' | 'node' | 'cause'
+  /** Readings with one place share a segment's room, so that an outage moves no other segment. */
+  place: string
+  name: string
+  href: string
+  is: Health
+  guest?: GuestState | undefined
+  node?: NodeState | undefined
+}
+
+export const isDown = ({ is }: Pick<Reading, 'is'>): boolean => is === 'cause' || is === 'affected'
+
+const HEALTH: Record<Status, Health> = {
+  up: 'up',
+  down: 'cause',
+  flapping: 'unsteady',
+  retrying: 'unsteady',
+  pending: 'unknown',
+  maintenance: 'off',
+  paused: 'off',
+}
+
+const readCheck = ({ check: { name }, is, guest }: JudgedCheck, node?: NodeState): Reading => ({
+  kind: 'service',
+  place: keyOf('check', name),
+  name,
+  href: paths.check(name),
+  is: HEALTH[is],
+  guest,
+  node,
+})
+
+export const judgeGuest = ({ condition }: GuestState): Health => {
+  if (condition === 'running') return 'up'
+  return condition === 'stopped' || condition === 'paused' ? 'off' : 'unknown'
+}
+
+export const keyOfGuest = (guest: GuestState): string => keyOf('guest', guestRef(guest))
+
+const readGuest = (guest: GuestState, node: NodeState): Reading => ({
+  kind: 'guest',
+  place: keyOfGuest(guest),
+  name: guest.name,
+  href: paths.guest(guestRef(guest)),
+  is: judgeGuest(guest),
+  guest,
+  node,
+})
+
+export const judgeNode = ({ reach, planned }: NodeState): Health => {
+  if (reach === 'online') return 'up'
+  return planned ? 'off' : 'unknown'
+}
+
+const readEmptyNode = (node: NodeState): Reading => ({
+  kind: 'node',
+  place: keyOf('node', node.name),
+  name: node.name,
+  href: paths.node(node.name),
+  is: judgeNode(node),
+  node,
+})
+
+/** The order depends on names and numbers alone, so that an owner learns his ring. */
+const listPlaces = (snapshot: ClusterSnapshot, extra: PanelData): Reading[] => {
+  const checks = judged(snapshot, extra)
+    .filter(({ check }) => check.origin !== 'environment')
+    .sort((a, b) => (a.check.name < b.check.name ? -1 : 1))
+  const guests = snapshot.guests
+    .filter((guest) => !guest.template && !extra.isCopy?.(guestRef(guest)))
+    .sort((a, b) => a.vmid - b.vmid)
+  const checksOf = groupBy(checks, ({ guest }) => guest)
+  const guestsOf = groupBy(guests, ({ node }) => node)
+  const hosted = snapshot.nodes.flatMap(
+    (node) =>
+      guestsOf
+        .get(node.name)
+        ?.flatMap(
+          (guest) =>
+            checksOf.get(guest)?.map((check) => readCheck(check, node)) ?? readGuest(guest, node),
+        ) ?? readEmptyNode(node),
+  )
+  return [...hosted, ...(checksOf.get(undefined) ?? []).map((check) => readCheck(check))]
+}
+
+const liesOn = ({ guest, node, place }: Reading, object: string): boolean =>
+  place === object ||
+  (guest !== undefined && keyOfGuest(guest) === object) ||
+  (node !== undefined && keyOf('node', node.name) === object)
+
+const isVictim = (reading: Reading, problem: PresentProblem): boolean => {
+  const { kind, name, guest, is } = reading
+  if (is === 'up' || is === 'off') return false
+  if (kind === 'service' && problem.affected?.includes(name)) return true
+  const site = siteOfKey(problem.object)
+  const isCutOff = guest && problem.guests?.some((vmid) => refIn(site, vmid) === guestRef(guest))
+  return isCutOff || (!problem.outage && liesOn(reading, problem.object))
+}
+
+const isOwnReading = (
+  { kind, name, place }: Reading,
+  { outage, object }: PresentProblem,
+): boolean => place === object || (kind === 'service' && outage?.checks.includes(name) === true)
+
+/** A service without a check has the name of its unit or container. */
+export const nameCause = (problem: PresentProblem): string => {
+  const { checks, diagnoses } = problem.outage ?? {}
+  const service = checks?.length === 0 ? diagnoses?.[0]?.service : undefined
+  return service?.name.replace(/\.service$/, '') ?? nameSubject(problem)
+}
+
+/** A cause without a reading of its own, such as a storage, gets one beside its first victim. */
+const markOutage = (readings: Reading[], problem: PresentProblem): void => {
+  const href = paths.incident(problem.incident)
+  const own = readings.filter((one) => isOwnReading(one, problem))
+  const victims = readings.filter((one) => one.kind !== 'cause' && isVictim(one, problem))
+  for (const victim of victims) Object.assign(victim, { is: 'affected', href })
+  for (const cause of own) Object.assign(cause, { is: 'cause', href })
+  const beside = readings.find((one) => liesOn(one, problem.object)) ?? victims[0]
+  if (own.length > 0 || !beside) return
+  const cause: Reading = { ...beside, kind: 'cause', is: 'cause', name: nameCause(problem), href }
+  readings.splice(readings.indexOf(beside), 0, cause)
+}
+
+export const listReadings = (snapshot: ClusterSnapshot, extra: PanelData): Reading[] => {
+  const readings = listPlaces(snapshot, extra)
+  // The most urgent outage is marked last, so that a segment leads to its incident.
+  for (const problem of listUrgent(extra).filter(isOutage).reverse()) markOutage(readings, problem)
+  return readings
+}

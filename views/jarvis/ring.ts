@@ -1,0 +1,246 @@
+/**
+ * The ring, from the outside in: services, their guests, their nodes, the day, and Jarvis. It holds no figure
+ * that changes with each poll, because a browser would then have to paint it again.
+ */
+
+import { html } from 'hono/html'
+import { titleOf } from '../../lib/base/account/incidents.ts'
+import { count, percent, timeOfDay } from '../../lib/base/format.ts'
+import { keyOf } from '../../lib/base/keys.ts'
+import { guestRef } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
+import { cut, shown } from '../components/safe-text.ts'
+import { arc, pointAt, spoke } from '../components/svg-arc.ts'
+import type { Html } from '../layout.ts'
+import type { PanelData } from '../panels/types.ts'
+import { gistOf } from './briefing.ts'
+import { groupBy } from './group-by.ts'
+import { HALF_HEIGHT, HALF_WIDTH, type Label, placeLabels } from './labels.ts'
+import {
+  type Health,
+  isDown,
+  judgeGuest,
+  judgeNode,
+  keyOfGuest,
+  listReadings,
+  type Reading,
+} from './readings.ts'
+import { divideRing, joinNeighbours, type Segment, type Span } from './segments.ts'
+import { findState, isBlind, isOutage, type JarvisState, listUrgent, STATE_WORDS } from './state.ts'
+
+/** The size `panel` has no names, and the lists beside it take its place for the keyboard. */
+export type RingSize = 'panel' | 'screen'
+
+const RADII = { services: 238, guests: 207, nodes: 172, cpu: 157, day: 116, core: 104 }
+/** SVG begins at three o'clock. */
+const NOON = -90
+const LETTER = 7.2
+
+const HEALTH_WORDS: Record<Health, string> = {
+  up: 'up',
+  off: 'off',
+  unknown: 'no data',
+  unsteady: 'unsteady',
+  affected: 'down because of another failure',
+  cause: 'failing',
+}
+
+/** The gap between two arcs is as wide on every radius. */
+const traceArc = (radius: number, { from, to }: Span, filled = 1): string => {
+  const gap = Math.min(220 / radius, (to - from) / 6)
+  const start = NOON + from + gap
+  return arc(0, radius, start, start + (to - from - 2 * gap) * filled)
+}
+
+type Link = { kind: string; is?: Health; href: string; title: string }
+
+const drawLink = ({ kind, is, href, title }: Link, size: RingSize, body: Html): Html =>
+  html`<a class="${kind}" href="${href}"${is ? html` data-is="${is}"` : ''}${size === 'panel' ? html` tabindex="-1"` : ''}><title>${title}</title>${body}</a>`
+
+const drawService = (segment: Segment, label: Label | undefined, size: RingSize): Html => {
+  const { is, href, name, isEmpty } = segment
+  const d = traceArc(RADII.services, segment)
+  const title = `${shown(name)}: ${isEmpty ? 'no guests' : HEALTH_WORDS[is]}`
+  const text = label
+    ? html`<text x="${label.x}" y="${label.y + 5}" text-anchor="${label.x < 0 ? 'end' : 'start'}">${label.text}</text>`
+    : ''
+  return drawLink(
+    { kind: isEmpty ? 'spare' : 'service', is, href, title },
+    size,
+    html`<path class="far" d="${d}"/><path class="near" d="${d}"/><path d="${d}"/>${text}`,
+  )
+}
+
+/** A name in the lower half runs against the clock, so that it stands upright. */
+const writeAlong = (radius: number, { from, to }: Span, name: string): Html | '' => {
+  const half = Math.min(60, (to - from) / 2)
+  const letters = Math.floor((radius * half * Math.PI) / 90 / LETTER) - 2
+  if (letters < Math.min(name.length, 6)) return ''
+  const middle = (from + to) / 2
+  const turn = middle > 90 && middle < 270 ? -1 : 1
+  const line = radius - 4.5 * turn
+  const [start, end] = [-turn, turn].map((side) => pointAt(0, line, NOON + middle + side * half))
+  const id = `along-${radius}-${Math.round(from)}`
+  return html`<path id="${id}" d="M${`${start}`}A${line} ${line} 0 0 ${turn > 0 ? 1 : 0} ${`${end}`}"/><text><textPath href="#${id}" startOffset="50%">${cut(shown(name), letters)}</textPath></text>`
+}
+
+const isNamedAbove = (name: string, above: readonly Segment[]): boolean =>
+  above.some((one) => one.name === name && !one.isEmpty)
+
+const drawGuests = (segments: Segment[], failing: Set<string>, size: RingSize): Html[] =>
+  joinNeighbours(segments, ({ guest }) => guest).map(({ host, above, ...span }) => {
+    const unwell = above.some(isDown) ? 'affected' : judgeGuest(host)
+    const is = failing.has(keyOfGuest(host)) ? 'cause' : unwell
+    const hasName = size === 'screen' && !isNamedAbove(host.name, above)
+    return drawLink(
+      {
+        kind: 'host',
+        is,
+        href: paths.guest(guestRef(host)),
+        title: `Guest ${shown(host.name)}: ${host.condition}`,
+      },
+      size,
+      html`<path class="band" d="${traceArc(RADII.guests, span)}"/><path class="rim" d="${traceArc(RADII.guests + 14, span)}"/>${hasName ? writeAlong(RADII.guests, span, host.name) : ''}`,
+    )
+  })
+
+/** The history has a new reading once a minute. Steps of 5 % are all that the arc can show. */
+const readLoad = ({ name, reach }: NodeState, { past }: PanelData): number | undefined => {
+  const load =
+    reach === 'online'
+      ? past?.nodes
+          .get(name)
+          ?.slice(-3)
+          .findLast((one) => one !== null)
+      : undefined
+  return typeof load === 'number' ? Math.min(1, Math.ceil(load * 20) / 20) : undefined
+}
+
+const drawNodes = (
+  segments: Segment[],
+  failing: Set<string>,
+  extra: PanelData,
+  size: RingSize,
+): Html[] =>
+  joinNeighbours(segments, ({ node }) => node).map(({ host, above, ...span }) => {
+    const load = readLoad(host, extra)
+    const is = failing.has(keyOf('node', host.name)) ? 'cause' : judgeNode(host)
+    const title = `Node ${shown(host.name)}: ${load ? `CPU below ${percent(load)}` : host.reach}`
+    const hasName = size === 'screen' && !isNamedAbove(host.name, above)
+    return drawLink(
+      { kind: 'base', is, href: paths.node(host.name), title },
+      size,
+      html`<path class="band" d="${traceArc(RADII.nodes, span)}"/><path class="room" d="${traceArc(RADII.cpu, span)}"/>${
+        load ? html`<path class="load" d="${traceArc(RADII.cpu, span, load)}"/>` : ''
+      }${hasName ? writeAlong(RADII.nodes + 2, span, host.name) : ''}`,
+    )
+  })
+
+const QUARTERS = 96
+const angleOfQuarter = (quarter: number): number => NOON + (quarter * 360) / QUARTERS
+
+const quarterOf = (at: number, timeZone: string): number => {
+  const [hour = 0, minute = 0] = timeOfDay(at, timeZone).split(':').map(Number)
+  return hour * 4 + Math.floor(minute / 15)
+}
+
+/** The quarter hour that is not over has the hand in place of its load. */
+const drawDay = ({ past, now, timeZone }: PanelData, size: RingSize): Html => {
+  const current = quarterOf(now, timeZone)
+  const loads = (past?.day ?? [])
+    .slice(0, current)
+    .map((load, quarter) =>
+      load === null
+        ? ''
+        : spoke(
+            0,
+            RADII.day,
+            RADII.day + 3 + Math.round(21 * Math.min(1, load)),
+            angleOfQuarter(quarter),
+          ),
+    )
+  return drawLink(
+    { kind: 'day', href: paths.nodes(), title: 'The load since midnight' },
+    size,
+    html`<circle class="hours" r="${RADII.day + 2}" pathLength="${QUARTERS}"/><path class="loads" d="${loads.join('')}"/><path class="now" d="${spoke(0, RADII.day - 5, RADII.day + 24, angleOfQuarter(current))}"/>`,
+  )
+}
+
+/** Repairs of the same quarter hour share the dot of the newest. */
+const drawRepairs = ({ repairedToday, timeZone }: PanelData, size: RingSize): Html[] =>
+  [...groupBy(repairedToday?.() ?? [], ({ endedAt = 0 }) => quarterOf(endedAt, timeZone))].map(
+    ([quarter, [incident]]) => {
+      const [x, y] = pointAt(0, RADII.day + 30, angleOfQuarter(quarter))
+      const title = `${timeOfDay(incident!.endedAt!, timeZone)} ${shown(titleOf(incident!))}`
+      const link = { kind: 'repair', href: paths.incident(incident!.id), title }
+      return drawLink(link, size, html`<circle cx="${x}" cy="${y}" r="4"/>`)
+    },
+  )
+
+/** Without checks, the guests are counted. */
+const listCounted = (readings: readonly Reading[]): [noun: string, counted: Reading[]] => {
+  const noun = readings.some(({ kind }) => kind === 'service') ? 'service' : 'guest'
+  return [noun, readings.filter(({ kind, is }) => kind === noun && is !== 'off')]
+}
+
+const summarise = (readings: readonly Reading[], outages: number): string => {
+  const [noun, counted] = listCounted(readings)
+  const down = counted.filter(isDown).length
+  if (down > 0 && noun === 'service') return `${count(down, noun)} down`
+  if (outages > 0) return count(outages, 'problem')
+  const up = counted.filter(({ is }) => is === 'up').length
+  return counted.length > 0 ? `${up} of ${count(counted.length, noun)} up` : ''
+}
+
+const drawCore = ({ is, problem }: JarvisState, summary: string, size: RingSize): Html => {
+  const progress = is === 'repairing' ? problem?.step?.progress : undefined
+  // The circle stays open during the last step, which proves the repair.
+  const share = progress ? (progress.step - 0.5) / progress.steps : 0.22
+  const isBusy = is === 'repairing' || is === 'examining'
+  const line = progress ? `step ${progress.step} of ${progress.steps}` : summary
+  const page = problem ? paths.incident(problem.incident) : paths.activity()
+  const word = size === 'panel' && is === 'waiting' ? 'Waiting' : STATE_WORDS[is]
+  const below = size === 'panel' && is === 'waiting' ? 'for you' : line
+  return drawLink(
+    {
+      kind: 'core',
+      href: size === 'panel' ? paths.jarvis() : page,
+      title: `${STATE_WORDS[is]}. ${line}`,
+    },
+    size,
+    html`<circle class="heart" r="${RADII.core}"/>${isBusy ? html`<path class="${progress ? 'done' : 'sweep'}" d="${arc(0, RADII.core, NOON, NOON + 360 * share)}"/>` : ''}<text class="own" y="-34">JARVIS</text><text class="doing" y="8">${word}</text><text class="sum" y="39">${below}</text><text class="cut-off" y="8">No connection</text>`,
+  )
+}
+
+const GLOW = html`<radialGradient id="ring-glow"><stop offset="0" stop-opacity=".06"/><stop offset=".58" stop-opacity=".1"/><stop offset=".7" stop-opacity=".36"/><stop offset="1" stop-opacity="0"/></radialGradient><circle class="aura" r="150" fill="url(#ring-glow)"/>`
+
+/** The live stream replaces this element. Its `data-gist` tells the page when Jarvis has something else to say. */
+export const drawRing = (
+  snapshot: ClusterSnapshot,
+  extra: PanelData,
+  size: RingSize,
+): { html: Html; text: string } => {
+  const state = findState(snapshot, extra)
+  const readings = listReadings(snapshot, extra)
+  const segments = divideRing(readings)
+  const labels = size === 'screen' ? placeLabels(segments) : undefined
+  const outages = listUrgent(extra).filter(isOutage)
+  const failing = new Set(outages.map(({ object }) => object))
+  const isDark = isBlind(snapshot, extra.now)
+  const summary = isDark ? '' : summarise(readings, outages.length)
+  const text = [STATE_WORDS[state.is], summary].filter(Boolean).join(': ')
+  const frame =
+    size === 'screen'
+      ? html`viewBox="${-HALF_WIDTH} ${-HALF_HEIGHT} ${2 * HALF_WIDTH} ${2 * HALF_HEIGHT}" role="group" aria-label="Services, guests and nodes"`
+      : html`viewBox="-252 -252 504 504" aria-hidden="true"`
+  const tone = readings.some(isDown) ? 'outage' : 'calm'
+  return {
+    text,
+    html: html`<div id="ring" class="in-${size}" data-doing="${state.is}" data-tone="${isDark ? 'dark' : tone}" data-gist="${gistOf(snapshot, extra)}">${size === 'panel' ? html`<p class="unseen">${text}</p>` : ''}<svg ${frame}>${GLOW}${drawCore(state, summary, size)}
+${segments.map((one) => drawService(one, labels?.get(one), size))}
+${drawGuests(segments, failing, size)}
+${drawNodes(segments, failing, extra, size)}
+${drawDay(extra, size)}${drawRepairs(extra, size)}</svg></div>`,
+  }
+}

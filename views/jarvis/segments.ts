@@ -1,0 +1,101 @@
+/** Divides the ring among its readings. Angles are degrees, clockwise from twelve o'clock. */
+
+import { count } from '../../lib/base/format.ts'
+import { DEFAULT_SITE, guestRef } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
+import { groupBy } from './group-by.ts'
+import { type Health, isDown, keyOfGuest, type Reading } from './readings.ts'
+
+export type Span = { from: number; to: number }
+export type Segment = Span & Omit<Reading, 'kind' | 'place'> & { isEmpty?: boolean }
+
+/** With more places, a segment would be shorter than 24 px on the full screen. */
+const MOST_PLACES = 60
+const LEAST_DEGREES = 3
+
+type Group = { key: string; name: string; href: string }
+const ELSEWHERE: Group = { key: '', name: 'Other services', href: paths.services() }
+
+/** Each way of grouping is coarser than the one before it. */
+const GROUPINGS: ((reading: Reading) => Group)[] = [
+  ({ place, name, href }) => ({ key: place, name, href }),
+  ({ guest, node, place, name, href }) => {
+    if (!guest) return node ? { key: place, name, href } : ELSEWHERE
+    return { key: keyOfGuest(guest), name: guest.name, href: paths.guest(guestRef(guest)) }
+  },
+  ({ node }) =>
+    node ? { key: node.name, name: node.name, href: paths.node(node.name) } : ELSEWHERE,
+  ({ node }) => {
+    const site = node?.site ?? DEFAULT_SITE
+    return node ? { key: site, name: site, href: `${paths.jarvis()}?site=${site}` } : ELSEWHERE
+  },
+]
+
+const WORST_FIRST: readonly Health[] = ['cause', 'affected', 'unsteady', 'unknown', 'up', 'off']
+
+type Piece = Omit<Segment, keyof Span>
+
+const merge = (readings: readonly Reading[], name: string, href: string): Piece => {
+  const { guest, node } = readings[0]!
+  return {
+    name,
+    href,
+    is: WORST_FIRST.find((health) => readings.some(({ is }) => is === health))!,
+    guest: readings.every((one) => one.guest === guest) ? guest : undefined,
+    node: readings.every((one) => one.node === node) ? node : undefined,
+    isEmpty: readings.every(({ kind }) => kind === 'node'),
+  }
+}
+
+/** What is down keeps its own segment while there is room, and causes get that room first. */
+const listPieces = (
+  readings: readonly Reading[],
+  groupOf: (reading: Reading) => Group,
+  degrees: number,
+): Piece[] => {
+  const down = readings.filter(isDown)
+  const well = readings.filter((one) => !isDown(one))
+  const room = Math.max(2, Math.min(6, Math.floor(degrees / LEAST_DEGREES) - 1))
+  if (down.length > room) down.sort((a, b) => Number(b.is === 'cause') - Number(a.is === 'cause'))
+  const surplus = down.length > room ? down.splice(room - 1) : []
+  const pieces: Piece[] = [...down]
+  if (surplus.length > 0)
+    pieces.push(merge(surplus, count(surplus.length, 'other'), paths.incidents()))
+  const group = well[0] && groupOf(well[0])
+  if (group) pieces.push(merge(well, group.name, group.href))
+  return pieces
+}
+
+export const divideRing = (readings: readonly Reading[]): Segment[] => {
+  const fits = (grouping: (reading: Reading) => Group): boolean =>
+    new Set(readings.map((one) => grouping(one).key)).size <= MOST_PLACES
+  const groupOf = GROUPINGS.find(fits) ?? GROUPINGS.at(-1)!
+  const places = [...groupBy(readings, (one) => groupOf(one).key).values()]
+  const degrees = 360 / places.length
+  return places.flatMap((place, index) => {
+    const pieces = listPieces(place, groupOf, degrees)
+    const share = degrees / pieces.length
+    return pieces.map((piece, at) => {
+      const from = index * degrees + at * share
+      return { ...piece, from, to: from + share }
+    })
+  })
+}
+
+/** Joins the neighbours that lie on the same guest or node. */
+export const joinNeighbours = <Host>(
+  segments: readonly Segment[],
+  hostOf: (segment: Segment) => Host | undefined,
+): (Span & { host: Host; above: Segment[] })[] => {
+  const runs: (Span & { host: Host; above: Segment[] })[] = []
+  segments.forEach((segment, index) => {
+    const host = hostOf(segment)
+    if (host === undefined) return
+    if (index === 0 || hostOf(segments[index - 1]!) !== host)
+      runs.push({ host, from: segment.from, to: segment.to, above: [] })
+    const run = runs.at(-1)!
+    run.to = segment.to
+    run.above.push(segment)
+  })
+  return runs
+}

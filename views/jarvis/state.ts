@@ -1,0 +1,60 @@
+/** Jarvis' own state, and the problem that it is about. */
+import { isFresh, minutes } from '../../lib/base/clock.ts'
+import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import type { PresentProblem } from '../../lib/incidents/incidents.ts'
+import type { PanelData } from '../panels/types.ts'
+
+export const STATE_WORDS = {
+  watching: 'Watching',
+  examining: 'Examining',
+  repairing: 'Repairing',
+  working: 'Working',
+  waiting: 'Waiting for you',
+  stopped: 'Stopped',
+  blind: 'No data',
+} as const
+
+export type Activity = keyof typeof STATE_WORDS
+export type JarvisState = { is: Activity; problem?: PresentProblem | undefined }
+
+/** A failed check that has no incident after this time is muted or excused, and is no longer examined. */
+const EXAMINED_MS = minutes(5)
+
+/** A disk that fills is a problem, but nothing is down yet. */
+export const isOutage = ({ severity, outage }: PresentProblem): boolean =>
+  severity === 'crit' || (severity === 'warn' && outage !== undefined)
+
+/** The most urgent comes first. */
+export const listUrgent = ({ problems = [] }: PanelData): PresentProblem[] =>
+  problems.filter(({ severity }) => severity !== 'info')
+
+const findActivityOn = (problem: PresentProblem, extra: PanelData): Activity => {
+  if (extra.approvalOf?.(problem.incident) !== undefined) return 'waiting'
+  if (extra.isInvestigated?.(problem.incident)) return 'examining'
+  if (problem.step?.activity) return problem.step.activity
+  if (problem.state === 'acting' || problem.state === 'verifying') return 'repairing'
+  return isOutage(problem) ? 'waiting' : 'watching'
+}
+
+const findWork = (extra: PanelData): JarvisState => {
+  const { downChecks = [], waiting = [], underWay = [], events, now } = extra
+  const all = listUrgent(extra).map((problem) => ({ problem, is: findActivityOn(problem, extra) }))
+  // A repair is over soon, and its owner may be watching it.
+  for (const activity of ['repairing', 'waiting', 'examining']) {
+    const found = all.find(({ is }) => is === activity)
+    if (found) return found
+  }
+  if (downChecks.some(({ since }) => now - since < EXAMINED_MS)) return { is: 'examining' }
+  if (waiting.length > 0) return { is: 'waiting' }
+  const hasJob = events.some(({ episode }) => episode?.job?.state === 'running')
+  return { is: underWay.length > 0 || hasJob ? 'working' : 'watching' }
+}
+
+export const isBlind = ({ parts, nodes }: ClusterSnapshot, now: number): boolean =>
+  nodes.length === 0 || !isFresh(parts.resources, now)
+
+export const findState = (snapshot: ClusterSnapshot, extra: PanelData): JarvisState => {
+  const work = findWork(extra)
+  if (extra.stopped) return { is: 'stopped', problem: work.problem }
+  return isBlind(snapshot, extra.now) ? { is: 'blind' } : work
+}
