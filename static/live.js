@@ -195,16 +195,12 @@
   const waiting = new Map()
 
   const only = matchMedia('(hover: hover)')
-  const isBusy = (block) =>
-    block.contains(document.activeElement) || (only.matches && block.matches(':hover'))
 
-  /** The block that delays an update: a row with an open menu, or a list with focus or pointer. */
+  /** The block that delays an update: a row with an open menu. */
   const holder = ({ target, fragment }) => {
     if (!(target instanceof Element)) return undefined
     // A conversation continues while the result of a tool is open.
     if (target.closest('.log')) return undefined
-    const lines = target.closest('[data-calm], #panel-events')
-    if (lines) return isBusy(lines) ? lines : undefined
     // A cell waits behind its row, which would otherwise bring back an older figure.
     const row = target.matches('td') && target.parentElement
     if (row) return waiting.has(row) || row.querySelector('details[open]') ? row : undefined
@@ -262,12 +258,7 @@
   const releaseFree = () => {
     for (const block of [...waiting.keys()])
       if (!block.isConnected) waiting.delete(block)
-      else if (
-        !(block.matches('[data-calm], #panel-events')
-          ? isBusy(block)
-          : block.querySelector('details[open]') || block === pointedAt())
-      )
-        release(block)
+      else if (!block.querySelector('details[open]') && block !== pointedAt()) release(block)
   }
   for (const kind of ['toggle', 'pointerout', 'focusout'])
     document.addEventListener(kind, () => waiting.size > 0 && setTimeout(releaseFree), true)

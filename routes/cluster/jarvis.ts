@@ -75,13 +75,10 @@ export const showJarvis = route(
           .enum(['panel', 'screen'])
           .optional()
           .meta({ description: 'Only his words, as HTML.' }),
-        looked: z
-          .string()
-          .optional()
-          .meta({
-            description:
-              'He tells what has happened since this time, in ms since 1970. By default, since a day ago.',
-          }),
+        looked: z.string().optional().meta({
+          description:
+            'He tells what has happened since this time, in ms since 1970. By default, since a day ago.',
+        }),
         key: z.string().optional().meta({ description: 'A wall key, which becomes a cookie.' }),
       }),
     response: () =>
@@ -116,7 +113,7 @@ export const showJarvis = route(
         conversation,
       ),
       whole: true,
-      assets: ['question.css', ...JARVIS_ASSETS],
+      assets: JARVIS_ASSETS,
       live,
       since,
     }

@@ -1,43 +1,27 @@
 /**
- * Records docs/screens/demo.webp in demo mode: a guest crashes, Jarvis repairs it and sends a mail.
+ * Records docs/screens/demo.webp in demo mode: somebody makes a typo, Jarvis finds it, and the owner reverts it.
  * Needs `img2webp` (Debian: webp).
  */
 import { execFileSync } from 'node:child_process'
 import { statSync } from 'node:fs'
-import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { simpleParser } from 'mailparser'
 import type { Page } from 'playwright-core'
-import { SMTPServer } from 'smtp-server'
 import * as assert from 'uvu/assert'
 import { createCleanup } from '../../lib/base/cleanup.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { alice } from '../support/cast.ts'
 import { isLive, openChromium, pause } from './browser.ts'
-import { ask, crashGuest, hasCurves, post, startDemo } from './demo.ts'
+import { hasCurves, post, startDemo } from './demo.ts'
 
 const file = join(import.meta.dirname, '../../docs/screens/demo.webp')
 const MOST_BYTES = 3_000_000
 const LIMIT_MS = 180_000
 /** A new frame is taken when this changes, which leaves out the waiting. */
-const SCENE = `[document.querySelector('h1').innerText, document.querySelector('#guest-303').dataset.is,
-  document.querySelector('#panel-incidents tbody')?.innerText].join()`
+const SCENE = `document.querySelector('#ring .core title').textContent`
 
 // Fails before the recording if the program is missing.
 execFileSync('img2webp', ['-version'])
 
-const mails: string[] = []
-const smtp = new SMTPServer({
-  authOptional: true,
-  disabledCommands: ['STARTTLS'],
-  async onData(stream, _, done) {
-    const { subject, html } = await simpleParser(stream)
-    if (html && subject?.includes('homeassistant')) mails.push(html)
-    done()
-  },
-})
-await new Promise<void>((done) => smtp.listen(0, '127.0.0.1', done))
 const browser = await openChromium()
 const cleanup = createCleanup(silentLog)
 const demo = await startDemo(browser, cleanup.add)
@@ -49,53 +33,50 @@ const addFrame = async (page: Page, ms: number) => {
   frames.push({ path, ms })
 }
 
+/** The demo begins with a nearly full storage, which is no part of this story. */
 const prepare = async (page: Page) => {
-  await post(page, paths.alerts(), {
-    kind: 'mail',
-    name: 'mail',
-    server: `127.0.0.1:${(smtp.server.address() as AddressInfo).port}`,
-    from: 'jarvis@example.org',
-    to: 'alice@example.org',
-    password: alice.password,
-  })
-  await page.reload()
   await isLive(page)
   await hasCurves(page)
-  await ask(page, 'How is homeassistant?')
+  const incident = await page.getAttribute('#panel-incidents tbody th a', 'href')
+  await post(page, `${incident}/hold`, { hours: '1' })
+  await page.click('#panel-jarvis >> text=full screen')
+  await isLive(page)
 }
 
-const recordRepair = async (page: Page) => {
-  await addFrame(page, 1500)
-  let shown = await page.evaluate<string>(SCENE)
-  await crashGuest(page)
+const recordUntil = async (page: Page, end: string) => {
   const limit = Date.now() + LIMIT_MS
-  while (!shown.includes('homeassistant is back') || mails.length === 0) {
-    assert.ok(Date.now() < limit, 'The guest was not repaired, or no mail arrived.')
+  let shown = await page.evaluate<string>(SCENE)
+  while (!(await page.isVisible(end))) {
+    assert.ok(Date.now() < limit, `The page never showed ${end}.`)
     const scene = await page.evaluate<string>(SCENE)
-    if (scene !== shown) await addFrame(page, 2000)
+    // His words follow the ring.
+    await pause(500)
+    if (scene !== shown) await addFrame(page, 1300)
     shown = scene
-    await pause(100)
   }
 }
 
 try {
-  const viewport = { width: 1440, height: 900 }
-  const { page } = await demo.open(paths.hud(), { viewport })
+  const { page } = await demo.open(paths.hud(), { viewport: { width: 1440, height: 810 } })
   await prepare(page)
-  await recordRepair(page)
-  const inbox = await browser.newPage({
-    viewport: { width: 960, height: 600 },
-    deviceScaleFactor: 1.5,
-    colorScheme: 'dark',
-  })
-  await inbox.setContent(mails.at(-1)!)
-  await addFrame(inbox, 4000)
-  execFileSync('img2webp', [...frames.flatMap(({ path, ms }) => ['-d', `${ms}`, path]), '-o', file])
+  await addFrame(page, 2500)
+  await post(page, paths.labScenario('config-typo'), { on: '1', target: '303' })
+  const revert = '#briefing .btn:has-text("Revert")'
+  await recordUntil(page, revert)
+  await addFrame(page, 4500)
+  await page.click(revert)
+  await page.waitForSelector('#approval-verb')
+  await addFrame(page, 2200)
+  await page.click('#approval-verb')
+  await recordUntil(page, '#progress[data-is=proven]')
+  await page.keyboard.press('Escape')
+  await page.waitForSelector('#briefing >> text=is back')
+  await addFrame(page, 4500)
+  execFileSync('img2webp', ['-lossy', '-q', '88', ...frames.flatMap(({ path, ms }) => ['-d', `${ms}`, path]), '-o', file])
   const { size } = statSync(file)
   console.log(`${file}: ${frames.length} frames, ${size} bytes`)
   assert.ok(size <= MOST_BYTES)
 } finally {
   await browser.close()
   await cleanup.run()
-  smtp.close()
 }

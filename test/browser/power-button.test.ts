@@ -227,31 +227,6 @@ updates('an action runs without leaving the page, and its row shows the result',
   assert.equal(said, [])
 })
 
-updates('lines of the feed do not move under the pointer', async ({ browser, jarvis }) => {
-  const { page } = await sitDown(browser, jarvis, '/', { viewport: { width: 1920, height: 1080 } })
-  await isLive(page)
-  const first = () =>
-    page.evaluate<string>(`document.querySelector('#panel-events [id^="event-"]').id`)
-  await page.hover('#panel-events header')
-  const before = await first()
-  jarvis.lab.scenarios.on('guest-crashed', '302')
-  await showsWithin(
-    jarvis,
-    NEXT_POLL,
-    page,
-    `document.getElementById('panel-events').dataset.waiting === ''`,
-  )
-  assert.is(await first(), before)
-  await page.hover('#panel-guests header')
-  await showsWithin(
-    jarvis,
-    0,
-    page,
-    `document.querySelector('#panel-events [id^="event-"]').id !== '${before}'`,
-  )
-  jarvis.lab.scenarios.off('guest-crashed')
-})
-
 updates('STOP pressed by somebody else appears on every page', async ({ browser, jarvis }) => {
   const { page, said } = await sitDown(browser, jarvis)
   const other = await sitDown(browser, jarvis, '/settings')

@@ -30,6 +30,9 @@ streams('a page shows that its server restarts, and reconnects by itself', async
   await jarvis.stop()
   await holds(page, `document.getElementById('live').textContent.includes('I have not heard')`)
   assert.match((await life(page)) ?? '', /I have not heard from Jarvis for\s+\d+\u2009s/)
+  assert.ok(await page.isVisible('#ring .cut-off'))
+  assert.not(await page.isVisible('#ring .doing'))
+  assert.match(await page.innerText('#briefing'), /^This screen has lost its connection[^\n]*$/)
   await jarvis.restart()
   await holds(page, `document.querySelector('#live .word').textContent === 'live'`)
   jarvis.lab.scenarios.on('guest-crashed', '303')
@@ -39,6 +42,8 @@ streams('a page shows that its server restarts, and reconnects by itself', async
     page,
     `document.querySelector('#guest-303:is([data-is="stopped"], [data-is="crashed"])')`,
   )
+  await showsWithin(jarvis, 4 * NEXT_POLL, page, `/homeassistant/.test(document.getElementById('briefing').innerText)`)
+  assert.not(await page.isVisible('#ring .cut-off'))
   jarvis.lab.scenarios.off('guest-crashed')
 })
 

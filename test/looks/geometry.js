@@ -104,10 +104,13 @@ window.geometry = (() => {
     return [...areas, { width: Number.parseFloat(width), height: Number.parseFloat(height) }]
   }
 
+  /** The size of a stroke is part of its reading, and lists lead to the same pages. WCAG 2.5.8 exempts both. */
+  const isStroke = (element) => element.matches('#ring a:not(.core)')
+
   const smallTargets = (least) => {
     const known = new Map()
     return [...document.querySelectorAll(TARGETS)]
-      .filter((one) => !one.disabled && isShown(one) && !isInText(one))
+      .filter((one) => !one.disabled && isShown(one) && !isInText(one) && !isStroke(one))
       .filter((one) => hasArea(intersect(frameOf(one, known).clip, one.getBoundingClientRect())))
       .filter((one) => areasOf(one).every((a) => Math.round(Math.min(a.width, a.height)) < least))
       .map((one) => {

@@ -46,7 +46,17 @@ const cluster: Screen[] = [
     '/lab',
     steps(post('/lab/scenarios/guest-crashed', { on: '1', target: '302' }), '/lab'),
   ),
-  ...plain('/guests', '/nodes', '/storage', '/activity', '/tasks', '/power', '/help', '/more'),
+  ...plain(
+    '/jarvis',
+    '/guests',
+    '/nodes',
+    '/storage',
+    '/activity',
+    '/tasks',
+    '/power',
+    '/help',
+    '/more',
+  ),
   screen('guest', '/guests/:vmid', '/guests/303'),
   screen('guest-docker', '/guests/:vmid', '/guests/103'),
   screen(

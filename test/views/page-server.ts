@@ -47,7 +47,7 @@ const asset = (name: string): Uint8Array | string | undefined => {
   const vendored = fonts[name]
   if (vendored) return readFileSync(join(root, 'node_modules', vendored))
   if (name === 'alpine.js') return readFileSync(alpine)
-  return scripts.includes(name) || name === 'wall.css'
+  return scripts.includes(name) || name.endsWith('.css')
     ? readFileSync(join(root, 'static', name))
     : undefined
 }

@@ -1,6 +1,7 @@
 /** What Jarvis says unasked: what is so, what he has done since the reader last looked, and what he needs. */
 
 import { createHash } from 'node:crypto'
+import { basename } from 'node:path'
 import { isMerged } from '../../lib/base/account/facts.ts'
 import { putInFirstPerson } from '../../lib/base/account/first-person.ts'
 import {
@@ -8,7 +9,7 @@ import {
   describeRecovery,
   incidentSentence,
 } from '../../lib/base/account/incidents.ts'
-import { describeProblem } from '../../lib/base/account/problem.ts'
+import { describeProblem, findEvidence } from '../../lib/base/account/problem.ts'
 import { days } from '../../lib/base/clock.ts'
 import { count, namePartOfDay, withStop } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -79,7 +80,7 @@ const describeNeed = ({ is, problem }: JarvisState, extra: PanelData): string =>
   if (is === 'examining') return `I am examining ${name}.`
   const { button } = problem.step ?? {}
   if (extra.approvalOf?.(problem.incident) !== undefined || (button && !button.isPage))
-    return `I have the next step for ${name} ready, and need your word.`
+    return `I know what to try for ${name}, and need your approval.`
   return `I am afraid that I need your help with ${name}.`
 }
 
@@ -99,7 +100,9 @@ const tellEnd = (incident: Incident, at: number, { name }: Listener): PastRow[] 
   const { headline, how } = describeRecovery(incident, end, name)
   const text = end.isOneOff ? incidentSentence(incident) : `${headline}. ${how}`.trim()
   const sign = end.isOneOff ? 'attention' : 'proven'
-  return [{ at, sign, text: shown(text), href: paths.incident(id), incident }]
+  return [
+    { at, sign, text: shortenPaths(shown(text), incident), href: paths.incident(id), incident },
+  ]
 }
 
 /** Logins and other routine stay on the page Activity, and an open problem has its own place on the screen. */
@@ -121,6 +124,12 @@ const listPast = (extra: PanelData, listener: Listener, tellsClearing: boolean):
 const tellNews = ({ incident, text }: PastRow): string =>
   shown(incident && describeLiberty(incident), text)
 
+/** From across a room, the name of a file reads better than its path. */
+export const shortenPaths = (text: string, { outage }: Pick<Incident, 'outage'>): string => {
+  const path = outage?.suspects?.find(({ kind }) => kind === 'files')?.subject
+  return path ? text.replaceAll(path, () => basename(path)) : text
+}
+
 const tellTrouble = (
   { problem }: JarvisState,
   snapshot: ClusterSnapshot,
@@ -130,7 +139,11 @@ const tellTrouble = (
     return { verdict: sentenceOf(snapshot, extra).first, why: describeDown(extra.downChecks) }
   if (problem) {
     const { headline, why } = describeProblem(problem)
-    return { verdict: shown(withStop(headline)), why: shown(why.join(' '), '') }
+    // The change that has caused an outage says more than the symptoms that follow it.
+    const reasons = why.slice(0, problem.outage?.suspects?.[0]?.isCause ? 1 : 2)
+    const sentences = new Set([...reasons, findEvidence(problem, 'affected')?.sentence ?? ''])
+    const text = shown([...sentences].join(' ').trim(), '')
+    return { verdict: shown(withStop(headline)), why: shortenPaths(text, problem) }
   }
   const down = describeDown(extra.downChecks)
   return down ? { verdict: down, why: '' } : undefined

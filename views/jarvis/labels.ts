@@ -43,12 +43,11 @@ const writeLabel = (segment: Segment, height: number): Label => {
 
 /** A crowded ring names only what is down. */
 export const placeLabels = (segments: readonly Segment[]): Map<Segment, Label> => {
-  const named = segments.filter(({ isEmpty }) => !isEmpty)
   const quarterOf = (one: Segment): string =>
     `${radiansOf(one) < Math.PI} ${Math.cos(radiansOf(one)) > 0}`
   const labels = new Map<Segment, Label>()
-  for (const quarter of groupBy(named, quarterOf).values()) {
-    const isCrowded = named.length > 40 || quarter.length > MOST_IN_QUARTER
+  for (const quarter of groupBy(segments, quarterOf).values()) {
+    const isCrowded = segments.length > 40 || quarter.length > MOST_IN_QUARTER
     const kept = (isCrowded ? quarter.filter(isDown).slice(0, MOST_IN_QUARTER) : quarter).sort(
       (a, b) => heightOf(a) - heightOf(b),
     )

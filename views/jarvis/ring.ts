@@ -59,14 +59,14 @@ const drawLink = ({ kind, is, href, title }: Link, size: RingSize, body: Html): 
   html`<a class="${kind}" href="${href}"${is ? html` data-is="${is}"` : ''}${size === 'panel' ? html` tabindex="-1"` : ''}><title>${title}</title>${body}</a>`
 
 const drawService = (segment: Segment, label: Label | undefined, size: RingSize): Html => {
-  const { is, href, name, isEmpty } = segment
+  const { is, href, name } = segment
   const d = traceArc(RADII.services, segment)
-  const title = `${shown(name)}: ${isEmpty ? 'no guests' : HEALTH_WORDS[is]}`
+  const title = `${shown(name)}: ${HEALTH_WORDS[is]}`
   const text = label
     ? html`<text x="${label.x}" y="${label.y + 5}" text-anchor="${label.x < 0 ? 'end' : 'start'}">${label.text}</text>`
     : ''
   return drawLink(
-    { kind: isEmpty ? 'spare' : 'service', is, href, title },
+    { kind: 'service', is, href, title },
     size,
     html`<path class="far" d="${d}"/><path class="near" d="${d}"/><path d="${d}"/>${text}`,
   )
@@ -86,7 +86,7 @@ const writeAlong = (radius: number, { from, to }: Span, name: string): Html | ''
 }
 
 const isNamedAbove = (name: string, above: readonly Segment[]): boolean =>
-  above.some((one) => one.name === name && !one.isEmpty)
+  above.some((one) => one.name === name)
 
 const drawGuests = (segments: Segment[], failing: Set<string>, size: RingSize): Html[] =>
   joinNeighbours(segments, ({ guest }) => guest).map(({ host, above, ...span }) => {
@@ -213,7 +213,7 @@ const drawCore = ({ is, problem }: JarvisState, summary: string, size: RingSize)
   )
 }
 
-const GLOW = html`<radialGradient id="ring-glow"><stop offset="0" stop-opacity=".06"/><stop offset=".58" stop-opacity=".1"/><stop offset=".7" stop-opacity=".36"/><stop offset="1" stop-opacity="0"/></radialGradient><circle class="aura" r="150" fill="url(#ring-glow)"/>`
+const GLOW = html`<radialGradient id="ring-glow"><stop offset="0" stop-opacity=".06"/><stop offset=".58" stop-opacity=".1"/><stop offset=".7" stop-opacity=".36"/><stop offset="1" stop-opacity="0"/></radialGradient><circle class="aura" r="150" fill="url(#ring-glow)"/><circle class="bed" r="${RADII.guests}"/><circle class="bed" r="${RADII.nodes}"/>`
 
 /** The live stream replaces this element. Its `data-gist` tells the page when Jarvis has something else to say. */
 export const drawRing = (

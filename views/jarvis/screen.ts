@@ -12,13 +12,13 @@ import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { cut, shown } from '../components/safe-text.ts'
 import type { IncidentPage } from '../incidents/incident.ts'
-import { approvalForm, stepButton } from '../incidents/remedy.ts'
+import { approvalForm, remedyFor, stepButton } from '../incidents/remedy.ts'
 import { timelineOf } from '../incidents/story.ts'
 import { workButton } from '../incidents/work.ts'
 import type { Html } from '../layout.ts'
 import { signOfProblem } from '../panels/problem-signs.ts'
-import { listingFigure, shownListing } from '../safety/listings.ts'
-import type { Briefing, PastRow } from './briefing.ts'
+import { shownListing } from '../safety/listings.ts'
+import { type Briefing, type PastRow, shortenPaths } from './briefing.ts'
 
 export type BriefingView = {
   briefing: Briefing
@@ -88,17 +88,27 @@ const drawDifference = ({ changes }: IncidentPage): Html | '' => {
   const [difference] = changes?.changes.find(({ isSuspect }) => isSuspect)?.differences ?? []
   if (!difference) return ''
   const differing = difference.lines.filter((line) => /^[+-]/.test(line))
-  const lines = differing.slice(0, MOST_DIFFERING_LINES).map((line) => cut(line, 120))
-  if (differing.length > lines.length) lines.push('…')
-  return listingFigure(shownListing({ title: difference.title, lines, isDiff: true }))
+  const { title, lines } = shownListing({
+    title: difference.title,
+    lines: differing.slice(0, MOST_DIFFERING_LINES),
+  })
+  const rows = lines.map((line) => {
+    const [kind, label] = line.startsWith('-') ? ['worked', 'worked'] : ['broken', 'now   ']
+    return html`<p class="${kind}">${label} ${cut(line.slice(1), 100)}</p>`
+  })
+  return html`<figure class="listing"><figcaption>${title}</figcaption>${rows}${differing.length > lines.length ? '…' : ''}</figure>`
 }
 
 const drawChoice = (page: IncidentPage): Html => {
   const { incident, approval, step, mayAct, work, job } = page
   if (approval) return approvalForm(approval, paths.jarvis(), mayAct)
-  const details = linkButton({ text: 'View details', href: paths.incident(incident.id) })
   const isOffered = mayAct && job?.state !== 'running'
-  return html`<div class="steps">${isOffered && step?.button ? stepButton(incident, step.button) : ''}${isOffered ? workButton(work) : ''}${details}</div>`
+  const main = remedyFor(
+    incident,
+    paths.incident(incident.id),
+    isOffered ? step?.button : undefined,
+  )
+  return html`<div class="steps">${main}${isOffered ? workButton(work) : ''}</div>`
 }
 
 /** Where the timeline tells what was tried, the next step does not repeat it. */
@@ -112,8 +122,10 @@ const drawOutage = (problem: PresentProblem, m: BriefingView): Html | '' => {
   const { incident, briefing } = m
   const plan = briefing.state.is === 'stopped' ? briefing.need : tellPlan(problem, m)
   if (!incident) return say(plan || briefing.need)
-  const error = incident.lastError && cut(shown(incident.lastError), 220)
-  return html`${say(error, 'quoted')}${drawRows(listSteps(incident), m)}${drawDifference(incident)}${drawChoice(incident)}${say(plan, 'spoken note')}`
+  const rows = listSteps(incident)
+  const error = incident.lastError && cut(shortenPaths(shown(incident.lastError), problem), 200)
+  if (error) rows.unshift({ at: problem.since, sign: 'failed', text: error })
+  return html`${drawRows(rows, m)}${drawDifference(incident)}${drawChoice(incident)}${say(plan, 'spoken note')}`
 }
 
 const drawOther = (problem: PresentProblem, { mayAct }: BriefingView): Html => {
@@ -132,7 +144,10 @@ const drawOthers = (m: BriefingView): Html | '' => {
 
 export const screenBriefing = (m: BriefingView): Html => {
   const { state, greeting, verdict, why, news, need, past } = m.briefing
-  const head = html`<h1 class="spoken">${greeting ? html`${greeting} <br>` : ''}${verdict}</h1>${say(why)}`
+  const title = state.problem
+    ? html`<a href="${paths.incident(state.problem.incident)}">${verdict}</a>`
+    : verdict
+  const head = html`<h1 class="spoken">${greeting ? html`${greeting} <br>` : ''}${title}</h1>${say(why)}`
   if (state.problem) return frame(m, html`${head}${drawOutage(state.problem, m)}${drawOthers(m)}`)
   const review =
     state.is === 'waiting' && m.mayAct

@@ -7,7 +7,7 @@ import { groupBy } from './group-by.ts'
 import { type Health, isDown, keyOfGuest, type Reading } from './readings.ts'
 
 export type Span = { from: number; to: number }
-export type Segment = Span & Omit<Reading, 'kind' | 'place'> & { isEmpty?: boolean }
+export type Segment = Span & Omit<Reading, 'kind' | 'place'>
 
 /** With more places, a segment would be shorter than 24 px on the full screen. */
 const MOST_PLACES = 60
@@ -43,7 +43,6 @@ const merge = (readings: readonly Reading[], name: string, href: string): Piece 
     is: WORST_FIRST.find((health) => readings.some(({ is }) => is === health))!,
     guest: readings.every((one) => one.guest === guest) ? guest : undefined,
     node: readings.every((one) => one.node === node) ? node : undefined,
-    isEmpty: readings.every(({ kind }) => kind === 'node'),
   }
 }
 
