@@ -72,7 +72,14 @@ try {
   await page.keyboard.press('Escape')
   await page.waitForSelector('#briefing >> text=is back')
   await addFrame(page, 4500)
-  execFileSync('img2webp', ['-lossy', '-q', '88', ...frames.flatMap(({ path, ms }) => ['-d', `${ms}`, path]), '-o', file])
+  execFileSync('img2webp', [
+    '-lossy',
+    '-q',
+    '88',
+    ...frames.flatMap(({ path, ms }) => ['-d', `${ms}`, path]),
+    '-o',
+    file,
+  ])
   const { size } = statSync(file)
   console.log(`${file}: ${frames.length} frames, ${size} bytes`)
   assert.ok(size <= MOST_BYTES)

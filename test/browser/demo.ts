@@ -56,9 +56,6 @@ export const hasCurves = (page: Page) =>
     `[...document.querySelectorAll('.sparkline .line')].filter((line) => line.getAttribute('d').length > 120).length >= 8`,
   )
 
-export const crashGuest = (page: Page) =>
-  post(page, paths.labScenario('guest-crashed'), { on: '1', target: '303' })
-
 /** A fault that lasts, because no restart repairs it. Demo mode runs in real time, so this takes a minute or two. */
 export const breakService = async (page: Page) => {
   await post(page, paths.labScenario('service-corrupt'), { on: '1', target: '302' })

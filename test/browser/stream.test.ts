@@ -42,7 +42,12 @@ streams('a page shows that its server restarts, and reconnects by itself', async
     page,
     `document.querySelector('#guest-303:is([data-is="stopped"], [data-is="crashed"])')`,
   )
-  await showsWithin(jarvis, 4 * NEXT_POLL, page, `/homeassistant/.test(document.getElementById('briefing').innerText)`)
+  await showsWithin(
+    jarvis,
+    4 * NEXT_POLL,
+    page,
+    `/homeassistant/.test(document.getElementById('briefing').innerText)`,
+  )
   assert.not(await page.isVisible('#ring .cut-off'))
   jarvis.lab.scenarios.off('guest-crashed')
 })

@@ -5,7 +5,8 @@ import { groupBy } from './group-by.ts'
 import { isDown } from './readings.ts'
 import type { Segment } from './segments.ts'
 
-export type Label = { x: number; y: number; text: string }
+/** `isDisplaced`: it stands beside another segment than its own. */
+export type Label = { x: number; y: number; text: string; isDisplaced: boolean }
 
 export const HALF_WIDTH = 400
 export const HALF_HEIGHT = 305
@@ -37,6 +38,7 @@ const writeLabel = (segment: Segment, height: number): Label => {
   return {
     x: Math.round(angle < Math.PI ? x : -x),
     y: Math.round(Math.cos(angle) > 0 ? -height : height),
+    isDisplaced: heightOf(segment) - height > LINE / 2,
     text: cut(`${SIGNS[segment.is] ?? ''}${shown(segment.name)}`, Math.min(letters, 26)),
   }
 }
@@ -52,7 +54,10 @@ export const placeLabels = (segments: readonly Segment[]): Map<Segment, Label> =
       (a, b) => heightOf(a) - heightOf(b),
     )
     const heights = spread(kept.map(heightOf))
-    for (const [index, one] of kept.entries()) labels.set(one, writeLabel(one, heights[index]!))
+    for (const [index, one] of kept.entries()) {
+      const label = writeLabel(one, heights[index]!)
+      if (isDown(one) || !label.isDisplaced) labels.set(one, label)
+    }
   }
   return labels
 }

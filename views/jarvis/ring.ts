@@ -62,13 +62,17 @@ const drawService = (segment: Segment, label: Label | undefined, size: RingSize)
   const { is, href, name } = segment
   const d = traceArc(RADII.services, segment)
   const title = `${shown(name)}: ${HEALTH_WORDS[is]}`
+  const [x, y] = pointAt(0, RADII.services + 10, NOON + (segment.from + segment.to) / 2)
+  const leader = label?.isDisplaced
+    ? html`<line x1="${x}" y1="${y}" x2="${label.x}" y2="${label.y}"/>`
+    : ''
   const text = label
     ? html`<text x="${label.x}" y="${label.y + 5}" text-anchor="${label.x < 0 ? 'end' : 'start'}">${label.text}</text>`
     : ''
   return drawLink(
     { kind: 'service', is, href, title },
     size,
-    html`<path class="far" d="${d}"/><path class="near" d="${d}"/><path d="${d}"/>${text}`,
+    html`<path class="far" d="${d}"/><path class="near" d="${d}"/><path d="${d}"/>${leader}${text}`,
   )
 }
 

@@ -1,4 +1,5 @@
 /** What Jarvis is doing: its level, its actions and its costs. */
+
 import { html } from 'hono/html'
 import { actionSentence } from '../../lib/base/account/actions.ts'
 import { jobSentence } from '../../lib/base/account/jobs.ts'
@@ -12,6 +13,7 @@ import { jsonOf, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
 import { shown } from '../components/safe-text.ts'
 import type { TextColumn } from '../components/text-table.ts'
+import { type Activity, findState } from '../jarvis/state.ts'
 import type { Html } from '../layout.ts'
 import type { Curve, Model, Panel, PanelData, Today } from './types.ts'
 
@@ -23,13 +25,13 @@ export type JarvisModel = Model<JarvisRow> & {
   safety: Safety | undefined
 }
 
-const model = (_: ClusterSnapshot, extra: PanelData): JarvisModel => {
+const model = (snapshot: ClusterSnapshot, extra: PanelData): JarvisModel => {
   const { underWay = [], stopped, past } = extra
   const day = past?.day ?? []
   const rows = rowsOf(extra, day)
   return {
     rows,
-    now: nowWords(extra),
+    now: underWay.length > 0 && !stopped ? DOING.working : DOING[findState(snapshot, extra).is],
     day,
     stopped: stopped !== undefined,
     safety: extra.safety,
@@ -46,10 +48,14 @@ const model = (_: ClusterSnapshot, extra: PanelData): JarvisModel => {
   }
 }
 
-const nowWords = ({ stopped, underWay = [], events }: PanelData) => {
-  if (stopped) return 'stopped'
-  const hasJob = events.some(({ episode }) => episode?.job?.state === 'running')
-  return underWay.length > 0 || hasJob ? 'acting' : 'watching, no action running'
+const DOING: Record<Activity, string> = {
+  watching: 'watching, no action running',
+  blind: 'watching, no action running',
+  examining: 'examining',
+  waiting: 'waiting for you',
+  repairing: 'acting',
+  working: 'acting',
+  stopped: 'stopped',
 }
 
 const rowsOf = (extra: PanelData, day: Curve): JarvisRow[] => {

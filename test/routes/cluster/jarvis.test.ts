@@ -87,7 +87,7 @@ test('he tells of his own repair until the reader has seen it, in the address th
 
 test('a lost node is the cause, and its services depend on it', async () => {
   const { stage, until, page, hear } = await openScreen()
-  await stage.stop.press({ by: 'alice', reason: '' })
+  await stage.stop.press({ by: 'alice', from: 'page' })
   stage.scenarios.on('node-down', 'agent1')
   await until(() => stage.incidents.problems().some(({ object }) => object === 'node/agent1'))
   assert.equal(listLit(await page(), 'cause'), ['agent1'])

@@ -15,7 +15,11 @@ const draw = (path) => {
   const index = Number(path.slice(1))
   const [snapshot, extra] = buildScene(sizes[index][1])
   const briefing = writeBriefing(snapshot, extra, { lookedAt: 0 }, true)
-  const screen = jarvisScreen(drawRing(snapshot, extra, 'screen').html, { ...extra, briefing, mayAct: true })
+  const screen = jarvisScreen(drawRing(snapshot, extra, 'screen').html, {
+    ...extra,
+    briefing,
+    mayAct: true,
+  })
   const body = html`<link rel="stylesheet" href="/static/jarvis.css">${screen}`
   return `${document({ title: 'Jarvis', body, mode: MODES[index], now: extra.now })}`
 }
@@ -32,29 +36,44 @@ test.after(async (t) => {
 })
 
 for (const [index, [title, { down = [] }]] of sizes.entries())
-  test(`with ${title}, each cause is named, and no name is cut off or covered`, async ({ page, stage }) => {
+  test(`with ${title}, each cause is named, and no name is cut off or covered`, async ({
+    page,
+    stage,
+  }) => {
     await page.goto(`${stage.url}/${index}`)
     await page.evaluate('document.fonts.ready')
     if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/ring-${index}.png` })
     assert.is(await page.locator('.service[data-is=cause] text').count(), down.length)
-    const names = await page.evaluate(`[...document.querySelectorAll('.service text')].map((text) => {
+    const names =
+      await page.evaluate(`[...document.querySelectorAll('.service text')].map((text) => {
       const { x, width } = text.getBBox()
       return { left: x, right: x + width, y: Number(text.getAttribute('y')), text: text.textContent }
     })`)
     for (const one of names) {
       assert.ok(one.left >= -400 && one.right <= 400 && Math.abs(one.y) < 300, one.text)
-      const covering = names.filter(({ left, right, y }) => left < one.right && right > one.left && Math.abs(y - one.y) < 17)
+      const covering = names.filter(
+        ({ left, right, y }) => left < one.right && right > one.left && Math.abs(y - one.y) < 17,
+      )
       assert.equal(covering, [one])
     }
     assert.ok(await page.evaluate('document.documentElement.scrollHeight <= innerHeight'))
     assert.is(await page.evaluate('document.getAnimations().length'), 0)
   })
 
-test('the keyboard reaches each segment, which tells its name and state', async ({ page, stage }) => {
+test('the keyboard reaches each segment, which tells its name and state', async ({
+  page,
+  stage,
+}) => {
   await page.goto(`${stage.url}/0`)
   await page.keyboard.press('Tab')
   await page.keyboard.press('Tab')
-  assert.is(await page.getByRole('link', { name: 'jellyfin: up' }).and(page.locator(':focus')).getAttribute('href'), '/guests/100')
+  assert.is(
+    await page
+      .getByRole('link', { name: 'jellyfin: up' })
+      .and(page.locator(':focus'))
+      .getAttribute('href'),
+    '/guests/100',
+  )
 })
 
 test('the ring moves while Jarvis speaks, unless the reader wants no motion', async ({ page }) => {
