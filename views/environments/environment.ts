@@ -81,7 +81,7 @@ export const environmentPage = (m: EnvironmentPage): PageBody => {
   return {
     title: name,
     assets: ['question.css', ...(isChanging ? ['environment-job.js'] : [])],
-    ...(isChanging && !m.step && { onward: { seconds: 5, href: paths.environment(name) } }),
+    ...(isChanging && !m.step && { reloadS: 5 }),
     live: job
       ? [`job-${job.id}`, ...(isWorking && !m.step ? [`job-log-${job.id}` as const] : [])]
       : ['environments'],
