@@ -111,12 +111,12 @@ const listPast = (extra: PanelData, listener: Listener, tellsClearing: boolean):
   const ends = [...(tellsClearing ? clearing : []), ...(incidents?.ended ?? [])].flatMap((one) =>
     tellEnd(one, one.endedAt ?? now, listener),
   )
-  const deeds = historyOf(events).flatMap(({ at, text, href, severity, events: [event] }) => {
+  const recent = historyOf(events).flatMap(({ at, text, href, severity, events: [event] }) => {
     const { incident, job, action } = event?.episode ?? {}
     if (incident || !(job || action)) return []
     return { at, text, href, sign: SIGNS[severity] }
   })
-  return [...ends, ...deeds]
+  return [...ends, ...recent]
     .sort((a, b) => b.at - a.at)
     .map((row) => ({ ...row, text: putInFirstPerson(row.text) }))
 }

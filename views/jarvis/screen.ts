@@ -42,7 +42,7 @@ const say = (text: string | undefined, kind = 'spoken'): Html | '' =>
 const drawRows = (rows: readonly PastRow[], m: BriefingView): Html | '' =>
   rows.length === 0
     ? ''
-    : html`<ol class="deeds">${rows.map(
+    : html`<ol class="recent">${rows.map(
         ({ at, sign, text, href }) =>
           html`<li><time datetime="${iso(at)}">${whenOf(at, m)}</time>${glyph(sign)}${href ? html`<a href="${href}">${text}</a>` : html`<p>${text}</p>`}</li>`,
       )}</ol>`

@@ -120,6 +120,6 @@ export const describeLiberty = (incident: Ended): string | undefined => {
   if (end?.cause.is !== 'action' || end.cause.who !== 'Jarvis' || !end.cause.phrase)
     return undefined
   const past = end.cause.past ?? words?.past
-  const deed = conjugate(end.cause.phrase, 'progressive', listOwnNames(incident))
-  return `${writeRecoveryHeadline(incident, end)}. ${past ? `${past}, so ` : ''}I took the liberty of ${deed}.`
+  const repair = conjugate(end.cause.phrase, 'progressive', listOwnNames(incident))
+  return `${writeRecoveryHeadline(incident, end)}. ${past ? `${past}, so ` : ''}I took the liberty of ${repair}.`
 }
