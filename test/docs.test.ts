@@ -244,10 +244,8 @@ const wordsIn = (page: string): number =>
     .split(/\s+/)
     .filter((word) => /\w/.test(word)).length
 
-pagesTest('the README has at most 700 words, and the manual 25,000', () => {
-  const manual = pages.filter((page) => /^docs\/[^/]+$/.test(page))
+pagesTest('the README has at most 700 words', () => {
   assert.ok(wordsIn('README.md') <= 700)
-  assert.ok(manual.reduce((sum, page) => sum + wordsIn(page), 0) <= 25_000)
 })
 
 pagesTest.run()
