@@ -130,7 +130,7 @@ export const shortenPaths = (text: string, { outage }: Pick<Incident, 'outage'>)
   return path ? text.replaceAll(path, () => basename(path)) : text
 }
 
-const tellTrouble = (
+const tellOutage = (
   { problem }: JarvisState,
   snapshot: ClusterSnapshot,
   extra: PanelData,
@@ -162,8 +162,8 @@ export const writeBriefing = (
   const others = urgent.filter((one) => one !== state.problem)
   const past = listPast(extra, listener, standsAlone).slice(0, MOST_PAST)
   const need = describeNeed(state, extra)
-  const trouble = tellTrouble(state, snapshot, extra)
-  if (trouble) return { ...trouble, state, greeting: '', need, news: '', others, past }
+  const outage = tellOutage(state, snapshot, extra)
+  if (outage) return { ...outage, state, greeting: '', need, news: '', others, past }
   const unseen = past.filter(({ at }) => at > listener.lookedAt)
   const newest = unseen.find(({ incident }) => incident) ?? unseen[0]
   const isAtEase = state.is === 'watching' && urgent.length === 0 && !extra.clearing?.length

@@ -21,7 +21,7 @@ const SIGNS: Partial<Record<Segment['is'], string>> = { cause: '■ ', affected:
 const radiansOf = ({ from, to }: Segment): number => ((from + to) * Math.PI) / 360
 const heightOf = (segment: Segment): number => Math.abs(RADIUS * Math.cos(radiansOf(segment)))
 
-/** Pushes crowded lines towards the top or bottom, and back where they would leave the picture. */
+/** Pushes crowded lines towards the top or bottom, and back where they would leave the frame. */
 const spread = (heights: readonly number[]): number[] => {
   let below = -LINE / 2
   return heights.map((height, index) => {

@@ -1,4 +1,4 @@
-/** The full screen in a browser, with clusters of every size. SHOTS names a folder for its pictures. */
+/** The full screen in a browser, with clusters of every size. SHOTS names a folder for its screenshots. */
 import { html } from 'hono/html'
 import * as assert from 'uvu/assert'
 import { writeBriefing } from '../../../views/jarvis/briefing.ts'
