@@ -52,9 +52,10 @@ export type Progress = {
 /** A repair numbers its steps, and those numbers are wrong among the steps of its inner job. */
 export const nameStep = (step: StepRow): string => stepTitle(step).replace(/^\d+\. /, '')
 
+/** A step that is done may have found nothing to do, such as a rollback, and only its text says so. */
 const stepItem = (step: StepRow): Html => {
-  const isTold = step.state === 'running' ? !step.approval : step.hasFailed
-  return html`<li data-state="${step.state}">${glyph(...signOfStep(step))}<div>${shown(nameStep(step))}${isTold && step.text ? html`<p>${shown(step.text)}</p>` : ''}</div></li>`
+  const isTold = step.state === 'running' ? !step.approval : step.state !== 'failed'
+  return html`<li data-state="${step.state}">${glyph(...signOfStep(step))}<div>${shown(nameStep(step))}${isTold && step.text ? html`<p>${shown(withoutPaths(step.text))}</p>` : ''}</div></li>`
 }
 
 const stepList = (steps: readonly StepRow[]): Html =>
