@@ -41,8 +41,6 @@ export type NextStep = {
   runningTools?: readonly string[] | undefined
   /** What Jarvis does about the problem. Undefined: the next move is that of a person. */
   activity?: 'repairing' | 'examining' | undefined
-  /** The step at which its repair is, counted from 1. */
-  progress?: { step: number; steps: number } | undefined
   /** None while a repair runs, and when nothing is left that has not just failed. */
   button?: FindingButton | undefined
   /** A way back, or a repair that Jarvis advises against. */

@@ -296,16 +296,10 @@ const findActivity = ({ state, automatic, next }: Course): NextStep['activity'] 
   return state === 'waiting' && (automatic === next || !next) ? 'examining' : undefined
 }
 
-const measureProgress = ({ steps }: Job): NextStep['progress'] => {
-  const over = steps.filter(({ endedAt }) => endedAt !== undefined).length
-  return { step: Math.min(over + 1, steps.length), steps: steps.length }
-}
-
 export const describeCourse = (course: Course, occasion: Occasion): NextStep => {
   const tried = describeAttempts(course, occasion)
   const step = wordCourse(course, occasion, tried)
   step.tried = tried
   step.activity = findActivity(course)
-  step.progress = course.job && measureProgress(course.job)
   return step
 }

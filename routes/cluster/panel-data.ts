@@ -30,6 +30,7 @@ import { formIn } from '../http/page-formats.ts'
 import { siteIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { repairOffers } from '../incidents/fixes.ts'
+import { measureProgress } from '../jobs/repair-of.ts'
 import { safetyNow } from '../safety/status.ts'
 import { copiesIn, readFeed } from './history.ts'
 import { curvesOf } from './load-history.ts'
@@ -126,6 +127,7 @@ export const extraOf = (
       app.checks.list().map((one) => ({ ...one, day: app.checks.day(one.check.name) })),
     ),
     repairOf: repairOffers(app),
+    progressOf: (incident) => measureProgress(app, app.runbooks.jobOf(incident)),
     isInvestigated: (incident) => app.investigations.of(incident)?.job.state === 'running',
     approvalOf(incident) {
       const id = app.runbooks.approvalOf(incident)

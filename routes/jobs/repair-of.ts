@@ -1,4 +1,5 @@
 /** Ties a job to its repair and to its incident. */
+
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { Job } from '../../lib/jobs/types.ts'
@@ -8,16 +9,19 @@ import { actionOf, approvalOf } from '../../lib/runbooks/tool-step.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
 import type { Requester } from '../../lib/tools/action-store.ts'
 import type { JobCourse, Standing } from '../../views/jobs/progress.ts'
+import type { RepairProgress } from '../../views/panels/types.ts'
 import type { RouteServices } from '../context.ts'
+
+type JobSources = Pick<RouteServices, 'jobs' | 'tools'>
 
 /** A job is looked for among this many of the newest repairs. */
 const MOST_REPAIRS = 100
 
-const listSaved = ({ jobs }: RouteServices, job: Job): unknown[] =>
+const listSaved = ({ jobs }: JobSources, job: Job): unknown[] =>
   job.kind === RUNBOOK_JOB ? job.steps.map(({ name }) => jobs.saved(job.id, name)) : []
 
 /** Finds, for each step of a repair, the job that does its work, such as a restore. */
-const listInnerJobs = (app: RouteServices, job: Job): (Job | undefined)[] =>
+const listInnerJobs = (app: JobSources, job: Job): (Job | undefined)[] =>
   listSaved(app, job).map((saved) =>
     app.jobs.find(app.tools.action(actionOf(saved) ?? 0)?.job ?? 0),
   )
@@ -74,3 +78,15 @@ export const readStanding = (
 
 export const findWaitingJob = ({ jobs }: RouteServices, { plan }: Approval): Job | undefined =>
   jobs.find(Number(plan.job ?? 0))
+
+/** Counts the steps as the dialog of a repair does. Returns undefined unless the job is running. */
+export const measureProgress = (
+  app: JobSources,
+  job: Job | undefined,
+): RepairProgress | undefined => {
+  if (job?.state !== 'running') return undefined
+  const inner = listInnerJobs(app, job)
+  const steps = job.steps.flatMap((step, i) => inner[i]?.steps ?? step)
+  const over = steps.filter(({ state }) => state === 'done' || state === 'skipped').length
+  return { step: Math.min(over + 1, steps.length), steps: steps.length }
+}

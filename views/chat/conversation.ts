@@ -48,8 +48,7 @@ export const conversationPage = (m: ConversationPage): PageBody => {
   return {
     title: cut(shown(conversation.title), 80),
     live: isOld ? [] : [`conversation-${conversation.id}`],
-    reloadS: 0,
-    onward: isOld ? undefined : onward(turns, href),
+    reloadS: isOld ? 0 : chooseReload(turns),
     assets: ['question.css'],
     body: html`${head(
       [{ text: 'Conversations', href: paths.chat() }, { text: String(conversation.id) }],
@@ -74,10 +73,10 @@ ${panel({
   }
 }
 
-const onward = (turns: readonly TurnView[], href: string): PageBody['onward'] => {
+const chooseReload = (turns: readonly TurnView[]): number => {
   const states = turns.map((t) => t.state)
-  if (states.some((s) => s === 'running' || s === 'queued')) return { seconds: WORKS_S, href }
-  return states.includes('waiting') ? { seconds: WAITS_S, href } : undefined
+  if (states.some((s) => s === 'running' || s === 'queued')) return WORKS_S
+  return states.includes('waiting') ? WAITS_S : 0
 }
 
 const factsOf = ({ conversation, now, tokens, usd, isSummarised }: ConversationPage): string[] => [

@@ -72,6 +72,7 @@ const describeNeed = ({ is, problem }: JarvisState, extra: PanelData): string =>
   if (is === 'stopped') return 'I shall change nothing until you release STOP.'
   if (is === 'blind') return 'I cannot vouch for anything until the cluster answers.'
   if (!problem) {
+    if (is === 'repairing') return 'I am making sure that the repair holds.'
     if (is === 'examining') return 'I am looking into it.'
     return is === 'waiting' ? 'A request is waiting for your approval.' : ''
   }
@@ -111,9 +112,15 @@ const listPast = (extra: PanelData, listener: Listener, tellsClearing: boolean):
   const ends = [...(tellsClearing ? clearing : []), ...(incidents?.ended ?? [])].flatMap((one) =>
     tellEnd(one, one.endedAt ?? now, listener),
   )
-  const recent = historyOf(events).flatMap(({ at, text, href, severity, events: [event] }) => {
-    const { incident, job, action } = event?.episode ?? {}
+  const recent = historyOf(events).flatMap(({ at, text, href, severity, events: steps }) => {
+    const { incident, job, action } = steps[0]?.episode ?? {}
     if (incident || !(job || action)) return []
+    const isRemedy = (one: Incident): boolean =>
+      steps.some(({ subject }) => subject === one.object) &&
+      one.end?.cause.is === 'action' &&
+      at >= one.openedAt &&
+      at <= (one.endedAt ?? now)
+    if (severity !== 'warn' && [...clearing, ...(incidents?.ended ?? [])].some(isRemedy)) return []
     return { at, text, href, sign: SIGNS[severity] }
   })
   return [...ends, ...recent]

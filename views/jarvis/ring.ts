@@ -197,8 +197,9 @@ const summarise = (readings: readonly Reading[], outages: number): string => {
   return counted.length > 0 ? `${up} of ${count(counted.length, noun)} up` : ''
 }
 
-const drawCore = ({ is, problem }: JarvisState, summary: string, size: RingSize): Html => {
-  const progress = is === 'repairing' ? problem?.step?.progress : undefined
+const drawCore = (state: JarvisState, summary: string, size: RingSize): Html => {
+  const { is, problem } = state
+  const progress = is === 'repairing' ? state.progress : undefined
   // The circle stays open during the last step, which proves the repair.
   const share = progress ? (progress.step - 0.5) / progress.steps : 0.22
   const isBusy = is === 'repairing' || is === 'examining'

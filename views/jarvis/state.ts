@@ -2,7 +2,7 @@
 import { isFresh, minutes } from '../../lib/base/clock.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
-import type { PanelData } from '../panels/types.ts'
+import type { PanelData, RepairProgress } from '../panels/types.ts'
 
 export const STATE_WORDS = {
   watching: 'Watching',
@@ -15,7 +15,11 @@ export const STATE_WORDS = {
 } as const
 
 export type Activity = keyof typeof STATE_WORDS
-export type JarvisState = { is: Activity; problem?: PresentProblem | undefined }
+export type JarvisState = {
+  is: Activity
+  problem?: PresentProblem | undefined
+  progress?: RepairProgress | undefined
+}
 
 /** A failed check that has no incident after this time is muted or excused, and is no longer examined. */
 const EXAMINED_MS = minutes(5)
@@ -42,8 +46,11 @@ const findWork = (extra: PanelData): JarvisState => {
   // A repair is over soon, and its owner may be watching it.
   for (const activity of ['repairing', 'waiting', 'examining']) {
     const found = all.find(({ is }) => is === activity)
-    if (found) return found
+    if (found) return { ...found, progress: extra.progressOf?.(found.problem.incident) }
   }
+  // A repair goes on after its problem has gone, until it has proved that.
+  const progress = extra.clearing?.map(({ id }) => extra.progressOf?.(id)).find(Boolean)
+  if (progress) return { is: 'repairing', progress }
   if (downChecks.some(({ since }) => now - since < EXAMINED_MS)) return { is: 'examining' }
   if (waiting.length > 0) return { is: 'waiting' }
   const hasJob = events.some(({ episode }) => episode?.job?.state === 'running')

@@ -146,8 +146,12 @@ export type PanelData = Moment & {
   approvalOf?: ((incident: number) => number | undefined) | undefined
   /** A model is looking for the cause of this incident. */
   isInvestigated?: ((incident: number) => boolean) | undefined
+  progressOf?: ((incident: number) => RepairProgress | undefined) | undefined
   repairOf?: RepairOffers | undefined
 }
+
+/** `step` counts from 1. */
+export type RepairProgress = { step: number; steps: number }
 
 export type Today = {
   actions: number

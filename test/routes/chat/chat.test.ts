@@ -94,10 +94,7 @@ chat('without JavaScript the page reloads during a turn; a form stops it', async
   const jarvis = await open(t, { script: { llama: [{ silent: 'after', text: 'Hm' }] } })
   await jarvis.post('/chat', { as: 'alice', form: { text: 'please think about it' } })
   const thinking = await page(jarvis, '/chat/1')
-  assert.match(
-    thinking,
-    '<noscript><meta http-equiv="refresh" content="3; url=/chat/1"></noscript>',
-  )
+  assert.match(thinking, '<noscript><meta http-equiv="refresh" content="3; url=/chat/1">')
   assert.match(thinking, 'action="/chat/1/turns/1/stop"')
   await jarvis.post('/chat/1/turns/1/stop', { as: 'alice' })
   const turn = await settled(jarvis, 1)

@@ -65,10 +65,13 @@ test('a typo leads from watching to waiting, and a wall sees neither its lines n
   await alice.post(step().button.path)
   await until(() => stage.safety.approvals.waiting().length > 0)
   await approveIn(stage, alice, stage.safety.approvals.waiting()[0].id)
+  await until(() => !step())
+  assert.match(await page(), /data-doing="repairing".*step \d of 7/s)
   await until(() => !step() && stage.jobs.open().length === 0, minutes(10))
   const after = await hear()
   assert.is(after.state, 'watching')
   assert.match(after.says.join(' '), /home is back\. .*you reverted/i)
+  assert.not.match(await page(), 'is complete')
 })
 
 test('he tells of his own repair until the reader has seen it, in the address that she chose', async () => {
