@@ -161,7 +161,7 @@ export const guestDiskGrow = defineActionTool({
   name: 'guest_disk_grow',
   title: 'Resize the disk of a guest',
   description:
-    'Grows the disk that holds a file system of a guest by 25 %, at least 2 GiB. In a VM it also grows the partition and the file system. It cannot be shrunk again. Needs approval.',
+    'Grows a file system of a guest with its disk by 25 %, at least 2 GiB. It cannot be shrunk again. Needs approval.',
   topic: 'guests',
   proof:
     'the disk has the new size, and the root file system of a running container has grown with it; so has the file system in a VM, unless the card leaves that to you',

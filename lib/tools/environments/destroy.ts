@@ -102,7 +102,7 @@ export const environmentDestroy = defineActionTool({
   name: 'environment_destroy',
   title: 'Delete an environment',
   description:
-    'Cancels its build, deletes its container with disk and snapshots, and forgets it. Only for containers that Jarvis created. Requires approval by a person, who must type the VMID.',
+    'Cancels its build, deletes its container with disk and snapshots, and forgets it. Needs approval.',
   topic: 'environments',
   proof: 'the cluster lists neither the container nor its disks',
   idempotent: true,

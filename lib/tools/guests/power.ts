@@ -191,7 +191,7 @@ export const guestStop = guestPowerTool({
   name: 'guest_stop',
   title: 'Force stop a guest',
   description:
-    'Stops a container or virtual machine immediately, like pulling the plug; unsaved data is lost. Use guest_shutdown unless the guest no longer responds. Needs approval.',
+    'Forces a guest off; unsaved data is lost. Use guest_shutdown unless it hangs. Needs approval.',
   verb: 'stop',
   proof: 'the guest is stopped',
   idempotent: true,

@@ -51,7 +51,6 @@ export const guestSnapshotDelete = defineActionTool({
   title: 'Delete a snapshot of a guest',
   description: 'Deletes a snapshot for good. Needs approval.',
   topic: 'guests',
-  hidden: true,
   proof: 'the guest no longer lists the snapshot',
   rules: {
     ...LEAVES_GUEST_ALONE,

@@ -33,7 +33,7 @@ export const serviceRestart = defineActionTool({
   name: 'service_restart',
   title: 'Restart a service of a node',
   description:
-    'Restarts one of the services that Proxmox lists for a node, such as pveproxy, pvestatd or cron. Never restarts the cluster services corosync and pve-cluster.',
+    'Restarts a service that Proxmox lists for a node, such as pveproxy or cron, but never corosync or pve-cluster.',
   topic: 'nodes',
   proof: 'the service is running',
   idempotent: true,

@@ -29,7 +29,7 @@ export const wakeNode = defineActionTool({
   name: 'wake_node',
   title: 'Wake a node',
   description:
-    'Wakes a node that is off with Wake-on-LAN and waits up to 3 minutes until it is back in the cluster. Works without quorum. Wake-on-LAN must be enabled on the node.',
+    'Wakes a node that has Wake-on-LAN enabled, and waits up to 3 minutes for it. Works without quorum.',
   topic: 'nodes',
   proof: 'the cluster shows the node online',
   idempotent: true,
