@@ -26,6 +26,8 @@ document.head.append(styles)
 let opener
 let isSending = false
 let hasActed = false
+/** @type {HTMLElement | undefined} The results of several guests come back while one of them needs a review. */
+let results
 
 /** @param {Response} response */
 const parse = async (response) =>
@@ -148,9 +150,18 @@ const withdraw = () => {
 }
 addEventListener('pagehide', withdraw)
 
+dialog.addEventListener('click', (event) => {
+  if (!(/** @type {HTMLElement} */ (event.target).matches('[data-close]'))) return
+  event.preventDefault()
+  dialog.close()
+})
+
 dialog.addEventListener('close', async () => {
   const isSuccess = dialog.querySelector('[data-is="proven"]') !== null
   withdraw()
+  const unfinished = results?.querySelector('form') && results
+  results = undefined
+  if (unfinished) return show(unfinished)
   if (hasActed) await renewPage(isSuccess).catch(() => {})
   // The button of a repair is gone once that repair has begun.
   for (const control of [opener, document.querySelector('main')])
@@ -178,8 +189,13 @@ const showAnswer = async (control, request) => {
     const page = await parse(response)
     await styled
     /** @type {HTMLElement | null} */
-    const card = page.querySelector('#progress, #approval')
+    const card = page.querySelector('#progress, #approval, #review, #results')
+    if (control.closest('.asked #results')) {
+      results = control.closest('#results')
+      control.closest('li').remove()
+    }
     const isDenied = control.matches('.asked .refuse') && response.ok
+    if (card?.id === 'results') opener.closest('form')?.reset()
     hasActed ||= isDenied || card?.id === 'progress'
     const isDismissed = !isFirst && !dialog.open && card?.dataset.is === 'working'
     if (isDenied || isDismissed) dialog.close()

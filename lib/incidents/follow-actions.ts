@@ -52,7 +52,7 @@ export const followActions = ({
     )
     const phrase: Phrase = repeatsCommand(tool)
       ? [['run', 'a command']]
-      : actionPhrase({ tool, label })
+      : actionPhrase({ tool, label, args: { unit: service } })
     recorder.follow(
       { id, tool, target, name: publicName(tool, label), phrase, by, outcome, job, isInDoubt },
       (incident) => {

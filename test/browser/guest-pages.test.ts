@@ -70,6 +70,10 @@ pages('on a phone the results for a selection fit the screen', async (t) => {
   await page.click('#review button')
   const decide = await page.locator('#results button').boundingBox()
   assert.ok(decide!.x + decide!.width < PHONE.width)
+  await page.click('#results button')
+  await page.click('dialog #approval .refuse')
+  await page.waitForSelector('dialog.asked', { state: 'detached' })
+  assert.is(new URL(page.url()).pathname, paths.guests())
 })
 
 pages('a guest is found by its address, and compared with a running one', async (t) => {

@@ -92,7 +92,14 @@ navigation('the installed app shows a badge, and since when Jarvis is away', asy
   await isLive(page)
   await holds(page, 'navigator.serviceWorker.controller && window.badge === 0')
   const headers = { origin: t.jarvis.url, accept: 'application/json' }
-  await page.request.post(t.jarvis.url + paths.nodeAction('agent', 'reboot'), { headers, form: {} })
+  // The owner's own question is no pending approval, so a script asks.
+  const form = { name: 'asker', scope: 'operate', expires: '' }
+  const made = await page.request.post(t.jarvis.url + paths.tokens(), { headers, form })
+  const authorization = `Bearer ${/jv_[\w-]{20,}/.exec(await made.text())}`
+  await page.request.post(`${t.jarvis.url}/api/tools/execute`, {
+    headers: { authorization },
+    data: { tool: 'guest_stop', args: { vmid: 303 } },
+  })
   await showsWithin(t.jarvis, AT_ONCE, page, 'window.badge === 1')
   const manifest = await page.request.get(t.jarvis.url + paths.asset('app.webmanifest'))
   for (const { src, sizes } of (await manifest.json()).icons) {

@@ -10,6 +10,7 @@ import { root } from '../support/start-jarvis.ts'
 /** By route: the tools that read the same, or that do the same. */
 const READINGS = {
   '/': 'cluster_status incident_list',
+  '/jarvis': 'cluster_status incident_list',
   '/f/nodes.json': 'cluster_status',
   '/f/guests.json': 'guest_list',
   '/f/storage.json': 'storage_status',

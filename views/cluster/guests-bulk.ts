@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Result } from '../../lib/tools/types.ts'
-import { button, linkButton } from '../components/button.ts'
+import { button } from '../components/button.ts'
 import { glyph, icon, type State } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { cut, shown } from '../components/safe-text.ts'
@@ -20,7 +20,7 @@ export const MOST_TOGETHER = 50
 
 /** The form of the checkboxes in the rows. */
 export const selectionBar = (): Html =>
-  html`<form id="selection" method="post" action="${paths.guestsTogetherReview()}" data-most="${MOST_TOGETHER}">
+  html`<form id="selection" method="post" action="${paths.guestsTogetherReview()}" data-most="${MOST_TOGETHER}" data-asks>
 <p role="status">Selected guests</p>${together.map(verbButton)}
 <button type="button" class="btn" id="select-page" hidden>Select page</button><button type="reset" class="btn">Clear</button></form>`
 
@@ -47,6 +47,10 @@ const EFFECTS: Partial<Record<Together, string>> = {
   stop: 'Each guest loses its unsaved data, and stays off until you start it.',
 }
 
+/** Over the list of guests, the link only closes the dialog. */
+const backButton = (text: string): Html =>
+  html`<a class="btn" href="${paths.guests()}" data-close>${text}</a>`
+
 /** One card for all selected guests. Nothing has run yet. */
 export const reviewPage = (verb: Together, plan: readonly Planned[], now: number): PageBody => {
   const { text } = verbLabels[verb]
@@ -56,7 +60,7 @@ export const reviewPage = (verb: Together, plan: readonly Planned[], now: number
 ${included.map(({ vmid }) => html`<input type="hidden" name="vmid" value="${vmid}">`)}
 ${EFFECTS[verb] ? html`<p>${EFFECTS[verb]}</p>` : ''}${pairs(plan.map((one) => [cut(one.label, 24), planWords(one)]))}
 <div class="steps">${included.length > 0 ? button({ text: title, kind: verb === 'stop' ? 'danger' : 'primary' }) : ''}
-${linkButton({ text: 'Cancel', href: paths.guests() })}</div></form>`
+${backButton('Cancel')}</div></form>`
   return {
     title,
     body: html`${head([{ text: 'Guests', href: paths.guests() }, { text }], { title })}
@@ -98,9 +102,8 @@ ${panel({
   state: 'fresh',
   now,
   limit: Number.POSITIVE_INFINITY,
-  body: html`<ul>${results.map(resultItem)}</ul>`,
-})}
-<p><a href="${paths.guests()}">Back to the guests</a></p>`,
+  body: html`<ul>${results.map(resultItem)}</ul>${backButton('Back to the guests')}`,
+})}`,
 })
 
 const resultItem = (r: TogetherResult): Html =>

@@ -14,7 +14,6 @@ import { days } from '../../lib/base/clock.ts'
 import { count, namePartOfDay, withStop } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import { isOpenEvent } from '../../lib/events/open-events.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { describeDown } from '../checks/down.ts'
@@ -200,7 +199,7 @@ export const gistOf = (snapshot: ClusterSnapshot, extra: PanelData): string => {
     isBlind(snapshot, extra.now) || describeCalm(snapshot, extra),
     namePartOfDay(extra.now, extra.timeZone),
     describeDown(extra.downChecks),
-    extra.events.find(isOpenEvent)?.id,
+    extra.events.find(({ kind }) => /^(action|job|incident)\./.test(kind))?.id,
     extra.clearing?.length,
     extra.safety?.level,
     listUrgent(extra).map((one) => [one.incident, one.says, one.words, one.nextStep, one.state]),

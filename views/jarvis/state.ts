@@ -40,7 +40,7 @@ const findActivityOn = (problem: PresentProblem, extra: PanelData): Activity => 
   return isOutage(problem) ? 'waiting' : 'watching'
 }
 
-const findWork = (extra: PanelData): JarvisState => {
+export const findWork = (extra: PanelData): JarvisState => {
   const { downChecks = [], waiting = [], underWay = [], events, now } = extra
   const all = listUrgent(extra).map((problem) => ({ problem, is: findActivityOn(problem, extra) }))
   // A repair is over soon, and its owner may be watching it.

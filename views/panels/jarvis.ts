@@ -13,7 +13,7 @@ import { jsonOf, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
 import { shown } from '../components/safe-text.ts'
 import type { TextColumn } from '../components/text-table.ts'
-import { type Activity, findState } from '../jarvis/state.ts'
+import { findWork, STATE_WORDS } from '../jarvis/state.ts'
 import type { Html } from '../layout.ts'
 import type { Curve, Model, Panel, PanelData, Today } from './types.ts'
 
@@ -25,13 +25,13 @@ export type JarvisModel = Model<JarvisRow> & {
   safety: Safety | undefined
 }
 
-const model = (snapshot: ClusterSnapshot, extra: PanelData): JarvisModel => {
+const model = (_: ClusterSnapshot, extra: PanelData): JarvisModel => {
   const { underWay = [], stopped, past } = extra
   const day = past?.day ?? []
   const rows = rowsOf(extra, day)
   return {
     rows,
-    now: underWay.length > 0 && !stopped ? DOING.working : DOING[findState(snapshot, extra).is],
+    now: nameActivity(extra),
     day,
     stopped: stopped !== undefined,
     safety: extra.safety,
@@ -48,14 +48,11 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): JarvisModel => {
   }
 }
 
-const DOING: Record<Activity, string> = {
-  watching: 'watching, no action running',
-  blind: 'watching, no action running',
-  examining: 'examining',
-  waiting: 'waiting for you',
-  repairing: 'acting',
-  working: 'acting',
-  stopped: 'stopped',
+const nameActivity = (extra: PanelData): string => {
+  if (extra.stopped) return 'stopped'
+  const { is } = findWork(extra)
+  if (extra.underWay?.length || is === 'repairing' || is === 'working') return 'acting'
+  return is === 'watching' ? 'watching, no action running' : STATE_WORDS[is].toLowerCase()
 }
 
 const rowsOf = (extra: PanelData, day: Curve): JarvisRow[] => {

@@ -160,7 +160,7 @@ export const changeRevertJob = (services: UpdateServices): JobKind<RevertInput> 
       toStep(CHANGE, change),
       toStep(START, start),
       toStep(CHECK, check),
-      toStep(RETURN, goBack),
+      { ...toStep(RETURN, goBack), title: 'Keep the change or undo it' },
       toStep('Result', conclude),
     ],
   })

@@ -191,7 +191,10 @@ test('an incident tells each failed start, announced work and a cancelled card o
   await stage.pass(minutes(2))
   const read = () => alice.read(paths.incident(outages()[0].incident))
   await alice.post(paths.guestWork('303'), { hours: '1' })
-  assert.match(await read(), 'could not restart a service in 303 homeassistant. Exit code 1.')
+  assert.match(
+    await read(),
+    'could not restart service homeassistant.service in 303 homeassistant. Exit code 1.',
+  )
   assert.is((await read()).match(/is working on this guest/g).length, 1)
   await alice.post(paths.guestWork('303'), { hours: '0' })
   assert.match(await read(), 'alice has finished working on this guest.</p>')
