@@ -36,6 +36,9 @@
     const pointed = matchMedia('(hover: hover)').matches ? target.querySelector('form:hover') : null
     const action = pointed?.getAttribute('action')
     await window.htmx.swap({ sourceElement: target, target, swap: 'outerMorph', text })
+    // An answer of the chat is out of date once the headline has changed.
+    const isAnswering = document.querySelector('.turn:last-child:not([data-is="done"])')
+    if (readWords()[0] !== said[0] && !isAnswering) element('main').removeAttribute('data-asked')
     if (pointed && pointed.getAttribute('action') !== action) pause(target)
     announce(
       readWords()
@@ -67,6 +70,8 @@
   }
   document.addEventListener('htmx:after:swap', refresh)
   element('feed').addEventListener('beat', refresh)
+
+  element('ask')?.addEventListener('submit', () => element('main').setAttribute('data-asked', ''))
 
   let lookedAt = 0
   document.addEventListener('visibilitychange', () => {

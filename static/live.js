@@ -125,7 +125,7 @@
       live.dataset.lost = ''
       root.toggleAttribute('data-lost', true)
       sign('old')
-      put(live.querySelector('.word'), 'I have not heard from Jarvis for')
+      put(live.querySelector('.word'), 'No news from Jarvis for')
       return put(live.querySelector('.age'), words(silence))
     }
     if (!beat) return

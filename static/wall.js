@@ -122,7 +122,7 @@
     }
     var says = element('says')
     if (says) says.className = 'long'
-    write(says, 'I have not heard from Jarvis for ' + words(quiet) + '.')
+    write(says, 'No news from Jarvis for ' + words(quiet) + '.')
   }
   function tick() {
     var t = now()

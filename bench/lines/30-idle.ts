@@ -10,6 +10,8 @@ const WINDOW_MS = 20_000
 /** Chromium compiles scripts and collects garbage for some seconds after a page has loaded. */
 const SETTLE_MS = 15_000
 
+const TRANSFERRED_KB = `performance.getEntries().reduce((sum, { transferSize = 0 }) => sum + transferSize, 0) / 1000`
+
 /** CPU time of all processes of the browser during `ms`, in percent of one core. */
 const loadOf = async (browser: Browser, ms: number): Promise<number> => {
   const session = await browser.newBrowserCDPSession()
@@ -28,11 +30,13 @@ export const line: Line = {
   run: ({ quick }) =>
     withBrowser(async ({ browser, serve }) => {
       const scale = quick ? 0.1 : 1
+      const weights: number[] = []
       const hudLoad = async (jarvis: ServedJarvis) => {
         const { page } = await sitDown(browser, jarvis, paths.hud(), { ...DESK, isApart: true })
         await isLive(page)
         await pause(SETTLE_MS * scale)
         const load = await loadOf(browser, WINDOW_MS * scale)
+        weights.push(await page.evaluate<number>(TRANSFERRED_KB))
         await page.context().close()
         return load
       }
@@ -51,6 +55,12 @@ export const line: Line = {
       return [
         atMost(1, claim('30', 5, await hudLoad(small))),
         atMost(2, claim('30b', 800, await hudLoad(large))),
+        atMost(200, {
+          id: '30c',
+          what: 'first load of the HUD, the larger of both',
+          value: Math.max(...weights),
+          unit: 'kB',
+        }),
       ]
     }),
 }

@@ -28,8 +28,8 @@ streams('a page shows that its server restarts, and reconnects by itself', async
   const { page } = await sitDown(browser, jarvis)
   await isLive(page)
   await jarvis.stop()
-  await holds(page, `document.getElementById('live').textContent.includes('I have not heard')`)
-  assert.match((await life(page)) ?? '', /I have not heard from Jarvis for\s+\d+\u2009s/)
+  await holds(page, `document.getElementById('live').textContent.includes('No news')`)
+  assert.match((await life(page)) ?? '', /No news from Jarvis for\s+\d+\u2009s/)
   assert.ok(await page.isVisible('#ring .cut-off'))
   assert.not(await page.isVisible('#ring .doing'))
   assert.match(await page.innerText('#briefing'), /^This screen has lost its connection[^\n]*$/)
@@ -99,7 +99,7 @@ streams('a silent stream is reported, closed and opened again', async (t) => {
     if (r.url().includes('/live?')) asked += 1
   })
   await page.clock.fastForward(24_000)
-  await holds(page, `document.getElementById('live').textContent.includes('I have not heard')`)
+  await holds(page, `document.getElementById('live').textContent.includes('No news')`)
   assert.is(asked, 0)
   await page.clock.fastForward(12_000)
   await until(async () => {

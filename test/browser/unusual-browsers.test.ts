@@ -84,7 +84,7 @@ browsers(
   }`)
     await page.clock.setSystemTime(Date.now() + days(2))
     await page.clock.runFor(3000)
-    assert.match((await page.textContent('#live'))!, /I have not heard from Jarvis for\s+4[78]\sh/)
+    assert.match((await page.textContent('#live'))!, /No news from Jarvis for\s+4[78]\sh/)
     assert.is(await page.getAttribute('#panel-nodes', 'data-state'), 'stale')
     await page.evaluate('mend()')
     await page.unrouteAll()

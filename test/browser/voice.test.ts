@@ -121,8 +121,7 @@ voice('a slow server can be cancelled; the device reads for one that fails', asy
   await status(page, 'Cancelled')
   t.server.fault = 'refuses'
   await page.click('#voice-read')
-  await page.fill('#ask-text', 'how is the cluster')
-  await page.keyboard.press('Enter')
+  // Jarvis speaks first, so he reads his greeting.
   await status(page, 'HTTP 401')
   await holds(page, `uttered[0] === 'local'`)
 })

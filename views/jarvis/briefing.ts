@@ -1,7 +1,6 @@
 /** What Jarvis says unasked: what is so, what he has done since the reader last looked, and what he needs. */
 
 import { createHash } from 'node:crypto'
-import { basename } from 'node:path'
 import { isMerged } from '../../lib/base/account/facts.ts'
 import { putInFirstPerson } from '../../lib/base/account/first-person.ts'
 import {
@@ -22,6 +21,7 @@ import { sentenceOf } from '../cluster/headline.ts'
 import { shown } from '../components/safe-text.ts'
 import type { TimelineRow } from '../incidents/story.ts'
 import { historyOf } from '../panels/history.ts'
+import { shortenPaths } from '../panels/incidents.ts'
 import type { PanelData } from '../panels/types.ts'
 import { nameCause } from './readings.ts'
 import { findState, isBlind, type JarvisState, listUrgent } from './state.ts'
@@ -129,12 +129,6 @@ const listPast = (extra: PanelData, listener: Listener, tellsClearing: boolean):
 
 const tellNews = ({ incident, text }: PastRow): string =>
   shown(incident && describeLiberty(incident), text)
-
-/** From across a room, the name of a file reads better than its path. */
-export const shortenPaths = (text: string, { outage }: Pick<Incident, 'outage'>): string => {
-  const path = outage?.suspects?.find(({ kind }) => kind === 'files')?.subject
-  return path ? text.replaceAll(path, () => basename(path)) : text
-}
 
 const tellOutage = (
   { problem }: JarvisState,

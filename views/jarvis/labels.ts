@@ -39,7 +39,10 @@ const writeLabel = (segment: Segment, height: number): Label => {
     x: Math.round(angle < Math.PI ? x : -x),
     y: Math.round(Math.cos(angle) > 0 ? -height : height),
     isDisplaced: heightOf(segment) - height > LINE / 2,
-    text: cut(`${SIGNS[segment.is] ?? ''}${shown(segment.name)}`, Math.min(letters, 26)),
+    text: cut(
+      `${SIGNS[segment.is] ?? ''}${segment.kind === 'node' ? 'node ' : ''}${shown(segment.name)}`,
+      Math.min(letters, 26),
+    ),
   }
 }
 

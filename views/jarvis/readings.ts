@@ -1,7 +1,7 @@
 /** What the outer ring stands for: each service, each guest without a check, and each cause of an outage. */
 
 import { nameSubject } from '../../lib/base/account/problem.ts'
-import { keyOf } from '../../lib/base/keys.ts'
+import { isKeyOf, keyOf } from '../../lib/base/keys.ts'
 import { guestRef, refIn, siteOfKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, GuestState, NodeState } from '../../lib/cluster/state/types.ts'
@@ -21,8 +21,12 @@ export type Reading = {
   name: string
   href: string
   is: Health
+  /** It has an incident of its own, so no other outage claims it. */
+  isBlamed?: boolean
   guest?: GuestState | undefined
   node?: NodeState | undefined
+  /** The reading whose room a cause shares. */
+  beside?: Reading
 }
 
 export const isDown = ({ is }: Pick<Reading, 'is'>): boolean => is === 'cause' || is === 'affected'
@@ -106,12 +110,17 @@ const liesOn = ({ guest, node, place }: Reading, object: string): boolean =>
   (node !== undefined && keyOf('node', node.name) === object)
 
 const isVictim = (reading: Reading, problem: PresentProblem): boolean => {
-  const { kind, name, guest, is } = reading
-  if (is === 'up' || is === 'off') return false
-  if (kind === 'service' && problem.affected?.includes(name)) return true
+  const { kind, name, guest, node, is } = reading
+  if (is === 'off' || reading.isBlamed) return false
   const site = siteOfKey(problem.object)
   const isCutOff = guest && problem.guests?.some((vmid) => refIn(site, vmid) === guestRef(guest))
-  return isCutOff || (!problem.outage && liesOn(reading, problem.object))
+  // A passing check outranks a suspicion, but a guest that runs may still be cut off.
+  if (is === 'up') return kind === 'guest' && isCutOff === true
+  if (isCutOff || (kind === 'service' && problem.affected?.includes(name))) return true
+  if (problem.outage || !liesOn(reading, problem.object)) return false
+  if (guest && keyOfGuest(guest) === problem.object) return true
+  // A guest on a lost node may have been off before, so it only goes grey.
+  return node?.reach !== 'online' && kind === 'service'
 }
 
 const isOwnReading = (
@@ -130,12 +139,26 @@ export const nameCause = (problem: PresentProblem): string => {
 const markOutage = (readings: Reading[], problem: PresentProblem): void => {
   const href = paths.incident(problem.incident)
   const own = readings.filter((one) => isOwnReading(one, problem))
-  const victims = readings.filter((one) => one.kind !== 'cause' && isVictim(one, problem))
+  const victims = readings.filter((one) => isVictim(one, problem))
   for (const victim of victims) Object.assign(victim, { is: 'affected', href })
-  for (const cause of own) Object.assign(cause, { is: 'cause', href })
-  const beside = readings.find((one) => liesOn(one, problem.object)) ?? victims[0]
+  for (const cause of own) Object.assign(cause, { is: 'cause', isBlamed: true, href })
+  const hosted = readings.filter((one) => liesOn(one, problem.object))
+  const beside = hosted.find((one) => victims.includes(one)) ?? hosted[0] ?? victims[0]
   if (own.length > 0 || !beside) return
-  const cause: Reading = { ...beside, kind: 'cause', is: 'cause', name: nameCause(problem), href }
+  const { place, node } = beside
+  const guest = isKeyOf('guest', problem.object) ? beside.guest : undefined
+  const name = nameCause(problem)
+  const cause: Reading = {
+    kind: 'cause',
+    is: 'cause',
+    isBlamed: true,
+    place,
+    name,
+    href,
+    node,
+    guest,
+    beside: beside.beside ?? beside,
+  }
   readings.splice(readings.indexOf(beside), 0, cause)
 }
 

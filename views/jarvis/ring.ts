@@ -10,6 +10,7 @@ import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
+import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import { cut, shown } from '../components/safe-text.ts'
 import { arc, pointAt, spoke } from '../components/svg-arc.ts'
 import type { Html } from '../layout.ts'
@@ -70,7 +71,12 @@ const drawService = (segment: Segment, label: Label | undefined, size: RingSize)
     ? html`<text x="${label.x}" y="${label.y + 5}" text-anchor="${label.x < 0 ? 'end' : 'start'}">${label.text}</text>`
     : ''
   return drawLink(
-    { kind: 'service', is, href, title },
+    {
+      kind: segment.kind === 'service' || isDown(segment) ? 'service' : 'service unchecked',
+      is,
+      href,
+      title,
+    },
     size,
     html`<path class="far" d="${d}"/><path class="near" d="${d}"/><path d="${d}"/>${leader}${text}`,
   )
@@ -188,11 +194,11 @@ const listCounted = (readings: readonly Reading[]): [noun: string, counted: Read
   return [noun, readings.filter(({ kind, is }) => kind === noun && is !== 'off')]
 }
 
-const summarise = (readings: readonly Reading[], outages: number): string => {
+const summarise = (readings: readonly Reading[], problems: readonly PresentProblem[]): string => {
   const [noun, counted] = listCounted(readings)
   const down = counted.filter(isDown).length
   if (down > 0 && noun === 'service') return `${count(down, noun)} down`
-  if (outages > 0) return count(outages, 'problem')
+  if (problems.some(isOutage)) return count(problems.length, 'problem')
   const up = counted.filter(({ is }) => is === 'up').length
   return counted.length > 0 ? `${up} of ${count(counted.length, noun)} up` : ''
 }
@@ -233,7 +239,7 @@ export const drawRing = (
   const outages = listUrgent(extra).filter(isOutage)
   const failing = new Set(outages.map(({ object }) => object))
   const isDark = isBlind(snapshot, extra.now)
-  const summary = isDark ? '' : summarise(readings, outages.length)
+  const summary = isDark ? '' : summarise(readings, listUrgent(extra))
   const text = [STATE_WORDS[state.is], summary].filter(Boolean).join(': ')
   const frame =
     size === 'screen'
@@ -242,7 +248,7 @@ export const drawRing = (
   const tone = readings.some(isDown) ? 'outage' : 'calm'
   return {
     text,
-    html: html`<div id="ring" class="in-${size}" data-doing="${state.is}" data-tone="${isDark ? 'dark' : tone}" data-gist="${gistOf(snapshot, extra)}">${size === 'panel' ? html`<p class="unseen">${text}</p>` : ''}<svg ${frame}>${GLOW}${drawCore(state, summary, size)}
+    html: html`<div id="ring" class="in-${size}" data-doing="${state.is}" data-tone="${isDark ? 'dark' : tone}" data-counts="${listCounted(readings)[0]}" data-gist="${gistOf(snapshot, extra)}">${size === 'panel' ? html`<p class="unseen">${text}</p>` : ''}<svg ${frame}>${GLOW}${drawCore(state, summary, size)}
 ${segments.map((one) => drawService(one, labels?.get(one), size))}
 ${drawGuests(segments, failing, size)}
 ${drawNodes(segments, failing, extra, size)}

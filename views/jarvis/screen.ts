@@ -16,9 +16,10 @@ import { approvalForm, remedyFor, stepButton } from '../incidents/remedy.ts'
 import { timelineOf } from '../incidents/story.ts'
 import { workButton } from '../incidents/work.ts'
 import type { Html } from '../layout.ts'
+import { shortenPaths } from '../panels/incidents.ts'
 import { signOfProblem } from '../panels/problem-signs.ts'
 import { shownListing } from '../safety/listings.ts'
-import { type Briefing, type PastRow, shortenPaths } from './briefing.ts'
+import type { Briefing, PastRow } from './briefing.ts'
 
 export type BriefingView = {
   briefing: Briefing
@@ -108,7 +109,11 @@ const drawChoice = (page: IncidentPage): Html => {
     paths.incident(incident.id),
     isOffered ? step?.button : undefined,
   )
-  return html`<div class="steps">${main}${isOffered ? workButton(work) : ''}</div>`
+  const details =
+    mayAct && incident.kind === 'job.failed' && step?.button
+      ? remedyFor(incident, paths.incident(incident.id), undefined)
+      : ''
+  return html`<div class="steps">${main}${details}${isOffered ? workButton(work) : ''}</div>`
 }
 
 /** Where the timeline tells what was tried, the next step does not repeat it. */
@@ -123,9 +128,10 @@ const drawOutage = (problem: PresentProblem, m: BriefingView): Html | '' => {
   const plan = briefing.state.is === 'stopped' ? briefing.need : tellPlan(problem, m)
   if (!incident) return say(plan || briefing.need)
   const rows = listSteps(incident)
+  const isTold = briefing.state.is === 'repairing' && rows.at(-1)?.sign === 'working'
   const error = incident.lastError && cut(shortenPaths(shown(incident.lastError), problem), 200)
   if (error) rows.unshift({ at: problem.since, sign: 'failed', text: error })
-  return html`${drawRows(rows, m)}${drawDifference(incident)}${drawChoice(incident)}${say(plan, 'spoken note')}`
+  return html`${drawRows(rows, m)}${drawDifference(incident)}${drawChoice(incident)}${say(isTold ? '' : plan, 'spoken note')}`
 }
 
 const drawOther = (problem: PresentProblem, { mayAct }: BriefingView): Html => {

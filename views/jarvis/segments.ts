@@ -7,7 +7,7 @@ import { groupBy } from './group-by.ts'
 import { type Health, isDown, keyOfGuest, type Reading } from './readings.ts'
 
 export type Span = { from: number; to: number }
-export type Segment = Span & Omit<Reading, 'kind' | 'place'>
+export type Segment = Span & Omit<Reading, 'place'>
 
 /** With more places, a segment would be shorter than 24 px on the full screen. */
 const MOST_PLACES = 60
@@ -38,6 +38,7 @@ type Piece = Omit<Segment, keyof Span>
 const merge = (readings: readonly Reading[], name: string, href: string): Piece => {
   const { guest, node } = readings[0]!
   return {
+    kind: readings.length === 1 ? readings[0]!.kind : 'service',
     name,
     href,
     is: WORST_FIRST.find((health) => readings.some(({ is }) => is === health))!,
@@ -67,9 +68,9 @@ const listPieces = (
 
 export const divideRing = (readings: readonly Reading[]): Segment[] => {
   const fits = (grouping: (reading: Reading) => Group): boolean =>
-    new Set(readings.map((one) => grouping(one).key)).size <= MOST_PLACES
+    new Set(readings.map((one) => grouping(one.beside ?? one).key)).size <= MOST_PLACES
   const groupOf = GROUPINGS.find(fits) ?? GROUPINGS.at(-1)!
-  const places = [...groupBy(readings, (one) => groupOf(one).key).values()]
+  const places = [...groupBy(readings, (one) => groupOf(one.beside ?? one).key).values()]
   const degrees = 360 / places.length
   return places.flatMap((place, index) => {
     const pieces = listPieces(place, groupOf, degrees)

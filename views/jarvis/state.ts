@@ -40,14 +40,17 @@ const findActivityOn = (problem: PresentProblem, extra: PanelData): Activity => 
   return isOutage(problem) ? 'waiting' : 'watching'
 }
 
+/** A service that is down comes first. Among equals a repair does, because it is over soon and its owner may be watching. */
+const weigh = ({ is, problem }: { is: Activity; problem: PresentProblem }): number => {
+  const stopsService = Boolean(problem.outage || problem.affected?.length)
+  return 4 * Number(stopsService) + 2 * Number(isOutage(problem)) + Number(is === 'repairing')
+}
+
 export const findWork = (extra: PanelData): JarvisState => {
   const { downChecks = [], waiting = [], underWay = [], events, now } = extra
   const all = listUrgent(extra).map((problem) => ({ problem, is: findActivityOn(problem, extra) }))
-  // A repair is over soon, and its owner may be watching it.
-  for (const activity of ['repairing', 'waiting', 'examining']) {
-    const found = all.find(({ is }) => is === activity)
-    if (found) return { ...found, progress: extra.progressOf?.(found.problem.incident) }
-  }
+  const [found] = all.filter(({ is }) => is !== 'watching').sort((a, b) => weigh(b) - weigh(a))
+  if (found) return { ...found, progress: extra.progressOf?.(found.problem.incident) }
   // A repair goes on after its problem has gone, until it has proved that.
   const progress = extra.clearing?.map(({ id }) => extra.progressOf?.(id)).find(Boolean)
   if (progress) return { is: 'repairing', progress }

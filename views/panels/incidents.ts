@@ -1,5 +1,6 @@
 /** What is wrong now, and what ended today. */
 
+import { basename } from 'node:path'
 import { html } from 'hono/html'
 import { isMerged } from '../../lib/base/account/facts.ts'
 import { describeRecovery, endText, titleOf } from '../../lib/base/account/incidents.ts'
@@ -74,9 +75,9 @@ const rowOf = (incident: Incident, extra: PanelData): IncidentRow => {
     incident: incident.id,
     sign,
     signText,
-    title: shown(titleOf(incident)),
+    title: shown(titleOf(isClearing(incident) ? { ...incident, endedAt: at } : incident)),
     state: stateOf(incident),
-    note: shown(noteOf(incident, fix), ''),
+    note: shortenPaths(shown(noteOf(incident, fix), ''), incident),
     fix,
     at: moment(at, extra),
     iso: iso(at),
@@ -232,3 +233,9 @@ export const incidents = {
       m.rows.map((r) => incidentJson(r.source)),
     ),
 } satisfies Panel<IncidentsModel>
+
+/** Where room is short, the name of a file reads better than its path. */
+export const shortenPaths = (text: string, { outage }: Pick<Incident, 'outage'>): string => {
+  const path = outage?.suspects?.find(({ kind }) => kind === 'files')?.subject
+  return path ? text.replaceAll(path, () => basename(path)) : text
+}

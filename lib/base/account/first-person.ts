@@ -20,7 +20,7 @@ const rewordClauses = (text: string): string =>
   text.replace(SUBJECT, (_, present?: string, unchanged?: string, rest = '') => {
     const own = (rest as string)
       .replace(SECOND_VERB, (_all, and: string, verb: string) => `${and} ${inflect(verb)}`)
-      .replace('by itself now', 'by myself now')
+      .replace(/(?<!\b(?:if|whether|until|that)\b.*)by itself/, 'by myself')
       .replace('its next try', 'my next try')
     return `I ${present ? inflect(present) : unchanged}${rewordClauses(own)}`
   })

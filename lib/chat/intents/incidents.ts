@@ -94,8 +94,8 @@ export const listButtons = (problems: readonly PresentProblem[], world: IntentCo
 export const listUrgentButtons = (world: IntentContext): string[] =>
   listButtons(listCritical([], world), world)
 
-export const headlineOf = ({ incident, name, says }: PresentProblem): string =>
-  `Incident ${incident}: ${plainText(name)} ${plainText(says)}.`
+export const headlineOf = ({ incident, name, says, words }: PresentProblem): string =>
+  `Incident ${incident}: ${plainText(name)} ${plainText(says)}. ${plainText(words?.changed ?? '')}`.trim()
 
 const showIncident = (problem: PresentProblem, text = ''): IntentAnswer => ({
   intent: 'offer',

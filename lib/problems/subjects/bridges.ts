@@ -14,7 +14,7 @@ const adviceFor = ({ unusedCards }: BridgePorts): string => {
   if (unusedCards.length === 0)
     return 'The node has no unused card. Check whether the card is plugged in and its driver is loaded.'
   const guess = unusedCards.length > 1 ? 'one of the unused cards' : 'the unused card'
-  return `It was probably renamed, and is now ${guess} ${listOf(unusedCards)}. If so, put the new name into /etc/network/interfaces.`
+  return `The card was probably renamed, and is now ${guess} ${listOf(unusedCards)}. If so, put the new name into /etc/network/interfaces.`
 }
 
 const withoutPort = nodeFactRule('bridgePorts', (ports, node, scene) => {

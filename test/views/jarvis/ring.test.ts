@@ -21,6 +21,16 @@ for (const [title, size] of Object.entries(SIZES))
     for (const { from } of calm) assert.ok(broken.some((one) => one.from === from))
   })
 
+test('a fault of a node lights the guests that it cuts off, and claims no other outage', () => {
+  const [snapshot, extra] = buildScene({ down: [2] })
+  const bridge = { incident: 9, object: 'node/pve0', name: 'pve0', severity: 'crit', guests: [101] }
+  const readings = listReadings(snapshot, { ...extra, problems: [bridge, ...extra.problems] })
+  assert.equal(
+    readings.map(({ name, is, guest }) => `${name} ${is} ${guest?.vmid}`),
+    ['jellyfin up 100', 'pve0 cause undefined', 'immich affected 101', 'adguard cause 102'],
+  )
+})
+
 test('a new reading of the load does not redraw the ring', () => {
   const [snapshot, extra] = buildScene({})
   const busy = { ...snapshot, nodes: snapshot.nodes.map((node) => ({ ...node, cpu: 0.9 })) }
@@ -72,6 +82,8 @@ test('an account turns into the first person, but names and quotations stay', ()
       'I have nothing else to try. I do not advise it.',
     ],
     ['Jarvis is back. Its log says: "Jarvis has failed"'],
+    ['Jarvis does not reboot a guest by itself.', 'I do not reboot a guest by myself.'],
+    ['Jarvis waits until it ends by itself.', 'I wait until it ends by itself.'],
     ['The guest of Jarvis is full.'],
   ]
   for (const [stored, said = stored] of pairs) assert.is(putInFirstPerson(stored), said)
