@@ -2,12 +2,14 @@
  * `jarvis setup`: connects a cluster and writes jarvis.yaml. Asks the questions of `lib/setup/`;
  * options answer them for scripts.
  */
+
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { AppError } from '../../lib/base/errors.ts'
 import { readTextFile } from '../../lib/base/input/text.ts'
 import { clean } from '../../lib/base/log.ts'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
+import { createFileCopies } from '../../lib/changes/copies.ts'
 import type { ClusterConfig, SiteConfig } from '../../lib/config/cluster.ts'
 import { isPackage, placesOf as ownPlaces } from '../../lib/config/locate.ts'
 import { type Learned, learnCertificate } from '../../lib/proxmox/tls.ts'
@@ -123,6 +125,10 @@ export const command: Command = {
     },
     port: { type: 'string', value: 'N', help: 'port for the pages of Jarvis (4000)' },
     ...sshOptions,
+    'keep-copies': {
+      type: 'boolean',
+      help: 'keep copies of configuration files, to show and revert edits',
+    },
     start: { type: 'boolean', help: 'start the server afterwards' },
   },
   words: 0,
@@ -183,6 +189,7 @@ export const command: Command = {
       writeConfig(file, amended ?? draftConfig(draft), { root: io.root, overwrite })
     }
     if (ssh) await storeConfirmedKeys(ssh, id, file, io)
+    if (args.values['keep-copies']) createFileCopies(configOf(at).data).setOn(true)
     return leaving(`${file} is written; jarvis serve starts the server.`, () =>
       finish(args, io, {
         file,
