@@ -63,6 +63,7 @@ const overview = (io: Io) => {
     'Exit codes: 0 success · 1 failed, refused, or problems found · 2 wrong arguments or configuration ·',
     '            3 no server is running on this data folder, or the cluster cannot be reached.',
     'Environment: JARVIS_CONFIG (jarvis.yaml) · JARVIS_DATA (data/) · JARVIS_HOST · JARVIS_PORT ·',
+    '             JARVIS_URL · JARVIS_HOSTS · JARVIS_PROXIES · JARVIS_RUNS_IN ·',
     '             JARVIS_LAB=1 (simulated cluster) · JARVIS_SETUP=1 (set-up in the browser).',
   ].join('\n')
 }

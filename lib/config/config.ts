@@ -14,6 +14,7 @@ import { defaults, type FileShape } from './schema.ts'
 import { neededSecrets, secretsOf } from './secrets.ts'
 import { type SshConfig, sshOf } from './ssh.ts'
 import { type TlsFiles, tlsOf } from './tls.ts'
+import { readNames, readSafety } from './variables.ts'
 import { configError, readConfigFile, readConfigText } from './yaml-file.ts'
 
 export type Config = {
@@ -136,7 +137,7 @@ export const buildConfig = (
     },
     ssh,
     wake: shape.wake,
-    safety: shape.safety,
+    safety: readSafety(shape.safety, env, clusters, mistakes),
     containers: shape.containers,
     checks: shape.checks,
     wall: shape.wall,
@@ -163,7 +164,8 @@ const serverOf = (
   const port = env.JARVIS_PORT ? Number(env.JARVIS_PORT) : shape.port
   if (!Number.isInteger(port) || port < 0 || port > 65535)
     mistakes.push({ path: 'JARVIS_PORT', text: `"${env.JARVIS_PORT}" is not a port`, good: '4000' })
-  const { viewers, url, hosts, proxies, serviceDomain, tls, https } = shape
+  const { url, hosts, proxies } = readNames(shape, env, mistakes)
+  const { viewers, serviceDomain, tls, https } = shape
   return {
     host: env.JARVIS_HOST || shape.host,
     port,

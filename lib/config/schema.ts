@@ -309,6 +309,14 @@ const things = z
   .default([])
   .meta({ example: '[guest/302]' })
 
+/** Variables and forms take these values by the same rules as the file. */
+export const singleValues = {
+  url: server.shape.url.unwrap(),
+  host: server.shape.hosts.unwrap().element,
+  proxy,
+  thing,
+}
+
 const safety = z.strictObject({
   runsIn: thing.optional().meta({ example: 'guest/103' }),
   runsOutside: z.boolean({ error: 'expected true or false' }).optional().meta({ example: 'true' }),

@@ -30,19 +30,26 @@ const firstOf = <T>(values: readonly string[], find: (value: string) => T | unde
   return undefined
 }
 
-export const callerOf = (
+/** Undefined if the request has no token of ours. */
+export const bearerOf = (
   c: Ctx,
   { auth }: Pick<AppContext, 'auth'>,
   { from }: Client,
-): Identity => {
-  const header = c.req.header('authorization')
+): Identity | undefined => {
+  const secret = OUR_TOKEN.exec(c.req.header('authorization') ?? '')?.[1]
+  if (secret === undefined) return undefined
+  const key = auth.tokens.find(secret, from)
+  return { by: 'bearer', caller: key && ofKey('machine', key, from) }
+}
+
+export const callerOf = (c: Ctx, { auth }: Pick<AppContext, 'auth'>, client: Client): Identity => {
+  const { from } = client
   // A token on the control socket (`jarvis mcp`) gives the rights of that token only.
-  if (c.env?.local && header === undefined) return { by: 'local', caller: commandLine }
-  const secret = OUR_TOKEN.exec(header ?? '')?.[1]
-  if (secret !== undefined || c.env?.local) {
-    const key = secret === undefined ? undefined : auth.tokens.find(secret, from)
-    return { by: 'bearer', caller: key && ofKey('machine', key, from) }
-  }
+  if (c.env?.local && c.req.header('authorization') === undefined)
+    return { by: 'local', caller: commandLine }
+  const bearer = bearerOf(c, { auth }, client)
+  if (bearer) return bearer
+  if (c.env?.local) return { by: 'bearer', caller: undefined }
   const proof =
     c.req.method === 'POST' && c.req.path === paths.stop() && c.req.header('x-stop-proof')
   const proven = proof && auth.sessions.findByStopProof(proof)

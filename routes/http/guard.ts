@@ -15,7 +15,7 @@ import { isRunToken, limitAdvice } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { isWall } from '../cluster/wall.ts'
 import type { AppContext, Env } from '../context.ts'
-import { callerOf, exchangeWallKey, type Identity } from './caller.ts'
+import { bearerOf, callerOf, exchangeWallKey, type Identity } from './caller.ts'
 import { type Client, createClients } from './client.ts'
 import { dropPlantedCookies } from './cookies.ts'
 import { createFailures, type Failures } from './errors.ts'
@@ -44,9 +44,18 @@ export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHa
   const limited = limitBody(failures)
   const timed = limitTime(app, failures)
 
+  /** DNS rebinding gives a page no token, so a valid token works under any name. */
+  const refuseUnknownName = (c: Ctx, client: Client, route: Route | undefined) => {
+    const bearer = needsKnownName(c, route) ? undefined : bearerOf(c, app, client)
+    if (bearer) return bearer.caller ? undefined : demandLogin(c, 'bearer', failures)
+    return c.text(`${errorText(hostRefused(client.host))}\n`, 421)
+  }
+
   const refusal = async (c: Ctx, client: Client, route: Route | undefined): Promise<Answer> => {
-    if (!c.env?.local && !isOurName(client.host))
-      return c.text(`${errorText(hostRefused(client.host))}\n`, 421)
+    if (!c.env?.local && !isOurName(client.host)) {
+      const refused = refuseUnknownName(c, client, route)
+      if (refused) return refused
+    }
     if (route?.isFile) return undefined
     const found = callerOf(c, app, client)
     const foreign = isGuarded(c, found, route) && foreignSender(c, client, app.config.server)
@@ -86,6 +95,11 @@ export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHa
 }
 
 type Answer = Response | undefined
+
+/** The open forms make sessions, and the origin that MCP checks means nothing under an unknown name. */
+const needsKnownName = (c: Ctx, route: Route | undefined): boolean =>
+  (route?.scope === 'none' && !isSafe(c.req.method)) ||
+  (route?.ownOrigin === true && c.req.header('origin') !== undefined)
 
 /**
  * Requests with a known bearer token skip the origin check, because browsers never send one by

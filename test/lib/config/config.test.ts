@@ -464,6 +464,31 @@ config('tokens of users that are called like an e-mail address are taken', ({ di
     )
 })
 
+config('variables give names, proxies and the own guest, and an empty one is unset', ({ dir }) => {
+  const file = `${GOOD}server: { url: "http://old.home", hosts: [a.home] }\n`
+  const { server, safety } = load(dir, file, {
+    JARVIS_URL: 'https://new.home',
+    JARVIS_HOSTS: 'b.home, c.home',
+    JARVIS_PROXIES: '172.18.0.0/16',
+    JARVIS_RUNS_IN: 'guest/103',
+  })
+  assert.equal(
+    [server.url, server.hosts, server.proxies, safety.runsIn],
+    ['https://new.home', ['a.home', 'b.home', 'c.home'], ['172.18.0.0/16'], 'guest/103'],
+  )
+  assert.ok(load(dir, file, { JARVIS_RUNS_IN: 'outside' }).safety.runsOutside)
+  const wrong = {
+    JARVIS_URL: 'new.home',
+    JARVIS_HOSTS: '*',
+    JARVIS_PROXIES: '0.0.0.0/0',
+    JARVIS_RUNS_IN: 'guest/nowhere:103',
+  }
+  for (const [name, value] of Object.entries(wrong)) {
+    assert.match(refusal(() => load(dir, file, { [name]: value })).message, name)
+    assert.equal(load(dir, file, { [name]: '' }), load(dir, file))
+  }
+})
+
 config('proxies are addresses or networks, but not everybody', ({ dir }) => {
   const proxies = (entry: string) => `${GOOD}server: { proxies: ["${entry}"] }\n`
   for (const good of ['127.0.0.1', '172.18.0.0/16', '10.0.0.0/8', 'fd00::/8', '::1'])

@@ -66,6 +66,19 @@ guarded('a wall screen without a key is told how to get one', async (t) => {
   assert.is((await t.ask('/wallpaper')).status, 303)
 })
 
+guarded('a valid token works under any name, and nothing else does', async (t) => {
+  const statusOf = async (path: string, headers: Record<string, string>, more: Ask = {}) =>
+    (await t.ask(path, { ...more, headers: { ...headers, host: 'other.example:4000' } })).status
+  const cookie = await t.aliceIsIn()
+  const valid = bearer(token(t, 'view'))
+  assert.is(await statusOf('/f/nodes', valid), 200)
+  assert.is(await statusOf('/f/nodes', { cookie }), 421)
+  assert.is(await statusOf('/f/nodes', { cookie, ...bearer('of-a-proxy') }), 421)
+  assert.is(await statusOf('/f/nodes', { cookie, ...bearer('jv_wrong') }), 401)
+  assert.is(await statusOf('/welcome', bearer('jv_wrong')), 401)
+  assert.is(await statusOf('/login', valid, { form: { name: 'alice' } }), 421)
+})
+
 guarded('a session gives access until it ends', async (t) => {
   const cookie = await t.aliceIsIn()
   const there = await t.ask('/f/nodes', { headers: { cookie } })
