@@ -1,6 +1,5 @@
 # Jarvis in a container: the bundle, the one native package, one volume, no root.
-#   podman build --format docker -t jarvis .          (docker build -f Containerfile -t jarvis .)
-#   podman run -d --name jarvis -p 4000:4000 -v jarvis:/data jarvis
+# `docker compose up -d` builds and starts it; docs/install.md has the other ways.
 # The base is an argument, so that a mirror or a pinned digest can stand in.
 ARG BASE=node:26-slim
 
@@ -25,12 +24,12 @@ COPY --from=build /src/dist ./dist
 COPY --from=build /src/static ./static
 COPY --from=build /src/migrations ./migrations
 COPY --from=build /src/docs ./docs
-COPY --from=build /src/package.json /src/jarvis /src/jarvis.example.yaml /src/CHANGELOG.md ./
+COPY --from=build /src/package.json /src/jarvis /src/jarvis.example.yaml /src/CHANGELOG.md /src/cli/health.pl ./
 ENV NODE_ENV=production JARVIS_CONTAINER=1 JARVIS_DATA=/data JARVIS_CONFIG=/data/jarvis.yaml
-RUN mkdir -p /data && chown 1000:1000 /data && chmod 700 /data
+RUN mkdir -p /data && chown 1000:1000 /data && chmod 700 /data && ln -s /app/jarvis /usr/local/bin/jarvis
 USER 1000:1000
 VOLUME /data
 EXPOSE 4000
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=30s --timeout=5s --start-period=20s CMD ["node", "/app/dist/jarvis.js", "status", "--alive"]
+HEALTHCHECK --interval=30s --timeout=5s --start-period=20s CMD ["perl", "/app/health.pl"]
 CMD ["node", "/app/jarvis", "serve"]

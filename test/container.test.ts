@@ -123,15 +123,46 @@ container('the Containerfile names files that exist', () => {
   for (const path of copies.flatMap((c) => c.from)) assert.ok(existsSync(join(root, path)), path)
 })
 
+/** The empty root has no Perl, so the script of the image runs outside of it. */
+const checkHealth = (dir: string): number | null => {
+  const [program, script] = JSON.parse(/HEALTHCHECK.* CMD (\[.*\])/.exec(last)![1]!) as string[]
+  return spawnSync(program!, [join(dir, script!)], { env: { JARVIS_DATA: join(dir, 'data') } })
+    .status
+}
+
 container(
-  'without a configuration it refuses to start and names the three ways',
+  'without a configuration it starts the set-up, with a link that opens',
   async ({ dir }) => {
-    const { code, text } = await ended(inside(dir, command, {}))
-    assert.is(code, 2, text)
-    for (const way of ['setup', 'JARVIS_LAB=1', 'JARVIS_SETUP=1'])
-      assert.ok(text.includes(way), text)
+    const child = inside(dir, command, { JARVIS_HOST: '0.0.0.0', JARVIS_PORT: '0' })
+    const end = ended(child)
+    try {
+      const first = await Promise.race([once(child.stdout!, 'data'), end])
+      if (!Array.isArray(first)) throw new Error(first.text)
+      const lines = String(first[0])
+      assert.match(lines, /to be set up.*replace localhost.*new installation/s)
+      assert.is((await fetch(/first visit: (http:..localhost:\S+)/.exec(lines)![1]!)).status, 200)
+      assert.is(checkHealth(dir), 0)
+    } finally {
+      child.kill('SIGKILL')
+      await end
+    }
+    assert.is(checkHealth(dir), 1)
   },
 )
+
+container('a folder that it may not write names the command for the host', async ({ dir }) => {
+  for (const mode of [0o000, 0o555]) {
+    chmodSync(join(dir, 'data'), mode)
+    const { text } = await ended(inside(dir, command, {}))
+    chmodSync(join(dir, 'data'), 0o700)
+    assert.match(text, /On the host.*chown -R \d+:\d+ FOLDER/)
+  }
+})
+
+container('jarvis update points to a new image', async ({ dir }) => {
+  const { text } = await ended(inside(dir, ['node', '/app/jarvis', 'update'], {}))
+  assert.match(text, 'git pull && docker compose up -d')
+})
 
 container(
   'it serves, streams, is found healthy, and stops on SIGTERM with exit 0',
@@ -145,9 +176,7 @@ container(
       const port = Number(/http:\S+:(\d+)/.exec(readyLine)![1])
       assert.is((await fetch(`http://127.0.0.1:${port}/healthz`)).status, 200)
       assert.match(await liveUntil('pve', port, readyLine), 'pve')
-      const check = JSON.parse(/HEALTHCHECK.* CMD (\[.*\])/.exec(last)![1]!) as string[]
-      const verdict = await ended(inside(dir, check, { JARVIS_LAB: '1' }))
-      assert.is(verdict.code, 0, verdict.text)
+      assert.is(checkHealth(dir), 0)
     } finally {
       child.kill('SIGTERM')
     }

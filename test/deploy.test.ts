@@ -27,4 +27,13 @@ deploy('compose builds the checkout, and its comment says from where', () => {
   assert.match(readFileSync(join(context, build.dockerfile), 'utf8'), `VOLUME ${target}\n`)
 })
 
+deploy('both Compose files open the same volume', () => {
+  const former = parse(read('compose.yaml'))
+  const { services, volumes } = parse(readFileSync(join(root, 'compose.yaml'), 'utf8'))
+  // Without names of its own, a file names its volume after its folder.
+  assert.equal([former.name, former.volumes], [undefined, { jarvis: null }])
+  assert.match(volumes.jarvis.name, /:-deploy_jarvis}$/)
+  assert.equal(services.jarvis.volumes, former.services.jarvis.volumes)
+})
+
 deploy.run()

@@ -1,5 +1,6 @@
 /** `jarvis serve`: starts the server, prints its address and stops it at a signal. */
 
+import { hostname } from 'node:os'
 import type { Jarvis } from '../../jarvis.ts'
 import { createLog, type Log } from '../../lib/base/log.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -49,7 +50,8 @@ export const command: Command = {
     const start = startJarvis({ config, log, version, clock, reload, onFatal: stopped.fatal })
     const jarvis = await Promise.race([start, stopped.again])
     if (!jarvis) return exit.failure
-    io.out(args.values.json ? JSON.stringify(readyOf(jarvis)) : readyLine(jarvis, config.mode))
+    const shown = config.isContainer ? translateForHost(jarvis, config) : jarvis
+    io.out(args.values.json ? JSON.stringify(readyOf(shown)) : readyLine(shown, config.mode))
     const why = await stopped.asked
     return close(jarvis, why, stopped.again, io, log)
   },
@@ -101,7 +103,26 @@ export const close = async (
   return end === 'impatient' ? exit.failure : code
 }
 
-type Addresses = Pick<Jarvis, 'url' | 'networkUrl' | 'welcomeCode' | 'viewToken'>
+type Addresses = Pick<Jarvis, 'url' | 'networkUrl' | 'welcomeCode' | 'viewToken'> & {
+  notes?: string[]
+}
+
+/** Nobody else knows the host name of a container, and it cannot see the address of its host. */
+const translateForHost = (jarvis: Addresses, { server, mode, data }: Config): Addresses => {
+  const url = new URL(server.url ?? jarvis.url)
+  if (!server.url && url.protocol === 'http:' && url.hostname === hostname().toLowerCase())
+    url.hostname = 'localhost'
+  const notes: string[] = []
+  if (url.hostname === 'localhost')
+    notes.push(
+      'On another device, replace localhost with the IP address of the machine that runs this container.',
+    )
+  if (mode === 'setup' && jarvis.welcomeCode)
+    notes.push(
+      `This is a new installation. If you expected your old one, mount its volume at ${data}.`,
+    )
+  return { ...jarvis, url: url.origin, networkUrl: undefined, notes }
+}
 
 const readyOf = ({ url, welcomeCode, viewToken }: Addresses) => ({
   ready: true,
@@ -127,5 +148,6 @@ export const readyLine = (jarvis: Addresses, mode: Config['mode']): string => {
     ...(token
       ? [`try: curl -H 'Authorization: Bearer ${token}' ${url}${paths.panel('guests')}`]
       : []),
+    ...(jarvis.notes ?? []),
   ].join('\n  ')
 }

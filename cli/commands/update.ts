@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { AppError } from '../../lib/base/errors.ts'
 import { versionWithCommit } from '../../lib/config/build.ts'
-import { isPackage } from '../../lib/config/locate.ts'
+import { inContainer, isPackage } from '../../lib/config/locate.ts'
 import type { Command } from '../command.ts'
 import { exit } from '../io.ts'
 import { CURRENT, requireRootOnSystemd } from '../service/layout.ts'
@@ -17,6 +17,14 @@ export const command: Command = {
   notes:
     'PACKAGE is a file from npm pack, or its address. Jarvis backs up, switches, checks the new version, and rolls back to the old version and data if that fails.',
   async run({ words: [source], values }, io) {
+    if (inContainer(io.env))
+      throw new AppError(
+        'conflict',
+        'Jarvis runs in a container, so it is updated with a new image.',
+        {
+          next: 'Make a backup, then run this in the checkout on the host: git pull && docker compose up -d --build. Add -f FILE if you started it with another Compose file. Without Compose, build the image again and replace the container.',
+        },
+      )
     if (!source && !values.finish)
       throw new AppError('invalid', 'Add the package file or its address: jarvis update PACKAGE.')
     if (!existsSync(CURRENT))

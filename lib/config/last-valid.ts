@@ -35,8 +35,8 @@ export const loadOrLastValid = (options: LoadOptions): Config => {
     return loadConfig(options)
   } catch (error) {
     if (!(error instanceof AppError)) throw error
-    const { config: file, data } = placesOf(options)
     try {
+      const { config: file, data } = placesOf(options)
       const fallback = { copy: lastValidFile(data), reason: describeFault(file, error) }
       return buildConfig(options, { mode: 'real', file, data, fallback })
     } catch {

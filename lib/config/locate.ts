@@ -1,7 +1,7 @@
 /** Where configuration and data lie. Reads no file, so that commands that only ask the server start fast. */
-import { lstatSync } from 'node:fs'
+import { accessSync, constants, lstatSync } from 'node:fs'
 import { homedir } from 'node:os'
-import { isAbsolute, join, resolve } from 'node:path'
+import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { AppError } from '../base/errors.ts'
 import type { Config, Environment, LoadOptions } from './config.ts'
 
@@ -11,9 +11,26 @@ export const locate = ({
   env,
   cwd = root,
 }: LoadOptions): Pick<Config, 'mode' | 'file' | 'data'> => {
+  if (inContainer(env) && env.JARVIS_DATA) requireOwnMount(resolve(cwd, env.JARVIS_DATA))
   const { config, data } = placesOf({ root, env, cwd })
   const { mode, file } = chooseMode(env, config, data)
   return { mode, file, data: mode === 'lab' ? join(data, 'lab') : data }
+}
+
+/** Docker creates the folder of a bind mount for root, and only the host can change its owner. */
+const requireOwnMount = (data: string): void => {
+  try {
+    accessSync(data, constants.R_OK | constants.W_OK | constants.X_OK)
+    accessSync(join(data, 'jarvis.db'), constants.R_OK | constants.W_OK)
+  } catch (cause) {
+    const { code, path } = cause as NodeJS.ErrnoException
+    if (code !== 'EACCES') return
+    const owner = `${process.getuid?.()}:${process.getgid?.()}`
+    throw new AppError('forbidden', `Jarvis runs as user ${owner}, who may not write to ${path}.`, {
+      cause,
+      next: `On the host, run this for the folder that is mounted at ${data}: sudo chown -R ${owner} FOLDER`,
+    })
+  }
 }
 
 /** The copy of the configuration with which a service or container has last started. */
@@ -53,6 +70,8 @@ const chooseMode = (
   if (env.JARVIS_SETUP === '1') return { mode: 'setup', file }
   if (env.JARVIS_LAB === '1') return { mode: 'lab' }
   if (exists(file) || exists(lastValidFile(data))) return { mode: 'real', file }
+  // A file that is missing outside of the volume points to a forgotten mount, not to a first start.
+  if (inContainer(env) && dirname(file) === data) return { mode: 'setup', file }
   if (env.JARVIS_CONFIG || inContainer(env))
     throw new AppError('invalid', `There is no configuration at ${file}.`, {
       next: 'Create one with jarvis setup, or in the browser with JARVIS_SETUP=1. To try a simulated cluster first, use JARVIS_LAB=1.',

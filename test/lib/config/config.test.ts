@@ -200,6 +200,13 @@ config('a named but absent file, or a container without one, is never the lab', 
   }
 })
 
+config('a container starts the set-up only if its volume never had a configuration', ({ dir }) => {
+  const options = { root: dir, env: { JARVIS_CONTAINER: '1', JARVIS_DATA: dir } }
+  assert.is(loadConfig(options).mode, 'setup')
+  writeFileSync(join(dir, 'jarvis.yaml.last-valid'), GOOD)
+  assert.is(refusal(() => loadConfig(options)).kind, 'invalid')
+})
+
 config('JARVIS_SETUP holds until there is a configuration that is right', ({ dir }) => {
   const env = { JARVIS_SETUP: '1' }
   const file = join(dir, 'jarvis.yaml')
