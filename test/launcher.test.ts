@@ -83,7 +83,8 @@ const prepare = (cwd: string) =>
 launcher('npm ci succeeds where the bundle cannot be built, and says so in one line', ({ dir }) => {
   copyFileSync(join(root, 'package.json'), join(dir, 'package.json'))
   mkdirSync(join(dir, 'cli'), { recursive: true })
-  copyFileSync(join(root, 'cli/prepare-from-git.js'), join(dir, 'cli/prepare-from-git.js'))
+  for (const file of ['cli/prepare.js', 'cli/prepare-from-git.js'])
+    copyFileSync(join(root, file), join(dir, file))
   const { status, stdout, stderr } = prepare(dir)
   assert.is(status, 0, stderr)
   assert.match(stdout, /^The bundle could not be built.*npm run build\n$/)

@@ -8,7 +8,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 40
+    timeout-minutes: 60
     # The system tests install Debian's packages, and start daemons in namespaces of their own.
     container:
       image: node:20-bookworm
