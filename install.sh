@@ -7,7 +7,9 @@ export LC_ALL=C
 usage() {
   cat <<'END'
 Usage, as root on a Proxmox VE node:
+  install.sh [options]            in a checkout: builds Jarvis inside the new container
   install.sh PACKAGE [options]    PACKAGE is a file from `npm pack`, or its URL
+  install.sh --update [PACKAGE] [--vmid N]
   install.sh --remove [--vmid N]
 
   --vmid N           default: the container of an earlier run, else the next free one
@@ -21,8 +23,9 @@ Usage, as root on a Proxmox VE node:
   --ha               put the container under Proxmox HA
   --no-ssh           give Jarvis no SSH key for the nodes
   --crash-evidence   let the nodes log whether a guest crashed or was shut down
+  --keep-copies      keep copies of configuration files, to show and revert edits
   --dry-run          only show the plan
-  --yes              ask nothing; crash evidence then needs its option
+  --yes              ask nothing; crash evidence and copies then need their options
 END
 }
 say() { printf '%s\n' "$@"; }
@@ -62,7 +65,7 @@ authorize() {
 # The token with which `jarvis setup` logs in instead of root's password.
 drop_login() {
   # Proxmox keeps the permissions of a deleted token, and then warns of them.
-  if grep -qs "^acl:.*[:,]root@pam!setup-$id[:,]" /etc/pve/user.cfg; then pveum acl delete / --tokens "root@pam!setup-$id" --roles Administrator 9>&- || true; fi
+  if grep -qs "^acl:.*[:,]root@pam!setup-${id}[:,]" /etc/pve/user.cfg; then pveum acl delete / --tokens "root@pam!setup-$id" --roles Administrator 9>&- || true; fi
   if grep -qs "^token:root@pam!setup-$id:" /etc/pve/user.cfg; then pveum user token remove root@pam "setup-$id" 9>&-; fi
 }
 
@@ -80,7 +83,7 @@ add_login() {
 
 read_options() {
   package='' vmid='' hostname='' storage='' bridge='' vlan='' ip='' gateway='' template='' restore=''
-  ha='' ssh=1 evidence='' dry='' yes='' remove='' id=''
+  ha='' ssh=1 evidence='' copies='' update='' checkout='' dry='' yes='' remove='' id=''
   while (($#)); do
     case $1 in
     --*=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" && continue ;;
@@ -91,6 +94,8 @@ read_options() {
     --ha) ha=1 ;;
     --no-ssh) ssh='' ;;
     --crash-evidence) evidence=1 ;;
+    --keep-copies) copies=1 ;;
+    --update) update=1 ;;
     --dry-run) dry=1 ;;
     --yes | -y) yes=1 ;;
     --remove) remove=1 ;;
@@ -101,10 +106,16 @@ read_options() {
     shift
   done
   local v4='((25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])'
-  [[ $package || $remove ]] || wrong 'Name the package: a file from npm pack, or its URL.'
-  [[ ! $remove || ! $package$hostname$storage$bridge$vlan$ip$template$restore$ha$evidence && $ssh ]] ||
+  if [[ ! $package$remove ]]; then
+    checkout=$(dirname "$(readlink -f "$0")")
+    [[ -f $checkout/cli/build.ts ]] || wrong 'Name the package: a file from npm pack, or its URL. Or run the install.sh of a checkout.'
+  fi
+  [[ ! $update || ! $remove$hostname$storage$bridge$vlan$ip$template$restore$ha$evidence$copies && $ssh ]] ||
+    wrong '--update changes only the program. It takes only a package, --vmid, --dry-run and --yes.'
+  [[ ! $remove || ! $package$hostname$storage$bridge$vlan$ip$template$restore$ha$evidence$copies && $ssh ]] ||
     wrong '--remove deletes the whole container. It takes only --vmid, --dry-run and --yes.'
   [[ $ssh || ! $evidence ]] || wrong '--crash-evidence needs the SSH key, so it cannot be used with --no-ssh.'
+  [[ $ssh || ! $copies ]] || wrong '--keep-copies needs the SSH key, so it cannot be used with --no-ssh.'
   [[ $vmid =~ ^([1-9][0-9]{2,8})?$ ]] || wrong "--vmid is a number from 100 on, not $vmid."
   [[ $hostname =~ ^([[:alnum:]]([[:alnum:].-]*[[:alnum:]])?)?$ ]] || wrong "$hostname is not a host name."
   [[ ! $vlan || $vlan =~ ^[1-9][0-9]{0,3}$ && $vlan -le 4094 ]] || wrong "--vlan is a number from 1 to 4094, not $vlan."
@@ -115,7 +126,18 @@ read_options() {
     wrong 'Write a fixed address as: --ip 192.168.1.20/24 --gateway 192.168.1.1'
 }
 
+# Only these files leave a checkout, which may also hold data, tokens and keys.
+SOURCES=(.npmrc CHANGELOG.md CONTRIBUTING.md LICENSE README.md SECURITY.md cli docs install.sh jarvis jarvis.example.yaml
+  jarvis.ts lab lib migrations package-lock.json package.json routes static tsconfig.json views)
+
 check_files() {
+  [[ ! $restore || -f $restore ]] || die "$restore is not a file."
+  [[ ! $restore ]] || cmp -sn 15 "$restore" <(say 'SQLite format 3') || die "$restore is not a backup of Jarvis."
+  if [[ $checkout ]]; then
+    local name
+    for name in "${SOURCES[@]}"; do [[ -e $checkout/$name ]] || die "This checkout is incomplete: it has no $name." 'Clone or copy it again.'; done
+    return
+  fi
   if [[ $package =~ ^https?:// ]]; then
     # A file without a name, so that nothing stays if this script is killed.
     download=$(mktemp) && exec 8<"$download" && rm "$download"
@@ -124,8 +146,6 @@ check_files() {
     package=/dev/fd/8
   fi
   [[ -f $package ]] || die "$package is not a file."
-  [[ ! $restore || -f $restore ]] || die "$restore is not a file."
-  [[ ! $restore ]] || cmp -sn 15 "$restore" <(say 'SQLite format 3') || die "$restore is not a backup of Jarvis."
   files=$(tar -tz <"$package" 2>/dev/null) || die 'The package is incomplete or damaged.' 'Copy or download it again.'
   grep -qx package/dist/jarvis.js <<<"$files" || die 'This is not a package of Jarvis.' 'Make one with npm pack in a checkout.'
 }
@@ -143,6 +163,7 @@ find_container() {
     [[ ! $(setting lock) ]] || die "Container $vmid is locked: $(setting lock)." "Wait for that task. If none runs: pct unlock $vmid"
     return
   fi
+  [[ ! $update ]] || die "install.sh has made no container${vmid:+ $vmid} here. Nothing was changed." 'To install Jarvis, leave out --update.'
   [[ ! $remove ]] || die "install.sh has made no container${vmid:+ $vmid} here. Nothing was changed." \
     'For the Proxmox users of another installation: jarvis setup --remove'
   ! grep -q "^\"$vmid\":" /etc/pve/.vmlist || die "The VMID $vmid is taken by another guest. Nothing was changed." 'Choose another --vmid, or leave it out.'
@@ -161,12 +182,13 @@ check_version() {
 
 # Chooses storage and template for a new container.
 choose() {
-  local storages fitting name
+  local storages fitting name gib=1.5
+  [[ ! $checkout ]] || gib=2.5
   storages=$(rows "/nodes/$node/storage" storage active shared avail content | awk '$2 == 1')
-  fitting=$(awk '$5 ~ /rootdir/ && $4 > 1.5 * 2^30' <<<"$storages" | sort "-k3,3n${ha:+r}" -k4,4nr | cut -d' ' -f1)
+  fitting=$(awk -v gib=$gib '$5 ~ /rootdir/ && $4 > gib * 2^30' <<<"$storages" | sort "-k3,3n${ha:+r}" -k4,4nr | cut -d' ' -f1)
   storage=${storage:-${fitting%%$'\n'*}}
-  [[ $storage ]] || die 'No active storage for containers has 1.5 GiB free.'
-  grep -qxF "$storage" <<<"$fitting" || die "$storage is no active storage for containers with 1.5 GiB free." "These are: $(xargs <<<"$fitting")"
+  [[ $storage ]] || die "No active storage for containers has $gib GiB free."
+  grep -qxF "$storage" <<<"$fitting" || die "$storage is no active storage for containers with $gib GiB free." "These are: $(xargs <<<"$fitting")"
   [[ ! $template ]] || return 0
   # Debian 12 has only Node 18.
   wanted="debian-13-standard_[^ ]*_$arch\.tar\.[a-z]*"
@@ -194,6 +216,29 @@ create() {
     --tags jarvis-protected --description "jarvis-install=$id unfinished"
 }
 
+# Builds the package $1 of the commit $2 from the sources on standard input, and leaves nothing else behind.
+BUILD='d=$(dirname "$1")/jarvis-build; rm -rf "$d"; mkdir -p "$d/dist"; trap "rm -rf $d" EXIT; cd "$d"
+  tar -x --no-same-owner; printf %s "$2" >dist/commit.txt
+  npm ci --cache "$d/.cache" --ignore-scripts --no-audit --no-fund --no-update-notifier --loglevel error
+  npm pack --cache "$d/.cache" --no-update-notifier --loglevel error
+  mv jarvis-*.tgz "$1"'
+
+# Puts the package into the container, as /root/jarvis.tgz.
+deliver_package() {
+  if [[ ! $checkout ]]; then
+    inside 'cat >/root/jarvis.tgz' < <(cat "$package" 9>&-)
+    return
+  fi
+  say 'Building Jarvis, which takes a few minutes'
+  inside 'export DEBIAN_FRONTEND=noninteractive
+    dpkg --configure -a
+    if command -v npm; then exit; fi
+    apt-get update -q -o Acquire::Languages=none
+    apt-get install -qy -o DPkg::Lock::Timeout=300 --no-install-recommends npm
+    apt-get clean'
+  inside "$BUILD" /root/jarvis.tgz "$(git -C "$checkout" rev-parse --short=8 HEAD 2>/dev/null)" < <(tar -cC "$checkout" "${SOURCES[@]}" 9>&-)
+}
+
 install_program() {
   say 'Installing Node'
   inside 'export DEBIAN_FRONTEND=noninteractive
@@ -206,11 +251,12 @@ install_program() {
     apt-get install -qy -o DPkg::Lock::Timeout=300 --no-install-recommends nodejs ca-certificates iputils-ping
     node -e "process.exit(+(parseInt(process.versions.node) < 20))" ||
       { echo "This template has no Node 20. Run install.sh --remove, then use Debian 13."; exit 1; }'
+  deliver_package
   say 'Installing Jarvis'
-  inside 'd=/var/tmp/jarvis-install; rm -rf $d; mkdir $d; trap "rm -rf $d" EXIT
-    tar -xz -C $d --no-same-owner
+  inside 'd=/var/tmp/jarvis-install; rm -rf $d; mkdir $d; trap "rm -rf $d /root/jarvis.tgz" EXIT
+    tar -xzf /root/jarvis.tgz -C $d --no-same-owner
     [ ! -e /usr/local/lib/jarvis ] || $d/package/jarvis service remove
-    $d/package/jarvis service install --no-start' < <(cat "$package" 9>&-)
+    $d/package/jarvis service install --no-start'
   # Each network namespace has its own range, so the setting of the node does not reach the container.
   inside 'group=$(id -g jarvis); mkdir -p /etc/sysctl.d
     echo "net.ipv4.ping_group_range = $group $group" >/etc/sysctl.d/60-jarvis-ping.conf
@@ -236,7 +282,7 @@ connect() {
     inside 'jarvis setup --reconnect --ssh-line'
     key=$(grep -Eom1 '^restrict,pty [a-z0-9-]+ [A-Za-z0-9+/=]+' "$log")
     authorize "$key"
-    options=(--ssh-key new ${evidence:+--crash-evidence})
+    options=(--ssh-key new ${evidence:+--crash-evidence} ${copies:+--keep-copies})
     # Each host key comes over the SSH connection that the nodes already trust (PVE::SSHInfo).
     while read -r name at; do
       if key=$(ssh -n -o BatchMode=yes -o ConnectTimeout=10 -o StrictHostKeyChecking=yes -o "HostKeyAlias=$name" \
@@ -257,7 +303,7 @@ connect() {
 }
 
 install_jarvis() {
-  grep -q "@libsql/linux-${arch/amd64/x64}-gnu/" <<<"$files" || die "This package was made for another system than Linux on $arch." 'Run npm pack on such a machine.'
+  [[ $checkout ]] || grep -q "@libsql/linux-${arch/amd64/x64}-gnu/" <<<"$files" || die "This package was made for another system than Linux on $arch." 'Run install.sh in a checkout instead.'
   local unfinished=1 line net_options=$bridge$vlan$ip
   if [[ $id ]]; then
     grep -q "^#jarvis-install=$id unfinished" "$conf" || unfinished=''
@@ -278,12 +324,12 @@ install_jarvis() {
       "  Template: ${template:-Debian 13, which pveam downloads}"
   elif [[ $unfinished ]]; then
     say "- Go on with container $vmid of an earlier run.${net_options:+ Its network becomes $net.}"
-  else say "- Restart Jarvis in container $vmid, where it is installed. Its settings and version stay; to update, run there: jarvis update PACKAGE"; fi
+  else say "- Restart Jarvis in container $vmid, where it is installed. Its settings and version stay; to update, add --update."; fi
   if [[ $unfinished ]]; then
-    say "- Install Node from Debian, and Jarvis as a service.${restore:+ Restore $restore; stop the Jarvis that wrote it, or both will act.}" \
+    say "- Install Node from Debian, and Jarvis as a service.${checkout:+ The container builds it from this checkout, with packages from npm.}${restore:+ Restore $restore; stop the Jarvis that wrote it, or both will act.}" \
       "- Give it Proxmox users and tokens to read and to operate the cluster${restore:+ (or the roles that the backup has)}, and pin the certificate authority." \
       '  The set-up logs in with a token of root that is deleted afterwards. Tokens of another Jarvis stay.'
-    [[ ! $ssh ]] || say '- Let it log in as root on all nodes with an SSH key, for temperatures, commands and terminals.'
+    [[ ! $ssh ]] || say '- Let it log in as root on all nodes with an SSH key, to look into guests, repair services and open terminals.'
   fi
   if [[ ! $unfinished ]]; then
     [[ ! $evidence ]] || say '  --crash-evidence changes nothing now. Enable it in Jarvis, on the page of each node.'
@@ -291,6 +337,9 @@ install_jarvis() {
     say '- Enable crash evidence over SSH: Jarvis adds two small files to each node and restarts its qmeventd. Guests keep running.' \
       '  Without them, Proxmox logs the same for a crash and a shutdown, so most crashed guests are reported but not restarted.'
   elif [[ $ssh ]]; then say '  To have crashed guests restarted, add --crash-evidence. It puts two small files on each node.'; fi
+  if [[ $unfinished && ($copies || $ssh && ! $yes) ]]; then
+    say '- Keep copies of the configuration files of services, so that Jarvis can show and revert an edit. The copies contain passwords.'
+  fi
   if [[ $ha ]]; then
     say '- Put the container under HA.'
     [[ -e /etc/pve/corosync.conf ]] || say '  Warning: this node is in no cluster, so no other node can take over.'
@@ -301,6 +350,7 @@ install_jarvis() {
   if [[ $unfinished && $ssh ]]; then ask 'Add the SSH key?' yes || ssh=''; fi
   # --yes is no consent to files on the nodes, as in `jarvis setup`.
   if [[ $unfinished && $ssh && ! $yes$evidence ]] && ask 'Enable crash evidence?' yes; then evidence=1; fi
+  if [[ $unfinished && $ssh && ! $yes$copies ]] && ask 'Keep copies?' yes; then copies=1; fi
   ask 'Go on?' yes || die 'Nothing was changed.'
 
   if [[ ! $id ]]; then create; elif [[ $unfinished && $net_options ]]; then
@@ -324,6 +374,19 @@ install_jarvis() {
   say '' "Jarvis runs in container $vmid. Open:" '' "  $line" ''
   [[ $line != *welcome* ]] || say 'There you choose your name and password. For a new link, run install.sh again.'
   [[ $(setting net0) != *ip=dhcp* ]] || say 'The address comes from DHCP: reserve it in your router.'
+}
+
+update_jarvis() {
+  ! grep -q "^#jarvis-install=$id unfinished" "$conf" || die "The installation in container $vmid is unfinished." 'Run install.sh without --update.'
+  is_running || die "Container $vmid is not running. Nothing was changed." "Start it: pct start $vmid"
+  say "The plan, on the node $node:" \
+    "- Update Jarvis in container $vmid from ${checkout:-the package}. It makes a backup, and goes back if the new version does not work."
+  [[ ! $dry ]] || exit 0
+  ask 'Go on?' yes || die 'Nothing was changed.'
+  deliver_package
+  say 'Updating Jarvis'
+  inside 'trap "rm -f /root/jarvis.tgz" EXIT; jarvis update /root/jarvis.tgz'
+  cat "$log"
 }
 
 remove_jarvis() {
@@ -381,7 +444,7 @@ main() {
   install -m 600 /dev/null $log
   trap 'rm -f $log' EXIT
   find_container
-  if [[ $remove ]]; then remove_jarvis; else install_jarvis; fi
+  if [[ $remove ]]; then remove_jarvis; elif [[ $update ]]; then update_jarvis; else install_jarvis; fi
 }
 
 main "$@"

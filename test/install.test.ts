@@ -80,7 +80,8 @@ script('the manual has every option of the help', () => {
 
 script('wrong arguments are named, with exit code 2', () => {
   for (const [line, said] of [
-    ['', 'Name the package'],
+    ['--update --ha', 'takes only'],
+    ['--keep-copies --no-ssh', '--keep-copies needs the SSH key'],
     ['a.tgz b.tgz', 'Name one package'],
     ['a.tgz --dryrun', '--dryrun is not an option'],
     ['a.tgz --vmid', '--vmid needs a value'],
@@ -120,6 +121,7 @@ elsewhere('another machine is told what to use instead', () =>
     for (const line of [
       'good.tgz --vlan 4094 --ip 192.168.1.20/24 --gateway=192.168.1.1',
       '--remove',
+      '',
     ])
       assert.match(install(line, folder), /^1 .*not a Proxmox VE node.*service install/s)
   }),
@@ -127,12 +129,12 @@ elsewhere('another machine is told what to use instead', () =>
 
 onTerminal('crash evidence is enabled only by its option or by a yes to its question', async () => {
   for (const [options, answers, isAsked, isEnabled] of [
-    ['', ['yes', 'yes', 'yes'], true, true],
-    ['', ['', '', ''], true, true],
-    ['', ['yes', 'no', 'yes'], true, false],
+    ['', ['yes', 'yes', 'no', 'yes'], true, true],
+    ['', ['', '', '', ''], true, true],
+    ['', ['yes', 'no', 'no', 'yes'], true, false],
     ['', ['no', 'yes'], false, false],
     ['--no-ssh', ['yes'], false, false],
-    ['--crash-evidence', ['yes', 'yes'], false, true],
+    ['--crash-evidence', ['yes', 'no', 'yes'], false, true],
     ['--crash-evidence', ['no', 'yes'], false, false],
     ['--yes', [], false, false],
     ['--yes --crash-evidence', [], false, true],
@@ -143,6 +145,33 @@ onTerminal('crash evidence is enabled only by its option or by a yes to its ques
     assert.is(setup.includes('--crash-evidence'), isEnabled, `enabled: ${options} ${answers}`)
   }
 })
+
+script('without a package, it needs a whole checkout around it', () =>
+  withFolder((cwd) => {
+    const run = () => spawnSync('bash', ['install.sh'], { cwd, encoding: 'utf8' }).stderr
+    writeFileSync(join(cwd, 'install.sh'), readFileSync(join(root, 'install.sh')))
+    assert.match(run(), 'Name the package')
+    mkdirSync(join(cwd, 'cli'))
+    writeFileSync(join(cwd, 'cli/build.ts'), '')
+    assert.match(run(), 'This checkout is incomplete')
+  }),
+)
+
+onTerminal(
+  'copies of files are kept only by their option or by a yes to their question',
+  async () => {
+    for (const [options, answers, isKept] of [
+      ['', ['yes', 'no', 'yes', 'yes'], true],
+      ['', ['yes', 'yes', 'no', 'yes'], false],
+      ['--yes', [], false],
+      ['--yes --keep-copies', [], true],
+    ] as const)
+      assert.is(
+        /inside: jarvis setup .*--keep-copies/.test(await dialogue(options, answers)),
+        isKept,
+      )
+  },
+)
 
 onTerminal('the plan says what becomes of crash evidence', async () => {
   const planned = /- Enable crash evidence.*two small files/

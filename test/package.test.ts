@@ -44,9 +44,11 @@ packaged.before(async () => {
     ${git} add -A; ${git} commit -qm test`)
   // In a clone, because packing builds anew the bundle that other tests are running.
   // Packing only reads the packages, so hard links will do where the file system allows them.
+  // The database for Linux is taken out, as it is missing in a checkout on a Mac.
   const packages = `${root}/node_modules/. node_modules`
   await sh(`git clone -q repo.git clone; cd clone
     cp -al ${packages} 2>/dev/null || { rm -rf node_modules; cp -a ${packages}; }
+    rm -rf node_modules/@libsql/linux-x64-*
     npm pack --silent; mv jarvis-*.tgz ../jarvis.tgz; cd ..; rm -rf clone`)
   await sh('tar xzf jarvis.tgz; chmod -R a+rX .')
 })
@@ -73,6 +75,20 @@ packaged('it holds no tests and no sources, and unpacks to less than 80 MB', asy
   )
   assert.match(await sh('grep -A3 "==== hono" package/dist/LICENCES.txt'), 'MIT')
 })
+
+packaged(
+  'install.sh builds a package that runs, from the files that it takes of a checkout',
+  async () => {
+    const line = `source <(sed '$d' ${root}/install.sh); mkdir built
+    tar -cC ${root} "\${SOURCES[@]}" | sh -ec "$BUILD" sh $PWD/built/jarvis.tgz 1a2b3c4d`
+    await promisify(execFile)('bash', ['-c', line], { env, cwd: folder })
+    assert.is(await sh('ls -A built'), 'jarvis.tgz')
+    assert.is(
+      await sh('cd built; tar xzf jarvis.tgz; package/jarvis --version'),
+      `${version}+1a2b3c4d`,
+    )
+  },
+)
 
 // It downloads and builds everything once more.
 if (isWhole)
