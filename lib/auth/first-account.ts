@@ -63,7 +63,7 @@ export const createWelcome = (options: Options): Welcome => {
     if (isRight(code)) return tries.clear(keys)
     bus?.emit('session.refused', { from, tries: count })
     throw new AppError('unauthorized', 'The code is wrong.', {
-      next: 'Use the link that was printed on the console at the last start.',
+      next: 'Use the link that was printed on the console at the last start. Each start prints a new one.',
     })
   }
 

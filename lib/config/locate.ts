@@ -14,6 +14,8 @@ export const locate = ({
   if (inContainer(env) && env.JARVIS_DATA) requireOwnMount(resolve(cwd, env.JARVIS_DATA))
   const { config, data } = placesOf({ root, env, cwd })
   const { mode, file } = chooseMode(env, config, data)
+  if (mode === 'setup' && isDemoChosen(config, data))
+    return { mode: 'lab', data: join(data, 'lab') }
   return { mode, file, data: mode === 'lab' ? join(data, 'lab') : data }
 }
 
@@ -32,6 +34,16 @@ const requireOwnMount = (data: string): void => {
     })
   }
 }
+
+/** This file exists while the owner tries the demo from the set-up. It holds the name of that account. */
+export const demoChoiceFile = (data: string): string => join(data, 'demo-chosen')
+
+/** A bind mount may leave an empty file in the place of a configuration. */
+export const isBlank = (file: string): boolean => !lstatSync(file, { throwIfNoEntry: false })?.size
+
+/** A configuration outranks the choice, so that the demo never takes the place of a watched cluster. */
+const isDemoChosen = (file: string, data: string): boolean =>
+  exists(demoChoiceFile(data)) && isBlank(file) && !exists(lastValidFile(data))
 
 /** The copy of the configuration with which a service or container has last started. */
 export const lastValidFile = (data: string): string => join(data, 'jarvis.yaml.last-valid')

@@ -2,7 +2,7 @@
 import { AppError, toAppError } from '../base/errors.ts'
 import type { Token, TokenRole } from '../proxmox/types.ts'
 import type { Session } from './first-connection.ts'
-import type { Step } from './plan.ts'
+import { readExistingAccess, type Step } from './plan.ts'
 
 export type RoleToken = Token & { roles: TokenRole[] }
 
@@ -38,3 +38,19 @@ const planError = (cause: AppError, remaining: Step[]) =>
     cause,
     next: `${cause.next ?? ''}\nStill to do:\n${remaining.map((s) => `  ${s.command}`).join('\n')}`.trim(),
   })
+
+/** Deletes the tokens, users, roles and pools that these steps create. Returns whether all are gone. */
+export const undoSteps = async (session: Session, steps: Step[]): Promise<boolean> => {
+  try {
+    const { tokens, users, roles, pools } = await readExistingAccess(session)
+    for (const { call, token } of [...steps].reverse()) {
+      const id = String(token?.id ?? call.params.userid ?? call.params.roleid ?? call.params.poolid)
+      const isMade =
+        call.method === 'POST' && [tokens, users, roles, pools].some((all) => all.has(id))
+      if (isMade) await session.call('DELETE', token ? call.path : `${call.path}/${id}`)
+    }
+    return true
+  } catch {
+    return false
+  }
+}

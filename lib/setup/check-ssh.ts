@@ -28,7 +28,12 @@ export const checkSsh = async (
   host: SshHost,
   { identity, clock, pinned, confirmed }: Options,
 ): Promise<SshCheck> => {
-  const found = await tryHostKey(host, clock)
+  let found = await tryHostKey(host, clock)
+  // The set-up pins the RSA keys that a cluster has on record, which a host shows only on request.
+  if (pinned && found.key && found.key.fingerprint !== pinned) {
+    const rsa = await tryHostKey(host, clock, { algorithm: 'ssh-rsa', fingerprint: pinned })
+    if (rsa.key?.fingerprint === pinned) found = rsa
+  }
   if (!found.key) return { ...found, state: 'unreachable' }
   if (found.key.fingerprint !== (pinned ?? confirmed))
     return { ...found, state: pinned ? 'changed' : 'unconfirmed' }

@@ -84,6 +84,7 @@ export const amendConfig = (
     if (path) doc.deleteIn(path)
     addEntry(doc, { ...draft.site, ...cluster, nodes })
   } else doc.set('cluster', { ...cluster, nodes })
+  if (draft.timeZone && !doc.has('timeZone')) doc.set('timeZone', draft.timeZone)
   if (draft.ssh) {
     // Keep other SSH settings, such as more hosts or a passphrase.
     const settings = usual ? { keyFile: draft.ssh.keyFile } : sshOf(draft.ssh)

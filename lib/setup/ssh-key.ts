@@ -5,7 +5,7 @@
 
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
-import type { ParsedKey } from 'ssh2'
+import type { Client, ParsedKey } from 'ssh2'
 import type { Place } from '../base/address.ts'
 import { isUserName } from '../base/address.ts'
 import { type Clock, seconds } from '../base/clock.ts'
@@ -13,9 +13,9 @@ import { AppError, toAppError } from '../base/errors.ts'
 import type { SiteId } from '../base/sites.ts'
 import type { Config } from '../config/config.ts'
 import { placeOf } from '../proxmox/tls.ts'
-import { connect, readHostKey } from '../ssh/connect.ts'
+import { connect, type Login, readHostKey } from '../ssh/connect.ts'
 import { generateKey } from '../ssh/generate-key.ts'
-import type { HostKey } from '../ssh/host-keys.ts'
+import type { HostKey, PinnedKey } from '../ssh/host-keys.ts'
 import type { SshHost } from '../ssh/hosts.ts'
 import { createIdentity, type IdentityConfig } from '../ssh/identity.ts'
 import type { FoundNode } from './nodes.ts'
@@ -147,10 +147,35 @@ export const readHostKeys = (
 ): Promise<HostKeyResult[]> =>
   Promise.all(nodes.map((node) => tryHostKey(hostOf(node, login), clock)))
 
-/** Reads a host key without logging in. Never throws. */
-export const tryHostKey = async (host: SshHost, clock: Clock): Promise<HostKeyResult> => {
+const pinOf = (host: SshHost, key: HostKey): PinnedKey => ({
+  ...key,
+  host: host.name,
+  acceptedAt: 0,
+  acceptedBy: '',
+})
+
+/** Logs in only if the host proves that it has `key`. */
+export const connectTo = (
+  host: SshHost,
+  key: HostKey,
+  identity: Login,
+  clock: Clock,
+): Promise<Client> =>
+  connect({ host, identity, pinned: () => pinOf(host, key), clock, limits: LIMITS })
+
+/** Reads a host key without logging in, of the type of `expected` if there is one. Never throws. */
+export const tryHostKey = async (
+  host: SshHost,
+  clock: Clock,
+  expected?: HostKey,
+): Promise<HostKeyResult> => {
   try {
-    const key = await readHostKey({ host, pinned: () => undefined, clock, limits: LIMITS })
+    const key = await readHostKey({
+      host,
+      pinned: () => expected && pinOf(host, expected),
+      clock,
+      limits: LIMITS,
+    })
     return { node: host.name, key }
   } catch (error) {
     return { node: host.name, failure: toAppError(error).message }
@@ -165,9 +190,7 @@ export const testLogin = async (
   clock: Clock,
 ): Promise<string> => {
   try {
-    const pinned = () => ({ ...key, host: host.name, acceptedAt: 0, acceptedBy: '' })
-    const identity = createIdentity(login)
-    const client = await connect({ host, identity, pinned, clock, limits: LIMITS })
+    const client = await connectTo(host, key, createIdentity(login), clock)
     client.end()
     return ''
   } catch (error) {

@@ -18,9 +18,13 @@ export type ConnectLimits = {
   keepaliveCount: number
 }
 
+/** Only the set-up logs in with a password, to install the key. */
+type Proof = Credentials | { password: string }
+export type Login = Pick<Identity, 'description'> & { credentials(): Promise<Proof> }
+
 export type ConnectOptions = {
   host: SshHost
-  identity: Identity
+  identity: Login
   pinned: () => PinnedKey | undefined
   clock: Clock
   limits: ConnectLimits
@@ -60,14 +64,14 @@ export const readHostKey = async (options: Omit<ConnectOptions, 'identity'>): Pr
 }
 
 type Handshake = {
-  credentials?: Credentials
+  credentials?: Proof
   preferred?: string | undefined
   /** Throws if the key is not accepted. */
   verify(key: HostKey): void
 }
 
 const handshake = async (
-  { host, clock, limits, identity }: Omit<ConnectOptions, 'identity'> & { identity?: Identity },
+  { host, clock, limits, identity }: Omit<ConnectOptions, 'identity'> & { identity?: Login },
   { credentials, preferred, verify }: Handshake,
 ): Promise<Client> => {
   const { Client } = await loadSsh2()
@@ -120,10 +124,11 @@ const handshake = async (
  * An explicit method, because the option `privateKey` accepts only text and would decrypt it each
  * time.
  */
-const login = (username: string, credentials: Credentials): AnyAuthMethod =>
-  'agent' in credentials
-    ? { type: 'agent', username, agent: credentials.agent }
-    : { type: 'publickey', username, key: credentials.privateKey }
+const login = (username: string, proof: Proof): AnyAuthMethod => {
+  if ('password' in proof) return { type: 'password', username, password: proof.password }
+  if ('agent' in proof) return { type: 'agent', username, agent: proof.agent }
+  return { type: 'publickey', username, key: proof.privateKey }
+}
 
 /**
  * ssh2's default order. The type of the accepted key is moved to the front, so that a server with
@@ -167,11 +172,7 @@ const socketErrors: Record<string, string> = {
   EPIPE: 'closed the connection before the login',
 }
 
-const toConnectError = (
-  host: SshHost,
-  identity: Identity | undefined,
-  error: unknown,
-): AppError => {
+const toConnectError = (host: SshHost, identity: Login | undefined, error: unknown): AppError => {
   if (error instanceof AppError) return error
   const { level, code, message } = error as Error & { level?: string; code?: string }
   if (level === 'client-authentication' || level === 'agent')

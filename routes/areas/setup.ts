@@ -1,4 +1,5 @@
 import type { Route } from '../http/route.ts'
+import { switchDemo } from '../setup/demo.ts'
 import { showLab, switchScenario } from '../setup/lab.ts'
 import { restoreBackup, showRestore } from '../setup/restore.ts'
 import { showSetup, showStage, takeStep } from '../setup/setup.ts'
@@ -8,6 +9,7 @@ export const routes = (): Route[] => [
   showSetup,
   showRestore,
   restoreBackup,
+  switchDemo,
   showStage,
   takeStep,
   showLab,

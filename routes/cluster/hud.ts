@@ -5,6 +5,7 @@ import * as z from 'zod'
 import { type Caller, covers } from '../../lib/auth/auth.ts'
 import { days } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { isChosenDemo } from '../../lib/setup/demo.ts'
 import { hudBlocks, hudPage, hudText, narrowedBlocks } from '../../views/cluster/hud.ts'
 import { terminalStrip } from '../../views/components/terminal-strip.ts'
 import { filterNames } from '../../views/panels/guest-filters.ts'
@@ -103,15 +104,17 @@ export const showHome = route(
   },
 )
 
-/** What an admin can still connect; empty after the first day of their account. */
+/** What an admin can still connect. After their first day, only the way out of the demo stays. */
 const missingFor = (
   caller: Caller,
-  { auth, alerts, clock, hasSshKey }: AppContext,
+  { auth, alerts, checks, clock, config, hasSshKey }: AppContext,
 ): MissingPart[] => {
   const account = caller.kind === 'person' ? auth.accounts.find(caller.name) : undefined
-  if (account?.role !== 'admin' || clock.now() - account.createdAt > days(1)) return []
-  const missing: MissingPart[] = []
+  if (account?.role !== 'admin') return []
+  const missing: MissingPart[] = isChosenDemo(config) ? ['cluster'] : []
+  if (clock.now() - account.createdAt > days(1)) return missing
   if (alerts.channels().length === 0) missing.push('alerts')
+  if (checks.list().length === 0) missing.push('checks')
   if (!hasSshKey) missing.push('ssh')
   return missing
 }

@@ -55,6 +55,7 @@ export type Action =
   | 'password.check'
   | 'session.end'
   | 'setup.carry-out'
+  | 'setup.demo'
   | 'setup.write'
   | 'site.add'
   | 'site.remove'

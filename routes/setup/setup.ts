@@ -1,23 +1,28 @@
 import * as z from 'zod'
+import { minutes } from '../../lib/base/clock.ts'
 import { AppError, toAppError } from '../../lib/base/errors.ts'
-import { DEFAULT_SITE } from '../../lib/base/sites.ts'
+import { siteNamed } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { placesFrom, roles, rolesFrom, tokensFrom } from '../../lib/setup/options.ts'
-import { labelFrom } from '../../lib/setup/site-file.ts'
-import { loginFrom } from '../../lib/setup/ssh-key.ts'
-import { isStage, type Stage, stages, type Target } from '../../lib/setup/wizard/state.ts'
+import type { Shortfalls } from '../../lib/setup/wizard/accept.ts'
+import { isStage, type Stage, stages } from '../../lib/setup/wizard/state.ts'
 import type { Wizard } from '../../lib/setup/wizard/wizard.ts'
-import { setupPage, writtenPage } from '../../views/setup/setup.ts'
+import { addressPage } from '../../views/setup/address.ts'
+import { planPage } from '../../views/setup/plan.ts'
+import { savedPage } from '../../views/setup/saved.ts'
 import { connectPage } from '../../views/setup/status.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext as Options } from '../context.ts'
-import { record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
 import { maybe, text } from '../http/fields.ts'
 import { personIn } from '../http/request.ts'
 import { type Ctx, sendPage } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 import type { Fields } from '../http/validate.ts'
+import { canEnterDemo, canLeaveDemo } from './demo.ts'
+import { answersIn, tokensIn } from './fields.ts'
+import { recordCommands, recordWrite } from './record.ts'
+import { sendRestarting } from './restarting.ts'
+import { singleSteps } from './single-steps.ts'
 import { demandIdle } from './sites.ts'
 import { showChecks, showConnection } from './status.ts'
 
@@ -32,9 +37,9 @@ export const showSetup = route(
   },
   ({ c }, app) => {
     neverCompress(c)
-    if (app.config.mode === 'lab') return sendPage(c, app, connectPage())
+    if (app.config.mode === 'lab') return sendPage(c, app, connectPage(canLeaveDemo(app)))
     if (app.config.mode === 'real') return showConnection(c, app)
-    return c.redirect(paths.setup(stages[0]), 303)
+    return c.redirect(paths.setup('address'), 303)
   },
 )
 
@@ -46,10 +51,15 @@ export const showStage = route(
     path: paths.setup(':stage'),
     scope: 'admin',
     duringSetup: true,
-    summary: 'One step of the set-up wizard; `checks` is the report of `jarvis doctor`.',
+    summary:
+      'A screen of the set-up, `address` or `plan`, to which the other steps lead; `checks` is the report of `jarvis doctor`.',
     params: stage,
     query: () =>
-      z.object({ renew: maybe(30).meta({ description: 'The id of the site to renew.' }) }),
+      z.object({
+        renew: maybe(30).meta({ description: 'The id of the site to renew.' }),
+        site: maybe(200).meta({ description: 'The id of a site to add.' }),
+        name: maybe(200).meta({ description: 'The name of that site.' }),
+      }),
     types: ['text/html'],
     outcomes: { 409: 'Another person is setting up.' },
   },
@@ -59,10 +69,11 @@ export const showStage = route(
     if (params.stage === 'checks' && app.config.mode === 'real') return showChecks(c, app)
     const wizard = wizards(app).of(ownerIn(c))
     const stage = stageOf(params.stage)
-    const reached = wizard.reached()
-    // A link to a later step leads to the step that was reached.
-    if (!reached.includes(stage)) return c.redirect(paths.setup(reached.at(-1)), 303)
-    return show(c, app, wizard, stage, query.renew ? { fields: { renew: query.renew } } : {})
+    const screen = screenFor(wizard, stage)
+    if (screen !== stage) return c.redirect(paths.setup(screen), 303)
+    const { renew, site, name = '' } = query
+    if (site) return show(c, app, wizard, screen, { fields: { site, name } })
+    return show(c, app, wizard, screen, renew ? { fields: { renew } } : {})
   },
 )
 
@@ -76,6 +87,7 @@ export const takeStep = route(
       message: 'Only a person who has logged in with a browser can use the set-up.',
       next: 'On the host there is jarvis setup.',
     },
+    limits: { ms: minutes(3) },
     summary: 'Submits one step of the set-up. The fields are those of its page.',
     params: stage,
     // Each step has its own fields, some of them named after nodes and roles.
@@ -108,183 +120,91 @@ const stageOf = (word: string): Stage => {
 
 type Shown = { fault?: AppError | undefined; fields?: Fields | undefined }
 
-const show = (
-  c: Ctx,
-  app: Options,
-  wizard: Wizard,
-  stage: Stage,
-  { fault, fields }: Shown = {},
-) => {
-  const { file } = wizards(app)
-  const model = {
-    stage,
-    reached: wizard.reached(),
-    agreed: wizard.values(),
-    file,
-    hasSharedKey: stage === 'ssh' && wizard.hasSharedKey(),
-    before: wizard.existingFileError(),
-    fault,
-    typed: fields ?? {},
-  }
-  return sendPage(c, app, {
-    ...setupPage(model),
-    ...(fault && { status: statusOf[fault.kind] }),
+type Screen = 'address' | 'plan'
+
+const screenFor = (wizard: Wizard, stage: Stage): Screen =>
+  stage !== 'address' && wizard.openProposal() ? 'plan' : 'address'
+
+const show = (c: Ctx, app: Options, wizard: Wizard, screen: Screen, { fault, fields }: Shown) => {
+  const { proposal, certificate } = wizard.values()
+  const shared = { file: wizards(app).file, before: wizard.existingFileError(), fault }
+  const status = fault ? statusOf[fault.kind] : 200
+  if (screen === 'plan' && proposal && certificate)
+    return sendPage(c, app, {
+      ...planPage({ ...shared, proposal, certificate, typed: fields }),
+      status,
+    })
+  const typed = fields ?? proposal?.form ?? {}
+  const site = typed.site ?? typed.renew
+  const page = addressPage({
+    ...shared,
+    typed,
+    defaults: wizard.defaults(site ? siteNamed(site) : undefined),
+    isFirst: app.config.mode === 'setup',
+    offersDemo: canEnterDemo(app),
+    wasInterrupted: wizard.wasInterrupted(),
   })
+  return sendPage(c, app, { ...page, status })
 }
 
-/** Runs a step and redirects to the next. Errors are shown on the page of the step. */
+/** Runs a step. Its error is shown on the screen where it can be corrected. */
 const answer = async (c: Ctx, app: Options, stage: Stage, fields: Fields) => {
   const owner = ownerIn(c)
-  const all = wizards(app)
   try {
-    const next = await all.runStep(owner, (wizard) => actions[stage]({ c, app, wizard, fields }))
-    if (next) return c.redirect(paths.setup(next), 303)
+    return await wizards(app).runStep(owner, async (wizard) => {
+      if (stage === 'address' && fields.way !== undefined) {
+        await wizard.propose(answersIn(fields))
+        return c.redirect(paths.setup('plan'), 303)
+      }
+      if (stage === 'plan' && fields.plan !== undefined)
+        return finish(c, app, await acceptPlan(c, app, wizard, fields))
+      const next = await singleSteps[stage]({ c, app, wizard, fields })
+      return next
+        ? c.redirect(paths.setup(next), 303)
+        : finish(c, app, { nodes: [], ssh: [], missing: [] })
+    })
   } catch (thrown) {
     const fault = toAppError(thrown)
     if (fault.kind === 'broken' || fault.kind === 'busy') throw thrown
-    const wizard = all.of(owner)
-    const reached = wizard.reached()
-    const where = reached.includes(stage) ? stage : reached.at(-1)!
-    return show(c, app, wizard, where, { fault, fields })
+    const wizard = wizards(app).of(owner)
+    const screen = screenFor(wizard, stage)
+    // An expired plan still names its site, so that the next attempt cannot replace another one.
+    const typed = screen === stage ? fields : (wizard.values().proposal?.form ?? fields)
+    return show(c, app, wizard, screen, { fault, fields: typed })
   }
-  all.end(owner)
-  const willStart = app.restart !== undefined
-  // A header, because this page has no script and no meta element.
-  if (willStart) c.header('Refresh', `3; url=${paths.hud()}`)
+}
+
+const acceptPlan = async (
+  c: Ctx,
+  app: Options,
+  wizard: Wizard,
+  fields: Fields,
+): Promise<Shortfalls> => {
+  const proposal = wizard.openProposal()
+  if (!proposal)
+    throw new AppError('conflict', 'That plan is no longer open.', {
+      next: 'Jarvis forgets the password when it restarts, and after 30 minutes. Enter the login again.',
+    })
+  demandIdle(app)
+  const consents = ['ssh', 'crashEvidence', 'keepCopies'].filter((name) => fields[name] === 'yes')
+  const shortfalls = await wizard.accept({
+    plan: fields.plan ?? '',
+    by: ownerIn(c),
+    otp: fields.otp?.trim() || undefined,
+    tokens: proposal.user ? undefined : tokensIn(fields),
+    withSsh: consents.includes('ssh'),
+    crashEvidence: consents.includes('crashEvidence'),
+    onCommands: (steps, isDone) => recordCommands(c, app, wizard, steps, isDone),
+  })
+  if (consents.includes('keepCopies')) app.sites.home.changes.copies.setOn(true)
+  recordWrite(c, app, wizard, consents)
+  return shortfalls
+}
+
+const finish = (c: Ctx, app: Options, shortfalls: Shortfalls) => {
+  wizards(app).end(ownerIn(c))
   app.restart?.()
-  return sendPage(c, app, writtenPage({ file: all.file, willStart }))
+  const isComplete = Object.values(shortfalls).every((list) => list.length === 0)
+  if (isComplete && app.restart) return sendRestarting(c, app, 'The configuration is saved.')
+  return sendPage(c, app, savedPage(shortfalls, app.restart !== undefined))
 }
-
-type Action = (it: {
-  c: Ctx
-  app: Options
-  wizard: Wizard
-  fields: Fields
-}) => Promise<Stage | undefined>
-
-const actions: Record<Stage, Action> = {
-  async address({ wizard, fields }) {
-    await wizard.readCertificate(fields.address ?? '', targetIn(fields))
-    return 'certificate'
-  },
-  async certificate({ wizard, fields }) {
-    if (fields.agree !== 'yes')
-      throw new AppError(
-        'invalid',
-        'The set-up continues only after you have confirmed the fingerprint.',
-        {
-          next: 'Compare the two, then tick the box. If they differ, somebody may be in between.',
-        },
-      )
-    wizard.confirmCertificate(fields.fingerprint ?? '')
-    return 'access'
-  },
-  async access({ wizard, fields }) {
-    const request = requestIn(fields)
-    if (fields.way === 'hand') wizard.planByHand(fields.release === '8' ? 8 : 9, request)
-    else await wizard.logIn(loginIn(fields), request)
-    return 'plan'
-  },
-  async plan({ c, app, wizard, fields }) {
-    if (fields.way === 'do') {
-      const lines = wizard.values().steps?.map((s) => s.command) ?? []
-      const details = { lines: lines.join('\n'), ...siteOf(wizard) }
-      try {
-        await wizard.applyPlan()
-        record(c, app, 'setup.carry-out', 'done', details)
-      } catch (error) {
-        record(c, app, 'setup.carry-out', 'refused', details)
-        throw error
-      }
-    } else await wizard.useTokens(tokensFrom(given(fields)))
-    return 'check'
-  },
-  async check({ wizard, fields }) {
-    if (fields.way === 'again') await wizard.check()
-    else await wizard.findNodes()
-    return fields.way === 'again' ? 'check' : 'nodes'
-  },
-  async nodes({ wizard, fields }) {
-    const names = wizard.values().cluster?.nodes.map((n) => n.name) ?? []
-    const edit = (name: string) => ({
-      address: (fields[`address.${name}`] ?? '').trim(),
-      aliases: words(fields[`aliases.${name}`]),
-      mac: (fields[`mac.${name}`] ?? '').trim(),
-    })
-    await wizard.editNodes(new Map(names.map((name) => [name, edit(name)])))
-    return 'ssh'
-  },
-  async ssh({ wizard, fields }) {
-    const { way, keyFile = '', user = 'root', port = '22' } = fields
-    if (way === 'none') wizard.withoutSsh()
-    else if (way === 'agree')
-      await wizard.confirmHostKeys(ticked(fields), Boolean(fields.crashEvidence))
-    else {
-      if (way === 'file' && keyFile.trim() === '')
-        throw new AppError('invalid', 'Which file?', {
-          next: 'Name a key, or let Jarvis create one.',
-        })
-      const before = way === 'again' ? wizard.values().ssh?.keyFile : undefined
-      const named = way === 'file' ? keyFile.trim() : before
-      await wizard.chooseSshKey(named, loginFrom(user.trim(), port.trim()))
-      return 'ssh'
-    }
-    return 'write'
-  },
-  async write({ c, app, wizard, fields }) {
-    const by = ownerIn(c)
-    const keys = [...(wizard.values().ssh?.confirmed ?? [])].map(
-      ([n, k]) => `${n} ${k.fingerprint}`,
-    )
-    const { site } = wizard.values()
-    if (site) demandIdle(app)
-    wizard.write({ overwrite: fields.overwrite === 'yes', by })
-    record(c, app, site?.isNew ? 'site.add' : 'setup.write', 'done', {
-      ...siteOf(wizard),
-      file: wizards(app).file,
-      ...(keys.length > 0 && { hostKeys: keys.join(', ') }),
-    })
-    return undefined
-  },
-}
-
-/** Every address form names its site, so that a forgotten or expired wizard cannot change another. */
-const targetIn = ({ site, name, renew }: Fields): Target | undefined => {
-  if (site !== undefined) return { ...labelFrom(site, name), isNew: true }
-  return renew && renew !== DEFAULT_SITE ? { ...labelFrom(renew), isNew: false } : undefined
-}
-
-const siteOf = (wizard: Wizard): { site?: string } => {
-  const { site } = wizard.values()
-  return site ? { site: site.id ?? DEFAULT_SITE } : {}
-}
-
-/** `agree.pve` = the fingerprint that was shown beside the check box. */
-const ticked = (fields: Fields) =>
-  new Map(
-    Object.entries(fields).flatMap(([name, value]): [string, string][] =>
-      name.startsWith('agree.') && value ? [[name.slice('agree.'.length), value]] : [],
-    ),
-  )
-
-const words = (text: string | undefined) => (text ?? '').split(/[,\s]+/).filter(Boolean)
-
-const requestIn = (fields: Fields) => ({
-  roles: rolesFrom(roles.filter((role) => fields[`role.${role}`] === 'yes')),
-  places: placesFrom(fields.pool?.trim(), words(fields.storages)),
-})
-
-const loginIn = ({ user = '', password = '', otp = '' }: Fields) => {
-  if (password === '')
-    throw new AppError('invalid', 'The password is missing.', {
-      next: 'Enter it, or choose to run the commands yourself.',
-    })
-  return { user: user.trim() || 'root@pam', password, otp: otp.trim() || undefined }
-}
-
-const given = (fields: Fields) =>
-  roles.map((role) => ({
-    role,
-    id: (fields[`id.${role}`] ?? '').trim(),
-    secret: (fields[`secret.${role}`] ?? '').trim(),
-  }))

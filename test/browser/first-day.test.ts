@@ -47,7 +47,7 @@ day('what was noticed shows whole rows only, as many as fit', async ({ page }) =
 
 day('the overview leads to alerts until a channel exists', async ({ page, jarvis }) => {
   const offered = () => page.locator('#to-connect li a:visible').allTextContents()
-  assert.equal(await offered(), ['Set up alerts', 'Connect SSH'])
+  assert.equal(await offered(), ['Set up alerts', 'See proposed checks', 'Connect SSH'])
   await page.request.post(jarvis.url + paths.alerts(), {
     headers: { origin: jarvis.url },
     form: {
@@ -59,7 +59,7 @@ day('the overview leads to alerts until a channel exists', async ({ page, jarvis
     },
   })
   await page.reload()
-  assert.equal(await offered(), ['Connect SSH'])
+  assert.equal(await offered(), ['See proposed checks', 'Connect SSH'])
 })
 
 day('on a phone a sign stays beside its words, and the next step comes first', async (t) => {

@@ -1,4 +1,5 @@
 /** A person adds a second cluster in the settings and removes it again; the server restarts in place. */
+
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
@@ -10,6 +11,7 @@ import { silentLog } from '../../lib/base/log.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { loadConfig } from '../../lib/config/config.ts'
 import { root, withFolder } from '../cli/driver.ts'
+import { closedAddress } from '../cli/servers.ts'
 import { CHEAP } from '../support/auth-site.ts'
 import { alice } from '../support/cast.ts'
 import { until } from '../support/until.ts'
@@ -69,12 +71,12 @@ sites('add and remove', ({ browser, home, berlin }) =>
     const logIn = async (id: string, { nodes }: Lab, node: number) => {
       await open()
       await page.fill('#new-site', id)
-      await page.fill('#new-site-address', nodes[node]!.address)
-      await click('Show its certificate')
-      await page.check('[name=agree]')
-      await click('Trust this certificate')
+      await click('Continue')
+      await page.fill('#address', nodes[node]!.address)
       await page.fill('#password', LAB_PASSWORD)
-      await click('Log in and show the commands')
+      await page.getByText('More options').click()
+      await page.fill('#sshPort', (await closedAddress()).split(':')[1]!)
+      await click('Show the plan')
     }
     try {
       await page.request.post(`${jarvis.url}/welcome`, {
@@ -87,13 +89,12 @@ sites('add and remove', ({ browser, home, berlin }) =>
       renameSync(`${file}.away`, file)
 
       await logIn('twice', home, 1)
+      await click('Accept and connect')
       await sees('already connected as the site default')
 
       await logIn('berlin', berlin, 0)
       await sees('Adding the site berlin')
-      for (const step of ['Run commands', 'Discover nodes']) await click(step)
-      await page.getByRole('button', { name: 'Continue', exact: true }).click()
-      for (const step of ['Continue without SSH', 'Save and start']) await click(step)
+      await click('Accept and connect')
       await sees('The configuration is saved.')
       assert.ok(readFileSync(file, 'utf8').startsWith(configOf(home)))
       assert.ok(existsSync(join(folder, 'secrets/berlin-audit')))

@@ -248,23 +248,13 @@ const setup: Screen[] = [
   screen('setup-address', '/setup/:stage', (visit) =>
     steps(post('/welcome', { code: visit.welcomeCode!, ...alice }), '/setup/address')(visit),
   ),
-  wizardStep('address', 'certificate', ({ lab }) => ({ address: lab!.nodes[0]!.address })),
-  wizardStep('certificate', 'access', ({ lab }) => ({
-    fingerprint: lab!.fingerprints[lab!.nodes[0]!.name]!,
-    agree: 'yes',
-  })),
-  wizardStep('access', 'plan', () => ({
+  wizardStep('address', 'plan', ({ lab }) => ({
+    address: lab!.nodes[0]!.address,
+    sshPort: String(lab!.ssh?.hosts[0]?.port ?? 9),
     'role.operate': 'yes',
     way: 'password',
-    user: 'root@pam',
     password: LAB_PASSWORD,
   })),
-  wizardStep('plan', 'check', () => ({ way: 'do' })),
-  wizardStep('check', 'nodes', () => ({ way: 'on' })),
-  wizardStep('nodes', 'ssh', ({ lab }) =>
-    Object.fromEntries(lab!.nodes.map(({ name, address }) => [`address.${name}`, address])),
-  ),
-  wizardStep('ssh', 'write', () => ({ way: 'none' })),
 ]
 
 export const scenes: Scene[] = [

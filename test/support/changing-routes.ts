@@ -146,6 +146,6 @@ export const exceptions: Record<string, string> = {
     /guests/:vmid/console/ticket /claude/login`,
   'opens only to the token of a run, which ends with the run': `
     /claude/relay/v1/messages /claude/relay/v1/messages/count_tokens`,
-  'only before a cluster is connected': '/setup/:stage',
+  'only before a cluster is connected': '/setup/:stage /setup/demo',
   'only in demo mode': '/lab/scenarios/:name',
 }

@@ -42,4 +42,5 @@ const codeField = (code: string) =>
   code
     ? html`<input type="hidden" name="code" value="${code}">`
     : html`<div class="field mono"><label for="code">Setup code from the console</label><input id="code" name="code"
-  autocomplete="off" spellcheck="false" required></div>`
+  autocomplete="off" spellcheck="false" required aria-describedby="code-hint"><p class="hint" id="code-hint">The code proves that this server is yours.
+  It is in the link that Jarvis prints at each start: see <code>docker compose logs</code> or <code>journalctl -u jarvis</code>.</p></div>`

@@ -6,9 +6,19 @@ import { panel } from '../components/panel.ts'
 import type { Html } from '../layout.ts'
 
 const parts = {
-  alerts: { lack: 'No alerts configured.', text: 'Set up alerts', href: paths.alerts() },
+  cluster: {
+    lack: 'This cluster is simulated.',
+    text: 'Connect your cluster',
+    href: paths.setup(),
+  },
+  alerts: { lack: 'No alert reaches you yet.', text: 'Set up alerts', href: paths.alerts() },
+  checks: {
+    lack: 'No service is checked yet.',
+    text: 'See proposed checks',
+    href: paths.services(),
+  },
   ssh: {
-    lack: 'No SSH key for terminals and logs.',
+    lack: 'Most repairs, updates and terminals need SSH.',
     text: 'Connect SSH',
     href: paths.sshSettings(),
   },
@@ -20,7 +30,7 @@ export const stillToConnect = (missing: readonly MissingPart[], now: number): Ht
   panel({
     id: 'to-connect',
     title: 'Finish setup',
-    count: 'shown on your first day',
+    count: missing.includes('cluster') ? '' : 'shown on your first day',
     action: html`<a href="${paths.tour()}">Take the tour</a>`,
     state: 'fresh',
     now,

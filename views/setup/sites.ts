@@ -61,12 +61,11 @@ ${field({ id: `confirm-${id}`, name: 'confirm', label: `Type ${id} to confirm`, 
 <div class="steps">${button({ text: 'Remove the site', kind: 'danger' })}</div>
 </form></details>`
 
-const addForm = html`<form class="fields" method="post" action="${paths.setup('address')}">
+const addForm = html`<form class="fields" method="get" action="${paths.setup('address')}">
 <p>A site is a cluster or a standalone host.</p>
 ${field({ id: 'new-site', name: 'site', label: 'ID', mono: true, required: true, autocomplete: 'off', hint: 'Lowercase letters, digits and hyphens. Guest 303 of the site berlin is berlin:303.' })}
 ${field({ id: 'new-site-name', name: 'name', label: 'Name (optional)', autocomplete: 'off' })}
-${field({ id: 'new-site-address', name: 'address', label: 'Address of any node', mono: true, required: true, autocomplete: 'off', hint: 'Host or host:port. The default port is 8006.' })}
-<div class="steps">${button({ text: 'Show its certificate', kind: 'primary' })}</div>
+<div class="steps">${button({ text: 'Continue', kind: 'primary' })}</div>
 </form>`
 
 export type SiteRemoved = { id: string; notes: string[]; willRestart: boolean }

@@ -34,8 +34,8 @@ export const sshPage = (m: SshPage): PageBody => ({
 </div>`,
 })
 
-const about = html`<p>Terminals, temperatures, commands and environments need SSH.</p>
-<p class="note">Jarvis logs in with a key and never asks for the password of a node. It trusts only host keys that you have confirmed.</p>`
+const about = html`<p>Jarvis needs SSH to find out why a service is down, for most repairs, and for updates, temperatures and terminals.</p>
+<p class="note">Jarvis logs in with a key and stores no password of a node. It trusts only host keys that you have confirmed, or that a confirmed node has on record for its cluster.</p>`
 
 const form = (
   m: SshPage,

@@ -5,7 +5,7 @@ import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { TokenRole } from '../../lib/proxmox/types.ts'
 import type { Finding } from '../../lib/setup/doctor/finding.ts'
-import { linkButton } from '../components/button.ts'
+import { button, linkButton } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
@@ -51,7 +51,7 @@ ${m.tokens.map(({ id, roles }) => html`<li><code>${shown(id)}</code> for ${roles
 </ul>
 </section>
 <p>${linkButton({ text: 'Run all checks', href: paths.setup('checks') })}</p>
-<p>For new tokens or another node, run the wizard again. Nothing changes before the last step, and the old file is kept.
+<p>For new tokens or another node, run the wizard again. Nothing changes until you accept its plan, and the old file is kept.
 Add further clusters under <a href="${paths.sites()}">Sites</a>.</p>
 <p>${linkButton({ text: 'Run the wizard', href: paths.renewSite(DEFAULT_SITE) })} ${linkButton({ text: 'Restore a backup', href: paths.setup('restore') })}</p>`,
 })
@@ -86,13 +86,22 @@ const severities = { ok: 'good', warn: 'warn', bad: 'crit' }
 export const lines = (text: string): Html[] =>
   text.split('\n').map((line, i) => html`${i > 0 ? html`<br>` : ''}${shown(line, '')}`)
 
-export const connectPage = (): Page => ({
+const leaveDemoForm = html`<section class="setup">
+<h1>Connect your cluster</h1>
+<p>This ends the demo and opens the set-up. You keep your login. The demo’s history and settings stay apart from those of your cluster.</p>
+<form method="post" action="${paths.setup('demo')}">
+<p>${button({ text: 'Leave the demo', kind: 'primary', name: 'demo', value: 'leave' })}</p>
+</form>
+</section>`
+
+export const connectPage = (canLeaveDemo: boolean): Page => ({
   title: 'Set-up',
-  body: html`<h1>Connect your cluster</h1>
+  body: canLeaveDemo
+    ? leaveDemoForm
+    : html`<h1>Connect your cluster</h1>
 <p>This is demo mode: the cluster on these pages is simulated. Three steps connect your own cluster. Its data is kept apart from the demo.</p>
 <ol>
-<li>Stop the server and run <code>./jarvis setup</code> in its folder. To use the browser instead, start the server with <code>JARVIS_SETUP=1</code>;
-do this in a container.</li>
+<li>Stop the server and run <code>./jarvis setup</code> in its folder. To use the browser instead, start the server with <code>JARVIS_SETUP=1</code>.</li>
 <li>Enter the address of any node, confirm its certificate, and enter the root password, which is used once.
 Jarvis shows every command before it runs it in Proxmox.</li>
 <li>Start the server again: <code>npm start</code>. It now uses your cluster. <code>JARVIS_LAB=1</code> brings demo mode back.</li>

@@ -2,11 +2,14 @@
  * Allows one set-up session at a time: two would replace each other's tokens. A session ends when
  * the file is written, or after 30 minutes without a step.
  */
+
 import { minutes } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { duration } from '../../base/format.ts'
 import type { SiteId } from '../../base/sites.ts'
+import type { Config } from '../../config/config.ts'
 import { createHostKeys } from '../../ssh/host-keys.ts'
+import { enterDemo, leaveDemo } from '../demo.ts'
 import { forgetHostKeys, type RemovedSite, removeSite } from '../site-file.ts'
 import type { WizardOptions } from './state.ts'
 import { createWizard, type Wizard } from './wizard.ts'
@@ -25,6 +28,8 @@ export type WizardLock = {
   runStep<T>(owner: string, work: (wizard: Wizard) => T | Promise<T>): Promise<T>
   /** Takes a site out of the file, with its secrets and host keys. */
   removeSite(id: SiteId): RemovedSite
+  /** Prepares a restart into the demo, or out of it. Throws `busy` while a step is running. */
+  switchDemo(config: Config, owner: string): Promise<void>
   /** Ends the session of this operator. */
   end(owner: string): void
   close(): void
@@ -85,6 +90,12 @@ export const createWizardLock = (options: WizardOptions): WizardLock => {
       const removed = removeSite(options, id)
       forgetHostKeys(createHostKeys(options), removed.site)
       return removed
+    },
+    switchDemo(config, owner) {
+      const change = config.mode === 'lab' ? leaveDemo : enterDemo
+      if (active?.busy)
+        throw new AppError('busy', `${active.owner} is in the middle of the set-up.`)
+      return change({ config, db: options.db }, owner)
     },
     end: (owner) => {
       if (active?.owner === owner) close()

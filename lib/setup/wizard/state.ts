@@ -1,4 +1,5 @@
 /** State of a running set-up wizard: confirmed values, and the login while it is needed. */
+
 import type { Clock } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import type { Environment } from '../../config/config.ts'
@@ -14,7 +15,9 @@ import type { Step } from '../plan.ts'
 import type { Places } from '../rights.ts'
 import type { SshSetup } from '../ssh-key.ts'
 import type { Missing } from '../verify-token.ts'
+import type { Proposal } from './proposal.ts'
 
+/** Only `address` and `plan` have a screen. Scripts can still post each step by itself. */
 export const stages = [
   'address',
   'certificate',
@@ -35,6 +38,10 @@ export type Target = SiteLabel & { isNew: boolean }
 export type WizardValues = {
   /** Undefined: the site without an id, whether it exists or not. */
   site?: Target | undefined
+  proposal?: Proposal
+  /** The password waits here until the plan is accepted or the session ends. No view gets it. */
+  password?: string | undefined
+  timeZone?: string | undefined
   address?: string
   certificate?: Learned
   /** The operator has confirmed the certificate. */
@@ -136,16 +143,4 @@ export const createWizardState = (options: WizardOptions): WizardState => {
       values = {}
     },
   }
-}
-
-/** The step to do next. */
-export const stageOf = (values: WizardValues): Stage => {
-  const { certificate, trusted, steps, tokens, cluster, reviewed, sshDone } = values
-  if (!certificate) return 'address'
-  if (!trusted) return 'certificate'
-  if (!steps) return 'access'
-  if (!tokens) return 'plan'
-  if (!cluster) return 'check'
-  if (!reviewed) return 'nodes'
-  return sshDone ? 'write' : 'ssh'
 }

@@ -52,7 +52,7 @@ const configFor = (at: SiteFile, site: Target | undefined): Config | undefined =
 const configIn = (state: WizardState) => configFor(state.options, state.values().site)
 
 /** Protections and approvals belong to an id, so another cluster must not take it over by mistake. */
-const demandRightCluster = (state: WizardState, found: FoundCluster): void => {
+export const demandRightCluster = (state: WizardState, found: FoundCluster): void => {
   const sites = configIn(state)?.clusters ?? []
   const id = state.values().site?.id
   demandNotConnected(sites, id, found)
@@ -248,14 +248,6 @@ export const sshSteps = (state: WizardState) => {
   }
   const shared = () => sharedIdentity(configIn(state), state.values().site?.id)
   return {
-    /** A file that has become invalid is reported by the next step. */
-    hasSharedKey() {
-      try {
-        return shared() !== undefined
-      } catch {
-        return false
-      }
-    },
     /** Uses the key in a file, or creates one, and reads the host key of each node. */
     async chooseSshKey(named: string | undefined, login: SshLogin) {
       const all = reviewedNodes()
@@ -323,8 +315,9 @@ export const fileSteps = (state: WizardState, storeHostKeys: (by: string) => voi
     /** `by`: who confirmed the host keys. */
     write({ overwrite, by }: { overwrite: boolean; by: string }) {
       state.require('sshDone')
-      const { ssh, site } = state.values()
+      const { ssh, site, timeZone } = state.values()
       const draft = {
+        timeZone,
         site: site && { id: site.id, name: site.name },
         cluster: state.require('cluster'),
         tokens: state.require('tokens'),

@@ -1,10 +1,13 @@
 /**
- * The set-up wizard. Each step needs the one before. Results are kept in memory on the server, so
- * that they survive a closed browser. The root password is never kept; a login ends when its work
- * is done.
+ * The set-up wizard. Its answers are kept in memory on the server, so that they survive a closed
+ * browser. The root password is never written anywhere.
  */
-import { createWizardState, type Stage, stageOf, stages, type WizardOptions } from './state.ts'
+import type { SiteId } from '../../base/sites.ts'
+import { type Acceptance, accept } from './accept.ts'
+import { type Answers, type Proposal, propose, readDefaults } from './proposal.ts'
+import { createWizardState, type WizardOptions } from './state.ts'
 import { accessSteps, fileSteps, nodeSteps, sshSteps, tokenSteps } from './steps.ts'
+import { readUnfinished } from './unfinished.ts'
 
 export type Wizard = ReturnType<typeof createWizard>
 
@@ -13,8 +16,15 @@ export const createWizard = (options: WizardOptions) => {
   const { storeHostKeys, ...ssh } = sshSteps(state)
   return {
     values: () => state.values(),
-    /** The stages that can be shown; the last one is the current one. */
-    reached: (): Stage[] => stages.slice(0, stages.indexOf(stageOf(state.values())) + 1),
+    propose: (answers: Answers) => propose(state, answers),
+    /** A plan whose password was refused cannot be accepted. */
+    openProposal(): Proposal | undefined {
+      const { proposal, password } = state.values()
+      return proposal?.user && !password ? undefined : proposal
+    },
+    accept: (acceptance: Acceptance) => accept(state, acceptance),
+    defaults: (site: SiteId) => readDefaults(options, site),
+    wasInterrupted: (): boolean => readUnfinished(options) !== undefined,
     ...accessSteps(state),
     ...tokenSteps(state),
     ...nodeSteps(state),

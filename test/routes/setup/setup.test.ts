@@ -1,90 +1,26 @@
-/** The set-up in the browser against the lab, through the real server: forms, redirects, the file. */
+/** The set-up as a script posts it, step by step. screens.test.ts goes through its screens. */
+
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { callServer } from '../../../cli/socket.ts'
-import { startJarvis } from '../../../jarvis.ts'
 import type { Lab } from '../../../lab/lab.ts'
 import { LAB_PASSWORD } from '../../../lab/proxmox/access.ts'
-import { systemClock } from '../../../lib/base/clock.ts'
-import { createLog } from '../../../lib/base/log.ts'
-import { loadConfig } from '../../../lib/config/config.ts'
 import { openDb } from '../../../lib/db/db.ts'
 import { demandNode } from '../../../lib/setup/address.ts'
-import { launch, root, withFolder } from '../../cli/driver.ts'
+import { launch, withFolder } from '../../cli/driver.ts'
 import { closedAddress, startPromptLab } from '../../cli/servers.ts'
-import { CHEAP } from '../../support/auth-site.ts'
 import { alice, bob } from '../../support/cast.ts'
 import { openSite } from '../../support/site.ts'
 import { until } from '../../support/until.ts'
+import { type Browser, browser, envOf, pageWith, welcome, withSetup } from './visitor.ts'
 
 const setup = suite<{ lab: Lab }>('setup in the browser')
 setup.before(async (t) => {
   t.lab = await startPromptLab()
 })
 setup.after((t) => t.lab.stop())
-
-/** A browser without JavaScript: cookies, its own Origin, redirects are not followed. */
-const browser = (base: string) => {
-  let cookie = ''
-  const ask = async (path: string, form?: Record<string, string>, headers = {}) => {
-    const r = await fetch(base + path, {
-      redirect: 'manual',
-      headers: { accept: 'text/html', cookie, ...(form && { origin: base }), ...headers },
-      ...(form && { method: 'POST', body: new URLSearchParams(form) }),
-    })
-    const set = r.headers.getSetCookie().find((line) => line.startsWith('jv_session='))
-    if (set) cookie = set.split(';')[0]!
-    return {
-      status: r.status,
-      to: r.headers.get('location'),
-      text: await r.text(),
-      head: r.headers,
-    }
-  }
-  return { ask }
-}
-type Browser = ReturnType<typeof browser>
-
-const envOf = (folder: string) => ({
-  JARVIS_SETUP: '1',
-  JARVIS_CONFIG: join(folder, 'jarvis.yaml'),
-  JARVIS_DATA: join(folder, 'data'),
-  JARVIS_HOST: '127.0.0.1',
-  JARVIS_PORT: '0',
-})
-
-/** Starts a server in set-up mode with the account of alice. */
-const withSetup = (
-  work: (it: Browser & { folder: string; file: string; url: string; log: string[] }) => unknown,
-) =>
-  withFolder(async (folder) => {
-    const env = envOf(folder)
-    const lines: string[] = []
-    const log = createLog(systemClock, { least: 'debug', write: (line) => void lines.push(line) })
-    const reload = () => loadConfig({ root, env })
-    const jarvis = await startJarvis({
-      passwordCost: CHEAP,
-      config: reload(),
-      log,
-      version: '0',
-      reload,
-    })
-    try {
-      const alices = browser(jarvis.url)
-      await welcome(alices, jarvis.welcomeCode!)
-      await work({ ...alices, folder, file: env.JARVIS_CONFIG, url: jarvis.url, log: lines })
-    } finally {
-      await jarvis.stop()
-    }
-  })
-
-const welcome = async ({ ask }: Browser, code: string) => {
-  const { password, name } = alice
-  const r = await ask('/welcome', { code, name, password, again: password })
-  assert.is(r.status, 303, r.text)
-}
 
 const at = ({ nodes }: Lab, name = 'pve') => nodes.find((n) => n.name === name)!.address
 
@@ -106,21 +42,8 @@ const nodesAndFile = async ({ ask }: Browser, lab: Lab, change: Record<string, s
   for (const { name, address } of lab.nodes) fields[`address.${name}`] = address
   const reviewed = await ask('/setup/nodes', { ...fields, ...change })
   assert.is(reviewed.to, '/setup/ssh', reviewed.text)
-  assert.is((await ask('/setup/write')).to, '/setup/ssh', 'SSH is not skipped unsaid')
   const without = await ask('/setup/ssh', { way: 'none' })
   assert.is(without.to, '/setup/write', without.text)
-  return ask('/setup/write')
-}
-
-/** Reloads until the page matches; the restart in place takes a moment. */
-const pageWith = async ({ ask }: Browser, path: string, pattern: RegExp): Promise<string> => {
-  let text = ''
-  await until(async () => {
-    const r = await ask(path).catch(() => undefined)
-    text = r?.text ?? ''
-    return r?.status === 200 && pattern.test(text)
-  }, `${path} says ${pattern}`)
-  return text
 }
 
 setup('during the set-up every page except the login redirects to it', () =>
@@ -142,30 +65,19 @@ setup('during the set-up every page except the login redirects to it', () =>
 setup('with the root password: the file is written, and the server restarts in place', (t) =>
   withSetup(async ({ ask, file, log, folder }) => {
     const me = { ask }
-    const met = await ask('/setup/address', { address: at(t.lab) })
-    const shown = await ask(met.to!)
-    assert.match(shown.text, t.lab.fingerprints.pve!)
-    assert.match(shown.text, 'pvenode cert info')
+    await ask('/setup/address', { address: at(t.lab) })
     const unsaid = await ask('/setup/certificate', { fingerprint: t.lab.fingerprints.pve! })
     assert.is(unsaid.status, 422)
     assert.match(unsaid.text, 'only after you have confirmed')
     await meet(me, t.lab)
-    assert.is((await ask('/setup/write')).to, '/setup/access')
 
     const planned = await ask('/setup/access', { ...usual, password: LAB_PASSWORD })
     assert.is(planned.to, '/setup/plan', planned.text)
-    const plan = await ask('/setup/plan')
-    assert.match(plan.text, 'pveum user token add jarvis-audit@pve jarvis --privsep 0')
-    assert.match(plan.text, 'Run commands')
     assert.is((await ask('/setup/plan', { way: 'do' })).to, '/setup/check')
-    const checked = await ask('/setup/check')
-    assert.match(checked.text, 'Has all permissions for audit.')
-    assert.match(checked.text, 'Has all permissions for operate.')
-    const last = await nodesAndFile(me, t.lab, {
+    await nodesAndFile(me, t.lab, {
       'aliases.pve': 'master, boss',
       'mac.pve': 'bc:24:11:2e:5f:01',
     })
-    assert.match(last.text, 'mode 0600')
     assert.not.ok(existsSync(file))
     const done = await ask('/setup/write', {})
     assert.is(done.status, 200, done.text)
@@ -189,20 +101,17 @@ setup('with the root password: the file is written, and the server restarts in p
     assert.is(secrets.length, 3)
     const db = readdirSync(join(folder, 'data')).map((f) => join(folder, 'data', f))
     const stored = db.filter((f) => statSync(f).isFile()).map((f) => readFileSync(f, 'latin1'))
-    const pages = [plan, checked, last, done, settled, checks].map((p) => p.text)
+    const pages = [done, settled, checks].map((p) => p.text)
     for (const secret of secrets)
       for (const place of [...pages, log.join('\n'), ...stored]) assert.not.match(place, secret)
   }),
 )
 
-setup('manually: commands are listed, pasted tokens checked, mistakes returned', (t) =>
+setup('pasted tokens are checked, and mistakes returned', (t) =>
   withSetup(async ({ ask, file }) => {
     const me = { ask }
     await meet(me, t.lab)
     await ask('/setup/access', { 'role.operate': 'yes', way: 'hand', release: '8' })
-    const plan = await ask('/setup/plan')
-    assert.match(plan.text, 'pveum role add JarvisOperate --privs')
-    assert.not.match(plan.text, 'Run commands')
     const { audit, operate } = t.lab.tokens
     const tokens = { way: 'tokens', 'id.audit': audit.id, 'id.operate': operate.id }
     const none = await ask('/setup/plan', { ...tokens, 'secret.audit': '' })
@@ -211,26 +120,20 @@ setup('manually: commands are listed, pasted tokens checked, mistakes returned',
     const wrong = await ask('/setup/plan', { ...tokens, 'secret.audit': '0-0-0' })
     assert.is(wrong.status, 401)
     assert.not.match(wrong.text, '0-0-0')
-    assert.match(wrong.text, `value="${operate.id}"`)
     const given = { 'secret.audit': audit.secret, 'secret.operate': operate.secret }
     assert.is((await ask('/setup/plan', { ...tokens, ...given })).to, '/setup/check')
-    assert.not.match((await ask('/setup/plan')).text, audit.secret)
     await nodesAndFile(me, t.lab)
     assert.is((await ask('/setup/write', {})).status, 200)
     assert.match(readFileSync(file, 'utf8'), operate.id)
   }),
 )
 
-setup('missing rights of a token are listed with the commands that grant them', (t) =>
+setup('a token that may not read finds no nodes', (t) =>
   withSetup(async ({ ask }) => {
     await meet({ ask }, t.lab)
     await ask('/setup/access', { way: 'hand' })
     const { id, secret } = t.lab.tokens.narrow
     await ask('/setup/plan', { way: 'tokens', 'id.audit': id, 'secret.audit': secret })
-    const report = await ask('/setup/check')
-    assert.match(report.text, 'missing: Sys.Audit on /')
-    assert.match(report.text, 'pveum acl modify /')
-    assert.match(report.text, 'Continue without')
     const blind = await ask('/setup/check', { way: 'on' })
     assert.is(blind.status, 403, blind.text)
     assert.match(blind.text, 'Sys.Audit')
@@ -248,7 +151,6 @@ setup('a wrong password is reported, and is not put back into the form', (t) =>
     assert.match(none.text, 'The password is missing.')
     const odd = { ...usual, 'role.environments': 'yes', storages: 'a;reboot', password: 'x' }
     assert.is((await ask('/setup/access', odd)).status, 422)
-    assert.is((await ask('/setup/plan')).to, '/setup/access')
   }),
 )
 
@@ -269,7 +171,6 @@ setup('a certificate other than the accepted one ends the set-up before a passwo
     const fingerprint = first.fingerprints[name]!
     const stale = await ask('/setup/certificate', { fingerprint, agree: 'yes' })
     assert.is(stale.status, 502)
-    assert.match(stale.text, second.fingerprints[name]!)
     await second.stop()
   }),
 )
@@ -354,20 +255,7 @@ setup('only one person at a time can use the set-up; tokens cannot', (t) =>
     // Alice continues in another browser at the same step.
     const phone = browser(url)
     await phone.ask('/login', { name: alice.name, password: alice.password })
-    assert.is((await phone.ask('/setup/access')).status, 200)
-  }),
-)
-
-setup('an earlier step can be repeated, and the later ones are asked again', (t) =>
-  withSetup(async ({ ask }) => {
-    const me = { ask }
-    await meet(me, t.lab)
-    await ask('/setup/access', { way: 'hand' })
-    const page = await ask('/setup/plan')
-    assert.match(page.text, 'href="/setup/access"')
-    assert.match((await ask('/setup/address')).text, `value="${at(t.lab)}"`)
-    await ask('/setup/address', { address: at(t.lab, 'Home') })
-    assert.is((await ask('/setup/plan')).to, '/setup/certificate')
+    assert.is((await phone.ask('/setup/access', { way: 'hand' })).to, '/setup/plan')
   }),
 )
 
@@ -391,7 +279,7 @@ setup('an existing file is replaced only after consent, and is backed up', (t) =
     // The same wizard changes the file once more, in the running server.
     await pageWith(me, '/setup', /Run the wizard/)
     await meet(me, t.lab, 'agent')
-    assert.match((await ask('/setup/address')).text, 'It does not change before the last step')
+    assert.match((await ask('/setup/address')).text, 'It does not change until you accept the plan')
     await ask('/setup/access', { way: 'hand' })
     await ask('/setup/plan', { way: 'tokens', 'id.audit': id, 'secret.audit': secret })
     await nodesAndFile(me, t.lab)
@@ -449,29 +337,21 @@ setup('SSH: a key is created or reused; host keys are stored only after consent'
       await ask('/setup/access', { ...usual, password: LAB_PASSWORD })
       await ask('/setup/plan', { way: 'do' })
       await ask('/setup/check', { way: 'on' })
-      assert.is((await ask('/setup/ssh')).to, '/setup/nodes')
       const fields = lab.nodes.map(({ name, address }) => [`address.${name}`, address])
       await ask('/setup/nodes', Object.fromEntries(fields))
       const { port, fingerprint } = lab.ssh!.hosts.find((h) => h.name === 'pve')!
       const access = { user: 'root', port: String(port) }
       assert.is((await ask('/setup/ssh', { ...access, way: 'make' })).to, '/setup/ssh')
-      const made = await ask('/setup/ssh')
-      assert.match(made.text, 'restrict,pty ssh-ed25519 ')
-      assert.match(made.text, fingerprint)
       assert.is(statSync(join(folder, 'secrets', 'ssh_key')).mode & 0o777, 0o600)
-      assert.not.match(made.text, 'PRIVATE KEY')
       const forged = { way: 'agree', 'agree.pve': `SHA256:${'A'.repeat(43)}` }
       const refused = await ask('/setup/ssh', forged)
       assert.match(refused.text, 'The confirmed host key of pve is not the one that it showed')
       assert.is((await ask('/setup/ssh', { ...access, port: '0', way: 'make' })).status, 422)
       const stranger = await ask('/setup/ssh', { way: 'agree', 'agree.pve': fingerprint })
       assert.is(stranger.to, '/setup/write')
-      assert.match((await ask('/setup/write')).text, 'refuses the login of root with the key')
       writeFileSync(join(folder, 'id'), lab.ssh!.key, { mode: 0o600 })
       await ask('/setup/ssh', { ...access, way: 'file', keyFile: 'id' })
-      assert.is((await ask('/setup/write')).to, '/setup/ssh', 'another key is agreed to anew')
       await ask('/setup/ssh', { way: 'agree', 'agree.pve': fingerprint })
-      assert.match((await ask('/setup/write')).text, /<strong>pve<\/strong> accepts the key\./)
       const db = () => openDb(join(folder, 'data', 'jarvis.db'))
       const pins = async () => {
         const open = await db()

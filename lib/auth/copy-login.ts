@@ -1,0 +1,40 @@
+/** Copies an account's password, second factors and sessions into another database of the same version. */
+import type { Db, Value } from '../db/db.ts'
+
+type Row = Record<string, Value>
+
+const TABLES = ['sessions', 'second_factors', 'recovery_codes', 'passkeys', 'unconfirmed_logins']
+
+const insertRow = (db: Db, table: string, row: Row): void => {
+  const columns = Object.keys(row)
+  // libsql returns a blob as an ArrayBuffer, which it cannot bind.
+  const values = Object.values(row).map((value) =>
+    value instanceof ArrayBuffer ? Buffer.from(value) : value,
+  )
+  db.run(
+    `insert into ${table} (${columns.join()}) values (${columns.map(() => '?').join()})`,
+    values,
+  )
+}
+
+/** Replaces the login of an account with the same name. */
+export const copyLogin = (from: Db, to: Db, name: string): void => {
+  const { id, ...account } = from.first<Row>(
+    'select id, name, password, role, created_at, password_at from accounts where name = ?',
+    [name],
+  )!
+  to.tx(() => {
+    to.run(
+      `insert into accounts (name, password, role, created_at, password_at)
+       values (:name, :password, :role, :created_at, :password_at)
+       on conflict (name) do update set password = :password, role = :role, password_at = :password_at`,
+      account,
+    )
+    const copy = to.first<{ id: number }>('select id from accounts where name = ?', [name])!
+    for (const table of TABLES) {
+      to.run(`delete from ${table} where account_id = ?`, [copy.id])
+      for (const row of from.all<Row>(`select * from ${table} where account_id = ?`, [id]))
+        insertRow(to, table, { ...row, account_id: copy.id })
+    }
+  })
+}

@@ -1,0 +1,44 @@
+/** Switches between the set-up and the demo. They have separate databases, so the login is copied. */
+import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { copyLogin } from '../auth/copy-login.ts'
+import { AppError } from '../base/errors.ts'
+import { writePrivateFile } from '../base/private-file.ts'
+import type { Config } from '../config/config.ts'
+import { demoChoiceFile } from '../config/locate.ts'
+import { type Db, openDb } from '../db/db.ts'
+import { lockFolder } from '../db/lock.ts'
+import { migrate, readMigrations } from '../db/migrate.ts'
+
+type Running = { config: Config; db: Db }
+
+export const isChosenDemo = ({ mode, data }: Config): boolean =>
+  mode === 'lab' && existsSync(demoChoiceFile(dirname(data)))
+
+const withDatabase = async (data: string, root: string, work: (db: Db) => void): Promise<void> => {
+  const lock = await lockFolder(data, 'setup')
+  let db: Db | undefined
+  try {
+    db = await openDb(join(data, 'jarvis.db'))
+    migrate(db, readMigrations(join(root, 'migrations')))
+    work(db)
+  } finally {
+    db?.close()
+    lock.release()
+  }
+}
+
+export const enterDemo = async ({ config, db }: Running, account: string): Promise<void> => {
+  await withDatabase(join(config.data, 'lab'), config.root, (demo) => copyLogin(db, demo, account))
+  writePrivateFile(demoChoiceFile(config.data), account)
+}
+
+/** Throws `forbidden` for other accounts: an invitation to the demo gives no rights on the cluster. */
+export const leaveDemo = async ({ config, db }: Running, account: string): Promise<void> => {
+  const data = dirname(config.data)
+  const owner = readFileSync(demoChoiceFile(data), 'utf8')
+  if (owner.toLowerCase() !== account.toLowerCase())
+    throw new AppError('forbidden', `Only ${owner}, who has started the demo, can end it.`)
+  await withDatabase(data, config.root, (own) => copyLogin(db, own, account))
+  rmSync(demoChoiceFile(data))
+}
