@@ -88,6 +88,7 @@ export const bringUpLab = async ({
   writeFileSync(keyFile, lab.ssh?.key ?? '', { mode: 0o600 })
   // Nothing receives a broadcast on loopback, so the packet is passed on directly.
   const wol: Wol = {
+    reaches: () => true,
     wake: async ({ mac }) => {
       lab.wake(mac)
       return { to: 'the lab', port: 9 }

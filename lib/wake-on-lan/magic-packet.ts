@@ -23,11 +23,14 @@ export type WakeOptions = {
 
 export type WolOptions = {
   clock: Clock
+  isContainer?: boolean
   /** The networks of this machine; tests pass their own. */
   networks?: () => NodeJS.Dict<NetworkInterfaceInfo[]>
 }
 
 export type Wol = {
+  /** Whether a broadcast from this machine can reach a host. Routers and the bridge of a container drop it. */
+  reaches(host: string): boolean
   /**
    * Sends the packets; returns where they went. Throws `invalid` for a wrong MAC address,
    * `unreachable` with the reason.
@@ -40,7 +43,13 @@ const REPEATS = 3
 const PAUSE_MS = 100
 const LOCAL_BROADCAST = '255.255.255.255'
 
-export const createWol = ({ clock, networks = networkInterfaces }: WolOptions): Wol => ({
+export const createWol = ({
+  clock,
+  isContainer,
+  networks = networkInterfaces,
+}: WolOptions): Wol => ({
+  // A name or an IPv6 address does not tell the network of its host.
+  reaches: (host) => (isIPv4(host) ? broadcastOf(host, networks()) !== undefined : !isContainer),
   async wake({ mac, address }, { broadcast, port = 9 } = {}) {
     const packet = magicPacket(mac)
     const to = broadcast ?? broadcastOf(address, networks()) ?? LOCAL_BROADCAST

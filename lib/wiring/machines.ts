@@ -66,7 +66,7 @@ export const configuredMachines = (config: Config, clock: Clock): Machines => ({
   ssh: config.ssh,
   containerHosts: config.containers.hosts,
   marks: { self: config.safety.runsIn, roles: config.safety.roles },
-  wol: createWol({ clock }),
+  wol: createWol({ clock, isContainer: config.isContainer }),
   networkCards: networkInterfaces,
   ownContainer: readOwnContainer(config.isContainer),
   resolveHost,

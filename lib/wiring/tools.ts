@@ -1,4 +1,5 @@
 import type { OnStop } from '../base/cleanup.ts'
+import { seconds } from '../base/clock.ts'
 import { tokenFor } from '../config/cluster.ts'
 import { readFileConsent } from '../llm/file-consent.ts'
 import { sshOfSite } from '../sites/site-ssh.ts'
@@ -51,15 +52,20 @@ export const openTools = (
 /** How tools reach a site: by SSH, with the tokens of each role, by wake-on-LAN. */
 const accessTo = (site: Site, { config, machines, ssh, hasSshKey }: ForAccess): ToolSite => {
   const { id, place, proxmox, cluster, macs, containerHosts } = site
+  const shell = hasSshKey ? sshOfSite(ssh, id) : undefined
   return {
     ...{ id, proxmox, cluster, containerHosts },
     changes: site.changes,
-    ssh: hasSshKey ? sshOfSite(ssh, id) : undefined,
+    ssh: shell,
     ownToken: () => tokenFor(place, 'operate')?.id,
     hasRole: (role) => tokenFor(place, role) !== undefined,
     wake: createWaker({
       macs,
       askNode: (node) => proxmox.nodes.wake(node),
+      async runOn(node, command) {
+        const result = await shell?.exec(shell.host(node).name, command, { timeoutMs: seconds(10) })
+        return result?.code === 0
+      },
       wol: machines.wol,
       nodes: place.nodes,
       settings: config.wake,

@@ -283,6 +283,7 @@ const machinesOf = (lab: Lab, folder: string, given: Given, packets: string[]): 
     // Most tests do not concern protection by name.
     safetyDefaults: { level: 4, unmarked: ['guest/302'], ...given.safety },
     wol: {
+      reaches: () => true,
       wake: async ({ mac }) => {
         packets.push(mac.toLowerCase())
         lab.wake(mac)

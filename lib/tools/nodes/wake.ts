@@ -94,7 +94,8 @@ const prepareWake = async (
   if (!names.includes(node)) throw unknownNode(node, names)
   const member = members?.find((m) => m.name === node)
   const mac = wake.macOf(node)
-  const hasHelper = members?.some((m) => m.online && m.name !== node) === true
+  const helpers = (members ?? []).filter((m) => m.online && m.name !== node).map((m) => m.name)
+  const hasHelper = helpers.length > 0
   if (!mac && !hasHelper && !member?.online) throw unknownMac(node)
   return {
     label: node,
@@ -102,15 +103,20 @@ const prepareWake = async (
     fingerprint: `${member?.online ? 'on' : 'off'}|${mac}`,
     plan: {
       before: `${node} is ${member?.online ? 'online' : members ? 'offline' : 'in an unknown state'}.`,
-      calls: [mac ? `Wake-on-LAN packets to ${mac}` : `POST /nodes/${node}/wakeonlan`],
+      calls: [
+        mac
+          ? `Wake-on-LAN packets to ${mac}${hasHelper ? ', also through a running node' : ''}`
+          : `POST /nodes/${node}/wakeonlan`,
+      ],
       expected: `${node} is online.`,
       isHarmless: true,
       undo: 'shut the node down again',
     },
     whyNot: member?.online ? `${node} is already online.` : undefined,
     async run(signals) {
-      if (mac) await wake.send(node, member?.ip)
-      else await sendThroughCluster(wake, node)
+      if (!mac) await sendThroughCluster(wake, node)
+      else if (!(await wake.send(node, member?.ip, helpers, signals.stopped)))
+        throw outOfReach(node)
       return {
         outcome: waitUntilOnline(context, node, context.clock.now(), signals),
       }
@@ -169,6 +175,15 @@ const unknownNode = (node: string, names: string[]) => {
     similar === undefined ? undefined : `Did you mean ${clean(similar)}?`,
   )
 }
+
+/** A node that comes back after this was switched on by somebody else, so the action does not wait for it. */
+const outOfReach = (node: string) =>
+  refusal(
+    'reach',
+    'conflict',
+    `Jarvis is not in the network of ${node}, and no running node could send the wake packet for it.`,
+    'Switch the node on by hand. For the next time, connect SSH so that another node can send it, or give a container the network of its host.',
+  )
 
 const unknownMac = (node: string) =>
   refusal(

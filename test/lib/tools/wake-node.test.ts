@@ -32,7 +32,12 @@ const open = async () => {
     throw error
   })
   /** The nodes that are online; undefined = the cluster does not answer. */
-  const world = { on: ['pve'] as string[] | undefined, quorate: true }
+  const world = { on: ['pve'] as string[] | undefined, quorate: true, isNear: true, hasSsh: false }
+  const relayedBy: string[] = []
+  const runOn = async (node: string) => {
+    if (world.hasSsh) relayedBy.push(node)
+    return world.hasSsh
+  }
   const sent: (WakeTarget & WakeOptions)[] = []
   const status = async () => {
     if (!world.on) throw new AppError('unreachable', 'No node of the cluster answers.')
@@ -54,6 +59,7 @@ const open = async () => {
     known: () => ['pve', 'agent1'],
   }
   const wol = {
+    reaches: () => world.isNear,
     wake: async (target: WakeTarget, options: WakeOptions = {}) => {
       sent.push({ ...target, ...options })
       return { to: '', port: 9 }
@@ -68,7 +74,7 @@ const open = async () => {
           cluster: { status, tasks: async () => [] },
         } as unknown as ToolExecutorOptions['home']['proxmox'],
         ownToken: () => undefined,
-        wake: createWaker({ askNode, macs, wol, nodes, settings: { port: 7 } }),
+        wake: createWaker({ askNode, runOn, macs, wol, nodes, settings: { port: 7 } }),
         cluster: {
           reportStatus() {},
           pollFast: () => () => {},
@@ -86,7 +92,7 @@ const open = async () => {
     })
   const tools = createTools()
   const wake = (node: string) => tools.call({ tool: 'wake_node', args: { node }, caller: alice })
-  return { clock, world, sent, stop, tools, createTools, wake, close: () => db.close() }
+  return { clock, world, sent, relayedBy, stop, tools, createTools, wake, close: () => db.close() }
 }
 
 type Stage = Awaited<ReturnType<typeof open>>
@@ -138,6 +144,27 @@ waking('the action is done when the node has joined the cluster', async ({ stage
   const told = await passing(stage, answer)
   assert.equal([told.state, told.text], ['done', 'Wake-up done: agent1 is online.'])
 })
+
+waking('from another network, a running node sends the packet', async ({ stage }) => {
+  Object.assign(stage.world, { isNear: false, hasSsh: true })
+  const answer = stage.wake('agent1')
+  await stage.clock.advance(8000)
+  stage.world.on = ['pve', 'agent1']
+  assert.equal([(await passing(stage, answer)).state, stage.relayedBy], ['done', ['pve']])
+})
+
+waking(
+  'a packet that cannot arrive gets no credit for a node that comes back',
+  async ({ stage }) => {
+    stage.world.isNear = false
+    const answer = stage.wake('agent1')
+    await stage.clock.advance(8000)
+    stage.world.on = ['pve', 'agent1']
+    const { id, error } = await passing(stage, answer)
+    const { state, isInDoubt } = stage.tools.action(id!)!
+    assert.equal([state, error?.kind, Boolean(isInDoubt)], ['failed', 'conflict', false])
+  },
+)
 
 waking('waking needs neither quorum nor a reachable cluster', async ({ stage }) => {
   stage.world.quorate = false
