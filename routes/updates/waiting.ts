@@ -26,7 +26,7 @@ import { scheduleIn } from './schedule.ts'
 
 export type UpdatesContext = Pick<
   AppContext,
-  'checks' | 'sites' | 'jobs' | 'clusterJobs' | 'clock' | 'records' | 'stop'
+  'checks' | 'sites' | 'jobs' | 'clusterJobs' | 'safety' | 'clock' | 'records' | 'stop'
 >
 
 const leftOutOf = (left: Leftovers & { at: number }): LeftOut | undefined => {
@@ -72,6 +72,7 @@ export const updatesIn = (app: UpdatesContext, only?: GuestState): SiteUpdates[]
   return sites.map(({ id: site, hasSsh, cluster, guestUpdates, changes }) => {
     const { guests, nodes } = only ? { guests: [only], nodes: [] } : cluster.snapshot()
     const runs = lastRuns(app.jobs, site)
+    const runsIn = app.safety.protectionIn(site)?.runsIn ?? []
     const { looks, isVital } = app.clusterJobs
     /** Until it has been started anew. */
     const needsRebootOf = (vmid: number, uptime = 0) => {
@@ -145,6 +146,7 @@ export const updatesIn = (app: UpdatesContext, only?: GuestState): SiteUpdates[]
             last: lastOf(vmid),
             isContainer: kind === 'lxc',
             isVital: isVital(site, vmid),
+            hasJarvis: runsIn.includes(keyOf('guest', vmid)),
             images: looks.of({ site, vmid }, 'images'),
             tags: looks.of({ site, vmid }, 'tags')?.found,
             application: applicationOf(vmid),

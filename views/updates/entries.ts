@@ -29,6 +29,8 @@ export type Entry = {
   last?: LastRun | undefined
 }
 
+const OWN =
+  'Jarvis runs in this guest, so take a snapshot and update it from the console of Proxmox.'
 const VITAL = 'Jarvis depends on this guest, so update it in a terminal.'
 
 const lastOf = ({ last }: GuestRow, kind: LastRun['kind']): LastRun | undefined =>
@@ -136,7 +138,7 @@ const packagesOf = (of: GuestRow | NodeRow): Entry => {
 const systemOf = (guest: GuestRow): Entry[] => {
   const packages: Entry = { ...packagesOf(guest), last: lastOf(guest, 'packages') }
   if (guest.isVital) {
-    packages.notes.push(VITAL)
+    packages.notes.push(guest.hasJarvis ? OWN : VITAL)
     packages.verb = undefined
   }
   if (!guest.needsReboot) return [packages]

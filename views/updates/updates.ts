@@ -26,6 +26,7 @@ import { countOutdated, type GuestImages, imageLines, imagesJson, withDocker } f
 import { type LastRun, lastRunHtml, lastRunWords } from './last-run.ts'
 import { type LeftOut, leftoverLines, leftoversJson } from './leftovers.ts'
 import { listHtml } from './list.ts'
+import { ownGuestHtml } from './own-guest.ts'
 import { type ProbationRow, probationJson, probationLines, probationsPanel } from './probations.ts'
 import {
   type RefusedSchedule,
@@ -57,6 +58,7 @@ export type GuestRow = Row &
   GuestImages & {
     checks: number
     isContainer: boolean
+    hasJarvis?: boolean
     hasNextRelease?: boolean
     needsReboot: string | undefined
   }
@@ -224,7 +226,7 @@ const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
     state: 'fresh',
     now,
     limit: Infinity,
-    body: html`${listHtml(entries, { site, now, from, canStart: canStart(m, one) })}${unseen.length > 0 ? html`<p class="note unlisted">Jarvis cannot ask what is off or unreachable: ${shown(someOf(unseen, 5))}.</p>` : ''}${selectionForms(m, one)}`,
+    body: html`${listHtml(entries, { site, now, from, canStart: canStart(m, one) })}${unseen.length > 0 ? html`<p class="note unlisted">Jarvis cannot ask what is off or unreachable: ${shown(someOf(unseen, 5))}.</p>` : ''}${one.guests.filter(({ hasJarvis }) => hasJarvis).map((guest) => ownGuestHtml(site, guest))}${selectionForms(m, one)}`,
   })
   return html`${faultLine(m.refused?.fault)}${hasSsh ? '' : html`<p class="note">Updates need SSH. <a href="${paths.sshSettings()}">Connect SSH</a></p>`}${
     running
