@@ -5,6 +5,9 @@
 const RETRY_MS = 3000
 const FACTS_MS = 5000
 const LOGGED_OUT = 4401
+/** A socket that never opens, right after its ticket has come, was stopped on its way. */
+const BLOCKED =
+  'Jarvis answers, but its WebSocket does not get through. If you use a reverse proxy, let it forward WebSockets. In Nginx Proxy Manager, switch on “Websockets Support”.'
 
 const block = document.querySelector('#console')
 const host = block.querySelector('.console-screen')
@@ -53,7 +56,10 @@ const connect = async () => {
 
 const follow = (address) => {
   const socket = Object.assign(new WebSocket(address), { binaryType: 'arraybuffer' })
-  let end = { state: 'closed', message: 'The connection was lost.' }
+  let end = { state: 'failed', message: BLOCKED }
+  socket.addEventListener('open', () => {
+    end = { state: 'closed', message: 'The connection was lost.' }
+  })
   socket.addEventListener('message', (event) => {
     if (typeof event.data !== 'string') return
     // The screen listens to the same socket, and understands only binary frames.

@@ -33,6 +33,10 @@ const ENDINGS = {
   4502: { words: 'The connection to the host was lost.', again: true },
 }
 
+/** Jarvis has just given a ticket over HTTP, so a socket that never opens was stopped on its way. */
+const BLOCKED =
+  'Jarvis answers, but its WebSocket does not get through. If you use a reverse proxy, let it forward WebSockets. In Nginx Proxy Manager, switch on “Websockets Support”.'
+
 const kept = {
   get(name, otherwise) {
     try {
@@ -345,7 +349,7 @@ const start = (block) => {
     else if (bytes[0] === 2) meta(JSON.parse(new TextDecoder().decode(body)))
   }
 
-  const closed = ({ code, reason }) => {
+  const closed = ({ code, reason }, isBlocked = false) => {
     socket = undefined
     outbox = []
     block.dataset.state = 'closed'
@@ -353,7 +357,7 @@ const start = (block) => {
     const ending = ENDINGS[code] ?? ENDINGS[1006]
     const why = problem ? [problem.text, problem.next].filter(Boolean).join(' ') : reason
     const exit = ended?.code ? ` (exit ${ended.code})` : ''
-    say(`${(code >= 4404 && why) || ending.words}${exit}`)
+    say(isBlocked ? BLOCKED : `${(code >= 4404 && why) || ending.words}${exit}`)
     again.hidden = false
     if (ending.login) leadToLogin()
     else if (ending.again) later()
@@ -380,7 +384,7 @@ const start = (block) => {
     if (!window.WebSocket) return say('The terminal needs a browser with WebSockets.')
     const turn = ++generation
     again.hidden = true
-    say('Opening…')
+    if (says.textContent !== BLOCKED) say('Opening…')
     let answer
     try {
       answer = await fetch(`/terminals/${id}/ticket`, {
@@ -404,7 +408,9 @@ const start = (block) => {
     ended = undefined
     problem = undefined
     unacked = 0
+    let hasOpened = false
     opened.onopen = () => {
+      hasOpened = true
       term.reset()
       sendSize()
     }
@@ -412,7 +418,7 @@ const start = (block) => {
       if (socket === opened) hear(event)
     }
     opened.onclose = (event) => {
-      if (socket === opened) closed(event)
+      if (socket === opened) closed(event, !hasOpened)
     }
   }
   const refused = async (answer) => {

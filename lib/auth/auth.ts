@@ -7,6 +7,7 @@ import type { Clock } from '../base/clock.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
+import { type AcceptedHosts, createAcceptedHosts } from './accepted-hosts.ts'
 import { type Accounts, createAccounts } from './accounts.ts'
 import {
   createFactorLogins,
@@ -77,6 +78,7 @@ export type Auth = Factors &
     people: People
     invitations: Invitations
     rights: Rights
+    hosts: AcceptedHosts
     /**
      * Whether the caller's session or key is still valid and has the same rights. Streams and sockets
      * check this regularly, because they outlive their request.
@@ -127,6 +129,7 @@ export const createAuth = (options: AuthOptions): Auth => {
     unconfirmed,
     people,
     invitations: createInvitations({ ...shared, random }),
+    hosts: createAcceptedHosts(db, clock),
     rights: createRights({ clock, accounts, tokens }),
     holds({ session, token, kind, scope, from }) {
       if (session) {

@@ -2,7 +2,7 @@
  * Addresses as people write them or copy them from a browser, a command or another file. Every part of
  * Jarvis takes the same spellings.
  */
-import { isIP } from 'node:net'
+import { BlockList, isIP } from 'node:net'
 
 export type Place = { host: string; port: number }
 
@@ -64,3 +64,17 @@ export const parseFingerprint = (text: string): string | undefined => {
 
 /** Names of users on a host; those of a directory can look like an e-mail address. */
 export const isUserName = (text: string): boolean => /^[a-z_][\w.@+-]{0,63}\$?$/i.test(text)
+
+/** Addresses and networks (`10.0.0.0/8`). Invalid entries are ignored, so they are not trusted. */
+export const proxyList = (entries: readonly string[]): ((address: string) => boolean) => {
+  if (entries.length === 0) return () => false
+  const known = new BlockList()
+  for (const entry of entries) {
+    const network = parseNetwork(entry)
+    if (!network) continue
+    const { address, bits } = network
+    known.addSubnet(address, bits, isIP(address) === 6 ? 'ipv6' : 'ipv4')
+  }
+  return (address: string) =>
+    isIP(address) > 0 && known.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4')
+}

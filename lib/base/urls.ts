@@ -329,6 +329,8 @@ export const paths = {
   alertTopics: () => '/settings/alerts/topics',
   alertQuiet: () => '/settings/alerts/quiet-hours',
   appearance: () => '/settings/appearance',
+  hosts: () => '/settings/names',
+  hostRemoval: () => '/settings/names/remove',
   https: () => '/settings/https',
   httpsAction: (what: 'switch' | 'authority' | 'renew') => `/settings/https/${what}`,
   /** Helps a device to trust Jarvis' own certificate. */
@@ -387,6 +389,7 @@ export const paths = {
   approvalApprove: (id: Id) => `/approvals/${id}/approve`,
   approvalConfirm: (id: Id) => `/approvals/${id}/confirm`,
   approvalDeny: (id: Id) => `/approvals/${id}/deny`,
+  summary: () => '/api/summary',
   state: () => '/api/state',
   events: () => '/api/events',
   openapi: () => '/api/openapi.json',

@@ -43,6 +43,8 @@ export type Config = {
     https?: boolean | undefined
     /** Addresses of reverse proxies whose X-Forwarded-* headers are trusted. */
     proxies: string[]
+    /** Those that the file lists may call Jarvis by any name, if they forward a known one. */
+    proxiesOfFile?: string[]
     /** Services of environments are `<service>-<environment>.<serviceDomain>`. */
     serviceDomain?: string | undefined
   }
@@ -173,6 +175,7 @@ const serverOf = (
     url,
     hosts,
     proxies,
+    proxiesOfFile: shape.proxies,
     serviceDomain,
     tls: tlsOf(tls, base ?? '.', mistakes),
     acme: acmeOf(shape, base ?? '.', mistakes),

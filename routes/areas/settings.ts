@@ -2,6 +2,7 @@ import { showExtras } from '../account/extras.ts'
 import * as factors from '../account/factors/change-settings.ts'
 import * as passkeys from '../account/factors/passkeys.ts'
 import * as loginSettings from '../account/factors/settings.ts'
+import { acceptHost, removeHost, showHosts } from '../account/hosts.ts'
 import { keys } from '../account/keys.ts'
 import { removeSecret, setSecret, showSecrets } from '../account/secrets.ts'
 import * as settings from '../account/settings.ts'
@@ -46,6 +47,9 @@ export const routes = (): Route[] => [
   showSecrets,
   setSecret,
   removeSecret,
+  showHosts,
+  acceptHost,
+  removeHost,
   https.showHttps,
   https.switchHttps,
   https.replaceAuthority,

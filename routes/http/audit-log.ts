@@ -20,6 +20,10 @@ export type Action =
   | 'check.status-page'
   | 'check.resume'
   | 'database.restore'
+  | 'name.accept'
+  | 'name.remove'
+  | 'proxy.accept'
+  | 'proxy.remove'
   | 'https.authority'
   | 'https.off'
   | 'https.on'
@@ -72,7 +76,7 @@ const asName = (typed: string) => clean(typed).slice(0, LONGEST_NAME)
 
 /** The account or key of a row as its target, so that the table names it. */
 const aboutAccess = (what: Action, { name, before, role }: Record<string, unknown>) => {
-  const kind = /^(account|token|wall-key)\./.exec(what)?.[1]
+  const kind = /^(account|token|wall-key|name|proxy)\./.exec(what)?.[1]
   if (!kind || name === undefined) return {}
   return {
     target: `${kind}/${name}`,

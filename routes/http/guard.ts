@@ -15,12 +15,12 @@ import { isRunToken, limitAdvice } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { isWall } from '../cluster/wall.ts'
 import type { AppContext, Env } from '../context.ts'
+import { type Arrival, createArrivals } from './arrival.ts'
 import { bearerOf, callerOf, exchangeWallKey, type Identity } from './caller.ts'
-import { type Client, createClients } from './client.ts'
 import { dropPlantedCookies } from './cookies.ts'
 import { createFailures, type Failures } from './errors.ts'
 import { mayDemandHttps, setHeaders } from './headers.ts'
-import { createHostRule, foreignSender, hostRefused, isSafe, isStream } from './origin.ts'
+import { foreignSender, hostRefused, isSafe, isStream } from './origin.ts'
 import type { RefusalLog } from './refusals.ts'
 import { notPerson } from './request.ts'
 import { type Ctx, formOf } from './respond.ts'
@@ -36,8 +36,7 @@ const MAX_ACTION_TIME = minutes(2)
 export type GuardOptions = { machine?: string }
 
 export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHandler<Env> => {
-  const clientOf = createClients(app.config.server)
-  const isOurName = createHostRule(app.config.server, options.machine)
+  const arrivals = createArrivals(app, options.machine)
   const failures = createFailures(app)
   const { refusals } = app
   const mayUse = createAccessCheck(refusals, failures)
@@ -45,17 +44,23 @@ export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHa
   const timed = limitTime(app, failures)
 
   /** DNS rebinding gives a page no token, so a valid token works under any name. */
-  const refuseUnknownName = (c: Ctx, client: Client, route: Route | undefined) => {
+  const refuseUnknownName = (
+    c: Ctx,
+    { peer, client, unknownName }: Arrival,
+    route: Route | undefined,
+  ) => {
+    if (unknownName === undefined) return undefined
     const bearer = needsKnownName(c, route) ? undefined : bearerOf(c, app, client)
     if (bearer) return bearer.caller ? undefined : demandLogin(c, 'bearer', failures)
-    return c.text(`${errorText(hostRefused(client.host))}\n`, 421)
+    arrivals.noteProxy(c, peer)
+    arrivals.noteRefusal(unknownName, client)
+    return c.text(`${errorText(hostRefused(unknownName))}\n`, 421)
   }
 
-  const refusal = async (c: Ctx, client: Client, route: Route | undefined): Promise<Answer> => {
-    if (!c.env?.local && !isOurName(client.host)) {
-      const refused = refuseUnknownName(c, client, route)
-      if (refused) return refused
-    }
+  const refusal = async (c: Ctx, arrival: Arrival, route: Route | undefined): Promise<Answer> => {
+    const { peer, client } = arrival
+    const refused = refuseUnknownName(c, arrival, route)
+    if (refused) return refused
     if (route?.isFile) return undefined
     const found = callerOf(c, app, client)
     const foreign = isGuarded(c, found, route) && foreignSender(c, client, app.config.server)
@@ -71,18 +76,20 @@ export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHa
     if (moved) return moved instanceof Response ? moved : failures.answer(c, moved)
     c.set('caller', found.caller)
     rememberHttps(c, app)
+    arrivals.noteProxy(c, peer)
     return mayUse(c, found, route)
   }
 
   return async (c, next) => {
-    const client = clientOf(c)
+    const arrival = arrivals.read(c)
+    const { client } = arrival
     const requestId = randomBytes(8).toString('hex')
     const route = routeOf(c)
     c.set('client', client)
     c.set('requestId', requestId)
     c.set('nonce', randomBytes(16).toString('base64url'))
     // Caught here, because an error of the database must not leave without the headers below.
-    const refused = await refusal(c, client, route).catch((thrown) => failures.caught(thrown, c))
+    const refused = await refusal(c, arrival, route).catch((thrown) => failures.caught(thrown, c))
     if (refused) c.res = refused
     else {
       c.set('route', route)

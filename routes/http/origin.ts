@@ -2,11 +2,13 @@
  * Checks the host name (against DNS rebinding) and the origin of requests (against request
  * forgery), also for streams and WebSockets.
  */
+
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import type { Context } from 'hono'
 import { AppError } from '../../lib/base/errors.ts'
 import { clean } from '../../lib/base/log.ts'
+import { paths } from '../../lib/base/urls.ts'
 import type { Config } from '../../lib/config/config.ts'
 import type { Env } from '../context.ts'
 import type { Client } from './client.ts'
@@ -34,19 +36,25 @@ export const createHostRule = ({ hosts, url }: Server, machine: string = hostnam
   }
 }
 
+/** Whether a website could have this name, and so point it at Jarvis. */
+export const isPublicName = (host: string): boolean => {
+  const name = bareName(host)
+  return name.includes('.') && !HOME_DOMAINS.some((domain) => name.endsWith(`.${domain}`))
+}
+
 /** Lower case, without port, brackets and trailing dot. */
-const bareName = (host: string) =>
+export const bareName = (host: string) =>
   host
     .toLowerCase()
     .replace(/:\d*$/, (port) => (/^[^[]*:.*:/.test(host) ? port : ''))
     .replace(/^\[(.*)\]$/, '$1')
     .replace(/\.$/, '')
 
-/** The error names the setting that allows this host. */
+/** The error names no address of Jarvis, because a page that uses DNS rebinding can read it. */
 export const hostRefused = (host: string): AppError => {
   const name = clean(bareName(host)).slice(0, 100)
   return new AppError('forbidden', `I do not answer to the name ${JSON.stringify(name)}.`, {
-    next: `Use my IP address instead, or add the name in jarvis.yaml, below the key server if that exists already: server: { hosts: [${JSON.stringify(name)}] }`,
+    next: `If the name is yours, open me by my IP address and port, log in, and accept it under Settings, Server, Names and proxies (${paths.hosts()}). Or start me with the name in the variable JARVIS_HOSTS.`,
   })
 }
 

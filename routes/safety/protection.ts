@@ -263,6 +263,6 @@ const selfOf = (
   return {
     isKnown: false,
     sentence:
-      'I do not know in what I run, so I cannot protect it. Name it in the configuration: safety.runsIn: guest/103',
+      'I do not know in what I run, so I cannot protect it. Set the variable JARVIS_RUNS_IN to my guest, such as guest/103, or to outside. In jarvis.yaml, that is safety.runsIn: guest/103',
   }
 }

@@ -88,7 +88,7 @@ doctor('the certificate: off, on with the fingerprint to compare, expired, for a
     const look = async (server: string, given: Partial<Io> = {}) =>
       (await examine(at(server), given)).of('https')[0]
     assert.equal((await look('{ host: 0.0.0.0 }'))!.state, 'warn')
-    assert.equal((await look('{ host: 0.0.0.0, url: "https://jarvis.home" }'))!.state, 'ok')
+    assert.equal((await look('{ host: 0.0.0.0, url: "https://jarvis.home" }'))!.state, 'warn')
     const now = systemClock.now()
     const own = createOwnCertificate({
       folder: join(folder, 'data/tls'),
@@ -419,7 +419,7 @@ doctor("protection and Jarvis' own location are reported only by a running serve
   assert.is((await of('protection', {})).state, 'ok')
   assert.is((await of('protection', { protectionKnown: false })).state, 'bad')
   assert.is((await of('self', {})).state, 'warn')
-  assert.match((await of('self', {})).mend!, 'safety.runsIn')
+  assert.match((await of('self', {})).mend!, 'JARVIS_RUNS_IN')
   assert.is((await of('self', { self: { told: null, found: 'guest/103' } })).state, 'ok')
   const both = await of('self', { self: { told: 'guest/103', found: 'guest/105' } })
   assert.is(both.state, 'warn')

@@ -212,7 +212,7 @@ const assistant: Screen[] = [
 ]
 
 const tabs =
-  'tokens wall-keys appearance users sites ssh models secrets https schedule alerts automation protection login'
+  'tokens wall-keys appearance users sites ssh models secrets https names schedule alerts automation protection login'
 
 const settings: Screen[] = [
   ...plain(

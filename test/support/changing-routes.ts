@@ -120,6 +120,7 @@ export const exceptions: Record<string, string> = {
   'a setting of Jarvis itself': `
     /setup/restore /look /settings/appearance /settings/ssh /settings/models /settings/models/:kind/disconnect
     /settings/secrets /settings/secrets/:name /settings/https/switch /settings/https/authority
+    /settings/names /settings/names/remove
     /settings/model-files /settings/https/renew /settings/alerts /settings/alerts/quiet-hours /settings/alerts/topics
     /settings/alerts/:id /settings/alerts/:id/remove /settings/automation/level
     /settings/automation/reading /settings/automation/night /settings/automation/limits

@@ -41,7 +41,7 @@ const needs: Need[] = [
   {
     path: '/usr/bin/tmux',
     pack: 'tmux',
-    wantedBy: /test\/(routes|browser|cli)\/(setup-)?terminal/,
+    wantedBy: /test\/(routes|browser|cli)\/(setup-|proxied-)?terminal/,
   },
   {
     path: '/usr/sbin/debootstrap',
@@ -68,6 +68,13 @@ const needs: Need[] = [
     wantedBy: /test\/lib\/cluster\/real-agent/,
     after: 'systemctl mask --now qemu-guest-agent',
   },
+  { path: '/bin/ip', pack: 'iproute2', wantedBy: /test\/lib\/wake-on-lan\/real/ },
+  {
+    path: '/usr/sbin/nginx',
+    pack: 'nginx-light',
+    wantedBy: /test\/browser\/proxied/,
+    after: 'systemctl disable nginx',
+  },
   { path: '/bin/ping', pack: 'iputils-ping', wantedBy: /test\/(sshd\/sandbox|lib\/checks\/run)/ },
   { path: '/sbin/mkfs.ext4', pack: 'e2fsprogs', wantedBy: RUNS_DOCKER },
   { path: '/sbin/sfdisk', pack: 'fdisk', wantedBy: GROWS_DISKS },
@@ -84,7 +91,11 @@ const needs: Need[] = [
   },
   // certutil, with which Chromium is told whom to trust.
   { path: '/usr/bin/certutil', pack: 'libnss3-tools', wantedBy: /test\/browser\/https/ },
-  { path: '/usr/bin/openssl', pack: 'openssl', wantedBy: /test\/lib\/certificates/ },
+  {
+    path: '/usr/bin/openssl',
+    pack: 'openssl',
+    wantedBy: /test\/(lib\/certificates|browser\/proxied)/,
+  },
   { path: '/usr/bin/pebble', pack: 'pebble', wantedBy: /test\/lib\/certificates\/acme/ },
   // proxmoxer only recommends it, yet its HTTPS backend exits without it.
   {

@@ -59,6 +59,7 @@ export type AnyTab =
   | 'models'
   | 'secrets'
   | 'https'
+  | 'hosts'
 
 /** `keywords`: words that people try for the tab in the search. */
 export const tabs: Record<AnyTab, { text: string; href: string; keywords?: string }> = {
@@ -80,6 +81,7 @@ export const tabs: Record<AnyTab, { text: string; href: string; keywords?: strin
   'wall-keys': { text: 'Wall keys', href: paths.wallKeys(), keywords: 'tablet kiosk qr' },
   secrets: { text: 'Secrets', href: paths.secrets() },
   https: { text: 'HTTPS', href: paths.https(), keywords: 'ssl certificate tls' },
+  hosts: { text: 'Names and proxies', href: paths.hosts(), keywords: 'reverse-proxy' },
   appearance: { text: 'Appearance', href: paths.appearance(), keywords: 'theme dark light mode' },
 }
 
@@ -101,7 +103,7 @@ const GROUPS: Record<string, readonly AnyTab[]> = {
   Automation: ['machines', 'protection', 'models'],
   Cluster: ['sites', 'ssh'],
   Access: ['users', 'tokens', 'wall-keys'],
-  Server: ['https', 'secrets'],
+  Server: ['https', 'hosts', 'secrets'],
   Extras: ['extras'],
 }
 

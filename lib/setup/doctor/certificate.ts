@@ -1,32 +1,38 @@
 /** Checks the certificate of this server: whether there is one, its names, and when it expires. */
+
 import { days } from '../../base/clock.ts'
 import { configuredHosts } from '../../certificates/certificates.ts'
 import { factsOf, problemsOf } from '../../certificates/inspect.ts'
 import { type StoredCertificate, storedCertificate } from '../../certificates/stored.ts'
 import type { Config } from '../../config/config.ts'
 import { bad, type Finding, ok, warn } from './finding.ts'
+import { checkUsedProxy, type ProxyFacts, readProxyFacts, warnOfUnusedProxy } from './proxy.ts'
 
 /** A certificate that is renewed in time never gets this old. */
 const SOON_MS = days(14)
 /** Time to install a new authority on all devices. */
 const AUTHORITY_SOON_MS = days(90)
 
-export const checkCertificate = (config: Config, now: number): Finding[] => {
+export const checkCertificate = async (config: Config, now: number): Promise<Finding[]> => {
+  const facts = await readProxyFacts(config)
+  const proxy = checkUsedProxy(config.server.proxies, facts, now)
   const stored = storedCertificate(config)
-  if (!stored) return [withoutHttps(config)]
+  if (!stored) return [proxy ?? withoutHttps(config, facts)]
   if (!stored.cert)
     return [
       warn('https', 'There is no certificate yet; the running server gets one.', 'jarvis serve'),
     ]
   return [
     certificate(stored.cert, stored.kind, config, now),
+    ...(proxy?.state === 'warn' ? [{ ...proxy, name: 'proxy' }] : []),
     ...(stored.authority ? [authority(stored.authority, now)] : []),
   ]
 }
 
-const withoutHttps = ({ mode, server: { host, url } }: Config): Finding => {
+const withoutHttps = ({ mode, server }: Config, facts: ProxyFacts): Finding => {
+  const { host, url } = server
   const isLocal = /^(127\.|::1$|localhost$)/.test(host)
-  if (url?.startsWith('https:')) return ok('https', `A proxy offers it at ${url}.`)
+  if (url?.startsWith('https:')) return warnOfUnusedProxy(server, facts)
   if (isLocal || mode === 'lab') return ok('https', 'HTTPS is off.')
   return warn(
     'https',

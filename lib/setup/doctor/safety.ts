@@ -58,7 +58,7 @@ const checkOwnGuest = (config: Config, safety: ServerSeen | undefined): Finding 
     return warn(
       'self',
       `The configuration says that Jarvis runs in ${configured}, but it has found itself in ${found}. Both are protected.`,
-      `safety.runsIn: ${found}`,
+      `Set JARVIS_RUNS_IN=${found}, or safety.runsIn: ${found}`,
     )
   if (found)
     return ok('self', `Jarvis runs in ${found}, found by its MAC address or its container.`)
@@ -69,7 +69,7 @@ const checkOwnGuest = (config: Config, safety: ServerSeen | undefined): Finding 
     ? warn(
         'self',
         'Jarvis does not know which guest it runs in, so that guest is not protected.',
-        'Set it in the configuration, for example safety.runsIn: guest/103, or safety.runsOutside: true',
+        'Set the variable JARVIS_RUNS_IN to its guest, such as guest/103, or to outside. In jarvis.yaml these are safety.runsIn and safety.runsOutside',
       )
     : ok('self', 'safety.runsIn is not set; the server finds its guest by itself.')
 }

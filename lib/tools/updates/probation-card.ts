@@ -39,4 +39,4 @@ export const describeNeeds = (site: JobSite, vmid: Vmid): string | undefined => 
 export const warnOfOwnGuest = ({ protection }: ToolContext): string[] =>
   protection()?.protectedObjects.some(({ sources }) => sources.includes('self'))
     ? []
-    : ['If Jarvis runs in a guest here, set safety.runsIn first, or it may roll itself back']
+    : ['If Jarvis runs in a guest here, set JARVIS_RUNS_IN first, or it may roll itself back']

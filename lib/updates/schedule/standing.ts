@@ -73,7 +73,7 @@ export const lackOf = (
     return { text: 'somebody is working in it', mayPass: true }
   if (site.mayRunIn(vmid))
     return {
-      text: 'Jarvis may run in it. Say where it runs, with safety.runsIn or safety.runsOutside in jarvis.yaml',
+      text: 'Jarvis may run in it. Say where it runs, with the variable JARVIS_RUNS_IN or with safety.runsIn in jarvis.yaml',
       mayPass: site.insideOf(vmid) === undefined,
     }
   if (checks.every(({ last }) => !last))

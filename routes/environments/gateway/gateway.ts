@@ -16,7 +16,7 @@ import type {
   HostedServices,
 } from '../../../lib/environments/services/hosted-services.ts'
 import type { AppContext } from '../../context.ts'
-import { clientOfMessage, proxyList } from '../../http/client.ts'
+import { clientOfMessage, proxiesOf } from '../../http/client.ts'
 import { cookieLine } from '../../http/cookies.ts'
 import { statusOf } from '../../http/errors.ts'
 import type { VirtualHosts } from '../../http/virtual-hosts.ts'
@@ -43,10 +43,10 @@ export const createGateway = (options: Options): VirtualHosts | undefined => {
   if (!environments) return undefined
   const suffix = `.${serviceDomainOf(config.server)}`
   const ownNames = configuredHosts(config.server)
-  const isProxy = proxyList(config.server.proxies)
-  const context = { ...options, services: environments.services, isProxy }
+  const proxies = proxiesOf(options)
+  const context = { ...options, services: environments.services, isProxy: proxies.tellsVisitors }
   return (request) => {
-    const client = clientOfMessage(request, isProxy)
+    const client = clientOfMessage(request, proxies)
     const name = bareHost(client.host)
     if (!name.endsWith(suffix) || ownNames.includes(name)) return undefined
     return (response, isWebSocket) =>

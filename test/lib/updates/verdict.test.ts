@@ -230,7 +230,7 @@ test('Proxmox starts the guest if Jarvis dies in the rollback, and the cards war
     ['guest_update', { vmids: [302] }],
     ['guest_update_schedule', { day: 'sunday' }],
   ])
-    assert.match((await t.plan(tool, args)).plan.warnings.join(), 'set safety.runsIn first')
+    assert.match((await t.plan(tool, args)).plan.warnings.join(), 'set JARVIS_RUNS_IN first')
   await t.runUntil('Roll back', 'guest_update', { vmids: [302] })
   await t.untilTask('vzrollback', 302)
   await t.kill()

@@ -269,7 +269,7 @@ guarded('an unknown host name is refused, and the answer names the setting', asy
   for (const path of ['/', '/login', '/healthz', '/static/plain.css', '/live']) {
     const answer = await t.ask(path, { at: 'http://evil.example:4000', headers: { cookie } })
     assert.is(answer.status, 421, path)
-    assert.match(await answer.text(), 'server: { hosts: ["evil.example"] }')
+    assert.match(await answer.text(), /"evil.example".*Names and proxies.*JARVIS_HOSTS/s)
   }
   const header = await t.ask('/healthz', { headers: { host: 'evil.example' } })
   assert.is(header.status, 421)
