@@ -7,6 +7,7 @@ import { eachSite } from '../../lib/base/site-rows.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import { backupServerMetrics } from '../backup-servers/metrics.ts'
+import { backupMetrics } from '../backups/metrics.ts'
 import { checkMetrics } from '../checks/metrics.ts'
 import type { AppContext, Env } from '../context.ts'
 import { type Ctx, sendFile } from '../http/respond.ts'
@@ -77,6 +78,7 @@ const createMetrics = (app: AppContext): Metrics => {
         ...siteMetrics(snapshot, app.clock.now()),
         problemMetric(app),
         ...checkMetrics(app.checks),
+        ...backupMetrics(app),
         ...backupServerMetrics(app.backupServers.list()),
       ]
       return sendFile(c, all.map(written).join(''), 'text/plain; version=0.0.4')
@@ -204,6 +206,18 @@ const clusterMetrics = (snapshot: ClusterSnapshot, now: number): Metric[] => {
       'node_memory_total_bytes',
       'Memory.',
       ofEach(nodes, node, (n) => n.memory?.total),
+    ),
+    gauge(
+      'guest_up',
+      '1 when running; absent when not known.',
+      ofEach(guests, guest, (g) =>
+        g.condition === 'unknown' ? undefined : Number(g.condition === 'running'),
+      ),
+    ),
+    gauge(
+      'guest_uptime_seconds',
+      'Time since the guest was started.',
+      ofEach(guests, guest, (g) => g.uptime),
     ),
     gauge(
       'guest_cpu_ratio',

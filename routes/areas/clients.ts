@@ -1,5 +1,6 @@
 import { paths } from '../../lib/base/urls.ts'
 import { showEvents, showState } from '../api/state.ts'
+import { showSummary } from '../api/summary.ts'
 import { mcp } from '../chat/mcp.ts'
 import { completeChat, showModel, showModels } from '../chat/openai.ts'
 import { sendJson } from '../http/respond.ts'
@@ -25,6 +26,7 @@ const showDescription = (site: AllRoutes) =>
 /** Data and clients: JSON, OpenAI, MCP. */
 export const routes = (site: AllRoutes): Route[] => [
   showState,
+  showSummary,
   showEvents,
   showDescription(site),
   showModels,

@@ -19,6 +19,7 @@ export const checkMetrics = (checks: Checks): Metric[] => {
     gauge('up', '1 if the service check passes.', ({ status }) =>
       status === 'pending' ? undefined : Number(status === 'up'),
     ),
+    gauge('paused', '1 if the check is paused.', ({ isPaused }) => (isPaused ? 1 : 0)),
     gauge('response_seconds', 'Response time of the last run.', ({ last }) => inSeconds(last?.ms)),
     gauge('certificate_expiry_seconds', 'When the certificate expires.', ({ last }) =>
       inSeconds(last?.certificate?.until),

@@ -1,8 +1,11 @@
 /** Metrics in the text format of Prometheus, valid for every name. */
+import { readFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { parse } from 'yaml'
 import { openSite, type Site } from '../../support/site.ts'
 import {
+  eightHundred,
   HOSTILE,
   hostileNames,
   nothingYet,
@@ -63,8 +66,46 @@ metrics('a stale figure is left out, not reported as current', async ({ site }) 
   site.world.snapshot = staleEvening()
   const m = await read(site)
   const figures = [...m.keys()].filter((k) => /^jarvis_(node|guest|storage|quorate)(_|\{)/.test(k))
-  assert.equal(figures, [])
+  // Backups are read less often, so their reading is still fresh.
+  assert.equal(
+    figures.filter((k) => !k.includes('_backup')),
+    [],
+  )
   assert.is(m.get('jarvis_part_age_seconds{part="resources"}'), 60)
+})
+metrics('each of 800 guests tells whether it runs', async ({ site }) => {
+  site.world.snapshot = eightHundred()
+  assert.is(
+    [...(await read(site)).keys()].filter((k) => k.startsWith('jarvis_guest_up{')).length,
+    800,
+  )
+})
+metrics('each guest tells of its backups until their reading is stale', async ({ site }) => {
+  const { snapshot } = site.world
+  const m = await read(site)
+  assert.ok(snapshot.backups.some(({ last }) => last))
+  for (const { vmid, name, node, last } of snapshot.backups) {
+    const labels = `{vmid="${vmid}",name="${name}",node="${node}"}`
+    assert.is(m.get(`jarvis_guest_backup_timestamp_seconds${labels}`), last && last.at / 1000)
+    if (!last) assert.is(m.get(`jarvis_guest_backup_overdue${labels}`), 1)
+  }
+  site.world.snapshot = { ...snapshot, parts: { ...snapshot.parts, backups: { at: 0, limit: 1 } } }
+  assert.not.match([...(await read(site)).keys()].join(), '_backup')
+})
+metrics('the recipe for Homepage names fields of the real answer', async ({ site }) => {
+  const recipe = /```yaml\n(.*?)```/s.exec(readFileSync('docs/reference/recipes.md', 'utf8'))![1]!
+  const { url, mappings } = parse(recipe)[0].Cluster[0].Jarvis.widget
+  const ask = async () => JSON.parse(await (await site.ask(new URL(url).pathname)).text())
+  const answer = await ask()
+  for (const { field } of mappings) assert.type(answer[field], 'number', field)
+  assert.is(answer.guestsRunning, 4)
+  site.world.snapshot = staleEvening()
+  assert.is((await ask()).guestsRunning, null)
+})
+metrics('the dashboard for Grafana asks only for documented metrics', () => {
+  const manual = readFileSync('docs/reference/metrics.md', 'utf8')
+  for (const [name] of readFileSync('docs/deploy/grafana.json', 'utf8').matchAll(/jarvis_\w+/g))
+    assert.match(manual, `\`${name}\``)
 })
 metrics('hostile names stay inside their label', async ({ site }) => {
   site.world.snapshot = hostileNames()
