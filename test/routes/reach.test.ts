@@ -179,7 +179,7 @@ const EXCEPTIONS = [
     'These routes are the assistant itself, and its costs.',
   ],
   [
-    /^get \/(f\/:panel|live|wall|search|more|jobs\/:id\/live|api\/(state|events)|metrics)\b/,
+    /^get \/(f\/:panel|live|wall|search|more|jobs\/:id\/live|api\/(state|summary|events)|metrics)\b/,
     'These routes repeat the readings of other pages in another form.',
   ],
   [
