@@ -17,18 +17,19 @@ const insertRow = (db: Db, table: string, row: Row): void => {
   )
 }
 
-/** Replaces the login of an account with the same name. */
-export const copyLogin = (from: Db, to: Db, name: string): void => {
+/** Replaces an account of the same name. The copy dates from `now`, so it has a first day of its own. */
+export const copyLogin = (from: Db, to: Db, name: string, now: number): void => {
   const { id, ...account } = from.first<Row>(
-    'select id, name, password, role, created_at, password_at from accounts where name = ?',
+    'select id, name, password, role, password_at from accounts where name = ?',
     [name],
   )!
   to.tx(() => {
     to.run(
       `insert into accounts (name, password, role, created_at, password_at)
-       values (:name, :password, :role, :created_at, :password_at)
-       on conflict (name) do update set password = :password, role = :role, password_at = :password_at`,
-      account,
+       values (:name, :password, :role, :now, :password_at)
+       on conflict (name) do update set password = :password, role = :role,
+         created_at = :now, password_at = :password_at`,
+      { ...account, now },
     )
     const copy = to.first<{ id: number }>('select id from accounts where name = ?', [name])!
     for (const table of TABLES) {

@@ -1,7 +1,9 @@
 /** Switches between the set-up and the demo. They have separate databases, so the login is copied. */
+
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { copyLogin } from '../auth/copy-login.ts'
+import type { Clock } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { writePrivateFile } from '../base/private-file.ts'
 import type { Config } from '../config/config.ts'
@@ -10,35 +12,41 @@ import { type Db, openDb } from '../db/db.ts'
 import { lockFolder } from '../db/lock.ts'
 import { migrate, readMigrations } from '../db/migrate.ts'
 
-type Running = { config: Config; db: Db }
+type Running = { config: Config; db: Db; clock: Clock }
 
 export const isChosenDemo = ({ mode, data }: Config): boolean =>
   mode === 'lab' && existsSync(demoChoiceFile(dirname(data)))
 
-const withDatabase = async (data: string, root: string, work: (db: Db) => void): Promise<void> => {
+const copyAccess = async (
+  { config, db: from, clock }: Running,
+  data: string,
+  account: string,
+): Promise<void> => {
   const lock = await lockFolder(data, 'setup')
   let db: Db | undefined
   try {
     db = await openDb(join(data, 'jarvis.db'))
-    migrate(db, readMigrations(join(root, 'migrations')))
-    work(db)
+    migrate(db, readMigrations(join(config.root, 'migrations')))
+    copyLogin(from, db, account, clock.now())
   } finally {
     db?.close()
     lock.release()
   }
 }
 
-export const enterDemo = async ({ config, db }: Running, account: string): Promise<void> => {
-  await withDatabase(join(config.data, 'lab'), config.root, (demo) => copyLogin(db, demo, account))
+export const enterDemo = async (running: Running, account: string): Promise<void> => {
+  const { config } = running
+  await copyAccess(running, join(config.data, 'lab'), account)
   writePrivateFile(demoChoiceFile(config.data), account)
 }
 
 /** Throws `forbidden` for other accounts: an invitation to the demo gives no rights on the cluster. */
-export const leaveDemo = async ({ config, db }: Running, account: string): Promise<void> => {
+export const leaveDemo = async (running: Running, account: string): Promise<void> => {
+  const { config } = running
   const data = dirname(config.data)
   const owner = readFileSync(demoChoiceFile(data), 'utf8')
   if (owner.toLowerCase() !== account.toLowerCase())
     throw new AppError('forbidden', `Only ${owner}, who has started the demo, can end it.`)
-  await withDatabase(data, config.root, (own) => copyLogin(db, own, account))
+  await copyAccess(running, data, account)
   rmSync(demoChoiceFile(data))
 }

@@ -40,7 +40,7 @@ const canRestore = ({ restart, config }: AppContext): boolean =>
 
 const cannotRestore = (): AppError =>
   new AppError('conflict', 'This server cannot restore a backup while it runs.', {
-    next: 'To leave demo mode, start Jarvis with JARVIS_SETUP=1, and open this page again. Or stop it and run jarvis restore FILE.',
+    next: 'Leave demo mode as /setup describes, and open this page again. Or stop Jarvis and run jarvis restore FILE.',
   })
 
 /** Data folders with a restore under way; two would share their temporary files. */

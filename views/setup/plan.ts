@@ -21,7 +21,7 @@ type PlanPage = SetupScreen & {
 
 export const planPage = (m: PlanPage): PageBody => ({
   title: 'Set-up: Plan',
-  assets: ['setup.css'],
+  assets: ['setup.css', 'setup.js'],
   body: html`<section class="setup">
 ${position(m.proposal)}
 <h1>Accept the plan</h1>
@@ -61,7 +61,7 @@ const fingerprints = ({
 }: PlanPage): Html => html`<h2>Is ${shown(place.host)} your node?</h2>
 <p>Another machine could answer in its place and get your login, so compare the fingerprints. This node then vouches for the other nodes of its cluster.</p>
 <dl class="fingerprints">
-<dt>Certificate of ${shown(leaf.subject)}</dt>
+<dt>Certificate of ${shown(/CN=([^,]+)/.exec(leaf.subject)?.[1] ?? leaf.subject)}</dt>
 <dd><code>${leaf.fingerprint}</code></dd>
 <dd class="hint">Proxmox shows it under System, Certificates, and so does <code>pvenode cert info</code>.</dd>
 ${

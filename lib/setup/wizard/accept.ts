@@ -134,10 +134,13 @@ const connectWithNewTokens = async (
     if (isUndone) markFinished(state.options)
     acceptance.onCommands(begun, false)
     const { kind, message } = toAppError(thrown)
+    const keyNote = state.values().ssh
+      ? ' Its SSH key stays on the nodes for the next attempt.'
+      : ''
     throw new AppError(kind, message, {
       cause: thrown,
       next: isUndone
-        ? 'Jarvis has removed the users and tokens that it had made. You can accept the plan again.'
+        ? `Jarvis has removed the users and tokens that it had made.${keyNote} You can accept the plan again.`
         : 'Accept the plan again, and Jarvis completes what it has begun.',
     })
   }

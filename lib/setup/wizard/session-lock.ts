@@ -95,7 +95,7 @@ export const createWizardLock = (options: WizardOptions): WizardLock => {
       const change = config.mode === 'lab' ? leaveDemo : enterDemo
       if (active?.busy)
         throw new AppError('busy', `${active.owner} is in the middle of the set-up.`)
-      return change({ config, db: options.db }, owner)
+      return change({ config, db: options.db, clock }, owner)
     },
     end: (owner) => {
       if (active?.owner === owner) close()
