@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { createAcceptedHosts, readAcceptedHosts } from '../auth/accepted-hosts.ts'
 import { copyLogin } from '../auth/copy-login.ts'
 import type { Clock } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
@@ -28,6 +29,10 @@ const copyAccess = async (
     db = await openDb(join(data, 'jarvis.db'))
     migrate(db, readMigrations(join(config.root, 'migrations')))
     copyLogin(from, db, account, clock.now())
+    // Without its names and proxies, Jarvis would refuse the page from which the owner has switched.
+    const hosts = createAcceptedHosts(db, clock)
+    for (const host of hosts.list()) hosts.remove(host)
+    for (const host of readAcceptedHosts(from)) hosts.accept(host)
   } finally {
     db?.close()
     lock.release()

@@ -1,4 +1,5 @@
 /** Pages that switch faults of the simulated cluster on and off; only in demo mode. */
+
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -9,6 +10,7 @@ import { maybe, next } from '../http/fields.ts'
 import { backTo } from '../http/request.ts'
 import { formOf, sendJson, sendPage, varies } from '../http/respond.ts'
 import { route } from '../http/route.ts'
+import { canLeaveDemo } from './demo.ts'
 
 export const scenarios = () =>
   z.strictObject({
@@ -41,7 +43,7 @@ export const showLab = route(
     return sendPage(c, app, {
       title: 'Demo mode',
       assets: ['demo.css'],
-      body: labPage(lab.list(), names),
+      body: labPage(lab.list(), names, c.get('caller')?.scope === 'admin' && canLeaveDemo(app)),
     })
   },
 )

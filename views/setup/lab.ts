@@ -121,13 +121,15 @@ const group = (title: string, switches: Switch[], names: Names): Html | '' => {
 <ul class="scenarios">${switches.map((one) => item(one, names))}</ul></details>`
 }
 
-export const labPage = (switches: Switch[], names: Names = new Map()): Html => html`${head(
-  [{ text: 'Demo mode' }],
-  {
-    title: 'Demo mode',
-    facts: ['Break the simulated cluster, and watch what Jarvis does.'],
-  },
-)}
+export const labPage = (
+  switches: Switch[],
+  names: Names = new Map(),
+  mayLeave = false,
+): Html => html`${head([{ text: 'Demo mode' }], {
+  title: 'Demo mode',
+  facts: ['Break the simulated cluster, and watch what Jarvis does.'],
+})}
+${mayLeave ? html`<p>${linkButton({ text: 'Connect your cluster', href: paths.setup() })}</p>` : ''}
 <h2 class="faults-title">Try these first</h2>
 <ul class="scenarios guided">${GUIDED.flatMap((one) => switches.filter(({ name }) => name === one.name).map((found) => guided(one, found)))}</ul>
 <h2 class="faults-title">All faults</h2>

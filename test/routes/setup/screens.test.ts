@@ -1,12 +1,19 @@
 /** The three screens of the set-up, through the real server. */
+import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { createServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { text as readText } from 'node:stream/consumers'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Lab } from '../../../lab/lab.ts'
 import { LAB_PASSWORD } from '../../../lab/proxmox/access.ts'
+import { createCertificates } from '../../../lab/proxmox/certificates.ts'
+import { createAcceptedHosts, readAcceptedHosts } from '../../../lib/auth/accepted-hosts.ts'
 import { systemClock } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import { openDb } from '../../../lib/db/db.ts'
 import { placeOf } from '../../../lib/proxmox/tls.ts'
 import { loginByPassword } from '../../../lib/setup/first-connection.ts'
 import { readExistingAccess } from '../../../lib/setup/plan.ts'
@@ -115,6 +122,32 @@ test('a wrong password leads back to the login, and changes nothing', () =>
       [it.ssh.gotPassword, existsSync(it.file), await countOwnTokens(it.lab)],
       [[], false, 0],
     )
+  }))
+
+test('no request precedes the acceptance, and a second factor is asked for on the plan', () =>
+  withBoth(async (it) => {
+    const { nodes } = createCertificates([{ name: 'pve', ip: '127.0.0.1' }], Date.now())
+    const passwords: unknown[] = []
+    const node = createServer(nodes.get('pve')!, async (request, response) => {
+      const form = new URLSearchParams(await readText(request))
+      passwords.push(form.get('password'))
+      response.writeHead(form.has('tfa-challenge') ? 401 : 200, {
+        'content-type': 'application/json',
+      })
+      response.end(JSON.stringify({ data: { ticket: 'PVE:!tfa!x', NeedTFA: 1 } }))
+    })
+    await once(node.listen(0, '127.0.0.1'), 'listening')
+    try {
+      const plan = await showPlan(it, {
+        address: `127.0.0.1:${(node.address() as AddressInfo).port}`,
+      })
+      assert.equal(passwords, [])
+      assert.match((await plan.accept()).text, 'name="otp"')
+      assert.match((await plan.accept({ otp: '123456' })).text, 'the password or the code')
+      assert.is(passwords.at(-1), 'totp:123456')
+    } finally {
+      node.close()
+    }
   }))
 
 test('an older plan is refused, and a changed host key gets no password', () =>
@@ -243,6 +276,11 @@ test('the demo outlasts a restart, and leads back to the set-up with the same lo
     await pageWith(it, '/', />DEMO</)
     await it.restart()
     await pageWith(it, '/', /Connect your cluster/)
+    await pageWith(it, paths.lab(), /Connect your cluster/)
+    const host = { kind: 'name', value: 'jarvis.test', tellsVisitors: false } as const
+    const demo = await openDb(join(it.folder, 'data/lab/jarvis.db'))
+    createAcceptedHosts(demo, systemClock).accept(host)
+    demo.close()
     const invited = await it.ask('/settings/invitations', {
       role: 'admin',
       password: alice.password,
@@ -258,6 +296,9 @@ test('the demo outlasts a restart, and leads back to the set-up with the same lo
     await phone.ask('/login', { ...alice })
     assert.is((await phone.ask('/setup/demo', { demo: 'leave' })).status, 200)
     await pageWith(phone, '/setup/address', /Try the demo/)
+    const own = await openDb(join(it.folder, 'data/jarvis.db'))
+    assert.equal(readAcceptedHosts(own), [host])
+    own.close()
     await (await showPlan(it)).accept()
     assert.not.match(await pageWith(it, '/', /agent1/), '>DEMO<')
     assert.is((await it.ask('/setup/demo', { demo: 'enter' })).status, 409)
