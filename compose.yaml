@@ -15,6 +15,7 @@ services:
       - JARVIS_URL
       - JARVIS_HOSTS
       - JARVIS_PROXIES
+      - JARVIS_RUNS_IN
       - TZ
     read_only: true
     tmpfs: [/tmp]

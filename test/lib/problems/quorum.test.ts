@@ -48,6 +48,25 @@ test('two nodes that fail together send one alert, which lists their services', 
   assert.ok(Math.abs(wakes[0]!.startedAt - wakes[1]!.startedAt) < seconds(5))
 })
 
+test('Jarvis does not claim to have woken nodes that its packets could not reach', async (t) => {
+  const demo = await openCheckedDemo()
+  t.demo = demo
+  demo.machines.wol.reaches = () => false
+  demo.machines.wol.wake = async () => ({ to: 'a bridge', port: 9 })
+  demo.scenarios.on('no-quorum')
+  for (const node of demo.world.nodes) delete node.options.wakeonlan
+  await demo.pass(minutes(3))
+  demo.scenarios.off('no-quorum')
+  await demo.pass(minutes(6))
+  const wakes = demo.tools.since(0).filter(({ tool }) => tool === 'wake_node')
+  assert.equal([...new Set(wakes.map(({ state }) => state))], ['failed'])
+  const ended = [
+    ...demo.incidents.clearing(),
+    ...demo.incidents.ended({ endedSince: 0, limit: 50 }),
+  ]
+  assert.is(ended.find(({ kind }) => kind === 'quorum.lost')?.end?.cause.is, 'itself')
+})
+
 test('a node that is being woken when the quorum goes is merged into that incident', async (t) => {
   const demo = await openCheckedDemo()
   t.demo = demo

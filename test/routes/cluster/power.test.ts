@@ -44,7 +44,7 @@ power('waking a node is one action, which ends when the node is back in the clus
   const { result } = actionDone().parse(await r.json())
   assert.is(result.text, 'Wake-up done: agent1 is online.')
   assert.equal(jarvis.packets, [mac])
-  assert.is(jarvis.writes.length, 0, 'Proxmox itself was not asked')
+  assert.is(jarvis.writes.length, 1, 'a running node sends a packet too')
   assert.is((await rowOf(jarvis, 'agent1')).power, 'on')
   assert.equal(jarvis.kinds(), ['action.started', 'action.finished'])
   const [first, last] = jarvis.audit()
