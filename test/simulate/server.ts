@@ -73,7 +73,7 @@ const machinesOf = ({ world, tokens, certificates }: Cluster, machine: Machine) 
   containerHosts: [],
   probes: scheduledProbes(machine.probes),
   marks: { roles: machine.roles },
-  wol: { wake: async () => ({ to: 'nobody', port: 9 }) },
+  wol: { reaches: () => true, wake: async () => ({ to: 'nobody', port: 9 }) },
   networkCards: () => ({}),
   ownContainer: machine.ownContainer,
   neighbours: () => '',

@@ -32,7 +32,7 @@ const nothingToReach: Machines = {
   ssh: { hosts: [], identity: {} },
   containerHosts: [],
   marks: {},
-  wol: { wake: async () => ({ to: 'nobody', port: 9 }) },
+  wol: { reaches: () => true, wake: async () => ({ to: 'nobody', port: 9 }) },
   networkCards: () => ({}),
   neighbours: () => '',
   safetyDefaults: { level: 4 },
