@@ -116,7 +116,7 @@ const prepareWake = async (
     async run(signals) {
       if (!mac) await sendThroughCluster(wake, node)
       else if (!(await wake.send(node, member?.ip, helpers, signals.stopped)))
-        throw outOfReach(node)
+        return { outcome: failOutOfReach(context, signals) }
       return {
         outcome: waitUntilOnline(context, node, context.clock.now(), signals),
       }
@@ -176,14 +176,20 @@ const unknownNode = (node: string, names: string[]) => {
   )
 }
 
-/** A node that comes back after this was switched on by somebody else, so the action does not wait for it. */
-const outOfReach = (node: string) =>
-  refusal(
-    'reach',
-    'conflict',
-    `Jarvis is not in the network of ${node}, and no running node could send the wake packet for it.`,
-    'Switch the node on by hand. For the next time, connect SSH so that another node can send it, or give a container the network of its host.',
-  )
+/**
+ * A node that comes back now was switched on by somebody else, so the action does not wait for it. The short
+ * pause lets a repair go on to its next node, because a failure in the call itself would taint that repair.
+ */
+const failOutOfReach = async (
+  { clock }: ToolContext,
+  { stopped, closing }: Signals,
+): Promise<Outcome> => {
+  await sleep(clock, POLL_INTERVAL_MS, AbortSignal.any([stopped, closing])).catch(() => undefined)
+  return {
+    result: 'failed',
+    text: 'Jarvis is not in its network, and no running node could send the packet through Proxmox or over SSH',
+  }
+}
 
 const unknownMac = (node: string) =>
   refusal(

@@ -57,9 +57,12 @@ test('Jarvis does not claim to have woken nodes that its packets could not reach
   for (const node of demo.world.nodes) delete node.options.wakeonlan
   await demo.pass(minutes(3))
   demo.scenarios.off('no-quorum')
-  await demo.pass(minutes(6))
+  await demo.pass(minutes(4))
   const wakes = demo.tools.since(0).filter(({ tool }) => tool === 'wake_node')
-  assert.equal([...new Set(wakes.map(({ state }) => state))], ['failed'])
+  assert.equal(
+    wakes.map(({ state }) => state),
+    ['failed', 'failed'],
+  )
   const ended = [
     ...demo.incidents.clearing(),
     ...demo.incidents.ended({ endedSince: 0, limit: 50 }),

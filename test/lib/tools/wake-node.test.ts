@@ -160,9 +160,9 @@ waking(
     const answer = stage.wake('agent1')
     await stage.clock.advance(8000)
     stage.world.on = ['pve', 'agent1']
-    const { id, error } = await passing(stage, answer)
+    const { id } = await passing(stage, answer)
     const { state, isInDoubt } = stage.tools.action(id!)!
-    assert.equal([state, error?.kind, Boolean(isInDoubt)], ['failed', 'conflict', false])
+    assert.equal([state, Boolean(isInDoubt)], ['failed', false])
   },
 )
 
