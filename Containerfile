@@ -31,5 +31,6 @@ USER 1000:1000
 VOLUME /data
 EXPOSE 4000
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=30s --timeout=5s --start-period=20s CMD ["perl", "/app/health.pl"]
+# Entering the container costs the engine more than the check itself, hence the long interval.
+HEALTHCHECK --interval=60s --timeout=5s --start-period=20s CMD ["perl", "/app/health.pl"]
 CMD ["node", "/app/jarvis", "serve"]

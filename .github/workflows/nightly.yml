@@ -41,3 +41,21 @@ jobs:
       - run: npm run test:apps
       - if: failure()
         run: grep -l WRONG dist-apps/traces/* | xargs -r tail -n +1
+  docker:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    container:
+      image: node:20-bookworm
+      options: --privileged --init --cgroupns host
+      # Docker cannot keep its layers on the overlay of this container.
+      volumes:
+        - /tmp
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          # The test also builds the image of an older release.
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$PWD"
+      - run: npm ci
+      - run: npm run test:docker

@@ -16,9 +16,9 @@ import { BROWSES } from './sets.ts'
 type Need = { path: string; pack: string; wantedBy: RegExp; after?: string }
 
 /** Test files that boot the Debian system of the lab. */
-const BOOTS = /test\/(lib\/environments\/real|package|apps\/run)/
+const BOOTS = /test\/(lib\/environments\/real|package|apps\/run|docker\/run)/
 
-const RUNS_DOCKER = /test\/lib\/(updates\/images-real|space\/real)/
+const RUNS_DOCKER = /test\/(lib\/updates\/images-real|lib\/space\/real|docker\/run)/
 
 const GROWS_DISKS = /test\/lib\/space\/grow-real/
 
@@ -59,7 +59,7 @@ const needs: Need[] = [
   {
     path: '/usr/sbin/nginx',
     pack: 'nginx-light',
-    wantedBy: /test\/lib\/checks\/beside-curl/,
+    wantedBy: /test\/(docker\/run|lib\/checks\/beside-curl)/,
     after: 'systemctl disable nginx',
   },
   {
@@ -77,6 +77,7 @@ const needs: Need[] = [
   },
   { path: '/bin/ping', pack: 'iputils-ping', wantedBy: /test\/(sshd\/sandbox|lib\/checks\/run)/ },
   { path: '/sbin/mkfs.ext4', pack: 'e2fsprogs', wantedBy: RUNS_DOCKER },
+  { path: '/usr/sbin/iptables', pack: 'iptables', wantedBy: /test\/docker\/run/ },
   { path: '/sbin/sfdisk', pack: 'fdisk', wantedBy: GROWS_DISKS },
   { path: '/sbin/resize2fs', pack: 'e2fsprogs', wantedBy: GROWS_DISKS },
   { path: '/sbin/mkfs.xfs', pack: 'xfsprogs', wantedBy: GROWS_DISKS },
@@ -87,7 +88,7 @@ const needs: Need[] = [
   {
     path: '/usr/bin/curl',
     pack: 'curl',
-    wantedBy: /test\/(docs|lib\/checks\/beside-curl|lib\/updates\/images-real)/,
+    wantedBy: /test\/(docs|docker\/run|lib\/checks\/beside-curl|lib\/updates\/images-real)/,
   },
   // certutil, with which Chromium is told whom to trust.
   { path: '/usr/bin/certutil', pack: 'libnss3-tools', wantedBy: /test\/browser\/https/ },

@@ -12,7 +12,7 @@ import { noContainers } from './containers.ts'
 import { createLocalShell } from './local-shell.ts'
 
 /** The variable DOCKER_PROGRAMS names a folder with other versions. */
-const PROGRAMS = process.env.DOCKER_PROGRAMS ?? '/var/cache/jarvis/docker'
+export const PROGRAMS = process.env.DOCKER_PROGRAMS ?? '/var/cache/jarvis/docker'
 
 /** From the machine's own Debian mirror. Debian 12 has only Compose 1, and runs the program of Debian 13. */
 const UNPACK = `set -e; mkdir -p "$1.$$/lists/partial" "$1.$$/bin"; cd "$1.$$"; trap 'rm -rf "$1.$$"' EXIT
