@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import { AppError } from '../../lib/base/errors.ts'
 import { clean } from '../../lib/base/log.ts'
 import { loadConfig } from '../../lib/config/config.ts'
-import { exists, locate } from '../../lib/config/locate.ts'
+import { exists, locate, placesOf } from '../../lib/config/locate.ts'
 import { isOfDemo } from '../../lib/db/backup-files.ts'
 import { lockFolder } from '../../lib/db/lock.ts'
 import { planRestore, type RestoreRequest } from '../../lib/setup/restore.ts'
@@ -61,14 +61,12 @@ export const command: Command = {
  * so only one that was made in demo mode does.
  */
 const placesFor = (file: string, io: Io): Pick<RestoreRequest, 'data' | 'configFile'> => {
-  const placeIn = (env: Io['env']) => locate({ ...io, env: { ...io.env, ...env } })
-  const real = placeIn({ JARVIS_SETUP: '1' })
+  const demo = locate({ ...io, env: { ...io.env, JARVIS_SETUP: undefined, JARVIS_LAB: '1' } })
+  const real = placesOf(io)
   const { JARVIS_SETUP, JARVIS_LAB, JARVIS_CONFIG } = io.env
-  const mayBeDemo = !JARVIS_CONFIG && !exists(real.file!)
+  const mayBeDemo = !JARVIS_CONFIG && !exists(real.config)
   const isDemo = JARVIS_SETUP !== '1' && (JARVIS_LAB === '1' || (mayBeDemo && isOfDemo(file)))
-  return isDemo
-    ? { data: placeIn({ JARVIS_LAB: '1' }).data }
-    : { data: real.data, configFile: real.file }
+  return isDemo ? { data: demo.data } : { data: real.data, configFile: real.config }
 }
 
 /** A configuration that is missing or invalid gives none, and must not prevent a restore. */

@@ -1,4 +1,5 @@
 /** Backups from one machine to another, by command and by upload, and what Jarvis does for itself. */
+
 import * as fs from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -13,6 +14,7 @@ import type { Message } from '../../lib/alerts/types.ts'
 import { days, hours, systemClock } from '../../lib/base/clock.ts'
 import { createLog } from '../../lib/base/log.ts'
 import { loadConfig } from '../../lib/config/config.ts'
+import { demoChoiceFile } from '../../lib/config/locate.ts'
 import { inCopy } from '../../lib/db/attachments.ts'
 import { backUpIfDue, NIGHTLY_BACKUP } from '../../lib/db/backup-nightly.ts'
 import { migrate, readMigrations, schemaVersion } from '../../lib/db/migrate.ts'
@@ -127,6 +129,16 @@ backups('with secrets, an empty machine gets its configuration; another one is k
     await fresh.jarvis('restore', 'whole.db', '--overwrite-config')
     assert.is(read(`${fresh.file}.replaced`), '# mine')
     assert.match(read(fresh.file), 'cluster:')
+  }),
+)
+
+backups('a backup is not restored into a demo that was chosen in the set-up', () =>
+  withFolder(async (folder) => {
+    const [old, fresh] = [await used(folder), machine(folder, 'new')]
+    await old.jarvis('backup', 'whole.db', '--with-secrets')
+    put(demoChoiceFile(fresh.data), alice.name)
+    await fresh.jarvis('restore', 'whole.db')
+    assert.equal([fs.existsSync(fresh.db), fs.existsSync(fresh.file)], [true, true])
   }),
 )
 
