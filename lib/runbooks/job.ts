@@ -58,16 +58,27 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
     return action?.state === 'failed' && action.upid !== undefined
   }
 
+  /** No step waits for a detached action. Once all have failed, nothing is left to verify. */
+  const throwIfAllFailed = (input: RunbookInput, savedBy: (step: string) => unknown): void => {
+    if (!input.steps.every(({ isDetached }) => isDetached)) return
+    const actions = input.steps.flatMap(
+      (step, i) => options.tools.action(actionOf(savedBy(toolStep(step, i).name)) ?? 0) ?? [],
+    )
+    if (actions.length > 0 && actions.every(({ state }) => state === 'failed'))
+      throw new AppError('failed', actions[0]!.text ?? 'Its actions have failed.')
+  }
+
   const proof: JobStep<RunbookInput> = {
     name: PROOF,
     title: 'Verify the fix',
     timeoutMs: hours(2),
     isDone: ({ input }) => isOver(input.problem),
-    async run({ job, input, signal, save }) {
+    async run({ job, input, signal, save, savedBy }) {
       const until = clock.monotonic() + (input.overWithinMs ?? 0)
       let hasAsked = false
       let isRead = false
       for (let next = 0; !isOver(input.problem); ) {
+        throwIfAllFailed(input, savedBy)
         const outcome = options.outcomeOf(input, job)
         if (outcome === 'other-cause') {
           save(outcome)

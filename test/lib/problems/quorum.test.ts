@@ -59,15 +59,16 @@ test('Jarvis does not claim to have woken nodes that its packets could not reach
   demo.scenarios.off('no-quorum')
   await demo.pass(minutes(4))
   const wakes = demo.tools.since(0).filter(({ tool }) => tool === 'wake_node')
-  assert.equal(
-    wakes.map(({ state }) => state),
-    ['failed', 'failed'],
-  )
+  assert.equal([...new Set(wakes.map(({ label, state }) => `${label} ${state}`))].sort(), [
+    'agent failed',
+    'agent1 failed',
+  ])
   const ended = [
     ...demo.incidents.clearing(),
     ...demo.incidents.ended({ endedSince: 0, limit: 50 }),
   ]
   assert.is(ended.find(({ kind }) => kind === 'quorum.lost')?.end?.cause.is, 'itself')
+  assert.not.match(demo.received.map(({ text }) => text).join(), 'Jarvis woke')
 })
 
 test('a node that is being woken when the quorum goes is merged into that incident', async (t) => {
