@@ -44,7 +44,7 @@ packaged.before(async () => {
     ${git} add -A; ${git} commit -qm test`)
   // In a clone, because packing builds anew the bundle that other tests are running.
   // Packing only reads the packages, so hard links will do where the file system allows them.
-  // The database for Linux is taken out, as it is missing in a checkout on a Mac.
+  // The database for Linux is taken out, to imitate a checkout on a Mac.
   const packages = `${root}/node_modules/. node_modules`
   await sh(`git clone -q repo.git clone; cd clone
     cp -al ${packages} 2>/dev/null || { rm -rf node_modules; cp -a ${packages}; }

@@ -93,7 +93,7 @@ navigation('the installed app shows a badge, and since when Jarvis is away', asy
   await holds(page, 'navigator.serviceWorker.controller && window.badge === 0')
   const headers = { origin: t.jarvis.url, accept: 'application/json' }
   // The owner's own question is no pending approval, so a script asks.
-  const form = { name: 'asker', scope: 'operate', expires: '' }
+  const form = { name: 'script', scope: 'operate', expires: '' }
   const made = await page.request.post(t.jarvis.url + paths.tokens(), { headers, form })
   const authorization = `Bearer ${/jv_[\w-]{20,}/.exec(await made.text())}`
   await page.request.post(`${t.jarvis.url}/api/tools/execute`, {

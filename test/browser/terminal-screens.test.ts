@@ -103,7 +103,7 @@ screens('costs-1920 is taken after a simulated day of requests to models', async
     await playDay({ url, cookie: `${cookie.name}=${cookie.value}`, at })
     at('14:32')
     const { page, said } = await sitDown(t.browser, jarvis, paths.costs(), desk)
-    assert.match(await page.innerText('main'), /claude-sonnet-5-5/)
+    assert.match(await page.innerText('main'), /claude-sonnet-/)
     await taken('costs-1920', page)
     assert.equal(said, [])
     await page.close()

@@ -96,14 +96,12 @@ export const headlineOf = (snapshot: ClusterSnapshot, besides: Besides): Headlin
   if (!problem) return { sentence: first, rest }
   const { length } = besides.problems!.filter(({ severity }) => severity !== 'info')
   const name = `${numberWord(length)} open ${length === 1 ? 'problem' : 'problems'}`
+  const isNamed = ({ check }: CheckState): boolean =>
+    problem.kind === 'check.down' && problem.outage?.checks.includes(check.name) === true
+  const unnamed = besides.downChecks?.filter((one) => !isNamed(one))
   return {
     sentence: joined([`${name}.`, stopped(besides), waitingFor(besides)]),
-    rest: joined([
-      describeDown(besides.downChecks),
-      stoppedBy(besides),
-      stateOf(snapshot),
-      running(snapshot),
-    ]),
+    rest: joined([describeDown(unnamed), stoppedBy(besides), stateOf(snapshot), running(snapshot)]),
     lead: { name, sign: signOfProblem(problem), href: paths.incidents() },
   }
 }
