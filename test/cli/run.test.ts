@@ -73,7 +73,9 @@ cli('status without a server exits with 3 and says how to start one', async () =
 cli('a command loads only what it needs: no static import of the lab or the server', () => {
   const statics = (file: string): string[] =>
     [
-      ...readFileSync(join(root, file), 'utf8').matchAll(/^import (?!type).*? from '(\.[^']+)'/gms),
+      ...readFileSync(join(root, file), 'utf8').matchAll(
+        /^import (?!type)[^']*? from '(\.[^']+)'/gms,
+      ),
     ].map((m) => join(file, '..', m[1]!))
   const seen = new Set<string>()
   const walk = (file: string) => {

@@ -23,7 +23,7 @@ const bytesOf = async (response: Response) => Buffer.from(await response.arrayBu
 
 compressing('pages, text and JSON are compressed as the client accepts', async (t) => {
   for (const accept of ['text/html', 'text/plain', 'application/json']) {
-    const plain = await t.site.ask('/', { headers: { accept } })
+    const plain = await t.site.ask('/?part=all', { headers: { accept } })
     assert.is(encodingOf(plain), null)
     assert.match(plain.headers.get('vary') ?? '', 'Accept-Encoding')
     const expected = await plain.text()
@@ -32,7 +32,7 @@ compressing('pages, text and JSON are compressed as the client accepts', async (
       ['GZIP;q=0.5, br; q=0', 'gzip', gunzipSync],
     ] as const) {
       const headers = { accept, 'accept-encoding': accepted }
-      const packed = await t.site.ask('/', { headers })
+      const packed = await t.site.ask('/?part=all', { headers })
       assert.is(encodingOf(packed), encoding, accept)
       assert.match(packed.headers.get('vary') ?? '', 'Accept-Encoding')
       assert.is(packed.headers.get('content-type'), plain.headers.get('content-type'))

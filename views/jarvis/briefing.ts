@@ -113,13 +113,14 @@ const listPast = (extra: PanelData, listener: Listener, tellsClearing: boolean):
   )
   const recent = historyOf(events).flatMap(({ at, text, href, severity, events: steps }) => {
     const { incident, job, action } = steps[0]?.episode ?? {}
-    if (incident || !(job || action)) return []
+    const isWarning = severity === 'warn' || severity === 'crit'
+    if (incident || !(job || action || (isWarning && !steps[0]?.episode))) return []
     const isRemedy = (one: Incident): boolean =>
       steps.some(({ subject }) => subject === one.object) &&
       one.end?.cause.is === 'action' &&
       at >= one.openedAt &&
       at <= (one.endedAt ?? now)
-    if (severity !== 'warn' && [...clearing, ...(incidents?.ended ?? [])].some(isRemedy)) return []
+    if (!isWarning && [...clearing, ...(incidents?.ended ?? [])].some(isRemedy)) return []
     return { at, text, href, sign: SIGNS[severity] }
   })
   return [...ends, ...recent]

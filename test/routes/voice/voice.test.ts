@@ -48,7 +48,8 @@ voice('while it is off, pages have nothing of it and no server is asked', async 
     for (const path of ['/', '/chat', '/wall?voice=on']) {
       const page = await jarvis.get(path, 'alice', 'text/html')
       assert.match(page.headers.get('permissions-policy')!, 'microphone=()')
-      assert.not.match(await page.text(), 'voice')
+      // The wall repeats its own address, from which it reloads.
+      assert.not.match(await page.text(), /voice(?!=on)/)
       assert.match(await (await t.jarvis.get(path, 'alice', 'text/html')).text(), /voice\.\w+\.js/)
     }
     assert.is((await jarvis.get('/voice/headline')).status, 404)
