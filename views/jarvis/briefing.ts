@@ -34,7 +34,12 @@ export type Listener = {
   lookedAt: number
 }
 
-export type PastRow = TimelineRow & { href?: string | undefined; incident?: Incident }
+export type PastRow = TimelineRow & {
+  href?: string | undefined
+  incident?: Incident
+  /** It is listed, but Jarvis does not open with it. */
+  isAside?: boolean
+}
 
 export type Briefing = {
   state: JarvisState
@@ -64,6 +69,8 @@ const REMARKS = [
   'I shall let you know the moment that it becomes interesting.',
 ]
 
+/** An owner should see who has been given access, without looking for it. */
+const OF_ACCESS = /^(account|token|factor|safety)\./
 const MOST_PAST = 6
 const SIGNS = { info: 'off', good: 'proven', warn: 'attention', crit: 'failed' } as const
 
@@ -111,18 +118,22 @@ const listPast = (extra: PanelData, listener: Listener, tellsClearing: boolean):
   const ends = [...(tellsClearing ? clearing : []), ...(incidents?.ended ?? [])].flatMap((one) =>
     tellEnd(one, one.endedAt ?? now, listener),
   )
-  const recent = historyOf(events).flatMap(({ at, text, href, severity, events: steps }) => {
-    const { incident, job, action } = steps[0]?.episode ?? {}
-    const isWarning = severity === 'warn' || severity === 'crit'
-    if (incident || !(job || action || (isWarning && !steps[0]?.episode))) return []
-    const isRemedy = (one: Incident): boolean =>
-      steps.some(({ subject }) => subject === one.object) &&
-      one.end?.cause.is === 'action' &&
-      at >= one.openedAt &&
-      at <= (one.endedAt ?? now)
-    if (!isWarning && [...clearing, ...(incidents?.ended ?? [])].some(isRemedy)) return []
-    return { at, text, href, sign: SIGNS[severity] }
-  })
+  const recent = historyOf(events).flatMap(
+    ({ at, text, href, severity, kind, events: steps }): PastRow | [] => {
+      const { incident, job, action } = steps[0]?.episode ?? {}
+      const isWarning = severity === 'warn' || severity === 'crit'
+      if (!steps[0]?.episode && (isWarning || OF_ACCESS.test(kind)))
+        return { at, text, sign: SIGNS[severity], isAside: true }
+      if (incident || !(job || action)) return []
+      const isRemedy = (one: Incident): boolean =>
+        steps.some(({ subject }) => subject === one.object) &&
+        one.end?.cause.is === 'action' &&
+        at >= one.openedAt &&
+        at <= (one.endedAt ?? now)
+      if (!isWarning && [...clearing, ...(incidents?.ended ?? [])].some(isRemedy)) return []
+      return { at, text, href, sign: SIGNS[severity] }
+    },
+  )
   return [...ends, ...recent]
     .sort((a, b) => b.at - a.at)
     .map((row) => ({ ...row, text: putInFirstPerson(row.text) }))
@@ -165,7 +176,7 @@ export const writeBriefing = (
   const need = describeNeed(state, extra)
   const outage = tellOutage(state, snapshot, extra)
   if (outage) return { ...outage, state, greeting: '', need, news: '', others, past }
-  const unseen = past.filter(({ at }) => at > listener.lookedAt)
+  const unseen = past.filter(({ at, isAside }) => !isAside && at > listener.lookedAt)
   const newest = unseen.find(({ incident }) => incident) ?? unseen[0]
   const isAtEase = state.is === 'watching' && urgent.length === 0 && !extra.clearing?.length
   const remark = isAtEase ? REMARKS[Math.floor(now / days(1)) % REMARKS.length]! : ''

@@ -159,7 +159,10 @@ export const screenBriefing = (m: BriefingView): Html => {
     state.is === 'waiting' && m.mayAct
       ? html`<div class="steps">${linkButton({ text: 'Review', kind: 'primary', href: paths.approvals() })}</div>`
       : ''
-  const rows = drawRows(greeting ? past.slice(0, MOST_STEPS) : [], m)
+  const rows = drawRows(
+    greeting ? past.filter(({ isAside }) => !isAside).slice(0, MOST_STEPS) : [],
+    m,
+  )
   return frame(m, html`${head}${say(news)}${say(need)}${review}${drawOthers(m)}${rows}`)
 }
 
