@@ -36,6 +36,8 @@ export const envFor = ({ file, env }: Omit<SiteFile, 'root'>): Environment => ({
   JARVIS_CONFIG: file,
   JARVIS_LAB: undefined,
   JARVIS_SETUP: undefined,
+  // A container without a file would start the set-up.
+  JARVIS_CONTAINER: undefined,
 })
 
 /** The configuration in the file, whatever mode the environment asks for. Throws `invalid`. */

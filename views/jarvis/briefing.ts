@@ -82,7 +82,9 @@ const describeNeed = ({ is, problem }: JarvisState, extra: PanelData): string =>
     if (is === 'examining') return 'I am looking into it.'
     return is === 'waiting' ? 'A request is waiting for your approval.' : ''
   }
-  const name = shown(nameCause(problem))
+  // The name of a failed task or job is a title, such as "Backup of 103".
+  const isTitle = /^(task|backup|job)\.failed$/.test(problem.kind)
+  const name = isTitle ? `“${shown(problem.name)}”` : shown(nameCause(problem))
   if (is === 'repairing') return `I am repairing ${name}.`
   if (is === 'examining') return `I am examining ${name}.`
   const { button } = problem.step ?? {}

@@ -192,6 +192,6 @@ export const checkTimeZone = ({ timeZone }: Config): Finding =>
     ? warn(
         'time zone',
         'Times are shown in UTC.',
-        'Set your time zone in jarvis.yaml, for example timeZone: Europe/Berlin',
+        'Set your time zone in the variable TZ, or in jarvis.yaml, for example timeZone: Europe/Berlin',
       )
     : ok('time zone', `Times are shown in ${timeZone}.`)

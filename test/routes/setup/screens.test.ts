@@ -111,6 +111,17 @@ test('one plan connects tokens, SSH and the consents, and a renewal doubles noth
     )
   }))
 
+test('a new container, which starts the set-up unasked, gets the whole plan', () =>
+  withCluster((cluster) =>
+    withSetup(
+      async (visit) => {
+        const { text } = await showPlan({ ...visit, ...cluster })
+        assert.match(text, /Step 3 of 3.*name="crashEvidence".*name="keepCopies"/s)
+      },
+      { isContainer: true },
+    ),
+  ))
+
 test('a wrong password leads back to the login, and changes nothing', () =>
   withBoth(async (it) => {
     const refused = await (await showPlan(it, { password: 'hunter2' })).accept()

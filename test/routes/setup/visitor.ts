@@ -56,9 +56,14 @@ export type Visit = Browser & {
 }
 
 /** Starts a server in set-up mode with the account of alice. */
-export const withSetup = (work: (it: Visit) => unknown, { hasAccount = true } = {}) =>
+export const withSetup = (
+  work: (it: Visit) => unknown,
+  { hasAccount = true, isContainer = false } = {},
+) =>
   withFolder(async (folder) => {
     const env = envOf(folder)
+    if (isContainer)
+      Object.assign(env, { JARVIS_SETUP: undefined, JARVIS_CONTAINER: '1', JARVIS_DATA: folder })
     const lines: string[] = []
     const log = createLog(systemClock, { least: 'debug', write: (line) => void lines.push(line) })
     const reload = () => loadConfig({ root, env })
