@@ -1,4 +1,5 @@
 /** The three screens of the set-up, through the real server. */
+
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:https'
@@ -17,7 +18,8 @@ import { openDb } from '../../../lib/db/db.ts'
 import { placeOf } from '../../../lib/proxmox/tls.ts'
 import { loginByPassword } from '../../../lib/setup/first-connection.ts'
 import { readExistingAccess } from '../../../lib/setup/plan.ts'
-import { launch, withFolder } from '../../cli/driver.ts'
+import { readExisting } from '../../../lib/setup/wizard/proposal.ts'
+import { launch, root, withFolder } from '../../cli/driver.ts'
 import { startPromptLab } from '../../cli/servers.ts'
 import { alice, bob } from '../../support/cast.ts'
 import { type SshNodes, startSshNodes } from './ssh-nodes.ts'
@@ -111,16 +113,11 @@ test('one plan connects tokens, SSH and the consents, and a renewal doubles noth
     )
   }))
 
-test('a new container, which starts the set-up unasked, gets the whole plan', () =>
-  withCluster((cluster) =>
-    withSetup(
-      async (visit) => {
-        const { text } = await showPlan({ ...visit, ...cluster })
-        assert.match(text, /Step 3 of 3.*name="crashEvidence".*name="keepCopies"/s)
-      },
-      { isContainer: true },
-    ),
-  ))
+test('a new container does not count as configured, which would cost its plan the consents', () =>
+  withFolder((folder) => {
+    const env = { JARVIS_CONTAINER: '1', JARVIS_DATA: folder }
+    assert.not(readExisting({ file: join(folder, 'jarvis.yaml'), root, env }, undefined).config)
+  }))
 
 test('a wrong password leads back to the login, and changes nothing', () =>
   withBoth(async (it) => {

@@ -56,14 +56,9 @@ export type Visit = Browser & {
 }
 
 /** Starts a server in set-up mode with the account of alice. */
-export const withSetup = (
-  work: (it: Visit) => unknown,
-  { hasAccount = true, isContainer = false } = {},
-) =>
+export const withSetup = (work: (it: Visit) => unknown, { hasAccount = true } = {}) =>
   withFolder(async (folder) => {
     const env = envOf(folder)
-    if (isContainer)
-      Object.assign(env, { JARVIS_SETUP: undefined, JARVIS_CONTAINER: '1', JARVIS_DATA: folder })
     const lines: string[] = []
     const log = createLog(systemClock, { least: 'debug', write: (line) => void lines.push(line) })
     const reload = () => loadConfig({ root, env })
