@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import { AppError } from '../../lib/base/errors.ts'
 import { clean } from '../../lib/base/log.ts'
 import { loadConfig } from '../../lib/config/config.ts'
-import { exists, locate, placesOf } from '../../lib/config/locate.ts'
+import { exists, inContainer, locate, placesOf } from '../../lib/config/locate.ts'
 import { isOfDemo } from '../../lib/db/backup-files.ts'
 import { lockFolder } from '../../lib/db/lock.ts'
 import { planRestore, type RestoreRequest } from '../../lib/setup/restore.ts'
@@ -64,7 +64,8 @@ const placesFor = (file: string, io: Io): Pick<RestoreRequest, 'data' | 'configF
   const demo = locate({ ...io, env: { ...io.env, JARVIS_SETUP: undefined, JARVIS_LAB: '1' } })
   const real = placesOf(io)
   const { JARVIS_SETUP, JARVIS_LAB, JARVIS_CONFIG } = io.env
-  const mayBeDemo = !JARVIS_CONFIG && !exists(real.config)
+  // A container always names its configuration, and its set-up offers the demo.
+  const mayBeDemo = inContainer(io.env) || (!JARVIS_CONFIG && !exists(real.config))
   const isDemo = JARVIS_SETUP !== '1' && (JARVIS_LAB === '1' || (mayBeDemo && isOfDemo(file)))
   return isDemo ? { data: demo.data } : { data: real.data, configFile: real.config }
 }

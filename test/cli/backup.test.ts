@@ -16,6 +16,7 @@ import { createLog } from '../../lib/base/log.ts'
 import { loadConfig } from '../../lib/config/config.ts'
 import { demoChoiceFile } from '../../lib/config/locate.ts'
 import { inCopy } from '../../lib/db/attachments.ts'
+import { DEMO_ID } from '../../lib/db/backup-files.ts'
 import { backUpIfDue, NIGHTLY_BACKUP } from '../../lib/db/backup-nightly.ts'
 import { migrate, readMigrations, schemaVersion } from '../../lib/db/migrate.ts'
 import type { OwnFailure } from '../../lib/problems/types.ts'
@@ -139,6 +140,19 @@ backups('a backup is not restored into a demo that was chosen in the set-up', ()
     put(demoChoiceFile(fresh.data), alice.name)
     await fresh.jarvis('restore', 'whole.db')
     assert.equal([fs.existsSync(fresh.db), fs.existsSync(fresh.file)], [true, true])
+  }),
+)
+
+backups('in a container, a backup of the demo does not replace the real database', () =>
+  withFolder(async (folder) => {
+    const [old, fresh] = [await used(folder), machine(folder, 'new')]
+    await old.jarvis('backup', 'demo.db')
+    const bytes = fs.readFileSync(join(folder, 'demo.db'))
+    bytes.writeUInt32BE(DEMO_ID, 68)
+    fs.writeFileSync(join(folder, 'demo.db'), bytes)
+    fresh.env.JARVIS_CONTAINER = '1'
+    await fresh.jarvis('restore', 'demo.db')
+    assert.equal([fresh.db, join(fresh.data, 'lab/jarvis.db')].map(fs.existsSync), [false, true])
   }),
 )
 
