@@ -53,7 +53,7 @@ export const loginCard = ({ time, minute }: Hour, words: Words): Html =>
 const nobodyYet = (): Words => ({
   greeting: 'Welcome to Jarvis',
   form: html``,
-  note: 'There is no account yet. The console where Jarvis was started shows a one-time link for creating one.',
+  note: 'There is no account yet. Jarvis prints a one-time link for creating one at each start. Take the newest link from its console, or from “docker compose logs”.',
 })
 
 const asked = (m: LoginPage): Words => ({

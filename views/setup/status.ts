@@ -88,7 +88,7 @@ export const lines = (text: string): Html[] =>
 
 const leaveDemoForm = html`<section class="setup">
 <h1>Connect your cluster</h1>
-<p>This ends the demo and opens the set-up. You keep your login. The demo’s history and settings stay apart from those of your cluster.</p>
+<p>This ends the demo and opens the set-up. You keep your login. The demo’s history, settings and tokens stay apart from those of your cluster.</p>
 <form method="post" action="${paths.setup('demo')}">
 <p>${button({ text: 'Leave the demo', kind: 'primary', name: 'demo', value: 'leave' })}</p>
 </form>

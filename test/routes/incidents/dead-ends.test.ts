@@ -29,7 +29,12 @@ const deadEndsIn = async ({ read }: Demo, problems: PresentProblem[]): Promise<s
   const found: string[] = []
   for (const { incident, kind, step } of problems) {
     const page = await read(`/incidents/${incident}`)
-    const hasEnd = page.includes(`action="${step?.button?.path}"`) || page.includes('class="why"')
+    // The page loads the list of what can be freed, with its button.
+    const space = `/incidents/${incident}/space`
+    const mayFree =
+      page.includes(`hx-get="${space}"`) && (await read(space)).includes('class="space-free"')
+    const hasEnd =
+      mayFree || page.includes(`action="${step?.button?.path}"`) || page.includes('class="why"')
     const isLinked = linked.includes(`href="/incidents/${incident}"`)
     if (!isLinked || !hasEnd || !page.includes('<dd><code>')) found.push(kind)
   }

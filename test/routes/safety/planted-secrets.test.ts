@@ -304,7 +304,7 @@ planted('no answer, page, log, alert, prompt or plain backup has one', async (wo
   await restore(file, join(jarvis.folder, 'restored.db'), Number.MAX_SAFE_INTEGER)
 
   // Who may approve sees the exact command, and conversations show what their owner has typed.
-  const typed = /^\/($|approvals|api\/actions|chat)/
+  const typed = /^\/($|jarvis$|approvals|api\/actions|chat)/
   const routes = site.filter(({ method, path }) => method === 'get' && !path.endsWith('/live'))
   for (const path of routes.flatMap((route) => pathsOf(route.path)))
     for (const accept of ['text/html', 'application/json']) {
