@@ -23,6 +23,8 @@ export const openOwner = async () => {
     await context.addCookies([{ name: 'jv_session', value: demo.session(), url: demo.url }])
     page = await context.newPage()
     await page.goto(url)
+    // The list of what can be freed arrives later, and brings the main button.
+    if (await page.isVisible('#next [hx-get]')) await page.waitForSelector('#closer-look-content')
     effort.clicks += 1
     loads = 0
     page.on('load', () => loads++)
