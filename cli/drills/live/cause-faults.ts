@@ -127,10 +127,10 @@ export const causeDrills: LiveDrill[] = [
 
   drill('disk-read-only', 1, async (t, { nameOf }) => {
     const device = await t.sh(`awk '$2 == "${DATA}" { print $1 }' /proc/${t.pid}/mounts`)
-    // As Debian mounts its root. The kernel then treats the error like a real one.
+    // Debian mounts its root with this option, and the kernel treats `abort` like a real error.
     await t.cause(
       `folder=$(mktemp -d); mount ${device} $folder; mount -o remount,errors=remount-ro $folder
-      umount $folder; rmdir $folder; echo drill > /sys/fs/ext4/$(basename ${device})/trigger_fs_error`,
+      mount -o remount,abort $folder; umount $folder; rmdir $folder`,
       'end',
     )
     const { id } = await t.noticed('guest.read-only', { says: /read-only \(\/srv\/data\)/ })
