@@ -18,13 +18,20 @@ export const request = async (
   return answer.approval?.id
 }
 
-/** Calls a tool as the owner, approves it if it asks, and returns the id of its job. */
-export const startJob = async (t: Trial, tool: string, args: object): Promise<number> => {
+/** Returns the id of the job that `start` causes. Meanwhile Jarvis may repair the guest of an earlier drill. */
+export const awaitNewJob = async (t: Trial, start: () => Promise<unknown>): Promise<number> => {
   const last = Math.max(0, ...t.seen.jobs.keys())
-  const approval = await request(t, tool, args)
-  if (approval) await t.child.approve(approval, String(t.vmid))
-  return t.until(`${tool} starts a job`, () => [...t.seen.jobs.keys()].find((id) => id > last))
+  await start()
+  const isNew = ({ id, kind }: Job): boolean => id > last && kind !== 'runbook'
+  return t.until('the job starts', () => [...t.seen.jobs.values()].find(isNew)?.id)
 }
+
+/** Calls a tool as the owner, approves it if it asks, and returns the id of its job. */
+export const startJob = (t: Trial, tool: string, args: object): Promise<number> =>
+  awaitNewJob(t, async () => {
+    const approval = await request(t, tool, args)
+    if (approval) await t.child.approve(approval, String(t.vmid))
+  })
 
 const endOf = (t: Trial, id: number): Job | undefined =>
   [t.seen.jobs.get(id)].find((job) => job && job.state !== 'running')

@@ -1,7 +1,7 @@
 /** What only a VM can suffer, and what must not cost its other applications their data. */
 import { minutes } from '../../../../lib/base/clock.ts'
 import { paths } from '../../../../lib/base/urls.ts'
-import { demandEnd, startJob, watchTasks } from '../jobs.ts'
+import { awaitNewJob, demandEnd, startJob, watchTasks } from '../jobs.ts'
 import { NAME } from '../ownership.ts'
 import { folderOf } from '../pool.ts'
 import type { LiveDrill, Trial } from '../trial.ts'
@@ -84,11 +84,7 @@ const badPackage = async (t: Trial): Promise<undefined> => {
     (await t.child.html(paths.approval(id))).includes('drill-wiki'),
     'the card names no package',
   )
-  const last = Math.max(0, ...t.seen.jobs.keys())
-  await t.child.approve(id, String(t.vmid))
-  const job = await t.until('its job starts', () =>
-    [...t.seen.jobs.keys()].find((one) => one > last),
-  )
+  const job = await awaitNewJob(t, () => t.child.approve(id, String(t.vmid)))
   await demandEnd(t, job, /rolled back.*wiki.*works again/)
   t.demand((await read(t, 8083)) === '1', 'the wiki is not at its old version')
 }
