@@ -4,7 +4,7 @@ import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { messageOf } from '../../lib/base/errors.ts'
-import { jarvis, pegaprox, pulse } from './programs.ts'
+import { formerJarvis, jarvis, type Program, pegaprox, pulse } from './programs.ts'
 
 /** Seconds. `disk` starts after the warm-up, and spans whole cycles of five minutes. */
 export const FULL = { warmUp: 180, idle: 120, settle: 10, viewer: 120, faults: 200, disk: 600 }
@@ -15,6 +15,7 @@ export const USAGE = `npm run bench:peers -- [OPTIONS]
   --pulse FILE       the program of Pulse
   --pegaprox FOLDER  a checkout of PegaProx
   --python PROGRAM   a Python with the packages of PegaProx (default: python3)
+  --former FOLDER    a built checkout of an earlier release of Jarvis
   --guests 30|800    only this size
   --runs N           runs of 13 minutes with each size (default: 3)
   --disk-minutes N   count disk writes for so long, a multiple of 5 (default: 10)
@@ -29,8 +30,16 @@ const parse = (args: string[]) => {
     return parseArgs({
       args,
       options: {
-        ...{ pulse: text, pegaprox: text, python: { ...text, default: 'python3' } },
-        ...{ guests: text, runs: text, json: text, 'disk-minutes': text, quick: flag, help: flag },
+        pulse: text,
+        pegaprox: text,
+        python: { ...text, default: 'python3' },
+        former: text,
+        guests: text,
+        runs: text,
+        json: text,
+        'disk-minutes': text,
+        quick: flag,
+        help: flag,
       },
     }).values
   } catch (error) {
@@ -43,6 +52,13 @@ const path = (given: string): string => resolve(process.env.INIT_CWD ?? '.', giv
 
 const demand = (isGood: unknown, otherwise: string): void => {
   if (!isGood) throw new Error(otherwise)
+}
+
+/** Without its bundle, a checkout runs from its sources and needs more memory. */
+const formerAt = (folder: string): Program => {
+  const isBuilt = existsSync(join(folder, 'dist/jarvis.js'))
+  demand(isBuilt, `--former: ${folder} has no dist/jarvis.js. Run "npm run build" there.`)
+  return formerJarvis(folder)
 }
 
 const pulseAt = (file: string) => {
@@ -82,6 +98,7 @@ export const readOptions = (args: string[]) => {
     rounds: Number(runs),
     programs: [
       jarvis,
+      ...(values.former ? [formerAt(path(values.former))] : []),
       ...(values.pulse ? [pulseAt(path(values.pulse))] : []),
       ...(values.pegaprox
         ? [pegaproxAt(path(values.pegaprox), python.includes('/') ? path(python) : python)]

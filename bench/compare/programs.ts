@@ -82,20 +82,20 @@ const showsOneOf = (page: Page, things: { name: string }[]) =>
 
 type JarvisMessage = { topic?: string; kind?: string; object?: string; parts?: JarvisMessage[] }
 
-export const jarvis: Program = {
-  name: 'Jarvis',
-  url: 'http://127.0.0.1:17654',
+const jarvisIn = (checkout: string, name: string, port: number): Program => ({
+  name,
+  url: `http://127.0.0.1:${port}`,
   install(folder, { nodes, token }) {
     const config = join(folder, 'jarvis.yaml')
     const cluster = { nodes, tokens: [{ ...token, roles: ['audit'] }] }
     writeFileSync(config, JSON.stringify({ cluster }), { mode: 0o600 })
     return {
-      command: [process.execPath, join(root, 'jarvis'), 'serve', '--json'],
+      command: [process.execPath, join(checkout, 'jarvis'), 'serve', '--json'],
       env: {
         JARVIS_CONFIG: config,
         JARVIS_DATA: join(folder, 'data'),
         JARVIS_HOST: '127.0.0.1',
-        JARVIS_PORT: new URL(this.url).port,
+        JARVIS_PORT: String(port),
       },
     }
   },
@@ -106,7 +106,7 @@ export const jarvis: Program = {
     await call(api, paths.alerts(), {
       data: { kind: 'webhook', name: USER, secret: webhook, password },
     })
-    return versionIn(join(root, 'package.json'))
+    return versionIn(join(checkout, 'package.json'))
   },
   async guests(api) {
     const { guests } = await read<{ guests: { name: string }[] }>(api, paths.state())
@@ -125,7 +125,12 @@ export const jarvis: Program = {
       return kind === 'node.lost' ? [{ node: id }] : []
     })
   },
-}
+})
+
+export const jarvis = jarvisIn(root, 'Jarvis', 17654)
+
+export const formerJarvis = (checkout: string): Program =>
+  jarvisIn(checkout, 'former Jarvis', 17653)
 
 type PulseMessage = { event?: string; alerts?: { type: string; resourceName: string }[] }
 

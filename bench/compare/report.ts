@@ -70,6 +70,7 @@ const TARGETS: Target[] = [
   { key: 'disk', factor: 2, peers: ['PegaProx'] },
   { key: 'rss', factor: 1.5, peers: ['Pulse'], guests: 30 },
   { key: 'rss', factor: 0.8, peers: BOTH, guests: 800 },
+  { key: 'rss', factor: 1.05, peers: ['former Jarvis'] },
   { key: 'firstPage', factor: 0.15, peers: BOTH },
   { key: 'updates', factor: 0.15, peers: BOTH },
   { key: 'browserCpu', factor: 0.15, peers: BOTH },

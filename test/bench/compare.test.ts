@@ -53,6 +53,13 @@ compare('judges against the peer that the target names for the size', () => {
   assert.match(text, '| 800 | ≤ 0.8 × PegaProx | 0.9 × | missed |')
 })
 
+compare('memory may grow by 5 % over a former release, which is no peer otherwise', () => {
+  const beside = (rss: number) =>
+    report([runOf({ Jarvis: { rss }, 'former Jarvis': { rss: 100, cpuViewer: 1 } })])
+  assert.ok(beside(105).isMet)
+  assert.match(beside(106).text, '≤ 1.05 × former Jarvis | 1.06 × | missed |')
+})
+
 compare('takes the median of runs, also where one had no alert', () => {
   const textFor = (...delays: number[]) =>
     report(delays.map((crash) => runOf({ Jarvis: { crash }, Pulse: { crash: 60 } }))).text
@@ -99,6 +106,7 @@ compare('a wrong option is named before anything starts', () => {
     [['--pulse', '/nonexistent'], /^--pulse: .* not an executable file/],
     [['--pulse', root], /^--pulse: .* not an executable file/],
     [['--pegaprox', root], /^--pegaprox: .* has no /],
+    [['--former', '/nonexistent'], /^--former: .* Run "npm run build"/],
     [['--json', '/nonexistent/a.json'], /^--json: there is no folder/],
     [['--frobnicate'], /frobnicate[\s\S]*--guests 30\|800/],
   ]
