@@ -127,7 +127,7 @@ export const causeDrills: LiveDrill[] = [
 
   drill('disk-read-only', 1, async (t, { nameOf }) => {
     const device = await t.sh(`awk '$2 == "${DATA}" { print $1 }' /proc/${t.pid}/mounts`)
-    // Debian mounts its root with this option, and the kernel treats `abort` like a real error.
+    // Debian mounts its root with `errors=remount-ro`, and ext4 treats `abort` like a real error.
     await t.cause(
       `folder=$(mktemp -d); mount ${device} $folder; mount -o remount,errors=remount-ro $folder
       mount -o remount,abort $folder; umount $folder; rmdir $folder`,
