@@ -30,6 +30,14 @@ const concerns = ({ object, node, type }: TaskState, guest: GuestState): boolean
     ? node === guest.node && (type !== 'vzdump' || guest.lock === 'backup')
     : object === String(guest.vmid)
 
+/** A rollback kills the guest before it touches the disks, and leaves its lock if it then fails. */
+const mayStopAndFail = (task: TaskState, guest: GuestState, foundOffAt: number): boolean => {
+  const isRecent = foundOffAt - (task.end ?? foundOffAt) < LATE_SHUTDOWN_MS
+  if (task.type.endsWith('rollback'))
+    return task.start <= foundOffAt && (isRecent || guest.lock === 'rollback')
+  return task.type.endsWith('shutdown') && isRecent
+}
+
 /** The newest first. Times are whole seconds; in the same one, a task that ends later came later. */
 const byAge = (a: TaskState, b: TaskState): number =>
   b.start - a.start ||
@@ -61,8 +69,7 @@ export const stopperOf = (
       ? task.outcome !== 'failed' || isFailedStart(task)
       : STOPS.test(task.type) &&
         !isPartOfBackup(task) &&
-        (task.outcome !== 'failed' ||
-          (/shutdown$/.test(task.type) && at - (task.end ?? at) < LATE_SHUTDOWN_MS))
+        (task.outcome !== 'failed' || mayStopAndFail(task, guest, at))
   const task = own.find(counts)
   if (task && (task.end ?? now) >= since) {
     if (!isStartTask(task) || task.outcome === 'stopped') return { is: 'intended', task }

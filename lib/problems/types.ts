@@ -217,7 +217,7 @@ export type Scene<Own extends string = never> = {
   recentUpdates?: readonly RecentUpdate[] | undefined
   /** A copy that a job tries is expected to fail. */
   isCopy?: ((vmid: Vmid) => boolean) | undefined
-  /** Whether a job restores or updates the guest now. */
+  /** Whether Jarvis restores, updates or rolls back the guest now. */
   isWorkedOn?: ((vmid: Vmid) => boolean) | undefined
   /** Of times in texts; UTC by default. */
   timeZone?: string | undefined

@@ -6,12 +6,15 @@ import { type CopyStore, createCopyStore } from './copies/store.ts'
 import { createProtectionStore, type ProtectionStore } from './protected-backups.ts'
 import { createTestStore, type TestStore } from './test-store.ts'
 
+/** The work belongs to a job, named by its id, or to an action that lasts several tasks. */
+type Worker = number | symbol
+
 /** Guests that a job shuts down or changes on purpose. Their services raise no alarm. */
 export type Work = {
   /** Until the job ends. It is kept in memory, so each step that needs it calls it. */
-  begin(job: number, site: SiteId, vmid: Vmid): void
+  begin(job: Worker, site: SiteId, vmid: Vmid): void
   /** For all guests of the job, or for one. */
-  end(job: number, vmid?: Vmid): void
+  end(job: Worker, vmid?: Vmid): void
   isOn(site: SiteId, vmid: Vmid): boolean
 }
 
@@ -23,7 +26,7 @@ export type Records = {
 }
 
 export const createRecords = (db: Db): Records => {
-  const working = new Map<string, { job: number; vmid: Vmid }>()
+  const working = new Map<string, { job: Worker; vmid: Vmid }>()
   return {
     copies: createCopyStore(db),
     tests: createTestStore(db),

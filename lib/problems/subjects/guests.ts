@@ -94,9 +94,15 @@ const haError = guestRule(({ ha }) =>
     : undefined,
 )
 
+/** Jarvis removes a lock that a task of his own work has left, which takes a while on a slow node. */
+const canJudgeLock = (scene: Scene, vmid: number): boolean =>
+  hasTasks(scene) && !scene.isWorkedOn?.(vmid)
+
 const locked: Rule = {
   ...guestRule((guest, scene) =>
-    hasTasks(scene) && guest.condition !== 'unknown' && hasStaleLock(guest, scene.snapshot.tasks)
+    canJudgeLock(scene, guest.vmid) &&
+    guest.condition !== 'unknown' &&
+    hasStaleLock(guest, scene.snapshot.tasks)
       ? {
           says: `is locked (${nameOf(guest.lock)}) although no task works on it`,
           evidence: [pageLine('Lock', nameOf(guest.lock))],
@@ -104,7 +110,8 @@ const locked: Rule = {
         }
       : undefined,
   ),
-  sees: (scene, object) => seesGuest(scene, object) && hasTasks(scene),
+  sees: (scene, object) =>
+    seesGuest(scene, object) && canJudgeLock(scene, Number(parseKey(object).ref)),
 }
 
 /** A guest that is off gives no reading. `isOver`: whether its problem ends with it all the same. */

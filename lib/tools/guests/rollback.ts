@@ -186,7 +186,9 @@ export const guestRollback = defineActionTool({
         const finish = async (): Promise<Outcome> => {
           const outcome = await (zfs.volumes.length === 0
             ? first.outcome
-            : finishOnZfs(clusterJobsOf(context).site, rollback, signals))
+            : workOn(context, ref, () =>
+                finishOnZfs(clusterJobsOf(context).site, rollback, signals),
+              ))
           if (outcome.result === 'failed' || !site) return outcome
           const signal = AbortSignal.any([stopped, closing])
           const { text, isDown } = await startContainers(site, signal, ref, containers).catch(
@@ -218,6 +220,18 @@ export const guestRollback = defineActionTool({
     return withBackup(prepared, save, startsJob(context, 'rollback', input, onBehalfOf))
   },
 })
+
+/** Between two attempts, no task of Proxmox shows that the guest is off and locked on purpose. */
+const workOn = (
+  context: ToolContext,
+  { vmid }: GuestRef,
+  attempts: () => Promise<Outcome>,
+): Promise<Outcome> => {
+  const action = Symbol('rollback')
+  const work = context.clusterJobs?.work
+  work?.begin(action, context.site, vmid)
+  return attempts().finally(() => work?.end(action))
+}
 
 /** A full backup storage must not keep the owner from the rollback, so the card says what is missing. */
 const withoutBackup = (prepared: PreparedAction, whyNot: string): PreparedAction => {

@@ -4,7 +4,7 @@ import { publishService } from '../../../lab/world/packages.ts'
 import { poolFaultsOf } from '../../../lab/world/pool-faults.ts'
 import { zfsOf } from '../../../lab/world/zfs.ts'
 import { takeForeignSnapshot } from '../../../lab/world/zfs-volumes.ts'
-import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
+import { hours, minutes, seconds, sleep } from '../../../lib/base/clock.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 import { actionRow } from '../../support/test-jarvis.ts'
 
@@ -214,6 +214,26 @@ test('guest_rollback tries again after a late snapshot, and waits while that is 
   })
   assert.match((await rollBack(s)).text, 'is back at the snapshot before and is running')
   assert.equal([stateOf(s), foreign(s)], [['running', undefined], []])
+})
+
+test('between two attempts of guest_rollback on a slow node, only the failed task is reported', async () => {
+  const s = await open('zfs')
+  await snapshot(s, 'before')
+  const { bus, ssh } = s.scene.jarvis
+  const opened = []
+  bus.on('incident.opened', ({ target, text }) => target === 'guest/302' && opened.push(text))
+  const { exec } = ssh
+  let unlocks = 0
+  ssh.exec = async (...args) => {
+    if (JSON.stringify(args).includes('unlock')) {
+      unlocks++
+      await sleep(s.scene.clock, minutes(1))
+    }
+    return exec(...args)
+  }
+  interfere(s, 1)
+  assert.match((await rollBack(s)).text, 'is back at the snapshot before and is running')
+  assert.equal([unlocks, opened], [1, ['Rollback of 302 wiki failed.']])
 })
 
 test('if ZFS keeps refusing guest_rollback, the guest runs again and is not rolled back', async () => {

@@ -80,7 +80,13 @@ export const zfsRollbackDrills: LiveDrill[] = [
     await t.sh(
       `setsid -f sh -c 'lxc-wait -n ${t.vmid} -s "STOPPING|STOPPED" -t 600 && zfs snapshot ${dataset}@late' >/dev/null 2>&1`,
     )
+    const since = t.clock.now()
     demandBack(t, await rollBack(t, 'raced'))
+    // The first task has really failed, so Jarvis may report that task.
+    const alarm = t.seen.incidents.find(
+      ({ at, object, kind }) => at >= since && object === t.object && kind.startsWith('guest.'),
+    )
+    t.demand(!alarm, `false incident: ${alarm?.says}`)
     await t.sh(inside(t, `test ! -e ${LATER}-raced`))
     t.demand((await rollbacks.count()) === 2, 'the snapshot has not blocked exactly one rollback')
   }),
