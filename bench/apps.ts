@@ -8,6 +8,7 @@ import { createSurveyor } from '../lib/changes/services/surveyor.ts'
 import { createInsideMemory } from '../lib/cluster/inside/memory.ts'
 import { parseLook } from '../lib/cluster/inside/parse.ts'
 import { LOOK } from '../lib/cluster/inside/script.ts'
+import { findRejection } from '../lib/outages/suspects/rejection.ts'
 import type { ExecResult } from '../lib/ssh/exec.ts'
 import { type BedGuest, bootGuests } from './changes/beds.ts'
 import { openRecord } from './changes/record.ts'
@@ -63,6 +64,7 @@ const follow = (guest: BedGuest, index: number): Followed => {
     throw new Error(`${guest.name}: ${text}: ${JSON.stringify(details)}`)
   }
   const surveyor = createSurveyor({
+    findRejection,
     site: undefined,
     clock: Date,
     log: { debug },

@@ -97,6 +97,14 @@ export const fileScripts: Record<string, GuestScript> = {
     })
     return lines(...rows, 'end')
   },
+  // A bad value does not end the service. The sentence is that of Home Assistant.
+  'survey-log': (words, guest) =>
+    lines(
+      ...words
+        .filter((path) => /^\s*timeout: [a-z]/m.test(read(guest, path) ?? ''))
+        .map((path) => `after ERROR Invalid config for 'timeout' at ${path}`),
+      'end',
+    ),
   'revert-inspect': ([, ...paths], guest) =>
     lines(...paths.map((path) => describeFile(guest, path)), 'end'),
   'revert-from-copy': ([path = ''], guest) =>

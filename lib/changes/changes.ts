@@ -18,7 +18,7 @@ import { RUN_GAP_MS } from './dpkg-log.ts'
 import { createGuestPast, type GuestPast } from './guest-past.ts'
 import { createNodeRecord, type KernelReadings } from './node-record.ts'
 import { createPackageReader, nodeIn } from './package-reader.ts'
-import { createSurveyor, type Surveyor } from './services/surveyor.ts'
+import { createSurveyor, type FindRejection, type Surveyor } from './services/surveyor.ts'
 import type { OwnPaths, Survey } from './services/types.ts'
 import { changedSettings, isRevertible, type Reading, readingOf } from './settings.ts'
 import { createChangeStore, KEPT_MS } from './store.ts'
@@ -64,6 +64,7 @@ export type ChangesOptions = {
   bus: Pick<Bus<Events>, 'on'>
   inventory: Pick<Inventory, 'onRead'>
   cluster: KernelReadings
+  findRejection: FindRejection
   source: Pick<Guests, 'snapshots'>
   /** Without it, no package logs are read. */
   ssh: Pick<Ssh, 'exec'> | undefined

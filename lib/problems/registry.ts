@@ -22,6 +22,7 @@ import { containerProblems } from './subjects/inside-containers.ts'
 import { fileSystemProblems } from './subjects/inside-file-systems.ts'
 import { mountInGuestProblems } from './subjects/inside-mounts.ts'
 import { readOnlyProblems } from './subjects/inside-read-only.ts'
+import { rejectedFileProblems } from './subjects/inside-rejected-files.ts'
 import { jobProblems } from './subjects/jobs.ts'
 import { loadProblems } from './subjects/loads.ts'
 import { mountProblems } from './subjects/mounts.ts'
@@ -63,6 +64,7 @@ export const subjects = [
   hostContainerProblems,
   readOnlyProblems,
   insideProblems,
+  rejectedFileProblems,
   fileSystemProblems,
   mountInGuestProblems,
   containerProblems,

@@ -8,6 +8,7 @@ import type { SoughtStorage } from '../base/failures/journal.ts'
 import type { Reason } from '../base/failures/reasons.ts'
 import type { SiteId } from '../base/sites.ts'
 import type { Changes } from '../changes/changes.ts'
+import type { Rejection } from '../changes/services/types.ts'
 import type { CheckState } from '../checks/types.ts'
 import type { Inventory } from '../cluster/guest-inventory.ts'
 import type { Insides } from '../cluster/inside/types.ts'
@@ -68,6 +69,8 @@ export type Finding = {
   isWaiting?: boolean | undefined
   /** Of the problem of a service. */
   outage?: Outage | undefined
+  /** The change of a file that its service has rejected. */
+  rejection?: Rejection | undefined
   /** The updates on probation that may have caused it, the newest first. */
   suspectUpdates?: readonly RecentUpdate[] | undefined
   /** The other checks that it explains, by name. */
@@ -192,7 +195,7 @@ export type Scene<Own extends string = never> = {
   /** The guest gets its address by DHCP, and has none. */
   lacksAddress?: ((vmid: Vmid) => boolean) | undefined
   connectionsOf?: Insides['connectionsOf'] | undefined
-  changes?: Pick<Changes, 'of' | 'startsOf' | 'surveyOf' | 'copies'> | undefined
+  changes?: Pick<Changes, 'of' | 'startsOf' | 'surveyOf' | 'copies' | 'surveyor'> | undefined
   /** The checks of this site; their `guest` is a bare VMID. */
   checks?: readonly CheckState[] | undefined
   /** The names of the checks of all sites, in small letters. */

@@ -14,6 +14,7 @@ import { createInsides } from '../cluster/inside/insides.ts'
 import { createVirtualHosts } from '../cluster/inside/virtual-hosts.ts'
 import { createSelf, type Self } from '../cluster/own-location.ts'
 import { type SiteConfig, tokenFor } from '../config/cluster.ts'
+import { findRejection } from '../outages/suspects/rejection.ts'
 import { ownProbes } from '../problems/registry.ts'
 import { createProxmox } from '../proxmox/client.ts'
 import { clusterAcross, locate, proxmoxAcross } from '../sites/across-sites.ts'
@@ -132,6 +133,7 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
   const inventory = createInventory({ ...known, source: proxmox.guests })
   onStop(() => inventory.close())
   const changes = createChanges({
+    findRejection,
     ...known,
     site: id,
     db,

@@ -69,6 +69,7 @@ const joinWithKnown = (found: ServiceState, { before }: Surveying): ServiceState
     libraries: [...new Set([...found.libraries, ...known.libraries])],
     image: found.image ?? known.image,
     provedAt: known.provedAt,
+    rejection: known.rejection,
   }
 }
 

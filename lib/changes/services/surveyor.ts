@@ -13,14 +13,18 @@ import type { Vmid } from '../../proxmox/types.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import type { FileCopies } from '../copies.ts'
 import type { ChangeStore } from '../store.ts'
-import type { Span } from '../types.ts'
+import type { Change, Span } from '../types.ts'
 import { compareSurveys, isFileOf } from './compare.ts'
 import { listMentions } from './named-files.ts'
 import { listPasswords, maskPasswords } from './passwords.ts'
-import { listRoots, takeSurvey, toArguments } from './survey.ts'
-import type { OwnPaths, ServiceState, Survey } from './types.ts'
+import { listRoots, type Surveying, takeSurvey, toArguments } from './survey.ts'
+import type { OwnPaths, Rejection, ServiceState, Survey } from './types.ts'
+
+/** `isOutdated`: the service has started again, and that start is not judged yet. */
+type Rejecting = { name: string; rejection: Rejection; isOutdated: boolean }
 
 export type Surveyor = {
+  listRejecting(vmid: Vmid): readonly Rejecting[]
   /** The arguments with which a look takes the digest of the files. */
   listRoots(vmid: Vmid): string[]
   /** Never rejects. */
@@ -31,7 +35,18 @@ export type Surveyor = {
   forget(vmid: Vmid): void
 }
 
+/** Judges the last start of a service that runs. `now` is in ms. */
+export type FindRejection = (start: {
+  service: ServiceState
+  survey: Survey
+  changes: readonly Change[]
+  copies: FileCopies
+  run: Surveying['run']
+  now: number
+}) => Promise<Rejection | undefined>
+
 export type SurveyorOptions = {
+  findRejection: FindRejection
   site: SiteId
   clock: Pick<Clock, 'now'>
   log: Pick<Log, 'debug'>
@@ -54,14 +69,21 @@ const REST_MS = minutes(2)
 type Followed = Pick<Survey, 'digest' | 'runs'> & {
   roots: string[]
   hasUnproved: boolean
+  rejecting: Rejecting[]
   sameAt: number
   restsSince?: number
   hasFailed?: boolean
   passwords?: string[]
 }
 
-const isUnproved = ({ loadedAt = 0, provedAt = 0 }: ServiceState): boolean =>
-  loadedAt > provedAt + seconds(5)
+/** Tells whether the last start still has to be judged. Its time varies by seconds between surveys. */
+const isUnproved = ({ loadedAt = 0, provedAt = 0, rejection }: ServiceState): boolean =>
+  loadedAt > (rejection ? rejection.foundAt - minutes(1) : provedAt + seconds(5))
+
+const listRejecting = (services: readonly ServiceState[]): Rejecting[] =>
+  services.flatMap((one) =>
+    one.rejection ? { name: one.name, rejection: one.rejection, isOutdated: isUnproved(one) } : [],
+  )
 
 const describeRuns = (starts: readonly string[], inside: Inside): string => {
   const { containers = [], servers = [], examined } = inside
@@ -85,7 +107,7 @@ const isFollowedIn = (survey: Survey | undefined, own: OwnPaths, path: string): 
   !survey.services.some((one) => one.isCut && isFileOf(one, path))
 
 export const createSurveyor = (options: SurveyorOptions): Surveyor => {
-  const { clock, ssh, store, copies } = options
+  const { clock, ssh, store, copies, findRejection } = options
   const followed = new Map<Vmid, Followed>()
   const toObject = (vmid: Vmid): string => keyIn(options.site, keyOf('guest', vmid))
   /** The consent to copies and the paths of the owner lead to a survey too. */
@@ -95,16 +117,22 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
   const remember = (vmid: Vmid, survey: Survey | undefined): Followed => {
     const { digest = '', runs = '', at = 0, services = [] } = survey ?? {}
     const roots = survey ? toArguments(services, survey.own) : []
-    followed.set(vmid, { digest, runs, roots, hasUnproved: services.some(isUnproved), sameAt: at })
+    followed.set(vmid, {
+      digest,
+      runs,
+      roots,
+      hasUnproved: services.some(isUnproved),
+      rejecting: listRejecting(services),
+      sameAt: at,
+    })
     return followed.get(vmid)!
   }
   const recall = (vmid: Vmid): Followed =>
     followed.get(vmid) ?? remember(vmid, store.surveyOf(toObject(vmid)))
 
-  const survey = async (guest: GuestRef, inside: Inside): Promise<void> => {
-    const { vmid } = guest
-    const [before, own] = [store.surveyOf(toObject(vmid)), store.ownPathsOf(toObject(vmid))]
-    const run = async (script: string, args: readonly string[]): Promise<string> => {
+  const runIn =
+    (guest: GuestRef) =>
+    async (script: string, args: readonly string[]): Promise<string> => {
       const { stdout } = await runInside(ssh, guest, {
         script,
         args,
@@ -114,9 +142,13 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
       if (!/(?:^|\n)end\n$/.test(stdout)) throw new Error('a script has not ended')
       return stdout
     }
+
+  const survey = async (guest: GuestRef, inside: Inside): Promise<void> => {
+    const { vmid } = guest
+    const [before, own] = [store.surveyOf(toObject(vmid)), store.ownPathsOf(toObject(vmid))]
     const asked = (inside.servers ?? []).slice(0, MOST_SERVICES)
     const { services, listed, digest, named } = await takeSurvey(asked, listMentions(inside), {
-      run,
+      run: runIn(guest),
       now: () => clock.now(),
       copies,
       own,
@@ -148,15 +180,23 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
     if (inside.examined) state.restsSince = now.at
   }
 
-  const prove = (vmid: Vmid, inside: Inside): void => {
+  const prove = async (guest: GuestRef, inside: Inside): Promise<void> => {
+    const { vmid } = guest
     const known = store.surveyOf(toObject(vmid))
-    const proved = (known?.services ?? [])
+    const due = (known?.services ?? [])
       .filter((one) => isUnproved(one) && isWorking(one, inside))
       .filter(({ loadedAt = 0 }) => inside.at - loadedAt >= PROVES_MS)
-    if (!known || proved.length === 0) return
-    for (const service of proved) service.provedAt = service.loadedAt
+    if (!known || due.length === 0) return
+    const changes = store.of(toObject(vmid))
+    const run = runIn(guest)
+    for (const service of due) {
+      const now = clock.now()
+      service.rejection = await findRejection({ service, survey: known, changes, copies, run, now })
+      if (!service.rejection) service.provedAt = service.loadedAt
+    }
     store.saveSurvey(toObject(vmid), known, [])
     recall(vmid).hasUnproved = known.services.some(isUnproved)
+    recall(vmid).rejecting = listRejecting(known.services)
   }
 
   const follow = async (guest: GuestRef, inside: Inside): Promise<void> => {
@@ -170,7 +210,7 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
     )
       return
     else await survey(guest, inside)
-    if (recall(guest.vmid).hasUnproved) prove(guest.vmid, inside)
+    if (recall(guest.vmid).hasUnproved) await prove(guest, inside)
   }
 
   /** A typo may have hit the name of a password, so former versions count too. */
@@ -198,6 +238,7 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
       for (const line of examined?.services.flatMap(({ log }) => log) ?? [])
         line.text = mask(vmid, line.text)
     },
+    listRejecting: (vmid) => recall(vmid).rejecting,
     listRoots: (vmid) => recall(vmid).roots,
     follow: (guest, inside) =>
       follow(guest, inside).catch((error: unknown) => {

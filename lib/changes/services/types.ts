@@ -8,6 +8,14 @@ import type { FileVersion } from '../types.ts'
  */
 export type Root = { scope: 'whole' | 'top' | 'mode'; path: string }
 
+/** A running service has reported a new error in this file. `changes` has the ids of the changes at fault. */
+export type Rejection = {
+  foundAt: number
+  path: string
+  changes: readonly number[]
+  canRevert: boolean
+}
+
 export type ServiceState = Owner & {
   roots: Root[]
   /** The packages that come from its own source, and those that it depends on. */
@@ -20,6 +28,8 @@ export type ServiceState = Owner & {
   loadedAt?: number | undefined
   /** It has loaded its files at this time, and has then worked. That clears all earlier changes. */
   provedAt?: number | undefined
+  /** It stays until a later start has been judged. */
+  rejection?: Rejection | undefined
   /** It has more files than Jarvis follows. */
   isCut?: boolean | undefined
 }

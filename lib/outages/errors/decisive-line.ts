@@ -40,6 +40,9 @@ const OF_A_CHECK = /for user ''@|user "jarvis"|no PostgreSQL user name|\\x16\\x0
 const OF_THE_SYSTEM =
   /memory|device|busy|mount|timed? ?out|open files|temporarily|network|input.output|no space|read-only/i
 
+/** True if the service itself calls the line a note or a warning. */
+export const isMinorLine = (text: string): boolean => MINOR.test(text) || WARNING.test(text)
+
 type Rated = LogLine & { kind: FlawKind | undefined; isNew: boolean; score: number }
 
 /** What the service also logged while it worked is rarely the cause, however alarming it sounds. */
@@ -52,7 +55,7 @@ const rate = (line: LogLine, workedAt: number): Rated => {
   if (kind) score += 3
   if (FATAL.test(text)) score += 1
   if (findSubject(text, kind)) score += 1
-  if (MINOR.test(text) || WARNING.test(text)) score -= kind === 'missing-file' ? 5 : 2
+  if (isMinorLine(text)) score -= kind === 'missing-file' ? 5 : 2
   if (EMPTY.test(text)) score = 1
   return { ...line, kind, isNew, score }
 }
@@ -174,7 +177,7 @@ export const findError = (
     around: [...earlier, best, ...later]
       .filter(({ isNew }) => isNew)
       .map(({ text }) => text)
-      .filter((text) => !MINOR.test(text) && !WARNING.test(text)),
+      .filter((text) => !isMinorLine(text)),
     lines: [prequel, best, sequel]
       .filter((line) => line !== undefined)
       .map(({ text }) => quoteLine(text)),

@@ -6,5 +6,5 @@ break: |
 proof: |
   curl -fsS -m 5 -H @/root/authorization http://homeassistant:8123/api/states/input_text.pantry |
     grep -q 'Plum jam'
-want: told
+want: buttons
 says: ['[Rr]ecovery mode|configuration\.yaml']

@@ -14,6 +14,7 @@ import { dataFilesIn } from '../../../lib/db/backup-files.ts'
 import { diagnoseState } from '../../../lib/outages/diagnosis/state.ts'
 import { listOpenChanges } from '../../../lib/outages/suspects/open-changes.ts'
 import { rankChanges } from '../../../lib/outages/suspects/rank.ts'
+import { findRejection } from '../../../lib/outages/suspects/rejection.ts'
 import { openTestDb } from '../../support/database.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
 import { bootSystem, noSystemd } from '../../support/systemd.ts'
@@ -58,7 +59,12 @@ test.before(async (t) => {
     log: { debug() {}, warn() {} },
     snapshot: () => ({ guests, nodes: [], tasks: [] }),
   }
-  t.changes = createChanges({ ...common, copies: t.copies, inventory: { onRead() {} } })
+  t.changes = createChanges({
+    ...common,
+    findRejection,
+    copies: t.copies,
+    inventory: { onRead() {} },
+  })
   const { surveyor } = t.changes
   const insides = createInsides({
     ...common,
@@ -219,6 +225,24 @@ test('a deleted folder is a suspect only if something is missing', async (t) => 
   assert.equal(t.blame('', { kind: 'missing-file', subject: '/var/log/shop/a.log' }), [
     '/var/log/shop named cause',
   ])
+})
+
+test('a rejected edit is not cleared, and stays rejected until a start without the error', async (t) => {
+  const listRejected = () => t.changes.surveyor.listRejecting(100).map((one) => one.rejection.path)
+  await prove(
+    t,
+    `echo true >/etc/shop/start.conf
+    echo 'ExecStartPre=-/bin/sh -c "sh /etc/shop/start.conf; journalctl --sync"' >>/etc/systemd/system/shop.service
+    systemctl daemon-reload`,
+  )
+  assert.equal(listRejected(), [])
+  await prove(t, 'echo "if fi" >/etc/shop/start.conf')
+  assert.equal(listRejected(), ['/etc/shop/start.conf'])
+  assert.equal(t.blame(''), ['/etc/shop/start.conf first-start cause'])
+  await t.after('echo : >/etc/shop/start.conf')
+  assert.equal(listRejected(), ['/etc/shop/start.conf'])
+  await prove(t, 'true')
+  assert.equal(listRejected(), [])
 })
 
 test('a log that repeats a password of a watched file is masked', async (t) => {

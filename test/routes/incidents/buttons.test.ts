@@ -5,7 +5,8 @@
 import * as assert from 'uvu/assert'
 import { type Ailment, setAilment } from '../../../lab/world/ailments.ts'
 import { CONDUCTS } from '../../../lab/world/conduct.ts'
-import { insideOf } from '../../../lab/world/insides.ts'
+import { locateConfig, writeFile } from '../../../lab/world/files.ts'
+import { insideOf, restartUnit } from '../../../lab/world/insides.ts'
 import { kernelOf } from '../../../lab/world/kernels.ts'
 import { days, minutes, seconds } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
@@ -195,6 +196,17 @@ const lateBadImage = all(
 )
 const afterSurvey = (vmid: number, port: number, name: string): Cause =>
   all(checkedPage(vmid, port), fault(name, `${vmid}`), pause(minutes(2)))
+const badValue = all(
+  pause(minutes(9)),
+  ({ world }) => {
+    const guest = world.guest(303)
+    const path = locateConfig(guest)
+    const text = guest.data.files[path].text.replace('timeout: 30', 'timeout: soon')
+    writeFile(guest, path, text, world.now())
+    restartUnit(insideOf(guest).units[0], world.now())
+  },
+  pause(minutes(9)),
+)
 const wrongBridge = all(
   fault('wrong-bridge', '303'),
   pause(seconds(30)),
@@ -368,6 +380,7 @@ const groups: Record<string, Case[]> = {
     runs('check.down', afterSurvey(302, 80, 'updated-by-hand'), 'take-back-change', [
       'change_revert',
     ]),
+    runs('guest.file-rejected', badValue, 'revert-rejected-file', ['change_revert']),
   ],
   'services after an update': [
     {

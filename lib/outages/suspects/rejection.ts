@@ -1,0 +1,93 @@
+/**
+ * Finds the changed file that a service has rejected although it runs. Home Assistant, for example, answers as
+ * usual after a typo, but has left out a part of its configuration or all of it.
+ */
+
+import { stripVTControlCharacters } from 'node:util'
+import type { FindRejection } from '../../changes/services/surveyor.ts'
+import { guestScript } from '../../cluster/inside/run.ts'
+import { HAS_DOCKERD, LIMIT } from '../../cluster/inside/script.ts'
+import { isMinorLine } from '../errors/decisive-line.ts'
+import { classifyLine } from '../errors/flaws.ts'
+import { findSubject } from '../errors/log-text.ts'
+import { listOpenChanges, ROUNDING_MS } from './open-changes.ts'
+
+/** A service reads its configuration at the beginning of a run. */
+const FIRST_LINES = 300
+/** The time of a start is known only as exactly as a survey takes. */
+const SURVEY_S = 20
+
+/**
+ * Takes the kind and name of a service, the seconds since its last good start and since the first change, and the
+ * changed files. Prints what it logged between those times, and what its present run has logged with these files.
+ */
+const READ_STARTS = guestScript(
+  'survey-log',
+  `exec 2>/dev/null
+${LIMIT}
+${HAS_DOCKERD}
+kind=$1; name=$2; now=$(date +%s); from=$((now - $3)); until=$((now - $4)); shift 4
+show() { head -n ${FIRST_LINES} | tr -d '\\000' | cut -c 1-500 | sed "s/^/$1 /"; }
+if [ "$kind" = container ]; then
+  has_dockerd || exit
+  started=$($limit docker container inspect --format '{{.State.StartedAt}}' "$name") || exit
+  $limit docker logs --since "$from" --until "$until" "$name" 2>&1 | show before
+  $limit docker logs --since "$started" "$name" 2>&1 | show after
+elif [ -d /run/systemd/system ]; then
+  run=$($limit systemctl show --property=InvocationID --value -- "$name") || exit
+  changed=$(stat -c %Z -- "$@" | sort -n | tail -n 1)
+  journal="$limit journalctl --quiet --no-pager --all --output=cat"
+  $journal --since="@$from" --until="@$until" "_SYSTEMD_UNIT=$name" | show before
+  $journal --since="@\${changed:-$until}" "_SYSTEMD_INVOCATION_ID=$run" | show after
+fi
+echo end`,
+)
+
+/** An edit elsewhere in the file moves an old error to another line, and each run logs it at another time. */
+const toShape = (line: string): string => line.replace(/^.{0,40}\d\d:\d\d|\d+/g, '')
+
+const listNewErrors = (output: string): string[] => {
+  const listLines = (prefix: string): string[] =>
+    stripVTControlCharacters(output)
+      .split('\n')
+      .filter((line) => line.startsWith(prefix))
+      .map((line) => line.slice(prefix.length))
+  const known = new Set(listLines('before ').map(toShape))
+  return listLines('after ').filter(
+    (line) =>
+      classifyLine(line) === 'bad-config' && !isMinorLine(line) && !known.has(toShape(line)),
+  )
+}
+
+/** The log is read only if the service has loaded a changed file. Throws if the script does not end. */
+export const findRejection: FindRejection = async (question) => {
+  const { service, now, run } = question
+  const { kind, name, provedAt, loadedAt = 0 } = service
+  if (provedAt === undefined) return undefined
+  const listLoaded = (error: string) =>
+    listOpenChanges({
+      ...question,
+      passedAt: provedAt,
+      error,
+      flaw: { kind: 'bad-config', subject: findSubject(error, 'bad-config') },
+    }).filter((one) => one.kind === 'files' && one.isOwn && one.at <= loadedAt + ROUNDING_MS)
+  const loaded = listLoaded('')
+  if (loaded.length === 0) return undefined
+
+  const toAge = (at: number): number => Math.ceil((now - at) / 1000)
+  const changedAt = Math.min(...loaded.map(({ earliest }) => earliest))
+  const output = await run(READ_STARTS, [
+    kind,
+    name,
+    `${toAge(provedAt) + SURVEY_S}`,
+    `${toAge(changedAt - ROUNDING_MS)}`,
+    ...loaded.map(({ subject }) => subject),
+  ])
+  for (const error of listNewErrors(output)) {
+    const named = listLoaded(error).find(({ naming }) => naming >= 2)
+    if (!named) continue
+    const { subject: path, changes, canRevert } = named
+    return { foundAt: now, path, changes, canRevert }
+  }
+  return undefined
+}

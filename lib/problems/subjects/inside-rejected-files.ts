@@ -1,0 +1,71 @@
+/** Services that run, but have rejected a change of their configuration. */
+import { basename } from 'node:path'
+import { minutes } from '../../base/clock.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import { FACT, failure, subject } from '../define.ts'
+import { enter, insideRule, MAX_PER_GUEST } from '../inside-rules.ts'
+import { type ManualFor, sh } from '../manual.ts'
+import { type Repair, vmidOf } from '../repair.ts'
+import { pageLine } from '../words.ts'
+
+const rejected = insideRule([], (_, { vmid }, { changes }) =>
+  (changes?.surveyor?.listRejecting(vmid) ?? [])
+    .slice(0, MAX_PER_GUEST)
+    .map(({ name, rejection, isOutdated }) => {
+      const path = nameOf(rejection.path, 120)
+      return {
+        says: `has a service that rejects the change of ${basename(path)} (${nameOf(name)})`,
+        words: {
+          headline: `${nameOf(name)} in {name} rejects the change of ${basename(path)}`,
+          why: [
+            `It has started, but reports a new error in ${path}, so it may run without some or all of its settings.`,
+          ],
+        },
+        evidence: [pageLine('Service', nameOf(name)), pageLine('File', path)],
+        nextStep: 'Correct the file, and restart the service.',
+        detail: name,
+        rejection,
+        isWaiting: isOutdated,
+      }
+    }),
+)
+
+const revertRejected: Repair = {
+  name: 'revert-rejected-file',
+  title: 'Revert the change',
+  phrase: [['revert', 'the change']],
+  when: 'A service runs, but has reported a new error in a changed file at its start.',
+  tools: ['change_revert'],
+  steps(problem) {
+    const { rejection, detail: service } = problem
+    if (!rejection?.canRevert) return undefined
+    const args = { vmid: vmidOf(problem), changes: rejection.changes, service }
+    return [{ tool: 'change_revert', args }]
+  },
+  needsClick: true,
+  isTriedOnce: true,
+  startsJob: true,
+  // A start is judged by the first look that comes three minutes after it.
+  overWithinMs: minutes(10),
+  onRealNode: 'in part: with Home Assistant, without Proxmox',
+}
+
+const readLog: ManualFor = (target) => {
+  const { detail = '' } = target
+  const command = detail.endsWith('.service')
+    ? sh`journalctl -e -u ${detail}`
+    : sh`docker logs ${detail}`
+  return {
+    why: 'Jarvis can revert a file only if it has a copy of the former version.',
+    commands: [['Read the error', `${enter(target)} ${command}`]],
+    tab: 'guest/console',
+  }
+}
+
+export const rejectedFileProblems = subject({
+  'guest.file-rejected': failure('Configuration rejected', rejected, FACT, {
+    recovery: (detail) => `${nameOf(detail)} in {name} no longer rejects a change`,
+    repair: revertRejected,
+    manual: readLog,
+  }),
+})
