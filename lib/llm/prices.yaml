@@ -36,8 +36,8 @@ models:
   claude-sonnet-5-6:
     in: 2
     out: 10
-    # This factor is unconfirmed, so it is the highest that any model has.
-    cacheRead: 0.10
+    # Claude Code 2.1.358 computes its costs with this factor.
+    cacheRead: 0.05
     cacheWrite: 1.25
     window: 1000000
   claude-opus-5-6:
