@@ -200,6 +200,7 @@ flows('in a browser', async ({ t }) => {
     await page.goto(`${t.url}/environments/blog`)
     await press(page, 'Reset')
     await page.click('#approval-verb')
+    await page.waitForSelector('#progress[data-is=proven]')
     await listed(t, 'blog', 'running')
     assert.is(await ssh(t, 'blog', 'ls'), '')
 
