@@ -48,6 +48,13 @@ const removeOldChunks = (): void => {
       rmSync(inFolder(name), { recursive: true })
 }
 
+/**
+ * V8 keeps each loaded file in memory, at twice the size if one character is outside Latin-1. esbuild escapes
+ * such characters in strings, but not in patterns and tagged templates.
+ */
+const escapeWide = (code: string): string =>
+  code.replace(/[\u0100-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)
+
 // A soft limit for esbuild, whose garbage would otherwise overfill a machine with 512 MB.
 // It makes the build several times as costly, so larger machines go without it.
 const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity)
@@ -83,7 +90,7 @@ const { metafile, outputFiles } = await build({
 const inputs = Object.keys(metafile.inputs)
 const forBrowsers = filesOfPackages(root)
 const chunks = outputFiles.filter(({ path }) => path !== outfile)
-for (const { path, contents } of chunks) writeFileSync(path, contents)
+for (const { path, text } of chunks) writeFileSync(path, escapeWide(text))
 writeFileSync(inFolder('chunks.txt'), chunks.map(({ path }) => basename(path)).join('\n'))
 for (const path of DATA) cpSync(join(root, path), inFolder(basename(path)), { recursive: true })
 for (const file of forBrowsers)

@@ -57,6 +57,15 @@ packaged.after(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
+packaged('its code takes one byte of memory for each character', () => {
+  const read = (name) => readFileSync(join(folder, 'package/dist', name), 'utf8')
+  const chunks = read('chunks.txt').split('\n')
+  assert.equal(
+    chunks.filter((name) => /[\u0100-\uffff]/.test(read(name))),
+    [],
+  )
+})
+
 packaged('it holds no tests and no sources, and unpacks to less than 80 MB', async () => {
   const files = (await sh('tar tzf jarvis.tgz')).split('\n')
   assert.equal(
