@@ -4,7 +4,7 @@ import { count } from '../../lib/base/format.ts'
 import { DEFAULT_SITE, guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { groupBy } from './group-by.ts'
-import { type Health, isDown, keyOfGuest, type Reading } from './readings.ts'
+import { type Health, isDown, type Reading } from './readings.ts'
 
 export type Span = { from: number; to: number }
 export type Segment = Span & Omit<Reading, 'place'>
@@ -13,21 +13,32 @@ export type Segment = Span & Omit<Reading, 'place'>
 const MOST_PLACES = 60
 const LEAST_DEGREES = 3
 
-type Group = { key: string; name: string; href: string }
-const ELSEWHERE: Group = { key: '', name: 'Other services', href: paths.services() }
+type Group = { name: string; href: string }
+const ELSEWHERE: Group = { name: 'Other services', href: paths.services() }
+
+/** `findKey` runs for every guest at each update, so it builds no text. */
+type Grouping = { findKey(reading: Reading): unknown; describe(reading: Reading): Group }
 
 /** Each way of grouping is coarser than the one before it. */
-const GROUPINGS: ((reading: Reading) => Group)[] = [
-  ({ place, name, href }) => ({ key: place, name, href }),
-  ({ guest, node, place, name, href }) => {
-    if (!guest) return node ? { key: place, name, href } : ELSEWHERE
-    return { key: keyOfGuest(guest), name: guest.name, href: paths.guest(guestRef(guest)) }
+const GROUPINGS: Grouping[] = [
+  { findKey: ({ place }) => place, describe: (reading) => reading },
+  {
+    findKey: ({ guest, node }) => guest ?? node,
+    describe({ guest, node, name, href }) {
+      if (!guest) return node ? { name, href } : ELSEWHERE
+      return { name: guest.name, href: paths.guest(guestRef(guest)) }
+    },
   },
-  ({ node }) =>
-    node ? { key: node.name, name: node.name, href: paths.node(node.name) } : ELSEWHERE,
-  ({ node }) => {
-    const site = node?.site ?? DEFAULT_SITE
-    return node ? { key: site, name: site, href: `${paths.jarvis()}?site=${site}` } : ELSEWHERE
+  {
+    findKey: ({ node }) => node,
+    describe: ({ node }) => (node ? { name: node.name, href: paths.node(node.name) } : ELSEWHERE),
+  },
+  {
+    findKey: ({ node }) => node && (node.site ?? DEFAULT_SITE),
+    describe({ node }) {
+      const site = node?.site ?? DEFAULT_SITE
+      return node ? { name: site, href: `${paths.jarvis()}?site=${site}` } : ELSEWHERE
+    },
   },
 ]
 
@@ -67,13 +78,15 @@ const listPieces = (
 }
 
 export const divideRing = (readings: readonly Reading[]): Segment[] => {
-  const fits = (grouping: (reading: Reading) => Group): boolean =>
-    new Set(readings.map((one) => grouping(one.beside ?? one).key)).size <= MOST_PLACES
-  const groupOf = GROUPINGS.find(fits) ?? GROUPINGS.at(-1)!
-  const places = [...groupBy(readings, (one) => groupOf(one.beside ?? one).key).values()]
+  const fits = ({ findKey }: Grouping): boolean => {
+    const keys = new Set<unknown>()
+    return readings.every((one) => keys.add(findKey(one.beside ?? one)).size <= MOST_PLACES)
+  }
+  const { findKey, describe } = GROUPINGS.find(fits) ?? GROUPINGS.at(-1)!
+  const places = [...groupBy(readings, (one) => findKey(one.beside ?? one)).values()]
   const degrees = 360 / places.length
   return places.flatMap((place, index) => {
-    const pieces = listPieces(place, groupOf, degrees)
+    const pieces = listPieces(place, describe, degrees)
     const share = degrees / pieces.length
     return pieces.map((piece, at) => {
       const from = index * degrees + at * share
