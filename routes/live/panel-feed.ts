@@ -62,6 +62,8 @@ export type LiveContext = RouteServices & Pick<AppContext, 'refusals'>
 
 /** A poll publishes one event per change; they are collected for this long. */
 const BEAT_MS = 100
+/** These events come also when nothing has changed. */
+const OF_EACH_POLL: ReadonlySet<string> = new Set(['cluster.polled', 'problems.found'])
 
 type Sources = Record<string, LiveSource>
 
@@ -213,8 +215,8 @@ export const createFeed = (app: LiveContext): Feed => {
     if (said) hub.tell('say', JSON.stringify(said), { form: 'html', ...except })
     // STOP and the warnings depend on the user, so each page requests its own.
     if (/^(stop|account|disk)\./.test(news.kind)) hub.tell('frame', '', { form: 'html' })
-    if (news.kind !== 'cluster.polled') cancel ??= clock.after(BEAT_MS, () => flush())
-    else cancelPoll ??= clock.after(pollMs, () => flush())
+    if (OF_EACH_POLL.has(news.kind)) cancelPoll ??= clock.after(pollMs, () => flush())
+    else cancel ??= clock.after(BEAT_MS, () => flush())
   })
 
   return {
