@@ -29,9 +29,14 @@ echo '-----BEGIN PRIVATE KEY-----' >/etc/shop/tls.pem; echo 1 >/var/lib/shop/sho
 printf '[Service]\\nExecStart=/usr/bin/node /mnt/shop.js\\n' >/etc/systemd/system/shop.service
 systemctl start shop`
 
+/** The service itself logs the error, because the journal may not know the run of a process that has ended. */
+const SHOP = `try { require('/etc/shop/start.json') }
+catch (error) { if (error instanceof SyntaxError) console.error(String(error)) }
+require('net').createServer().listen(8080)`
+
 test.before(async (t) => {
   t.folder = mkdtempSync(join(tmpdir(), 'jarvis-record-'))
-  writeFileSync(join(t.folder, 'shop.js'), "require('net').createServer().listen(8080)")
+  writeFileSync(join(t.folder, 'shop.js'), SHOP)
   t.system = await bootSystem(t.folder)
   await t.system.sh(SETUP)
   await until(async () => (await t.system.sh('ss -ltn')).said.includes(':8080'))
@@ -188,7 +193,9 @@ test('a file that keeps changing keeps its proved version and the four newest', 
 })
 
 const prove = async (t, commands) => {
-  await t.after(`${commands}; systemctl restart shop`)
+  await t.system.sh(`${commands}; systemctl reset-failed shop; systemctl restart shop`)
+  await until(async () => (await t.system.sh('ss -ltn')).said.includes(':8080'))
+  await t.after('journalctl --sync')
   await t.after()
 }
 
@@ -229,18 +236,13 @@ test('a deleted folder is a suspect only if something is missing', async (t) => 
 
 test('a rejected edit is not cleared, and stays rejected until a start without the error', async (t) => {
   const listRejected = () => t.changes.surveyor.listRejecting(100).map((one) => one.rejection.path)
-  await prove(
-    t,
-    `echo true >/etc/shop/start.conf
-    echo 'ExecStartPre=-/bin/sh -c "sh /etc/shop/start.conf; journalctl --sync"' >>/etc/systemd/system/shop.service
-    systemctl daemon-reload`,
-  )
+  await prove(t, 'echo {} >/etc/shop/start.json')
   assert.equal(listRejected(), [])
-  await prove(t, 'echo "if fi" >/etc/shop/start.conf')
-  assert.equal(listRejected(), ['/etc/shop/start.conf'])
-  assert.equal(t.blame(''), ['/etc/shop/start.conf first-start cause'])
-  await t.after('echo : >/etc/shop/start.conf')
-  assert.equal(listRejected(), ['/etc/shop/start.conf'])
+  await prove(t, 'echo broken >/etc/shop/start.json')
+  assert.equal(listRejected(), ['/etc/shop/start.json'])
+  assert.equal(t.blame(''), ['/etc/shop/start.json first-start cause'])
+  await t.after('echo [] >/etc/shop/start.json')
+  assert.equal(listRejected(), ['/etc/shop/start.json'])
   await prove(t, 'true')
   assert.equal(listRejected(), [])
 })
