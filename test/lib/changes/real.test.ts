@@ -243,7 +243,7 @@ test('a rejected edit is not cleared, and stays rejected until a start without t
   assert.equal(t.blame(''), ['/etc/shop/start.json first-start cause'])
   await t.after('echo [] >/etc/shop/start.json')
   assert.equal(listRejected(), ['/etc/shop/start.json'])
-  await prove(t, 'true')
+  await prove(t, 'echo null >/etc/shop/start.json')
   assert.equal(listRejected(), [])
 })
 
