@@ -27,18 +27,22 @@ const READ_STARTS = guestScript(
 ${LIMIT}
 ${HAS_DOCKERD}
 kind=$1; name=$2; now=$(date +%s); from=$((now - $3)); until=$((now - $4)); shift 4
-show() { head -n ${FIRST_LINES} | tr -d '\\000' | cut -c 1-500 | sed "s/^/$1 /"; }
+show() {
+  label=$1; shift
+  { $limit "$@" 2>&1; case $? in 124|137|143) echo cut >&3; esac; } |
+    head -n ${FIRST_LINES} | tr -d '\\000' | cut -c 1-500 | awk -v label="$label" '{ print label, $0 }'
+} 3>&1
 if [ "$kind" = container ]; then
   has_dockerd || exit
   started=$($limit docker container inspect --format '{{.State.StartedAt}}' "$name") || exit
-  $limit docker logs --since "$from" --until "$until" "$name" 2>&1 | show before
-  $limit docker logs --since "$started" "$name" 2>&1 | show after
+  show before docker logs --since "$from" --until "$until" "$name"
+  show after docker logs --since "$started" "$name"
 elif [ -d /run/systemd/system ]; then
   run=$($limit systemctl show --property=InvocationID --value -- "$name") || exit
   changed=$(stat -c %Z -- "$@" | sort -n | tail -n 1)
-  journal="$limit journalctl --quiet --no-pager --all --output=cat"
-  $journal --since="@$from" --until="@$until" "_SYSTEMD_UNIT=$name" | show before
-  $journal --since="@\${changed:-$until}" "_SYSTEMD_INVOCATION_ID=$run" | show after
+  journal="journalctl --quiet --no-pager --all --output=cat"
+  show before $journal --since="@$from" --until="@$until" "_SYSTEMD_UNIT=$name"
+  show after $journal --since="@\${changed:-$until}" "_SYSTEMD_INVOCATION_ID=$run"
 fi
 echo end`,
 )
@@ -83,6 +87,8 @@ export const findRejection: FindRejection = async (question) => {
     `${toAge(changedAt - ROUNDING_MS)}`,
     ...loaded.map(({ subject }) => subject),
   ])
+  // A log that was not read in time would pass for a start without errors.
+  if (/^cut$/m.test(output)) throw new Error('the log was not read in time')
   for (const error of listNewErrors(output)) {
     const named = listLoaded(error).find(({ naming }) => naming >= 2)
     if (!named) continue

@@ -18,7 +18,7 @@ const rejected = insideRule([], (_, { vmid }, { changes }) =>
         words: {
           headline: `${nameOf(name)} in {name} rejects the change of ${basename(path)}`,
           why: [
-            `It has started, but reports a new error in ${path}, so it may run without some or all of its settings.`,
+            `It has started, but reports an error in ${path}, so it may run without some or all of its settings.`,
           ],
         },
         evidence: [pageLine('Service', nameOf(name)), pageLine('File', path)],

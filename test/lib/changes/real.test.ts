@@ -243,7 +243,15 @@ test('a rejected edit is not cleared, and stays rejected until a start without t
   assert.equal(t.blame(''), ['/etc/shop/start.json first-start cause'])
   await t.after('echo [] >/etc/shop/start.json')
   assert.equal(listRejected(), ['/etc/shop/start.json'])
-  await prove(t, 'echo null >/etc/shop/start.json')
+  // The program timeout ends with 137 when it has killed a command.
+  await prove(
+    t,
+    `echo null >/etc/shop/start.json; mv /usr/bin/journalctl /root
+    printf '#!/bin/sh\\nexit 137' >/usr/bin/journalctl; chmod +x /usr/bin/journalctl`,
+  )
+  const whileUnread = listRejected()
+  await t.after('mv /root/journalctl /usr/bin')
+  assert.equal(whileUnread, ['/etc/shop/start.json'])
   assert.equal(listRejected(), [])
 })
 
