@@ -20,7 +20,14 @@ export const MAX_PER_GUEST = 5
 
 export type Judge = (inside: Inside, guest: GuestState, scene: Scene) => Assessment[]
 
-export const insideRule = (parts: readonly InsidePart[], judge: Judge): Rule => ({
+/** Services end with their guest, while a disk stays full. */
+const isOnDisk = (part: InsidePart): boolean => part === 'fileSystems' || part === 'readOnly'
+
+export const insideRule = (
+  parts: readonly InsidePart[],
+  judge: Judge,
+  { outlastsStop } = { outlastsStop: parts.some(isOnDisk) },
+): Rule => ({
   reads: 'inside',
   find: (scene) =>
     scene.snapshot.guests.flatMap((guest) => {
@@ -40,9 +47,7 @@ export const insideRule = (parts: readonly InsidePart[], judge: Judge): Rule => 
     const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
     if (!guest || !scene.inside) return true
     if (scene.isWorkedOn?.(guest.vmid)) return false
-    // Services end with their guest, while a disk stays full.
-    if (guest.condition === 'stopped')
-      return !parts.includes('fileSystems') && !parts.includes('readOnly')
+    if (guest.condition === 'stopped') return !outlastsStop
     const inside = scene.inside(guest.vmid)
     if (inside?.isFromAgent && !(inside.fileSystems && parts.includes('fileSystems'))) return false
     return inside !== undefined && !parts.some((part) => inside.incomplete?.includes(part))

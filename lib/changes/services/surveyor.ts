@@ -21,10 +21,12 @@ import { listRoots, type Surveying, takeSurvey, toArguments } from './survey.ts'
 import type { OwnPaths, Rejection, ServiceState, Survey } from './types.ts'
 
 /** `isOutdated`: the service has started again, and that start is not judged yet. */
-type Rejecting = { name: string; rejection: Rejection; isOutdated: boolean }
+type Rejecting = { name: string; rejection: Rejection; loadedAt: number; isOutdated: boolean }
 
 export type Surveyor = {
   listRejecting(vmid: Vmid): readonly Rejecting[]
+  /** Tells whether a service that rejected a file has started again, and is too young to be judged at `at`. */
+  awaitsProof(vmid: Vmid, at: number): boolean
   /** The arguments with which a look takes the digest of the files. */
   listRoots(vmid: Vmid): string[]
   /** Never rejects. */
@@ -81,9 +83,10 @@ const isUnproved = ({ loadedAt = 0, provedAt = 0, rejection }: ServiceState): bo
   loadedAt > (rejection ? rejection.foundAt - minutes(1) : provedAt + seconds(5))
 
 const listRejecting = (services: readonly ServiceState[]): Rejecting[] =>
-  services.flatMap((one) =>
-    one.rejection ? { name: one.name, rejection: one.rejection, isOutdated: isUnproved(one) } : [],
-  )
+  services.flatMap((one) => {
+    const { name, rejection, loadedAt = 0 } = one
+    return rejection ? { name, rejection, loadedAt, isOutdated: isUnproved(one) } : []
+  })
 
 const describeRuns = (starts: readonly string[], inside: Inside): string => {
   const { containers = [], servers = [], examined } = inside
@@ -239,6 +242,8 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
         line.text = mask(vmid, line.text)
     },
     listRejecting: (vmid) => recall(vmid).rejecting,
+    awaitsProof: (vmid, at) =>
+      recall(vmid).rejecting.some(({ loadedAt }) => at - loadedAt < PROVES_MS),
     listRoots: (vmid) => recall(vmid).roots,
     follow: (guest, inside) =>
       follow(guest, inside).catch((error: unknown) => {

@@ -44,6 +44,7 @@ export type InsidesOptions = {
     | {
         listRoots(vmid: Vmid): string[]
         follow(guest: GuestRef, inside: Inside): Promise<void>
+        awaitsProof(vmid: Vmid, at: number): boolean
         maskLogs(vmid: Vmid, inside: Inside): void
       }
     | undefined
@@ -237,6 +238,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
       if (!inside.examined) entry.last = inside
       if (inside.fileDigest) await options.surveyor?.follow(guest, inside)
       options.surveyor?.maskLogs(guest.vmid, inside)
+      isSoon ||= options.surveyor?.awaitsProof(guest.vmid, at) === true
       Object.assign(entry, { last: inside, failures: 0 })
     } catch (error) {
       isSoon ||= entry.obstacle === 'frozen' || entry.stillness?.isConnected === true

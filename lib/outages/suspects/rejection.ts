@@ -29,7 +29,7 @@ ${HAS_DOCKERD}
 kind=$1; name=$2; now=$(date +%s); from=$((now - $3)); until=$((now - $4)); shift 4
 show() {
   label=$1; shift
-  { $limit "$@" 2>&1; case $? in 124|137|143) echo cut >&3; esac; } |
+  { $limit "$@" 2>&1; case $? in 0|141) ;; 124|137|143) echo cut ;; *) echo "failed $label"; esac >&3; } |
     head -n ${FIRST_LINES} | tr -d '\\000' | cut -c 1-500 | awk -v label="$label" '{ print label, $0 }'
 } 3>&1
 if [ "$kind" = container ]; then
@@ -50,14 +50,19 @@ echo end`,
 /** An edit elsewhere in the file moves an old error to another line, and each run logs it at another time. */
 const toShape = (line: string): string => line.replace(/^.{0,40}\d\d:\d\d|\d+/g, '')
 
+const listLines = (output: string, prefix: string): string[] =>
+  stripVTControlCharacters(output)
+    .split('\n')
+    .filter((line) => line.startsWith(prefix))
+    .map((line) => line.slice(prefix.length))
+
+/** Where SIGPIPE (141) is ignored, the reader of a long log fails too, because `head` closes its pipe. */
+const isUnread = (output: string): boolean =>
+  /^failed after$/m.test(output) && listLines(output, 'after ').length < FIRST_LINES
+
 const listNewErrors = (output: string): string[] => {
-  const listLines = (prefix: string): string[] =>
-    stripVTControlCharacters(output)
-      .split('\n')
-      .filter((line) => line.startsWith(prefix))
-      .map((line) => line.slice(prefix.length))
-  const known = new Set(listLines('before ').map(toShape))
-  return listLines('after ').filter(
+  const known = new Set(listLines(output, 'before ').map(toShape))
+  return listLines(output, 'after ').filter(
     (line) =>
       classifyLine(line) === 'bad-config' && !isMinorLine(line) && !known.has(toShape(line)),
   )
@@ -89,6 +94,8 @@ export const findRejection: FindRejection = async (question) => {
   ])
   // A log that was not read in time would pass for a start without errors.
   if (/^cut$/m.test(output)) throw new Error('the log was not read in time')
+  // Some containers never have a log, so a failed read only keeps what is known.
+  if (isUnread(output)) return service.rejection
   for (const error of listNewErrors(output)) {
     const named = listLoaded(error).find(({ naming }) => naming >= 2)
     if (!named) continue

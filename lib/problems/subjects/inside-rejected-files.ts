@@ -3,12 +3,12 @@ import { basename } from 'node:path'
 import { minutes } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { FACT, failure, subject } from '../define.ts'
-import { enter, insideRule, MAX_PER_GUEST } from '../inside-rules.ts'
+import { enter, insideRule, type Judge, MAX_PER_GUEST } from '../inside-rules.ts'
 import { type ManualFor, sh } from '../manual.ts'
 import { type Repair, vmidOf } from '../repair.ts'
 import { pageLine } from '../words.ts'
 
-const rejected = insideRule([], (_, { vmid }, { changes }) =>
+const listRejections: Judge = (_, { vmid }, { changes }) =>
   (changes?.surveyor?.listRejecting(vmid) ?? [])
     .slice(0, MAX_PER_GUEST)
     .map(({ name, rejection, isOutdated }) => {
@@ -27,8 +27,9 @@ const rejected = insideRule([], (_, { vmid }, { changes }) =>
         rejection,
         isWaiting: isOutdated,
       }
-    }),
-)
+    })
+
+const rejected = insideRule([], listRejections, { outlastsStop: true })
 
 const revertRejected: Repair = {
   name: 'revert-rejected-file',

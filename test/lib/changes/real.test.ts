@@ -249,9 +249,12 @@ test('a rejected edit is not cleared, and stays rejected until a start without t
     `echo null >/etc/shop/start.json; mv /usr/bin/journalctl /root
     printf '#!/bin/sh\\nexit 137' >/usr/bin/journalctl; chmod +x /usr/bin/journalctl`,
   )
-  const whileUnread = listRejected()
+  const afterTimeout = listRejected()
+  await t.after('sed -i s/137/1/ /usr/bin/journalctl')
+  const afterFailure = listRejected()
   await t.after('mv /root/journalctl /usr/bin')
-  assert.equal(whileUnread, ['/etc/shop/start.json'])
+  assert.equal(afterTimeout, ['/etc/shop/start.json'])
+  assert.equal(afterFailure, ['/etc/shop/start.json'])
   assert.equal(listRejected(), [])
 })
 
