@@ -75,7 +75,7 @@ export const bringUpLab = async ({
     const host = lab.world.guest(DOCKER_IN)
     if (host) giveDockerFiles(host, lab.world.docker)
     // This folder is the consent to copies of files (lib/changes/copies.ts).
-    mkdirSync(join(data, 'file-copies'), { recursive: true, mode: 0o700 })
+    mkdirSync(join(data, 'secrets.file-copies'), { recursive: true, mode: 0o700 })
   }
   const boardOf = (name: string) => (name.startsWith('pbs-') && pbs?.scenarios) || lab.scenarios
   const control: LabControl = {

@@ -106,7 +106,7 @@ for (let day = 0; day < 365; day++) {
   }
   // Jarvis sweeps each night. A weekly sweep saves time here, and can only make the figure larger.
   if (!isWeekly) continue
-  const [database, copied] = [measure(data), measure(join(data, 'file-copies'))]
+  const [database, copied] = [measure(data), measure(join(data, 'secrets.file-copies'))]
   if (database + copied > peak.database + peak.copied) peak = { database, copied }
   copies.sweep(store.listContents(), Date.now())
   store.deleteBefore(at - KEPT_MS)

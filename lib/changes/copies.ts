@@ -33,9 +33,10 @@ export type FileCopies = {
 }
 
 export const createFileCopies = (data: string): FileCopies => {
-  const folder = join(data, 'file-copies')
+  // After a downgrade, this prefix still keeps the copies out of a backup without secrets.
+  const folder = join(data, 'secrets.file-copies')
   const readKey = lazy(() => {
-    const path = join(data, 'file-copies.key')
+    const path = join(data, 'secrets.file-copies.key')
     if (!existsSync(path)) writePrivateFile(path, randomBytes(32).toString('hex'))
     return readFileSync(path)
   })

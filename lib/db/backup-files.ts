@@ -2,6 +2,7 @@
 import { closeSync, openSync, readdirSync, readSync, realpathSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { bytes } from '../base/format.ts'
+import type { Db } from './db.ts'
 
 /** A file is held in memory while it is copied. */
 const LARGEST_FILE = 32 * 1024 ** 2
@@ -85,8 +86,15 @@ export const declaredSize = (file: string): number | undefined => {
   return (pageSize === 1 ? 65_536 : pageSize) * header.readUInt32BE(28)
 }
 
-/** The `application_id` in the header of a backup of demo mode: "demo" in ASCII. */
+/** The `application_id` in the header of a database or backup of demo mode: "demo" in ASCII. */
 export const DEMO_ID = 0x64656d6f
+
+/** Every copy of a database inherits this mark, also the copy before a migration. */
+export const markMode = (db: Db, mode: string | undefined): void => {
+  const id = mode === 'lab' ? DEMO_ID : 0
+  if (db.first<{ application_id: number }>('pragma application_id')?.application_id !== id)
+    db.exec(`pragma application_id = ${id}`)
+}
 
 export const isOfDemo = (file: string): boolean => {
   try {

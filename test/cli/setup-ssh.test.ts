@@ -56,7 +56,7 @@ setup('unattended: the named host keys are stored, and the doctor can log in', (
     const named = ['--ssh-fingerprint', `pve=${fingerprint}`]
     const { code, out, err } = await run([...argv, ...named], { piped: LAB_PASSWORD, env })
     assert.is(code, 0, err)
-    assert.ok(existsSync(join(env.JARVIS_DATA, 'file-copies')))
+    assert.ok(existsSync(join(env.JARVIS_DATA, 'secrets.file-copies')))
     const { ssh } = JSON.parse(out)
     assert.match(ssh.line, /^restrict,pty ssh-ed25519 \S+ jarvis$/)
     const told = (name: string) => ssh.nodes.find((n: { node: string }) => n.node === name)

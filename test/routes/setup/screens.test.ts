@@ -95,7 +95,7 @@ test('one plan connects tokens, SSH and the consents, and a renewal doubles noth
     const config = readFileSync(file, 'utf8')
     assert.match(config, 'crashEvidence: true')
     assert.is(config.includes('timeZone: Etc/UTC'), !process.env.TZ)
-    assert.ok(existsSync(join(folder, 'data/file-copies')))
+    assert.ok(existsSync(join(folder, 'data/secrets.file-copies')))
     assert.match(await pageWith(it, '/', /agent1/), 'See proposed checks')
     const tested = await it.ask(paths.sshTest(), {})
     assert.is(tested.text.match(/The login works/g)?.length, lab.nodes.length)
@@ -207,7 +207,7 @@ test('existing tokens need no password, and nothing is done without consent', ()
     })
     assert.match(done.text, 'The role operate lacks')
     assert.not.match(readFileSync(it.file, 'utf8'), /ssh:|crashEvidence/)
-    assert.not.ok(existsSync(join(it.folder, 'data/file-copies')))
+    assert.not.ok(existsSync(join(it.folder, 'data/secrets.file-copies')))
   }))
 
 test('a plan that fails takes back its users and tokens, and can be accepted again', () =>
