@@ -12,6 +12,7 @@ import type { Config } from '../lib/config/config.ts'
 import { loadOrLastValid } from '../lib/config/last-valid.ts'
 import { inCopy } from '../lib/db/attachments.ts'
 import { backup } from '../lib/db/backup.ts'
+import { markMode } from '../lib/db/backup-files.ts'
 import { openDb } from '../lib/db/db.ts'
 import { lockFolder } from '../lib/db/lock.ts'
 import { logMigration, migrate, readMigrations, schemaVersion } from '../lib/db/migrate.ts'
@@ -87,6 +88,7 @@ const inFolder = async <T>(
     const db = await openDb(join(config.data, 'jarvis.db'))
     try {
       const log = createLog(clock, { write: err })
+      markMode(db, config.mode)
       const applied = migrate(db, readMigrations(join(config.root, 'migrations')))
       if (applied[0] !== 1) logMigration(log, db, applied)
       const auth = createAuth({ db, clock, sessions: config.sessions, cost: passwordCost })

@@ -8,7 +8,7 @@ import { AppError, messageOf } from '../base/errors.ts'
 import type { Config } from '../config/config.ts'
 import { type Attached, attachFiles, inCopy } from './attachments.ts'
 import { configFilesOf } from './backup-config.ts'
-import { DEMO_ID, dataFilesIn } from './backup-files.ts'
+import { dataFilesIn, markMode } from './backup-files.ts'
 import { prepareRestore } from './backup-restore.ts'
 import { removeDb } from './db.ts'
 import { isDiskFull } from './disk-full.ts'
@@ -48,7 +48,7 @@ export const backup = async (
     await inCopy(part, async (db) => {
       if (!withSecrets) await maskCopy(db)
       attachFiles(db, contentsOf(data, paths, configFiles))
-      db.exec(`pragma application_id = ${config?.mode === 'lab' ? DEMO_ID : 0}`)
+      markMode(db, config?.mode)
       // Leaves a single file, without a write-ahead log beside it.
       db.exec('pragma journal_mode = delete')
     })

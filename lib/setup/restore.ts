@@ -55,7 +55,7 @@ export const planRestore = async (request: RestoreRequest): Promise<PlannedResto
     replaced.length > 0 && `Kept as NAME.replaced: ${replaced.join(', ')}.`,
   ]
   const warnings = [
-    !config && 'Not in this backup: jarvis.yaml, Proxmox tokens and the SSH key.',
+    !config && configFile && 'Not in this backup: jarvis.yaml, Proxmox tokens and the SSH key.',
     !config &&
       configFile &&
       !existsSync(configFile) &&

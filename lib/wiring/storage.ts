@@ -3,6 +3,7 @@ import { createAuditLog } from '../audit/audit-log.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { messageOf } from '../base/errors.ts'
 import { createBus } from '../base/event-bus.ts'
+import { markMode } from '../db/backup-files.ts'
 import { openDb } from '../db/db.ts'
 import { createWriteFailures } from '../db/disk-full.ts'
 import { lockFolder } from '../db/lock.ts'
@@ -30,6 +31,7 @@ export const openDatabase = async (
     onStored: disk.stored,
   })
   onStop(() => db.close())
+  markMode(db, config.mode)
   logMigration(log, db, migrate(db, readMigrations(join(root, 'migrations'))))
   const buffer = createWriteBuffer(db, { clock, onFailure: disk.refused })
   onStop(() => buffer.close())

@@ -169,6 +169,20 @@ backups('a backup of the demo never becomes the real database', () =>
   }),
 )
 
+backups('the copy that the demo makes before a migration never becomes the real database', () =>
+  withFolder(async (folder) => {
+    const demo = machine(folder, 'demo')
+    Object.assign(demo.env, { JARVIS_LAB: '1', JARVIS_CONFIG: undefined })
+    const file = join(demo.data, 'lab/jarvis.db')
+    fs.mkdirSync(dirname(file), { recursive: true })
+    await inCopy(file, async (db) => void migrate(db, migrations.slice(0, 55)))
+    assert.is((await demo.jarvis('token', 'list')).code, 0)
+    const real = machine(folder, 'real')
+    assert.match((await real.jarvis('restore', `${file}.before-56`)).err, 'a backup of the demo')
+    assert.not.ok(fs.existsSync(real.db))
+  }),
+)
+
 backups('the backup of an update holds no backups, and going back leaves jarvis.yaml alone', () =>
   withFolder(async (folder) => {
     const { jarvis, data, file, env } = await used(folder)
