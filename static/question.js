@@ -135,6 +135,8 @@ const renewPage = async (isSuccess) => {
   if (page.scripts.length > document.scripts.length) return location.reload()
   const form = opener.closest('form')
   if (form?.querySelector('textarea')) form.toggleAttribute('hx-morph-skip', !isSuccess)
+  // A form that keeps its input through live updates is out of date once that input is saved.
+  if (isSuccess) opener.closest('[hx-morph-skip]')?.removeAttribute('hx-morph-skip')
   const text = page.getElementById('main').outerHTML
   await window.htmx.swap({ sourceElement: target, target, swap: 'outerMorph', text })
 }

@@ -103,4 +103,20 @@ test('an edit keeps its text through Cancel and through a failure, and its job o
   assert.is(edit().code, 'persists')
 })
 
+for (const path of [paths.backups(), paths.updates()])
+  test(`a schedule that is saved on ${path} appears without a reload`, async ({ owner, demo }) => {
+    const page = await owner.use(() => owner.context.newPage())
+    await owner.use(async () => {
+      await page.goto(demo.url + path)
+      await page.click('.schedule-line summary:has-text("on a schedule.")')
+      await page.click('.schedule-line .btn.primary')
+      await page.click('#approval-verb')
+      await page.waitForSelector('#progress[data-is=proven]')
+      await page.keyboard.press('Escape')
+      await page.waitForSelector('.schedule-line summary:has-text("Every")')
+      await page.waitForSelector('.schedule-line button:has-text("End the schedule")')
+      await page.close()
+    })
+  })
+
 test.run()

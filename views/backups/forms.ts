@@ -91,7 +91,7 @@ type ScheduleLine = { sentence: string; form: Html | undefined; isOpen: boolean;
 
 export const scheduleLine = ({ sentence, form, isOpen, below }: ScheduleLine): Html => {
   const words = html`${icon('clock')}<span>${shown(sentence)}</span>`
-  return html`<div class="panel schedule-line">${form ? html`<details hx-morph-skip${isOpen ? html` open` : ''}><summary class="when-what">${words}<span class="btn">Change</span></summary>${form}</details>` : html`<p class="when-what">${words}</p>`}${below}</div>`
+  return html`<div class="panel schedule-line">${form ? html`<details${isOpen ? html` open` : ''}><summary class="when-what">${words}<span class="btn">Change</span></summary><div hx-morph-skip>${form}</div></details>` : html`<p class="when-what">${words}</p>`}${below}</div>`
 }
 
 export const actionForm = (ref: string, action: BackupAction, b: Button): Html =>
