@@ -31,7 +31,11 @@ export const incident = () =>
   })
 
 export const incidents = () =>
-  z.strictObject({ open: z.array(incident()), ended: z.array(incident()) })
+  z.strictObject({
+    open: z.array(incident()),
+    recovered: z.array(incident()),
+    ended: z.array(incident()),
+  })
 
 export const incidentDetail = () =>
   incident().extend({

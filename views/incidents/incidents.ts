@@ -209,10 +209,12 @@ const endedTable = (m: IncidentsPage) =>
 
 export const incidentsText = (all: IncidentsPage): string => {
   const m = withoutMerged(all)
+  const recovered = m.clearing.map((i) => `#${i.id} ${shown(incidentSentence(i))}`)
   return [
     'OPEN',
     ...(m.open.length === 0 ? ['No open incidents.'] : m.open.map((i) => openLine(i, m))),
     '',
+    ...(recovered.length === 0 ? [] : ['RECOVERED, MONITORING', ...recovered, '']),
     'RESOLVED',
     ...(m.ended.length === 0 ? ['No incidents resolved this week.'] : endedTable(m).text(m.ended)),
   ].join('\n')
@@ -223,5 +225,6 @@ const openLine = (i: Incident, m: IncidentsPage): string =>
 
 export const incidentsJson = (m: IncidentsPage) => ({
   open: m.open.map(incidentJson),
+  recovered: m.clearing.map(incidentJson),
   ended: m.ended.map(incidentJson),
 })

@@ -86,6 +86,12 @@ repairs('the pages of an incident show its approval, and then that it recovers',
   const page = await textOf(incident)
   assert.match(page, 'Recovered, monitoring')
   assert.not.match(page, /What to do|class="btn primary"/)
+  const listAs = (type: string) => jarvis.get('/incidents', 'alice', type)
+  assert.match(
+    await (await listAs('text/plain')).text(),
+    /RECOVERED, MONITORING\n#\d+ homeassistant/,
+  )
+  assert.is((await (await listAs('application/json')).json()).recovered[0].url, incident)
 })
 
 repairs('at level 1 nothing starts', async (t) => {
