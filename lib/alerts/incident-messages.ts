@@ -8,7 +8,7 @@ import { harmless } from '../base/sanitize.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
 import { quoteError } from '../incidents/service-log.ts'
 import type { Incident } from '../incidents/store.ts'
-import { describeFlaw } from '../outages/errors/flaws.ts'
+import { orderCause } from '../outages/errors/order-cause.ts'
 import { downToo } from '../problems/problems.ts'
 import type { RepairStatus } from '../runbooks/runbooks.ts'
 import type { Message } from './types.ts'
@@ -22,28 +22,6 @@ const linesOf = (...lines: (string | false | undefined)[]): string =>
 const quoteLog = (incident: Incident, logLines: readonly string[]): string | undefined => {
   const ofTask = findEvidence(incident, 'reason') ? undefined : findEvidence(incident, 'log')?.value
   return quoteError(logLines.length === 0 && ofTask ? [ofTask] : logLines, incident)
-}
-
-/** The error of a crashed service is its cause, so it comes first, and says more than "Its service has failed". */
-const orderCause = (
-  { outage, words }: Incident,
-  sentences: readonly string[],
-  error: string | undefined,
-  step: string,
-): (string | undefined)[] => {
-  const { cause, reason, flaw } = outage?.diagnoses[0] ?? {}
-  // The change and the error may both have named the file already.
-  const file = outage?.suspects?.[0]?.subject
-  const isTold = file && error?.includes(file) && flaw?.subject?.startsWith(file)
-  const account = sentences.filter((one) => !(flaw && isTold && one === describeFlaw(flaw)))
-  if (!error || cause !== 'crashed' || words?.isPlural) return [account.join(' '), step, error]
-  const why = account.slice(words?.changed ? 1 : 0)
-  return [
-    words?.changed,
-    error,
-    why.slice(reason === 'failed' && outage?.checks.length && words?.why?.length ? 1 : 0).join(' '),
-    step,
-  ]
 }
 
 /** `step`: the next step in the words of an alert, if its problem has them. */

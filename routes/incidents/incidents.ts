@@ -2,14 +2,17 @@
 
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
+import { describeProblem } from '../../lib/base/account/problem.ts'
 import { days, hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
+import { withStop } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { isOfOneCheck } from '../../lib/incidents/mutes.ts'
 import { mayBeRemoved } from '../../lib/incidents/removal.ts'
 import { quoteError, readServiceError } from '../../lib/incidents/service-log.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { readFileConsent } from '../../lib/llm/file-consent.ts'
+import { orderCause } from '../../lib/outages/errors/order-cause.ts'
 import { kindInfo } from '../../lib/problems/registry.ts'
 import type { Requester } from '../../lib/tools/action-store.ts'
 import {
@@ -117,11 +120,18 @@ export const buildPage = (
   const { incidents, clock, config } = app
   const problem = incidents.problemsOf(incident.object).find((p) => p.incident === incident.id)
   const guest = recoveryOf(app, incident.object)
+  // The stored evidence is renewed only with the sentence; the largest folders are read later.
+  const present = { ...incident, evidence: problem?.evidence ?? incident.evidence }
+  // A log can hold passwords, and would taint a machine.
+  const lastError =
+    mayAct && reader.kind === 'person'
+      ? quoteError(readServiceError(app.sites, problem), incident)
+      : undefined
+  const why = orderCause(present, describeProblem(present).why, lastError && withStop(lastError))
   return {
     now: clock.now(),
     timeZone: config.timeZone,
-    // The stored evidence is renewed only with the sentence; the largest folders are read later.
-    incident: { ...incident, evidence: problem?.evidence ?? incident.evidence },
+    incident: present,
     readings: readingsFor(app, incident),
     mayBeRemoved: mayBeRemoved(incident),
     log: incidents.entries(incident.id),
@@ -140,11 +150,8 @@ export const buildPage = (
       .filter((i) => i.id !== incident.id),
     mayAct,
     reader: reader.kind === 'person' ? reader.name : undefined,
-    // A log can hold passwords, and would taint a machine.
-    lastError:
-      mayAct && reader.kind === 'person'
-        ? quoteError(readServiceError(app.sites, problem), incident)
-        : undefined,
+    lastError,
+    explanation: why.filter(Boolean).join(' '),
     canAsk: app.llm.status().providers.length > 0,
     // A diagnosis may quote the logs of guests, which can hold passwords.
     investigation: mayAct ? app.investigations.of(incident.id, reader) : undefined,

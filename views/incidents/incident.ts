@@ -64,6 +64,8 @@ export type IncidentPage = {
   reader?: string | undefined
   /** A sentence that quotes the log of its service. */
   lastError?: string | undefined
+  /** Its cause and `lastError`, in the order of its alert. */
+  explanation: string
   /** What the runbook for it does, if there is one. */
   repair?: string | undefined
   closerLook?: CloserLook | undefined
@@ -208,12 +210,10 @@ const nextPanel = (m: IncidentPage): Html => {
   const lead = m.approval
     ? approvalForm(m.approval, paths.incident(i.id), m.mayAct)
     : i.nextStep && html`<p class="next-step">${shown(i.nextStep)}</p>`
-  const { why } = describeProblem(i)
-  if (m.lastError) why.splice(1, 0, m.lastError)
   return panel({
     ...frame,
     title: 'What to do',
-    body: html`${why.length > 0 ? html`<p class="cause">${shown(why.join(' '))}</p>` : ''}${proposalOffer(m)}${lead}${spaceSlot(m)}${m.mayAct ? answersTo(m) : html`<p class="note">You have read-only access.</p>`}`,
+    body: html`${m.explanation ? html`<p class="cause">${shown(m.explanation)}</p>` : ''}${proposalOffer(m)}${lead}${spaceSlot(m)}${m.mayAct ? answersTo(m) : html`<p class="note">You have read-only access.</p>`}`,
   })
 }
 

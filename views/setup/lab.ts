@@ -34,7 +34,7 @@ const GUIDED: Guided[] = [
     target: '303',
     title: 'A typo breaks a service',
     steps:
-      'Somebody mistypes an option of Home Assistant. The incident names the file and shows the line, and its button reverts the edit.',
+      'Somebody mistypes an option of Home Assistant. Within a minute, an incident names the file and shows the line, and its button reverts the edit.',
     watch: paths.hud(),
   },
   {
@@ -42,7 +42,7 @@ const GUIDED: Guided[] = [
     target: '302',
     title: 'A service fails after an update by hand',
     steps:
-      'Somebody runs apt upgrade, and AdGuard no longer starts. The incident names the update, and its button reverts to the former version.',
+      'Somebody runs apt upgrade, and AdGuard no longer starts. Within a minute, an incident names the update, and its button reverts to the former version.',
     watch: paths.hud(),
   },
   {

@@ -1,7 +1,7 @@
 /** The record of a service under the real systemd: what is found, what is sent, and what is blamed. */
 
 import { execFile } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
@@ -162,6 +162,11 @@ test('the password is in no difference, no row and no backup without secrets', (
   ])
   assert.not.match(JSON.stringify([t.edits(), t.changes.surveyOf(100)]), 'Quince')
   assert.equal(dataFilesIn(t.folder, { withSecrets: false, except: [] }).paths, ['shop.js'])
+  // An owner may go back to f76933e6, whose backups know the copies only by this prefix.
+  assert.equal(
+    readdirSync(t.folder).filter((name) => !name.startsWith('secrets')),
+    ['shop.js'],
+  )
 })
 
 test('a service that has loaded its edits and works has cleared them', async (t) => {

@@ -61,6 +61,8 @@ test('the first alert names the file of a typo, and only an admin sees its maske
   )
   assert.match(words.changed, CONFIG)
   assert.match(alerts()[0].text, words.changed)
+  const [cause] = /<p class="cause">.*?<\/p>/.exec(await alice.read(paths.incident(incident)))
+  assert.is(cause.split(CONFIG).length - 1, 2, cause)
 
   const card = await press()
   const texts = {}
