@@ -93,7 +93,7 @@ const check: Work = async (run, { expected, at }) => {
 
 const goBack: Work = async (run, input) => {
   const { step } = run
-  if (recall<Verdict>(step, CHECK, 'verdict')?.hasHelped) return 'It has helped, so it stays.'
+  if (recall<Verdict>(step, CHECK, 'verdict')?.hasHelped) return 'The change stays.'
   // A kind may roll the guest back itself, so this is proved only before the first one.
   await once(step, 'is the same guest', () => requireSameGuest(run).then(() => true))
   const notes: string[] = []
