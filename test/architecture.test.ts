@@ -69,7 +69,7 @@ const arrows: Record<string, string[]> = {
     'memory',
     'claude',
     'changes',
-    'reverts',
+    'trials',
     'environments',
     'job-steps',
     'restores',
@@ -77,7 +77,7 @@ const arrows: Record<string, string[]> = {
     'schedules',
     'space',
   ],
-  reverts: [
+  trials: [
     'base',
     'proxmox',
     'cluster',
@@ -110,7 +110,7 @@ const arrows: Record<string, string[]> = {
     'jobs',
     'job-steps',
     'changes',
-    'reverts',
+    'trials',
     'llm',
   ],
   claude: ['base', 'db', 'jobs'],
@@ -118,7 +118,7 @@ const arrows: Record<string, string[]> = {
   environments: ['base', 'db', 'proxmox', 'ssh', 'jobs', 'checks'],
   mcp: ['base', 'llm', 'tools', 'auth'],
   openai: ['base', 'tools', 'chat', 'auth'],
-  chat: ['base', 'db', 'events', 'llm', 'tools', 'memory', 'reverts'],
+  chat: ['base', 'db', 'events', 'llm', 'tools', 'memory', 'trials'],
   wiring: ['base', 'lib'],
   views: ['base'],
   routes: ['base', 'views', 'lib'],
@@ -135,8 +135,6 @@ const LISTS = ['lib/problems/subjects', 'lib/alerts/channels', 'cli/commands', '
 /** The module of a file: its folder in lib/, or its top folder. Configuration and former names belong to the base. */
 const moduleOf = (file: string): string => {
   const [top = '', folder = ''] = file.split('/')
-  // The rules of problems read the record of changes, and the job that takes one back builds on those rules.
-  if (/^lib\/changes\/(?:revert|edit)\//.test(file)) return 'reverts'
   // Outages are the problems of services, and use the same scenes and repairs.
   if (top === 'lib' && folder === 'outages') return 'problems'
   if (top === 'lib') return ['config', 'compat'].includes(folder) ? 'base' : folder
@@ -180,7 +178,7 @@ const importsOnlyTypes = (text: string) => {
   )
 }
 
-const libModules = new Set([...readdirSync(join(root, 'lib')), 'reverts'])
+const libModules = new Set(readdirSync(join(root, 'lib')))
 const isAllowed = (from: string, to: string) => {
   const may = arrows[from] ?? []
   return from === to || may.includes(to) || (may.includes('lib') && libModules.has(to))
@@ -300,13 +298,13 @@ architecture('only `ownerOf` says whose a backup, a snapshot or a check is', () 
     listing.filter((f) => !asking.includes(f)),
     [
       // These look for backups that a card has named, or that they have just made.
-      'lib/changes/revert/files/backup.ts',
       'lib/environments/build/destroy-steps.ts',
       'lib/job-steps/destroy.ts',
       'lib/restores/back-up.ts',
       'lib/restores/protected-backups.ts',
       'lib/restores/prune-job.ts',
       'lib/tools/guests/backup.ts',
+      'lib/trials/files/backup.ts',
       // These show what fills a storage.
       'routes/cluster/storage.ts',
       'routes/incidents/closer-look.ts',

@@ -2,13 +2,13 @@
 
 import { clean } from '../base/log.ts'
 import { disarmed } from '../base/sanitize.ts'
-import { readNewError } from '../changes/revert/new-error.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Approval } from '../safety/approvals.ts'
 import type { Safety } from '../safety/safety.ts'
 import type { Action } from '../tools/action-store.ts'
 import { withOutput } from '../tools/outputs.ts'
 import type { ToolExecutor } from '../tools/types.ts'
+import { readNewError } from '../trials/new-error.ts'
 import { chatNameOf } from './questions.ts'
 import type { Step, Turn } from './store.ts'
 

@@ -1,6 +1,5 @@
 /** The jobs that restore and update, and the clean-up after them. */
 
-import { changeRevertJob } from '../changes/revert/job.ts'
 import { guestKey } from '../job-steps/holds.ts'
 import type { Holds } from '../jobs/holds.ts'
 import type { Jobs } from '../jobs/jobs.ts'
@@ -13,6 +12,7 @@ import { type RollbackInput, rollbackJob } from '../restores/rollback-job.ts'
 import { backupSearchJob, restoreTestJob } from '../restores/test-job.ts'
 import { freeJob } from '../space/free-job.ts'
 import type { SpaceLooks } from '../space/looks.ts'
+import { changeRevertJob } from '../trials/job.ts'
 import { guestUpdateJob } from '../updates/guest-job.ts'
 import { nodeUpdateJob } from '../updates/node-job.ts'
 import { acceptJob } from '../updates/probation/accept-job.ts'

@@ -3,7 +3,6 @@
 import { html } from 'hono/html'
 import { parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Origin } from '../../lib/changes/revert/origin.ts'
 import type {
   Change,
   FileChange,
@@ -11,6 +10,7 @@ import type {
   PackageChange,
   SettingChange,
 } from '../../lib/changes/types.ts'
+import type { Origin } from '../../lib/trials/origin.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button, linkButton } from '../components/button.ts'
 import { panel } from '../components/panel.ts'

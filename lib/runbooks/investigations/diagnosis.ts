@@ -1,8 +1,8 @@
 /** What a model found out about an incident, and how much of it those may see who are no admins. */
 import { someOf } from '../../base/format.ts'
 import type { SiteId } from '../../base/sites.ts'
-import type { Edit } from '../../changes/revert/types.ts'
 import type { ToolStep } from '../../outages/plan.ts'
+import type { Edit } from '../../trials/types.ts'
 
 export const READ_FILE = 'guest_file_read'
 export const EDIT_FILE = 'guest_file_edit'

@@ -1,9 +1,10 @@
 /** Finds what became of a proposal. It is read from the stored jobs, so a restart loses nothing. */
-import type { Edit, EditedFile, RevertInput } from '../../changes/revert/types.ts'
+
 import { guestKey } from '../../job-steps/holds.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
 import type { Job } from '../../jobs/types.ts'
 import { inputOf } from '../../outages/plan.ts'
+import type { Edit, EditedFile, TrialInput } from '../../trials/types.ts'
 import type { Runbooks } from '../runbooks.ts'
 import type { Proposal } from './diagnosis.ts'
 
@@ -19,7 +20,7 @@ export const areSameEdits = (some: readonly Edit[], others: readonly Edit[]): bo
   toKey(some) === toKey(others)
 
 const listEdits = ({ input }: Job): Edit[] =>
-  (input as RevertInput).parts
+  (input as TrialInput).parts
     .filter(({ kind }) => kind === 'edits')
     .flatMap(({ part }) => (part as EditedFile[]).flatMap(({ edits }) => edits))
 

@@ -6,11 +6,11 @@ import { keyOf } from '../../base/keys.ts'
 import { linesOf } from '../../base/line-diff.ts'
 import { isPlainPath } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
-import { isLog, isTied, listServicesOf, listTiedFiles } from '../../changes/edit/access.ts'
-import { readText, resolveFile } from '../../changes/edit/read.ts'
-import { showText } from '../../changes/edit/shown-text.ts'
-import { refuseFor } from '../../changes/revert/run.ts'
-import type { Place } from '../../changes/revert/types.ts'
+import { isLog, isTied, listServicesOf, listTiedFiles } from '../../trials/edits/access.ts'
+import { readText, resolveFile } from '../../trials/edits/read.ts'
+import { showText } from '../../trials/edits/shown-text.ts'
+import { refuseFor } from '../../trials/run.ts'
+import type { Place } from '../../trials/types.ts'
 import {
   defineActionTool,
   type OnBehalfOf,

@@ -4,15 +4,15 @@ import { AppError } from '../../base/errors.ts'
 import { someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { siteOfKey, splitKey } from '../../base/sites.ts'
-import { planStarts } from '../../changes/revert/expected.ts'
-import { REVERT_KINDS } from '../../changes/revert/kinds.ts'
-import { refuse } from '../../changes/revert/run.ts'
-import { toOwner } from '../../changes/revert/services.ts'
-import type { InGuest, PlannedPart, RevertRequest, Start } from '../../changes/revert/types.ts'
 import type { Change } from '../../changes/types.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
 import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
 import type { Outage } from '../../outages/record.ts'
+import { planStarts } from '../../trials/expected.ts'
+import { TRIAL_KINDS } from '../../trials/kinds.ts'
+import { refuse } from '../../trials/run.ts'
+import { toOwner } from '../../trials/services.ts'
+import type { InGuest, PlannedPart, Start, TrialRequest } from '../../trials/types.ts'
 import {
   type OnBehalfOf,
   type Plan,
@@ -46,9 +46,9 @@ const findService = ({ site, guest }: InGuest, name: string): Owner => {
   throw refusal('service', 'not-found', `Jarvis knows no service ${name} in ${guest.label}.`)
 }
 
-const planParts = async (request: RevertRequest): Promise<Planned[]> => {
+const planParts = async (request: TrialRequest): Promise<Planned[]> => {
   const parts: Planned[] = []
-  for (const [kind, { plan }] of Object.entries(REVERT_KINDS)) {
+  for (const [kind, { plan }] of Object.entries(TRIAL_KINDS)) {
     const planned = await plan(request)
     if (planned) parts.push({ ...planned, kind })
   }
@@ -60,7 +60,7 @@ const planParts = async (request: RevertRequest): Promise<Planned[]> => {
 /** Lists the outages that blame one of the changes, or the service. */
 const listOutages = (
   context: ToolContext,
-  { guest, changes, service }: RevertRequest,
+  { guest, changes, service }: TrialRequest,
   starts: readonly Start[],
 ): Outage[] =>
   (context.incidents?.active() ?? []).flatMap(({ object, outage }) => {
@@ -99,7 +99,7 @@ const toPlan = (label: string, parts: readonly Planned[], starts: readonly Start
   }
 }
 
-type Arguments = Pick<RevertRequest, 'packages' | 'lock' | 'backup' | 'files'> & {
+type Arguments = Pick<TrialRequest, 'packages' | 'lock' | 'backup' | 'files'> & {
   vmid: number
   changes?: number[] | undefined
   service?: string | undefined
@@ -115,7 +115,7 @@ export const prepareChange = async (
   const seen = await seeGuest(site, ref)
   const guest = { label, ref, mark: seen.mark }
   const place = { services, site, guest }
-  const request: RevertRequest = {
+  const request: TrialRequest = {
     ...args,
     ...place,
     changes: findChanges(place, args.changes ?? []),

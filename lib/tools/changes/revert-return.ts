@@ -1,5 +1,5 @@
 /** Plans the snapshot or backup to which a guest returns if its former version does not help. */
-import type { WayOfReturn } from '../../changes/revert/types.ts'
+import type { WayOfReturn } from '../../trials/types.ts'
 import { placeOf } from '../../updates/images/data.ts'
 import type { ProjectData } from '../../updates/images/types.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'

@@ -1,4 +1,4 @@
-/** Reverts a change inside a guest. The kinds of change are in lib/changes/revert/. */
+/** Reverts a change inside a guest. The kinds of change are in lib/trials/. */
 
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'

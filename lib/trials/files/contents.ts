@@ -1,0 +1,174 @@
+/** The kind for files and links that were edited, added, deleted or renamed. */
+
+import { createHash } from 'node:crypto'
+import { someOf } from '../../base/format.ts'
+import { canCreateAgain } from '../../changes/services/compare.ts'
+import type { FileVersion } from '../../changes/types.ts'
+import { refuse, refuseFor, runScript } from '../run.ts'
+import { KEPT_IN, type TrialKind, type TrialRequest, type TrialRun } from '../types.ts'
+import { readFromBackup, requireProvedBackup } from './backup.ts'
+import { whyNotFormerImages } from './databases.ts'
+import {
+  findPresent,
+  inspectFiles,
+  isSameVersion,
+  listStarts,
+  listSubjects,
+  type Present,
+  type Subject,
+  warnOfManagers,
+} from './inspect.ts'
+import { KEEP_FILES, RETURN_FILES, WRITE_FILES } from './scripts.ts'
+
+/** A missing version means that there is no file. The content of `to` is in `backup`, or else in the copies. */
+export type FileWrite = {
+  path: string
+  from: FileVersion | undefined
+  to: FileVersion | undefined
+  backup?: string | undefined
+}
+
+const planWrite = (
+  { site, backup }: TrialRequest,
+  { how, before, after }: Subject,
+  { real: path, version: from }: Present,
+): FileWrite | undefined => {
+  if (how !== 'unproved' && isSameVersion(from, before)) return undefined
+  if (from?.type === 'link' && before?.type !== 'link' && after?.type !== 'link')
+    throw refuseFor('link', path)
+  if (canCreateAgain({ path, how, before })) return from ? undefined : { path, from, to: before }
+  if (how === 'added' || site.changes.copies.has(before?.id)) return { path, from, to: before }
+  const model = before ?? after
+  if (backup && model?.type === 'file')
+    return { path, from, to: { ...model, id: undefined }, backup }
+  throw refuse(
+    'no-copy',
+    `Jarvis has no copy of the former ${path}. It can take a file from a backup that has passed a restore test.`,
+  )
+}
+
+/** The kind for versions judges the images that go back with their file. */
+const requireSameDatabases = (
+  { site, guest, changes }: TrialRequest,
+  { services, before }: Subject,
+): void => {
+  const judged = changes.flatMap((one) => (one.kind === 'image' ? (one.services ?? []) : []))
+  const running = (site.changes.surveyOf(guest.ref.vmid)?.services ?? [])
+    .filter(({ name }) => services.includes(name) && !judged.includes(name))
+    .flatMap(({ image }) => image?.tag ?? [])
+  const why = whyNotFormerImages(running, site.changes.copies.read(before?.id)?.toString() ?? '')
+  if (why) throw refuse('database', why)
+}
+
+const nameWrites = (writes: readonly FileWrite[]): string => someOf(writes.map(({ path }) => path))
+
+const plan: TrialKind<FileWrite[]>['plan'] = async (request) => {
+  const subjects = listSubjects(request).filter(({ isOfContent }) => isOfContent)
+  if (subjects.length === 0) return undefined
+  const output = await inspectFiles(
+    request,
+    subjects.map(({ path }) => path),
+    'content',
+  )
+  const warnings = warnOfManagers(output)
+  const writes: FileWrite[] = []
+  for (const subject of subjects) {
+    const write = planWrite(request, subject, findPresent(request, output, subject.path))
+    if (!write) continue
+    requireSameDatabases(request, subject)
+    writes.push(write)
+    if (subject.after?.id && write.from?.id !== subject.after.id)
+      warnings.push(`${write.path} has changed again since then, and that is reverted too.`)
+  }
+  if (writes.length === 0) return undefined
+  const fetched = writes.filter(({ backup }) => backup)
+  if (fetched.length > 0) {
+    const source = await requireProvedBackup(request, request.backup!)
+    warnings.push(
+      `Jarvis takes ${nameWrites(fetched)} from ${source}, which undoes every edit since then.`,
+    )
+  }
+  const [back, away] = [
+    nameWrites(writes.filter(({ to }) => to)),
+    nameWrites(writes.filter(({ to }) => !to)),
+  ]
+  const verbs = [
+    back && `reverts ${back} to its former version`,
+    away && `sets ${away} aside`,
+  ].filter(Boolean)
+  return {
+    part: writes,
+    title: back ? `Revert ${back}` : `Set aside ${away}`,
+    summary: `Jarvis ${verbs.join(' and ')}. It keeps what is there now in ${KEPT_IN}.`,
+    calls: writes.map(({ path, to }) => (to ? `write ${path}` : `move ${path} to ${KEPT_IN}`)),
+    starts: listStarts(request, subjects),
+    warnings,
+    differences: writes.map(({ path, from, to }) => ({
+      path,
+      how: 'edited',
+      before: from,
+      after: to,
+    })),
+  }
+}
+
+const readFormer = async (run: TrialRun, { path, to, backup }: FileWrite): Promise<Buffer> => {
+  const content = backup
+    ? await readFromBackup(run, backup, path)
+    : run.site.changes.copies.read(to?.id)
+  if (!content) throw refuse('no-copy', `The copy of ${path} is gone or damaged.`)
+  return content
+}
+
+const buildLine = async (
+  { site, step }: TrialRun,
+  { path, from, to, backup }: FileWrite,
+  read: () => Promise<Buffer>,
+): Promise<string> => {
+  if (!to) return `${path} none\n`
+  if (to.type === 'folder') return `${path} folder ${to.uid}:${to.gid} ${to.mode} -\n`
+  const content = await read()
+  const sum = createHash('sha256').update(content).digest('hex')
+  if (backup && site.changes.copies.identify(sum) === from?.id)
+    step.log(`${path} is the same in the backup.`)
+  return `${path} ${to.type} ${to.uid}:${to.gid} ${to.mode} ${sum} ${content.toString('base64')}\n`
+}
+
+/** Copies the present versions aside, and builds the wanted ones from what `read` returns. */
+export const keepFiles = async <Write extends FileWrite>(
+  run: TrialRun,
+  writes: readonly Write[],
+  read: (write: Write) => Promise<Buffer>,
+): Promise<string> => {
+  // One file at a time stays below the size that a guest agent takes.
+  for (const write of writes) {
+    const line = await buildLine(run, write, () => read(write))
+    const output = await runScript(run, KEEP_FILES, [run.folder], line)
+    if (!isSameVersion(findPresent(run, output, write.path).version, write.from))
+      throw refuseFor('changed', write.path)
+  }
+  const kept = writes.filter(({ from }) => from)
+  if (kept.length === 0) return ''
+  return kept.length === 1
+    ? `The version that Jarvis found is kept as ${run.folder}/files${kept[0]!.path}.`
+    : `The versions that Jarvis found are kept in ${run.folder}/files.`
+}
+
+const listArguments = ({ folder }: TrialRun, writes: readonly FileWrite[]): string[] => [
+  folder,
+  ...writes.map(({ path }) => path),
+]
+
+export const filesKind: TrialKind<FileWrite[]> = {
+  plan,
+  keep: (run, writes) => keepFiles(run, writes, (write) => readFormer(run, write)),
+  async change(run, writes) {
+    await runScript(run, WRITE_FILES, listArguments(run, writes))
+  },
+  async undo(run, writes) {
+    const output = await runScript(run, RETURN_FILES, listArguments(run, writes))
+    return /^later$/m.test(output)
+      ? `A version that was written in the meantime is kept in ${run.folder}/later.`
+      : undefined
+  },
+}

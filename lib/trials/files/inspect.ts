@@ -1,0 +1,93 @@
+/** Finds what recorded changes have done to each file, and how that file is now. */
+
+import { isPlainPath } from '../../base/sanitize.ts'
+import { hasSamePermissions, narrowToPermissions } from '../../changes/services/compare.ts'
+import type { FileChange, FileVersion } from '../../changes/types.ts'
+import { refuseFor, runScript } from '../run.ts'
+import { listComposeFiles, toOwner } from '../services.ts'
+import type { InGuest, Start, TrialRequest } from '../types.ts'
+import { INSPECT } from './scripts.ts'
+
+/** `before` is that of the earliest change, and `after` that of the latest. `at`: when the earliest began (ms). */
+export type Subject = FileChange & { at: number; isOfContent: boolean; services: readonly string[] }
+
+export const listSubjects = ({ changes, site, backup }: TrialRequest): Subject[] => {
+  const subjects = new Map<string, Subject>()
+  for (const { kind, items, earliest, services = [] } of changes)
+    for (const recorded of kind === 'files' ? items : []) {
+      const item = backup ? recorded : narrowToPermissions(recorded, site.changes.copies)
+      const { path, how, before, after } = item
+      const first = subjects.get(path) ?? { ...item, at: earliest, isOfContent: false, services }
+      const wasReplaced = before?.type !== 'folder' && before?.type !== after?.type
+      const isOfContent = first.isOfContent || how !== 'permissions' || wasReplaced
+      subjects.set(path, { ...first, after, isOfContent })
+    }
+  return [...subjects.values()]
+}
+
+export const isSameVersion = (a: FileVersion | undefined, b: FileVersion | undefined): boolean =>
+  a && b ? a.type === b.type && a.id === b.id && hasSamePermissions(a, b) : a === b
+
+/** `real` is its path without links above it. It has no `version` if it does not exist. */
+export type Present = { real: string; version: FileVersion | undefined }
+
+const ROW =
+  /^is (\S+) (\S+) (?:none|(file|link|folder) (\d{1,10}) (\d{1,10}) ([0-7]{1,4}) (\w{64}|-))$/gm
+
+/** Throws unless the output tells of an ordinary file, link or folder at this path, or of none. */
+export const findPresent = ({ site }: InGuest, output: string, path: string): Present => {
+  const row = [...output.matchAll(ROW)].find((one) => one[1] === path)
+  const [, , real = '', type, uid, gid, mode = '', sum = ''] = row ?? []
+  if (!isPlainPath(real)) throw refuseFor('special', path)
+  if (!type) return { real, version: undefined }
+  const id = sum === '-' ? undefined : site.changes.copies.identify(sum)
+  return {
+    real,
+    version: { type: type as FileVersion['type'], uid: Number(uid), gid: Number(gid), mode, id },
+  }
+}
+
+/** A link above a file is followed only if it is root's and lies above all that Jarvis records, as /lib does. */
+export const inspectFiles = async (
+  at: InGuest,
+  paths: readonly string[],
+  wanted: 'content' | 'brief',
+): Promise<string> => {
+  const output = await runScript(at, INSPECT, [wanted, ...paths])
+  const recorded = at.site.changes.surveyOf(at.guest.ref.vmid)?.files ?? {}
+  for (const [, link = '', uid] of output.matchAll(/^via (\S+) (\d*)$/gm))
+    if (uid !== '0' || link in recorded) throw refuseFor('link', link)
+  return output
+}
+
+const MANAGERS = {
+  git: 'The file is tracked by git, so a checkout or a pull may',
+  ansible: 'Ansible manages the file, so its next run may',
+  portainer: 'Portainer manages this stack, so its next deployment may',
+}
+
+export const warnOfManagers = (output: string, effect = 'bring the change back'): string[] =>
+  Object.entries(MANAGERS).flatMap(([name, text]) =>
+    output.includes(`managed ${name}\n`) ? `${text} ${effect}.` : [],
+  )
+
+/** These files of the whole guest take effect through a unit that listens on no port. */
+const LOADED_BY: Record<string, string> = {
+  '/etc/docker/daemon.json': 'docker.service',
+  '/etc/nftables.conf': 'nftables.service',
+}
+
+export const listStarts = (
+  at: InGuest,
+  subjects: readonly Pick<Subject, 'path' | 'services'>[],
+): Start[] => {
+  const starts = new Map<string, Start>()
+  for (const { path, services } of subjects)
+    for (const name of services.concat(LOADED_BY[path] ?? [])) {
+      const files = listComposeFiles(at, name)
+      const isOfCompose = files.includes(path) || (files.length > 0 && path.endsWith('.env'))
+      if (isOfCompose) starts.set(`compose ${name}`, { ...toOwner(name), how: 'compose' })
+      else starts.set(name, { ...toOwner(name), how: 'restart' })
+    }
+  return [...starts.values()]
+}

@@ -1,0 +1,33 @@
+/** Tells the changes that a job of Jarvis has made from those that somebody made by hand. */
+import { minutes, seconds } from '../base/clock.ts'
+import type { Change } from '../changes/types.ts'
+import type { Job } from '../jobs/types.ts'
+import { CHANGE, RETURN, type TrialInput } from './types.ts'
+
+export type Origin = { is: 'edit' | 'revert' | 'undo'; job: number }
+
+/** Guests report the times of files and packages in whole seconds. */
+const ROUNDING_MS = seconds(1)
+/** A change without a time of its own is seen by the look at the end of the job. */
+const SEEN_WITHIN_MS = minutes(3)
+
+const isDuring = ({ earliest, latest }: Change, { steps }: Job, name: string): boolean => {
+  const { startedAt, endedAt } = steps.find((step) => step.name === name) ?? {}
+  if (!startedAt || !endedAt) return false
+  return (
+    earliest <= endedAt + ROUNDING_MS &&
+    latest >= startedAt - ROUNDING_MS &&
+    latest <= endedAt + SEEN_WITHIN_MS
+  )
+}
+
+/** `jobs` are those of the kind `change-revert` in the guest of the change, the newest first. */
+export const findOrigin = (change: Change, jobs: readonly Job[]): Origin | undefined => {
+  if (change.kind === 'configuration') return undefined
+  for (const job of jobs) {
+    if (job.state === 'failed' && isDuring(change, job, RETURN)) return { is: 'undo', job: job.id }
+    const isEdit = (job.input as TrialInput).parts[0]?.kind === 'edits'
+    if (isDuring(change, job, CHANGE)) return { is: isEdit ? 'edit' : 'revert', job: job.id }
+  }
+  return undefined
+}

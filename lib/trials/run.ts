@@ -1,0 +1,64 @@
+/** Runs the scripts of a revert in its guest. Their errors may quote a file, so only fixed words are passed on. */
+import { minutes } from '../base/clock.ts'
+import { AppError } from '../base/errors.ts'
+import { harmless } from '../base/sanitize.ts'
+import { runInside } from '../cluster/inside/run.ts'
+import type { Step } from '../job-steps/types.ts'
+import type { Place } from './types.ts'
+
+const REFUSALS = {
+  changed: '{subject} is no longer as the card showed it.',
+  link: 'A link has taken the place of {subject} or of a folder above it, and Jarvis does not write through it.',
+  special: '{subject} is no longer the kind of file that Jarvis has recorded.',
+  'no-room':
+    'Jarvis cannot keep the present state in {subject}. The disk may be full or read-only.',
+  unwritable: 'Jarvis cannot write {subject}. Its disk may be full or read-only.',
+  'too-many': '{subject} holds too many files to keep their owners and modes.',
+  'no-file': '{subject} does not exist, or is no ordinary file.',
+  binary: '{subject} is no text file in UTF-8.',
+  'too-large': '{subject} is larger than 256 KiB, which is the most that Jarvis reads or edits.',
+  'private-key': '{subject} holds a private key, so Jarvis neither reads nor edits it.',
+  'no-lock': '{subject} does not look like a lock file.',
+  held: 'A running process holds the lock file {subject}.',
+  shared: '{subject} lies on a share, so a process on another machine may hold it.',
+  compose: 'Docker Compose could not start {subject}.',
+  volumes: 'Docker Compose would give {subject} new, empty volumes, so Jarvis has not started it.',
+}
+type Refusal = keyof typeof REFUSALS
+
+export const refuse = (rule: string, text: string): AppError =>
+  new AppError('conflict', text, { details: { rule } })
+
+export const refuseFor = (rule: Refusal, subject: string): AppError =>
+  refuse(
+    rule,
+    REFUSALS[rule].replace('{subject}', () => harmless(subject, 200)),
+  )
+
+/** A script that has begun to write must go on when Jarvis dies. */
+export const PRELUDE = `exec 2>/dev/null
+trap '' HUP PIPE
+set -f
+refuse() { printf 'refused %s %s\\n' "$1" "$2"; exit 1; }`
+
+/** The largest file takes a third more in Base64. */
+const MOST_BYTES = 1_000_000
+
+const REFUSED = new RegExp(`^refused (${Object.keys(REFUSALS).join('|')}) (.*)$`, 'm')
+
+/** Returns the output. Throws `conflict` if the script refuses, and `unreachable` unless it prints `end`. */
+export const runScript = async (
+  { site, guest, step }: Place & { step?: Step },
+  script: string,
+  args: readonly string[],
+  input?: string,
+): Promise<string> => {
+  if (!site.ssh) throw refuse('ssh', 'This needs SSH, and no SSH key is configured.')
+  const timeoutMs = minutes(step ? 10 : 0.5)
+  const call = { script, args, input, timeoutMs, maxBytes: MOST_BYTES, signal: step?.signal }
+  const { stdout } = await runInside(site.ssh, guest.ref, call)
+  const [, rule, subject = ''] = REFUSED.exec(stdout) ?? []
+  if (rule) throw refuseFor(rule as Refusal, subject)
+  if (/(?:^|\n)end\n$/.test(stdout)) return stdout
+  throw new AppError('unreachable', `A command in ${guest.label} has not run to its end.`)
+}

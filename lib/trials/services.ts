@@ -1,0 +1,164 @@
+/** Starts the services of a revert, and reads how they are. */
+import { PREFIX } from '../cluster/inside/compose.ts'
+import { guestScript } from '../cluster/inside/run.ts'
+import { HAS_OPENRC } from '../cluster/inside/script.ts'
+import type { Owner } from '../cluster/inside/types.ts'
+import { PRELUDE, runScript } from './run.ts'
+import type { InGuest, Start, TrialRun } from './types.ts'
+
+/** Takes `KIND:NAME`, and prints each with its condition and the id of its run. `docker stop` ends with 137 or 143. */
+const STATES = guestScript(
+  'revert-states',
+  `${PRELUDE}
+of_systemd() {
+  systemctl show -p ActiveState,SubState,InvocationID,Job -- "$1" | awk -F= '{ is[$1] = $2 } END {
+    state = is["ActiveState"]
+    if (is["SubState"] ~ /auto-restart/) print "looping"
+    else if (is["Job"] + 0 || state ~ /ing$/ || state == "") print "starting"
+    else print (state == "active" ? "running" : state == "failed" ? "failed" : "off"), is["InvocationID"] }'
+}
+of_openrc() {
+  rc-service "$1" status >/dev/null
+  case $? in 0|64) echo running ;; 3) echo off ;; 4|8|16) echo starting ;; *) echo failed ;; esac
+}
+of_docker() {
+  found=$(docker container inspect --format '{{.State.Status}} {{.State.ExitCode}} {{.State.StartedAt}}' "$1")
+  case $found in
+    running*) echo "running \${found##* }" ;;
+    restarting*) echo looping ;;
+    'exited 0 '*|'exited 137 '*|'exited 143 '*|paused*|'') echo off ;;
+    *) echo failed
+  esac
+}
+for service; do
+  name=\${service#*:}
+  printf '%s ' "$service"
+  if [ "$service" = "container:$name" ]; then of_docker "$name"
+  elif ${HAS_OPENRC}; then of_openrc "\${name%.service}"
+  else of_systemd "$name"
+  fi
+done
+echo end`,
+)
+
+/**
+ * Takes the options of Compose. A running container whose service has left the file was renamed if a service with its
+ * image is down. The two may share a volume, so the first is stopped before the second starts.
+ */
+const SWAP_RENAMED = `swap_renamed() {
+  config=$(compose "$@" config) && defined=$(compose "$@" --profile '*' config --services) || refuse compose "$name"
+  project="label=${PREFIX}project=$(printf '%s\\n' "$config" | sed -n 's/^name: //p')"
+  for id in $(docker ps -q -f "$project" -f "label=${PREFIX}project.config_files=$files"); do
+    if is_defined "$(label service "$id")"; then continue; fi
+    image=$(docker container inspect --format '{{.Config.Image}}' "$id")
+    for heir in $(printf '%s\\n' "$config" | awk -v line="    image: $image" '/^  [^ ]/ { key = $1 } $0 == line { print key }' | tr -d :); do
+      [ -z "$(docker ps -q -f "$project" -f "label=${PREFIX}service=$heir")" ] || continue
+      { docker stop "$id" && compose "$@" up -d --pull never --no-build --no-deps "$heir"; } >/dev/null || refuse compose "$name"
+      break
+    done
+  done
+}
+is_defined() { printf '%s\\n' "$defined" | grep -qxF -- "$1"; }`
+
+/**
+ * Takes a container, and its recorded Compose files with commas between them. Those count after `compose down`, when
+ * no label tells the name of the project. Under a wrong name, the project would get new volumes.
+ */
+const COMPOSE_UP = guestScript(
+  'revert-compose',
+  `${PRELUDE}
+${SWAP_RENAMED}
+name=$1
+label() { docker container inspect --format "{{index .Config.Labels \\"${PREFIX}$1\\"}}" "\${2:-$name}"; }
+compose() { if docker compose version >/dev/null; then docker compose "$@"; else docker-compose "$@"; fi; }
+run() { docker container inspect --format '{{.State.StartedAt}}' "$name"; }
+service=$(label service); files=$(label project.config_files); folder=$(label project.working_dir); before=$(run)
+files=\${files:-$2}
+cd "\${folder:-$(dirname "\${files%%,*}")}" || refuse compose "$name"
+set -- --project-directory "$PWD"
+IFS=,
+for file in $files; do set -- "$@" -f "$file"; done
+for file in $(label project.environment_file); do set -- "$@" --env-file "$file"; done
+unset IFS
+[ -z "$service" ] || swap_renamed "$@" -p "$(label project)"
+if [ -z "$service" ]; then
+  planned=$(compose "$@" --dry-run create --pull never --no-build 2>&1) || refuse compose "$name"
+  if printf '%s\\n' "$planned" | grep -q 'Volume .* Creat'; then refuse volumes "$name"; fi
+  swap_renamed "$@"
+  compose "$@" up -d --pull never --no-build >/dev/null || refuse compose "$name"
+elif ! is_defined "$service"; then
+  echo orphan
+elif [ "$(compose "$@" -p "$(label project)" config --hash "$service")" = "$service $(label config-hash)" ]; then
+  docker start "$name" >/dev/null
+else
+  compose "$@" -p "$(label project)" up -d --pull never --no-build --no-deps "$service" >/dev/null || refuse compose "$name"
+fi
+[ "$(run)" = "$before" ] || echo started
+echo end`,
+)
+
+/** Takes `KIND:NAME`. A start that fails shows in the states. */
+const RESTART = guestScript(
+  'revert-restart',
+  `${PRELUDE}
+trap - HUP PIPE
+for service; do
+  name=\${service#*:}
+  if [ "$service" = "container:$name" ]; then docker restart "$name"
+  elif ${HAS_OPENRC}; then
+    name=\${name%.service}
+    rc-service "$name" restart || { rc-service "$name" zap; rc-service "$name" start; }
+  else
+    [ -n "$reloaded" ] || systemctl daemon-reload
+    reloaded=yes
+    systemctl reset-failed -- "$name"
+    systemctl restart --no-block -- "$name"
+  fi
+done </dev/null >/dev/null
+echo end`,
+)
+
+/** `looping`: it has crashed, and waits for its next start. `run` changes with each start. */
+export type ServiceRun = {
+  name: string
+  is: 'running' | 'starting' | 'looping' | 'failed' | 'off'
+  run: string | undefined
+}
+
+const toWord = ({ kind, name }: Owner): string => `${kind}:${name}`
+
+export const toOwner = (name: string): Owner => ({
+  kind: name.endsWith('.service') ? 'unit' : 'container',
+  name,
+})
+
+export const readRuns = async (at: InGuest, owners: readonly Owner[]): Promise<ServiceRun[]> => {
+  const output = await runScript(at, STATES, owners.map(toWord))
+  const rows = [...output.matchAll(/^(\S+) (running|starting|looping|failed|off) ?(\S*)$/gm)]
+  return owners.map((owner) => {
+    const [, , is = 'failed', run] = rows.find(([, word]) => word === toWord(owner)) ?? []
+    return { name: owner.name, is: is as ServiceRun['is'], run }
+  })
+}
+
+/** The roots of a container begin with its Compose files, which its `.env` follows. */
+export const listComposeFiles = ({ site, guest }: InGuest, name: string): string[] => {
+  const known = site.changes.surveyOf(guest.ref.vmid)?.services.find((one) => one.name === name)
+  const paths = known?.kind === 'container' ? known.roots.map(({ path }) => path) : []
+  const end = paths.findIndex((path) => path.endsWith('/.env'))
+  return paths.slice(0, Math.max(0, end)).filter((path) => /\.ya?ml$/.test(path))
+}
+
+/** Returns the containers that their Compose files no longer define. */
+export const startServices = async (run: TrialRun, starts: readonly Start[]): Promise<string[]> => {
+  const orphans: string[] = []
+  const started = starts.filter(({ how }) => how === 'none').map(({ name }) => name)
+  for (const { name } of starts.filter(({ how }) => how === 'compose')) {
+    const output = await runScript(run, COMPOSE_UP, [name, listComposeFiles(run, name).join()])
+    if (/^orphan$/m.test(output)) orphans.push(name)
+    if (/^(?:started|orphan)$/m.test(output)) started.push(name)
+  }
+  const due = starts.filter(({ how, name }) => how === 'restart' && !started.includes(name))
+  if (due.length > 0) await runScript(run, RESTART, [...new Set(due.map(toWord))])
+  return orphans
+}

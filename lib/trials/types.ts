@@ -1,0 +1,115 @@
+/** How a kind of change plugs into the tool `change_revert` and its job. `kinds.ts` lists the kinds. */
+
+import type { Change, FileChange } from '../changes/types.ts'
+import type { Owner } from '../cluster/inside/types.ts'
+import type { Room } from '../job-steps/guard.ts'
+import type { ApprovedGuest, GuestMark } from '../job-steps/guest-mark.ts'
+import type { InSite, JobSite, Step } from '../job-steps/types.ts'
+import type { ProjectData } from '../updates/images/types.ts'
+import type { UpdateServices } from '../updates/services.ts'
+
+export type InGuest = {
+  services: UpdateServices
+  site: JobSite
+  guest: ApprovedGuest & { mark: GuestMark }
+}
+
+export type Place = Pick<InGuest, 'site'> & { guest: Pick<InGuest['guest'], 'label' | 'ref'> }
+
+/** How the whole guest is kept: in a backup on `saveTo`, or else in a snapshot. `losses` are for the card. */
+export type WayOfReturn = {
+  saveTo: string | undefined
+  room: Room[]
+  leftOut: string[]
+  losses: string[]
+}
+
+export type Edit = { path: string; passage: string; replacement: string }
+
+/** `path` has no link in it. */
+export type EditedFile = { path: string; exists: boolean; edits: Edit[] }
+
+/** The arguments of the tool. `changes` has those of all kinds, the earliest first. */
+export type TrialRequest = InGuest & {
+  changes: readonly Change[]
+  packages?: readonly string[] | undefined
+  lock?: string | undefined
+  backup?: string | undefined
+  service?: Owner | undefined
+  files?: readonly EditedFile[] | undefined
+  /** Throws unless the guest can be rolled back. `data` is where its changed containers write. */
+  planReturn(data: readonly ProjectData[]): Promise<WayOfReturn>
+}
+
+/**
+ * How the job starts a service after the change and after the return. `compose` creates a container anew if its
+ * Compose files ask for that. With `none`, the kind starts the service itself, and the job only judges it.
+ */
+export type Start = Owner & { how: 'restart' | 'compose' | 'none' }
+
+export type PlannedPart<Part> = {
+  /** Plain JSON without secrets. It is stored with the job, and an approval ends when it changes. */
+  part: Part
+  /** The heading of the card, without the guest: `Revert /etc/caddy/Caddyfile`. */
+  title: string
+  /** Whole sentences that say what happens, and how the present state is kept. */
+  summary: string
+  calls: string[]
+  starts: Start[]
+  warnings?: string[]
+  /** What may be lost, without a full stop. It makes the card red. */
+  goes?: string | undefined
+  /** The card shows admins how these versions differ. */
+  differences?: FileChange[]
+  /** The card shows these lines in full. */
+  listings?: { title: string; lines: string[]; isDiff: true }[]
+}
+
+/** No service reads this folder of a guest. */
+export const KEPT_IN = '/var/backups/jarvis-kept'
+
+/** `folder` is where this job may set files aside in the guest. */
+export type TrialRun = InGuest & { step: Step; folder: string }
+
+/** The names of the steps, with which `recall` finds what a kind has stored in them. */
+export const KEEP = 'Keep the present state'
+export const CHANGE = 'Make the change'
+export const CHECK = 'Check the services'
+export const RETURN = 'Return if it has not helped'
+
+/** Jarvis may die at any point, so each function must bear being called again. */
+export type TrialKind<Part> = {
+  /** Only reads. Returns undefined if the request has nothing of this kind, and refuses by throwing `conflict`. */
+  plan(request: TrialRequest): Promise<PlannedPart<Part> | undefined>
+  /** Changes nothing that a service reads. Returns a sentence that says where the present state is kept. */
+  keep(run: TrialRun, part: Part): Promise<string>
+  /** An error that cannot pass leads to `undo`. */
+  change(run: TrialRun, part: Part): Promise<void>
+  /** Returns to the kept state, also from half a change. It may return a sentence for the result. */
+  undo(run: TrialRun, part: Part): Promise<string | undefined>
+  /** Runs once the change has helped. It may return a sentence for the result. */
+  finish?(run: TrialRun, part: Part): Promise<string | undefined>
+}
+
+/** What must work after the change. */
+export type Expected = {
+  /** `ports` is set for a service without a check. */
+  services: (Owner & { ports?: readonly number[] | undefined })[]
+  checks: string[]
+  /** The checks of other services, which have failed for want of these. */
+  dependants: string[]
+  /** One of the services did not run before the change. */
+  wasDown: boolean
+}
+
+export type TrialInput = InSite & {
+  guest: InGuest['guest']
+  /** When it was approved (ms). */
+  at: number
+  /** They are kept and changed in this order, and undone in reverse. */
+  parts: { kind: string; part: unknown }[]
+  starts: Start[]
+  expected: Expected
+  /** An incident tells of the outage already. */
+  hasIncident: boolean
+}

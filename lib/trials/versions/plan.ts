@@ -1,0 +1,115 @@
+/** Plans the way back to former packages and images, and words its card. */
+import { count, someOf } from '../../base/format.ts'
+import { harmless } from '../../base/sanitize.ts'
+import { runOn } from '../../updates/detached.ts'
+import type { HeldVersion } from '../../updates/former/holds.ts'
+import { type FormerImages, planFormerImages } from '../../updates/former/images.ts'
+import { type Ask, type FormerPackages, planFormerPackages } from '../../updates/former/packages.ts'
+import { describePackage, type Package } from '../../updates/packages.ts'
+import type { PlannedPart, Start, TrialRequest, WayOfReturn } from '../types.ts'
+
+/** `compose` has the arguments of that run. `updates` names packages and containers with their versions. */
+export type Versions = Omit<WayOfReturn, 'losses'> & {
+  apt: FormerPackages | undefined
+  compose: string[] | undefined
+  updates: Package[]
+  held: HeldVersion[]
+  /** The units and containers that are meant to work again. */
+  repaired: string[]
+}
+
+const MIGRATED =
+  'Data that the newer version has migrated does not go back, and the older version may not be able to read it'
+
+const planPackages = async ({
+  site,
+  guest,
+  changes,
+  packages,
+}: TrialRequest): Promise<FormerPackages | undefined> => {
+  const items = changes.flatMap((one) => (one.kind === 'packages' ? one.items : []))
+  const ask: Ask = async (script, args) => (await runOn(site, guest.ref, script, args)).stdout
+  return items.length > 0 ? planFormerPackages(ask, items, packages) : undefined
+}
+
+const planImages = async ({
+  site,
+  guest,
+  changes,
+}: TrialRequest): Promise<FormerImages | undefined> => {
+  const items = changes.flatMap((one) => (one.kind === 'image' ? one.items : []))
+  const files = changes.flatMap((one) => (one.kind === 'files' ? one.items : []))
+  if (items.length === 0) return undefined
+  return planFormerImages(
+    { ...guest, site },
+    items,
+    files.map(({ path }) => path),
+  )
+}
+
+/** The users of a library are restarted only if nothing else tells which service is meant. */
+const listUnits = (
+  { site, guest, service }: TrialRequest,
+  packages: readonly Package[],
+): Start[] => {
+  const all = site.changes.surveyOf(guest.ref.vmid)?.services ?? []
+  const isChanged = (name: string): boolean => packages.some((one) => one.to && one.name === name)
+  const own = all.filter((one) => one.packages.some(isChanged))
+  const meant = own.length > 0 || service ? own : all.filter((one) => one.libraries.some(isChanged))
+  return meant.map(({ kind, name }) => ({ kind, name, how: 'restart' }))
+}
+
+const nameAction = (updates: readonly Package[]): string => {
+  const { name, from, to } = updates.find((one) => one.to) ?? updates[0]!
+  const more = updates.length > 1 ? ` and ${count(updates.length - 1, 'other')}` : ''
+  if (!to) return `Remove ${name}${more}`
+  return from ? `Revert to ${name} ${to}${more}` : `Install ${name} ${to}${more} again`
+}
+
+const listWarnings = (apt?: FormerPackages, images?: FormerImages): string[] => {
+  const warnings: string[] = []
+  const removed = (apt?.packages ?? []).filter(({ to }) => !to).map(({ name }) => name)
+  if (removed.length > 0) warnings.push(`apt removes ${someOf(removed, 10)}, but purges nothing`)
+  if (apt?.replaced.length)
+    warnings.push(
+      `Your configuration from before the update comes back from ${someOf(apt.replaced, 10)}`,
+    )
+  if (images?.updater)
+    warnings.push(
+      `${images.updater} may bring the new image back. Give the service the label com.centurylinklabs.watchtower.enable=false`,
+    )
+  else if (images?.changes.some(({ tag, formerTag }) => tag === formerTag))
+    warnings.push('Your own docker compose pull would bring the new image back')
+  return warnings
+}
+
+export const planVersions = async (
+  request: TrialRequest,
+): Promise<PlannedPart<Versions> | undefined> => {
+  const [apt, images] = await Promise.all([planPackages(request), planImages(request)])
+  if (!apt && !images) return undefined
+  const { losses, ...way } = await request.planReturn(images?.data ?? [])
+  const { packages = [] } = apt ?? {}
+  const { changes = [], containers = [] } = images ?? {}
+  const updates = [
+    ...packages,
+    ...changes.map(({ name, before, after }) => ({ name, from: after, to: before })),
+  ]
+  const held = [...(apt?.held ?? []), ...(images?.held ?? [])]
+  const starts = [
+    ...listUnits(request, packages),
+    ...containers.map((name): Start => ({ kind: 'container', name, how: 'none' })),
+  ]
+  const repaired = [...starts, request.service].flatMap((one) => one?.name ?? [])
+  const keeps = way.saveTo ? `a backup to ${way.saveTo}` : 'a snapshot'
+  const holds = held.length > 0 ? ', and keeps the version that fails out of later updates' : ''
+  return {
+    part: { ...way, apt, compose: images?.args, updates, held, repaired },
+    title: harmless(nameAction(updates)),
+    summary: `Jarvis takes ${keeps} before the revert${holds}.`,
+    calls: [`take ${keeps}`, ...updates.map(describePackage)],
+    starts,
+    warnings: listWarnings(apt, images),
+    goes: (held.length > 0 ? [MIGRATED, ...losses] : losses).join('. '),
+  }
+}

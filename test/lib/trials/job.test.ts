@@ -1,0 +1,138 @@
+/** The job in the simulated cluster. Its file is real, and a played service reads that file at its start. */
+import { spawnSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import * as assert from 'uvu/assert'
+import { days, seconds } from '../../../lib/base/clock.ts'
+import { createChangeStore } from '../../../lib/changes/store.ts'
+import { KEPT_IN } from '../../../lib/trials/types.ts'
+import { bob } from '../../support/cast.ts'
+import { jobSuite } from '../../support/job-scene.ts'
+import { openTestJarvis } from '../../support/test-jarvis.ts'
+
+const { test, open } = jobSuite('the job of change_revert')
+
+const GOOD = 'flavour Quince\npassword Medlar7\n'
+const BAD = 'flavuor Quince\npassword Medlar7\n'
+const folder = mkdtempSync(join(tmpdir(), 'jarvis-revert-'))
+const path = join(folder, 'shop.conf')
+const read = () => readFileSync(path, 'utf8')
+const hash = (text) => createHash('sha256').update(text).digest('hex')
+test.after(() => rmSync(folder, { recursive: true }))
+
+const playGuest = ({ ssh }, shop) => {
+  const { exec } = ssh
+  ssh.exec = async (host, words, options) => {
+    const [, name] = /# jarvis revert-(\w+)/.exec(words) ?? []
+    if (!name) return exec(host, words, options)
+    shop.commands.push(words)
+    if (name === 'restart') shop.is = read() === GOOD ? shop.withGood : 'failed'
+    if (name === 'restart' || name === 'states')
+      return { stdout: `unit:shop.service ${shop.is}\nend\n` }
+    const args = words.slice(words.indexOf('-c')).map((word) => word.replace(KEPT_IN, shop.kept))
+    return spawnSync('sh', args, { input: options.input, encoding: 'utf8' })
+  }
+}
+
+const recordTypo = ({ db, sites, clock }, withGood) => {
+  writeFileSync(path, BAD, { mode: 0o600 })
+  const { changes } = sites.home
+  const { uid, gid } = statSync(path)
+  changes.copies.setOn(true)
+  const [before, after] = [GOOD, BAD].map((text) => {
+    const id = changes.copies.identify(hash(text))
+    changes.copies.keep(id, Buffer.from(text))
+    return { type: 'file', uid, gid, mode: '600', id }
+  })
+  const at = clock.now()
+  const survey = { at, services: [], files: {}, own: { added: [], excluded: [] } }
+  const items = [{ path, how: 'edited', before, after }]
+  const change = { kind: 'files', items, earliest: at, latest: at, services: ['shop.service'] }
+  createChangeStore(db).saveSurvey('guest/302', survey, [change])
+  const args = { vmid: 302, changes: [changes.of('guest/302')[0].id] }
+  return { args, withGood, is: 'failed', commands: [], kept: mkdtempSync(join(folder, 'kept')) }
+}
+
+/** `withGood`: how the service is once it has started with the former file. */
+const openShop = async (withGood) => {
+  const t = await open()
+  const shop = recordTypo(t.scene.jarvis, withGood)
+  const { start } = t.scene
+  t.scene.start = () => start((services) => playGuest(services, shop))
+  playGuest(t.scene.jarvis, shop)
+  return { t, shop }
+}
+
+test('a service without a check must last a minute, and no content is stored', async () => {
+  const { t, shop } = await openShop('running')
+  const job = await t.ended(await t.runUntil('Keep', 'change_revert', shop.args))
+  assert.equal([job.state, read()], ['done', GOOD], job.text)
+  assert.ok(job.endedAt - job.startedAt >= seconds(60))
+  assert.match(job.text, KEPT_IN)
+  const { db } = t.scene.jarvis
+  const tables = db.all("select name from sqlite_master where type = 'table'")
+  const all = JSON.stringify([
+    shop.commands,
+    tables.map(({ name }) => db.all(`select * from ${name}`)),
+  ])
+  for (const secret of ['Quince', btoa(GOOD), hash(GOOD), hash(BAD)])
+    assert.not.ok(all.includes(secret))
+})
+
+test('a start that fails or loops ends the wait, and the file returns', async () => {
+  const { t, shop } = await openShop('failed')
+  for (const is of ['failed', 'looping']) {
+    shop.withGood = is
+    const job = await t.ended(await t.runUntil('Keep', 'change_revert', shop.args))
+    assert.equal([job.code, job.left.isAsBefore, read()], ['persists', true, BAD])
+    assert.ok(job.endedAt - job.startedAt < seconds(30))
+  }
+})
+
+test('the job goes on after Jarvis was killed at each step', async () => {
+  const { t, shop } = await openShop('failed')
+  for (const step of ['Keep', 'Make', 'Start', 'Check', 'Return', 'Result']) {
+    const id = await t.killAt(step, 'change_revert', shop.args)
+    await t.away(seconds(5))
+    assert.equal([step, (await t.ended(id)).code, read()], [step, 'persists', BAD])
+    await t.scene.pass(seconds(15))
+  }
+})
+
+test('after days it touches nothing, and says where the kept version is', async () => {
+  const { t, shop } = await openShop('failed')
+  const id = await t.killAt('Check', 'change_revert', shop.args)
+  await t.away(days(2), async () => writeFileSync(path, 'mine'))
+  const job = await t.ended(id)
+  assert.equal([job.code, job.needsAttention, read()], ['lapsed', true, 'mine'])
+  assert.match(job.left.text, KEPT_IN)
+})
+
+test('only an admin sees the difference, and an edit ends the approval', async () => {
+  const jarvis = await openTestJarvis({ ssh: true })
+  try {
+    const { services, auth, app, tools } = jarvis
+    const shop = recordTypo(services, 'running')
+    playGuest(services, shop)
+    const json = { tool: 'change_revert', args: shop.args }
+    const { id } = (await (await jarvis.post('/api/tools/execute', { json })).json()).approval
+    const show = async (name, role, accept) => {
+      const { id: accountId } = await auth.accounts.create({ ...bob, name, role })
+      const { secret } = auth.sessions.open({ accountId, address: '', browser: '' })
+      const headers = { cookie: `jv_session=${secret}`, accept }
+      const page = await (await app.request(`http://localhost/approvals/${id}`, { headers })).text()
+      return ['shop.conf', 'flavuor', 'Medlar7'].filter((word) => page.includes(word))
+    }
+    assert.equal(await show('ada', 'admin', 'text/html'), ['shop.conf', 'flavuor'])
+    assert.equal(await show('eve', 'admin', 'application/json'), ['shop.conf'])
+    assert.equal(await show('otto', 'operate', 'text/html'), ['shop.conf'])
+    writeFileSync(path, 'mine')
+    assert.is((await tools.open(id, { account: 'ada', session: 's' })).approval.replaces, id)
+  } finally {
+    await jarvis.close()
+  }
+})
+
+test.run()
