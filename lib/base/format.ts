@@ -153,3 +153,7 @@ export const namePartOfDay = (at: number, timeZone: string): string => {
   if (time < '04:00' || time >= '18:00') return 'evening'
   return time < '12:00' ? 'morning' : 'afternoon'
 }
+
+/** `Home, pve and agent` */
+export const list = (names: readonly string[]): string =>
+  names.length < 2 ? (names[0] ?? '') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`

@@ -3,8 +3,8 @@
  * shutdown and for most crashes alike, so that line says nothing (test/recordings/guest-ends/).
  */
 import { findGuest } from '../cluster/state/find-guest.ts'
+import type { EndSign } from '../cluster/state/past.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
-import type { EndSign } from '../problems/history.ts'
 import type { Vmid } from '../proxmox/types.ts'
 
 /** `starting`: the guest is rebooting from inside, or is being started. */

@@ -3,8 +3,8 @@
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import type { SiteId } from '../base/sites.ts'
+import type { EndSign, GuestEnd } from '../cluster/state/past.ts'
 import type { Db } from '../db/db.ts'
-import type { EndSign, GuestEnd } from '../problems/history.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
 
 export type GuestEndStore = {

@@ -2,8 +2,8 @@
 
 import type { Clock } from '../base/clock.ts'
 import { refIn, type SiteId } from '../base/sites.ts'
+import { DEFAULT_POLICY, type RestartPolicy } from '../cluster/state/past.ts'
 import type { Db } from '../db/db.ts'
-import { DEFAULT_POLICY, type RestartPolicy } from '../problems/history.ts'
 import type { Vmid } from '../proxmox/types.ts'
 
 export type RestartPolicies = {

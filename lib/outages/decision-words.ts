@@ -1,7 +1,6 @@
 /** Says why a step waits. A code without a sentence needs none beside the advice of its reason. Pure. */
 
-import { timeOfDay } from '../base/format.ts'
-import { list } from '../problems/fact-rules.ts'
+import { list, timeOfDay } from '../base/format.ts'
 import type { Decision, WhyClick } from './decide.ts'
 import { explainWork } from './presence/words.ts'
 import { listDiagnoses, type Restraint, type WithOutage } from './record.ts'

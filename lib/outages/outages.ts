@@ -8,14 +8,10 @@
  * 4. Course: course.ts takes those decisions, and picks the next step by what has been tried. lib/runbooks runs that step.
  */
 
-import { isKeyOf } from '../base/keys.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { CheckState } from '../checks/types.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'
 import type { GuestState } from '../cluster/state/types.ts'
-import type { RepairScene } from '../problems/repair.ts'
-import type { Finding, Scene } from '../problems/types.ts'
-import { decideStep, type StepKind } from './decide.ts'
 import { selectOwnFlaw } from './diagnosis/at-fault.ts'
 import { diagnoseUnchecked, restrainUnchecked } from './diagnosis/unchecked.ts'
 import { findError } from './errors/decisive-line.ts'
@@ -30,9 +26,9 @@ import { isBooting, isUnderMaintenance } from './evidence/excuses.ts'
 import { hasWorkingClients, listChecksOf } from './evidence/need-states.ts'
 import { examinedIn, isSameService } from './evidence/target.ts'
 import type { Evidence } from './evidence/types.ts'
-import type { DecidedPlan, RunbookPlan } from './plan.ts'
 import { meaningOf, rankReason } from './reasons.ts'
 import type { Diagnosis, Outage, Restraint } from './record.ts'
+import type { OutageScene as Scene } from './scene.ts'
 
 export type Diagnosed = { state: CheckState; diagnosis: Diagnosis }
 
@@ -85,50 +81,6 @@ export const recordUnchecked = (
     diagnosis.flaw = selectOwnFlaw(findError(examinedIn(inside, service), inside, passedAt))
   const { restraint, lacksPolicy } = restrainUnchecked(service, inside, guest, scene)
   return { checks: [], diagnoses: [diagnosis], restraint, lacksPolicy, passedAt }
-}
-
-/** What `decideSteps` needs of a runbook, which may also be one that the owner has written. */
-type Candidate<Problem> = RunbookPlan['runbook'] & {
-  steps(problem: Problem, scene: RepairScene<Problem>): RunbookPlan['steps'] | undefined
-}
-
-/** Steps: decides on each repair, and keeps those that can help. The repairs of all other problems come this way too. */
-export const decideSteps = <Problem extends Finding & { kind: string }>(
-  runbooks: readonly Candidate<Problem>[],
-  problem: Problem,
-  scene: RepairScene<Problem>,
-): DecidedPlan[] =>
-  putInOrder(runbooks, problem).flatMap((runbook) => {
-    const kind = findKind(runbook, problem)
-    // A check may watch a host, in which Jarvis can repair nothing.
-    if (runbook.does && problem.outage && !isKeyOf('guest', problem.object)) return []
-    const tries = runbook.tries?.(problem, scene) ?? { losesNothing: runbook.losesNothing }
-    const decision = decideStep(kind, {
-      now: scene.now ?? scene.snapshot.now,
-      outage: problem.outage,
-      isLeftByRule: problem.mayRepair === false,
-      isProtected:
-        (kind === 'reboot' || kind === 'force-stop') && scene.guest?.whyProtected() !== undefined,
-      hasRebootFailed: scene.tried?.some((one) => one.runbook === 'reboot-guest' && one.hasFailed),
-      keepsRelapsing: scene.keepsRelapsing,
-      takesCheckDown: problem.severity === 'crit',
-      atWork: scene.atWork,
-      isInstalling: scene.isInstalling,
-      personActedAt: findPersonsAction(problem, scene, tries.losesNothing),
-    })
-    const steps = decision.when === 'never' ? undefined : runbook.steps(problem, scene)
-    if (!steps) return []
-    return { runbook, steps, decision, words: runbook.words?.(problem, scene, decision), ...tries }
-  })
-
-const putInOrder = <One extends RunbookPlan['runbook']>(
-  runbooks: readonly One[],
-  problem: Finding,
-): readonly One[] => {
-  const reboot = runbooks.findIndex(({ does }) => does === 'reboot')
-  if (reboot < 0) return runbooks
-  const early = runbooks.filter((one, index) => index < reboot || one.precedesReboot?.(problem))
-  return [...early, ...runbooks.filter((one) => !early.includes(one))]
 }
 
 /** The diagnosis that allows most comes first, and of two alike the newer. */
@@ -193,20 +145,4 @@ const restrainRestart = (
   if (checks.some(({ restartAfterMinutes }) => restartAfterMinutes === 'never'))
     return 'restart-off'
   return hasWorkingClients(guest.vmid, service, scene) ? 'shared' : undefined
-}
-
-const findKind = ({ does, needsClick }: RunbookPlan['runbook'], problem: Finding): StepKind => {
-  if (typeof does === 'function') return does(problem)
-  return does ?? (needsClick ? 'choice' : 'routine')
-}
-
-/** What goes down after a person has acted is started as usual. */
-const findPersonsAction = (
-  { since = Number.POSITIVE_INFINITY, mayRepair }: Finding,
-  { personsAction }: Pick<RepairScene, 'personsAction'>,
-  losesNothing = false,
-): number | undefined => {
-  if (!personsAction) return undefined
-  const hasFailedSince = !personsAction.isRunning && since > personsAction.endedAt
-  return hasFailedSince && (mayRepair || losesNothing) ? undefined : personsAction.endedAt
 }

@@ -1,4 +1,6 @@
 /** Builds rules about slow facts. What is not known yields no finding, and proves no health either. */
+
+import { list } from '../base/format.ts'
 import { nameOf } from '../base/sanitize.ts'
 import type { OwnProbe } from '../cluster/probes/command.ts'
 import type { Probed, ProbeResults } from '../cluster/probes/results.ts'
@@ -92,10 +94,6 @@ export const settingRule = <K extends NodeTopic>(
       return read.isKnown && !isMeant(read.value, name, scene)
     }),
 })
-
-/** `Home, pve and agent` */
-export const list = (names: readonly string[]): string =>
-  names.length < 2 ? (names[0] ?? '') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
 
 /** A rule about one fact of the cluster. */
 export const clusterFactRule = <K extends keyof ClusterFacts, Own extends string = never>(

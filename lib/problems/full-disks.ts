@@ -3,18 +3,17 @@ import { keyOf } from '../base/keys.ts'
 import { nameOf } from '../base/sanitize.ts'
 import { type DiskUse, diskSubject } from '../cluster/history/disks.ts'
 import { type FileSystem, FULL } from '../cluster/inside/types.ts'
+import { guestKey } from '../cluster/state/find-guest.ts'
 import type { GuestState, NodeState, StorageState, Use } from '../cluster/state/types.ts'
+import { seesGuest, shareOf } from '../outages/scene.ts'
 import type { ProblemKind } from './registry.ts'
 import {
   datastoreOf,
-  guestKey,
   nodeKey,
   onlineNodes,
   realGuests,
-  seesGuest,
   seesNode,
   seesStorage,
-  shareOf,
   storageConfigOf,
   storageKey,
 } from './scene.ts'

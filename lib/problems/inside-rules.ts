@@ -3,13 +3,13 @@
 import { minutes, seconds } from '../base/clock.ts'
 import { parseKey } from '../base/keys.ts'
 import type { Inside, InsidePart } from '../cluster/inside/types.ts'
-import { findGuest } from '../cluster/state/find-guest.ts'
+import { findGuest, guestKey, guestName } from '../cluster/state/find-guest.ts'
 import type { GuestState } from '../cluster/state/types.ts'
 import { decideStep, isUnasked } from '../outages/decide.ts'
 import type { Outage } from '../outages/record.ts'
+import { isOpen, seesGuest } from '../outages/scene.ts'
 import { lasting } from './define.ts'
 import { sh, type Target } from './manual.ts'
-import { guestKey, guestName, seesGuest } from './scene.ts'
 import type { Assessment, Finding, Rule, Scene } from './types.ts'
 
 /** The look that confirms a new finding follows after a minute. */
@@ -61,9 +61,6 @@ export type Repeated = {
   plural: string
   judge: Judge
 }
-
-export const isOpen = (scene: Scene, ...id: string[]): boolean =>
-  scene.sinceOf?.(id.join(' ')) !== undefined
 
 /** An open incident keeps its place, or it would be reported as resolved. Then the worst come first. */
 export const inOrder =

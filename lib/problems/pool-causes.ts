@@ -1,10 +1,12 @@
 /** A ZFS pool that is full, suspended or missing is one incident, which lists its storages and guests. Pure. */
+
+import { list } from '../base/format.ts'
 import { nameOf } from '../base/sanitize.ts'
+import { guestKey } from '../cluster/state/find-guest.ts'
 import type { GuestState, NodeState, StorageState, Use } from '../cluster/state/types.ts'
-import { list } from './fact-rules.ts'
 import { asPartOf } from './part-of.ts'
 import type { Problem } from './problems.ts'
-import { guestKey, nodeKey, onlineNodes, realGuestsOn, storageKey } from './scene.ts'
+import { nodeKey, onlineNodes, realGuestsOn, storageKey } from './scene.ts'
 import type { Evidence, Scene } from './types.ts'
 import { freeOf, poolBelow, poolName, storageLimiting, storagesOnPool } from './zfs.ts'
 

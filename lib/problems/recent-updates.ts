@@ -1,11 +1,11 @@
 /** Names an update on probation in the failures of what worked before it. Pure. */
 import { dateTime } from '../base/format.ts'
 import { keyOf } from '../base/keys.ts'
+import type { RecentUpdate } from '../cluster/state/past.ts'
 import { groupFailingChecks } from '../outages/evidence/groups.ts'
 import { meaningOf } from '../outages/reasons.ts'
 import { listDiagnoses } from '../outages/record.ts'
 import { failedServiceOf } from './failed-service.ts'
-import type { RecentUpdate } from './history.ts'
 import type { Problem } from './problems.ts'
 import type { ProblemKind } from './registry.ts'
 import type { Step } from './repair.ts'

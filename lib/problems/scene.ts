@@ -3,8 +3,8 @@ import { hostOf } from '../base/address.ts'
 import { isFresh } from '../base/clock.ts'
 import { bytes } from '../base/format.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
-import { nameOf } from '../base/sanitize.ts'
-import { findGuest } from '../cluster/state/find-guest.ts'
+import { guestKey, guestName } from '../cluster/state/find-guest.ts'
+import { reportOf, type TaskReport } from '../cluster/state/past.ts'
 import type {
   ClusterState,
   GuestState,
@@ -12,29 +12,14 @@ import type {
   StorageState,
   Use,
 } from '../cluster/state/types.ts'
+import { hasLists, seesGuest } from '../outages/scene.ts'
 import type { Datastore } from '../pbs/types.ts'
 import type { StorageConfig } from '../proxmox/storage.ts'
 import type { Upid } from '../proxmox/types.ts'
-import { reportOf, type TaskReport } from './history.ts'
 import type { Assessment, Finding, Rule, Scene } from './types.ts'
 
-export const guestKey = ({ vmid }: GuestState) => keyOf('guest', vmid)
 export const nodeKey = ({ name }: NodeState) => keyOf('node', name)
 export const storageKey = ({ id }: StorageState) => keyOf('storage', id)
-
-/** `303 homeassistant` */
-export const guestName = ({ vmid, name }: Pick<GuestState, 'vmid' | 'name'>): string =>
-  name === String(vmid) ? name : `${vmid} ${nameOf(name)}`
-
-const hasLists = ({ snapshot: { parts }, now }: Scene) =>
-  isFresh(parts.resources, now) && !parts.resources.failure
-
-/** A guest whose state is known, or that no longer exists. */
-export const seesGuest = (scene: Scene, object: string): boolean => {
-  if (!hasLists(scene)) return false
-  const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
-  return guest ? guest.condition !== 'unknown' : !scene.snapshot.parts.guests.failure
-}
 
 /** A rule about single guests; `warn` unless it says otherwise. */
 export const guestRule = <Own extends string = never>(
@@ -121,10 +106,6 @@ export const onlineNodes = ({ snapshot }: Scene) =>
 
 /** Guests that are no templates. */
 export const realGuests = ({ snapshot }: Scene) => snapshot.guests.filter((g) => !g.template)
-
-/** The used fraction; undefined without a total. */
-export const shareOf = (use: Use | undefined): number | undefined =>
-  use && use.total > 0 ? use.used / use.total : undefined
 
 /** Evidence such as `14.9 GiB of 31 GiB`. */
 export const usage = (label: string, { used, total }: Use) => ({

@@ -7,28 +7,17 @@ import type { Evidence, ProblemWords } from '../base/account/problem.ts'
 import type { SoughtStorage } from '../base/failures/journal.ts'
 import type { Reason } from '../base/failures/reasons.ts'
 import type { SiteId } from '../base/sites.ts'
-import type { Changes } from '../changes/changes.ts'
 import type { Rejection } from '../changes/services/types.ts'
-import type { CheckState } from '../checks/types.ts'
-import type { Inventory } from '../cluster/guest-inventory.ts'
 import type { Insides } from '../cluster/inside/types.ts'
 import type { OwnProbe } from '../cluster/probes/command.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import type { ClusterFacts, NodeFacts } from '../cluster/probes/topics.ts'
-import type { ClusterSnapshot } from '../cluster/state/types.ts'
-import type { Examination } from '../outages/evidence/types.ts'
+import type { NodeBoot, RecentUpdate, RestoreTest, TaskReport } from '../cluster/state/past.ts'
 import type { Outage, Suspect } from '../outages/record.ts'
+import type { OutageScene } from '../outages/scene.ts'
 import type { BackupServerState } from '../pbs/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
-import type {
-  GuestEnd,
-  NodeBoot,
-  RecentUpdate,
-  RestartPolicy,
-  RestoreTest,
-  TaskReport,
-} from './history.ts'
 import type { Limits } from './thresholds.ts'
 
 /** `info`: worth knowing, nobody is alerted. `crit`: something that should work does not. */
@@ -141,34 +130,23 @@ export type ConsumerQuery =
 export type Consumer = { name: string; amount: number; log?: { item: string; unit: string } }
 
 /** Everything that the rules look at. `Own`: the thresholds of the subject that a rule reads. */
-export type Scene<Own extends string = never> = {
+export type Scene<Own extends string = never> = OutageScene & {
   site?: SiteId
-  snapshot: ClusterSnapshot
   /** Slow facts about nodes and cluster. */
   probes: ProbeResults
-  now: number
   /** The thresholds of an object; a person may have changed them. */
   thresholds(object: string): Limits<Own>
-  /** How guests that are off have ended, as far as Jarvis saw it. */
-  ends: ReadonlyMap<Vmid, GuestEnd>
   /** How often guests have stopped by themselves within the last hour. */
   crashes: ReadonlyMap<Vmid, number>
   boots?: ReadonlyMap<string, NodeBoot> | undefined
-  restartPolicy?: ((vmid: Vmid) => RestartPolicy) | undefined
   /** What the log of an ended task says; undefined while it is being read. */
   reportOf?: ((upid: Upid, status?: string) => TaskReport | undefined) | undefined
   /** Why the node cannot use a storage, if its journal has been read and tells. */
   storageReasonOf?: ((node: string, storage: SoughtStorage) => Reason | undefined) | undefined
   /** Tells what takes most of a full disk, once that has been counted. */
   consumerOf?: ((query: ConsumerQuery) => Consumer | 'counting' | undefined) | undefined
-  /** When the problem with this id began (ms); undefined unless it has an open incident. */
-  sinceOf?: ((problem: string) => number | undefined) | undefined
-  /** When Jarvis first saw the problem with this id (ms), also if it does not count yet. */
-  seenAtOf?: ((problem: string) => number | undefined) | undefined
   /** Of the open incident of the problem with this id. */
   severityOf?: ((problem: string) => ProblemSeverity | undefined) | undefined
-  /** The open incidents of this kind on the object, as the last look or, after a restart, the database has them. */
-  openOn?(kind: string, object: string): (Pick<Finding, 'evidence' | 'outage'> & { id: string })[]
   /** The problems whose repair has steps left, as their rules last found them. They stay until it has ended. */
   unfinished?: readonly (Finding & { id: string; kind: string })[] | undefined
   /** Whether the object has had an incident of this kind that was still open at this time (ms), or later. */
@@ -177,27 +155,11 @@ export type Scene<Own extends string = never> = {
   isMuted?(problem: { kind: string; object: string }): boolean
   /** Whether the owner has written a runbook for the problem. It must then keep an incident of its own. */
   hasOwnRunbook?(problem: Finding & { id: string; kind: string }): boolean
-  /** The last look into a guest. */
-  inside?: Insides['of'] | undefined
-  /** Why there can be none, as a sentence without its full stop. */
-  whyUnseen?: ((vmid: Vmid) => string | undefined) | undefined
-  obstacleOf?: Insides['obstacleOf'] | undefined
   stillnessOf?: Insides['stillnessOf'] | undefined
-  /** The agent of the VM has run since its start, and is silent now. Its network and disks are too. */
-  hasFallenSilent?: ((vmid: Vmid) => boolean) | undefined
-  /** By the name of a check that is down. */
-  examinationOf?: ((check: string) => Examination | undefined) | undefined
   /** Whether Jarvis was asked to stop a Docker container of the guest at this time (ms). */
   wasAskedToStop?: ((vmid: Vmid, at: number) => boolean) | undefined
-  addressOf?: ((vmid: Vmid) => string | undefined) | undefined
   /** The address that the guest last told, also if it is off now. */
   lastAddressOf?: ((vmid: Vmid) => string | undefined) | undefined
-  /** The guest gets its address by DHCP, and has none. */
-  lacksAddress?: ((vmid: Vmid) => boolean) | undefined
-  connectionsOf?: Insides['connectionsOf'] | undefined
-  changes?: Pick<Changes, 'of' | 'startsOf' | 'surveyOf' | 'copies' | 'surveyor'> | undefined
-  /** The checks of this site; their `guest` is a bare VMID. */
-  checks?: readonly CheckState[] | undefined
   /** The names of the checks of all sites, in small letters. */
   checkNames?: (() => ReadonlySet<string>) | undefined
   /** Only the first site has them. */
@@ -206,22 +168,14 @@ export type Scene<Own extends string = never> = {
   failedJobs?: readonly FailedJob[] | undefined
   /** The storages that hold the disks of a guest. */
   storagesOf?: ((vmid: Vmid) => readonly string[] | undefined) | undefined
-  /** From the configuration of a guest; undefined until that is read. */
-  hardwareOf?: Inventory['of'] | undefined
   /** The names of the ZFS pools that a node has or had. */
   poolsOf?: ((node: string) => readonly string[]) | undefined
   /** Whether a directory storage, by its id, was seen on another disk than the root disk. */
   hadOwnDisk?: ((storage: string) => boolean) | undefined
-  /** Whether a container has the feature `nesting`. */
-  hasNesting?: ((vmid: Vmid) => boolean) | undefined
   /** The result that counts for each guest. */
   restoreTests?: ReadonlyMap<Vmid, RestoreTest> | undefined
-  /** Those on probation, the newest first. */
-  recentUpdates?: readonly RecentUpdate[] | undefined
   /** A copy that a job tries is expected to fail. */
   isCopy?: ((vmid: Vmid) => boolean) | undefined
-  /** Whether Jarvis restores, updates or rolls back the guest now. */
-  isWorkedOn?: ((vmid: Vmid) => boolean) | undefined
   /** Of times in texts; UTC by default. */
   timeZone?: string | undefined
   /** Why Jarvis itself does not work as it should. */

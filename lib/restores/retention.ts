@@ -1,7 +1,7 @@
 /** Which backups a prune keeps. Pure. */
 import { days } from '../base/clock.ts'
 import { dateTime } from '../base/format.ts'
-import type { RestoreTest } from '../problems/history.ts'
+import type { RestoreTest } from '../cluster/state/past.ts'
 import {
   isSavedState,
   isUnfinished,

@@ -4,6 +4,7 @@ import { hours } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { count, dateTime, duration } from '../base/format.ts'
 import { refIn } from '../base/sites.ts'
+import type { RestoreTest } from '../cluster/state/past.ts'
 import { backupsKey, holdsIn } from '../job-steps/holds.ts'
 import { followUpIn } from '../job-steps/power.ts'
 import { memoryOf, once, recall, repeatable } from '../job-steps/step.ts'
@@ -15,7 +16,6 @@ import {
   type StepContext,
   type WindUpContext,
 } from '../jobs/types.ts'
-import type { RestoreTest } from '../problems/history.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { StorageRow } from '../proxmox/types.ts'
 import { listRunningContainers } from './copies/containers.ts'

@@ -10,8 +10,8 @@ import { type SiteId, siteOfKey } from '../base/sites.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { Incident } from '../incidents/store.ts'
 import { defineJob, type Job, type JobKind, type JobStep } from '../jobs/types.ts'
-import type { RunbookInput } from '../outages/plan.ts'
 import type { Outcome } from '../problems/repair.ts'
+import type { RunbookInput } from '../problems/steps/plan.ts'
 import {
   actionOf,
   approvalOf,

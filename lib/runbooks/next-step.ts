@@ -2,11 +2,10 @@
 
 import { conjugate, type Phrase, type Tense } from '../base/action-names.ts'
 import { minutes } from '../base/clock.ts'
-import { capitalised, timeOfDay } from '../base/format.ts'
+import { capitalised, list, timeOfDay } from '../base/format.ts'
 import { parseKey } from '../base/keys.ts'
 import { paths } from '../base/urls.ts'
 import type { Job } from '../jobs/types.ts'
-import type { Course } from '../outages/course.ts'
 import {
   explainClick,
   explainWait,
@@ -14,13 +13,13 @@ import {
   mayPass,
   type Setting,
 } from '../outages/decision-words.ts'
-import type { RunbookPlan } from '../outages/plan.ts'
-import { type AttemptResult, inputOf, isAttemptOf, wasInVain } from '../outages/plan.ts'
 import { listDiagnoses } from '../outages/record.ts'
 import { findFault, isOfOtherService } from '../outages/same-fault.ts'
-import { list } from '../problems/fact-rules.ts'
 import type { NextStep, Problem } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
+import type { Course } from '../problems/steps/course.ts'
+import type { RunbookPlan } from '../problems/steps/plan.ts'
+import { type AttemptResult, inputOf, isAttemptOf, wasInVain } from '../problems/steps/plan.ts'
 import type { FindingButton } from '../problems/types.ts'
 import { PROOF } from './job.ts'
 

@@ -1,10 +1,10 @@
 /** Runbooks: fixed steps that mend one kind of problem. A step is an ordinary tool call. */
 
 import type { SiteId } from '../base/sites.ts'
-import type { ToolStep } from '../outages/plan.ts'
 import type { Problem } from '../problems/problems.ts'
 import type { ProblemKind } from '../problems/registry.ts'
 import type { Repair, RepairScene } from '../problems/repair.ts'
+import type { ToolStep } from '../problems/steps/plan.ts'
 
 export type RunbookScene = RepairScene<Problem>
 

@@ -1,7 +1,7 @@
 import { sleep } from '../../lib/base/clock.ts'
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
 import type { Job } from '../../lib/jobs/types.ts'
-import { inputOf } from '../../lib/outages/plan.ts'
+import { inputOf } from '../../lib/problems/steps/plan.ts'
 import { riskOf } from '../../lib/safety/risk.ts'
 import type { Requester } from '../../lib/tools/action-store.ts'
 import { actionWords } from '../../views/components/action-labels.ts'

@@ -4,8 +4,8 @@
  */
 import { isKeyOf } from '../../lib/base/keys.ts'
 import type { ToolName } from '../../lib/base/tools/generated.ts'
-import type { ToolStep } from '../../lib/outages/plan.ts'
 import type { Target } from '../../lib/problems/manual.ts'
+import type { ToolStep } from '../../lib/problems/steps/plan.ts'
 import type { CommandPolicy } from '../../lib/safety/commands/command-policy.ts'
 import { parseLine, serialise } from '../../lib/safety/commands/syntax.ts'
 import { toolNamed } from '../../lib/tools/registry.ts'

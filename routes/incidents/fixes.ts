@@ -1,9 +1,9 @@
 /** What pages offer against an incident: its runbook, and the commands for a person. */
 import { createHash } from 'node:crypto'
+import { list } from '../../lib/base/format.ts'
 import { siteOfKey } from '../../lib/base/sites.ts'
 import { asItsSiteSees } from '../../lib/incidents/in-site.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { list } from '../../lib/problems/fact-rules.ts'
 import { onlineNode, placeInProxmox, targetOf } from '../../lib/problems/manual.ts'
 import { kindInfo } from '../../lib/problems/registry.ts'
 import { stepIn } from '../../lib/runbooks/step-in-site.ts'

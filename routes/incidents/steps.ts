@@ -1,7 +1,7 @@
 /** The buttons of an incident, as tools and the chat offer them. */
 import type { Incident } from '../../lib/incidents/store.ts'
-import type { RunbookPlan } from '../../lib/outages/plan.ts'
-import { inputOf } from '../../lib/outages/plan.ts'
+import type { RunbookPlan } from '../../lib/problems/steps/plan.ts'
+import { inputOf } from '../../lib/problems/steps/plan.ts'
 import type { FindingButton } from '../../lib/problems/types.ts'
 import type { ToolCall } from '../../lib/tools/define-tool.ts'
 import type { BeforeChat } from '../context.ts'

@@ -3,7 +3,7 @@
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { Job } from '../../lib/jobs/types.ts'
-import { inputOf } from '../../lib/outages/plan.ts'
+import { inputOf } from '../../lib/problems/steps/plan.ts'
 import { RUNBOOK_JOB } from '../../lib/runbooks/job.ts'
 import { actionOf, approvalOf } from '../../lib/runbooks/tool-step.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'

@@ -2,8 +2,8 @@
 import { jobStatus, jobWords } from '../../lib/base/backups/condition.ts'
 import type { Restorable } from '../../lib/base/backups/restorable.ts'
 import { age, duration } from '../../lib/base/format.ts'
+import type { RestoreTest } from '../../lib/cluster/state/past.ts'
 import type { BackupState } from '../../lib/cluster/state/types.ts'
-import type { RestoreTest } from '../../lib/problems/history.ts'
 import { isoOr } from '../components/panel-frame.ts'
 
 export type Scheduled = {

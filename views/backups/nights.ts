@@ -2,8 +2,8 @@
 import { html } from 'hono/html'
 import { days, hours } from '../../lib/base/clock.ts'
 import { count, dateTime } from '../../lib/base/format.ts'
+import type { RestoreTest } from '../../lib/cluster/state/past.ts'
 import type { BackupState } from '../../lib/cluster/state/types.ts'
-import type { RestoreTest } from '../../lib/problems/history.ts'
 import type { Html } from '../layout.ts'
 
 export const NIGHTS = 14

@@ -9,7 +9,7 @@ import {
 import { age, count, DASH } from '../../lib/base/format.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { RestoreTest } from '../../lib/problems/history.ts'
+import type { RestoreTest } from '../../lib/cluster/state/past.ts'
 import type { TestPlan } from '../../lib/restores/test-store.ts'
 import { storedPanel } from '../checks/form.ts'
 import { formLinks } from '../cluster/filters.ts'

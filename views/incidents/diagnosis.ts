@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import type { JobState } from '../../lib/jobs/types.ts'
-import type { ToolStep } from '../../lib/outages/plan.ts'
+import type { ToolStep } from '../../lib/problems/steps/plan.ts'
 import type {
   Diagnosis,
   ProposedEdit,

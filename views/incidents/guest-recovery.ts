@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { RestartPolicy } from '../../lib/problems/history.ts'
+import type { RestartPolicy } from '../../lib/cluster/state/past.ts'
 import { button } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'

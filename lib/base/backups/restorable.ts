@@ -1,6 +1,7 @@
 /** The answer to "Can I get it back?" for one guest. Pure. */
+
+import type { RestoreTest } from '../../cluster/state/past.ts'
 import type { BackupState, RestorePoint } from '../../cluster/state/types.ts'
-import type { RestoreTest } from '../../problems/history.ts'
 import { capitalised, dateTime, someOf, timeOfDay } from '../format.ts'
 import { nameOf } from '../sanitize.ts'
 import { backupCondition, type Standard } from './condition.ts'

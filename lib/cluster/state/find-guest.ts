@@ -1,3 +1,5 @@
+import { keyOf } from '../../base/keys.ts'
+import { nameOf } from '../../base/sanitize.ts'
 import type { ClusterSnapshot, GuestState } from './types.ts'
 
 const indexes = new WeakMap<object, ReadonlyMap<number, GuestState>>()
@@ -11,3 +13,9 @@ export const findGuest = (
   indexes.set(guests, index)
   return index.get(vmid)
 }
+
+export const guestKey = ({ vmid }: GuestState) => keyOf('guest', vmid)
+
+/** `303 homeassistant` */
+export const guestName = ({ vmid, name }: Pick<GuestState, 'vmid' | 'name'>): string =>
+  name === String(vmid) ? name : `${vmid} ${nameOf(name)}`

@@ -9,14 +9,14 @@ import {
   LASTS_MS,
   type Owner,
 } from '../../cluster/inside/types.ts'
+import { guestKey } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
-import { isOpen } from '../../problems/inside-rules.ts'
-import { guestKey } from '../../problems/scene.ts'
-import type { Scene } from '../../problems/types.ts'
 import { problemOfService } from '../evidence/collect.ts'
 import { examinedIn } from '../evidence/target.ts'
 import type { Found } from '../evidence/types.ts'
 import type { Outage } from '../record.ts'
+import type { OutageScene as Scene } from '../scene.ts'
+import { isOpen } from '../scene.ts'
 import { diagnoseHang, diagnoseState } from './state.ts'
 
 /** A slow application opens its ports within this time. */

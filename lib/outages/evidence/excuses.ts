@@ -3,7 +3,7 @@ import { minutes, seconds } from '../../base/clock.ts'
 import type { CheckState } from '../../checks/types.ts'
 import { hasStaleLock } from '../../cluster/state/locks.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
-import type { Scene } from '../../problems/types.ts'
+import type { OutageScene as Scene } from '../scene.ts'
 
 /** After the start of a guest, its services get this long to come up. */
 const BOOT_S = 180

@@ -1,14 +1,15 @@
 /** Which checks fail, whose outage that is, and how they are named together. Pure. */
 import { isIP } from 'node:net'
+import type { Evidence } from '../../base/account/problem.ts'
 import { seconds } from '../../base/clock.ts'
+import { list } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { byApplication, withParts } from '../../checks/names.ts'
 import type { CheckState } from '../../checks/types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
-import { list } from '../../problems/fact-rules.ts'
-import type { Evidence, Scene } from '../../problems/types.ts'
+import type { OutageScene as Scene } from '../scene.ts'
 
 /** Proxmox needs up to 40 s to tell of a lost node or storage, which would be the cause. */
 export const WAIT_FOR_CAUSE_MS = seconds(45)

@@ -1,9 +1,9 @@
 /** Finds the settings of a guest that have changed since it last started and worked. Pure. */
 import { findEvidence } from '../../base/account/problem.ts'
 import { days, hours, minutes, seconds } from '../../base/clock.ts'
+import { list } from '../../base/format.ts'
 import { isRevertible } from '../../changes/settings.ts'
 import type { Change, SettingChange } from '../../changes/types.ts'
-import { list } from '../../problems/fact-rules.ts'
 import type { Finding } from '../../problems/types.ts'
 import { isBrokenInside } from '../decide.ts'
 import { meaningOf } from '../reasons.ts'

@@ -3,10 +3,9 @@
 import { basename, extname } from 'node:path'
 import type { Phrase } from '../../base/action-names.ts'
 import { hours, minutes } from '../../base/clock.ts'
-import { dayName, timeOfDay } from '../../base/format.ts'
+import { dayName, list, timeOfDay } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { SettingChange } from '../../changes/types.ts'
-import { list } from '../../problems/fact-rules.ts'
 import type { Suspect } from '../record.ts'
 
 type Moment = { now: number; timeZone?: string | undefined }

@@ -1,8 +1,10 @@
 /** Nodes that are on, but do not let Jarvis in. */
+
+import { list } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { Failure, NodeState } from '../../cluster/state/types.ts'
 import { failure, RECHECKED, subject, twice } from '../define.ts'
-import { about, isKnownOn, list } from '../fact-rules.ts'
+import { about, isKnownOn } from '../fact-rules.ts'
 import type { ManualFor, Reasoned } from '../manual.ts'
 import { nodeOf, type Repair } from '../repair.ts'
 import { onlineNodes, seesNode } from '../scene.ts'

@@ -11,25 +11,18 @@ import { isLasting, type Reason } from '../../base/failures/reasons.ts'
 import { age, dateTime } from '../../base/format.ts'
 import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import { findGuest } from '../../cluster/state/find-guest.ts'
+import { findGuest, guestKey, guestName } from '../../cluster/state/find-guest.ts'
+import { reportOf } from '../../cluster/state/past.ts'
 import type { BackupState, GuestState, NodeState } from '../../cluster/state/types.ts'
+import { seesGuest } from '../../outages/scene.ts'
 import type { BackupRun } from '../../proxmox/health.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import { advice, FACT, failure, subject } from '../define.ts'
 import { about, isKnownOn } from '../fact-rules.ts'
-import { reportOf } from '../history.ts'
 import { logEvidence, withReason } from '../log-evidence.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { buildGuestButton, type Repair, vmidOf } from '../repair.ts'
-import {
-  guestKey,
-  guestName,
-  onlineNodes,
-  realGuests,
-  seesGuest,
-  seesNode,
-  taskReport,
-} from '../scene.ts'
+import { onlineNodes, realGuests, seesNode, taskReport } from '../scene.ts'
 import type { Finding, Rule, Scene } from '../types.ts'
 import { adviseJob, buildJobButton } from './backup-jobs.ts'
 

@@ -1,8 +1,10 @@
 /** Bridges that have lost their network card, usually because a kernel or a new device has renamed it. */
+
+import { list } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { BridgePorts } from '../../proxmox/network/bridge-ports.ts'
 import { FACT, failure, subject } from '../define.ts'
-import { list, nodeFactRule } from '../fact-rules.ts'
+import { nodeFactRule } from '../fact-rules.ts'
 import type { Reasoned } from '../manual.ts'
 import { realGuestsOn } from '../scene.ts'
 import type { ProblemSeverity } from '../types.ts'

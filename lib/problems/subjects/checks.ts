@@ -16,13 +16,13 @@ import {
   WAIT_FOR_CAUSE_MS,
 } from '../../outages/evidence/failing-checks.ts'
 import { type CheckGroup, groupFailingChecks, isListedIn } from '../../outages/evidence/groups.ts'
-import { explain } from '../../outages/explain.ts'
 import { meaningOf } from '../../outages/reasons.ts'
 import { listDiagnoses } from '../../outages/record.ts'
-import { CHECKED_STEPS } from '../../outages/steps/sequences.ts'
-import { restartService } from '../../outages/steps/service.ts'
 import { advice, FACT, failure, lasting, subject } from '../define.ts'
+import { explain } from '../explain-outage.ts'
 import { type Reasoned, sh } from '../manual.ts'
+import { CHECKED_STEPS } from '../steps/sequences.ts'
+import { restartService } from '../steps/service.ts'
 import type { Finding, Rule, Scene } from '../types.ts'
 import { JARVIS_HOST } from './access.ts'
 

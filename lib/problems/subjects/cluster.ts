@@ -1,11 +1,11 @@
 /** The cluster as a whole: whether it answers, and its quorum. */
 
 import { isFresh, minutes, seconds } from '../../base/clock.ts'
+import { list } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { ClusterState } from '../../cluster/state/types.ts'
 import { advice, failure, lasting, STATE, subject } from '../define.ts'
-import { list } from '../fact-rules.ts'
 import { lostNodes, nodesOfQuorum, QUORUM_LOST } from '../lost-votes.ts'
 import { onlineNode, type Reasoned } from '../manual.ts'
 import { hasNoSpareVote, onlineNodes, realGuestsOn } from '../scene.ts'

@@ -1,10 +1,10 @@
 /** Errors that disks count while they call themselves healthy. */
 import { days } from '../../base/clock.ts'
-import { count } from '../../base/format.ts'
+import { count, list } from '../../base/format.ts'
 import type { SmartDisk } from '../../cluster/probes/commands/smart.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
 import { advice, FACT, failure, ONE_OFF, subject } from '../define.ts'
-import { list, nodeFactRule } from '../fact-rules.ts'
+import { nodeFactRule } from '../fact-rules.ts'
 import type { Reasoned } from '../manual.ts'
 import { nodeKey } from '../scene.ts'
 import type { Assessment, Evidence, Scene } from '../types.ts'

@@ -5,23 +5,16 @@ import { percent } from '../../base/format.ts'
 import { parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { defineProbe, matches } from '../../cluster/probes/command.ts'
-import { findGuest } from '../../cluster/state/find-guest.ts'
+import { findGuest, guestKey, guestName } from '../../cluster/state/find-guest.ts'
 import { hasStaleLock } from '../../cluster/state/locks.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
-import { bootFormerKernel } from '../../outages/steps/node.ts'
+import { seesGuest, shareOf } from '../../outages/scene.ts'
 import { advice, failure, LOAD, lasting, STATE, subject, twice } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
 import { type ManualFor, onlineNode, type Reasoned, sh } from '../manual.ts'
 import { buildGuestButton, type Repair, vmidOf } from '../repair.ts'
-import {
-  guestKey,
-  guestName,
-  guestRule,
-  hasTasks,
-  realGuests,
-  seesGuest,
-  shareOf,
-} from '../scene.ts'
+import { guestRule, hasTasks, realGuests } from '../scene.ts'
+import { bootFormerKernel } from '../steps/node.ts'
 import type { Rule, Scene } from '../types.ts'
 import { describeFill, nameDisk, pageLine } from '../words.ts'
 import { MAKE_ROOM, makeRoomInPool, storageLimiting } from '../zfs.ts'

@@ -4,26 +4,26 @@ import { nameOf } from '../../base/sanitize.ts'
 import { type ContainerFault, faultOf, isMissed } from '../../cluster/inside/faults.ts'
 import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import type { GuestContainer } from '../../cluster/inside/types.ts'
+import { guestKey } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { listDependents } from '../../outages/evidence/collect.ts'
-import { explainUnchecked, wordUnchecked } from '../../outages/explain.ts'
 import { recordUnchecked } from '../../outages/outages.ts'
 import { meaningOf } from '../../outages/reasons.ts'
 import type { Outage } from '../../outages/record.ts'
-import { CONTAINER_STEPS } from '../../outages/steps/sequences.ts'
-import { startContainer } from '../../outages/steps/service.ts'
+import { isOpen } from '../../outages/scene.ts'
 import { failure, subject } from '../define.ts'
+import { explainUnchecked, wordUnchecked } from '../explain-outage.ts'
 import {
   allowRepair,
   CONFIRMED,
   enter,
-  isOpen,
   type Judge,
   limitedRule,
   type Repeated,
 } from '../inside-rules.ts'
 import { type ManualFor, sh } from '../manual.ts'
-import { guestKey } from '../scene.ts'
+import { CONTAINER_STEPS } from '../steps/sequences.ts'
+import { startContainer } from '../steps/service.ts'
 import type { Assessment, Scene } from '../types.ts'
 import { exitCodeLine, pageLine } from '../words.ts'
 

@@ -9,27 +9,27 @@ import {
   hasNoSandbox,
 } from '../../cluster/inside/faults.ts'
 import type { GuestContainer, GuestUnit } from '../../cluster/inside/types.ts'
+import { guestKey } from '../../cluster/state/find-guest.ts'
 import { lacksNesting } from '../../outages/diagnosis/unchecked.ts'
 import { listDependents } from '../../outages/evidence/collect.ts'
-import { explainUnchecked, wordUnchecked } from '../../outages/explain.ts'
 import { recordUnchecked } from '../../outages/outages.ts'
-import { LOOP_STEPS, UNIT_STEPS } from '../../outages/steps/sequences.ts'
-import { restartUnit } from '../../outages/steps/service.ts'
+import { isOpen } from '../../outages/scene.ts'
 import { FACT, failure, subject } from '../define.ts'
+import { explainUnchecked, wordUnchecked } from '../explain-outage.ts'
 import {
   allowRepair,
   CONFIRMED,
   enter,
   inOrder,
   insideRule,
-  isOpen,
   type Judge,
   limitedRule,
   MAX_PER_GUEST,
   type Repeated,
 } from '../inside-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
-import { guestKey } from '../scene.ts'
+import { LOOP_STEPS, UNIT_STEPS } from '../steps/sequences.ts'
+import { restartUnit } from '../steps/service.ts'
 import type { Assessment } from '../types.ts'
 import { exitCodeLine, pageLine } from '../words.ts'
 import { DOWN_CONTAINERS, isToldAsLoop } from './inside-containers.ts'

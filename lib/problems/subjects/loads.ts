@@ -1,10 +1,11 @@
 /** Nodes that have too much to do: memory, swap, processor, disks, log. */
 import { bytes, count, percent } from '../../base/format.ts'
+import { shareOf } from '../../outages/scene.ts'
 import { advice, FACT, failure, LOAD, subject } from '../define.ts'
 import { judgeNodes, nodeFactRule } from '../fact-rules.ts'
 import type { ManualFor, Reasoned } from '../manual.ts'
 import { onNode, type Repair } from '../repair.ts'
-import { nodeKey, seesLoad, seesNode, shareOf, usage } from '../scene.ts'
+import { nodeKey, seesLoad, seesNode, usage } from '../scene.ts'
 import type { Rule } from '../types.ts'
 
 /** Rates come with the network traffic of a node. */

@@ -1,12 +1,15 @@
 /** File systems of a node that failed to mount, or that have turned read-only. */
+
+import { list } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { mountPathOf } from '../../cluster/probes/commands/failed-units.ts'
+import { guestName } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { FACT, failure, subject } from '../define.ts'
-import { list, nodeFactRule } from '../fact-rules.ts'
+import { nodeFactRule } from '../fact-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { nodeOf, type Repair } from '../repair.ts'
-import { guestName, realGuestsOn } from '../scene.ts'
+import { realGuestsOn } from '../scene.ts'
 import type { Assessment, Scene } from '../types.ts'
 import { pageLine } from '../words.ts'
 import { networkMounts } from './network.ts'

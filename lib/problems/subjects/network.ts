@@ -3,11 +3,11 @@
 import { minutes, seconds } from '../../base/clock.ts'
 import { defineProbe, matches, plainName } from '../../cluster/probes/command.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
-import { bootFormerKernel } from '../../outages/steps/node.ts'
 import { FACT, failure, subject, twice } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
 import { type ManualFor, sh } from '../manual.ts'
 import { nodeOf, onNode, type Repair } from '../repair.ts'
+import { bootFormerKernel } from '../steps/node.ts'
 import { pageLine } from '../words.ts'
 
 export type NetworkMount = {

@@ -2,25 +2,25 @@
 
 import { hours, isFresh, minutes, seconds } from '../../base/clock.ts'
 import { sensorLabel } from '../../base/display-names.ts'
-import { bytes, count, dateTime, percent, timeOfDay } from '../../base/format.ts'
+import { bytes, count, dateTime, list, percent, timeOfDay } from '../../base/format.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
+import { guestName } from '../../cluster/state/find-guest.ts'
 import type { GuestState, NodeState, Sensor } from '../../cluster/state/types.ts'
+import { shareOf } from '../../outages/scene.ts'
 import { advice, FACT, failure, lasting, ONE_OFF, STATE, subject } from '../define.ts'
-import { about, judgeNodes, list, nodeFactRule } from '../fact-rules.ts'
+import { about, judgeNodes, nodeFactRule } from '../fact-rules.ts'
 import { lostNodes, QUORUM_LOST } from '../lost-votes.ts'
 import { type ManualFor, onlineNode, type Reasoned, sh } from '../manual.ts'
 import { nodeOf, onNode, type Repair, type RepairScene } from '../repair.ts'
 import {
-  guestName,
   hasNoSpareVote,
   nodeKey,
   onlineNodes,
   realGuestsOn,
   seesLoad,
   seesNode,
-  shareOf,
   usage,
 } from '../scene.ts'
 import type { Evidence, Finding, Rule, Scene } from '../types.ts'

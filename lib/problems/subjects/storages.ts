@@ -2,29 +2,23 @@
 
 import { minutes, seconds } from '../../base/clock.ts'
 import { isLasting, type Reason } from '../../base/failures/reasons.ts'
-import { bytes, percent } from '../../base/format.ts'
+import { bytes, list, percent } from '../../base/format.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { refIn } from '../../base/sites.ts'
+import { guestName } from '../../cluster/state/find-guest.ts'
 import type { GuestState, StorageState } from '../../cluster/state/types.ts'
 import { isBooting } from '../../outages/evidence/excuses.ts'
+import { shareOf } from '../../outages/scene.ts'
 import type { StorageConfig } from '../../proxmox/storage.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import { advice, FACT, failure, lasting, subject } from '../define.ts'
-import { clusterFactRule, list } from '../fact-rules.ts'
+import { clusterFactRule } from '../fact-rules.ts'
 import { logEvidence, withReason } from '../log-evidence.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { buildGuestButton, type Repair } from '../repair.ts'
 import { lagsBehindRootDisk } from '../root-disk.ts'
-import {
-  guestName,
-  onlineNodes,
-  realGuestsOn,
-  seesStorage,
-  shareOf,
-  storageConfigOf,
-  storageKey,
-} from '../scene.ts'
+import { onlineNodes, realGuestsOn, seesStorage, storageConfigOf, storageKey } from '../scene.ts'
 import { findServerOf } from '../storage-servers.ts'
 import type { Finding, Rule, Scene } from '../types.ts'
 import { pageLine, usedLine } from '../words.ts'

@@ -3,7 +3,7 @@
 import { guestKey } from '../../job-steps/holds.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
 import type { Job } from '../../jobs/types.ts'
-import { inputOf } from '../../outages/plan.ts'
+import { inputOf } from '../../problems/steps/plan.ts'
 import type { Edit, EditedFile, TrialInput } from '../../trials/types.ts'
 import type { Runbooks } from '../runbooks.ts'
 import type { Proposal } from './diagnosis.ts'

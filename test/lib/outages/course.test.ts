@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
-import { deriveCourse } from '../../../lib/outages/course.ts'
+import { deriveCourse } from '../../../lib/problems/steps/course.ts'
 
 const test = suite('the course of an outage')
 

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { canRollBackCause, chooseSnapshot } from '../../../lib/outages/steps/least-loss.ts'
+import { canRollBackCause, chooseSnapshot } from '../../../lib/problems/steps/least-loss.ts'
 
 const problem = (isCause) => ({
   object: 'guest/303',

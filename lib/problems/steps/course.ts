@@ -3,9 +3,9 @@
  * and the start of repairs all go by this. Pure.
  */
 
-import { days, hours, minutes, seconds } from '../base/clock.ts'
-import type { Job } from '../jobs/types.ts'
-import { isUnasked } from './decide.ts'
+import { days, hours, minutes, seconds } from '../../base/clock.ts'
+import type { Job } from '../../jobs/types.ts'
+import { isUnasked } from '../../outages/decide.ts'
 import type { DecidedPlan } from './plan.ts'
 import { type Attempt, doesNotLast, inputOf, isAttemptOf, isRequested, wasInVain } from './plan.ts'
 

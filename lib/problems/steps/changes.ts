@@ -4,10 +4,10 @@ import { isDeepStrictEqual } from 'node:util'
 import { conjugate, type Phrase } from '../../base/action-names.ts'
 import { minutes } from '../../base/clock.ts'
 import { capitalised } from '../../base/format.ts'
-import { type Repair, type RepairScene, vmidOf } from '../../problems/repair.ts'
-import type { Finding } from '../../problems/types.ts'
-import { listDiagnoses, type Suspect } from '../record.ts'
-import { nameWayBack } from '../suspects/words.ts'
+import { listDiagnoses, type Suspect } from '../../outages/record.ts'
+import { nameWayBack } from '../../outages/suspects/words.ts'
+import { type Repair, type RepairScene, vmidOf } from '../repair.ts'
+import type { Finding } from '../types.ts'
 
 type WayBack = { args: Record<string, unknown>; phrase: Phrase }
 

@@ -1,8 +1,8 @@
 /** The repairs of an outage, the mildest first. */
 
-import type { Repair } from '../../problems/repair.ts'
-import { resumeGuest } from '../../problems/subjects/guests.ts'
-import { raiseMemory } from '../../problems/subjects/guests-down.ts'
+import type { Repair } from '../repair.ts'
+import { resumeGuest } from '../subjects/guests.ts'
+import { raiseMemory } from '../subjects/guests-down.ts'
 import { takeBackChange } from './changes.ts'
 import {
   findWorkingBackup,

@@ -1,10 +1,15 @@
 /** The mildest repair of a service: its unit or container is started or restarted. */
 
 import { minutes, seconds } from '../../base/clock.ts'
+import { list } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
-import { list } from '../../problems/fact-rules.ts'
+import { lacksCopy, selectToRepair } from '../../outages/decide.ts'
+import { mayEndWithBoot, meaningOfFlaw } from '../../outages/errors/flaws.ts'
+import { liesElsewhere, meaningOf } from '../../outages/reasons.ts'
+import type { Diagnosis } from '../../outages/record.ts'
+import { listDiagnoses } from '../../outages/record.ts'
 import {
   type AnyStep,
   type Outcome,
@@ -12,13 +17,8 @@ import {
   type RepairScene,
   type Step,
   vmidOf,
-} from '../../problems/repair.ts'
-import type { Finding } from '../../problems/types.ts'
-import { lacksCopy, selectToRepair } from '../decide.ts'
-import { mayEndWithBoot, meaningOfFlaw } from '../errors/flaws.ts'
-import { liesElsewhere, meaningOf } from '../reasons.ts'
-import type { Diagnosis } from '../record.ts'
-import { listDiagnoses } from '../record.ts'
+} from '../repair.ts'
+import type { Finding } from '../types.ts'
 import { canRollBackCause } from './least-loss.ts'
 
 const isStart = ({ reason }: Diagnosis): boolean => meaningOf(reason).step?.does === 'start'

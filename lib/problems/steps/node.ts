@@ -1,7 +1,7 @@
 /** The way back from the update of a node. */
 import { minutes } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import type { Repair } from '../../problems/repair.ts'
+import type { Repair } from '../repair.ts'
 
 export const bootFormerKernel: Repair = {
   name: 'boot-former-kernel',

@@ -1,11 +1,11 @@
 /** A repair with its steps for one problem, and the attempts to carry it out. */
 
 import { isDeepStrictEqual } from 'node:util'
-import type { Phrase } from '../base/action-names.ts'
-import type { Job } from '../jobs/types.ts'
-import type { Repair, RepairWords, Tries } from '../problems/repair.ts'
-import type { Decision } from './decide.ts'
-import type { Fault } from './same-fault.ts'
+import type { Phrase } from '../../base/action-names.ts'
+import type { Job } from '../../jobs/types.ts'
+import type { Decision } from '../../outages/decide.ts'
+import type { Fault } from '../../outages/same-fault.ts'
+import type { Repair, RepairWords, Tries } from '../repair.ts'
 
 export type ToolStep = { tool: string; args: Record<string, unknown>; isDetached?: boolean }
 

@@ -1,9 +1,9 @@
 /** Chooses among the snapshots, updates and backups of a guest by what a return to them loses. Pure. */
 import type { PastSnapshot } from '../../changes/types.ts'
-import type { RecentUpdate } from '../../problems/history.ts'
-import { type RepairScene, vmidOf } from '../../problems/repair.ts'
-import type { Finding } from '../../problems/types.ts'
-import { isStrong, type Suspect } from '../record.ts'
+import type { RecentUpdate } from '../../cluster/state/past.ts'
+import { isStrong, type Suspect } from '../../outages/record.ts'
+import { type RepairScene, vmidOf } from '../repair.ts'
+import type { Finding } from '../types.ts'
 
 const listSuspects = ({ outage, suspectSettings = [] }: Finding): Suspect[] => [
   ...(outage?.suspects ?? []),

@@ -1,0 +1,70 @@
+/** What the diagnosis of an outage looks at. The scene of the rules in lib/problems builds on it. */
+
+import type { Evidence } from '../base/account/problem.ts'
+import { isFresh } from '../base/clock.ts'
+import { parseKey } from '../base/keys.ts'
+import type { Changes } from '../changes/changes.ts'
+import type { CheckState } from '../checks/types.ts'
+import type { Inventory } from '../cluster/guest-inventory.ts'
+import type { Insides } from '../cluster/inside/types.ts'
+import { findGuest } from '../cluster/state/find-guest.ts'
+import type { GuestEnd, RecentUpdate, RestartPolicy } from '../cluster/state/past.ts'
+import type { ClusterSnapshot, Use } from '../cluster/state/types.ts'
+import type { Vmid } from '../proxmox/types.ts'
+import type { Examination } from './evidence/types.ts'
+import type { WithOutage } from './record.ts'
+
+export type OutageScene = {
+  snapshot: ClusterSnapshot
+  now: number
+  /** How guests that are off have ended, as far as Jarvis saw it. */
+  ends: ReadonlyMap<Vmid, GuestEnd>
+  restartPolicy?: ((vmid: Vmid) => RestartPolicy) | undefined
+  /** When the problem with this id began (ms); undefined unless it has an open incident. */
+  sinceOf?: ((problem: string) => number | undefined) | undefined
+  /** When Jarvis first saw the problem with this id (ms), also if it does not count yet. */
+  seenAtOf?: ((problem: string) => number | undefined) | undefined
+  /** The open incidents of this kind on the object, as the last look or, after a restart, the database has them. */
+  openOn?(kind: string, object: string): (WithOutage & { id: string; evidence: Evidence[] })[]
+  /** The last look into a guest. */
+  inside?: Insides['of'] | undefined
+  /** Why there can be none, as a sentence without its full stop. */
+  whyUnseen?: ((vmid: Vmid) => string | undefined) | undefined
+  obstacleOf?: Insides['obstacleOf'] | undefined
+  /** The agent of the VM has run since its start, and is silent now. Its network and disks are too. */
+  hasFallenSilent?: ((vmid: Vmid) => boolean) | undefined
+  /** By the name of a check that is down. */
+  examinationOf?: ((check: string) => Examination | undefined) | undefined
+  addressOf?: ((vmid: Vmid) => string | undefined) | undefined
+  /** The guest gets its address by DHCP, and has none. */
+  lacksAddress?: ((vmid: Vmid) => boolean) | undefined
+  connectionsOf?: Insides['connectionsOf'] | undefined
+  changes?: Pick<Changes, 'of' | 'startsOf' | 'surveyOf' | 'copies' | 'surveyor'> | undefined
+  /** The checks of this site; their `guest` is a bare VMID. */
+  checks?: readonly CheckState[] | undefined
+  /** From the configuration of a guest; undefined until that is read. */
+  hardwareOf?: Inventory['of'] | undefined
+  /** Whether a container has the feature `nesting`. */
+  hasNesting?: ((vmid: Vmid) => boolean) | undefined
+  /** Those on probation, the newest first. */
+  recentUpdates?: readonly RecentUpdate[] | undefined
+  /** Whether Jarvis restores, updates or rolls back the guest now. */
+  isWorkedOn?: ((vmid: Vmid) => boolean) | undefined
+}
+
+export const hasLists = ({ snapshot: { parts }, now }: OutageScene) =>
+  isFresh(parts.resources, now) && !parts.resources.failure
+
+/** A guest whose state is known, or that no longer exists. */
+export const seesGuest = (scene: OutageScene, object: string): boolean => {
+  if (!hasLists(scene)) return false
+  const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
+  return guest ? guest.condition !== 'unknown' : !scene.snapshot.parts.guests.failure
+}
+
+/** The used fraction; undefined without a total. */
+export const shareOf = (use: Use | undefined): number | undefined =>
+  use && use.total > 0 ? use.used / use.total : undefined
+
+export const isOpen = (scene: OutageScene, ...id: string[]): boolean =>
+  scene.sinceOf?.(id.join(' ')) !== undefined

@@ -1,0 +1,67 @@
+/** Passes each repair of a problem through `decideStep`. Pure. */
+
+import { isKeyOf } from '../../base/keys.ts'
+import { decideStep, type StepKind } from '../../outages/decide.ts'
+import type { RepairScene } from '../repair.ts'
+import type { Finding } from '../types.ts'
+import type { DecidedPlan, RunbookPlan } from './plan.ts'
+
+/** What `decideSteps` needs of a runbook, which may also be one that the owner has written. */
+type Candidate<Problem> = RunbookPlan['runbook'] & {
+  steps(problem: Problem, scene: RepairScene<Problem>): RunbookPlan['steps'] | undefined
+}
+
+/** Steps: decides on each repair, and keeps those that can help. The repairs of all other problems come this way too. */
+export const decideSteps = <Problem extends Finding & { kind: string }>(
+  runbooks: readonly Candidate<Problem>[],
+  problem: Problem,
+  scene: RepairScene<Problem>,
+): DecidedPlan[] =>
+  putInOrder(runbooks, problem).flatMap((runbook) => {
+    const kind = findKind(runbook, problem)
+    // A check may watch a host, in which Jarvis can repair nothing.
+    if (runbook.does && problem.outage && !isKeyOf('guest', problem.object)) return []
+    const tries = runbook.tries?.(problem, scene) ?? { losesNothing: runbook.losesNothing }
+    const decision = decideStep(kind, {
+      now: scene.now ?? scene.snapshot.now,
+      outage: problem.outage,
+      isLeftByRule: problem.mayRepair === false,
+      isProtected:
+        (kind === 'reboot' || kind === 'force-stop') && scene.guest?.whyProtected() !== undefined,
+      hasRebootFailed: scene.tried?.some((one) => one.runbook === 'reboot-guest' && one.hasFailed),
+      keepsRelapsing: scene.keepsRelapsing,
+      takesCheckDown: problem.severity === 'crit',
+      atWork: scene.atWork,
+      isInstalling: scene.isInstalling,
+      personActedAt: findPersonsAction(problem, scene, tries.losesNothing),
+    })
+    const steps = decision.when === 'never' ? undefined : runbook.steps(problem, scene)
+    if (!steps) return []
+    return { runbook, steps, decision, words: runbook.words?.(problem, scene, decision), ...tries }
+  })
+
+const putInOrder = <One extends RunbookPlan['runbook']>(
+  runbooks: readonly One[],
+  problem: Finding,
+): readonly One[] => {
+  const reboot = runbooks.findIndex(({ does }) => does === 'reboot')
+  if (reboot < 0) return runbooks
+  const early = runbooks.filter((one, index) => index < reboot || one.precedesReboot?.(problem))
+  return [...early, ...runbooks.filter((one) => !early.includes(one))]
+}
+
+const findKind = ({ does, needsClick }: RunbookPlan['runbook'], problem: Finding): StepKind => {
+  if (typeof does === 'function') return does(problem)
+  return does ?? (needsClick ? 'choice' : 'routine')
+}
+
+/** What goes down after a person has acted is started as usual. */
+const findPersonsAction = (
+  { since = Number.POSITIVE_INFINITY, mayRepair }: Finding,
+  { personsAction }: Pick<RepairScene, 'personsAction'>,
+  losesNothing = false,
+): number | undefined => {
+  if (!personsAction) return undefined
+  const hasFailedSince = !personsAction.isRunning && since > personsAction.endedAt
+  return hasFailedSince && (mayRepair || losesNothing) ? undefined : personsAction.endedAt
+}
