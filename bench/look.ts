@@ -3,9 +3,9 @@ import { resolve } from 'node:path'
 import { minutes, seconds, systemClock } from '../lib/base/clock.ts'
 import { messageOf } from '../lib/base/errors.ts'
 import { parseLook } from '../lib/cluster/inside/parse.ts'
-import { runInside } from '../lib/cluster/inside/run.ts'
 import { LOOK } from '../lib/cluster/inside/script.ts'
-import { runOnNode } from '../lib/cluster/probes/command.ts'
+import { runOn } from '../lib/cluster/machine.ts'
+import { runProbe } from '../lib/cluster/probes/command.ts'
 import { loadConfig } from '../lib/config/config.ts'
 import { withSsh } from '../lib/setup/doctor/ssh.ts'
 import type { Ssh } from '../lib/ssh/ssh.ts'
@@ -17,7 +17,7 @@ const TARGET = { containers: 30, everyMs: minutes(5), percent: 2 }
 
 /** The root control group counts everything: sshd, the shell, lxc-attach and the daemons that answer. */
 const cpuMsOf = async (ssh: Ssh, node: string): Promise<number> => {
-  const stat = await runOnNode(ssh, node, 'cat /sys/fs/cgroup/cpu.stat', TIME_LIMIT_MS)
+  const stat = await runProbe(ssh, node, 'cat /sys/fs/cgroup/cpu.stat', TIME_LIMIT_MS)
   return Number(/usage_usec (\d+)/.exec(stat)?.[1]) / 1000
 }
 
@@ -28,7 +28,7 @@ const measure = async (ssh: Ssh, node: string, vmid: number) => {
     const before = await cpuMsOf(ssh, node)
     const began = performance.now()
     const call = { script: LOOK, timeoutMs: TIME_LIMIT_MS }
-    const { stdout } = await runInside(ssh, { node, kind: 'lxc', vmid }, call)
+    const { stdout } = await runOn(ssh, { node, kind: 'lxc', vmid }, call)
     // Throws if the look is incomplete, which would be cheaper.
     parseLook(stdout, Date.now())
     const ms = performance.now() - began
@@ -43,7 +43,7 @@ const measure = async (ssh: Ssh, node: string, vmid: number) => {
 
 /** Returns whether the target is met. */
 const report = async (ssh: Ssh, node: string, chosen: string[]): Promise<boolean> => {
-  const running = (await runOnNode(ssh, node, 'lxc-ls --running -1', TIME_LIMIT_MS)).split('\n')
+  const running = (await runProbe(ssh, node, 'lxc-ls --running -1', TIME_LIMIT_MS)).split('\n')
   const vmids = chosen.length > 0 ? chosen : running.filter((name) => /^\d+$/.test(name))
   if (vmids.length === 0 || !vmids.every((vmid) => running.includes(vmid)))
     throw new Error(`These containers must run on ${node}: ${chosen.join(', ') || 'at least one'}.`)

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { join, resolve } from 'node:path'
 import { hours, minutes, seconds, systemClock } from '../lib/base/clock.ts'
 import { messageOf } from '../lib/base/errors.ts'
-import { runOnNode } from '../lib/cluster/probes/command.ts'
+import { runProbe } from '../lib/cluster/probes/command.ts'
 import { loadConfig } from '../lib/config/config.ts'
 import { withSsh } from '../lib/setup/doctor/ssh.ts'
 import type { Ssh } from '../lib/ssh/ssh.ts'
@@ -21,7 +21,7 @@ const STEADY_MS = minutes(15)
 const measure = async (ssh: Ssh, node: string, ms: number): Promise<number[]> => {
   // One command keeps the connection open; another login would count.
   const script = `${READ_CPU} && sleep ${ms / 1000} && ${READ_CPU}`
-  const us = (await runOnNode(ssh, node, script, ms + seconds(25))).match(/\d+/g)!.map(Number)
+  const us = (await runProbe(ssh, node, script, ms + seconds(25))).match(/\d+/g)!.map(Number)
   return GROUPS.map((_, i) => (us[GROUPS.length + i]! - us[i]!) / 10 / ms)
 }
 

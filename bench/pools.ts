@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import { minutes, systemClock } from '../lib/base/clock.ts'
 import { messageOf } from '../lib/base/errors.ts'
 import { silentLog } from '../lib/base/log.ts'
-import { runOnNode } from '../lib/cluster/probes/command.ts'
+import { runProbe } from '../lib/cluster/probes/command.ts'
 import { nodeTopics } from '../lib/cluster/probes/topics.ts'
 import { createPoolReader } from '../lib/cluster/probes/zfs-pools.ts'
 import { tokenFor } from '../lib/config/cluster.ts'
@@ -27,7 +27,7 @@ done`
 
 /** Returns whether the target is met. */
 const report = async (ssh: Ssh, { health }: Proxmox, node: string): Promise<boolean> => {
-  const run = (script: string) => runOnNode(ssh, node, script, minutes(10))
+  const run = (script: string) => runProbe(ssh, node, script, minutes(10))
   const cpuUs = async () => sum((await run(READ_CPU)).match(/\d+/g)!.map(Number))
   const readDisks = async () => (await run(READ_DISKS)).trim().split('\n')
 

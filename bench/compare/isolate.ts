@@ -11,7 +11,7 @@ const IN_MEMORY = [0x01021994, 0x858458f6]
 /** Returns an empty folder on a disk in the inner process. The outer one exits with the inner. */
 export const isolate = async (): Promise<string> => {
   const folder = process.env.JARVIS_BENCH_FOLDER
-  if (!folder) return process.exit(await runInside())
+  if (!folder) return process.exit(await runOn())
   // In a new network namespace even loopback is down.
   if (Object.keys(networkInterfaces()).length > 0)
     throw new Error('This is not a new network namespace. Unset JARVIS_BENCH_FOLDER.')
@@ -21,7 +21,7 @@ export const isolate = async (): Promise<string> => {
   return folder
 }
 
-const runInside = async (): Promise<number> => {
+const runOn = async (): Promise<number> => {
   const flags = ['--net', '--pid', '--mount-proc', '--fork', '--kill-child']
   if (process.getuid?.() !== 0) flags.push('--map-root-user')
   const trial = spawnSync('unshare', [...flags, 'ip', 'link', 'set', 'lo', 'up'])

@@ -3,9 +3,8 @@ import { type Clock, isWithin, minutes, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
-import { runInside } from '../cluster/inside/run.ts'
-import { runOnNode } from '../cluster/probes/command.ts'
-import type { ClusterSnapshot, GuestState } from '../cluster/state/types.ts'
+import { type Machine, nodeMachine, runOn } from '../cluster/machine.ts'
+import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import { dpkgScript, parseDpkg } from './dpkg-log.ts'
 import type { PackageRun } from './types.ts'
@@ -41,21 +40,18 @@ export const createPackageReader = (options: Options): PackageReader => {
 
   const guestOf = (object: string) =>
     snapshot().guests.find(({ vmid }) => keyOf('guest', vmid) === object)
-  const runOn = (node: string): Promise<string> => {
-    if (!snapshot().nodes.some((n) => n.name === node && n.reach === 'online'))
-      throw new Error('the node is not online')
-    return runOnNode(ssh, node, dpkgScript(), LIMIT_MS)
-  }
-  const runIn = async (guest: GuestState): Promise<string> => {
-    // A backup may have frozen its file systems.
-    if (guest.condition !== 'running' || guest.lock) throw new Error('it is not running, or locked')
-    return (await runInside(ssh, guest, { script: dpkgScript(), timeoutMs: LIMIT_MS })).stdout
+  const findMachine = (key: string): Machine => {
+    const guest = guestOf(key)
+    // A backup may have frozen the file systems of a locked guest.
+    if (guest?.condition === 'running' && !guest.lock) return guest
+    const node = snapshot().nodes.find(({ name }) => keyOf('node', name) === key)
+    if (node?.reach === 'online') return nodeMachine(node.name)
+    throw new Error('it is not running, or locked')
   }
   const read = async (object: string): Promise<PackageRun[] | undefined> => {
     try {
-      const guest = guestOf(object)
-      const output = await (guest ? runIn(guest) : runOn(parseKey(object).ref))
-      const runs = parseDpkg(output, clock.now())
+      const call = { script: dpkgScript(), timeoutMs: LIMIT_MS }
+      const runs = parseDpkg((await runOn(ssh, findMachine(object), call)).stdout, clock.now())
       readAt.set(object, clock.now())
       return runs
     } catch (error) {

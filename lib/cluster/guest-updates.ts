@@ -5,8 +5,8 @@ import type { Log } from '../base/log.ts'
 import { enterContainer } from '../proxmox/enter-guest.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
-import { runInside } from './inside/run.ts'
-import { runOnNode, unreadable } from './probes/command.ts'
+import { runOn } from './machine.ts'
+import { runProbe, unreadable } from './probes/command.ts'
 import type { ClusterSnapshot, GuestState } from './state/types.ts'
 
 type Newer = { name: string; from: string | undefined; to: string; isSecurity?: true }
@@ -77,8 +77,8 @@ export const createGuestUpdates = (options: Options): GuestUpdates => {
   const list = async (guest: GuestState): Promise<string> => {
     const { kind, node, vmid } = guest
     if (kind === 'lxc')
-      return runOnNode(ssh, node, `${enterContainer(vmid).join(' ')} ${LIST}`, LIMIT_MS)
-    const { code, stdout } = await runInside(ssh, guest, { script: LIST, timeoutMs: LIMIT_MS })
+      return runProbe(ssh, node, `${enterContainer(vmid).join(' ')} ${LIST}`, LIMIT_MS)
+    const { code, stdout } = await runOn(ssh, guest, { script: LIST, timeoutMs: LIMIT_MS })
     if (code !== 0) throw new Error('apt has not answered')
     return stdout
   }

@@ -5,7 +5,7 @@
 import { minutes } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
-import { guestScript } from '../cluster/inside/run.ts'
+import { guestScript, nodeMachine, runOn } from '../cluster/machine.ts'
 import { disksIn } from '../proxmox/guest-disks.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { type Params, path } from '../proxmox/path.ts'
@@ -20,7 +20,7 @@ import { isEmptyVm, lastingKeysIn, pathOf, readSettings, type Settings } from '.
 import { memoryOf } from './step.ts'
 import { runTask } from './task.ts'
 import type { JobSite, Step } from './types.ts'
-import { runOnNode, writerOf } from './writer.ts'
+import { writeOnNode, writerOf } from './writer.ts'
 import type { ZfsSnapshot } from './zfs.ts'
 import { findInTheWay, requireDeletable, seeZfs } from './zfs-guard.ts'
 import { newerThan } from './zfs-losses.ts'
@@ -102,8 +102,8 @@ export const deleteZfsSnapshots = async (
   }
   for (const list of lists) {
     approve()
-    const words = ['sh', '-c', ZFS_DESTROY, 'sh', list]
-    const { code, stderr } = await ssh.exec(node, words, { timeoutMs: minutes(10) })
+    const call = { script: ZFS_DESTROY, args: [list], timeoutMs: minutes(10) }
+    const { code, stderr } = await runOn(ssh, nodeMachine(node), call)
     // Another tool may just have held or pruned one, which the next reading tells.
     if (code !== 0) throw new AppError('busy', `zfs destroy has failed: ${harmless(stderr, 200)}`)
   }
@@ -112,7 +112,7 @@ export const deleteZfsSnapshots = async (
 const UNLOCK = guestScript('unlock', '"$1" unlock "$2"')
 
 const unlock = async (site: JobSite, { node, kind, vmid }: GuestRef): Promise<void> =>
-  requireSuccess(await runOnNode(site, node, UNLOCK, [kind === 'lxc' ? 'pct' : 'qm', `${vmid}`]))
+  requireSuccess(await writeOnNode(site, node, UNLOCK, [kind === 'lxc' ? 'pct' : 'qm', `${vmid}`]))
 
 /** Proxmox keeps the lock of a task that ZFS has refused. Call it only after such a task of Jarvis. */
 const unlockAfter = async (site: JobSite, ref: GuestRef, lock: string, approve: () => void) => {

@@ -3,9 +3,9 @@ import { minutes, seconds, sleep } from '../base/clock.ts'
 import { someOf } from '../base/format.ts'
 import { isMissed } from '../cluster/inside/faults.ts'
 import { parseLook } from '../cluster/inside/parse.ts'
-import { guestScript, runInside } from '../cluster/inside/run.ts'
 import { LOOK } from '../cluster/inside/script.ts'
 import type { GuestContainer, Inside } from '../cluster/inside/types.ts'
+import { guestScript, runOn } from '../cluster/machine.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import { watchBoot } from './boot.ts'
@@ -14,7 +14,6 @@ import type { JobSite } from './types.ts'
 /** Its arguments are containers. */
 export const START = guestScript('updates-start', 'timeout -s KILL 40 docker start "$@"')
 
-const COMMAND_MS = seconds(45)
 /** A guest checks its file systems, and systemd waits up to two minutes for the network. */
 const STANDSTILL_MS = minutes(5)
 /** A guest on a busy node gets this long, if its boot goes on. */
@@ -39,19 +38,6 @@ export const listWantedContainers = (
     )
     .map(({ name }) => name)
 
-/** Returns the output, and none if the guest does not answer yet. */
-const runScript = async (
-  { ssh }: JobSite,
-  signal: AbortSignal,
-  ref: GuestRef,
-  script: string,
-  args: readonly string[] = [],
-): Promise<string> => {
-  const options = { script, args, signal, timeoutMs: COMMAND_MS, maxBytes: 2 ** 20 }
-  const ran = ssh && (await runInside(ssh, ref, options).catch(() => undefined))
-  return ran?.stdout ?? ''
-}
-
 const hasSlowDocker = (inside: Inside): boolean =>
   inside.incomplete?.includes('containers') ?? false
 
@@ -64,8 +50,8 @@ const awaitDocker = async (
   const end = site.clock.monotonic() + SLOW_BOOT_MS
   const measureStandstill = watchBoot(site, ref.vmid)
   while (true) {
-    const inside = await runScript(site, signal, ref, LOOK)
-      .then((output) => parseLook(output, site.clock.now()))
+    const inside = await runOn(site.ssh, ref, { script: LOOK, signal })
+      .then(({ stdout }) => parseLook(stdout, site.clock.now()))
       .catch(() => undefined)
     if (inside?.containers && !hasSlowDocker(inside)) return inside
     // A failed reading of Proxmox proves no standstill.
@@ -90,7 +76,8 @@ export const startContainers = async (
     const inside = await awaitDocker(site, signal, ref)
     if (!inside || hasSlowDocker(inside)) {
       // A start has more time than a list, and leaves a running container alone.
-      if (inside && starts === 0) await runScript(site, signal, ref, START, names)
+      if (inside && starts === 0)
+        await runOn(site.ssh, ref, { script: START, args: names, signal }).catch(() => undefined)
       const text = inside
         ? `Docker has not answered in time. Jarvis has asked it to start these containers, but cannot tell whether they run: ${someOf(names)}.`
         : `The guest has not answered, so Jarvis cannot tell whether these containers run: ${someOf(names)}.`
@@ -107,7 +94,7 @@ export const startContainers = async (
       .filter(({ state, exitCode }) => state !== 'running' && (starts === 0 || exitCode !== 0))
       .map(({ name }) => name)
     if (down.length === 0 || starts === MOST_STARTS) return describeStart(names, wanted, down)
-    await runScript(site, signal, ref, START, down)
+    await runOn(site.ssh, ref, { script: START, args: down, signal }).catch(() => undefined)
     await sleep(site.clock, PAUSE_MS, signal)
   }
 }

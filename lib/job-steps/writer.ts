@@ -1,7 +1,7 @@
 /** Writes to Proxmox with a token, or over SSH for what only root may do. */
 import { hours } from '../base/clock.ts'
-import { AppError, errorText, toAppError } from '../base/errors.ts'
-import { guestScript } from '../cluster/inside/run.ts'
+import { errorText, toAppError } from '../base/errors.ts'
+import { guestScript, nodeMachine, runOn } from '../cluster/machine.ts'
 import type { Params } from '../proxmox/path.ts'
 import type { Outcome, TokenRole, Write } from '../proxmox/types.ts'
 import type { JobSite } from './types.ts'
@@ -22,17 +22,16 @@ const optionsOf = (params: Params): string[] =>
     value === undefined ? [] : [`--${key}`, String(typeof value === 'boolean' ? +value : value)],
   )
 
-/** Runs a fixed script on a node. Its outcome never rejects. */
-export const runOnNode = async (
+/** Gives a script on a node the outcome of a task. It never rejects. */
+export const writeOnNode = async (
   { ssh }: JobSite,
   node: string,
   script: string,
   args: readonly string[],
 ): Promise<Outcome> => {
   try {
-    if (!ssh) throw new AppError('conflict', 'This needs SSH, and no SSH key is configured.')
-    const words = ['sh', '-c', script, 'sh', ...args]
-    const { code, stdout, stderr } = await ssh.exec(node, words, { timeoutMs: hours(24) })
+    const call = { script, args, timeoutMs: hours(24) }
+    const { code, stdout, stderr } = await runOn(ssh, nodeMachine(node), call)
     const text = `${stdout}${stderr}`.trim() || `${node} did not answer`
     return code === 0 ? { result: 'ok' } : { result: 'failed', text, unknown: code === null }
   } catch (error) {
@@ -48,5 +47,5 @@ export const writerOf =
   ): Writer =>
   async (method, path, params = {}) =>
     asRoot
-      ? { outcome: runOnNode(site, node, PVESH, [VERBS[method], path, ...optionsOf(params)]) }
+      ? { outcome: writeOnNode(site, node, PVESH, [VERBS[method], path, ...optionsOf(params)]) }
       : site.proxmox.write(method, path, params, { role })

@@ -2,7 +2,7 @@
 import { seconds } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
-import { guestScript } from '../cluster/inside/run.ts'
+import { guestScript, nodeMachine, runOn } from '../cluster/machine.ts'
 import { END } from '../cluster/probes/command.ts'
 import type { Proxmox } from '../proxmox/client.ts'
 import { disksIn } from '../proxmox/guest-disks.ts'
@@ -117,8 +117,8 @@ export const readZfs = async (
   if (datasets.length === 0) return { volumes: [] }
   if (!access.ssh) return { volumes: [], whyUnseen: 'Jarvis has no SSH' }
   try {
-    const words = ['sh', '-c', ZFS_READ, 'sh', ...datasets]
-    const ran = await access.ssh.exec(node, words, { timeoutMs, maxBytes: MOST_BYTES })
+    const call = { script: ZFS_READ, args: datasets, timeoutMs, maxBytes: MOST_BYTES }
+    const ran = await runOn(access.ssh, nodeMachine(node), call)
     if (ran.timedOut) return { volumes: [], whyUnseen: 'zfs did not answer in time' }
     if (ran.code !== POOL_DOWN) return { volumes: parseZfs(ran.stdout) }
   } catch (error) {

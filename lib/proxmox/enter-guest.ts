@@ -1,4 +1,4 @@
-/** The way into a guest from the shell of its node. Fixed scripts reach a VM through `runInside`. Pure. */
+/** The way into a guest from the shell of its node. Fixed scripts reach a VM through `runOn`. Pure. */
 import { type AgentRun, agentRun } from './agent.ts'
 import { encodeForAgent } from './agent-encoding.ts'
 import type { GuestRef } from './guests.ts'

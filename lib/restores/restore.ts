@@ -1,7 +1,7 @@
 /** Restores a backup as a new guest that is cut off from the network and from its node. */
 import { AppError } from '../base/errors.ts'
 import { RESTORE_POOL, RESTORE_POOL_COMMENT } from '../base/restore-pool.ts'
-import { guestScript } from '../cluster/inside/run.ts'
+import { guestScript } from '../cluster/machine.ts'
 import { restoreTaskName } from '../job-steps/destroy.ts'
 import { requireRoom } from '../job-steps/guard.ts'
 import { taskType } from '../job-steps/power.ts'
@@ -17,7 +17,7 @@ import {
 } from '../job-steps/settings.ts'
 import { runTask } from '../job-steps/task.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
-import { runOnNode, writerOf } from '../job-steps/writer.ts'
+import { writeOnNode, writerOf } from '../job-steps/writer.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { type Params, path } from '../proxmox/path.ts'
 import { requireSuccess } from '../proxmox/tasks/own-tasks.ts'
@@ -101,7 +101,8 @@ export const isolate = async (
   guest: GuestRef & { asRoot: boolean },
 ): Promise<string> => {
   const { cards, keys, raw } = tiesIn(await readSettings(site, guest), guest.vmid)
-  if (raw.length > 0) requireSuccess(await runOnNode(site, guest.node, DROP_RAW, [`${guest.vmid}`]))
+  if (raw.length > 0)
+    requireSuccess(await writeOnNode(site, guest.node, DROP_RAW, [`${guest.vmid}`]))
   const changes = { ...cards, ...(keys.length > 0 && { delete: keys.join(',') }) }
   if (Object.keys(changes).length > 0) {
     const write = await writerOf(site, guest)('PUT', `${pathOf(guest)}/config`, changes)

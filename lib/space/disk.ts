@@ -3,7 +3,7 @@ import { seconds } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { keyOf } from '../base/keys.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
-import { type InsideCall, runInside } from '../cluster/inside/run.ts'
+import { nodeMachine, runOn, type ScriptCall } from '../cluster/machine.ts'
 import { END, unreadable } from '../cluster/probes/command.ts'
 import type { StorageState, Use } from '../cluster/state/types.ts'
 import type { JobSite } from '../job-steps/types.ts'
@@ -32,12 +32,10 @@ export const runAt = async (
   { node, guest }: Pick<Disk, 'node' | 'guest'>,
   script: string,
   args: readonly string[],
-  limits: Pick<InsideCall, 'timeoutMs'> & { signal?: AbortSignal } = { timeoutMs: READ_MS },
+  limits: Pick<ScriptCall, 'timeoutMs' | 'signal'> = { timeoutMs: READ_MS },
 ): Promise<string> => {
-  const options = { ...limits, maxBytes: MOST_BYTES }
-  const { stdout, stderr } = await (guest
-    ? runInside(sshOf(site), guest, { script, args, ...options })
-    : sshOf(site).exec(node, ['sh', '-c', script, 'sh', ...args], options))
+  const call = { script, args, ...limits, maxBytes: MOST_BYTES }
+  const { stdout, stderr } = await runOn(sshOf(site), guest ?? nodeMachine(node), call)
   if (stdout.trimEnd().endsWith(END.trim())) return stdout
   const said = harmless(stderr.trim().split('\n').at(-1)).replace(/\.$/, '')
   const who = guest?.vmid ?? node

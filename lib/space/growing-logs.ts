@@ -1,6 +1,6 @@
 /** The large logs that a unit of a guest keeps writing, and the script that empties one. */
 import { harmless } from '../base/sanitize.ts'
-import { guestScript } from '../cluster/inside/run.ts'
+import { guestScript } from '../cluster/machine.ts'
 import { runAt, type SpaceSite } from './disk.ts'
 import { DONE, FILE_SYSTEM } from './scripts.ts'
 import type { Disk, Item, Offer } from './types.ts'

@@ -1,5 +1,5 @@
 /** The fixed scripts for a file system, whose mount point is `$1`. None needs room on it. */
-import { guestScript } from '../cluster/inside/run.ts'
+import { guestScript } from '../cluster/machine.ts'
 import { END } from '../cluster/probes/command.ts'
 import { CLEAN_PACKAGES, JOURNAL_KEPT_MIB } from './commands.ts'
 

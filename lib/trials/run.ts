@@ -2,7 +2,7 @@
 import { minutes } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
-import { runInside } from '../cluster/inside/run.ts'
+import { hasEnded, runOn } from '../cluster/machine.ts'
 import type { Step } from '../job-steps/types.ts'
 import type { Place } from './types.ts'
 
@@ -56,9 +56,9 @@ export const runScript = async (
   if (!site.ssh) throw refuse('ssh', 'This needs SSH, and no SSH key is configured.')
   const timeoutMs = minutes(step ? 10 : 0.5)
   const call = { script, args, input, timeoutMs, maxBytes: MOST_BYTES, signal: step?.signal }
-  const { stdout } = await runInside(site.ssh, guest.ref, call)
+  const { stdout } = await runOn(site.ssh, guest.ref, call)
   const [, rule, subject = ''] = REFUSED.exec(stdout) ?? []
   if (rule) throw refuseFor(rule as Refusal, subject)
-  if (/(?:^|\n)end\n$/.test(stdout)) return stdout
+  if (hasEnded(stdout)) return stdout
   throw new AppError('unreachable', `A command in ${guest.label} has not run to its end.`)
 }

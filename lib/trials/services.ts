@@ -1,8 +1,8 @@
 /** Starts the services of a revert, and reads how they are. */
 import { PREFIX } from '../cluster/inside/compose.ts'
-import { guestScript } from '../cluster/inside/run.ts'
 import { HAS_OPENRC } from '../cluster/inside/script.ts'
 import type { Owner } from '../cluster/inside/types.ts'
+import { guestScript } from '../cluster/machine.ts'
 import { PRELUDE, runScript } from './run.ts'
 import type { InGuest, Start, TrialRun } from './types.ts'
 

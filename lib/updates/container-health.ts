@@ -2,8 +2,8 @@
 import { minutes } from '../base/clock.ts'
 import { nameOf } from '../base/sanitize.ts'
 import { PREFIX } from '../cluster/inside/compose.ts'
-import { guestScript } from '../cluster/inside/run.ts'
 import type { GuestContainer } from '../cluster/inside/types.ts'
+import { guestScript } from '../cluster/machine.ts'
 
 const REPLICA = ['project', 'service', 'container-number']
   .map((label) => `{{index .Config.Labels "${PREFIX}${label}"}}`)

@@ -4,12 +4,10 @@ import { randomBytes } from 'node:crypto'
 import { minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { explain, quoteLine } from '../base/failures/decisive-lines.ts'
-import { guestScript, runInside } from '../cluster/inside/run.ts'
+import { guestScript, type Machine, runOn } from '../cluster/machine.ts'
 import { isRunning } from '../job-steps/power.ts'
 import { defineRecord } from '../job-steps/record.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
-import type { ExecResult } from '../ssh/exec.ts'
 import { describeBroken, parseBroken } from './repositories.ts'
 
 /** Exit codes of sysexits.h. */
@@ -46,35 +44,12 @@ tail -c +$((known + 1)) "$dir/log" 2>/dev/null | head -c ${LOG_BYTES} | base64 |
 exit 0`,
   )
 
-/** A guest, or a node by its name. */
-export type Machine = GuestRef | string
-
-/** A package takes about 300 bytes. */
-export const PLAN_BYTES = 2 ** 20
 export const TOO_LONG = 'The plan is too long for Jarvis to read. Update by hand.'
 
-const COMMAND_MS = seconds(45)
 /** An update of sshd, of the guest agent or of the network can cut the connection this long. */
 const SILENCE_MS = minutes(10)
 
 export const newRunName = (): string => randomBytes(8).toString('hex')
-
-export const runOn = (
-  { ssh }: JobSite,
-  machine: Machine,
-  script: string,
-  args: readonly string[],
-  signal?: AbortSignal,
-): Promise<ExecResult> => {
-  if (!ssh)
-    throw new AppError('conflict', 'Updates need SSH, and no SSH key is configured.', {
-      next: 'Connect SSH at /settings/ssh.',
-    })
-  const options = { timeoutMs: COMMAND_MS, maxBytes: PLAN_BYTES, ...(signal && { signal }) }
-  return typeof machine === 'string'
-    ? ssh.exec(machine, ['sh', '-c', script, 'sh', ...args], options)
-    : runInside(ssh, machine, { script, args, ...options })
-}
 
 const MANAGER_ERROR = /^(?:E: |ERROR: |WARNING: updating |dpkg: error)/
 const NEXT_PACKAGE = /^(?:Setting up|Unpacking|Preparing to unpack|Processing triggers|Removing) /
@@ -115,9 +90,11 @@ export const follow = async (
   const began = clock.monotonic()
   let [known, heardAt, end] = [0, began, '']
   for (;;) {
-    const ran = await runOn(site, machine, script, [name, `${known}`, ...args], step.signal).catch(
-      (thrown) => ({ code: null, stdout: '', stderr: toAppError(thrown).message }),
-    )
+    const ran = await runOn(site.ssh, machine, {
+      script,
+      args: [name, `${known}`, ...args],
+      signal: step.signal,
+    }).catch((thrown) => ({ code: null, stdout: '', stderr: toAppError(thrown).message }))
     step.signal.throwIfAborted()
     const [head, state, code, more = ''] =
       /^(running|died|exit (\d+))\n(\S*)\n/.exec(ran.stdout) ?? []
@@ -135,7 +112,7 @@ export const follow = async (
       if (code && 'truncated' in ran && ran.truncated)
         return { code: undefined, cause: TOO_LONG, plan: '' }
       if (code) return { code: +code, cause: causeIn(end), plan: ran.stdout.slice(head.length) }
-    } else if (typeof machine !== 'string' && !(await isRunning(site, machine).catch(() => true)))
+    } else if (machine.kind !== 'node' && !(await isRunning(site, machine).catch(() => true)))
       return { code: undefined, cause: 'the guest has stopped', plan: '' }
     else if (clock.monotonic() - heardAt > SILENCE_MS)
       throw new AppError('failed', `It no longer answers: ${causeIn(ran.stderr)}`, {

@@ -7,11 +7,11 @@ import type { CheckState } from '../checks/types.ts'
 import { parseLook } from '../cluster/inside/parse.ts'
 import { LOOK } from '../cluster/inside/script.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'
+import { runOn } from '../cluster/machine.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import { INSPECT, type Inspected, withDetails } from './container-health.ts'
-import { runOn } from './detached.ts'
 import { relatedChecks } from './verdict/related-checks.ts'
 import { listVanished, parseUnitFiles, UNIT_FILES, type UnitFiles } from './verdict/unit-files.ts'
 import { parseRestarts, type Restarts, UNIT_RESTARTS } from './verdict/unit-restarts.ts'
@@ -50,7 +50,7 @@ const LOOKS = 6
 
 export const look = async (site: JobSite, { signal }: Pick<Step, 'signal'>, ref: GuestRef) => {
   for (let left = LOOKS; left > 0; left--) {
-    const inside = await runOn(site, ref, LOOK, [], signal)
+    const inside = await runOn(site.ssh, ref, { script: LOOK, signal })
       .then(({ stdout }) => parseLook(stdout, site.clock.now()))
       .catch(() => undefined)
     if (inside && !inside.incomplete?.includes('units')) return inside
@@ -67,7 +67,9 @@ export const inspect = async (
 ): Promise<Inspected[]> => {
   const ids = containers.flatMap(({ id }) => id ?? [])
   if (ids.length === 0) return []
-  const ran = await runOn(site, ref, INSPECT, ids, signal).catch(() => undefined)
+  const ran = await runOn(site.ssh, ref, { script: INSPECT, args: ids, signal }).catch(
+    () => undefined,
+  )
   return withDetails(containers, ran?.stdout ?? '')
 }
 
@@ -77,7 +79,7 @@ export const readRestarts = async (
   { signal }: Pick<Step, 'signal'>,
   ref: GuestRef,
 ): Promise<Restarts | undefined> => {
-  const ran = await runOn(site, ref, UNIT_RESTARTS, [], signal).catch(() => undefined)
+  const ran = await runOn(site.ssh, ref, { script: UNIT_RESTARTS, signal }).catch(() => undefined)
   return ran?.code === 0 ? parseRestarts(ran.stdout) : undefined
 }
 
@@ -87,7 +89,9 @@ const readUnitFiles = async (
   ref: GuestRef,
   files: string[],
 ): Promise<string> => {
-  const ran = await runOn(site, ref, UNIT_FILES, files, signal).catch(() => undefined)
+  const ran = await runOn(site.ssh, ref, { script: UNIT_FILES, args: files, signal }).catch(
+    () => undefined,
+  )
   return ran?.code === 0 ? ran.stdout : ''
 }
 

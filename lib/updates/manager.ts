@@ -1,23 +1,14 @@
 /** Runs the package manager of a guest or node. */
+
 import { minutes, seconds } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { UPDATES_ITSELF } from '../cluster/inside/home-assistant.ts'
-import { runInside } from '../cluster/inside/run.ts'
+import { type Machine, runOn } from '../cluster/machine.ts'
 import { defineRecord } from '../job-steps/record.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { ExecResult } from '../ssh/exec.ts'
-import {
-  causeIn,
-  type Failure,
-  follow,
-  installOnce,
-  type Machine,
-  newRunName,
-  PLAN_BYTES,
-  runOn,
-  TOO_LONG,
-} from './detached.ts'
+import { causeIn, type Failure, follow, installOnce, newRunName, TOO_LONG } from './detached.ts'
 import { type Leftovers, parseSurvey } from './leftovers.ts'
 import { isSamePlan, type Package, pinsOf, whyNoSubset, whyNoUpdate } from './packages.ts'
 import { NO_MANAGER, NOT_REFRESHED, REFRESH_SECONDS, RUN, WAITING } from './scripts.ts'
@@ -39,7 +30,7 @@ const waitingIn = (
   if (code === NO_MANAGER && stdout.includes('ID=haos'))
     throw new AppError('conflict', `${label} runs Home Assistant OS. ${UPDATES_ITSELF}`)
   if (code === NO_MANAGER) throw new AppError('conflict', `${label} has neither apt nor apk.`)
-  const needsAgent = !manager && typeof machine !== 'string' && machine.kind === 'qemu'
+  const needsAgent = !manager && machine.kind === 'qemu'
   const cause = truncated ? TOO_LONG : causeIn(stderr)
   throw new AppError('conflict', `The packages of ${label} cannot be read: ${cause}`, {
     ...(needsAgent && {
@@ -54,8 +45,8 @@ export const readWaiting = async (
   machine: Machine,
   label: string,
 ): Promise<Waiting> => {
-  const args = [typeof machine === 'string' ? 'node' : 'guest']
-  return waitingIn(await runOn(site, machine, WAITING, args), machine, label)
+  const args = [machine.kind === 'node' ? 'node' : 'guest']
+  return waitingIn(await runOn(site.ssh, machine, { script: WAITING, args }), machine, label)
 }
 
 /** Refreshes the lists first. Also throws `conflict` if they are locked, or no repository works. */
@@ -64,14 +55,8 @@ export const refreshWaiting = async (
   ref: GuestRef,
   label: string,
 ): Promise<Waiting> => {
-  if (!site.ssh) return readWaiting(site, ref, label)
   const timeoutMs = seconds(REFRESH_SECONDS) + minutes(1)
-  const ran = await runInside(site.ssh, ref, {
-    script: WAITING,
-    args: ['guest', 'refresh'],
-    timeoutMs,
-    maxBytes: PLAN_BYTES,
-  })
+  const ran = await runOn(site.ssh, ref, { script: WAITING, args: ['guest', 'refresh'], timeoutMs })
   if (ran.code !== NOT_REFRESHED) return waitingIn(ran, ref, label)
   throw new AppError(
     'conflict',

@@ -1,11 +1,11 @@
 /** Whether a node would come up again after a reboot. */
 import { AppError, messageOf } from '../base/errors.ts'
 import { nameOf } from '../base/sanitize.ts'
-import { guestScript } from '../cluster/inside/run.ts'
-import { matches, runOnNode, type SshAccess } from '../cluster/probes/command.ts'
+import { guestScript, nodeMachine, runOn } from '../cluster/machine.ts'
+import { matches, runProbe, type SshAccess } from '../cluster/probes/command.ts'
 import { type Kernel, kernel } from '../cluster/probes/commands/kernel.ts'
 import type { JobSite } from '../job-steps/types.ts'
-import { causeIn, runOn } from './detached.ts'
+import { causeIn } from './detached.ts'
 import { listOf } from './leftovers.ts'
 
 const READ_MS = 15_000
@@ -31,7 +31,7 @@ exit 0`,
 )
 
 const askKernel = (ssh: SshAccess, node: string): Promise<Kernel> =>
-  runOnNode(ssh, node, kernel.script, READ_MS).then(kernel.parse)
+  runProbe(ssh, node, kernel.script, READ_MS).then(kernel.parse)
 
 /** Undefined if it cannot be read, as without SSH. */
 export const readKernel = async ({ ssh }: JobSite, node: string): Promise<Kernel | undefined> =>
@@ -87,7 +87,7 @@ export const readBoot = async (
   try {
     const [{ next }, ran] = await Promise.all([
       askKernel(site.ssh, node),
-      runOn(site, node, BOOT, []),
+      runOn(site.ssh, nodeMachine(node), { script: BOOT, args: [] }),
     ])
     if (ran.code !== 0) throw new Error(causeIn(ran.stderr))
     return judgeBoot(node, ran.stdout, chosenKernel ?? next)

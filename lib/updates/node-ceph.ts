@@ -2,7 +2,7 @@
 import { seconds } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
-import { guestScript } from '../cluster/inside/run.ts'
+import { guestScript, nodeMachine, runOn } from '../cluster/machine.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import { nameDaemons, whyCephNeeds } from '../proxmox/ceph/daemons.ts'
 import { flag, text } from '../proxmox/decode.ts'
@@ -27,8 +27,8 @@ const runCeph = async ({ ssh }: Site, node: string, args: string[], codes: numbe
       next: 'See /settings/ssh.',
       details: { rule: 'state' },
     })
-  const words = ['sh', '-c', CEPH, 'sh', ...args]
-  const { code, stdout, stderr } = await ssh.exec(node, words, { timeoutMs: seconds(30) })
+  const call = { script: CEPH, args, timeoutMs: seconds(30) }
+  const { code, stdout, stderr } = await runOn(ssh, nodeMachine(node), call)
   if (code === null || code === TIMED_OUT)
     throw new AppError('timeout', `Ceph does not answer "${command}" on ${node}.`)
   if (code === 0 || codes.includes(code)) return { code, stdout }

@@ -2,9 +2,9 @@
 import { minutes } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
-import { guestScript } from '../cluster/inside/run.ts'
+import { guestScript } from '../cluster/machine.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
-import { runOnNode } from '../job-steps/writer.ts'
+import { writeOnNode } from '../job-steps/writer.ts'
 import type { HaStatus } from '../proxmox/cluster.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import { awaitNode } from './node-safety.ts'
@@ -20,7 +20,7 @@ export const setMaintenance = async (
 ): Promise<void> => {
   const online = (await site.proxmox.cluster.status()).nodes.filter((n) => n.online)
   const on = online.find(({ name }) => name !== node)?.name ?? node
-  const outcome = await runOnNode(site, on, MAINTENANCE, [verb, node])
+  const outcome = await writeOnNode(site, on, MAINTENANCE, [verb, node])
   if (outcome.result !== 'failed') return
   const text = `HA does not ${verb} the maintenance mode of ${node}: ${harmless(outcome.text, 200)}`
   throw new AppError(outcome.unknown ? 'unreachable' : 'failed', text)

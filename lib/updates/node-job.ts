@@ -5,6 +5,7 @@ import { AppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
 import { harmless } from '../base/sanitize.ts'
 import { textIn } from '../base/sites.ts'
+import { nodeMachine } from '../cluster/machine.ts'
 import type { NodeFacts } from '../cluster/probes/topics.ts'
 import { requireApproval } from '../job-steps/guard.ts'
 import { holdsIn } from '../job-steps/holds.ts'
@@ -59,15 +60,21 @@ const stepsOf = (
 
   const downloading = stage(STEPS.download, async (step) => {
     await awaitNode(site(), step, minutes(1), () => whyUnwell(site(), node))
-    return countPackages(await download(site(), step, node, node, packages))
+    return countPackages(await download(site(), step, nodeMachine(node), node, packages))
   })
   const installing = [
     stage(STEPS.install, async (step) => {
-      const failure = await install(site(), step, node, { run, packages }, async () => {
-        if (reboots) await awaitNode(site(), step, BOOT_MS, () => whyDisarmed(site()))
-        await awaitNode(site(), step, BOOT_MS, () => whyBusy(site(), node))
-        requireApproval(step)
-      })
+      const failure = await install(
+        site(),
+        step,
+        nodeMachine(node),
+        { run, packages },
+        async () => {
+          if (reboots) await awaitNode(site(), step, BOOT_MS, () => whyDisarmed(site()))
+          await awaitNode(site(), step, BOOT_MS, () => whyBusy(site(), node))
+          requireApproval(step)
+        },
+      )
       if (!failure) return countPackages(packages)
       nodeRecord.set(step, 'is unchanged', failure.isUnchanged)
       const boot = await readBoot(site(), node).catch(() => undefined)

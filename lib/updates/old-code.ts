@@ -1,12 +1,12 @@
 /** Finds the services of a guest that still run code from before an update, and restarts them. */
 import { AppError } from '../base/errors.ts'
 import { nameOf } from '../base/sanitize.ts'
-import { guestScript } from '../cluster/inside/run.ts'
 import { HAS_OPENRC } from '../cluster/inside/script.ts'
+import { guestScript, runOn } from '../cluster/machine.ts'
 import { once } from '../job-steps/step.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
-import { causeIn, detachedScript, follow, newRunName, runOn } from './detached.ts'
+import { causeIn, detachedScript, follow, newRunName } from './detached.ts'
 
 /** Logins and jobs, which end by themselves. */
 const PASSING = `*getty*|user@*|ssh@*|sshd@*|run-*|apt-daily*|unattended-upgrades*|cron-*|emergency.*|rescue.*`
@@ -190,7 +190,7 @@ export const readNeedsReboot = async (
   site: JobSite,
   ref: GuestRef,
 ): Promise<string | undefined> => {
-  const { stdout, stderr } = await runOn(site, ref, OLD_CODE, [ref.kind])
+  const { stdout, stderr } = await runOn(site.ssh, ref, { script: OLD_CODE, args: [ref.kind] })
   if (/^end$/m.test(stdout)) return whyReboot(stdout)
   throw new AppError('unreachable', `Jarvis cannot look into ${ref.vmid}: ${causeIn(stderr)}`)
 }

@@ -1,6 +1,6 @@
 /** The shell scripts that drive apt and apk, the same in a guest and on a node. */
 
-import { guestScript } from '../cluster/inside/run.ts'
+import { guestScript } from '../cluster/machine.ts'
 import { LIST_UPGRADABLE } from '../cluster/upgradable.ts'
 import { detachedScript, UNCHANGED } from './detached.ts'
 import { APT_BACK } from './former/apt-scripts.ts'

@@ -3,7 +3,7 @@ import { seconds } from '../base/clock.ts'
 import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
 import { keyIn, splitKey } from '../base/sites.ts'
 import { ACTIVITY, type Activity, parseActivity } from '../cluster/inside/activity.ts'
-import { runInside } from '../cluster/inside/run.ts'
+import { runOn } from '../cluster/machine.ts'
 import { createAnnouncements } from '../outages/presence/announcements.ts'
 import { createPresence, type Presence } from '../outages/presence/presence.ts'
 import { sshOfSite } from '../sites/site-ssh.ts'
@@ -37,7 +37,7 @@ export const openPresence = (
     if (!guest || !insides) return undefined
     const obstacle = insides.obstacleOf(guest.vmid)
     if (obstacle && obstacle !== 'no-answer') return undefined
-    const result = await runInside(sshOfSite(ssh, id), guest, {
+    const result = await runOn(sshOfSite(ssh, id), guest, {
       script: ACTIVITY,
       timeoutMs: TIME_LIMIT_MS,
       maxBytes: MOST_BYTES,

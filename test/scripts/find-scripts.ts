@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { type AnyNode, parse } from 'acorn'
 import { build, type Plugin, transform } from 'esbuild'
-import { guestScript } from '../../lib/cluster/inside/run.ts'
+import { guestScript } from '../../lib/cluster/machine.ts'
 
 /** `place` names the file and the declaration. A text that is not `isWhole` may be a part of another script. */
 export type Script = { place: string; text: string; isWhole: boolean }

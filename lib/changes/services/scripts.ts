@@ -2,8 +2,8 @@
 
 import { PREFIX } from '../../cluster/inside/compose.ts'
 import { LISTING, MOST_LISTED } from '../../cluster/inside/file-script.ts'
-import { guestScript } from '../../cluster/inside/run.ts'
 import { HAS_DOCKERD, LIMIT } from '../../cluster/inside/script.ts'
+import { guestScript } from '../../cluster/machine.ts'
 
 export const LARGEST_FILE = 256 * 1024
 

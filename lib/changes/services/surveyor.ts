@@ -6,8 +6,8 @@ import { keyOf } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
 import { isBelow } from '../../base/sanitize.ts'
 import { keyIn, type SiteId } from '../../base/sites.ts'
-import { runInside } from '../../cluster/inside/run.ts'
 import type { Inside } from '../../cluster/inside/types.ts'
+import { runOn } from '../../cluster/machine.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
@@ -136,7 +136,7 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
   const runIn =
     (guest: GuestRef) =>
     async (script: string, args: readonly string[]): Promise<string> => {
-      const { stdout } = await runInside(ssh, guest, {
+      const { stdout } = await runOn(ssh, guest, {
         script,
         args,
         timeoutMs: LIMIT_MS,

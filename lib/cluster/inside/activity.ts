@@ -1,6 +1,6 @@
 /** Reads from the processes of a guest whether somebody works in it. This is no part of the regular look. */
 import { seconds } from '../../base/clock.ts'
-import { guestScript } from './run.ts'
+import { guestScript } from '../machine.ts'
 
 /** A package manager counts as hung once its newest process has run for this long. */
 export const INSTALLS_S = 3600

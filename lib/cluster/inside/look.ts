@@ -2,15 +2,16 @@
 import { seconds } from '../../base/clock.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
+import { runOn } from '../machine.ts'
 import { END } from '../probes/command.ts'
 import { type AgentError, askAgent, isFrozen, type NoAnswer } from './agent.ts'
 import type { Obstacle } from './obstacles.ts'
 import { parseLook } from './parse.ts'
-import { runInside } from './run.ts'
 import { BUSY, LOOK, UNSUITED } from './script.ts'
 import type { Inside, Owner } from './types.ts'
 
 const TIME_LIMIT_MS = seconds(25)
+const MOST_BYTES = 256 * 1024
 /** Each costs a few calls of systemd or Docker, within the time limit of the look. */
 const MOST_EXAMINED = 6
 /** lxc-attach ends like a shell if it cannot find the program. */
@@ -57,10 +58,11 @@ export const lookInto = async (
     script: LOOK,
     args: [...args, ...roots],
     timeoutMs: TIME_LIMIT_MS,
+    maxBytes: MOST_BYTES,
     firstPollMs,
     signal,
   }
-  const { stdout, code, agent } = await runInside(ssh, guest, call)
+  const { stdout, code, agent } = await runOn(ssh, guest, call)
   if (stdout.endsWith(`\n${END}`)) return parseLook(stdout, at)
   if (code === null || code === 0 || code === BUSY) return 'no-answer'
   if (guest.kind === 'lxc')

@@ -3,9 +3,9 @@
  * ends with `ok` if it is complete. A part is absent if the guest lacks its program.
  */
 
+import { guestScript } from '../machine.ts'
 import { PREFIX } from './compose.ts'
 import { LISTING } from './file-script.ts'
-import { guestScript } from './run.ts'
 import { SERVICES } from './service-script.ts'
 
 /** Exit codes: an earlier look still runs; the guest is not Linux, or has no awk. */

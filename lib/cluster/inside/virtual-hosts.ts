@@ -3,7 +3,7 @@ import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
-import { guestScript, runInside } from './run.ts'
+import { guestScript, runOn } from '../machine.ts'
 import type { Inside, Owner } from './types.ts'
 
 /** `ports` are those of the guest on which it may be served, the most likely first. */
@@ -114,7 +114,7 @@ export const createVirtualHosts = (
     ]
     const call = { script: LIST_VIRTUAL_HOSTS, args, timeoutMs: seconds(20), maxBytes: 512 * 1024 }
     // A guest that does not answer keeps its sites, and its regular look reports the silence.
-    const result = await runInside(ssh, guest, call).catch(() => undefined)
+    const result = await runOn(ssh, guest, call).catch(() => undefined)
     if (result?.code === 0) known.set(guest.vmid, parseVirtualHosts(result.stdout))
   }
 

@@ -2,8 +2,11 @@
  * Commands that probes run on nodes. Each is a fixed text, changes nothing, and its output is reduced to
  * numbers, states and names. Only a line that is not understood gets further, for a bug report.
  */
+
 import { AppError } from '../../base/errors.ts'
 import { quoteForReport } from '../../base/not-understood.ts'
+import type { Ssh } from '../../ssh/ssh.ts'
+import { nodeMachine, runOn } from '../machine.ts'
 
 export type ProbeCommand<T> = {
   /** A script for `sh`. Ends with an error if the answer would be incomplete. */
@@ -23,7 +26,7 @@ export const unreadable = (program: string, line?: string): AppError =>
         : quoteForReport(line),
   })
 
-/** Ends a script with an error that `runOnNode` explains. */
+/** Ends a script with an error that `runProbe` explains. */
 export const giveUp = (how: 'missing' | 'failed', program: string): string =>
   `{ echo '== ${how} ${program}'; exit 3; }`
 
@@ -81,22 +84,19 @@ export const defineProbe = <T>(probe: Definition<T> & OwnProbe<T>): OwnProbe<T> 
 })
 
 /** The part of `Ssh` that probes need. */
-export type SshAccess = {
-  exec(
-    host: string,
-    command: string,
-    options?: { timeoutMs?: number },
-  ): Promise<{ stdout: string; code: number | null; lost: boolean; timedOut: boolean }>
-}
+export type SshAccess = Pick<Ssh, 'exec'>
 
 /** Returns the output; throws if the command did not run to its end. */
-export const runOnNode = async (
+export const runProbe = async (
   ssh: SshAccess,
   node: string,
   script: string,
   timeoutMs: number,
 ): Promise<string> => {
-  const { stdout, code, lost, timedOut } = await ssh.exec(node, script, { timeoutMs })
+  const { stdout, code, lost, timedOut } = await runOn(ssh, nodeMachine(node), {
+    script,
+    timeoutMs,
+  })
   if (timedOut)
     throw new AppError('timeout', `${node} did not answer within ${timeoutMs / 1000} s.`)
   if (lost) throw new AppError('unreachable', `The connection to ${node} was lost.`)

@@ -4,7 +4,7 @@ import { AppError, messageOf } from '../../base/errors.ts'
 import { parseContainerPart } from '../inside/parse.ts'
 import { CONTAINERS, PARTS } from '../inside/script.ts'
 import type { GuestContainer } from '../inside/types.ts'
-import { probeCommand, runOnNode, type SshAccess } from './command.ts'
+import { probeCommand, runProbe, type SshAccess } from './command.ts'
 import type { createProbeResults } from './results.ts'
 import type { Probe } from './scheduler.ts'
 
@@ -33,7 +33,7 @@ part containers`,
 export const containerProbe = ({ ssh, hosts, store }: Options): Probe => {
   const readHost = async (host: string): Promise<[string, GuestContainer[]]> => [
     host,
-    hostContainers.parse(await runOnNode(ssh, host, hostContainers.script, seconds(15))),
+    hostContainers.parse(await runProbe(ssh, host, hostContainers.script, seconds(15))),
   ]
   return {
     name: CONTAINER_PROBE,

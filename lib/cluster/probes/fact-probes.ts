@@ -2,7 +2,7 @@
 import { type Clock, minutes, seconds } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import type { DiskHealth, Health } from '../../proxmox/health.ts'
-import { type OwnProbe, runOnNode, type SshAccess } from './command.ts'
+import { type OwnProbe, runProbe, type SshAccess } from './command.ts'
 import { smart } from './commands/smart.ts'
 import type { createProbeResults, ProbeResults } from './results.ts'
 import type { Probe } from './scheduler.ts'
@@ -59,7 +59,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
   /** The API wakes every disk. While one sleeps, smartctl tells the health of the others. */
   const disks = (timing: Timing): Probe =>
     probe(['disks', timing], { ...byApi, nodes: online }, async (node) => {
-      const reading = ssh && runOnNode(ssh, node, smart.script, timing.limit).then(smart.parse)
+      const reading = ssh && runProbe(ssh, node, smart.script, timing.limit).then(smart.parse)
       const found = await reading?.catch(() => undefined)
       if (!found?.some(({ isAsleep }) => isAsleep))
         return health.node.disks(node, { timeout: timing.limit })
@@ -108,7 +108,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
     probe(
       [name, { every, limit }],
       name === 'failedUnits' ? { ...bySsh, sooner: whileMountFails } : bySsh,
-      async (node) => parse(await runOnNode(ssh!, node, script, limit)),
+      async (node) => parse(await runProbe(ssh!, node, script, limit)),
     )
   return [
     ...entriesOf(clusterTopics).map(([name, timing]) =>

@@ -6,7 +6,7 @@ import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
 import { failed, type Readings, succeeded } from '../poll/readings.ts'
 import type { Sensor, Temperatures } from '../state/types.ts'
-import { runOnNode, type SshAccess } from './command.ts'
+import { runProbe, type SshAccess } from './command.ts'
 import { isDrive, nearestToLimit, sensorProbe } from './parse-sensors.ts'
 import type { Probe } from './scheduler.ts'
 
@@ -41,7 +41,7 @@ export const temperatureProbe = (options: TemperatureOptions): Probe => {
     const known = drives.get(name)
     const withDrives = !known || !isWithin(known.at, DRIVES_INTERVAL_MS, clock.now())
     const { script, parse } = sensorProbe({ drives: withDrives })
-    const all = parse(await runOnNode(ssh, name, script, TIMEOUT_MS))
+    const all = parse(await runProbe(ssh, name, script, TIMEOUT_MS))
     if (withDrives) drives.set(name, { at: clock.now(), sensors: all.filter(isDrive) })
     const sensors = [...all.filter((s) => !isDrive(s)), ...(drives.get(name)?.sensors ?? [])]
     sensors.sort((a, b) => b.celsius - a.celsius)

@@ -3,7 +3,7 @@ import { type Clock, days, isWithin, minutes } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
 import type { Health } from '../../proxmox/health.ts'
 import { hasStatusInApi, type ZfsPool, type ZfsStatus } from '../../proxmox/zfs/pools.ts'
-import { type ProbeCommand, runOnNode, type SshAccess } from './command.ts'
+import { type ProbeCommand, runProbe, type SshAccess } from './command.ts'
 import { poolSpace, poolStates, poolStatus } from './commands/zfs.ts'
 
 type Options = {
@@ -84,7 +84,7 @@ export const createPoolReader = (options: Options): ((node: string) => Promise<Z
   const run = async <T>(node: string, command: () => ProbeCommand<T>): Promise<T | undefined> => {
     try {
       const { script, parse } = command()
-      return ssh && parse(await runOnNode(ssh, node, script, limit))
+      return ssh && parse(await runProbe(ssh, node, script, limit))
     } catch {
       return undefined
     }

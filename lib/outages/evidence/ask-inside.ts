@@ -4,7 +4,7 @@ import { seconds } from '../../base/clock.ts'
 import { pickDnsName } from '../../checks/define.ts'
 import { DIALOGUES, type Dialogue, MOST_BYTES, type Readiness } from '../../checks/protocols.ts'
 import type { Check } from '../../checks/types.ts'
-import { guestScript, runInside } from '../../cluster/inside/run.ts'
+import { guestScript, nodeMachine, runOn } from '../../cluster/machine.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import type { Answer } from './types.ts'
@@ -111,11 +111,13 @@ const run = async (
 ) => {
   const timeoutMs = seconds(limitS + 15)
   const { code, stdout } = await (guest.kind === 'lxc'
-    ? ssh.exec(guest.node, ['sh', '-c', script, 'sh', `${guest.vmid}`, ...args], {
+    ? runOn(ssh, nodeMachine(guest.node), {
+        script,
+        args: [`${guest.vmid}`, ...args],
         timeoutMs,
         signal,
       })
-    : runInside(ssh, guest, { script, args: ['', ...args], timeoutMs, signal }))
+    : runOn(ssh, guest, { script, args: ['', ...args], timeoutMs, signal }))
   return code === NO_PROGRAM ? undefined : stdout
 }
 

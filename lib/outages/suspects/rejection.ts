@@ -5,8 +5,8 @@
 
 import { stripVTControlCharacters } from 'node:util'
 import type { FindRejection } from '../../changes/services/surveyor.ts'
-import { guestScript } from '../../cluster/inside/run.ts'
 import { HAS_DOCKERD, LIMIT } from '../../cluster/inside/script.ts'
+import { guestScript } from '../../cluster/machine.ts'
 import { isMinorLine } from '../errors/decisive-line.ts'
 import { classifyLine } from '../errors/flaws.ts'
 import { findSubject } from '../errors/log-text.ts'

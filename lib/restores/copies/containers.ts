@@ -1,8 +1,8 @@
 /** Starts the Docker containers of a copy that no restart policy starts. */
 import { seconds } from '../../base/clock.ts'
 import { lookInto } from '../../cluster/inside/look.ts'
-import { guestScript, runInside } from '../../cluster/inside/run.ts'
 import type { Inside } from '../../cluster/inside/types.ts'
+import { guestScript, runOn } from '../../cluster/machine.ts'
 import { isRunning } from '../../job-steps/power.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
@@ -47,7 +47,7 @@ export const createContainerStarter = (
       .map(({ name }) => name)
     if (names.length === 0) return names
     // The checks tell if one of them has not started.
-    await runInside(ssh, copy, { script: START, args: names, timeoutMs: START_MS, signal })
+    await runOn(ssh, copy, { script: START, args: names, timeoutMs: START_MS, signal })
     for (const name of names) started.add(name)
     return names
   }

@@ -3,7 +3,7 @@
 import type { Clock } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import { silentLog } from '../../base/log.ts'
-import { runOnNode, type SshAccess } from '../../cluster/probes/command.ts'
+import { runProbe, type SshAccess } from '../../cluster/probes/command.ts'
 import { CONTAINER_PROBE, hostContainers } from '../../cluster/probes/containers.ts'
 import { sensorProbe } from '../../cluster/probes/parse-sensors.ts'
 import { sharedCommands } from '../../cluster/probes/topics.ts'
@@ -32,7 +32,7 @@ export const checkCommandProbes = (
     'over SSH',
     probes.map(({ name, script, parse }) => [
       name,
-      async () => parse(await runOnNode(ssh, host, script, LIMIT_MS)),
+      async () => parse(await runProbe(ssh, host, script, LIMIT_MS)),
     ]),
   )
 }

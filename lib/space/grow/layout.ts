@@ -1,6 +1,6 @@
 /** Reads how a file system of a VM lies on its disks. Sizes and positions are in bytes. */
 import { seconds } from '../../base/clock.ts'
-import { runInside } from '../../cluster/inside/run.ts'
+import { runOn } from '../../cluster/machine.ts'
 import { END } from '../../cluster/probes/command.ts'
 import type { Use } from '../../cluster/state/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
@@ -116,7 +116,7 @@ export const readLayout = async (
   vm: GuestRef,
   mount: string,
 ): Promise<Layout | LayoutFault> => {
-  const { stdout } = await runInside(ssh, vm, { script: LAYOUT, args: [mount], timeoutMs: READ_MS })
+  const { stdout } = await runOn(ssh, vm, { script: LAYOUT, args: [mount], timeoutMs: READ_MS })
   return parseLayout(stdout, mount)
 }
 

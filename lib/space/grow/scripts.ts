@@ -1,5 +1,5 @@
 /** The fixed scripts that enlarge a file system in a VM. Neither needs room on that file system. */
-import { guestScript } from '../../cluster/inside/run.ts'
+import { guestScript } from '../../cluster/machine.ts'
 import { END } from '../../cluster/probes/command.ts'
 
 /** The exit code for a disk whose new size has not reached the kernel of the VM. */

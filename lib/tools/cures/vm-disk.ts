@@ -3,7 +3,7 @@ import { hours, minutes } from '../../base/clock.ts'
 import { bytes, percent } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { isWindows } from '../../cluster/guest-inventory.ts'
-import { runInside } from '../../cluster/inside/run.ts'
+import { runOn } from '../../cluster/machine.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
 import { diskIn, GiB, type GrowableDisk } from '../../proxmox/guest-sizes.ts'
 import type { Outcome } from '../../proxmox/types.ts'
@@ -141,7 +141,7 @@ const growInside = async (
   args: string[],
 ): Promise<Outcome> => {
   const call = { script: GROW, args, timeoutMs: GROW_MS }
-  const { code, stderr, agent } = await runInside(requireSsh(context), ref, call)
+  const { code, stderr, agent } = await runOn(requireSsh(context), ref, call)
   if (code === 0) return { result: 'ok' }
   if (code === null || agent)
     return { result: 'failed', unknown: true, text: 'The VM has not told how it ended' }

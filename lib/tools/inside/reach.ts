@@ -1,6 +1,6 @@
 /** Finds a guest in which the fixed scripts of a tool can run. */
 import { isWindows } from '../../cluster/guest-inventory.ts'
-import { type InsideCall, runInside } from '../../cluster/inside/run.ts'
+import { runOn, type ScriptCall } from '../../cluster/machine.ts'
 import type { ExecResult } from '../../ssh/exec.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { type GuestTarget, guestTarget } from '../guests/target.ts'
@@ -8,7 +8,7 @@ import { type GuestTarget, guestTarget } from '../guests/target.ts'
 export type ReachedGuest = GuestTarget & {
   /** How commands get there, for plans. */
   via: string
-  run(call: InsideCall): Promise<ExecResult>
+  run(call: ScriptCall): Promise<ExecResult>
 }
 
 /** Throws `not-found`, or `conflict` with what is missing. */
@@ -39,7 +39,7 @@ export const reachGuest = async (context: ToolContext, vmid: number): Promise<Re
   return {
     ...target,
     via: `ssh ${ref.node} ${ref.kind === 'lxc' ? `lxc-attach -n ${vmid}` : `(guest agent of ${vmid})`} --`,
-    run: (call) => runInside(ssh, ref, call),
+    run: (call) => runOn(ssh, ref, { maxBytes: 256 * 1024, ...call }),
   }
 }
 

@@ -1,7 +1,7 @@
 /** Chooses the kernel for one boot. proxmox-boot-cleanup.service removes the pin once the node is up. */
 import { minutes, seconds } from '../../base/clock.ts'
 import { AppError, messageOf } from '../../base/errors.ts'
-import { matches, runOnNode } from '../../cluster/probes/command.ts'
+import { matches, runProbe } from '../../cluster/probes/command.ts'
 import { kernel as kernelProbe } from '../../cluster/probes/commands/kernel.ts'
 import { type NodeCommand, runAll } from '../cures/node-cure.ts'
 import { refusal, type Signals, type ToolContext } from '../define-tool.ts'
@@ -32,7 +32,7 @@ export const prepareNextKernel = async (
       'Choosing a kernel needs SSH.',
       'Connect SSH at /settings/ssh.',
     )
-  const output = await runOnNode(ssh, node, kernelProbe.script, seconds(15))
+  const output = await runProbe(ssh, node, kernelProbe.script, seconds(15))
   if (!matches(output, /^installed (\S+)$/gm).includes(kernel))
     throw refusal(
       'state',

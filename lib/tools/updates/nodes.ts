@@ -4,6 +4,7 @@ import * as z from 'zod'
 import { AppError } from '../../base/errors.ts'
 import { someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
+import { nodeMachine } from '../../cluster/machine.ts'
 import { needsReboot } from '../../cluster/probes/commands/kernel.ts'
 import { newRunName } from '../../updates/detached.ts'
 import { describeLeftovers, hasLeftovers } from '../../updates/leftovers.ts'
@@ -87,7 +88,7 @@ export const nodeUpdate = defineActionTool({
     const names = inTurn(context, wanted)
     const { site } = clusterJobsOf(context)
     const waiting = await Promise.all(
-      names.map(async (node) => ({ node, ...(await readWaiting(site, node, node)) })),
+      names.map(async (node) => ({ node, ...(await readWaiting(site, nodeMachine(node), node)) })),
     )
     const withKept = waiting.filter(hasLeftovers)
     const all = await Promise.all(waiting.map((one) => planNode(context, one, { reboot, migrate })))

@@ -3,7 +3,7 @@
 import { minutes } from '../../base/clock.ts'
 import { dateTime } from '../../base/format.ts'
 import { LARGEST_FILE } from '../../changes/services/scripts.ts'
-import { guestScript, runInside } from '../../cluster/inside/run.ts'
+import { guestScript, nodeMachine, runOn } from '../../cluster/machine.ts'
 import { listBackups, requireBackups } from '../../job-steps/guard.ts'
 import { once } from '../../job-steps/step.ts'
 import { makeCopy, requireCopy, startCopy } from '../../restores/copies/copies.ts'
@@ -79,9 +79,9 @@ const extract = async (
   volid: string,
   path: string,
 ): Promise<Buffer> => {
-  const words = ['sh', '-c', FROM_ARCHIVE, 'sh', volid, path]
-  const options = { timeoutMs: minutes(30), maxBytes: 2 * LARGEST_FILE, signal: step.signal }
-  const ran = await site.ssh?.exec(guest.ref.node, words, options)
+  const limits = { timeoutMs: minutes(30), maxBytes: 2 * LARGEST_FILE, signal: step.signal }
+  const call = { script: FROM_ARCHIVE, args: [volid, path], ...limits }
+  const ran = site.ssh && (await runOn(site.ssh, nodeMachine(guest.ref.node), call))
   return Buffer.from(/^(\S*)\n0\n$/.exec(ran?.stdout ?? '')?.[1] ?? '', 'base64')
 }
 
@@ -102,7 +102,7 @@ const readInCopy = async (run: TrialRun, volid: string, path: string): Promise<B
     maxBytes: 2 * LARGEST_FILE,
     signal: step.signal,
   }
-  const ran = site.ssh && (await runInside(site.ssh, requireCopy(services, step.job), call))
+  const ran = site.ssh && (await runOn(site.ssh, requireCopy(services, step.job), call))
   return Buffer.from(/^(\S*)\nend\n$/.exec(ran?.stdout ?? '')?.[1] ?? '', 'base64')
 }
 

@@ -1,5 +1,5 @@
 /** The scripts that find a lock file, prove that no process holds it, and set it aside. */
-import { guestScript } from '../../cluster/inside/run.ts'
+import { guestScript } from '../../cluster/machine.ts'
 import { FILE_FUNCTIONS } from './scripts.ts'
 
 export const LARGEST_LOCK = 4096

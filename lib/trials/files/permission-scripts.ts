@@ -1,5 +1,5 @@
 /** The scripts that keep and set owners and modes. */
-import { guestScript } from '../../cluster/inside/run.ts'
+import { guestScript } from '../../cluster/machine.ts'
 import { FILE_FUNCTIONS } from './scripts.ts'
 
 const MOST_ENTRIES = 200_000

@@ -1,5 +1,5 @@
 /** The scripts that read, keep and write files. Contents and their hashes come on the standard input. */
-import { guestScript } from '../../cluster/inside/run.ts'
+import { guestScript } from '../../cluster/machine.ts'
 import { PRELUDE } from '../run.ts'
 
 /**

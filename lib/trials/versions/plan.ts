@@ -1,7 +1,8 @@
 /** Plans the way back to former packages and images, and words its card. */
+
 import { count, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { runOn } from '../../updates/detached.ts'
+import { runOn } from '../../cluster/machine.ts'
 import type { HeldVersion } from '../../updates/former/holds.ts'
 import { type FormerImages, planFormerImages } from '../../updates/former/images.ts'
 import { type Ask, type FormerPackages, planFormerPackages } from '../../updates/former/packages.ts'
@@ -28,7 +29,8 @@ const planPackages = async ({
   packages,
 }: TrialRequest): Promise<FormerPackages | undefined> => {
   const items = changes.flatMap((one) => (one.kind === 'packages' ? one.items : []))
-  const ask: Ask = async (script, args) => (await runOn(site, guest.ref, script, args)).stdout
+  const ask: Ask = async (script, args) =>
+    (await runOn(site.ssh, guest.ref, { script, args })).stdout
   return items.length > 0 ? planFormerPackages(ask, items, packages) : undefined
 }
 

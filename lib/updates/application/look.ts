@@ -1,10 +1,12 @@
 /** Finds the application of a container from the community scripts, with its version and the newest one. */
+
 import { isWithin } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { runOn } from '../../cluster/machine.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
-import { causeIn, runOn } from '../detached.ts'
+import { causeIn } from '../detached.ts'
 import { linesAfter } from '../images/projects.ts'
 import type { Package } from '../packages.ts'
 import { type Advisories, type Advisory, describeAdvisory, parseAdvisories } from './advisories.ts'
@@ -43,7 +45,10 @@ export const readVersions = async (
   key: string,
   { releases = '', run = '' } = {},
 ) => {
-  const { stdout, stderr } = await runOn(site, ref, VERSIONS, [key, releases, run])
+  const { stdout, stderr } = await runOn(site.ssh, ref, {
+    script: VERSIONS,
+    args: [key, releases, run],
+  })
   if (!stdout.endsWith('end\n')) throw unreadable(ref, stderr)
   const first = (word: string) => linesAfter(stdout, word).map(versionIn).find(Boolean)
   const error = harmless(linesAfter(stdout, 'error')[0], 300).replace(/[.!]$/, '')
@@ -74,7 +79,10 @@ export const readApplication = async (
 ): Promise<ApplicationLook> => {
   const now = site.clock.now()
   const asks = freshMs !== undefined && !isWithin(last?.askedAt ?? 0, freshMs, now)
-  const { code, stdout, stderr } = await runOn(site, ref, UPDATER, asks ? ['fetch'] : [])
+  const { code, stdout, stderr } = await runOn(site.ssh, ref, {
+    script: UPDATER,
+    args: asks ? ['fetch'] : [],
+  })
   const system = /^system (.*)/.exec(stdout)?.[1]?.trim().slice(0, 40)
   if (code === NO_UPDATER) return { waiting: [], system }
   const strange = /^(?:system .*\n)?strange (.*)/.exec(stdout)?.[1]
@@ -104,7 +112,10 @@ export const readApplication = async (
       application.fault = `${nameSource(application)} did not name its latest release (${causeIn(read.stderr)}).`
   }
   if (script) {
-    const asked = await runOn(site, ref, ADVISORIES, [application.name.replaceAll(' ', '')])
+    const asked = await runOn(site.ssh, ref, {
+      script: ADVISORIES,
+      args: [application.name.replaceAll(' ', '')],
+    })
     Object.assign(application, parseAdvisories(asked.stdout, read.version, earlierAdvisories))
   }
   const blocking = application.advisories?.find(({ isBlocking }) => isBlocking)

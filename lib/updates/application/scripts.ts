@@ -1,5 +1,5 @@
 /** The scripts for a container of the community scripts, whose `/usr/bin/update` fetches and runs its updater. */
-import { guestScript } from '../../cluster/inside/run.ts'
+import { guestScript } from '../../cluster/machine.ts'
 import { detachedScript, FOLDER, UNCHANGED } from '../detached.ts'
 
 /** An exit code of sysexits.h. */

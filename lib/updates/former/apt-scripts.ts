@@ -1,5 +1,5 @@
 /** The shell scripts that find, install and hold former packages. */
-import { guestScript } from '../../cluster/inside/run.ts'
+import { guestScript } from '../../cluster/machine.ts'
 import { UNCHANGED } from '../detached.ts'
 
 /**

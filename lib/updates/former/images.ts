@@ -2,8 +2,7 @@
 import { posix } from 'node:path'
 import type { ImageChange } from '../../changes/types.ts'
 import { startOf } from '../../cluster/inside/compose.ts'
-import { guestScript } from '../../cluster/inside/run.ts'
-import { runOn } from '../detached.ts'
+import { guestScript, runOn } from '../../cluster/machine.ts'
 import { dataOf, mountOf } from '../images/data.ts'
 import { list, readProject, type Target } from '../images/look.ts'
 import { hasUsableLabels, linesAfter, type Project } from '../images/projects.ts'
@@ -47,7 +46,7 @@ const confirm = async (
   one: Container,
 ): Promise<ImageChange> => {
   const { name, from, formerTag } = change
-  const { stdout } = await runOn(site, ref, COMPARE, [one.id, from])
+  const { stdout } = await runOn(site.ssh, ref, { script: COMPARE, args: [one.id, from] })
   const [to, version] = linesAfter(stdout, 'present')[0]?.split(' ') ?? []
   const [kept, formerVersion] = linesAfter(stdout, 'former')[0]?.split(' ') ?? []
   if (!to) throw refuse('state', `Docker has not named the image of ${name}.`)

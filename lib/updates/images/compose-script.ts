@@ -1,5 +1,5 @@
 /** Asks Compose about one project. Its configuration holds secrets, so values are compared in the guest. */
-import { guestScript } from '../../cluster/inside/run.ts'
+import { guestScript } from '../../cluster/machine.ts'
 import { COMPOSE, PRELUDE } from './scripts.ts'
 
 /** For awk: where a line of `config --format json` stands. `plain` undoes Compose's escape of `$`. */

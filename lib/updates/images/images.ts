@@ -2,10 +2,11 @@
 
 import { AppError } from '../../base/errors.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import { runOn } from '../../cluster/machine.ts'
 import { defineRecord } from '../../job-steps/record.ts'
 import type { JobSite, Step } from '../../job-steps/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
-import { type Failure, follow, installOnce, newRunName, runOn } from '../detached.ts'
+import { type Failure, follow, installOnce, newRunName } from '../detached.ts'
 import type { Package } from '../packages.ts'
 import {
   askRegistries,
@@ -307,7 +308,7 @@ export const removeImages = async (
     return isImageName(name) && isDigest(digest) ? [sourceOf(name, digest)] : []
   })
   try {
-    if (sources.length > 0) await runOn(site, ref, REMOVE, sources)
+    if (sources.length > 0) await runOn(site.ssh, ref, { script: REMOVE, args: sources })
   } catch {
     // An image that stays costs only room.
   }

@@ -4,9 +4,10 @@ import { seconds, sleep } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { startOf } from '../../cluster/inside/compose.ts'
 import { hasSupervisor, UPDATES_ITSELF } from '../../cluster/inside/home-assistant.ts'
+import { runOn } from '../../cluster/machine.ts'
 import type { JobSite, Step } from '../../job-steps/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
-import { causeIn, runOn } from '../detached.ts'
+import { causeIn } from '../detached.ts'
 import type { Package } from '../packages.ts'
 import { FILED, PROJECT } from './compose-script.ts'
 import { dataOf } from './data.ts'
@@ -40,7 +41,7 @@ const unreadable = (label: string, why: string): AppError =>
 
 /** Undefined: no Docker runs. */
 export const list = async ({ site, ref, label }: Target): Promise<Inventory | undefined> => {
-  const { code, stdout, stderr } = await runOn(site, ref, LIST, [])
+  const { code, stdout, stderr } = await runOn(site.ssh, ref, { script: LIST })
   if (code === NO_DOCKER) return undefined
   if (code !== 0)
     throw unreadable(label, stderr.trim() ? causeIn(stderr) : 'Docker has not answered in time.')
@@ -70,7 +71,7 @@ export const listAsFiled = async (target: Target): Promise<Inventory | undefined
       .map(({ service }) => service)
       .join(' '),
   ])
-  const output = args.length > 0 ? (await runOn(site, ref, FILED, args)).stdout : ''
+  const output = args.length > 0 ? (await runOn(site.ssh, ref, { script: FILED, args })).stdout : ''
   for (const [i, members] of groups.entries())
     for (const one of members.filter(hasVersionTag)) {
       const [filed = ''] = linesAfter(output, `filed ${i + 1} ${one.service}`)
@@ -113,12 +114,10 @@ export const readProject = async (
   members: Members,
 ): Promise<Project | Unread> => {
   const ask = async (home: string): Promise<string> => {
-    const { code, stdout, stderr, timedOut } = await runOn(
-      site,
-      ref,
-      PROJECT,
-      projectArgs(members, home),
-    )
+    const { code, stdout, stderr, timedOut } = await runOn(site.ssh, ref, {
+      script: PROJECT,
+      args: projectArgs(members, home),
+    })
     if (timedOut) return 'end slow'
     if (code !== 0) throw unreadable(label, causeIn(stderr))
     return stdout
@@ -205,7 +204,9 @@ export const askRegistries = async (target: Target, inventory: Inventory): Promi
   ]
   const names = namesIn(inUse.filter((one) => !whyNotAsked(one)))
   const asked =
-    names.length > 0 ? await runOn(target.site, target.ref, ASK, names.map(questionOf)) : undefined
+    names.length > 0
+      ? await runOn(target.site.ssh, target.ref, { script: ASK, args: names.map(questionOf) })
+      : undefined
   const answers = names.map((name) => ({
     name,
     to: linesAfter(asked?.stdout ?? '', name)[0] ?? '',

@@ -1,9 +1,11 @@
 /** Gives the Compose projects of an update their old images again, and keeps their data. */
+
 import { harmless } from '../../base/sanitize.ts'
+import { runOn } from '../../cluster/machine.ts'
 import { defineRecord } from '../../job-steps/record.ts'
 import type { JobSite, Step } from '../../job-steps/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
-import { causeIn, installOnce, newRunName, runOn } from '../detached.ts'
+import { causeIn, installOnce, newRunName } from '../detached.ts'
 import { type Recreation, sourceOf } from './images.ts'
 import { list, listPatiently, type Target } from './look.ts'
 import { whyNotAsBefore } from './proof.ts'
@@ -41,7 +43,10 @@ export const whyNotOldImages = async (
     if (digest && !now.every(({ digests }) => digests.some(isKnown)))
       return `The container ${name} has got another image since the update.`
   }
-  const { code, stdout, stderr } = await runOn(target.site, target.ref, CAN_GO_BACK, argsOf(update))
+  const { code, stdout, stderr } = await runOn(target.site.ssh, target.ref, {
+    script: CAN_GO_BACK,
+    args: argsOf(update),
+  })
   if (code === 0) return undefined
   const [, refusal] = /^E: (.*)/m.exec(stdout) ?? []
   return refusal ? harmless(refusal, 400) : `Its files cannot be read (${causeIn(stderr)}).`

@@ -1,6 +1,6 @@
 /** Asks registries from inside a guest for the digest of a tag. */
 import { harmless } from '../../base/sanitize.ts'
-import { guestScript } from '../../cluster/inside/run.ts'
+import { guestScript } from '../../cluster/machine.ts'
 import { PRELUDE } from './scripts.ts'
 import type { LeftImage, Unasked } from './types.ts'
 

@@ -1,7 +1,8 @@
 /** Plans the update of an image to a newer tag, in all lines that name it. It changes nothing. */
+
 import { AppError } from '../../base/errors.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { runOn } from '../detached.ts'
+import { runOn } from '../../cluster/machine.ts'
 import { FILED_WITH } from './compose-script.ts'
 import { dataOf, mountHolding } from './data.ts'
 import { filesOf, select, type Target, withSideEffects } from './look.ts'
@@ -46,7 +47,7 @@ const listChanged = async (
 ): Promise<string[]> => {
   const services = [...new Set(members.map(({ service }) => service))].join(' ')
   const args = [`${variable}=${tag}`, wordsOf(members, ''), services]
-  const { stdout } = await runOn(site, ref, FILED_WITH, args)
+  const { stdout } = await runOn(site.ssh, ref, { script: FILED_WITH, args })
   const changed = members
     .map((one) => ({ ...one, filed: linesAfter(stdout, `filed 1 ${one.service}`)[0] ?? one.image }))
     .filter((one) => one.filed !== one.image)
@@ -124,7 +125,7 @@ export const planRetag = async (
     )
 
   const questions = olds.map((old) => questionOf(withTag(old, tag)))
-  const { stdout } = await runOn(target.site, target.ref, ASK, questions)
+  const { stdout } = await runOn(target.site.ssh, target.ref, { script: ASK, args: questions })
   // Until its file is changed, a container is chosen as if its old tag had the new image.
   const updates = olds.map((name) => {
     const [to = ''] = linesAfter(stdout, withTag(name, tag))

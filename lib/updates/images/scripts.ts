@@ -1,7 +1,7 @@
 /** The shell scripts that drive Docker and Compose in a guest. */
 import { PREFIX } from '../../cluster/inside/compose.ts'
-import { guestScript } from '../../cluster/inside/run.ts'
 import { HAS_DOCKERD } from '../../cluster/inside/script.ts'
+import { guestScript } from '../../cluster/machine.ts'
 import { detachedScript, FOLDER, UNCHANGED } from '../detached.ts'
 
 /** An exit code of sysexits.h. */

@@ -1,9 +1,9 @@
 /** Finds the lines of Compose and `.env` files that name a tag, and changes only the bytes of that tag. */
 import { harmless } from '../../base/sanitize.ts'
-import { guestScript } from '../../cluster/inside/run.ts'
+import { guestScript, runOn } from '../../cluster/machine.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
-import { causeIn, runOn } from '../detached.ts'
+import { causeIn } from '../detached.ts'
 import { linesAfter } from './projects.ts'
 import type { Image, TagEdit } from './types.ts'
 
@@ -80,7 +80,10 @@ export const findTagLines = async (
   ref: GuestRef,
   { path, from, to, files }: Wanted,
 ): Promise<TagLine[] | undefined> => {
-  const { stdout } = await runOn(site, ref, LOCATE, [path, from, ...new Set(files)])
+  const { stdout } = await runOn(site.ssh, ref, {
+    script: LOCATE,
+    args: [path, from, ...new Set(files)],
+  })
   if (!stdout.endsWith('end\n')) return undefined
   const found: TagLine[] = []
   for (const answer of linesAfter(stdout, 'line')) {
@@ -116,7 +119,9 @@ export const planEdits = async (
       .map(({ line, offset, text }) => ({ line, offset, text }))
       .sort((a, b) => a.offset - b.offset)
     const offsets = own.map(({ offset }) => offset).join(' ')
-    const after = (await runOn(site, ref, PREVIEW, [file, offsets, ...tags])).stdout.trim()
+    const after = (
+      await runOn(site.ssh, ref, { script: PREVIEW, args: [file, offsets, ...tags] })
+    ).stdout.trim()
     if (!/^\w{32}$/.test(after)) return undefined
     edits.push({ ...own[0]!, file, tags, sums: [before, after], laterLines: own.slice(1) })
   }
@@ -146,7 +151,7 @@ export const writeTags = async (
     const shift = which === 'old' ? tags[1].length - tags[0].length : 0
     const offsets = listLines(edit).map(({ offset }, i) => offset + i * shift)
     const args = [file, offsets.join(' '), ...inOrder(tags), ...inOrder(sums)]
-    const { code, stderr } = await runOn(site, ref, WRITE, args)
+    const { code, stderr } = await runOn(site.ssh, ref, { script: WRITE, args })
     if (code !== 0) refusals.set(file, causeIn(stderr).replace(/^E: |\.$/g, ''))
   }
   return refusals

@@ -1,9 +1,8 @@
 /** Lets a guest ask registries for the tags of its images, and finds the line that names each. */
 import { harmless } from '../../base/sanitize.ts'
-import { guestScript } from '../../cluster/inside/run.ts'
+import { guestScript, runOn } from '../../cluster/machine.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
-import { runOn } from '../detached.ts'
 import { linesAfter } from './projects.ts'
 import { partsOf } from './registry.ts'
 import { LINES_WITH_TAG } from './tag-file.ts'
@@ -92,7 +91,8 @@ export const readTags = async (
     const { host, path, tag } = partsOf(image)
     const output =
       refusals.get(host) ??
-      (await runOn(site, ref, TAGS, [baseOf(host), path, tag, ...files])).stdout
+      (await runOn(site.ssh, ref, { script: TAGS, args: [baseOf(host), path, tag, ...files] }))
+        .stdout
     const [status = ''] = linesAfter(output, 'status')
     if (status === '429' || status === '000') refusals.set(host, output)
     if (status !== '200') {

@@ -1,5 +1,5 @@
 /** The scripts that take a container from Debian 12 to 13, by chapter 4 of Debian's release notes. */
-import { guestScript } from '../../cluster/inside/run.ts'
+import { guestScript } from '../../cluster/machine.ts'
 import { detachedScript, UNCHANGED } from '../detached.ts'
 
 /** By package: products whose makers prescribe a procedure of their own for the next release. */

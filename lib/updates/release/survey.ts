@@ -1,10 +1,11 @@
 /** Whether a container can go to the next release of Debian, and what its owner should know first. */
+
 import { AppError } from '../../base/errors.ts'
 import { bytes, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { nodeMachine, runOn } from '../../cluster/machine.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
-import { runOn } from '../detached.ts'
 import { linesAfter } from '../images/projects.ts'
 import { requireSystem } from '../oci.ts'
 import type { Package } from '../packages.ts'
@@ -106,10 +107,16 @@ export const surveyRelease = async (
   if (ref.kind !== 'lxc') throw refuse('Jarvis upgrades only containers.')
   const settings = (await site.proxmox.guests.config(ref)).all
   requireSystem(label, settings)
-  const { why, byHand, warnings } = judgeSurvey((await runOn(site, ref, SURVEY, [])).stdout)
+  const { why, byHand, warnings } = judgeSurvey(
+    (await runOn(site.ssh, ref, { script: SURVEY })).stdout,
+  )
   // The commands come last, because an upgrade by hand also needs a guest that can start afterwards.
   if (why && !byHand) throw refuse(why)
-  const onNode = whyNotOnNode((await runOn(site, ref.node, CONTAINER_TOOL, [])).stdout.trim())
+  const onNode = whyNotOnNode(
+    (
+      await runOn(site.ssh, nodeMachine(ref.node), { script: CONTAINER_TOOL, args: [] })
+    ).stdout.trim(),
+  )
   if (onNode) throw refuse(onNode)
   if (!/(?:^|,)nesting=1/.test(settings.features ?? ''))
     throw refuse('The systemd of Debian 13 needs nesting. Switch that on under Options, Features.')

@@ -1,13 +1,14 @@
 /** Watches a guest after its update or rollback, until it works or its time is up. */
+
 import { hours, minutes, seconds, sleep } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
+import { runOn } from '../../cluster/machine.ts'
 import { isRunning } from '../../job-steps/power.ts'
 import { START } from '../../job-steps/start-containers.ts'
 import type { JobSite, Step } from '../../job-steps/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import { watchContainers } from '../container-health.ts'
-import { runOn } from '../detached.ts'
 import { findVanished, type Health, inspect, look, readRestarts, runChecks } from '../health.ts'
 import { decidingKind, type Fault, type FaultKind, faultsInside, faultsOfChecks } from './faults.ts'
 import { watchRestarts } from './unit-restarts.ts'
@@ -98,7 +99,9 @@ const startByHand = async (
     .filter((one) => one.hasPolicy === false && !one.isPassing)
     .map(({ name }) => name)
   if (names.length === 0) return true
-  const ran = await runOn(site, ref, START, names, step.signal).catch(() => undefined)
+  const ran = await runOn(site.ssh, ref, { script: START, args: names, signal: step.signal }).catch(
+    () => undefined,
+  )
   return ran?.code === 0
 }
 

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { askAgent } from '../../../lib/cluster/inside/agent.ts'
 import { lookInto } from '../../../lib/cluster/inside/look.ts'
-import { guestScript, runInside } from '../../../lib/cluster/inside/run.ts'
+import { guestScript, runOn } from '../../../lib/cluster/machine.ts'
 import { missing, suiteNeeding } from '../../support/requirements.ts'
 import { until } from '../../support/until.ts'
 
@@ -45,7 +45,7 @@ test.before.each((t) => {
     rmSync(socket)
   }
   t.run = (body, more) =>
-    runInside(t.ssh, VM, { script: guestScript('test', body), timeoutMs: 20_000, ...more })
+    runOn(t.ssh, VM, { script: guestScript('test', body), timeoutMs: 20_000, ...more })
 })
 test.after.each(async (t) => {
   await t.stop()

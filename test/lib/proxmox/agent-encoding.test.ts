@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { runInside } from '../../../lib/cluster/inside/run.ts'
+import { runOn } from '../../../lib/cluster/machine.ts'
 import { agentRun } from '../../../lib/proxmox/agent.ts'
 import { enterGuest } from '../../../lib/proxmox/enter-guest.ts'
 import { missing } from '../../support/requirements.ts'
@@ -22,7 +22,7 @@ test.after.each(async (t) => {
 test('a script with accented letters runs in a VM, and its output is readable', async (t) => {
   t.jarvis = await openTestJarvis({ ssh: true })
   for (const keyword of KEYWORDS) {
-    const ran = await runInside(t.jarvis.services.ssh, VM, {
+    const ran = await runOn(t.jarvis.services.ssh, VM, {
       script: `echo '${keyword}'`,
       ...LIMIT,
     })

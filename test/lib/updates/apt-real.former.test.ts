@@ -1,8 +1,10 @@
 /** Takes packages back with the real apt. */
+
 import { existsSync } from 'node:fs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { follow, newRunName, runOn, UNCHANGED } from '../../../lib/updates/detached.ts'
+import { nodeMachine, runOn } from '../../../lib/cluster/machine.ts'
+import { follow, newRunName, UNCHANGED } from '../../../lib/updates/detached.ts'
 import { RELEASE } from '../../../lib/updates/former/apt-scripts.ts'
 import { isSuperseded } from '../../../lib/updates/former/holds.ts'
 import { planFormerPackages, toAptArguments, toPins } from '../../../lib/updates/former/packages.ts'
@@ -17,12 +19,13 @@ test.before.each(() => {
 })
 test.after.each(() => apt.remove())
 
-const ask = async (script, args) => (await runOn(apt.site, 'pve', script, args)).stdout
+const ask = async (script, args) =>
+  (await runOn(apt.site.ssh, nodeMachine('pve'), { script, args })).stdout
 const plan = (items, only?) => planFormerPackages(ask, items, only)
 const findRefusal = (items) => plan(items).catch((error) => error.details.rule)
 const goBack = async (planned) => {
   const run = { script: RUN, name: newRunName(), args: toAptArguments(planned) }
-  return (await follow(apt.site, apt.newStep(), 'pve', run)).code
+  return (await follow(apt.site, apt.newStep(), nodeMachine('pve'), run)).code
 }
 const publish = (suite, debs) => {
   apt.publish(suite, debs)

@@ -1,7 +1,9 @@
 /** Small projects under real Compose. OTHER_COMPOSE names the program of another version, which then updates them. */
+
 import * as assert from 'uvu/assert'
+import { runOn } from '../../../lib/cluster/machine.ts'
 import { INSPECT } from '../../../lib/updates/container-health.ts'
-import { newRunName, runOn } from '../../../lib/updates/detached.ts'
+import { newRunName } from '../../../lib/updates/detached.ts'
 import { pullImages, recreate } from '../../../lib/updates/images/images.ts'
 import { readImages } from '../../../lib/updates/images/look.ts'
 import { loneStep } from '../../support/job-step.ts'
@@ -125,7 +127,7 @@ real(
     )
     assert.is(await update(), 'model p_app_1')
     assert.match(
-      (await runOn(docker.site, docker.ref, INSPECT, ['model'])).stdout,
+      (await runOn(docker.site.ssh, docker.ref, { script: INSPECT, args: ['model'] })).stdout,
       'replica=p/cpu/1',
     )
   },

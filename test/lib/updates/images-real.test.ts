@@ -1,6 +1,8 @@
 /** Image updates against real Docker, Compose and a registry. The tests build on each other. */
+
 import * as assert from 'uvu/assert'
-import { newRunName, runOn } from '../../../lib/updates/detached.ts'
+import { runOn } from '../../../lib/cluster/machine.ts'
+import { newRunName } from '../../../lib/updates/detached.ts'
 import { pullImages, recreate, removeImages } from '../../../lib/updates/images/images.ts'
 import { readImages } from '../../../lib/updates/images/look.ts'
 import { ASK } from '../../../lib/updates/images/registry.ts'
@@ -167,7 +169,7 @@ chmod +x /usr/local/sbin/docker-credential-own; echo '{ "credHelpers": { "${AT}"
 real('the way for Docker Hub sends only a HEAD for the manifest', async () => {
   const known = await docker.sh('wc -l <front.log')
   const question = `${APP} ${AT} http://${AT}/token http://${AT}/v2/app/manifests/1`
-  const { stdout } = await runOn(docker.site, docker.ref, ASK, [question])
+  const { stdout } = await runOn(docker.site.ssh, docker.ref, { script: ASK, args: [question] })
   assert.match(stdout, /app:1 sha256:[0-9a-f]{64}\n$/)
   assert.is(
     await docker.sh(`tail -n +${+known + 1} front.log`),

@@ -2,6 +2,7 @@
  * The scripts that drive a package manager, in a real shell without systemd. apk is a stand-in that
  * repeats what apk-tools 2.14.10 and 3.0.6 printed in a container.
  */
+
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,6 +10,7 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../lib/base/clock.ts'
+import { nodeMachine } from '../../../lib/cluster/machine.ts'
 import { FOLDER } from '../../../lib/updates/detached.ts'
 import { download, install, readWaiting } from '../../../lib/updates/manager.ts'
 import { describePackage } from '../../../lib/updates/packages.ts'
@@ -79,7 +81,7 @@ ${says(`(1/4) Upgrading apk-tools (2.14.10-r0 -> 2.14.10-r1)
 (3/4) Installing libstdc++ (14.2.0-r6)
 (4/4) Purging libold (1.0-r0)
 OK: 5 MiB in 6 packages`)}`)
-  assert.equal((await download(site, step, 'a', 'a')).map(describePackage), [
+  assert.equal((await download(site, step, nodeMachine('a'), 'a')).map(describePackage), [
     'apk-tools 2.14.10-r0 -> 2.14.10-r1',
     'libold 1.0-r0 (REMOVED)',
     'libstdc++ 14.2.0-r6 (new)',
@@ -91,13 +93,13 @@ test('a guest without package lists can be updated', async () => {
   const { site } = machineWith(`case "$*" in *--force-missing-repositories) exit; esac
 exec >&2
 ${says('ERROR: Not continuing due to stale/unavailable repositories. Use --force-missing-repositories to continue.', 99)}`)
-  assert.equal(await readWaiting(site, 'a', 'a'), { manager: 'apk', packages: [] })
+  assert.equal(await readWaiting(site, nodeMachine('a'), 'a'), { manager: 'apk', packages: [] })
 })
 
 test('a package that is marked as broken, or a repository that is down, is named', async () => {
   const marked = machineWith(says('1 error; 5 MiB in 6 packages', 1), 'P:flaky\nf:s\n\nP:web\n')
   assert.match(
-    await readWaiting(marked.site, 'a', 'a').catch(String),
+    await readWaiting(marked.site, nodeMachine('a'), 'a').catch(String),
     /read: ERROR: An earlier installation of flaky has failed. Run: apk fix$/,
   )
   const { site, step } = machineWith(
@@ -107,7 +109,10 @@ test('a package that is marked as broken, or a repository that is down, is named
       1,
     ),
   )
-  assert.match(await download(site, step, 'a', 'a').catch(String), /unchanged.*http:..mirror/)
+  assert.match(
+    await download(site, step, nodeMachine('a'), 'a').catch(String),
+    /unchanged.*http:..mirror/,
+  )
 })
 
 test('an unchanged database of apk proves nothing once a package was begun', async () => {
@@ -120,12 +125,21 @@ test('an unchanged database of apk proves nothing once a package was begun', asy
     [says('ERROR: Unable to lock database: Interrupted system call', 99), true, 'Unable to lock'],
   ] as const) {
     const { site, step } = machineWith(apk)
-    const failure = await install(site, step, 'a', { run: 'run', packages: [] }, async () => {})
+    const failure = await install(
+      site,
+      step,
+      nodeMachine('a'),
+      { run: 'run', packages: [] },
+      async () => {},
+    )
     assert.is(failure?.isUnchanged, isUnchanged, apk)
     assert.match(failure.text, cause)
   }
   const { site, step } = machineWith(`echo V:7.0-r0 >installed; ${says(`${begun}OK`)}`)
-  assert.is(await install(site, step, 'a', { run: 'run', packages: [] }, async () => {}), undefined)
+  assert.is(
+    await install(site, step, nodeMachine('a'), { run: 'run', packages: [] }, async () => {}),
+    undefined,
+  )
 })
 
 test.run()
