@@ -1,8 +1,8 @@
 /** Decides, before a change, which services are started and what must work afterwards. */
 import type { CheckState } from '../checks/types.ts'
+import { canJudge } from '../judge/health.ts'
+import { relatedChecks } from '../judge/related-checks.ts'
 import { serviceOf } from '../outages/evidence/target.ts'
-import { canJudge } from '../updates/health.ts'
-import { relatedChecks } from '../updates/verdict/related-checks.ts'
 import { refuse } from './run.ts'
 import { readRuns } from './services.ts'
 import type { Start, TrialInput, TrialRequest } from './types.ts'

@@ -2,7 +2,7 @@
 import { minutes, seconds, sleep } from '../base/clock.ts'
 import { harmless } from '../base/sanitize.ts'
 import { LASTS_MS } from '../cluster/inside/types.ts'
-import { look } from '../updates/health.ts'
+import { look } from '../judge/health.ts'
 import { readRuns } from './services.ts'
 import type { Expected, TrialRun } from './types.ts'
 

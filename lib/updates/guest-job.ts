@@ -10,6 +10,8 @@ import { holdsIn } from '../job-steps/holds.ts'
 import { repeatable } from '../job-steps/step.ts'
 import type { Step } from '../job-steps/types.ts'
 import { defineJob, type JobKind, type JobStep } from '../jobs/types.ts'
+import { describeHealth, readHealth } from '../judge/health.ts'
+import { DOUBTS, findBroken, kindOfFaults, PROVES_MS } from '../judge/verdict.ts'
 import { requireSameFilesLeftOut } from '../restores/overwrite.ts'
 import { confirmApplication, runUpdater } from './application/run.ts'
 import {
@@ -33,7 +35,6 @@ import {
 import { conclude, resultsOfUpdate } from './guest-result.ts'
 import { createUndo } from './guest-undo.ts'
 import { windUpUpdate } from './guest-wind-up.ts'
-import { describeHealth, readHealth } from './health.ts'
 import { pullImages, type Recreation, recreate } from './images/images.ts'
 import { download, install } from './manager.ts'
 import { restartOldCode } from './old-code.ts'
@@ -47,7 +48,6 @@ import {
   whyNotResumed,
 } from './results.ts'
 import type { UpdateServices } from './services.ts'
-import { DOUBTS, findBroken, kindOfFaults, PROVES_MS } from './verdict/verdict.ts'
 import {
   claimOf,
   nameOfWay,

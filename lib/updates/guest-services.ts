@@ -1,6 +1,6 @@
 /** The services of a guest, all of which share in a rollback of its disks. Pure. */
 import type { Inside, Owner } from '../cluster/inside/types.ts'
-import type { Health } from './health.ts'
+import type { Health } from '../judge/health.ts'
 
 /** These units listen in many guests, and are no application of the owner's. */
 const OF_THE_SYSTEM =

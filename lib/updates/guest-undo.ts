@@ -3,6 +3,7 @@ import { AppError } from '../base/errors.ts'
 import { someOf } from '../base/format.ts'
 import { guard } from '../job-steps/guard.ts'
 import type { Step } from '../job-steps/types.ts'
+import { findBroken, PROVES_MS } from '../judge/verdict.ts'
 import {
   type GuestsInput,
   type GuestUpdate,
@@ -16,7 +17,6 @@ import { recreationBy } from './images/images.ts'
 import { recreateOld } from './images/old-images.ts'
 import { ON_OLD_IMAGES } from './probation/store.ts'
 import type { UpdateServices } from './services.ts'
-import { findBroken, PROVES_MS } from './verdict/verdict.ts'
 import { claimOf, goBack } from './way-back.ts'
 
 type Undo = Record<'tryOldImages' | 'rollBack', (step: Step) => Promise<string>>

@@ -20,6 +20,8 @@ import {
   type Left,
   type WindUpContext,
 } from '../jobs/types.ts'
+import { describeHealth, type Health, readHealth } from '../judge/health.ts'
+import { findBroken } from '../judge/verdict.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { FOR_REHEARSAL } from '../proxmox/storage.ts'
 import { backUp, needsProtection } from '../restores/back-up.ts'
@@ -29,14 +31,12 @@ import type { Backup, RestorePlan } from '../restores/plan.ts'
 import { demandIsolated, isolate } from '../restores/restore.ts'
 import { planTest, startAnew } from '../restores/test-job.ts'
 import type { Window } from '../schedules/window.ts'
-import { describeHealth, type Health, readHealth } from './health.ts'
 import { sayLeftovers, sayNothingToInstall } from './leftovers.ts'
 import { keepLeftovers } from './looks.ts'
 import { download, downloadedBy, install, leftBy } from './manager.ts'
 import { countPackages, type Package } from './packages.ts'
 import { isToldBySchedule, keepResult, resultIn, resultStep, updatesTarget } from './results.ts'
 import type { UpdateServices } from './services.ts'
-import { findBroken } from './verdict/verdict.ts'
 
 /** `wanted`: only these upgrades, and what they need. */
 export type Rehearsed = {

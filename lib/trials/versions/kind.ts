@@ -4,16 +4,16 @@ import { AppError } from '../../base/errors.ts'
 import { someOf } from '../../base/format.ts'
 import { guard } from '../../job-steps/guard.ts'
 import { defineRecord } from '../../job-steps/record.ts'
+import { type Health, readHealth } from '../../judge/health.ts'
+import { findBroken } from '../../judge/verdict.ts'
 import { requireSameFilesLeftOut } from '../../restores/overwrite.ts'
 import { follow, newRunName, type Run, UNCHANGED } from '../../updates/detached.ts'
 import { addHolds, dropHolds } from '../../updates/former/holds.ts'
 import { toAptArguments } from '../../updates/former/packages.ts'
-import { type Health, readHealth } from '../../updates/health.ts'
 import { RUN as COMPOSE } from '../../updates/images/scripts.ts'
 import type { InGuest } from '../../updates/looks.ts'
 import { USUAL_HOURS } from '../../updates/probation/store.ts'
 import { RUN as APT } from '../../updates/scripts.ts'
-import { findBroken } from '../../updates/verdict/verdict.ts'
 import {
   claimOf,
   deleteSnapshots,

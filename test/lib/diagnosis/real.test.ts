@@ -8,14 +8,10 @@ import { faultOf } from '../../../lib/cluster/inside/faults.ts'
 import { createInsideMemory } from '../../../lib/cluster/inside/memory.ts'
 import { parseLook } from '../../../lib/cluster/inside/parse.ts'
 import { LOOK } from '../../../lib/cluster/inside/script.ts'
+import { listVanished, parseUnitFiles, UNIT_FILES } from '../../../lib/judge/unit-files.ts'
 import { findError } from '../../../lib/outages/errors/decisive-line.ts'
 import { examinedIn } from '../../../lib/outages/evidence/target.ts'
 import { MOUNT, MOUNT_STATE } from '../../../lib/tools/inside/mount.ts'
-import {
-  listVanished,
-  parseUnitFiles,
-  UNIT_FILES,
-} from '../../../lib/updates/verdict/unit-files.ts'
 import { noDocker, startDocker } from '../../support/real-docker.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
 import { bootSystem, noSystemd } from '../../support/systemd.ts'

@@ -2,8 +2,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { minutes } from '../../../lib/base/clock.ts'
-import { readHealth } from '../../../lib/updates/health.ts'
-import { findBroken } from '../../../lib/updates/verdict/verdict.ts'
+import { readHealth } from '../../../lib/judge/health.ts'
+import { findBroken } from '../../../lib/judge/verdict.ts'
 import { fakeClock } from '../../support/clock.ts'
 
 /** `check`: start period and interval in ns, and retries. */

@@ -2,7 +2,7 @@
 
 import * as assert from 'uvu/assert'
 import { runOn } from '../../../lib/cluster/machine.ts'
-import { INSPECT } from '../../../lib/updates/container-health.ts'
+import { INSPECT } from '../../../lib/judge/container-health.ts'
 import { newRunName } from '../../../lib/updates/detached.ts'
 import { pullImages, recreate } from '../../../lib/updates/images/images.ts'
 import { readImages } from '../../../lib/updates/images/look.ts'

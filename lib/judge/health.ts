@@ -12,9 +12,9 @@ import type { JobSite, Step } from '../job-steps/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import { INSPECT, type Inspected, withDetails } from './container-health.ts'
-import { relatedChecks } from './verdict/related-checks.ts'
-import { listVanished, parseUnitFiles, UNIT_FILES, type UnitFiles } from './verdict/unit-files.ts'
-import { parseRestarts, type Restarts, UNIT_RESTARTS } from './verdict/unit-restarts.ts'
+import { relatedChecks } from './related-checks.ts'
+import { listVanished, parseUnitFiles, UNIT_FILES, type UnitFiles } from './unit-files.ts'
+import { parseRestarts, type Restarts, UNIT_RESTARTS } from './unit-restarts.ts'
 
 /** Names of passing checks, active units and running Docker containers, and open TCP ports. */
 export type Health = {

@@ -1,10 +1,10 @@
 /** What no longer works after an update, and what each fault says about the update. Pure. */
-import { harmless, nameOf } from '../../base/sanitize.ts'
-import type { CheckState } from '../../checks/types.ts'
-import type { Inside, Owner } from '../../cluster/inside/types.ts'
-import { meaningOf } from '../../outages/reasons.ts'
-import type { Diagnosis } from '../../outages/record.ts'
-import { badMountsIn, type Health, portsIn } from '../health.ts'
+import { harmless, nameOf } from '../base/sanitize.ts'
+import type { CheckState } from '../checks/types.ts'
+import type { Inside, Owner } from '../cluster/inside/types.ts'
+import { meaningOf } from '../outages/reasons.ts'
+import type { Diagnosis } from '../outages/record.ts'
+import { badMountsIn, type Health, portsIn } from './health.ts'
 
 /** Of several faults, the kind that comes first here decides. */
 const KINDS = [

@@ -1,6 +1,6 @@
 /** A unit that systemd restarts after each crash is "active" nearly all the time. Only its counter tells. */
-import { minutes } from '../../base/clock.ts'
-import { guestScript } from '../../cluster/machine.ts'
+import { minutes } from '../base/clock.ts'
+import { guestScript } from '../cluster/machine.ts'
 
 export const UNIT_RESTARTS = guestScript(
   'updates-unit-restarts',

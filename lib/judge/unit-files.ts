@@ -2,7 +2,7 @@
  * Finds the services that an update has removed. The state of a unit does not tell: an inactive unit may wait
  * for its socket, and the init script of a removed package still makes an active unit.
  */
-import { guestScript } from '../../cluster/machine.ts'
+import { guestScript } from '../cluster/machine.ts'
 
 /** The script prints each of its arguments that is no longer a file, and then all services. */
 export const UNIT_FILES = guestScript(

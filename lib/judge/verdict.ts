@@ -1,16 +1,16 @@
 /** Watches a guest after its update or rollback, until it works or its time is up. */
 
-import { hours, minutes, seconds, sleep } from '../../base/clock.ts'
-import { AppError, toAppError } from '../../base/errors.ts'
-import { harmless, nameOf } from '../../base/sanitize.ts'
-import { runOn } from '../../cluster/machine.ts'
-import { isRunning } from '../../job-steps/power.ts'
-import { START } from '../../job-steps/start-containers.ts'
-import type { JobSite, Step } from '../../job-steps/types.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
-import { watchContainers } from '../container-health.ts'
-import { findVanished, type Health, inspect, look, readRestarts, runChecks } from '../health.ts'
+import { hours, minutes, seconds, sleep } from '../base/clock.ts'
+import { AppError, toAppError } from '../base/errors.ts'
+import { harmless, nameOf } from '../base/sanitize.ts'
+import { runOn } from '../cluster/machine.ts'
+import { isRunning } from '../job-steps/power.ts'
+import { START } from '../job-steps/start-containers.ts'
+import type { JobSite, Step } from '../job-steps/types.ts'
+import type { GuestRef } from '../proxmox/guests.ts'
+import { watchContainers } from './container-health.ts'
 import { decidingKind, type Fault, type FaultKind, faultsInside, faultsOfChecks } from './faults.ts'
+import { findVanished, type Health, inspect, look, readRestarts, runChecks } from './health.ts'
 import { watchRestarts } from './unit-restarts.ts'
 
 /** How long the guest gets, by the kind of its faults. Owners report migrations of 5 to 30 minutes. */
