@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { keyOf } from '../lib/base/keys.ts'
 import { READ_FILES } from '../lib/changes/services/scripts.ts'
 import { createSurveyor } from '../lib/changes/services/surveyor.ts'
 import { createInsideMemory } from '../lib/cluster/inside/memory.ts'
@@ -73,11 +74,11 @@ const follow = (guest: BedGuest, index: number): Followed => {
     copies,
     readPackages: async () => [],
   })
-  const listRoots = (): string[] => surveyor.listRoots(vmid)
+  const listRoots = (): string[] => surveyor.listRoots(keyOf('guest', vmid))
   const look = async (): Promise<Traffic> => {
     const before = { bytes, rows: countRows() }
     const inside = parseLook(runIn(guest, LOOK, listRoots()), Date.now())
-    memory.learn(vmid, inside)
+    memory.learn(keyOf('guest', vmid), inside)
     await surveyor.follow({ vmid, node: 'bed', kind: 'lxc' }, inside)
     return { bytes: bytes - before.bytes, rows: countRows() - before.rows }
   }

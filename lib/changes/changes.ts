@@ -16,7 +16,7 @@ import type { Ssh } from '../ssh/ssh.ts'
 import type { FileCopies } from './copies.ts'
 import { RUN_GAP_MS } from './dpkg-log.ts'
 import { createGuestPast, type GuestPast } from './guest-past.ts'
-import { createNodeRecord, type KernelReadings } from './node-record.ts'
+import { type KernelReadings, watchNodes } from './node-watch.ts'
 import { createPackageReader, nodeIn } from './package-reader.ts'
 import { createSurveyor, type FindRejection, type Surveyor } from './services/surveyor.ts'
 import type { OwnPaths, Survey } from './services/types.ts'
@@ -43,10 +43,10 @@ export type Changes = Pick<GuestPast, 'snapshotsOf' | 'startsOf'> & {
     vmid: number,
     at: number,
   ): { id: number; at: number; ageMs: number; settings: SettingChange[] }[]
-  /** What Jarvis knows of the services of a guest and of their files. */
-  surveyOf(vmid: number): Survey | undefined
-  ownPathsOf(vmid: number): OwnPaths
-  setOwnPaths(vmid: number, paths: OwnPaths): void
+  /** What Jarvis knows of the services of a machine and of their files. */
+  surveyOf(key: string): Survey | undefined
+  ownPathsOf(key: string): OwnPaths
+  setOwnPaths(key: string, paths: OwnPaths): void
   copies: FileCopies
   /** Undefined without SSH. */
   surveyor: Surveyor | undefined
@@ -107,7 +107,7 @@ export const createChanges = (options: ChangesOptions): Changes => {
     readTimes.delete(keyIn(site, object))
     unread.delete(object)
     past.forget(vmid)
-    surveyor?.forget(vmid)
+    surveyor?.forget(object)
     tryToStore(() => store.forget(keyIn(site, object)))
   }
   /** A guest that is deleted and created between two polls never vanishes from the list. */
@@ -145,10 +145,9 @@ export const createChanges = (options: ChangesOptions): Changes => {
     tryToStore(() => store.replacePackages(keyIn(site, object), since, recent))
   }
   const packages = ssh && createPackageReader({ ...options, ssh, onRead: recordPackages })
-  const readPackages = (vmid: number) => packages!.readNow(keyOf('guest', vmid))
-  const surveyor = ssh && createSurveyor({ ...options, ssh, store, readPackages })
-  const nodes = ssh && createNodeRecord({ ...options, ssh, store, readPackages: packages!.readNow })
-  const toObject = (vmid: number): string => keyIn(site, keyOf('guest', vmid))
+  const surveyor =
+    packages && createSurveyor({ ...options, ssh, store, readPackages: packages.readNow })
+  const surveyNodes = surveyor && watchNodes(surveyor, options)
 
   options.inventory.onRead((reading) => tryToStore(() => recordConfig(reading)))
   options.inventory.onRead(past.follow)
@@ -157,9 +156,9 @@ export const createChanges = (options: ChangesOptions): Changes => {
       // Advice, such as a missing backup, comes for hundreds of guests at once.
       if (severity !== 'info') packages?.readFor(target)
     }),
-    bus.on('cluster.polled', () => void nodes?.follow()),
+    bus.on('cluster.polled', () => surveyNodes?.()),
     bus.on('task.finished', ({ node, outcome }) => {
-      if (outcome === 'failed') void nodes?.follow(node)
+      if (outcome === 'failed') surveyNodes?.(node)
     }),
     bus.on('guest.vanished', ({ vmid }) => forget(vmid)),
   ]
@@ -211,9 +210,9 @@ export const createChanges = (options: ChangesOptions): Changes => {
     startsOf: past.startsOf,
     copies,
     surveyor,
-    surveyOf: (vmid) => store.surveyOf(toObject(vmid)),
-    ownPathsOf: (vmid) => store.ownPathsOf(toObject(vmid)),
-    setOwnPaths: (vmid, paths) => store.saveOwnPaths(toObject(vmid), paths),
+    surveyOf: (key) => store.surveyOf(keyIn(site, key)),
+    ownPathsOf: (key) => store.ownPathsOf(keyIn(site, key)),
+    setOwnPaths: (key, paths) => store.saveOwnPaths(keyIn(site, key), paths),
     sweep() {
       // A survey that is under way has made copies that no row names yet.
       copies.sweep(store.listContents(), clock.now() - days(1))

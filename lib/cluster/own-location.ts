@@ -44,7 +44,7 @@ export const createSelf = (options: Options): Self & { lookAgain(): void } => {
   const disagrees = () => told !== undefined && found !== undefined && found.key !== told
   const findByContainer = (): OwnLocation | undefined => {
     for (const [vmid] of inventory.all())
-      if (runsContainer(insideOf?.(vmid), container))
+      if (runsContainer(insideOf?.(keyOf('guest', vmid)), container))
         return { key: keyOf('guest', vmid), by: 'container' }
     return undefined
   }

@@ -169,7 +169,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const watches = sites.map((site) => createWatch(db, site))
   for (const [id, incident] of active())
     watchOf(incident.object)?.tracked.set(id, trackedOf(incident, clock.monotonic()))
-  for (const watch of watches) watch.examine?.((vmid) => listReported(watch, vmid))
+  for (const watch of watches) watch.examine?.((key) => listReported(watch, key))
   recorder.endAll(({ object }) => !watchOf(object), { is: 'moot', why: 'its site was removed' })
   let readProtected = (): readonly string[] => []
   /** Read at most once for each poll, because that builds the dependency graph. */

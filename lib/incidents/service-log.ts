@@ -1,6 +1,6 @@
 /** The error of the service that an incident is about. */
 
-import { parseKey } from '../base/keys.ts'
+import { keyOf } from '../base/keys.ts'
 import { type SiteId, splitKey } from '../base/sites.ts'
 import type { Insides } from '../cluster/inside/types.ts'
 import { findError } from '../outages/errors/decisive-line.ts'
@@ -16,7 +16,7 @@ export const readServiceError = (sites: Sites, problem: Problem | undefined): re
   if (!problem) return []
   const { site, key } = splitKey(problem.object)
   const other = problem.outage?.diagnoses[0]?.errorIn
-  const inside = sites.find(site)?.insides?.of(other?.vmid ?? Number(parseKey(key).ref))
+  const inside = sites.find(site)?.insides?.of(other ? keyOf('guest', other.vmid) : key)
   const service = examinedIn(inside, other?.service ?? failedServiceOf(problem))
   return findError(service, inside, problem.outage?.passedAt)?.lines ?? []
 }

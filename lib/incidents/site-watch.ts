@@ -109,10 +109,10 @@ export const readingsOf = (watch: Watch): Omit<Scene, 'now' | 'thresholds' | 'ow
 })
 
 /** The services of a guest that have an incident of their own, and so have to prove their recovery. */
-export const listReported = (watch: Watch, vmid: number): Owner[] =>
+export const listReported = (watch: Watch, key: string): Owner[] =>
   [...watch.tracked.values()]
     .map(({ problem }) => problem)
-    .filter(({ object }) => object === keyIn(watch.id, keyOf('guest', vmid)))
+    .filter(({ object }) => object === keyIn(watch.id, key))
     .flatMap((problem) => failedServiceOf(identityOf(problem)) ?? [])
 
 /** Long enough for a service that restarts; the new reading still arrives before the problem counts. */

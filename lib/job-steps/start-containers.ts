@@ -1,6 +1,7 @@
 /** Starts the Docker containers that ran before a rollback, also those without a restart policy. */
 import { minutes, seconds, sleep } from '../base/clock.ts'
 import { someOf } from '../base/format.ts'
+import { keyOf } from '../base/keys.ts'
 import { isMissed } from '../cluster/inside/faults.ts'
 import { parseLook } from '../cluster/inside/parse.ts'
 import { LOOK } from '../cluster/inside/script.ts'
@@ -28,7 +29,7 @@ export const listWantedContainers = (
   vmid: Vmid,
   earlier: readonly string[] = [],
 ): string[] =>
-  (site.insideOf(vmid)?.containers ?? [])
+  (site.insideOf(keyOf('guest', vmid))?.containers ?? [])
     .filter(
       (one) =>
         one.state === 'running' ||

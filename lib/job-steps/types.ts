@@ -40,15 +40,15 @@ export type JobSite = {
   /** A person has muted the guest, its node or one of its checks. A maintenance window is no mute. */
   isMuted(guest: Pick<GuestRef, 'node' | 'vmid'>): boolean
   /** Replaces what incidents know of its inside. Never rejects. */
-  lookAgain(vmid: Vmid): Promise<void>
+  lookAgain(key: string): Promise<void>
   /** The last look into it, unless that is too old. */
-  insideOf(vmid: Vmid): Inside | undefined
+  insideOf(key: string): Inside | undefined
   /** By the last look into it; undefined without one. */
   hasDocker(vmid: Vmid): boolean | undefined
   /** Proxmox has made the container from an OCI image. */
   isOci(vmid: Vmid): boolean
   /** Those that the looks of the last week have seen. */
-  connectionsOf(vmid: Vmid): readonly Connection[]
+  connectionsOf(key: string): readonly Connection[]
   fileSystemsOf(vmid: Vmid): readonly FileSystem[] | undefined
   /** How often guests ask their registries for newer images. 0: only for an update. */
   imageHours: number

@@ -1,7 +1,7 @@
 /** Services of several guests or hosts that work, and cannot be reached, are one problem. Pure. */
 
 import { minutes } from '../base/clock.ts'
-import { isKeyOf } from '../base/keys.ts'
+import { isKeyOf, keyOf } from '../base/keys.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { CheckState } from '../checks/types.ts'
 import { diagnosisOf } from '../outages/evidence/collect.ts'
@@ -36,7 +36,7 @@ const isSilentAndUnseen = (problem: Problem, scene: Scene): boolean =>
   listDiagnoses(problem).every(({ reason }) => reason === 'unseen') &&
   isKeyOf('guest', problem.object) &&
   scene.whyUnseen?.(vmidOf(problem)) !== undefined &&
-  scene.obstacleOf?.(vmidOf(problem)) !== 'no-answer'
+  scene.obstacleOf?.(keyOf('guest', vmidOf(problem))) !== 'no-answer'
 
 /** Where Jarvis cannot look inside, only the coincidence tells of a common cause. */
 const fellSilentWithOthers = (problem: Problem, all: readonly Problem[], scene: Scene): boolean =>

@@ -64,7 +64,7 @@ export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
     const vmid = Number(parseKey(object).ref)
     const own = service ? listChecksOf(vmid, service, scene) : []
     // A check that has recovered since the look knows more than that look.
-    const lookedAt = scene.inside?.(vmid)?.at ?? 0
+    const lookedAt = scene.inside?.(keyOf('guest', vmid))?.at ?? 0
     const isBlind = own.every(
       ({ status, last, since }) => status === 'up' && last?.code === 'ok' && since <= lookedAt,
     )

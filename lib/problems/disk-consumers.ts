@@ -1,7 +1,7 @@
 /** A full disk names what takes most of it. Pure. */
 import { posix } from 'node:path'
 import { bytes } from '../base/format.ts'
-import { parseKey } from '../base/keys.ts'
+import { keyOf, parseKey } from '../base/keys.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import type { Problem } from './problems.ts'
 import { storageKey } from './scene.ts'
@@ -17,7 +17,7 @@ const planSearch = (problem: Problem, { snapshot, inside }: Scene): Search | und
   const { kind, object, detail, cause, severity } = problem
   if (kind === 'guest.disk' || kind === 'guest.filesystem') {
     const state = findGuest(snapshot, Number(parseKey(object).ref))
-    const seen = state && inside?.(state.vmid)
+    const seen = state && inside?.(keyOf('guest', state.vmid))
     if (!state || !seen || seen.isFromAgent) return undefined
     const guest = { node: state.node, vmid: state.vmid, kind: state.kind }
     const mount = detail ?? '/'

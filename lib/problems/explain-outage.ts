@@ -7,6 +7,7 @@ import { harmless, nameOf } from '../base/sanitize.ts'
 import { refIn } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
 import { isMovable } from '../checks/move.ts'
+import { machineKey } from '../cluster/machine.ts'
 import { guestName } from '../cluster/state/find-guest.ts'
 import type { GuestState } from '../cluster/state/types.ts'
 import { isStore, listStartedSince } from '../outages/diagnosis/needs.ts'
@@ -165,7 +166,8 @@ const isBeingExamined = (
   scene: Scene,
 ): boolean => {
   // The incident of the frozen file systems is about to explain it.
-  if (scene.obstacleOf?.(guest.vmid) === 'frozen') return scene.now - state.since < 2 * EXAMINED_MS
+  if (scene.obstacleOf?.(machineKey(guest)) === 'frozen')
+    return scene.now - state.since < 2 * EXAMINED_MS
   if (!scene.examinationOf || scene.whyUnseen?.(guest.vmid) !== undefined) return false
   const samples = scene.examinationOf(state.check.name)?.samples.length ?? 0
   const isOpen =

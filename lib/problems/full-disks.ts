@@ -65,7 +65,7 @@ const fileSystem = (object: string, { mount, bytes, inodes }: FileSystem): Disk 
 const ofGuest = (guest: GuestState, scene: Scene): Disk[] => {
   const object = guestKey(guest)
   if (guest.condition !== 'running' || !seesGuest(scene, object)) return []
-  const inside = (scene.inside?.(guest.vmid)?.fileSystems ?? [])
+  const inside = (scene.inside?.(guestKey(guest))?.fileSystems ?? [])
     .map((one) => fileSystem(object, one))
     .filter(({ subject }) => guest.kind === 'qemu' || subject !== diskSubject(object, '/'))
     .sort((a, b) => (shareOf(b.use) ?? 0) - (shareOf(a.use) ?? 0))

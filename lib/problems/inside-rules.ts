@@ -32,7 +32,7 @@ export const insideRule = (
   find: (scene) =>
     scene.snapshot.guests.flatMap((guest) => {
       // The job judges the guest itself, and rolls back what it has broken.
-      const inside = scene.isWorkedOn?.(guest.vmid) ? undefined : scene.inside?.(guest.vmid)
+      const inside = scene.isWorkedOn?.(guest.vmid) ? undefined : scene.inside?.(guestKey(guest))
       return (inside ? judge(inside, guest, scene) : []).map(
         (one): Finding => ({
           object: guestKey(guest),
@@ -48,7 +48,7 @@ export const insideRule = (
     if (!guest || !scene.inside) return true
     if (scene.isWorkedOn?.(guest.vmid)) return false
     if (guest.condition === 'stopped') return !outlastsStop
-    const inside = scene.inside(guest.vmid)
+    const inside = scene.inside(guestKey(guest))
     if (inside?.isFromAgent && !(inside.fileSystems && parts.includes('fileSystems'))) return false
     return inside !== undefined && !parts.some((part) => inside.incomplete?.includes(part))
   },

@@ -53,7 +53,9 @@ const groupsOf = (node: NodeState, pool: string, problems: Problem[], scene: Sce
       if (volume)
         return cause === 'pool-full' && own.some(({ storage }) => storage === volume.storage)
       if (!isFull || bindMounts.length === 0 || cause === 'inodes') return false
-      const seen = scene.inside?.(guest.vmid)?.fileSystems?.find(({ mount }) => mount === detail)
+      const seen = scene
+        .inside?.(guestKey(guest))
+        ?.fileSystems?.find(({ mount }) => mount === detail)
       return (
         sharesRoom(seen?.bytes, rooms) ||
         bindMounts.every((path) => `${path}/`.startsWith(`/${pool}/`))

@@ -4,6 +4,7 @@ import { AppError, toAppError } from '../base/errors.ts'
 import { bytes, percent, someOf } from '../base/format.ts'
 import { harmless } from '../base/sanitize.ts'
 import { keyIn, textIn } from '../base/sites.ts'
+import { machineKey } from '../cluster/machine.ts'
 import type { Use } from '../cluster/state/types.ts'
 import { guard, requireApproval } from '../job-steps/guard.ts'
 import type { ApprovedGuest } from '../job-steps/guest-mark.ts'
@@ -169,7 +170,7 @@ const verify = async (
     await sleep(site.clock, seconds(3), step.signal)
     after = await readUse(site, disk)
   }
-  if (disk.guest) await site.lookAgain(disk.guest.vmid)
+  if (disk.guest) await site.lookAgain(machineKey(disk.guest))
   if (failures.length > 0)
     throw new AppError('failed', `Not everything could be freed. ${failures.slice(0, 3).join(' ')}`)
   if (spared.length > 0)

@@ -1,5 +1,7 @@
 /** Decides, before a change, which services are started and what must work afterwards. */
+
 import type { CheckState } from '../checks/types.ts'
+import { machineKey } from '../cluster/machine.ts'
 import { canJudge } from '../judge/health.ts'
 import { relatedChecks } from '../judge/related-checks.ts'
 import { serviceOf } from '../outages/evidence/target.ts'
@@ -50,7 +52,7 @@ export const planStarts = async (
 
   const listPorts = (name: string): number[] | undefined => {
     if (checks.some((one) => serviceOf(one)?.name === name)) return undefined
-    const server = site.insideOf(guest.ref.vmid)?.servers?.find((one) => one.name === name)
+    const server = site.insideOf(machineKey(guest.ref))?.servers?.find((one) => one.name === name)
     return (server?.ports ?? []).filter((port) => port < FIRST_RANDOM_PORT)
   }
   return {

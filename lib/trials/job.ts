@@ -2,6 +2,7 @@
 
 import { AppError, toAppError } from '../base/errors.ts'
 import { refIn } from '../base/sites.ts'
+import { machineKey } from '../cluster/machine.ts'
 import { requireApproval } from '../job-steps/guard.ts'
 import { eventsSince, readTasks } from '../job-steps/guest-mark.ts'
 import { guestKey, holdsIn } from '../job-steps/holds.ts'
@@ -110,7 +111,7 @@ const goBack: Work = async (run, input) => {
 const conclude: Work = async (run, input) => {
   const { step, site, guest } = run
   const verdict = recall<Verdict>(step, CHECK, 'verdict')
-  await site.lookAgain(guest.ref.vmid)
+  await site.lookAgain(machineKey(guest.ref))
   const unchanged = recall<string>(step, CHANGE, 'fault')
   if (unchanged) throw new AppError('failed', unchanged)
   if (!verdict?.hasHelped) {

@@ -1,4 +1,5 @@
 /** What a service has logged with a change that did not help. After the return, its log ends with the former error again. */
+import { machineKey } from '../cluster/machine.ts'
 import { once } from '../job-steps/step.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import { findError } from '../outages/errors/decisive-line.ts'
@@ -14,8 +15,8 @@ export const keepNewError = (
   since: number,
 ): Promise<string[]> =>
   once(step, NAME, async () => {
-    await site.lookAgain(guest.ref.vmid)
-    const inside = site.insideOf(guest.ref.vmid)
+    await site.lookAgain(machineKey(guest.ref))
+    const inside = site.insideOf(machineKey(guest.ref))
     return services.flatMap((service) => {
       const examined = examinedIn(inside, service)
       if (!examined) return []

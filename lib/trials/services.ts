@@ -2,7 +2,7 @@
 import { PREFIX } from '../cluster/inside/compose.ts'
 import { HAS_OPENRC } from '../cluster/inside/script.ts'
 import type { Owner } from '../cluster/inside/types.ts'
-import { guestScript } from '../cluster/machine.ts'
+import { guestScript, machineKey } from '../cluster/machine.ts'
 import { PRELUDE, runScript } from './run.ts'
 import type { InGuest, Start, TrialRun } from './types.ts'
 
@@ -143,7 +143,9 @@ export const readRuns = async (at: InGuest, owners: readonly Owner[]): Promise<S
 
 /** The roots of a container begin with its Compose files, which its `.env` follows. */
 export const listComposeFiles = ({ site, guest }: InGuest, name: string): string[] => {
-  const known = site.changes.surveyOf(guest.ref.vmid)?.services.find((one) => one.name === name)
+  const known = site.changes
+    .surveyOf(machineKey(guest.ref))
+    ?.services.find((one) => one.name === name)
   const paths = known?.kind === 'container' ? known.roots.map(({ path }) => path) : []
   const end = paths.findIndex((path) => path.endsWith('/.env'))
   return paths.slice(0, Math.max(0, end)).filter((path) => /\.ya?ml$/.test(path))

@@ -3,6 +3,7 @@
 import { hours } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
+import { keyOf } from '../base/keys.ts'
 import { textIn } from '../base/sites.ts'
 import { rebootGuest } from '../job-steps/destroy.ts'
 import { guard } from '../job-steps/guard.ts'
@@ -225,7 +226,7 @@ const stepsOf = (
   }
 
   const finish = async (step: Step): Promise<string> => {
-    if (notes(step).way) await site().lookAgain(vmid)
+    if (notes(step).way) await site().lookAgain(keyOf('guest', vmid))
     services.work.end(step.job, vmid)
     const { outcome, text } = await conclude(services, { site: site(), step, input, guest })
     keepResult(services, step, { vmid, outcome, text, packages: notes(step).packages })

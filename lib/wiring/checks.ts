@@ -1,10 +1,11 @@
 import type { OnStop } from '../base/cleanup.ts'
-import { isKeyOf, parseKey } from '../base/keys.ts'
+import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
 import { parseRef } from '../base/sites.ts'
 import { type Checks, createChecks } from '../checks/checks.ts'
 import { runCheck } from '../checks/run/run.ts'
 import type { Check, CheckState, GuestSighting } from '../checks/types.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'
+import { machineKey } from '../cluster/machine.ts'
 import {
   ailingIn,
   isSameService,
@@ -40,7 +41,7 @@ const sightingOf = (needs: Needs<'sites'>, check: Check, checks: Checks): GuestS
   if (!site) return {}
   const name = site.cluster.guest(vmid)?.name
   const macs = site.inventory.of(vmid)?.macs
-  const inside = site.insides?.of(vmid)
+  const inside = site.insides?.of(keyOf('guest', vmid))
   const owner = inside && ownerOfPort(check, inside)
   const isProxied = inside && !owner && check.type === 'http'
   return {
@@ -66,7 +67,7 @@ export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
     const address = last?.address ?? check.host
     for (const guest of site.cluster.snapshot().guests)
       if (guest.vmid === vmid || (address && site.guestAddresses.of(guest.vmid) === address))
-        void site.insides?.look(guest.vmid)
+        void site.insides?.look(machineKey(guest))
     // A mount or a bridge of its node may be the cause, and their regular readings are minutes apart.
     const node = site.cluster.guest(vmid ?? 0)?.node
     if (!node) return
@@ -84,7 +85,7 @@ export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
     onNew({ check, owner }) {
       const { site, vmid = 0 } = locate(needs, check) ?? {}
       void site?.guestAddresses.watch()
-      if (!owner) void site?.insides?.look(vmid)
+      if (!owner) void site?.insides?.look(keyOf('guest', vmid))
     },
     onChange() {
       cancel ??= clock.after(COLLECT_MS, () => {

@@ -64,22 +64,22 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
     hasRole: (role) => tokenFor(place, role) !== undefined,
     forgetUpdates: (vmid) => sites.of(id).guestUpdates?.forget(vmid),
     imageHours: place.poll?.imageHours ?? config.poll.imageHours,
-    lookAgain: async (vmid) => insides?.look(vmid),
-    insideOf: (vmid) => insides?.of(vmid),
+    lookAgain: async (key) => insides?.look(key),
+    insideOf: (key) => insides?.of(key),
     isOci: (vmid) => inventory.of(vmid)?.isOci === true,
     hasDocker(vmid) {
-      const inside = insides?.of(vmid)
+      const inside = insides?.of(keyOf('guest', vmid))
       if (!inside || inside.isFromAgent || inside.incomplete?.includes('containers'))
         return undefined
       return inside.containers !== undefined
     },
-    connectionsOf: (vmid) => insides?.connectionsOf(vmid) ?? [],
-    fileSystemsOf: (vmid) => insides?.of(vmid)?.fileSystems,
+    connectionsOf: (key) => insides?.connectionsOf(key) ?? [],
+    fileSystemsOf: (vmid) => insides?.of(keyOf('guest', vmid))?.fileSystems,
     runsIn: (vmid) => needs.safety.protectionIn(id)?.runsIn.includes(keyOf('guest', vmid)) === true,
     mayRunIn(vmid) {
       const { self, machines } = needs
       const isPlaced = Boolean(self.found() || self.told() || config.safety.runsOutside)
-      return mayHoldJarvis(insides?.of(vmid), machines.ownContainer, isPlaced)
+      return mayHoldJarvis(insides?.of(keyOf('guest', vmid)), machines.ownContainer, isPlaced)
     },
     addressOf: guestAddresses.of,
     allChecks: () => checks.list().filter((one) => !one.isPaused && !one.isOfEarlierGuest),

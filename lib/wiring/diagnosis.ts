@@ -75,13 +75,13 @@ export const openDiagnosis = (
           target === keyIn(id, keyOf('guest', vmid)) && at >= from && at <= until,
       ),
     hasFallenSilent(vmid) {
-      const { isConnected = false, stillMs = 0 } = insides.stillnessOf(vmid) ?? {}
-      return (isConnected || insides.hasAnswered(vmid)) && stillMs > 0
+      const { isConnected = false, stillMs = 0 } = insides.stillnessOf(keyOf('guest', vmid)) ?? {}
+      return (isConnected || insides.hasAnswered(keyOf('guest', vmid))) && stillMs > 0
     },
     obstacleOf: insides.obstacleOf,
     stillnessOf: insides.stillnessOf,
     whyUnseen(vmid) {
-      const obstacle = insides.obstacleOf(vmid)
+      const obstacle = insides.obstacleOf(keyOf('guest', vmid))
       return obstacle && `Jarvis cannot look into the guest, because ${OBSTACLES[obstacle]}`
     },
   }

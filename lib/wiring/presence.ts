@@ -3,7 +3,7 @@ import { seconds } from '../base/clock.ts'
 import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
 import { keyIn, splitKey } from '../base/sites.ts'
 import { ACTIVITY, type Activity, parseActivity } from '../cluster/inside/activity.ts'
-import { runOn } from '../cluster/machine.ts'
+import { machineKey, runOn } from '../cluster/machine.ts'
 import { createAnnouncements } from '../outages/presence/announcements.ts'
 import { createPresence, type Presence } from '../outages/presence/presence.ts'
 import { sshOfSite } from '../sites/site-ssh.ts'
@@ -35,7 +35,7 @@ export const openPresence = (
   const readActivity = async (object: string): Promise<Activity | undefined> => {
     const { id, guest, insides } = findRunning(object) ?? {}
     if (!guest || !insides) return undefined
-    const obstacle = insides.obstacleOf(guest.vmid)
+    const obstacle = insides.obstacleOf(machineKey(guest))
     if (obstacle && obstacle !== 'no-answer') return undefined
     const result = await runOn(sshOfSite(ssh, id), guest, {
       script: ACTIVITY,
@@ -45,7 +45,7 @@ export const openPresence = (
     }).catch(() => undefined)
     if (result?.code === 0) return parseActivity(result.stdout, clock.now())
     // An upgrade can make a guest too slow to answer.
-    const look = insides.of(guest.vmid)
+    const look = insides.of(machineKey(guest))
     return look?.examined?.isInstalling ? { installingSince: look.at, terminals: [] } : undefined
   }
 

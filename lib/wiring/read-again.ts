@@ -1,4 +1,4 @@
-import { parseKey } from '../base/keys.ts'
+import { keyOf, parseKey } from '../base/keys.ts'
 import { splitKey } from '../base/sites.ts'
 import type { Incident } from '../incidents/store.ts'
 import { topicOf } from '../problems/registry.ts'
@@ -28,7 +28,7 @@ export const readAgain = async (
     for (const { name } of backupServers.list()) readings.push(backupServers.find(name).refresh())
   else readings.push(site.cluster.readNow(topic, of.kind === 'node' ? of.ref : undefined))
   if (of.kind === 'guest' && site.insides && (topic === 'inside' || topic === 'checks'))
-    readings.push(site.insides.look(Number(of.ref)))
+    readings.push(site.insides.look(keyOf('guest', of.ref)))
   await Promise.allSettled(readings)
   // Checks collect their changes before they have the rules run.
   site.cluster.lookAgain()

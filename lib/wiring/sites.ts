@@ -1,5 +1,6 @@
 import type { OnStop } from '../base/cleanup.ts'
 import { minutes } from '../base/clock.ts'
+import { keyOf } from '../base/keys.ts'
 import { openKnownSecrets } from '../base/mask/mask.ts'
 import { DEFAULT_SITE, keyIn, keysOf, parseRef, type SiteId, unknownSite } from '../base/sites.ts'
 import { createChanges } from '../changes/changes.ts'
@@ -163,7 +164,8 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
       : undefined
   onStop(() => insides?.close())
   const canEnter = (vmid: number): boolean =>
-    insides?.of(vmid) !== undefined && insides.obstacleOf(vmid) === undefined
+    insides?.of(keyOf('guest', vmid)) !== undefined &&
+    insides.obstacleOf(keyOf('guest', vmid)) === undefined
   const isOci = (vmid: number): boolean => inventory.of(vmid)?.isOci === true
   const guestUpdates = hasSsh ? createGuestUpdates({ ...known, ssh, canEnter, isOci }) : undefined
   const self = createSelf({

@@ -9,6 +9,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { asLines, type IncidentCard, inFull, plainText } from '../../lib/chat/lookups/saying.ts'
 import { personBehind } from '../../lib/chat/questions.ts'
 import type { PageLink } from '../../lib/chat/text.ts'
+import { machineKey } from '../../lib/cluster/machine.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import { quoteError, readServiceError } from '../../lib/incidents/service-log.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
@@ -59,7 +60,7 @@ const listLinks = (app: BeforeChat, incident: Incident, { scope }: Requester): P
   const isRunning = guest?.condition === 'running'
   if (guest) {
     const ref = guestRef(guest)
-    const survey = app.sites.find(guest.site)?.changes.surveyOf(guest.vmid)
+    const survey = app.sites.find(guest.site)?.changes.surveyOf(machineKey(guest))
     if (isRunning && look !== 'log') add('Log', paths.guestLog(ref))
     if (isRunning && survey && scope === 'admin')
       add('Edit a file', linkEditor(ref, survey, outage))

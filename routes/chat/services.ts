@@ -1,4 +1,5 @@
 /** The checks, Docker containers and units that a message can name. */
+import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { normalise } from '../../lib/chat/intents/names.ts'
 import type { Service } from '../../lib/chat/lookups/saying.ts'
@@ -10,7 +11,7 @@ import type { RouteServices } from '../context.ts'
 type App = Pick<RouteServices, 'checks' | 'sites' | 'cluster'>
 
 export const insideOf = ({ sites }: Pick<App, 'sites'>, { site, vmid }: GuestState) =>
-  sites.find(site)?.insides?.of(vmid)
+  sites.find(site)?.insides?.of(keyOf('guest', vmid))
 
 const ownersIn = (app: App, guest: GuestState): Owner[] => {
   const { containers = [], units = [], stoppedUnits = [] } = insideOf(app, guest) ?? {}

@@ -4,6 +4,7 @@ import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { idOf } from '../../lib/checks/define.ts'
 import { type Proposal, proposalsFor } from '../../lib/checks/proposals.ts'
+import { machineKey } from '../../lib/cluster/machine.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import { type CheckPage, checkPage, checkPageJson, checkText } from '../../views/checks/check.ts'
 import { serviceList } from '../../views/checks/list.ts'
@@ -35,7 +36,7 @@ export const proposalsOf = (
   among: readonly GuestState[] = app.cluster.snapshot().guests,
 ): Proposal[] => {
   const guests = among.flatMap((guest) => {
-    const inside = app.sites.find(guest.site)?.insides?.of(guest.vmid)
+    const inside = app.sites.find(guest.site)?.insides?.of(machineKey(guest))
     const address = inside && addressOf(app, guest)
     const sites = app.sites.find(guest.site)?.virtualHosts?.of(guest.vmid)
     return inside && address

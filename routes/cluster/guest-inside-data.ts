@@ -4,6 +4,7 @@ import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { downUnitsOf, missingMountsOf } from '../../lib/cluster/inside/faults.ts'
 import { OBSTACLES } from '../../lib/cluster/inside/obstacles.ts'
+import { machineKey } from '../../lib/cluster/machine.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import type { InsideView } from '../../views/cluster/guest-inside.ts'
 import type { RouteServices } from '../context.ts'
@@ -19,15 +20,15 @@ export const insideOf = async (
   const { insides, hasSsh } = sites.of(guest.site)
   const ref = guestRef(guest)
   const changedAt = tools.last(keyOf('guest', ref))?.endedAt ?? 0
-  const last = insides?.of(guest.vmid)
+  const last = insides?.of(machineKey(guest))
   if (insides && last && last.at < changedAt)
     await new Promise<void>((resolve) => {
       const cancel = clock.after(PATIENCE_MS, resolve)
-      void insides.look(guest.vmid).then(cancel).then(resolve)
+      void insides.look(machineKey(guest)).then(cancel).then(resolve)
     })
   const source = insides ? 'on' : hasSsh ? 'off' : 'no SSH'
-  const look = insides?.of(guest.vmid)
-  const code = insides?.obstacleOf(guest.vmid)
+  const look = insides?.of(machineKey(guest))
+  const code = insides?.obstacleOf(machineKey(guest))
   return {
     guest,
     source,

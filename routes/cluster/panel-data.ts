@@ -109,7 +109,8 @@ export const extraOf = (
     isEnvironment: ({ tags }) => tags.includes(OWN_TAG),
     isCopy: copiesIn(app),
     addressOf: ({ site, vmid }) => app.sites.find(site)?.guestAddresses.of(vmid),
-    fileSystemsOf: ({ site, vmid }) => app.sites.find(site)?.insides?.of(vmid)?.fileSystems,
+    fileSystemsOf: ({ site, vmid }) =>
+      app.sites.find(site)?.insides?.of(keyOf('guest', vmid))?.fileSystems,
     updatesOf: ({ site, vmid }) => app.sites.find(site)?.guestUpdates?.of(vmid),
     softwareOf(node) {
       const updates = cluster.probes.node('updates', node)

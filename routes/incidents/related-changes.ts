@@ -5,6 +5,7 @@ import { splitKey } from '../../lib/base/sites.ts'
 import type { Changes } from '../../lib/changes/changes.ts'
 import { nodeIn } from '../../lib/changes/package-reader.ts'
 import type { Change } from '../../lib/changes/types.ts'
+import { machineKey } from '../../lib/cluster/machine.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { isStrong, type Suspect } from '../../lib/outages/record.ts'
@@ -71,6 +72,6 @@ export const isNearby = (
 ): boolean => {
   if (guest && change.object !== incident.object) return false
   const isJudged =
-    change.kind !== 'configuration' && guest && incident.outage && known.surveyOf(guest.vmid)
+    change.kind !== 'configuration' && guest && incident.outage && known.surveyOf(machineKey(guest))
   return !isJudged && change.latest > began - SHORTLY_MS
 }

@@ -10,6 +10,7 @@ import { readDifference } from '../../lib/changes/difference.ts'
 import { isFileOf } from '../../lib/changes/services/compare.ts'
 import { isSharedPath } from '../../lib/changes/services/parse.ts'
 import type { Survey } from '../../lib/changes/services/types.ts'
+import { machineKey } from '../../lib/cluster/machine.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import type { Outage } from '../../lib/outages/record.ts'
 import { findBlamedFile } from '../../lib/outages/suspects/blamed-file.ts'
@@ -53,8 +54,7 @@ export const withDifferences = (
   })
   const { site, key } = splitKey(object)
   const vmid = parseKey(object).ref
-  const survey =
-    isKeyOf('guest', key) && sites.find(site)?.changes.surveyOf(Number(parseKey(key).ref))
+  const survey = isKeyOf('guest', key) && sites.find(site)?.changes.surveyOf(key)
   return {
     ...list,
     changes,
@@ -66,8 +66,8 @@ export const withDifferences = (
 
 const readWatched = ({ sites }: AppContext, { site, vmid }: GuestState): WatchedFiles => {
   const { changes } = sites.of(site)
-  const { services = [], files = {} } = changes.surveyOf(vmid) ?? {}
-  const { added, excluded } = changes.ownPathsOf(vmid)
+  const { services = [], files = {} } = changes.surveyOf(keyOf('guest', vmid)) ?? {}
+  const { added, excluded } = changes.ownPathsOf(keyOf('guest', vmid))
   return {
     keepsCopies: changes.copies.isOn(),
     added: [...added],
@@ -153,7 +153,7 @@ export const setWatchedFiles = route(
   ({ c, params, body, done }, app) => {
     const guest = guestIn(app.cluster.snapshot(), params.vmid)
     const { changes, insides } = app.sites.of(guest.site)
-    const was = changes.ownPathsOf(guest.vmid)
+    const was = changes.ownPathsOf(machineKey(guest))
     const added = body.added === undefined ? was.added : parsePaths(body.added)
     const excluded = body.excluded === undefined ? was.excluded : parsePaths(body.excluded)
     const shared = added.find(isSharedPath)
@@ -163,13 +163,16 @@ export const setWatchedFiles = route(
         `${shared} belongs to the whole system or its logins, so Jarvis does not follow it.`,
       )
     const describe = (): string =>
-      JSON.stringify({ copies: changes.copies.isOn(), paths: changes.ownPathsOf(guest.vmid) })
+      JSON.stringify({
+        copies: changes.copies.isOn(),
+        paths: changes.ownPathsOf(machineKey(guest)),
+      })
     const before = describe()
-    changes.setOwnPaths(guest.vmid, { added, excluded })
+    changes.setOwnPaths(machineKey(guest), { added, excluded })
     if (body.copies) changes.copies.setOn(body.copies === 'keep')
     const target = keyOf('guest', guestRef(guest))
     changed(c, app, { key: `watched files of ${target}`, before, after: describe(), target })
-    void insides?.look(guest.vmid)
+    void insides?.look(machineKey(guest))
     return done(paths.guestFiles(guestRef(guest)), { json: () => readWatched(app, guest) })
   },
 )

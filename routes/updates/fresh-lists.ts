@@ -1,5 +1,6 @@
 /** Refreshes the package lists of VMs before their update is planned, so that its card names the packages. */
 import { hours, isWithin, seconds } from '../../lib/base/clock.ts'
+import { keyOf } from '../../lib/base/keys.ts'
 import type { Requester } from '../../lib/tools/action-store.ts'
 import type { AppContext } from '../context.ts'
 
@@ -20,7 +21,7 @@ export const refreshListsOfVms = async (
   const site = app.sites.all.find(({ name }) => name === cluster) ?? app.sites.home
   const isStale = (vmid: number): boolean => {
     const { at = 0 } = app.clusterJobs.looks.of({ site: site.id, vmid }, 'packages') ?? {}
-    const isSeen = site.insides?.of(vmid)?.isFromAgent !== true
+    const isSeen = site.insides?.of(keyOf('guest', vmid))?.isFromAgent !== true
     return (
       site.cluster.guest(vmid)?.kind === 'qemu' &&
       isSeen &&

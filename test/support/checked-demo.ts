@@ -52,7 +52,7 @@ export const openCheckedDemo = async ({
 
   stage.backupServers.start()
   checks.start()
-  await Promise.all(stage.world.guests.map(({ vmid }) => sites.home.insides.look(vmid)))
+  await Promise.all(stage.world.guests.map(({ vmid }) => sites.home.insides.look(`guest/${vmid}`)))
   const proposed = proposalsOf(stage).map((one) => definitionFor(one, checks.attempt))
   checks.add(
     (await Promise.all(proposed)).map((definition) => ({ definition })),

@@ -25,7 +25,7 @@ export const openChecked = async (
   const { checks, world, sites, incidents } = stage
   const add = async (name, vmid, port, more = {}) => {
     const http = `http://${world.guest(vmid).net.ip}:${port}/`
-    await sites.home.insides.look(vmid)
+    await sites.home.insides.look(`guest/${vmid}`)
     checks.add([{ definition: checkShape.parse({ name, http, guest: vmid, ...more }) }], 'alice')
     await checks.runNow(name)
   }

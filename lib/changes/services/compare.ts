@@ -1,4 +1,4 @@
-/** Turns two surveys of a guest into changes, each of which can be taken back alone. Pure. */
+/** Turns two surveys of a machine into changes, each of which can be taken back alone. Pure. */
 
 import { seconds } from '../../base/clock.ts'
 import { isBelow } from '../../base/sanitize.ts'
@@ -206,6 +206,11 @@ export const compareSurveys = (comparison: Comparison): NewChange[] => {
   for (const is of comparison.now.services) {
     const was = comparison.before?.services.find(({ name }) => name === is.name)
     if (was) changes.push(...compareService(was, is, comparison))
+  }
+  const { kernel, bootedAt } = comparison.now
+  if (bootedAt && comparison.before && comparison.before.kernel !== kernel) {
+    const items = [{ name: 'kernel', before: comparison.before.kernel, after: kernel }]
+    changes.push({ kind: 'version', earliest: bootedAt, latest: bootedAt, items })
   }
   return changes.sort((a, b) => a.latest - b.latest)
 }

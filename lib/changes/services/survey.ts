@@ -1,6 +1,7 @@
-/** Takes one survey of a guest: finds the files of its services, lists them, and reads those that differ. */
+/** Takes one survey of a machine: finds the files of its services, lists them, and reads those that differ. */
 
 import { createHash } from 'node:crypto'
+import { isKeyOf } from '../../base/keys.ts'
 import { isBelow } from '../../base/sanitize.ts'
 import { MOST_LISTED } from '../../cluster/inside/file-script.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
@@ -22,12 +23,25 @@ const OF_THE_GUEST = [
   '/etc/nftables.conf',
   '/etc/docker/daemon.json',
 ]
+const OF_THE_NODE = [
+  '/etc/network/interfaces',
+  '/etc/network/interfaces.d',
+  '/etc/systemd/network',
+  '/etc/hosts',
+  '/etc/resolv.conf',
+  '/etc/fstab',
+  '/etc/default/grub',
+  '/etc/kernel/cmdline',
+  '/etc/modules',
+  '/etc/modprobe.d',
+]
 /** A change of these logs only leads to a survey. */
 const PACKAGE_LOGS = ['/var/log/dpkg.log', '/var/log/apk.log']
 const NEVER_COPIED = /\/g?shadow-?$|\.(?:key|p12|pfx)$|\/id_\w+$/
 
 /** `run` returns the output of a script, and throws unless the script has run to its end. */
 export type Surveying = {
+  key: string
   run(script: string, args: readonly string[]): Promise<string>
   now(): number
   copies: FileCopies
@@ -35,10 +49,10 @@ export type Surveying = {
   before: Survey | undefined
 }
 
-export const listRoots = (services: readonly ServiceState[], { added }: OwnPaths): Root[] => [
-  ...[...OF_THE_GUEST, ...PACKAGE_LOGS, ...added].map((path): Root => ({ scope: 'whole', path })),
-  ...services.flatMap(({ roots }) => roots),
-]
+export const listRoots = (key: string, services: readonly ServiceState[], own: OwnPaths): Root[] =>
+  [...(isKeyOf('node', key) ? OF_THE_NODE : OF_THE_GUEST), ...PACKAGE_LOGS, ...own.added]
+    .map((path): Root => ({ scope: 'whole', path }))
+    .concat(services.flatMap(({ roots }) => roots))
 
 /** A service must be able to enter each folder above its files. Those of the system are left out. */
 const listParents = ({ path }: Root): string[] =>
@@ -49,8 +63,12 @@ const listParents = ({ path }: Root): string[] =>
     )
 
 /** Returns the arguments with which a look or a listing finds the files and runs of these services. */
-export const toArguments = (services: readonly ServiceState[], own: OwnPaths): string[] => [
-  ...new Set(listRoots(services, own).map(({ scope, path }) => `${scope}:${path}`)),
+export const toArguments = (
+  key: string,
+  services: readonly ServiceState[],
+  own: OwnPaths,
+): string[] => [
+  ...new Set(listRoots(key, services, own).map(({ scope, path }) => `${scope}:${path}`)),
   ...new Set(
     services.flatMap(({ roots }) => roots.flatMap(listParents)).map((path) => `mode:${path}`),
   ),
@@ -125,7 +143,7 @@ const readAll = async (
   if (batch.size > 0) await readBatch(batch, wanted, surveying)
 }
 
-export const readContents = async (
+const readContents = async (
   files: ReadonlyMap<string, ListedFile>,
   surveying: Surveying,
 ): Promise<void> => {
@@ -155,12 +173,27 @@ export type Surveyed = {
   named: NamedFile[]
 }
 
+export const surveyFiles = async (
+  services: ServiceState[],
+  surveying: Surveying,
+): Promise<Surveyed> => {
+  const { key, run, now, own } = surveying
+  const askedAt = now()
+  const listing = await run(LIST_FILES, toArguments(key, services, own))
+  // What a slow listing has left out would count as deleted.
+  if (/^cut$/m.test(listing)) throw new Error('the files were not listed in time')
+  const { files, digest } = parseListing(listing, askedAt)
+  applyLimits(files, services, own)
+  await readContents(files, surveying)
+  return { services, listed: files, digest, named: [] }
+}
+
 export const takeSurvey = async (
   asked: readonly Owner[],
   mentions: readonly Mention[],
   surveying: Surveying,
 ): Promise<Surveyed> => {
-  const { run, now, own } = surveying
+  const { run, now } = surveying
   const askedAt = now()
   const found = await run(FIND_FILES, [
     ...asked.map(({ kind, name }) => `${kind}:${name}`),
@@ -174,12 +207,5 @@ export const takeSurvey = async (
   )
   for (const { path, service } of named)
     services.find(({ name }) => name === service)?.roots.push({ scope: 'whole', path })
-  const listedAt = now()
-  const listing = await run(LIST_FILES, toArguments(services, own))
-  // What a slow listing has left out would count as deleted.
-  if (/^cut$/m.test(listing)) throw new Error('the files were not listed in time')
-  const { files, digest } = parseListing(listing, listedAt)
-  applyLimits(files, services, own)
-  await readContents(files, surveying)
-  return { services, listed: files, digest, named }
+  return { ...(await surveyFiles(services, surveying)), named }
 }

@@ -1,4 +1,4 @@
-/** Surveys a guest when its look shows a difference, and notes when a service has proved its state. */
+/** Surveys a machine when its look shows a difference, and notes when a service has proved its state. */
 
 import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
@@ -7,9 +7,7 @@ import type { Log } from '../../base/log.ts'
 import { isBelow } from '../../base/sanitize.ts'
 import { keyIn, type SiteId } from '../../base/sites.ts'
 import type { Inside } from '../../cluster/inside/types.ts'
-import { runOn } from '../../cluster/machine.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
-import type { Vmid } from '../../proxmox/types.ts'
+import { hasEnded, type Machine, machineKey, nodeMachine, runOn } from '../../cluster/machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import type { FileCopies } from '../copies.ts'
 import type { ChangeStore } from '../store.ts'
@@ -17,24 +15,34 @@ import type { Change, Span } from '../types.ts'
 import { compareSurveys, isFileOf } from './compare.ts'
 import { listMentions } from './named-files.ts'
 import { listPasswords, maskPasswords } from './passwords.ts'
-import { listRoots, type Surveying, takeSurvey, toArguments } from './survey.ts'
-import type { OwnPaths, Rejection, ServiceState, Survey } from './types.ts'
+import {
+  listRoots,
+  type Surveyed,
+  type Surveying,
+  surveyFiles,
+  takeSurvey,
+  toArguments,
+} from './survey.ts'
+import type { Rejection, ServiceState, Survey } from './types.ts'
 
 /** `isOutdated`: the service has started again, and that start is not judged yet. */
 type Rejecting = { name: string; rejection: Rejection; loadedAt: number; isOutdated: boolean }
 
+/** Each `key` is that of a machine. */
 export type Surveyor = {
-  listRejecting(vmid: Vmid): readonly Rejecting[]
+  listRejecting(key: string): readonly Rejecting[]
   /** Tells whether a service that rejected a file has started again, and is too young to be judged at `at`. */
-  awaitsProof(vmid: Vmid, at: number): boolean
+  awaitsProof(key: string, at: number): boolean
   /** The arguments with which a look takes the digest of the files. */
-  listRoots(vmid: Vmid): string[]
+  listRoots(key: string): string[]
   /** Never rejects. */
-  follow(guest: GuestRef, inside: Inside): Promise<void>
+  follow(machine: Machine, inside: Inside): Promise<void>
+  /** Surveys a node, which has no looks. `bootedAt` is in ms. Never rejects. */
+  followNode(node: string, kernel: string, bootedAt: number): Promise<void>
   /** Masks the passwords of the copied files in the logs of a look. */
-  maskLogs(vmid: Vmid, inside: Inside): void
-  mask(vmid: Vmid, text: string): string
-  forget(vmid: Vmid): void
+  maskLogs(key: string, inside: Inside): void
+  mask(key: string, text: string): string
+  forget(key: string): void
 }
 
 /** Judges the last start of a service that runs. `now` is in ms. */
@@ -55,8 +63,8 @@ export type SurveyorOptions = {
   ssh: Pick<Ssh, 'exec'>
   store: ChangeStore
   copies: FileCopies
-  /** Reads and stores the package log of a guest, and returns its runs. */
-  readPackages(vmid: Vmid): Promise<readonly Span[]>
+  /** Reads and stores the package log of a machine, and returns its runs. */
+  readPackages(key: string): Promise<readonly Span[]>
 }
 
 /** A service has proved its files once it has worked for this long after loading them. */
@@ -103,24 +111,24 @@ const isWorking = ({ name }: ServiceState, { servers, examined }: Inside): boole
   servers?.some((one) => one.name === name && !one.goneAt) === true &&
   !examined?.services.some((one) => one.name === name)
 
-const isFollowedIn = (survey: Survey | undefined, own: OwnPaths, path: string): boolean =>
+const isFollowedIn = (key: string, survey: Survey | undefined, path: string): boolean =>
   survey !== undefined &&
-  isFileOf({ roots: listRoots(survey.services, own) }, path) &&
-  !own.excluded.some((one) => isBelow(path, one)) &&
+  isFileOf({ roots: listRoots(key, survey.services, survey.own) }, path) &&
+  !survey.own.excluded.some((one) => isBelow(path, one)) &&
   !survey.services.some((one) => one.isCut && isFileOf(one, path))
 
 export const createSurveyor = (options: SurveyorOptions): Surveyor => {
   const { clock, ssh, store, copies, findRejection } = options
-  const followed = new Map<Vmid, Followed>()
-  const toObject = (vmid: Vmid): string => keyIn(options.site, keyOf('guest', vmid))
+  const followed = new Map<string, Followed>()
+  const toObject = (key: string): string => keyIn(options.site, key)
   /** The consent to copies and the paths of the owner lead to a survey too. */
-  const extendDigest = (vmid: Vmid, digest = ''): string =>
-    JSON.stringify([digest, copies.isOn(), store.ownPathsOf(toObject(vmid))])
+  const extendDigest = (key: string, digest = ''): string =>
+    JSON.stringify([digest, copies.isOn(), store.ownPathsOf(toObject(key))])
 
-  const remember = (vmid: Vmid, survey: Survey | undefined): Followed => {
+  const remember = (key: string, survey: Survey | undefined): Followed => {
     const { digest = '', runs = '', at = 0, services = [] } = survey ?? {}
-    const roots = survey ? toArguments(services, survey.own) : []
-    followed.set(vmid, {
+    const roots = survey ? toArguments(key, services, survey.own) : []
+    followed.set(key, {
       digest,
       runs,
       roots,
@@ -128,100 +136,109 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
       rejecting: listRejecting(services),
       sameAt: at,
     })
-    return followed.get(vmid)!
+    return followed.get(key)!
   }
-  const recall = (vmid: Vmid): Followed =>
-    followed.get(vmid) ?? remember(vmid, store.surveyOf(toObject(vmid)))
+  const recall = (key: string): Followed =>
+    followed.get(key) ?? remember(key, store.surveyOf(toObject(key)))
 
-  const runIn =
-    (guest: GuestRef) =>
-    async (script: string, args: readonly string[]): Promise<string> => {
-      const { stdout } = await runOn(ssh, guest, {
-        script,
-        args,
-        timeoutMs: LIMIT_MS,
-        maxBytes: MOST_BYTES,
-      })
-      if (!/(?:^|\n)end\n$/.test(stdout)) throw new Error('a script has not ended')
+  const prepare = (machine: Machine): Surveying => ({
+    key: machineKey(machine),
+    now: () => clock.now(),
+    copies,
+    own: store.ownPathsOf(toObject(machineKey(machine))),
+    before: store.surveyOf(toObject(machineKey(machine))),
+    async run(script, args) {
+      const call = { script, args, timeoutMs: LIMIT_MS, maxBytes: MOST_BYTES }
+      const { stdout } = await runOn(ssh, machine, call)
+      if (!hasEnded(stdout)) throw new Error('a script has not ended')
       return stdout
-    }
+    },
+  })
 
-  const survey = async (guest: GuestRef, inside: Inside): Promise<void> => {
-    const { vmid } = guest
-    const [before, own] = [store.surveyOf(toObject(vmid)), store.ownPathsOf(toObject(vmid))]
-    const asked = (inside.servers ?? []).slice(0, MOST_SERVICES)
-    const { services, listed, digest, named } = await takeSurvey(asked, listMentions(inside), {
-      run: runIn(guest),
-      now: () => clock.now(),
-      copies,
-      own,
-      before,
-    })
-    const now: Survey = {
-      at: clock.now(),
-      digest: extendDigest(vmid, digest[0]),
-      runs: describeRuns(digest.slice(1), inside),
-      own,
-      services,
-      files: Object.fromEntries([...listed].map(([path, { file }]) => [path, file])),
-    }
-    // What came before the first sight of a service that works is no suspect.
-    for (const service of services.filter((one) => isWorking(one, inside)))
-      service.provedAt ??= service.loadedAt
+  /** Stores a survey with its differences to the one before. `seen` is what its files do not tell. */
+  const record = async (
+    { key, before, own }: Surveying,
+    { services, listed, digest, named }: Surveyed,
+    seen: Pick<Survey, 'runs' | 'kernel' | 'bootedAt'>,
+  ): Promise<Followed> => {
+    const files = Object.fromEntries([...listed].map(([path, { file }]) => [path, file]))
+    const at = clock.now()
+    const now: Survey = { at, digest: extendDigest(key, digest[0]), own, services, files, ...seen }
     const changes = compareSurveys({
       before,
       now,
       listed,
       named,
-      since: recall(vmid).sameAt,
-      packageRuns: await options.readPackages(vmid),
-      wasFollowed: (path) => isFollowedIn(before, before?.own ?? own, path),
-      isFollowed: (path) => isFollowedIn(now, own, path),
+      since: recall(key).sameAt,
+      packageRuns: await options.readPackages(key),
+      wasFollowed: (path) => isFollowedIn(key, before, path),
+      isFollowed: (path) => isFollowedIn(key, now, path),
     })
-    store.saveSurvey(toObject(vmid), now, changes)
-    const state = remember(vmid, now)
-    if (inside.examined) state.restsSince = now.at
+    store.saveSurvey(toObject(key), now, changes)
+    return remember(key, now)
   }
 
-  const prove = async (guest: GuestRef, inside: Inside): Promise<void> => {
-    const { vmid } = guest
-    const known = store.surveyOf(toObject(vmid))
+  const survey = async (machine: Machine, inside: Inside): Promise<void> => {
+    const surveying = prepare(machine)
+    const asked = (inside.servers ?? []).slice(0, MOST_SERVICES)
+    const found = await takeSurvey(asked, listMentions(inside), surveying)
+    // What came before the first sight of a service that works is no suspect.
+    for (const service of found.services.filter((one) => isWorking(one, inside)))
+      service.provedAt ??= service.loadedAt
+    const runs = describeRuns(found.digest.slice(1), inside)
+    const state = await record(surveying, found, { runs })
+    if (inside.examined) state.restsSince = state.sameAt
+  }
+
+  const surveyNode = async (node: string, kernel: string, bootedAt: number): Promise<void> => {
+    const [surveying, at] = [prepare(nodeMachine(node)), clock.now()]
+    const { key, before } = surveying
+    const found = await surveyFiles([], surveying)
+    if (extendDigest(key, found.digest[0]) === before?.digest && kernel === before.kernel)
+      recall(key).sameAt = at
+    else await record(surveying, found, { runs: '', kernel, bootedAt })
+  }
+
+  const noteFailure = (key: string, error: unknown): void => {
+    Object.assign(followed.get(key) ?? {}, { hasFailed: true, restsSince: clock.now() })
+    options.log.debug('changes: a machine was not surveyed', { key, reason: messageOf(error) })
+  }
+
+  const prove = async (machine: Machine, inside: Inside): Promise<void> => {
+    const { key, run, before: known } = prepare(machine)
     const due = (known?.services ?? [])
       .filter((one) => isUnproved(one) && isWorking(one, inside))
       .filter(({ loadedAt = 0 }) => inside.at - loadedAt >= PROVES_MS)
     if (!known || due.length === 0) return
-    const changes = store.of(toObject(vmid))
-    const run = runIn(guest)
+    const changes = store.of(toObject(key))
     for (const service of due) {
       const now = clock.now()
       service.rejection = await findRejection({ service, survey: known, changes, copies, run, now })
       if (!service.rejection) service.provedAt = service.loadedAt
     }
-    store.saveSurvey(toObject(vmid), known, [])
-    recall(vmid).hasUnproved = known.services.some(isUnproved)
-    recall(vmid).rejecting = listRejecting(known.services)
+    store.saveSurvey(toObject(key), known, [])
+    recall(key).hasUnproved = known.services.some(isUnproved)
+    recall(key).rejecting = listRejecting(known.services)
   }
 
-  const follow = async (guest: GuestRef, inside: Inside): Promise<void> => {
-    const state = recall(guest.vmid)
+  const follow = async (machine: Machine, inside: Inside): Promise<void> => {
+    const state = recall(machineKey(machine))
     const [digest, ...starts] = inside.fileDigest ?? []
-    const hasSameFiles = extendDigest(guest.vmid, digest) === state.digest
+    const hasSameFiles = extendDigest(machineKey(machine), digest) === state.digest
     if (hasSameFiles && describeRuns(starts, inside) === state.runs) state.sameAt = inside.at
     else if (
       (hasSameFiles || state.hasFailed) &&
       isWithin(state.restsSince ?? 0, REST_MS, clock.now())
     )
       return
-    else await survey(guest, inside)
-    if (recall(guest.vmid).hasUnproved) await prove(guest, inside)
+    else await survey(machine, inside)
+    if (recall(machineKey(machine)).hasUnproved) await prove(machine, inside)
   }
 
   /** A typo may have hit the name of a password, so former versions count too. */
-  const readPasswords = (vmid: Vmid): string[] => {
-    const present = Object.entries(store.surveyOf(toObject(vmid))?.files ?? {})
-    const former = store
-      .of(toObject(vmid))
-      .flatMap((one) => (one.kind === 'files' ? one.items : []))
+  const readPasswords = (key: string): string[] => {
+    const present = Object.entries(store.surveyOf(toObject(key))?.files ?? {})
+    const former = store.of(toObject(key)).flatMap((one) => (one.kind === 'files' ? one.items : []))
     const paths = new Map(present.map(([path, { id }]) => [id, path]))
     for (const { path, before } of former) paths.set(before?.id, path)
     return [...paths].flatMap(([id, path]) =>
@@ -229,30 +246,26 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
     )
   }
 
-  const mask = (vmid: Vmid, text: string): string => {
-    const state = recall(vmid)
-    state.passwords ??= readPasswords(vmid)
+  const mask = (key: string, text: string): string => {
+    const state = recall(key)
+    state.passwords ??= readPasswords(key)
     return maskPasswords(text, state.passwords)
   }
 
   return {
     mask,
-    maskLogs(vmid, { examined }) {
+    maskLogs(key, { examined }) {
       for (const line of examined?.services.flatMap(({ log }) => log) ?? [])
-        line.text = mask(vmid, line.text)
+        line.text = mask(key, line.text)
     },
-    listRejecting: (vmid) => recall(vmid).rejecting,
-    awaitsProof: (vmid, at) =>
-      recall(vmid).rejecting.some(({ loadedAt }) => at - loadedAt < PROVES_MS),
-    listRoots: (vmid) => recall(vmid).roots,
-    follow: (guest, inside) =>
-      follow(guest, inside).catch((error: unknown) => {
-        Object.assign(followed.get(guest.vmid) ?? {}, { hasFailed: true, restsSince: clock.now() })
-        options.log.debug('changes: a guest was not surveyed', {
-          vmid: guest.vmid,
-          reason: messageOf(error),
-        })
-      }),
-    forget: (vmid) => void followed.delete(vmid),
+    listRejecting: (key) => recall(key).rejecting,
+    awaitsProof: (key, at) =>
+      recall(key).rejecting.some(({ loadedAt }) => at - loadedAt < PROVES_MS),
+    listRoots: (key) => recall(key).roots,
+    follow: (machine, inside) =>
+      follow(machine, inside).catch((error) => noteFailure(machineKey(machine), error)),
+    followNode: (node, kernel, bootedAt) =>
+      surveyNode(node, kernel, bootedAt).catch((error) => noteFailure(keyOf('node', node), error)),
+    forget: (key) => void followed.delete(key),
   }
 }

@@ -1,4 +1,4 @@
-/** What Jarvis knows of the services of one guest. Times in ms since 1970. */
+/** What Jarvis knows of the services of one machine. Times in ms since 1970. */
 import type { Owner } from '../../cluster/inside/types.ts'
 import type { FileVersion } from '../types.ts'
 
@@ -42,8 +42,9 @@ export type Survey = {
   /** The digest of the files, and the runs of the services, as the look shows them. */
   digest: string
   runs: string
-  /** Only the survey of a node has it. */
+  /** Only the survey of a node has its kernel and the time of its boot. */
   kernel?: string | undefined
+  bootedAt?: number
   own: OwnPaths
   services: ServiceState[]
   files: Record<string, KnownFile>

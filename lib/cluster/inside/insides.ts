@@ -3,7 +3,7 @@
 import { type Clock, hours, isWithin, minutes } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Bus } from '../../base/event-bus.ts'
-import { parseKey } from '../../base/keys.ts'
+import { keyOf } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
 import { type SiteId, splitKey } from '../../base/sites.ts'
 import type { Db } from '../../db/db.ts'
@@ -12,7 +12,8 @@ import type { Proxmox } from '../../proxmox/client.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
-import { findGuest } from '../state/find-guest.ts'
+import { machineKey } from '../machine.ts'
+import { findGuestByKey } from '../state/find-guest.ts'
 import type { ClusterSnapshot, GuestState } from '../state/types.ts'
 import { askAgent, hasReplied, readSigns } from './agent.ts'
 import { parseAgentLook } from './agent-look.ts'
@@ -42,10 +43,10 @@ export type InsidesOptions = {
   /** It follows the files of each guest. `follow` never rejects. */
   surveyor?:
     | {
-        listRoots(vmid: Vmid): string[]
+        listRoots(key: string): string[]
         follow(guest: GuestRef, inside: Inside): Promise<void>
-        awaitsProof(vmid: Vmid, at: number): boolean
-        maskLogs(vmid: Vmid, inside: Inside): void
+        awaitsProof(key: string, at: number): boolean
+        maskLogs(key: string, inside: Inside): void
       }
     | undefined
   /** After a look on request. The next poll judges the others. */
@@ -142,34 +143,35 @@ const findGoneUnits = (before: Inside | undefined, now: Inside): Inside['lastAct
 
 export const createInsides = (options: InsidesOptions): Insides & { close(): void } => {
   const { clock, log, ssh, source, snapshot, everyMs } = options
-  const entries = new Map<Vmid, Entry>()
-  const running = new Map<Vmid, { node: string; done: Promise<void> }>()
+  const entries = new Map<string, Entry>()
+  const running = new Map<string, { node: string; done: Promise<void> }>()
   const closing = new AbortController()
   /** The Docker containers that were seen running. They outlast a restart of their guest. */
-  const ran = new Map<Vmid, Set<string | undefined>>()
+  const ran = new Map<string, Set<string | undefined>>()
   const memory = createInsideMemory(options.db, options.site)
-  const sources: ((vmid: Vmid) => readonly Owner[])[] = []
-  const suspectsIn = (vmid: Vmid): Owner[] => sources.flatMap((list) => list(vmid))
+  const sources: ((key: string) => readonly Owner[])[] = []
+  const suspectsIn = (key: string): Owner[] => sources.flatMap((list) => list(key))
 
-  const entryOf = ({ vmid, node, uptime = 0 }: GuestState): Entry => {
-    if (!entries.has(vmid)) entries.set(vmid, { node, uptime, failures: 0 })
-    return entries.get(vmid)!
+  const entryOf = (key: string, { node, uptime = 0 }: GuestState): Entry => {
+    if (!entries.has(key)) entries.set(key, { node, uptime, failures: 0 })
+    return entries.get(key)!
   }
-  const runScript = async (ref: GuestRef, entry: Entry, at: number) => {
+  const takeLook = async (ref: GuestRef, entry: Entry, at: number) => {
     if (ref.kind === 'qemu' && !(await source.status(ref)).agent) return 'no-agent'
     if (options.isWindows(ref.vmid) || entry.obstacle === 'windows') {
       const system = await findSystem(ssh, ref, closing.signal)
       if (system !== 'cannot-run') return system
     }
+    const key = machineKey(ref)
     // A slow guest may manage the look only without them.
     const isSlow = entry.obstacle === 'no-answer'
     const listAiling = (inside: Inside | undefined): Owner[] => [
       ...listFailing(inside, ref.kind),
       ...(inside?.frozen ?? []),
-      ...(inside ? listDoubtful(inside, memory.serversOf(ref.vmid)) : []),
+      ...(inside ? listDoubtful(inside, memory.serversOf(key)) : []),
     ]
     const listSuspects = (inside: Inside | undefined): Owner[] =>
-      isSlow ? [] : orderSuspects(suspectsIn(ref.vmid), listAiling(inside))
+      isSlow ? [] : orderSuspects(suspectsIn(key), listAiling(inside))
     const suspects = listSuspects(entry.last)
     // The second poll then finds the result, so that a look leaves three lines in the journal of a VM.
     const firstPollMs = Math.max((entry.tookMs ?? 0) / 2, FIRST_POLL_MS)
@@ -182,7 +184,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
         closing.signal,
         owners,
         firstPollMs,
-        options.surveyor?.listRoots(ref.vmid),
+        options.surveyor?.listRoots(key),
       )
       if (typeof found !== 'string') entry.tookMs = clock.now() - began
       return found
@@ -198,7 +200,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
   }
   const read = async ({ vmid, node, kind }: GuestState, entry: Entry, at: number) => {
     const ref = { vmid, node, kind }
-    const found: Inside | Obstacle = await runScript(ref, entry, at)
+    const found: Inside | Obstacle = await takeLook(ref, entry, at)
     const signs = found === 'agent-silent' ? await readSigns(ssh, ref, closing.signal) : undefined
     entry.stillness = followSigns(entry.stillness, signs, at)
     entry.obstacle = typeof found === 'string' ? found : undefined
@@ -210,25 +212,26 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     if (!reply || !hasReplied(reply)) throw new Error(found)
     return parseAgentLook(reply.is === 'answer' ? reply.value : undefined, at)
   }
-  const markWhatRan = (vmid: Vmid, { containers, at }: Inside): void => {
+  const markWhatRan = (key: string, { containers, at }: Inside): void => {
     if (!containers) return
     // Jarvis may have lost power together with the guest.
     const wasJustCutOff = ({ end }: GuestContainer): boolean =>
       end?.wasCutOff === true && at - (end.at ?? 0) < hours(1)
-    for (const one of containers) one.wasRunning = ran.get(vmid)?.has(one.id) || wasJustCutOff(one)
+    for (const one of containers) one.wasRunning = ran.get(key)?.has(one.id) || wasJustCutOff(one)
     const known = containers.filter((one) => one.state === 'running' || one.wasRunning)
-    ran.set(vmid, new Set(known.map(({ id }) => id)))
+    ran.set(key, new Set(known.map(({ id }) => id)))
   }
   const update = async (guest: GuestState): Promise<void> => {
-    const entry = entryOf(guest)
+    const key = machineKey(guest)
+    const entry = entryOf(key, guest)
     const at = clock.now()
     let isSoon = entry.uptime < BOOT_S
     try {
       const inside = await read(guest, entry, at)
       inside.tookMs = clock.now() - at
-      markWhatRan(guest.vmid, inside)
+      markWhatRan(key, inside)
       inside.lastActiveAt = findGoneUnits(entry.last, inside)
-      memory.learn(guest.vmid, inside)
+      memory.learn(key, inside)
       markQuietFailures(inside, entry.last)
       // A second look confirms what is new before it counts as a problem.
       isSoon ||= failuresIn(inside) !== failuresIn(entry.last)
@@ -237,8 +240,8 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
       // Only the first alert of an outage must wait for what has changed.
       if (!inside.examined) entry.last = inside
       if (inside.fileDigest) await options.surveyor?.follow(guest, inside)
-      options.surveyor?.maskLogs(guest.vmid, inside)
-      isSoon ||= options.surveyor?.awaitsProof(guest.vmid, at) === true
+      options.surveyor?.maskLogs(key, inside)
+      isSoon ||= options.surveyor?.awaitsProof(key, at) === true
       Object.assign(entry, { last: inside, failures: 0 })
     } catch (error) {
       isSoon ||= entry.obstacle === 'frozen' || entry.stillness?.isConnected === true
@@ -250,19 +253,19 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
   }
   const start = (guest: GuestState): Promise<void> => {
     const done = update(guest).then(() => {
-      running.delete(guest.vmid)
+      running.delete(machineKey(guest))
       startDue(guest.node)
     })
-    running.set(guest.vmid, { node: guest.node, done })
+    running.set(machineKey(guest), { node: guest.node, done })
     return done
   }
   const isDue = (guest: GuestState): boolean => {
-    if (!canBeAsked(guest) || running.has(guest.vmid)) return false
-    const tried = entries.get(guest.vmid)?.tried
+    if (!canBeAsked(guest) || running.has(machineKey(guest))) return false
+    const tried = entries.get(machineKey(guest))?.tried
     if (tried) return !isWithin(tried.at, tried.pauseMs, clock.now())
     return (guest.uptime ?? 0) >= FIRST_LOOK_S
   }
-  const failuresOf = ({ vmid }: GuestState): number => entries.get(vmid)?.failures ?? 0
+  const failuresOf = (guest: GuestState): number => entries.get(machineKey(guest))?.failures ?? 0
   /** Guests that did not answer last time come last, and take only a node that is idle. */
   const startDue = (only?: string): void => {
     if (closing.signal.aborted) return
@@ -279,21 +282,21 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     }
   }
   const forgetEndedRuns = (): void => {
-    for (const [vmid, entry] of entries) {
-      const guest = findGuest(snapshot(), vmid)
+    for (const [key, entry] of entries) {
+      const guest = findGuestByKey(snapshot(), key)
       const uptime = guest?.uptime ?? entry.uptime
       const isSameRun =
         guest?.node === entry.node &&
         guest.condition !== 'stopped' &&
         uptime >= entry.uptime - UPTIME_JITTER_S
       if (isSameRun) entry.uptime = uptime
-      else entries.delete(vmid)
+      else entries.delete(key)
     }
   }
-  const look = async (vmid: Vmid): Promise<void> => {
-    const guest = findGuest(snapshot(), vmid)
+  const look = async (key: string): Promise<void> => {
+    const guest = findGuestByKey(snapshot(), key)
     if (closing.signal.aborted || !canBeAsked(guest)) return
-    await (running.get(vmid)?.done ?? start(guest))
+    await (running.get(key)?.done ?? start(guest))
     if (!closing.signal.aborted) options.onRead()
   }
   const stopListening = [
@@ -302,29 +305,28 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
       startDue()
     }),
     options.bus.on('guest.vanished', ({ vmid }) => {
-      ran.delete(vmid)
-      memory.forget(vmid)
+      ran.delete(keyOf('guest', vmid))
+      memory.forget(keyOf('guest', vmid))
     }),
     options.actions.on('action.finished', ({ tool, target }) => {
       const { site, key } = splitKey(target)
       if (site !== options.site || !CHANGES_INSIDE.test(tool)) return
-      const vmid = Number(parseKey(key).ref)
       // A look that is under way may have begun before the change.
-      const before = running.get(vmid)?.done
-      void (before ? before.then(() => look(vmid)) : look(vmid))
+      const before = running.get(key)?.done
+      void (before ? before.then(() => look(key)) : look(key))
     }),
   ]
 
   return {
-    of(vmid) {
-      const last = entries.get(vmid)?.last
-      const isRunning = findGuest(snapshot(), vmid)?.condition === 'running'
+    of(key) {
+      const last = entries.get(key)?.last
+      const isRunning = findGuestByKey(snapshot(), key)?.condition === 'running'
       return last && isRunning && isWithin(last.at, 3 * everyMs, clock.now()) ? last : undefined
     },
-    obstacleOf: (vmid) => entries.get(vmid)?.obstacle,
-    stillnessOf: (vmid) => entries.get(vmid)?.stillness,
+    obstacleOf: (key) => entries.get(key)?.obstacle,
+    stillnessOf: (key) => entries.get(key)?.stillness,
     connectionsOf: memory.connectionsOf,
-    hasAnswered: (vmid) => entries.get(vmid)?.last !== undefined,
+    hasAnswered: (key) => entries.get(key)?.last !== undefined,
     look,
     examine: (source) => void sources.push(source),
     close() {

@@ -2,7 +2,6 @@
 import { days } from '../../base/clock.ts'
 import { refIn, type SiteId } from '../../base/sites.ts'
 import type { Db } from '../../db/db.ts'
-import type { Vmid } from '../../proxmox/types.ts'
 import { readMark, WRITE_MARK } from '../state/last-known.ts'
 import type { Connection, Inside, Owner, Server } from './types.ts'
 
@@ -22,10 +21,10 @@ type Known = { servers: Server[]; connections: Seen[] }
 
 export type InsideMemory = {
   /** Learns from a look, and adds `servers`, `closedPorts` and `workedAt` to that look. */
-  learn(vmid: Vmid, inside: Inside): void
-  serversOf(vmid: Vmid): readonly Server[]
-  connectionsOf(vmid: Vmid): readonly Connection[]
-  forget(vmid: Vmid): void
+  learn(key: string, inside: Inside): void
+  serversOf(key: string): readonly Server[]
+  connectionsOf(key: string): readonly Connection[]
+  forget(key: string): void
 }
 
 const describeServer = ({ kind, name }: Owner, { ports, sockets = [] }: Inside): Server => ({
@@ -98,43 +97,44 @@ const listClosedPorts = (service: Owner, inside: Inside): number[] => {
 
 /** Without `db`, nothing outlasts this process. */
 export const createInsideMemory = (db?: Db, site?: SiteId): InsideMemory => {
-  const all = new Map<Vmid, Known>()
-  const workedAt = new Map<Vmid, Map<string, number | undefined>>()
-  const nameMark = (vmid: Vmid): string => refIn(site, `inside-${vmid}`)
-  const read = (vmid: Vmid): Known => {
-    if (!all.has(vmid))
-      all.set(vmid, (db && readMark<Known>(db, nameMark(vmid))) ?? { servers: [], connections: [] })
-    return all.get(vmid)!
+  const all = new Map<string, Known>()
+  const workedAt = new Map<string, Map<string, number | undefined>>()
+  // The stored marks of guests are named by the VMID alone.
+  const nameMark = (key: string): string => refIn(site, `inside-${key.replace('guest/', '')}`)
+  const read = (key: string): Known => {
+    if (!all.has(key))
+      all.set(key, (db && readMark<Known>(db, nameMark(key))) ?? { servers: [], connections: [] })
+    return all.get(key)!
   }
-  const write = (vmid: Vmid, known: Known): void => {
+  const write = (key: string, known: Known): void => {
     const text = JSON.stringify(known)
-    if (text === JSON.stringify(read(vmid))) return
-    all.set(vmid, known)
+    if (text === JSON.stringify(read(key))) return
+    all.set(key, known)
     try {
-      db?.run(WRITE_MARK, [nameMark(vmid), text])
+      db?.run(WRITE_MARK, [nameMark(key), text])
     } catch {
       // A full disk has an incident of its own, and must not end the looks.
     }
   }
   return {
-    learn(vmid, inside) {
-      const servers = updateServers(read(vmid).servers, inside)
-      write(vmid, { servers, connections: updateConnections(read(vmid).connections, inside) })
+    learn(key, inside) {
+      const servers = updateServers(read(key).servers, inside)
+      write(key, { servers, connections: updateConnections(read(key).connections, inside) })
       inside.servers = servers
       const times = new Map<string, number | undefined>()
       for (const { name } of listRunning(inside)) times.set(name, inside.at)
       for (const service of inside.examined?.services ?? []) {
         service.closedPorts = listClosedPorts(service, inside)
-        service.workedAt = workedAt.get(vmid)?.get(service.name)
+        service.workedAt = workedAt.get(key)?.get(service.name)
         times.set(service.name, service.workedAt)
       }
-      workedAt.set(vmid, times)
+      workedAt.set(key, times)
     },
-    serversOf: (vmid) => read(vmid).servers,
-    connectionsOf: (vmid) => read(vmid).connections,
-    forget(vmid) {
-      write(vmid, { servers: [], connections: [] })
-      workedAt.delete(vmid)
+    serversOf: (key) => read(key).servers,
+    connectionsOf: (key) => read(key).connections,
+    forget(key) {
+      write(key, { servers: [], connections: [] })
+      workedAt.delete(key)
     },
   }
 }

@@ -1,5 +1,3 @@
-/** What a look into a running guest finds. Names are reduced to harmless characters, and still untrusted. */
-import type { Vmid } from '../../proxmox/types.ts'
 import type { Use } from '../state/types.ts'
 import type { Obstacle } from './obstacles.ts'
 import type { Stillness } from './stillness.ts'
@@ -215,19 +213,20 @@ export type Inside = {
     | undefined
 }
 
+/** Each `key` is that of a machine, such as `guest/303`. */
 export type Insides = {
   /** The last look; undefined if there is none since the guest started, or it is too old to judge by. */
-  of(vmid: Vmid): Inside | undefined
+  of(key: string): Inside | undefined
   /** What kept the last attempt from running its script in the guest. */
-  obstacleOf(vmid: Vmid): Obstacle | undefined
+  obstacleOf(key: string): Obstacle | undefined
   /** What the node sees of a VM whose agent is silent. */
-  stillnessOf(vmid: Vmid): Stillness | undefined
+  stillnessOf(key: string): Stillness | undefined
   /** The TCP connections that the looks of the last week have seen, also before the guest's last start. */
-  connectionsOf(vmid: Vmid): readonly Connection[]
+  connectionsOf(key: string): readonly Connection[]
   /** Whether a look has succeeded since the guest started. */
-  hasAnswered(vmid: Vmid): boolean
+  hasAnswered(key: string): boolean
   /** Looks now, then has the problems judged again. Concurrent callers share one look. Never rejects. */
-  look(vmid: Vmid): Promise<void>
+  look(key: string): Promise<void>
   /** From now on, each look also examines the services that this function names. */
-  examine(suspectsIn: (vmid: Vmid) => readonly Owner[]): void
+  examine(suspectsIn: (key: string) => readonly Owner[]): void
 }

@@ -3,7 +3,7 @@ import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
-import { guestScript, runOn } from '../machine.ts'
+import { guestScript, machineKey, runOn } from '../machine.ts'
 import type { Inside, Owner } from './types.ts'
 
 /** `ports` are those of the guest on which it may be served, the most likely first. */
@@ -100,7 +100,7 @@ const FRESH_MS = minutes(5)
 export const createVirtualHosts = (
   ssh: Pick<Ssh, 'exec'>,
   clock: Pick<Clock, 'now'>,
-  insideOf: (vmid: Vmid) => Inside | undefined,
+  insideOf: (key: string) => Inside | undefined,
   isWebServer: (owner: Owner) => boolean,
 ): VirtualHosts => {
   const known = new Map<Vmid, VirtualHost[]>()
@@ -121,7 +121,7 @@ export const createVirtualHosts = (
   return {
     of: (vmid) => known.get(vmid) ?? [],
     async read(guest) {
-      const servers = (insideOf(guest.vmid)?.ports ?? []).flatMap(({ port, owner }) =>
+      const servers = (insideOf(machineKey(guest))?.ports ?? []).flatMap(({ port, owner }) =>
         owner && (WEB_PORTS.includes(port) || isWebServer(owner)) ? owner : [],
       )
       if (servers.length === 0) return void known.delete(guest.vmid)

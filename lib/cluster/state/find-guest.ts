@@ -1,4 +1,4 @@
-import { keyOf } from '../../base/keys.ts'
+import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { ClusterSnapshot, GuestState } from './types.ts'
 
@@ -13,6 +13,13 @@ export const findGuest = (
   indexes.set(guests, index)
   return index.get(vmid)
 }
+
+/** Returns undefined for the key of a node. */
+export const findGuestByKey = (
+  snapshot: Pick<ClusterSnapshot, 'guests'>,
+  key: string,
+): GuestState | undefined =>
+  isKeyOf('guest', key) ? findGuest(snapshot, Number(parseKey(key).ref)) : undefined
 
 export const guestKey = ({ vmid }: GuestState) => keyOf('guest', vmid)
 

@@ -2,6 +2,7 @@
 
 import { isIP, isIPv4, isIPv6 } from 'node:net'
 import { minutes, seconds } from '../../base/clock.ts'
+import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { CheckState } from '../../checks/types.ts'
 import {
@@ -162,7 +163,7 @@ const END_KNOWN_MS = seconds(30)
 
 /** The units and containers of a guest that have failed at about the time at which a check did. */
 export const failedServicesIn = (guest: GuestState, state: CheckState, scene: Scene): Owner[] => {
-  const inside = scene.inside?.(guest.vmid)
+  const inside = scene.inside?.(guestKey(guest))
   if (!inside) return []
   const units = failedUnits(inside, guest.kind).filter(
     ({ end }) => !end || !(end.isOneShot || mayBeStopped(end)),
@@ -191,7 +192,7 @@ export const failedServicesIn = (guest: GuestState, state: CheckState, scene: Sc
 
 const stalledParentOf = (state: CheckState, scene: Scene): Owner[] => {
   const parent = parentIn(scene.checks ?? [], state)
-  const inside = parent && scene.inside?.(Number(parent.check.guest))
+  const inside = parent && scene.inside?.(keyOf('guest', Number(parent.check.guest)))
   return parent ? stalledIn(inside).filter((one) => isSameService(one, serviceOf(parent))) : []
 }
 
@@ -210,7 +211,7 @@ const findMove = (state: CheckState, guest: GuestState, scene: Scene): Evidence[
 
 export const evidenceFor = (state: CheckState, scene: Scene): Evidence => {
   const guest = guestOf(state, scene)
-  const look = guest && scene.inside?.(guest.vmid)
+  const look = guest && scene.inside?.(guestKey(guest))
   const inside = look && !look.isFromAgent && look.at >= state.since ? look : undefined
   const others = guest ? checksOf(guest, scene) : []
   const isGuestSilent = others.every(
@@ -227,7 +228,7 @@ export const evidenceFor = (state: CheckState, scene: Scene): Evidence => {
     isVmSilent:
       guest?.kind === 'qemu' && scene.hasFallenSilent?.(guest.vmid) === true && isGuestSilent,
     isGuestSilent: isGuestSilent && look === undefined,
-    isSluggish: guest && scene.obstacleOf?.(guest.vmid) === 'no-answer',
+    isSluggish: guest && scene.obstacleOf?.(guestKey(guest)) === 'no-answer',
     ...guessNeeds(state, scene),
     needs: inside ? listNeedStates(state, scene) : [],
     move: guest && findMove(state, guest, scene),

@@ -2,9 +2,11 @@
 
 import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
+import { keyOf, parseKey } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
 import type { CheckState } from '../../checks/types.ts'
 import type { Inside, Insides, Owner } from '../../cluster/inside/types.ts'
+import { machineKey } from '../../cluster/machine.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { ClusterSnapshot, GuestState } from '../../cluster/state/types.ts'
 import type { Vmid } from '../../proxmox/types.ts'
@@ -130,7 +132,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     const parents = listSilentParents(listFailing()).filter(
       ({ check }) => check.guest === String(vmid),
     )
-    const inside = states.length > 0 ? insides.of(vmid) : undefined
+    const inside = states.length > 0 ? insides.of(keyOf('guest', vmid)) : undefined
     const checked = [...states, ...parents].flatMap((state) => serviceOf(state) ?? [])
     const cutOff = checked
       .flatMap((service) => (inside ? listCutOff(inside, service) : []))
@@ -147,7 +149,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
       ...others.slice(0, MOST_NEIGHBOURS),
     ]
   }
-  insides.examine(listSuspects)
+  insides.examine((key) => listSuspects(Number(parseKey(key).ref)))
 
   /** The best answer of its ports. One that speaks no HTTP ends the connection, which says nothing. */
   const ask = async (
@@ -188,7 +190,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     const stalled = [
       ...stalledIn(inside),
       ...listSilentParents([state]).flatMap((parent) =>
-        stalledIn(insides.of(Number(parent.check.guest))).filter((one) =>
+        stalledIn(insides.of(keyOf('guest', Number(parent.check.guest)))).filter((one) =>
           isSameService(one, serviceOf(parent)),
         ),
       ),
@@ -268,17 +270,17 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     const others = [...new Set(found.map(({ vmid }) => vmid))]
       .filter((vmid) => String(vmid) !== state.check.guest)
       .slice(0, MOST_OTHER_GUESTS)
-      .filter((vmid) => !isWithin(insides.of(vmid)?.at ?? 0, TICK_MS, clock.now()))
-    await Promise.all(others.map(insides.look))
+      .filter((vmid) => !isWithin(insides.of(keyOf('guest', vmid))?.at ?? 0, TICK_MS, clock.now()))
+    await Promise.all(others.map((vmid) => insides.look(keyOf('guest', vmid))))
   }
 
   const examine = async (guest: GuestState): Promise<void> => {
     for (const { check } of listSilentParents(listFailingIn(guest.vmid)))
-      void insides.look(Number(check.guest))
+      void insides.look(keyOf('guest', Number(check.guest)))
     const began = clock.now()
-    await insides.look(guest.vmid)
+    await insides.look(machineKey(guest))
     lookMs.set(guest.vmid, clock.now() - began)
-    const inside = insides.of(guest.vmid)
+    const inside = insides.of(machineKey(guest))
     if (!inside || inside.isFromAgent) return
     for (const state of listFailingIn(guest.vmid)) {
       const lastAt = records.get(state.check.name)?.samples.at(-1)?.at
@@ -293,8 +295,9 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     const addresses = listFailingIn(vmid).flatMap(({ last }) => last?.address ?? [])
     for (const proxy of snapshot().guests) {
       const isProxy = proxy.vmid !== vmid && addresses.includes(options.addressOf(proxy.vmid) ?? '')
-      const seenAt = isProxy ? insides.of(proxy.vmid)?.at : undefined
-      if (seenAt && !isWithin(seenAt, PAUSE_MS.settled, clock.now())) await insides.look(proxy.vmid)
+      const seenAt = isProxy ? insides.of(keyOf('guest', proxy.vmid))?.at : undefined
+      if (seenAt && !isWithin(seenAt, PAUSE_MS.settled, clock.now()))
+        await insides.look(keyOf('guest', proxy.vmid))
     }
   }
 

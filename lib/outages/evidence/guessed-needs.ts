@@ -3,6 +3,7 @@
 import { minutes, seconds } from '../../base/clock.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { CheckState } from '../../checks/types.ts'
+import { machineKey } from '../../cluster/machine.ts'
 import { guestName } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { type Diagnosis, listDiagnoses } from '../record.ts'
@@ -36,7 +37,7 @@ const judgeServer = ({ guest, ports }: Server, state: CheckState, scene: Scene):
     return guest.since > state.since - UNAWARE_MS
       ? [{ name, isDown: true, since: guest.since }]
       : []
-  const inside = scene.inside?.(guest.vmid)
+  const inside = scene.inside?.(machineKey(guest))
   const isClosed = (port: number): boolean => !inside?.ports.some((one) => one.port === port)
   if (inside && !inside.isFromAgent && inside.at > state.since && ports.every(isClosed))
     return [{ name, isDown: true, since: state.since }]

@@ -1,4 +1,5 @@
 /** Joins the needs of a failing service with what the looks into their guests show. Pure. */
+import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { CheckState } from '../../checks/types.ts'
 import { isWhollyFrozen } from '../../cluster/inside/quiet-failures.ts'
@@ -12,7 +13,7 @@ import { examinedIn, isSameService, serviceOf } from './target.ts'
 import type { NeedState } from './types.ts'
 
 const toSite = ({ inside, connectionsOf, addressOf, checks = [], snapshot }: Scene): Site => ({
-  insideOf: (vmid) => inside?.(vmid),
+  insideOf: (key) => inside?.(key),
   connectionsOf,
   addressOf,
   checks,
@@ -25,7 +26,7 @@ export const listChecksOf = (vmid: Vmid, service: Owner, { checks = [] }: Scene)
 /** Only a look after the failure of the check counts. */
 export const listNeedStates = (state: CheckState, scene: Scene): NeedState[] =>
   listNeeds(state, toSite(scene)).flatMap(({ vmid, service, tie }) => {
-    const [guest, inside] = [findGuest(scene.snapshot, vmid), scene.inside?.(vmid)]
+    const [guest, inside] = [findGuest(scene.snapshot, vmid), scene.inside?.(keyOf('guest', vmid))]
     if (!guest || !inside || inside.isFromAgent || inside.at < state.since) return []
     const place = String(vmid) === state.check.guest ? '' : ` in ${guestName(guest)}`
     const need = { vmid, service, name: `${nameOf(service.name)}${place}` }
@@ -34,7 +35,7 @@ export const listNeedStates = (state: CheckState, scene: Scene): NeedState[] =>
 
 /** True if a restart of this database would interrupt an application that works. One that is frozen serves nobody. */
 export const hasWorkingClients = (vmid: Vmid, service: Owner, scene: Scene): boolean => {
-  const examined = examinedIn(scene.inside?.(vmid), service)
+  const examined = examinedIn(scene.inside?.(keyOf('guest', vmid)), service)
   if (!isStore(service) || (examined && isWhollyFrozen(examined))) return false
   return (scene.checks ?? [])
     .filter(({ status }) => status === 'up')

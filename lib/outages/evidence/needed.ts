@@ -1,6 +1,7 @@
 /** Finds the services that a service needs, in any guest. Pure. */
 
 import { hours } from '../../base/clock.ts'
+import { keyOf } from '../../base/keys.ts'
 import { isWebServer } from '../../checks/names.ts'
 import { mayBeHttp } from '../../checks/proposals.ts'
 import type { CheckState } from '../../checks/types.ts'
@@ -31,7 +32,7 @@ export const listUsedPorts = (
   { addressOf, connectionsOf }: Network,
 ): number[] => {
   const listPorts = (vmid: Vmid, direction: 'to' | 'from', other: Vmid): number[] =>
-    (connectionsOf?.(vmid) ?? [])
+    (connectionsOf?.(keyOf('guest', vmid)) ?? [])
       .filter((one) => one.direction === direction && one.address === addressOf?.(other))
       .filter((one) => !one.isBrief || !mayBeHttp(one))
       .map(({ port }) => port)
@@ -57,7 +58,8 @@ const findServer = (from: Vmid, address: string, port: number, site: Site): Need
   const isLocal = address === 'localhost' || address.startsWith('127.')
   const guest = site.guests.find((one) => site.addressOf?.(one.vmid) === address)
   const vmid = guest?.vmid ?? (isLocal ? from : undefined)
-  const server = vmid && site.insideOf(vmid)?.servers?.find(({ ports }) => ports.includes(port))
+  const server =
+    vmid && site.insideOf(keyOf('guest', vmid))?.servers?.find(({ ports }) => ports.includes(port))
   return server ? [{ vmid, service: toOwner(server), tie: 'connected' }] : []
 }
 
@@ -67,12 +69,14 @@ const listConnected = ({ vmid, service }: Placed, site: Site): Need[] => {
     one.client
       ? isSameService(one.client, service)
       : !isStore(service) && (!one.isBrief || !mayBeHttp(one) || isWebServer(service))
-  const own = (site.connectionsOf?.(vmid) ?? []).filter(({ direction }) => direction === 'to')
+  const own = (site.connectionsOf?.(keyOf('guest', vmid)) ?? []).filter(
+    ({ direction }) => direction === 'to',
+  )
   const needs = own.filter(counts).flatMap((one) => findServer(vmid, one.address, one.port, site))
   // The connections of Docker containers are seen only at their other end.
   const address = site.addressOf?.(vmid)
   for (const server of site.guests)
-    for (const one of site.connectionsOf?.(server.vmid) ?? []) {
+    for (const one of site.connectionsOf?.(keyOf('guest', server.vmid)) ?? []) {
       if (one.direction !== 'from' || one.address !== address || !counts(one)) continue
       if (!own.some(({ port, client }) => client && port === one.port))
         needs.push(...findServer(server.vmid, 'localhost', one.port, site))
@@ -91,7 +95,7 @@ const listNamedInLog = ({ vmid, service }: Placed, inside: Inside, site: Site): 
 
 const listDirectNeeds = (client: Placed, site: Site): Need[] => {
   const { vmid, service } = client
-  const inside = site.insideOf(vmid)
+  const inside = site.insideOf(keyOf('guest', vmid))
   if (!inside) return []
   const { runningNeeds = [], unmetNeeds = [] } = examinedIn(inside, service) ?? {}
   const required = (inside.servers ?? []).filter(({ name }) =>
@@ -109,7 +113,7 @@ const listDirectNeeds = (client: Placed, site: Site): Need[] => {
 
 /** Unix sockets and Docker's networks do not show who uses them. What has a checked page of its own is rarely needed. */
 const listBeside = ({ vmid, service }: Placed, site: Site): Need[] => {
-  const inside = site.insideOf(vmid)
+  const inside = site.insideOf(keyOf('guest', vmid))
   if (!inside || isStore(service)) return []
   const hasPage = (server: Owner): boolean =>
     site.checks.some(
@@ -171,6 +175,6 @@ export const countNeedBytes = (
   new Map(
     needs.map(({ vmid, service }) => [
       `${vmid} ${service.name}`,
-      examinedIn(insideOf(vmid), service)?.processes?.bytes,
+      examinedIn(insideOf(keyOf('guest', vmid)), service)?.processes?.bytes,
     ]),
   )

@@ -64,7 +64,7 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
   if (!changes || !outage || !diagnosis?.service || !isKeyOf('guest', problem.object))
     return problem
   const vmid = vmidOf(problem)
-  const inside = scene.inside?.(vmid)
+  const inside = scene.inside?.(keyOf('guest', vmid))
   if (!inside?.fileDigest || isExplained(diagnosis)) return problem
 
   const { service, flaw } = diagnosis
@@ -72,7 +72,7 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
   const since = outage.since ?? scene.sinceOf?.(problem.id) ?? scene.now
   const passedAt = outage.passedAt ?? examined?.workedAt ?? 0
   const source = diagnosis.errorIn ?? { vmid, service }
-  const look = scene.inside?.(source.vmid)
+  const look = scene.inside?.(keyOf('guest', source.vmid))
   const error = findError(examinedIn(look, source.service), look, outage.passedAt)
   const state = scene.checks?.find((one) => isListedIn(problem, one))
   const needs = state ? listNeedStates(state, scene).filter(({ tie }) => tie !== 'beside') : []
@@ -87,7 +87,7 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
   // An invalid unit has failed to load without a start.
   let loadedAt = examined?.isInvalid ? inside.at : (examined?.startedAt ?? 0)
   for (const [index, one] of involved.entries()) {
-    const survey = changes.surveyOf(one.vmid)
+    const survey = changes.surveyOf(keyOf('guest', one.vmid))
     const recorded = survey?.services.find((other) => isSameService(other, one.service))
     const known = recorded ?? (index === 0 ? toUnrecorded(service) : undefined)
     if (!survey || !known) continue

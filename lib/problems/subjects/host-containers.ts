@@ -69,7 +69,7 @@ const unhealthy: Rule = {
 const isGuest = (containers: GuestContainer[], { snapshot, inside }: Scene): boolean => {
   const ids = new Set(containers.map(({ id }) => id))
   return snapshot.guests.some(({ vmid }) =>
-    inside?.(vmid)?.containers?.some(({ id }) => ids.has(id)),
+    inside?.(keyOf('guest', vmid))?.containers?.some(({ id }) => ids.has(id)),
   )
 }
 

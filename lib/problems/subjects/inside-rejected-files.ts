@@ -1,6 +1,7 @@
 /** Services that run, but have rejected a change of their configuration. */
 import { basename } from 'node:path'
 import { minutes } from '../../base/clock.ts'
+import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { FACT, failure, subject } from '../define.ts'
 import { enter, insideRule, type Judge, MAX_PER_GUEST } from '../inside-rules.ts'
@@ -9,7 +10,7 @@ import { type Repair, vmidOf } from '../repair.ts'
 import { pageLine } from '../words.ts'
 
 const listRejections: Judge = (_, { vmid }, { changes }) =>
-  (changes?.surveyor?.listRejecting(vmid) ?? [])
+  (changes?.surveyor?.listRejecting(keyOf('guest', vmid)) ?? [])
     .slice(0, MAX_PER_GUEST)
     .map(({ name, rejection, isOutdated }) => {
       const path = nameOf(rejection.path, 120)

@@ -2,6 +2,7 @@
 
 import { minutes, seconds } from '../../base/clock.ts'
 import { parseKey } from '../../base/keys.ts'
+import { machineKey } from '../../cluster/machine.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { checksOf } from '../../outages/evidence/collect.ts'
@@ -35,9 +36,9 @@ const untilSeen = (rule: Rule): Rule => ({
     const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
     if (!seesGuest(scene, object)) return false
     if (guest?.condition !== 'running' || !scene.inside) return true
-    const obstacle = scene.obstacleOf?.(guest.vmid)
+    const obstacle = scene.obstacleOf?.(machineKey(guest))
     if (obstacle === 'agent-silent') return seconds(guest.uptime ?? 0) > BOOTS_MS
-    return obstacle ? obstacle !== 'no-answer' : scene.inside(guest.vmid) !== undefined
+    return obstacle ? obstacle !== 'no-answer' : scene.inside(machineKey(guest)) !== undefined
   },
 })
 
@@ -46,7 +47,7 @@ const isJustFrozen = ({ vmid }: GuestState, { now, seenAtOf }: Scene): boolean =
   now - (seenAtOf?.(`guest.frozen-disks guest/${vmid}`) ?? now) < FROZEN.opensAfter
 
 const frozen = guestRule((guest, scene) =>
-  scene.obstacleOf?.(guest.vmid) !== 'frozen' || isUnderMaintenance(guest, scene)
+  scene.obstacleOf?.(machineKey(guest)) !== 'frozen' || isUnderMaintenance(guest, scene)
     ? undefined
     : {
         says: 'cannot write, because its file systems are frozen',
@@ -64,7 +65,7 @@ const frozen = guestRule((guest, scene) =>
 )
 
 const unresponsive = guestRule((guest, scene) => {
-  const { isConnected = false, stillMs = 0 } = scene.stillnessOf?.(guest.vmid) ?? {}
+  const { isConnected = false, stillMs = 0 } = scene.stillnessOf?.(machineKey(guest)) ?? {}
   const wasReported = scene.sinceOf?.(`guest.unresponsive guest/${guest.vmid}`) !== undefined
   if (!isConnected || (stillMs < STILL_MS && !wasReported) || guest.word !== 'running')
     return undefined

@@ -1,4 +1,5 @@
 /** Finds the databases in other guests, which the copy of a guest cannot reach. */
+import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { guestRef } from '../../base/sites.ts'
 import type { JobSite } from '../../job-steps/types.ts'
@@ -12,7 +13,7 @@ const DATABASE_PORTS = [1433, 3306, 5432, 6379, 27_017]
 export const findDatabaseGuests = (site: JobSite, client: Vmid): string[] => {
   const isConnected = (vmid: Vmid, direction: 'to' | 'from', other: Vmid): boolean =>
     site
-      .connectionsOf(vmid)
+      .connectionsOf(keyOf('guest', vmid))
       .filter((one) => one.direction === direction && one.address === site.addressOf(other))
       .some(({ port }) => DATABASE_PORTS.includes(port))
   const declared = site

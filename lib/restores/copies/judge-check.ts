@@ -1,4 +1,5 @@
 /** Judges one check of a guest inside its copy. */
+import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { parseRef } from '../../base/sites.ts'
 import type { Check, CheckState } from '../../checks/types.ts'
@@ -70,7 +71,9 @@ const askOwnPorts = async (
   const ports = listOwnPorts(state, inside)
   if (check.type !== 'http' && !check.protocol && ports.length > 0) return 'passes'
   let verdict: Verdict =
-    ports.length < listOwnPorts(state, site.insideOf(vmid)).length ? CLOSED : 'starts'
+    ports.length < listOwnPorts(state, site.insideOf(keyOf('guest', vmid))).length
+      ? CLOSED
+      : 'starts'
   for (const port of ports) {
     const answer = await askService(
       asking,

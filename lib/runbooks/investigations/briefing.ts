@@ -1,5 +1,5 @@
 /** What Jarvis knows about an incident before a model looks at it. */
-import { isKeyOf, parseKey } from '../../base/keys.ts'
+import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
 import { type SiteId, splitKey } from '../../base/sites.ts'
 import { isFileOf } from '../../changes/services/compare.ts'
 import { quoteError, readServiceError } from '../../incidents/service-log.ts'
@@ -43,7 +43,7 @@ export const findFailedService = (
   const vmid = other?.vmid ?? Number(parseKey(key).ref)
   const name = (other?.service ?? failedServiceOf(problem))?.name
   const error = quoteError(readServiceError(sites, problem), problem)
-  const survey = sites.find(site)?.changes.surveyOf(vmid)
+  const survey = sites.find(site)?.changes.surveyOf(keyOf('guest', vmid))
   const { path, from } = survey ? findBlamedFile(survey, problem.outage) : {}
   if (path) return { vmid, name, error, files: [{ path, from }], isFileBlamed: true }
   const service = survey?.services.find((one) => one.name === name)

@@ -6,6 +6,7 @@ import { keyOf } from '../../base/keys.ts'
 import { siteOfKey, splitKey } from '../../base/sites.ts'
 import type { Change } from '../../changes/types.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
+import { machineKey } from '../../cluster/machine.ts'
 import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
 import type { Outage } from '../../outages/record.ts'
 import { planStarts } from '../../trials/expected.ts'
@@ -38,8 +39,8 @@ const findChanges = ({ site, guest }: InGuest, ids: readonly number[]): Change[]
 
 /** Only what Jarvis has seen as a service is started, because a unit can also shut the guest down. */
 const findService = ({ site, guest }: InGuest, name: string): Owner => {
-  const { servers = [], containers = [], units = [] } = site.insideOf(guest.ref.vmid) ?? {}
-  const surveyed = site.changes.surveyOf(guest.ref.vmid)?.services ?? []
+  const { servers = [], containers = [], units = [] } = site.insideOf(machineKey(guest.ref)) ?? {}
+  const surveyed = site.changes.surveyOf(machineKey(guest.ref))?.services ?? []
   const names = [...surveyed, ...servers, ...containers, ...units].map((one) => one.name)
   const found = [name, `${name}.service`].find((one) => names.includes(one))
   if (found) return toOwner(found)

@@ -1,5 +1,6 @@
 /** What the card of a rollback or a restore says about the services of its guest. */
 import { someOf } from '../../base/format.ts'
+import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import type { Vmid } from '../../proxmox/types.ts'
@@ -16,7 +17,7 @@ export const describeServiceLosses = (
   vmid: Vmid,
   updated: readonly string[] = [],
 ): string[] => {
-  const inside = site.insideOf(vmid)
+  const inside = site.insideOf(keyOf('guest', vmid))
   const checks = site.checksOf(vmid).map(({ check }) => harmless(check.name))
   const all = new Set([...checks, ...(inside ? listServicesInside(inside) : [])])
   const names = [...all].filter((name) => !updated.includes(name))

@@ -1,4 +1,5 @@
 /** Finds a guest in which the fixed scripts of a tool can run. */
+import { keyOf } from '../../base/keys.ts'
 import { isWindows } from '../../cluster/guest-inventory.ts'
 import { runOn, type ScriptCall } from '../../cluster/machine.ts'
 import type { ExecResult } from '../../ssh/exec.ts'
@@ -48,4 +49,4 @@ export const maskLog = ({ changes }: ToolContext, vmid: number, log: string): st
   log
     .split('\n')
     .filter(Boolean)
-    .map((line) => changes?.surveyor?.mask(vmid, line) ?? line)
+    .map((line) => changes?.surveyor?.mask(keyOf('guest', vmid), line) ?? line)

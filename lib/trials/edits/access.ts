@@ -3,6 +3,7 @@ import { AppError } from '../../base/errors.ts'
 import { isBelow } from '../../base/sanitize.ts'
 import { isFileOf } from '../../changes/services/compare.ts'
 import type { ServiceState } from '../../changes/services/types.ts'
+import { machineKey } from '../../cluster/machine.ts'
 import type { Place } from '../types.ts'
 
 const OF_LOGINS =
@@ -14,7 +15,9 @@ const OF_JARVIS = /\/jarvis(?:[/.]|-kept|$)/i
 export const isLog = (path: string): boolean => /^\/var\/log\/|\.(?:log|err)(?:\.\d)?$/.test(path)
 
 export const listServicesOf = ({ site, guest }: Place, path: string): ServiceState[] =>
-  (site.changes.surveyOf(guest.ref.vmid)?.services ?? []).filter((one) => isFileOf(one, path))
+  (site.changes.surveyOf(machineKey(guest.ref))?.services ?? []).filter((one) =>
+    isFileOf(one, path),
+  )
 
 const isOfJarvis = (at: Place, path: string): boolean => {
   const services = listServicesOf(at, path)
@@ -41,7 +44,7 @@ export const requireOpen = (at: Place, path: string): void => {
 
 /** Lists the configuration and log files that the last survey has found. */
 export const listTiedFiles = (at: Place): string[] =>
-  Object.entries(at.site.changes.surveyOf(at.guest.ref.vmid)?.files ?? {})
+  Object.entries(at.site.changes.surveyOf(machineKey(at.guest.ref))?.files ?? {})
     .filter(([path, { type, id }]) => type !== 'folder' && (id || isLog(path)))
     .map(([path]) => path)
     .filter((path) => !whyClosed(at, path))
@@ -56,7 +59,7 @@ const isLogOfService = (at: Place, path: string): boolean =>
 
 /** `path` has no link in it. */
 export const isTied = (at: Place, path: string): boolean => {
-  const { excluded } = at.site.changes.ownPathsOf(at.guest.ref.vmid)
+  const { excluded } = at.site.changes.ownPathsOf(machineKey(at.guest.ref))
   if (excluded.some((one) => isBelow(path, one))) return false
   return listTiedFiles(at).includes(path) || isLogOfService(at, path)
 }

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { someOf } from '../../base/format.ts'
 import { canCreateAgain } from '../../changes/services/compare.ts'
 import type { FileVersion } from '../../changes/types.ts'
+import { machineKey } from '../../cluster/machine.ts'
 import { refuse, refuseFor, runScript } from '../run.ts'
 import { KEPT_IN, type TrialKind, type TrialRequest, type TrialRun } from '../types.ts'
 import { readFromBackup, requireProvedBackup } from './backup.ts'
@@ -53,7 +54,7 @@ const requireSameDatabases = (
   { services, before }: Subject,
 ): void => {
   const judged = changes.flatMap((one) => (one.kind === 'image' ? (one.services ?? []) : []))
-  const running = (site.changes.surveyOf(guest.ref.vmid)?.services ?? [])
+  const running = (site.changes.surveyOf(machineKey(guest.ref))?.services ?? [])
     .filter(({ name }) => services.includes(name) && !judged.includes(name))
     .flatMap(({ image }) => image?.tag ?? [])
   const why = whyNotFormerImages(running, site.changes.copies.read(before?.id)?.toString() ?? '')

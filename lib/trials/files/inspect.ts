@@ -3,6 +3,7 @@
 import { isPlainPath } from '../../base/sanitize.ts'
 import { hasSamePermissions, narrowToPermissions } from '../../changes/services/compare.ts'
 import type { FileChange, FileVersion } from '../../changes/types.ts'
+import { machineKey } from '../../cluster/machine.ts'
 import { refuseFor, runScript } from '../run.ts'
 import { listComposeFiles, toOwner } from '../services.ts'
 import type { InGuest, Start, TrialRequest } from '../types.ts'
@@ -54,7 +55,7 @@ export const inspectFiles = async (
   wanted: 'content' | 'brief',
 ): Promise<string> => {
   const output = await runScript(at, INSPECT, [wanted, ...paths])
-  const recorded = at.site.changes.surveyOf(at.guest.ref.vmid)?.files ?? {}
+  const recorded = at.site.changes.surveyOf(machineKey(at.guest.ref))?.files ?? {}
   for (const [, link = '', uid] of output.matchAll(/^via (\S+) (\d*)$/gm))
     if (uid !== '0' || link in recorded) throw refuseFor('link', link)
   return output

@@ -2,6 +2,7 @@
 import { basename } from 'node:path'
 import { someOf } from '../../base/format.ts'
 import { isPlainPath } from '../../base/sanitize.ts'
+import { machineKey } from '../../cluster/machine.ts'
 import { refuse, refuseFor, runScript } from '../run.ts'
 import { KEPT_IN, type TrialKind, type TrialRun } from '../types.ts'
 import { FIND_LOCK, MOVE_LOCK } from './lock-scripts.ts'
@@ -20,7 +21,7 @@ const plan: TrialKind<Lock>['plan'] = async (request) => {
   if (!LOCK_NAME.test(basename(name)) || !isPlainPath(name.replace(/^\/?/, '/')))
     throw refuseFor('no-lock', name)
   const known = site.changes
-    .surveyOf(guest.ref.vmid)
+    .surveyOf(machineKey(guest.ref))
     ?.services.find((one) => one.name === service.name)
   const roots = (known?.roots ?? []).map(({ path }) => path)
   const output = await runScript(request, FIND_LOCK, [name, service.kind, service.name, ...roots])

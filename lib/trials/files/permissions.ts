@@ -4,6 +4,7 @@ import { someOf } from '../../base/format.ts'
 import { isBelow } from '../../base/sanitize.ts'
 import { hasSamePermissions } from '../../changes/services/compare.ts'
 import type { FileVersion } from '../../changes/types.ts'
+import { machineKey } from '../../cluster/machine.ts'
 import { refuseFor, runScript } from '../run.ts'
 import { KEPT_IN, type TrialKind } from '../types.ts'
 import {
@@ -75,7 +76,7 @@ export const permissionsKind: TrialKind<Part> = {
     }
     // A recorded path that has not changed is left alone, with all that lies below it.
     const rules = [
-      ...Object.keys(site.changes.surveyOf(guest.ref.vmid)?.files ?? {}),
+      ...Object.keys(site.changes.surveyOf(machineKey(guest.ref))?.files ?? {}),
       ...entries.map(({ path, from, to }) => `${path} ${toWords(from)} ${toWords(to)}`),
     ]
     const age = Math.ceil((site.clock.now() - since + MAY_TAKE_MS) / minutes(1))

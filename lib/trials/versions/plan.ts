@@ -2,7 +2,7 @@
 
 import { count, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { runOn } from '../../cluster/machine.ts'
+import { machineKey, runOn } from '../../cluster/machine.ts'
 import type { HeldVersion } from '../../updates/former/holds.ts'
 import { type FormerImages, planFormerImages } from '../../updates/former/images.ts'
 import { type Ask, type FormerPackages, planFormerPackages } from '../../updates/former/packages.ts'
@@ -54,7 +54,7 @@ const listUnits = (
   { site, guest, service }: TrialRequest,
   packages: readonly Package[],
 ): Start[] => {
-  const all = site.changes.surveyOf(guest.ref.vmid)?.services ?? []
+  const all = site.changes.surveyOf(machineKey(guest.ref))?.services ?? []
   const isChanged = (name: string): boolean => packages.some((one) => one.to && one.name === name)
   const own = all.filter((one) => one.packages.some(isChanged))
   const meant = own.length > 0 || service ? own : all.filter((one) => one.libraries.some(isChanged))

@@ -3,6 +3,7 @@
 import { hours } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { textIn } from '../../base/sites.ts'
+import { machineKey } from '../../cluster/machine.ts'
 import { guard } from '../../job-steps/guard.ts'
 import type { ApprovedGuest } from '../../job-steps/guest-mark.ts'
 import { guestKey, holdsIn } from '../../job-steps/holds.ts'
@@ -51,7 +52,7 @@ const listSteps = (services: UpdateServices, input: RevertInput): JobStep<Revert
     const site = services.siteOf(input.site)
     work.begin(step.job, input.site, ref.vmid)
     const verdict = await findBroken(site, step, ref, health, { holdsMs: PROVES_MS })
-    await site.lookAgain(ref.vmid)
+    await site.lookAgain(machineKey(ref))
     const back = `${label} runs its old images again`
     if (verdict) throw new AppError('failed', `${back}, but ${verdict.text}.`)
     probations.change(update.run, { hasWorked: true })

@@ -1,3 +1,4 @@
+import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { guestKey } from '../../job-steps/holds.ts'
@@ -75,7 +76,7 @@ export const lackOf = (
   if (site.mayRunIn(vmid))
     return {
       text: 'Jarvis may run in it. Say where it runs, with the variable JARVIS_RUNS_IN or with safety.runsIn in jarvis.yaml',
-      mayPass: site.insideOf(vmid) === undefined,
+      mayPass: site.insideOf(keyOf('guest', vmid)) === undefined,
     }
   if (checks.every(({ last }) => !last))
     return { text: 'its checks have no result yet', mayPass: true }

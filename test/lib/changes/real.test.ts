@@ -84,12 +84,12 @@ test.before(async (t) => {
   t.after = async (commands = 'true') => {
     await t.system.sh(commands)
     t.now += hours(1)
-    await insides.look(100)
+    await insides.look('guest/100')
     return t.scripts.splice(0)
   }
   t.edits = () => t.changes.of('guest/100').filter(({ kind }) => kind === 'files')
   t.blame = (error, flaw, failedLoadAt = t.now) => {
-    const survey = t.changes.surveyOf(100)
+    const survey = t.changes.surveyOf('guest/100')
     const open = listOpenChanges({
       service: survey.services[0],
       survey,
@@ -110,7 +110,8 @@ test.after(async ({ system, folder }) => {
 })
 
 test('contents are copied only with consent, and a private key never', async (t) => {
-  const isCopied = (name) => t.copies.has(t.changes.surveyOf(100).files[`/etc/shop/${name}`].id)
+  const isCopied = (name) =>
+    t.copies.has(t.changes.surveyOf('guest/100').files[`/etc/shop/${name}`].id)
   await t.after()
   assert.not.ok(isCopied('shop.conf'))
   t.copies.setOn(true)
@@ -160,7 +161,7 @@ test('the password is in no difference, no row and no backup without secrets', (
     '+ max_wrokers 4',
     '  requirepass ***',
   ])
-  assert.not.match(JSON.stringify([t.edits(), t.changes.surveyOf(100)]), 'Quince')
+  assert.not.match(JSON.stringify([t.edits(), t.changes.surveyOf('guest/100')]), 'Quince')
   assert.equal(dataFilesIn(t.folder, { withSecrets: false, except: [] }).paths, ['shop.js'])
   // An owner may go back to f76933e6, whose backups know the copies only by this prefix.
   assert.equal(
@@ -240,7 +241,8 @@ test('a deleted folder is a suspect only if something is missing', async (t) => 
 })
 
 test('a rejected edit is not cleared, and stays rejected until a start without the error', async (t) => {
-  const listRejected = () => t.changes.surveyor.listRejecting(100).map((one) => one.rejection.path)
+  const listRejected = () =>
+    t.changes.surveyor.listRejecting('guest/100').map((one) => one.rejection.path)
   await prove(t, 'echo {} >/etc/shop/start.json')
   assert.equal(listRejected(), [])
   await prove(t, 'echo broken >/etc/shop/start.json')
@@ -269,7 +271,7 @@ test('a log that repeats a password of a watched file is masked', async (t) => {
   await t.after(
     'mkdir /var/log/shop; cd /etc/shop; sed -i s/auth/auht/ extra.conf; cp extra.conf /var/log/shop/shop.log',
   )
-  const look = JSON.stringify(t.insides.of(100))
+  const look = JSON.stringify(t.insides.of('guest/100'))
   assert.match(look, 'masterauht ***')
   assert.not.match(look, 'Damson')
 })
@@ -278,7 +280,7 @@ test('a unit that systemd refuses to load has failed, and was not stopped', asyn
   await t.after(
     'systemctl stop shop; echo ExecStart=/bin/true >>/etc/systemd/system/shop.service; systemctl daemon-reload',
   )
-  assert.equal(diagnoseState({ kind: 'unit', name: 'shop.service' }, t.insides.of(100)), {
+  assert.equal(diagnoseState({ kind: 'unit', name: 'shop.service' }, t.insides.of('guest/100')), {
     reason: 'failed',
   })
 })

@@ -13,7 +13,7 @@ const { test, open: openScene } = jobSuite('former versions')
 const open = async (chosen) => {
   const t = await openScene()
   const guest = () => t.world.guest(302)
-  await t.scene.during(t.scene.jarvis.sites.home.insides.look(302))
+  await t.scene.during(t.scene.jarvis.sites.home.insides.look('guest/302'))
   const upgrades = [
     { name: 'app', version: '2.0', isBad: true },
     { name: 'tool', version: '2.0' },
@@ -24,7 +24,12 @@ const open = async (chosen) => {
   const items = upgrades.map(({ name }) => ({ name, before: '1.0', after: '2.0' }))
   store.replacePackages('guest/302', 0, [{ earliest: at, latest: at, items }])
   const changes = [store.of('guest/302')[0].id]
-  const args = { vmid: 302, changes, packages: [chosen], service: insideOf(guest()).units[0].name }
+  const args = {
+    vmid: 302,
+    changes,
+    packages: [chosen],
+    service: insideOf(guest()).units[0].name,
+  }
   const read = () => ({
     version: installedVersion(guest(), chosen),
     pins: guest().data.held ?? [],

@@ -17,7 +17,7 @@ const test = suite<{ jarvis: TestJarvis }>('chat coverage')
 test.before(async (t) => {
   t.jarvis = await openTestJarvis({ ssh: true, inside: true })
   await t.jarvis.cluster.refresh()
-  await t.jarvis.services.sites.find(undefined)!.insides!.look(103)
+  await t.jarvis.services.sites.find(undefined)!.insides!.look('guest/103')
   t.jarvis.services.checks.add(
     [{ definition: { name: 'wiki', push: true, everySeconds: 3600, timeoutSeconds: 10 } }],
     'alice',

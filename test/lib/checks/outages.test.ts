@@ -63,8 +63,8 @@ const open = async (definitions, given = {}) => {
         checks: w.checks.list(),
         sinceOf: (id) =>
           w.tracked.get(id)?.phase === 'pending' ? undefined : w.tracked.get(id)?.since,
-        inside: (vmid) =>
-          vmid === 303 && w.inside && { at: now, ports: [], hasLink: true, ...w.inside },
+        inside: (key) =>
+          key === 'guest/303' && w.inside && { at: now, ports: [], hasLink: true, ...w.inside },
         ...w.more,
       },
     )

@@ -169,14 +169,20 @@ looks('locked and stopped guests, and VMs without an agent, are not asked', asyn
 looks('a VM that refuses commands still shows its file systems, and is asked again', async () => {
   const { insides, after } = open([{ kind: 'qemu' }], true)
   for (const passed of [0, 6, 6]) assert.is((await after(passed)).length, 3)
-  assert.equal([insides.obstacleOf(100), insides.of(100).isFromAgent], ['exec-disabled', true])
+  assert.equal(
+    [insides.obstacleOf('guest/100'), insides.of('guest/100').isFromAgent],
+    ['exec-disabled', true],
+  )
 })
 
 looks('a VM of the type Windows is sent no script', async () => {
   const { world, insides, after } = open([{ kind: 'qemu' }], true)
   world.isWindows = true
   await after(0)
-  assert.equal([insides.obstacleOf(100), world.commands], ['windows', ['get-osinfo', 'get-fsinfo']])
+  assert.equal(
+    [insides.obstacleOf('guest/100'), world.commands],
+    ['windows', ['get-osinfo', 'get-fsinfo']],
+  )
 })
 
 looks('a guest that hangs is asked once, and the others go on', async () => {
@@ -189,9 +195,9 @@ looks('a guest that hangs is asked once, and the others go on', async () => {
 looks('a restart voids the last look, and the next follows soon', async () => {
   const { guests, insides, after } = open([{}])
   await after(0)
-  assert.ok(insides.of(100))
+  assert.ok(insides.of('guest/100'))
   guests[0]!.uptime = 3
-  assert.equal([await after(1), insides.of(100)], [[], undefined])
+  assert.equal([await after(1), insides.of('guest/100')], [[], undefined])
   guests[0]!.uptime = 25
   assert.equal([await after(0.4), await after(1.1)], [[100], [100]])
 })
@@ -210,12 +216,16 @@ looks('a guest that stops answering is asked less often, and its look expires', 
   await after(0)
   world.stdout = ''
   assert.equal([await after(6), await after(6), await after(6)], [[100], [100], []])
-  assert.is(insides.of(100), undefined)
+  assert.is(insides.of('guest/100'), undefined)
 })
 
 looks('concurrent callers share one look', async () => {
   const { world, insides } = open([{}])
-  await Promise.all([insides.look(100), insides.look(100), insides.look(999)])
+  await Promise.all([
+    insides.look('guest/100'),
+    insides.look('guest/100'),
+    insides.look('guest/999'),
+  ])
   assert.equal(world.asked, [100])
 })
 

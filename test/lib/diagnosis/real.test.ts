@@ -111,7 +111,7 @@ units('a restart by systemd is a new run, and a lost port is seen', async ({ sys
   const memory = createInsideMemory()
   const look = async (suspect = '') => {
     const inside = parseLook(`${(await system.sh(`sh /mnt/look ${suspect}`)).said}\n`, 0)
-    memory.learn(1, inside)
+    memory.learn('guest/1', inside)
     return inside
   }
   const examine = async () => (await look('unit:sync.service')).examined.services[0]

@@ -129,7 +129,7 @@ test('a repair whose end nobody saw needs no new try once its problem is over', 
   const stage = await open()
   const alerts = await listenForAlerts(stage)
   stage.scenarios.on('vm-disk-full', '103')
-  await stage.sites.home.insides.look(103)
+  await stage.sites.home.insides.look('guest/103')
   await stage.pass(minutes(2), () => incidentOf(stage, 'guest.filesystem'))
   const { exec } = stage.ssh
   stage.ssh.exec = async (host, words, options) => {

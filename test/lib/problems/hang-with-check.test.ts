@@ -24,7 +24,7 @@ const isReported = (passesForMs) => {
     hasPassed: true,
     last: { code: 'ok', at: snapshot.now },
   }
-  const scene = { checks: [state], inside: (vmid) => (vmid === 302 ? look : undefined) }
+  const scene = { checks: [state], inside: (key) => (key === 'guest/302' ? look : undefined) }
   return problemsIn(snapshot, scene).some(({ detail }) => detail === owner.name)
 }
 

@@ -29,7 +29,10 @@ const judge = (
   facts: Facts = {},
   scene: Partial<Scene> = {},
 ) => {
-  const more = { inside: (id: number) => (id === vmid ? look : undefined), probes: probed(facts) }
+  const more = {
+    inside: (key: string) => (key === `guest/${vmid}` ? look : undefined),
+    probes: probed(facts),
+  }
   const { problems, isOver } = lookForProblems(sceneOf(calmEvening(), { ...more, ...scene }))
   return { isOver, found: problems.filter(({ kind }) => KINDS.test(kind)) }
 }
@@ -204,7 +207,8 @@ inside('a container keeps its incident when its crash becomes a loop, or the rev
     for (const container of [looping, crashed]) {
       const id = `${kind} guest/303 crasher`
       const scene = sceneOf(calmEvening(), {
-        inside: (vmid) => (vmid === CONTAINER ? { ...look, containers: [container] } : undefined),
+        inside: (key) =>
+          key === `guest/${CONTAINER}` ? { ...look, containers: [container] } : undefined,
         sinceOf: (other) => (other === id ? 1 : undefined),
       })
       const ids = lookForProblems(scene).problems.map((one) => one.id)
@@ -240,9 +244,9 @@ inside('at level 3, the runbook restarts a failed unit without asking', async (t
   })
   t.jarvis = jarvis
   const insides = jarvis.services.sites.home.insides!
-  await insides.look(CONTAINER)
+  await insides.look(`guest/${CONTAINER}`)
   jarvis.lab.scenarios.on('unit-failed', '303')
-  await insides.look(CONTAINER)
+  await insides.look(`guest/${CONTAINER}`)
   await until(
     () => jarvis.news.some(({ kind }) => kind === 'incident.repaired'),
     'it is repaired',

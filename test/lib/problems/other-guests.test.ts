@@ -20,7 +20,9 @@ import { calmEvening } from '../../support/snapshots.ts'
 const [CONTAINER, VM] = [303, 103]
 
 const judge = (look: Inside, vmid: number) =>
-  lookForProblems(sceneOf(calmEvening(), { inside: (id) => (id === vmid ? look : undefined) }))
+  lookForProblems(
+    sceneOf(calmEvening(), { inside: (key) => (key === `guest/${vmid}` ? look : undefined) }),
+  )
 const found = (kind: string, look: Inside, vmid = VM) =>
   judge(look, vmid).problems.filter((problem) => problem.kind === kind)
 

@@ -38,7 +38,7 @@ restores.before.each(async (t) => {
       [{ definition: { ...definition, everySeconds: 60, timeoutSeconds: 10 } }],
       'test',
     )
-    await services.sites.home.insides.look(VMID)
+    await services.sites.home.insides.look(`guest/${VMID}`)
     await services.checks.runNow('web')
   }
 })
@@ -324,7 +324,7 @@ restores('a silent copy fails if the agent answers in the original, or in a test
 
 restores('a search trusts no silent copy of a VM that Jarvis has looked into', async (t) => {
   const vm = t.smallVm()
-  await t.jarvis.services.sites.home.insides.look(103)
+  await t.jarvis.services.sites.home.insides.look('guest/103')
   await t.addCheck({ guest: '103', http: `http://${vm.net.ip}:3000/` })
   vm.data = { agentAfterMs: Infinity }
   await approveCall(t.jarvis, 'guest_backup', { vmid: 103 })

@@ -36,7 +36,7 @@ test('with each way back, a container without a restart policy runs again', asyn
     ['guest_rollback', { vmid: 103, snapshot: 'good', backUp: true }],
     ['guest_restore_over', { vmid: 103 }],
   ]) {
-    await during(sites.home.insides.look(103))
+    await during(sites.home.insides.look('guest/103'))
     const { plan } = await during(tools.dryRun({ tool, args, caller: owner }))
     assert.match(plan.goes, 'booted')
     assert.match(plan.goes, /every service .*ai-llama-1.*uptime-kuma/)
@@ -98,7 +98,7 @@ test('a Docker that does not run is not woken, because its owner may have stoppe
 test('a restore after which Docker does not run is an incident, also without a check', async () => {
   const stage = await open({ isIdle: true, isDemo: true, marks: {}, pollsRarely: true })
   const { ssh, jobs, incidents, checks, pass } = stage
-  await Promise.all([stage.sites.home.insides.look(103), pass(seconds(10))])
+  await Promise.all([stage.sites.home.insides.look('guest/103'), pass(seconds(10))])
   const [{ data }] = await Promise.all([
     approveCall(stage, 'guest_restore_over', { vmid: 103 }),
     pass(seconds(30)),

@@ -117,7 +117,7 @@ investigations(
     const stage = await open({ probes: 'all', model, safety: { level: 1 } })
     const alerts = await listenForAlerts(stage)
     stage.scenarios.on('unit-failed', '302')
-    await stage.sites.home.insides.look(302)
+    await stage.sites.home.insides.look('guest/302')
     await stage.pass(minutes(5), () => incidentOf(stage, 'guest.unit-failed'))
     const { id } = incidentOf(stage, 'guest.unit-failed')
     await stage.jobs.ended(stage.investigations.start(id, person).id)

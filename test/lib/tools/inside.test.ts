@@ -18,10 +18,11 @@ const restart = (jarvis: TestJarvis, vmid: number, unit: string) =>
 
 inside('a failed unit is started, and the next look shows it', async ({ jarvis }) => {
   const insides = jarvis.services.sites.home.insides!
-  const seen = () => insides.of(303)?.units?.find((u) => u.name === 'homeassistant.service')?.state
-  await insides.look(303)
+  const seen = () =>
+    insides.of('guest/303')?.units?.find((u) => u.name === 'homeassistant.service')?.state
+  await insides.look('guest/303')
   mainUnit(jarvis, 303).state = 'failed'
-  await insides.look(303)
+  await insides.look('guest/303')
   assert.is(seen(), 'failed')
   const done = await restart(jarvis, 303, 'homeassistant')
   assert.is(done.state, 'done', done.text)

@@ -95,8 +95,8 @@ test('Jarvis finds the guest of its container, and rules out the others', async 
   const t = await open()
   runImage(t.world, 303, IMAGE)
   const { insides } = t.scene.jarvis.sites.home
-  await t.scene.during(insides.look(303))
-  t.scene.machine.ownContainer = { id: insides.of(303).containers[0].id, isListed: true }
+  await t.scene.during(insides.look('guest/303'))
+  t.scene.machine.ownContainer = { id: insides.of('guest/303').containers[0].id, isListed: true }
   await t.away(0)
   await t.scene.pass(minutes(6))
   assert.equal(t.scene.jarvis.self.found(), { key: 'guest/303', by: 'container' })
@@ -213,7 +213,7 @@ test('what fails in a guest while a job works on it is no problem until the job 
   const isShown = () => incidents.problems().some(({ kind }) => kind === 'guest.unit-failed')
   records.work.begin(1, undefined, 303)
   insideOf(t.world.guest(303)).units[0].state = 'failed'
-  await t.scene.during(sites.home.insides.look(303))
+  await t.scene.during(sites.home.insides.look('guest/303'))
   assert.not.ok(await t.scene.pass(minutes(3), isShown))
   records.work.end(1)
   assert.ok(await t.scene.pass(minutes(1), isShown))

@@ -30,7 +30,7 @@ const open = async (t, more = {}) => {
     const definition = { name: 'web', http: `http://${t.guest(vmid).net.ip}/`, guest: `${vmid}` }
     const timing = { everySeconds: 60, timeoutSeconds: 10 }
     t.jarvis.services.checks.add([{ definition: { ...definition, ...timing } }], 'test')
-    await t.jarvis.services.sites.home.insides.look(vmid)
+    await t.jarvis.services.sites.home.insides.look(`guest/${vmid}`)
     await t.jarvis.services.checks.runNow('web')
   }
   return t.jarvis

@@ -76,7 +76,7 @@ routes(
   async () => {
     const { checks, sites } = jarvis.services
     const heart = 'Zoo 100% ❤\ufe0f'
-    await sites.home.insides.look(103)
+    await sites.home.insides.look('guest/103')
     for (const name of ['Attic', heart])
       await send('/services', { name, type: 'push', guest: '303', schedule: 'sat 02:00' })
     checks.push(checks.tokenOf(heart), 'failure')
@@ -281,7 +281,7 @@ routes('the page shows results and outages in every format', async () => {
 
 routes('advice comes first, and offers an admin the address of the guest', async () => {
   const { checks, sites } = jarvis.services
-  await until(() => sites.home.insides.of(303) && jarvis.inventory.of(303))
+  await until(() => sites.home.insides.of('guest/303') && jarvis.inventory.of(303))
   const definition = checkShape.parse({ name: 'portal', http: 'https://app.test', guest: 303 })
   const advice = 'It only sees a login portal.'
   checks.provide([
@@ -359,7 +359,7 @@ routes('a check that is named like its host silences no other check of that host
 })
 
 routes('the page of a guest proposes its own checks to an admin, and is returned to', async () => {
-  await until(() => jarvis.services.sites.home.insides.of(303) && jarvis.inventory.of(303))
+  await until(() => jarvis.services.sites.home.insides.of('guest/303') && jarvis.inventory.of(303))
   const page = await read('/guests/303', 'alice', 'text/html')
   const ids = [...page.matchAll(/name="id"\s+type="checkbox" value="(.*?)"/g)].map(([, id]) => id)
   assert.equal(
@@ -470,7 +470,9 @@ routes('a stored check takes its better form, and keeps its results and settings
   const { guests } = jarvis.lab.world
   const findResolver = () =>
     guests.find(({ vmid }) =>
-      sites.home.insides.of(vmid)?.ports.some(({ port, isLocal }) => port === 53 && !isLocal),
+      sites.home.insides
+        .of(`guest/${vmid}`)
+        ?.ports.some(({ port, isLocal }) => port === 53 && !isLocal),
     )
   await until(findResolver)
   const { vmid, net } = findResolver()
@@ -492,7 +494,7 @@ routes('a stored check takes its better form, and keeps its results and settings
 
 routes('a proposed check is accepted, finds its failed unit, and proves the restart', async () => {
   const { checks, sites } = jarvis.services
-  await until(() => sites.home.insides.of(303) && jarvis.inventory.of(303))
+  await until(() => sites.home.insides.of('guest/303') && jarvis.inventory.of(303))
   const page = await read('/services', 'alice', 'text/html')
   const [, id] = /name="id"\s+type="checkbox" value="(303 \S+ 8123)"/.exec(page)
   assert.not.match(page, /value="303 \S+ 22"/)

@@ -10,7 +10,7 @@ page.before(async (t) => {
   t.jarvis = await openTestJarvis({ ssh: true, inside: true })
   const { lab, services } = t.jarvis
   const lookAll = () =>
-    Promise.all([103, 303].map((vmid) => services.sites.home.insides!.look(vmid)))
+    Promise.all([103, 303].map((vmid) => services.sites.home.insides!.look(`guest/${vmid}`)))
   await lookAll()
   lab.scenarios.on('unit-failed', '303')
   lab.scenarios.on('data-disk-full', '303')
@@ -84,7 +84,7 @@ page('a failed service leaves the page with its restart', async ({ jarvis }) => 
 page('a VM that runs no commands shows what its agent tells, and why', async ({ jarvis }) => {
   const pageWith = async (data: GuestData) => {
     jarvis.lab.world.guest(103)!.data = data
-    await jarvis.services.sites.home.insides!.look(103)
+    await jarvis.services.sites.home.insides!.look('guest/103')
     return read(jarvis, '/guests/103')
   }
   const windows = await pageWith({ system: 'windows' })

@@ -96,7 +96,7 @@ test('a job of Jarvis that has not acted gives way, and a click does not', async
 
 test('a retry without a check sees a copy that began after the last look', async () => {
   const { stage, inside, unit, actions, until } = await openWith([])
-  await stage.sites.home.insides.look(303)
+  await stage.sites.home.insides.look('guest/303')
   Object.assign(unit(), { state: 'failed', isBroken: true })
   await until(() => actions().length === 2, minutes(15))
   await stage.pass(seconds(20))

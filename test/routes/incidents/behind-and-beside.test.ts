@@ -16,7 +16,7 @@ const runUnits = (services) => (world) => {
 
 const openUnits = async (services) => {
   const checked = await openChecked(open, [], { level: 3, marks: {}, prepare: runUnits(services) })
-  await checked.stage.sites.home.insides.look(302)
+  await checked.stage.sites.home.insides.look('guest/302')
   await checked.add('app', 302, 80)
   await checked.stage.pass(minutes(2))
   return { ...checked, units: insideOf(checked.stage.world.guest(302)).units }
@@ -130,7 +130,7 @@ test('containers that Docker cannot start are one incident', async () => {
   const containers = stage.world.docker.containers.filter(({ state }) => state.running)
   for (const { name, ports } of containers.filter(({ ports }) => ports[0]?.host).slice(0, 2))
     await add(name, 103, ports[0].host)
-  await stage.sites.home.insides.look(103)
+  await stage.sites.home.insides.look('guest/103')
   for (const one of containers) {
     one.state = { running: false, since: stage.world.now(), code: 128 }
     one.startError = 'OCI runtime create failed'

@@ -92,7 +92,10 @@ const crashLoop = all(
   pause(seconds(30)),
 )
 const lateShare = inGuest((guest) =>
-  Object.assign(insideOf(guest), { unmounted: new Set(['/mnt/media']), hasShareServer: true }),
+  Object.assign(insideOf(guest), {
+    unmounted: new Set(['/mnt/media']),
+    hasShareServer: true,
+  }),
 )
 const powerCut = all(
   inGuest((guest) => Object.assign(guest, { onboot: false })),
@@ -134,7 +137,7 @@ const checkedPage =
   (vmid: number, port: number): Cause =>
   async ({ checks, world, sites }) => {
     const [name, http] = [`page ${port}`, `http://${world.guest(vmid)!.net.ip}:${port}/`]
-    await sites.home.insides.look(vmid)
+    await sites.home.insides.look(`guest/${vmid}`)
     checks.add([{ definition: checkShape.parse({ name, http, guest: vmid }) }], person.name)
     checks.start()
     await checks.runNow(name)
@@ -219,7 +222,7 @@ const fullVolume = all(
     guest.own = { ...guest.own, mp0: 'nvme1:subvol-303-disk-1,mp=/srv/data,size=64G' }
   }),
   fault('data-disk-full', '303'),
-  ({ sites }) => sites.home.insides.look(303),
+  ({ sites }) => sites.home.insides.look('guest/303'),
   pause(seconds(30)),
 )
 const floodingLog = all(
@@ -230,10 +233,12 @@ const floodingLog = all(
 )
 const fullVm = all(
   fault('vm-disk-full', '103'),
-  ({ sites }) => sites.home.insides.look(103),
+  ({ sites }) => sites.home.insides.look('guest/103'),
   pause(seconds(30)),
 )
-const failedUnit = all(fault('unit-failed', '303'), ({ sites }) => sites.home.insides.look(303))
+const failedUnit = all(fault('unit-failed', '303'), ({ sites }) =>
+  sites.home.insides.look('guest/303'),
+)
 const stoppedContainer: Cause = ({ world: { docker } }) =>
   docker.stop(docker.find('monitoring-prometheus-1')!)
 const sickContainer: Cause = ({ world: { docker } }) =>

@@ -162,7 +162,13 @@ test('a failed start leads to the reboot on a click, and the log is in the alert
 test('a new check learns at once what runs a service that is newer than the last look', async () => {
   const { stage } = await openWith(['home'])
   const guest = stage.world.guest(303)
-  insideOf(guest).units.push({ name: 'shop.service', tcp: [81], udp: [], state: 'active', runs: 1 })
+  insideOf(guest).units.push({
+    name: 'shop.service',
+    tcp: [81],
+    udp: [],
+    state: 'active',
+    runs: 1,
+  })
   const definition = checkShape.parse({
     name: 'shop',
     tcp: `${guest.net.ip}:81`,
@@ -313,7 +319,7 @@ test('a start is not run on a service that somebody has started meanwhile', asyn
 
 test('without a check, a crashed container is started, and a read-only disk is one critical incident', async () => {
   const { stage, unit, actions, until } = await openWith([])
-  for (const vmid of [103, 303]) await stage.sites.home.insides.look(vmid)
+  for (const vmid of [103, 303]) await stage.sites.home.insides.look(`guest/${vmid}`)
   stage.scenarios.on('docker-crashed', 'uptime-kuma')
   stage.scenarios.on('disk-read-only', '303')
   unit().state = 'failed'

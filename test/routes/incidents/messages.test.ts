@@ -127,7 +127,7 @@ const play = async ({ kind, steps, checks = [], probes }: Situation): Promise<st
   const scene = await openChecked(open, checks, { level: 3, probes })
   const { stage } = scene
   const { incidents } = stage
-  for (const vmid of [103, 303]) await stage.sites.home.insides.look(vmid)
+  for (const vmid of [103, 303]) await stage.sites.home.insides.look(`guest/${vmid}`)
   const known = incidents.active().map(({ id }) => id)
   const isOwn = (id?: number) => id && !known.includes(id) && incidents.find(id).kind === kind
   const findProblem = () => incidents.problems().find(({ incident }) => isOwn(incident))

@@ -21,7 +21,7 @@ test('a service is restarted only after the guest that it was connected to is ba
   const server = stage.world.guest(300)
   server.data = { ...server.data, services: [{ name: 'postgresql', tcp: [22_000] }] }
   insideOf(server).units[0].tcp = [22_000]
-  await stage.sites.home.insides.look(303)
+  await stage.sites.home.insides.look('guest/303')
   await stage.tools.call({ tool: 'guest_shutdown', args: { vmid: 300 }, caller: person })
   unit().conduct = { answers: 500 }
   await stage.pass(minutes(13))
@@ -37,7 +37,7 @@ test('a migration is left alone while a database in another guest works for it',
   const { stage, unit, actions, outages, until } = await openWith(['home'], {
     prepare: connectsTo(302, 80),
   })
-  await stage.sites.home.insides.look(302)
+  await stage.sites.home.insides.look('guest/302')
   const [database] = insideOf(stage.world.guest(302)).units
   database.conduct = { answers: 200, isWorking: true }
   Object.assign(unit(), { startedAt: stage.clock.now(), conduct: { answers: 503 } })
@@ -75,7 +75,7 @@ const openWithDatabase = async (names = ['home']) => {
       connectsTo(302, 5432)(world)
     },
   })
-  await opened.stage.sites.home.insides.look(302)
+  await opened.stage.sites.home.insides.look('guest/302')
   database.onStart = () => Object.assign(opened.unit(), { conduct: undefined })
   const repair = () => opened.stage.incidents.problemsOf('guest/302').find(({ outage }) => outage)
   return { ...opened, database, repair }

@@ -69,9 +69,9 @@ test('no excuse outlasts 15 minutes, and the repair follows when the excuse ends
 
 const failWithoutCheck = async (onStart) => {
   const t = await openWith([])
-  await t.stage.sites.home.insides.look(303)
+  await t.stage.sites.home.insides.look('guest/303')
   Object.assign(t.unit(), { state: 'failed', onStart: () => onStart(t) })
-  await t.stage.sites.home.insides.look(303)
+  await t.stage.sites.home.insides.look('guest/303')
   return t
 }
 
@@ -125,7 +125,7 @@ test('a DNS server without internet is restarted once', async () => {
 
 test('a failed container without a restart policy is run again only once', async () => {
   const { stage, actions } = await openWith([])
-  await stage.sites.home.insides.look(103)
+  await stage.sites.home.insides.look('guest/103')
   const program = stage.world.docker.find('ai-open-webui-1')
   const fail = () => crash({ world: stage.world, service: {}, program })
   Object.assign(program, { restart: 'no', onStart: () => stage.clock.after(seconds(20), fail) })

@@ -33,7 +33,7 @@ const openMetrics = async () => {
 test('an MCP client lists the edit behind a Docker loop, and its revert waits for a person', async () => {
   const { stage, step, until, approve } = await openMetrics()
   const { docker } = stage.world
-  const files = Object.keys(stage.sites.home.changes.surveyOf(103).files)
+  const files = Object.keys(stage.sites.home.changes.surveyOf('guest/103').files)
   for (const name of ['compose.yaml', '.env'])
     assert.ok(files.includes(`/opt/stacks/monitoring/${name}`))
   stage.scenarios.on('docker-loop', PROMETHEUS)

@@ -16,12 +16,12 @@ const { test, open } = stageSuite('states of a VM')
 const openVm = async (names = [], options = {}) => {
   const checked = await openChecked(open, names, { level: 3, marks: {}, ...options })
   const { world, incidents, sites } = checked.stage
-  await sites.home.insides.look(103)
+  await sites.home.insides.look('guest/103')
   return {
     ...checked,
     vm: world.guest(103),
     inside: insideOf(world.guest(103)),
-    obstacle: () => sites.home.insides.obstacleOf(103),
+    obstacle: () => sites.home.insides.obstacleOf('guest/103'),
     problem: (kind) => incidents.problems().find((one) => one.kind === kind),
   }
 }
@@ -40,7 +40,7 @@ test('frozen file systems are the cause of the outage, and are thawed', async ()
 test('a freeze of half a minute, and one during a task, are left alone', async () => {
   const { stage, vm, inside, actions, obstacle } = await openVm()
   inside.isFrozen = true
-  await stage.sites.home.insides.look(103)
+  await stage.sites.home.insides.look('guest/103')
   assert.is(obstacle(), 'frozen')
   await stage.pass(minutes(0.5))
   inside.isFrozen = false
@@ -99,10 +99,10 @@ test('an agent that is allowed commands again is used at the next look', async (
   const { stage, vm, obstacle } = await openVm()
   const { data } = vm
   vm.data = { system: 'rocky' }
-  for (let i = 0; i < 3; i++) await stage.sites.home.insides.look(103)
+  for (let i = 0; i < 3; i++) await stage.sites.home.insides.look('guest/103')
   assert.is(obstacle(), 'exec-disabled')
   vm.data = data
-  await stage.sites.home.insides.look(103)
+  await stage.sites.home.insides.look('guest/103')
   assert.is(obstacle(), undefined)
 })
 

@@ -7,7 +7,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days } from '../../../lib/base/clock.ts'
 import { createFileCopies } from '../../../lib/changes/copies.ts'
-import { createNodeRecord } from '../../../lib/changes/node-record.ts'
+import { createSurveyor } from '../../../lib/changes/services/surveyor.ts'
 import { listNodeSuspects } from '../../../lib/outages/suspects/node.ts'
 import { prepareNextKernel } from '../../../lib/tools/nodes/next-kernel.ts'
 
@@ -24,25 +24,22 @@ test('an edit on a node is recorded, and an unchanged node writes nothing', asyn
   }
   const copies = createFileCopies(root)
   copies.setOn(true)
-  const { follow } = createNodeRecord({
+  const { followNode } = createSurveyor({
     clock: Date,
     log: console,
     ssh: { exec },
     copies,
     store: {
+      ownPathsOf: () => ({ added: [], excluded: [] }),
       surveyOf: () => saved.at(-1)?.survey,
       saveSurvey: (_, survey, changes) => saved.push({ survey, changes }),
     },
-    cluster: {
-      probes: { node: () => ({ isKnown: true, at: 1, value: { running: '6.17.4-1-pve' } }) },
-    },
-    snapshot: () => ({ nodes: [{ name: 'pve', reach: 'online', uptime: 9000 }] }),
     readPackages: async () => [],
   })
-  await follow('pve')
-  await follow('pve')
+  await followNode('pve', '6.17.4-1-pve', 1)
+  await followNode('pve', '6.17.4-1-pve', 1)
   writeFileSync(join(root, 'etc/fstab'), 'typo\n')
-  await follow('pve')
+  await followNode('pve', '6.17.4-1-pve', 1)
   assert.equal(
     saved.map(({ changes }) => changes.length),
     [0, 1],
