@@ -48,9 +48,10 @@ const arrows: Record<string, string[]> = {
   cluster: ['base', 'db', 'events', 'proxmox', 'ssh'],
   changes: ['base', 'db', 'cluster', 'safety'],
   checks: ['base', 'db'],
-  problems: ['base', 'cluster', 'checks', 'changes'],
-  incidents: ['base', 'db', 'cluster', 'events', 'problems'],
-  alerts: ['base', 'db', 'incidents', 'problems'],
+  outages: ['base', 'cluster', 'checks', 'changes'],
+  problems: ['base', 'cluster', 'checks', 'outages'],
+  incidents: ['base', 'db', 'cluster', 'events', 'outages', 'problems'],
+  alerts: ['base', 'db', 'incidents', 'outages', 'problems'],
   sites: ['base', 'ssh'],
   terminals: ['base', 'db', 'ssh', 'cluster', 'audit'],
   consoles: ['base', 'proxmox', 'terminals'],
@@ -61,6 +62,7 @@ const arrows: Record<string, string[]> = {
     'proxmox',
     'ssh',
     'cluster',
+    'outages',
     'problems',
     'incidents',
     'safety',
@@ -83,6 +85,7 @@ const arrows: Record<string, string[]> = {
     'proxmox',
     'cluster',
     'changes',
+    'outages',
     'problems',
     'jobs',
     'job-steps',
@@ -92,12 +95,13 @@ const arrows: Record<string, string[]> = {
   ],
   space: ['base', 'proxmox', 'cluster', 'problems', 'jobs', 'job-steps', 'restores', 'updates'],
   'job-steps': ['base', 'proxmox', 'cluster', 'jobs'],
-  judge: ['base', 'cluster', 'problems', 'job-steps'],
+  judge: ['base', 'cluster', 'outages', 'problems', 'job-steps'],
   restores: [
     'base',
     'db',
     'proxmox',
     'cluster',
+    'outages',
     'problems',
     'jobs',
     'job-steps',
@@ -118,6 +122,7 @@ const arrows: Record<string, string[]> = {
   ],
   runbooks: [
     'base',
+    'outages',
     'problems',
     'incidents',
     'tools',
@@ -150,8 +155,6 @@ const LISTS = ['lib/problems/subjects', 'lib/alerts/channels', 'cli/commands', '
 /** The module of a file: its folder in lib/, or its top folder. Configuration and former names belong to the base. */
 const moduleOf = (file: string): string => {
   const [top = '', folder = ''] = file.split('/')
-  // Outages are the problems of services, and use the same scenes and repairs.
-  if (top === 'lib' && folder === 'outages') return 'problems'
   if (top === 'lib') return ['config', 'compat'].includes(folder) ? 'base' : folder
   return file.includes('/') ? top : 'jarvis'
 }
@@ -258,6 +261,11 @@ architecture('no circle of files crosses modules, types included', () => {
     circlesOf(withTypes).filter((files) => new Set(files.map(moduleOf)).size > 1),
     [],
   )
+})
+
+architecture('outages know nothing of problems, types included', () => {
+  const imported = sources.filter((file) => moduleOf(file) === 'outages').flatMap(withTypes)
+  assert.not(imported.some((file) => moduleOf(file) === 'problems'))
 })
 
 architecture('only the command line imports jarvis.ts', () => {

@@ -22,7 +22,7 @@ import { createSurveyor, type FindRejection, type Surveyor } from './services/su
 import type { OwnPaths, Survey } from './services/types.ts'
 import { changedSettings, isRevertible, type Reading, readingOf } from './settings.ts'
 import { createChangeStore, KEPT_MS } from './store.ts'
-import type { Change, PackageRun, Revert, SettingChange } from './types.ts'
+import type { Change, PackageRun, Revert } from './types.ts'
 
 /** Objects are keys without the site, such as `guest/303`; the `object` of a change has it. */
 export type Changes = Pick<GuestPast, 'snapshotsOf' | 'startsOf'> & {
@@ -35,14 +35,6 @@ export type Changes = Pick<GuestPast, 'snapshotsOf' | 'startsOf'> & {
   before(object: string, at: number): { changes: Change[]; unread: string[] } | undefined
   /** Undefined unless `id` is a configuration change of this guest. */
   revertOf(vmid: number, id: number): Revert | undefined
-  /**
-   * What can be set back of the changes of a guest in the week before `at` (ms), the newest first. A change
-   * that undid the one before it is left out: its revert would bring the first one back.
-   */
-  suspects(
-    vmid: number,
-    at: number,
-  ): { id: number; at: number; ageMs: number; settings: SettingChange[] }[]
   /** What Jarvis knows of the services of a machine and of their files. */
   surveyOf(key: string): Survey | undefined
   ownPathsOf(key: string): OwnPaths
@@ -175,20 +167,6 @@ export const createChanges = (options: ChangesOptions): Changes => {
     )
     return { settings, left: items.filter((s) => !settings.includes(s)).map(({ key }) => key) }
   }
-  const suspects: Changes['suspects'] = (vmid, at) => {
-    const all = configChanges(vmid)
-    return all.flatMap(({ id, earliest, latest }) => {
-      if (earliest >= at || latest <= at - BEFORE_MS) return []
-      const earlier = all.flatMap((change) => (change.id < id ? change.items : []))
-      const settings = (revertOf(vmid, id)?.settings ?? []).filter(({ key, after }) => {
-        const last = earlier.find((setting) => setting.key === key)
-        return !last || last.before !== after
-      })
-      return settings.length > 0
-        ? { id, at: latest, ageMs: Math.max(0, at - latest), settings }
-        : []
-    })
-  }
 
   return {
     of,
@@ -205,7 +183,6 @@ export const createChanges = (options: ChangesOptions): Changes => {
       return { changes, unread: missing.map((key) => keyIn(site, key)) }
     },
     revertOf,
-    suspects,
     snapshotsOf: past.snapshotsOf,
     startsOf: past.startsOf,
     copies,

@@ -6,6 +6,7 @@ import type {
   LoggedAction,
   Progress,
 } from '../base/account/facts.ts'
+import { keyOf } from '../base/keys.ts'
 
 export const formerActionFacts = (text: string): ActionFacts => {
   const job = / See \/jobs\/(\d+)\.$/.exec(text)?.[1]
@@ -52,4 +53,14 @@ export const formerOutage = (
     ['Cause', 'Runs as', 'Affected services', 'Recent update', 'Same name'].includes(label),
   )
   return { checks: end < 0 ? labels : labels.slice(0, end), diagnoses: [] }
+}
+
+/** Release 0.5.0 named the guest of a suspect by its VMID. */
+export const withMachineKeys = <Outage extends { suspects?: { vmid?: number }[] }>(
+  outage: Outage,
+): Outage => {
+  outage.suspects &&= outage.suspects.map(({ vmid, ...suspect }) =>
+    vmid === undefined ? suspect : { ...suspect, machine: keyOf('guest', vmid) },
+  )
+  return outage
 }

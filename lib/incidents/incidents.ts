@@ -15,6 +15,7 @@ import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import { diagnosisOf } from '../outages/evidence/collect.ts'
 import type { Diagnosis } from '../outages/record.ts'
+import { listUpdates } from '../outages/record.ts'
 import { failedServiceOf } from '../problems/failed-service.ts'
 import { type Disk, disksIn } from '../problems/full-disks.ts'
 import { findStoryEnd } from '../problems/node-restart.ts'
@@ -77,7 +78,7 @@ export type Incidents = {
   /** The disk that an incident reports as full; undefined without a current reading. */
   diskOf(incident: Incident): Disk | undefined
   /** The updates that may have caused a problem, also one that is muted, dismissed or not yet reported. */
-  suspectUpdates(): (RecentUpdate & { failsSince: number })[]
+  blamedUpdates(): (RecentUpdate & { failsSince: number })[]
   /** Looks again now, for example after an action. */
   check(): void
   /** A person acknowledges the incident, which ends its reminders. Returns false if it is over already. */
@@ -396,10 +397,12 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       const disk = disksIn(sceneOf(watch)).find((one) => idIn(watch, one.problem) === problem)
       return disk && { ...disk, subject: keyIn(watch.id, disk.subject) }
     },
-    suspectUpdates: () =>
+    blamedUpdates: () =>
       watches.flatMap(({ tracked }) =>
-        [...tracked.values()].flatMap(({ problem: { suspectUpdates = [] }, phase, since }) =>
-          phase === 'clearing' ? [] : suspectUpdates.map((one) => ({ ...one, failsSince: since })),
+        [...tracked.values()].flatMap(({ problem: { outage }, phase, since }) =>
+          phase === 'clearing'
+            ? []
+            : listUpdates(outage?.suspects).map((one) => ({ ...one, failsSince: since })),
         ),
       ),
     check,

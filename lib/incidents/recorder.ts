@@ -4,6 +4,7 @@
  */
 
 import type { EndCause, IncidentEnd, LoggedAction, Progress } from '../base/account/facts.ts'
+import { isServiceOutage } from '../base/account/problem.ts'
 import { type Clock, isWithin, minutes } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
@@ -160,7 +161,7 @@ export const createRecorder = (options: Options): Recorder => {
       // Two checks of one service are one victim. If one recovers first, the other is no news.
       const checks = outage?.checks ?? []
       // After a start of Jarvis, the checks of an outage get their first results one by one.
-      const known = outage ? [...(victimsOf.get(id ?? 0) ?? [])] : []
+      const known = isServiceOutage({ outage }) ? [...(victimsOf.get(id ?? 0) ?? [])] : []
       const unproven = known.filter((name) => !outage?.stillWorking?.includes(name))
       if (id && victims) victimsOf.set(id, new Set([...victims, ...checks, ...unproven]))
     }

@@ -3,7 +3,12 @@
 import type { EndCause, IncidentEnd, LoggedAction } from '../base/account/facts.ts'
 import { endedByOf } from '../base/account/incidents.ts'
 import type { ProblemWords } from '../base/account/problem.ts'
-import { formerEndCause, formerLoggedAction, formerOutage } from '../compat/former-rows.ts'
+import {
+  formerEndCause,
+  formerLoggedAction,
+  formerOutage,
+  withMachineKeys,
+} from '../compat/former-rows.ts'
 import { formerEvidence, formerWords } from '../compat/former-words.ts'
 import type { Db } from '../db/db.ts'
 import type { Outage } from '../outages/record.ts'
@@ -118,7 +123,9 @@ const incidentOf = (row: Row): Incident => ({
     : formerEvidence(JSON.parse(row.evidence), row.says),
   words: row.words ? JSON.parse(row.words) : formerWords(row.kind, row.says),
   recovery: findRecovery(row),
-  outage: row.outage ? JSON.parse(row.outage) : formerOutage(row.kind, JSON.parse(row.evidence)),
+  outage: row.outage
+    ? withMachineKeys(JSON.parse(row.outage))
+    : formerOutage(row.kind, JSON.parse(row.evidence)),
   nextStep: row.nextStep ?? undefined,
   advice: row.advice || undefined,
   end: endOf(row),

@@ -5,17 +5,23 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { minutes } from '../base/clock.ts'
+import { isKeyOf } from '../base/keys.ts'
 import { mayEndWithBoot, meaningOfFlaw } from './errors/flaws.ts'
 import type { AtWork, WorkSign } from './presence/signs.ts'
 import { meaningOf, rankReason } from './reasons.ts'
 import type { Diagnosis, Outage, Restraint, Signs } from './record.ts'
+import { hasCauseInside, isStrong, type Suspect } from './record.ts'
 
 /**
- * `service` starts or restarts a unit or container. `search` looks for a backup that works. `choice` is any
+ * `service` starts or restarts a unit or container, and `need` one that it uses. `revert` takes one suspect back,
+ * and `rollback` a whole guest that no change speaks against. `search` looks for a backup that works. `choice` is any
  * step that only a person may choose, and `routine` any other repair.
  */
 export type StepKind =
   | 'service'
+  | 'need'
+  | 'revert'
+  | 'rollback'
   | 'resume'
   | 'more-memory'
   | 'reboot'
@@ -63,13 +69,18 @@ export type WhyClick =
   | 'left-by-rule'
   | 'failed-today' // The course gives this code, from the tries.
 
+type WhyNever =
+  | 'cannot-help'
+  | 'restart-first' // Too little speaks for the step until a restart has failed.
+  | 'other-cause' // The log or a change explains the failure better.
+
 /** `isDiscouraged`: the step would probably do harm now, so it is no next step. A person can still choose it. */
 export type Decision = { isDiscouraged?: boolean | undefined } & (
   | { when: 'now'; code: WhyUnasked }
   | { when: 'at'; code: WhyUnasked; at: number }
   | { when: 'at'; code: 'somebody-at-work'; at: number; sign: WorkSign }
   | { when: 'click'; code: WhyClick }
-  | { when: 'never'; code: 'cannot-help' }
+  | { when: 'never'; code: WhyNever }
 )
 
 /** Times in ms. */
@@ -83,6 +94,12 @@ export type Facts = {
   /** Two restarts have each ended the outage only for a while. */
   keepsRelapsing?: boolean | undefined
   hasRebootFailed?: boolean | undefined
+  /** The change that a `revert` takes back. */
+  suspect?: Suspect | undefined
+  /** A repair has run in vain since the problem came, or one was just refused. */
+  hasRepairFailed?: boolean | undefined
+  wasRepairRefused?: boolean | undefined
+  isGuestLooping?: boolean | undefined
   /** A service without a check of its own takes a check down. */
   takesCheckDown?: boolean | undefined
   /** When the last action of a person on the object ended, unless the object has failed after that action. */
@@ -111,6 +128,8 @@ const PERSON_MS = minutes(5)
 const ADD_LOAD: readonly StepKind[] = ['reboot', 'force-stop', 'search', 'restore']
 
 const NEVER: Decision = { when: 'never', code: 'cannot-help' }
+const RESTART_FIRST: Decision = { when: 'never', code: 'restart-first' }
+const OTHER_CAUSE: Decision = { when: 'never', code: 'other-cause' }
 const click = (code: WhyClick): Decision => ({ when: 'click', code })
 const atOnce = (code: WhyUnasked): Decision => ({ when: 'now', code })
 
@@ -166,6 +185,12 @@ const decideByEvidence = (step: StepKind, facts: Facts): Decision => {
   switch (step) {
     case 'service':
       return outage ? decideService(outage, facts) : NEVER
+    case 'need':
+      return decideNeed(facts)
+    case 'revert':
+      return facts.suspect ? decideRevert(facts.suspect, facts) : NEVER
+    case 'rollback':
+      return hasRestartFailed(facts) ? decideStep('restore', facts) : RESTART_FIRST
     case 'resume':
       if (outage && !callsFor('resume', outage)) return NEVER
       return outage?.diagnoses[0]?.reason === 'vm-paused'
@@ -190,6 +215,33 @@ const decideByEvidence = (step: StepKind, facts: Facts): Decision => {
   }
 }
 
+/** In a loop, systemd, Docker or Jarvis has started the service again several times. */
+const hasRestartFailed = ({ hasRepairFailed, isGuestLooping, outage }: Facts): boolean =>
+  hasRepairFailed || isGuestLooping || outage?.diagnoses[0]?.reason === 'crash-loop'
+
+const decideRevert = (suspect: Suspect, facts: Facts): Decision => {
+  const { outage, hasRepairFailed, wasRepairRefused } = facts
+  const { flaw, cause, reason } = outage?.diagnoses[0] ?? {}
+  const offer = click('owners-choice')
+  // The change of a node goes back by a reboot of that node.
+  if (isKeyOf('node', suspect.machine))
+    return !outage || isBrokenInside(outage) || reason === 'vm-frozen' ? offer : NEVER
+  if (isStrong(suspect)) return offer
+  if (suspect.update) return hasRestartFailed(facts) ? offer : RESTART_FIRST
+  if (flaw) return suspect.settings || flaw.kind === 'damaged-data' ? OTHER_CAUSE : offer
+  if (suspect.settings) return hasRepairFailed ? offer : RESTART_FIRST
+  if (hasRestartFailed(facts) || wasRepairRefused) return offer
+  const hasWorkedWithIt = suspect.at <= (outage?.passedAt ?? 0) - minutes(1)
+  return cause === 'crashed' || cause === 'stopped' || hasWorkedWithIt ? RESTART_FIRST : offer
+}
+
+const decideNeed = (facts: Facts): Decision => {
+  const { doubtfulNeed, cause, flaw } = facts.outage?.diagnoses[0] ?? {}
+  if (!doubtfulNeed) return NEVER
+  if (flaw || (cause !== 'dependency' && hasCauseInside(facts))) return OTHER_CAUSE
+  return cause === 'dependency' || facts.hasRepairFailed ? click('owners-choice') : RESTART_FIRST
+}
+
 /** Selects one diagnosis for each service to repair. The first one decides, and takes those along that allow the same. */
 export const selectToRepair = (diagnoses: readonly Diagnosis[]): Diagnosis[] => {
   const all = diagnoses
@@ -210,7 +262,7 @@ const decideService = (outage: Outage, { now, keepsRelapsing }: Facts): Decision
 
   const { reason, flaw } = all[0]!
   // A restart would only load the same change again.
-  const wouldFailAgain = reason === 'fails-inside' && outage.suspects?.[0]?.isCause
+  const wouldFailAgain = reason === 'fails-inside' && hasCauseInside({ outage })
   // Without a check, no other step would take the main button.
   const isDiscouraged =
     outage.checks.length > 0 &&

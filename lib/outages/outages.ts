@@ -4,8 +4,8 @@
  * 1. Evidence: evidence/examiner.ts looks into the guest, and evidence/collect.ts gathers all that is known.
  *    evidence/needed.ts follows a service to what it needs, and errors/ reads its log.
  * 2. Reason: diagnosis/ names a row of reasons.ts. The result is the record of record.ts.
- * 3. Steps: decide.ts says of each repair in steps/sequences.ts whether it runs now, at a time, on a click or never.
- * 4. Course: course.ts takes those decisions, and picks the next step by what has been tried. lib/runbooks runs that step.
+ * 3. Suspects: suspects/ finds and ranks what has changed. It runs after lib/problems has merged what has one cause.
+ * 4. Steps: decide.ts says of each repair in lib/problems/steps/ whether it runs now, at a time, on a click or never.
  */
 
 import { harmless } from '../base/sanitize.ts'
@@ -28,14 +28,20 @@ import { examinedIn, isSameService } from './evidence/target.ts'
 import type { Evidence } from './evidence/types.ts'
 import { meaningOf, rankReason } from './reasons.ts'
 import type { Diagnosis, Outage, Restraint } from './record.ts'
-import type { OutageScene as Scene } from './scene.ts'
+import { isStrong, type Suspect } from './record.ts'
+import type { OutageScene } from './scene.ts'
+import { listSuspectsAround } from './suspects/around.ts'
+import { listInsideSuspects } from './suspects/inside.ts'
+import { rankSuspects } from './suspects/rank.ts'
+import type { Failure } from './suspects/types.ts'
+import { listUpdateSuspects } from './suspects/updates.ts'
 
 export type Diagnosed = { state: CheckState; diagnosis: Diagnosis }
 
 /** Evidence and reason for checks that fail together. `evidence` is that of the check whose diagnosis decides. */
 export const recordChecked = (
   states: readonly CheckState[],
-  scene: Scene,
+  scene: OutageScene,
 ): { outage: Outage; diagnosed: Diagnosed[]; evidence: Evidence } => {
   const diagnosed = diagnoseAll(states, scene)
   const diagnoses = diagnosed.map(({ diagnosis }) => diagnosis)
@@ -62,7 +68,7 @@ export const recordUnchecked = (
   service: Owner,
   inside: Inside,
   guest: GuestState,
-  scene: Scene,
+  scene: OutageScene,
 ): Outage | undefined => {
   const wasReported = scene.sinceOf?.(problemOfService(service, guest)) !== undefined
   const dependents = listDependents(service, guest, scene)
@@ -83,8 +89,15 @@ export const recordUnchecked = (
   return { checks: [], diagnoses: [diagnosis], restraint, lacksPolicy, passedAt }
 }
 
+/** Suspects: all changes that may have caused a failure, the likeliest first. */
+export const findSuspects = (problem: Failure, scene: OutageScene): Suspect[] => {
+  const inside = listInsideSuspects(problem, scene)
+  const around = inside.some(isStrong) ? [] : listSuspectsAround(problem, scene)
+  return rankSuspects([...inside, ...around, ...listUpdateSuspects(problem, scene)])
+}
+
 /** The diagnosis that allows most comes first, and of two alike the newer. */
-const diagnoseAll = (states: readonly CheckState[], scene: Scene): Diagnosed[] =>
+const diagnoseAll = (states: readonly CheckState[], scene: OutageScene): Diagnosed[] =>
   states
     .flatMap((state): Diagnosed | [] => {
       const diagnosis = diagnosisOf(state, scene)
@@ -113,7 +126,7 @@ const preferFirewallDiagnosis = (
 const findRestraint = (
   diagnoses: readonly Diagnosis[],
   { guest, state }: Evidence,
-  scene: Scene,
+  scene: OutageScene,
 ): Restraint | undefined => {
   if (!guest || state.check.type === 'push') return undefined
   const { reason, service, cause } = diagnoses[0] ?? {}
@@ -135,7 +148,7 @@ const restrainRestart = (
   service: Owner,
   guest: GuestState,
   dependents: readonly CheckState[],
-  scene: Scene,
+  scene: OutageScene,
 ): Restraint | undefined => {
   const checks = [...dependents, ...listChecksOf(guest.vmid, service, scene)].map(
     ({ check }) => check,

@@ -1,7 +1,9 @@
 /** The record of an outage, which is stored with its incident. It holds facts, and no sentences. Times in ms since 1970. */
 
+import { isKeyOf } from '../base/keys.ts'
 import type { Change, FileChange, SettingChange } from '../changes/types.ts'
 import type { Owner } from '../cluster/inside/types.ts'
+import type { RecentUpdate } from '../cluster/state/past.ts'
 import type { Flaw } from './errors/flaws.ts'
 import type { Cause, Reason } from './reasons.ts'
 
@@ -74,7 +76,8 @@ export type Restraint =
  * first loaded the change. `needed`: it belongs to something that the service needs. `nearby`: it only came shortly before.
  */
 export type Suspect = {
-  vmid: number
+  /** The key of the guest or node that was changed, without its site. */
+  machine: string
   /** The id of the change, and of the changes that must go back with it. */
   changes: readonly number[]
   /** Of a run of the package manager, the packages that are meant. */
@@ -82,7 +85,9 @@ export type Suspect = {
   evidence: 'named' | 'first-start' | 'needed' | 'nearby'
   /** No other change has as much against it. */
   isCause?: boolean | undefined
-  kind: Change['kind']
+  kind: Change['kind'] | 'update'
+  /** An update that Jarvis has made, and that is still on probation. */
+  update?: RecentUpdate | undefined
   at: number
   /** Of a change of a guest's configuration: the settings that are meant, and the last reading without them. */
   settings?: readonly SettingChange[] | undefined
@@ -102,6 +107,11 @@ export type Suspect = {
 export const isStrong = ({ evidence }: Pick<Suspect, 'evidence'>): boolean =>
   evidence === 'named' || evidence === 'first-start'
 
+/** The change is one of the files, packages or images in a guest. */
+export const isInside = ({ machine, kind }: Suspect): boolean =>
+  isKeyOf('guest', machine) && kind !== 'configuration' && kind !== 'update'
+
+/** The outage of a whole guest or node has only suspects. */
 export type Outage = {
   /** The likeliest comes first. */
   suspects?: readonly Suspect[] | undefined
@@ -129,8 +139,16 @@ export type Outage = {
   lacksPolicy?: boolean | undefined
 }
 
-/** A problem or an incident. Only that of a service has an outage. */
+/** A problem or an incident. */
 export type WithOutage = { outage?: Outage | undefined }
 
 export const listDiagnoses = ({ outage }: WithOutage): readonly Diagnosis[] =>
   outage?.diagnoses ?? []
+
+export const listSuspects = ({ outage }: WithOutage): readonly Suspect[] => outage?.suspects ?? []
+
+export const listUpdates = (suspects: readonly Suspect[] = []): RecentUpdate[] =>
+  suspects.flatMap(({ update }) => update ?? [])
+
+export const hasCauseInside = (problem: WithOutage): boolean =>
+  listSuspects(problem).some((one) => one.isCause && isInside(one))

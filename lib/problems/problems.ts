@@ -8,8 +8,6 @@ import { messageOf } from '../base/errors.ts'
 import { list } from '../base/format.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
-import { withChangesAround } from '../outages/suspects/around.ts'
-import { withSuspects } from '../outages/suspects/suspects.ts'
 import { withoutHarmfulAdvice } from './backup-advice.ts'
 import { withOneCause } from './causes.ts'
 import { withCausesInGuests } from './causes-in-guests.ts'
@@ -17,11 +15,11 @@ import { withDiskConsumers } from './disk-consumers.ts'
 import { withLostVotes } from './lost-votes.ts'
 import { withRestartStory } from './node-restart.ts'
 import { withPoolCauses } from './pool-causes.ts'
-import { withRecentUpdate } from './recent-updates.ts'
 import { kindInfo, type ProblemKind, rules } from './registry.ts'
 import { withSharedCauses } from './shared-causes.ts'
 import { withShortages } from './shortages.ts'
 import { withOverdueChecks } from './silence-guard.ts'
+import { withSuspects } from './suspects.ts'
 import type { Evidence, Finding, FindingButton, ProblemSeverity, Rule, Scene } from './types.ts'
 import { pageLine } from './words.ts'
 
@@ -94,7 +92,6 @@ const MERGES = [
   withDiskConsumers,
   withOverdueChecks,
   withSuspects,
-  withChangesAround,
   // The restart of a node lists what is left.
   withRestartStory,
 ]
@@ -133,9 +130,7 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
     }
   }
   return {
-    problems: merged
-      .map((problem) => withRecentUpdate(withoutHarmfulAdvice(problem, scene), scene))
-      .sort(byUrgency),
+    problems: merged.map((problem) => withoutHarmfulAdvice(problem, scene)).sort(byUrgency),
     isOver: (problem) => canJudge(problem, scene) && isSeen(problem) && !successorOf(problem),
     successorOf,
     found: problems,

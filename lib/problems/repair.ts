@@ -9,6 +9,7 @@ import type { PastSnapshot } from '../changes/types.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Decision, StepKind } from '../outages/decide.ts'
 import type { AtWork } from '../outages/presence/signs.ts'
+import type { Suspect } from '../outages/record.ts'
 import type { Finding, FindingButton } from './types.ts'
 
 type Found = Finding & { kind: string }
@@ -51,6 +52,8 @@ export type RepairScene<Problem = Found> = {
   tried?: readonly { runbook: string; hasFailed: boolean }[] | undefined
   /** The steps of those runbooks, and the steps that were just refused. */
   spentSteps?: readonly AnyStep[] | undefined
+  /** The suspects whose revert `decideStep` offers now, the likeliest first. */
+  toRevert?: readonly Suspect[] | undefined
   /** Two restarts of its service have each ended the problem only for a while. */
   keepsRelapsing?: boolean | undefined
   guest?: GuestFacts | undefined
@@ -132,7 +135,7 @@ export type Repair = {
   onRealNode: `${'yes' | 'no' | 'in part'}${string}`
 }
 
-export const vmidOf = ({ object }: Finding): number => Number(parseKey(object).ref)
+export const vmidOf = ({ object }: Pick<Finding, 'object'>): number => Number(parseKey(object).ref)
 
 export const nodeOf = ({ object }: Finding): string | undefined => {
   const { kind, ref } = parseKey(object)

@@ -12,8 +12,8 @@ import type { Insides } from '../cluster/inside/types.ts'
 import type { OwnProbe } from '../cluster/probes/command.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import type { ClusterFacts, NodeFacts } from '../cluster/probes/topics.ts'
-import type { NodeBoot, RecentUpdate, RestoreTest, TaskReport } from '../cluster/state/past.ts'
-import type { Outage, Suspect } from '../outages/record.ts'
+import type { NodeBoot, RestoreTest, TaskReport } from '../cluster/state/past.ts'
+import type { Outage } from '../outages/record.ts'
 import type { OutageScene } from '../outages/scene.ts'
 import type { BackupServerState } from '../pbs/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
@@ -56,12 +56,10 @@ export type Finding = {
   command?: string | undefined
   /** It does not count yet, however long it has lasted: its cause is about to be known. */
   isWaiting?: boolean | undefined
-  /** Of the problem of a service. */
+  /** A failed service has one, and so has a guest or node that has failed after a change. */
   outage?: Outage | undefined
   /** The change of a file that its service has rejected. */
   rejection?: Rejection | undefined
-  /** The updates on probation that may have caused it, the newest first. */
-  suspectUpdates?: readonly RecentUpdate[] | undefined
   /** The other checks that it explains, by name. */
   affected?: readonly string[] | undefined
   /** The services that are down, by name. Each new one is worth a message. */
@@ -74,10 +72,6 @@ export type Finding = {
   faults?: readonly string[] | undefined
   /** The last start of its guest failed, and its reason still holds. */
   failedStart?: ({ at: number } & Pick<Reason, 'code' | 'subject'>) | undefined
-  /** The changes of the settings of its guest that may have caused it, the newest first. */
-  suspectSettings?: readonly Suspect[] | undefined
-  /** It has followed the boot of a newer kernel than this one. */
-  formerKernel?: { node: string; kernel: string } | undefined
   /** This log fills its disk. `item` is the id for `space_free`, and `unit` writes the log. */
   floodingLog?: { item: string; unit: string; file: string } | undefined
   /** Its file system lies on a volume that can be enlarged. */

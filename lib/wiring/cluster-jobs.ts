@@ -109,11 +109,11 @@ export const openClusterJobs = (needs: ForClusterJobs, onStop: OnStop): ClusterJ
       probations: needs.probations,
       presence: needs.presence,
       isSuspected: ({ job, vmid }) =>
-        incidents.suspectUpdates().some((one) => one.job === job && one.vmid === vmid),
+        incidents.blamedUpdates().some((one) => one.job === job && one.vmid === vmid),
       failsSince: ({ job, vmid }) =>
         Math.min(
           ...incidents
-            .suspectUpdates()
+            .blamedUpdates()
             .filter((one) => one.job === job && one.vmid === vmid)
             .map((one) => one.failsSince),
         ),

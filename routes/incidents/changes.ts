@@ -8,6 +8,7 @@ import { guestRef, splitKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
+import { hasCauseInside } from '../../lib/outages/record.ts'
 import type { ProblemKind } from '../../lib/problems/registry.ts'
 import type { RunbookPlan } from '../../lib/problems/steps/plan.ts'
 import { findOrigin } from '../../lib/trials/origin.ts'
@@ -19,7 +20,7 @@ import { idFrom } from '../http/request.ts'
 import { formOf } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 import { approvalOf } from './awaited-approval.ts'
-import { isNearby, selectSuspects } from './related-changes.ts'
+import { isNearby, isWorthReverting, selectSuspects } from './related-changes.ts'
 
 /** Problems that a setting which can be reverted may cause. */
 const SETTINGS_MATTER: readonly ProblemKind[] = [
@@ -51,7 +52,7 @@ export const changesBefore = (
   incident: Incident,
   mayAct: boolean,
 ): ChangeList | undefined => {
-  const { id, kind, object, outage } = incident
+  const { id, kind, object } = incident
   const { site, key } = splitKey(object)
   const known = app.sites.find(site)?.changes
   const began = app.incidents.beganAt(incident)
@@ -63,8 +64,10 @@ export const changesBefore = (
   const problem = app.incidents.problemsOf(object).find((one) => one.incident === id)
   const failure = { incident, problem, guest, began }
   const ranked = selectSuspects(known, failure)
-  const hasCause = outage?.suspects?.some(({ isCause }) => isCause)
-  const settings = guest && SETTINGS_MATTER.includes(kind) ? known.suspects(guest.vmid, began) : []
+  const hasCause = hasCauseInside(incident)
+  const settings = found.changes.filter(
+    (one) => guest && SETTINGS_MATTER.includes(kind) && isWorthReverting(one, known, guest),
+  )
   const suspected = [...ranked, ...settings].map((one) => one.id)
   const others = found.changes
     .filter((change) => !hasCause && !ranked.some((one) => one.id === change.id))

@@ -1,6 +1,7 @@
 /** An admin edits a file by hand, through the same tools and card as a model. */
 
 import * as z from 'zod'
+import { isServiceOutage } from '../../lib/base/account/problem.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
@@ -51,7 +52,7 @@ const readExcerpt = async (
 
 /** Lists what the failing services of a guest have logged, and what they logged with the last change that did not help. */
 const listErrors = ({ incidents, sites, jobs }: AppContext, target: string): string[] => {
-  const outages = incidents.problemsOf(target).filter(({ outage }) => outage)
+  const outages = incidents.problemsOf(target).filter(isServiceOutage)
   const errors = outages.flatMap((one) => quoteError(readServiceError(sites, one), one) || [])
   const [last] = jobs.list({ kind: 'change-revert', target, limit: 1 })
   if (last && outages.some(({ since }) => since <= last.startedAt))

@@ -1,5 +1,6 @@
 /** Ties a job to its repair and to its incident. */
 
+import { isServiceOutage } from '../../lib/base/account/problem.ts'
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { Job } from '../../lib/jobs/types.ts'
@@ -64,7 +65,7 @@ export const readStanding = (
   const repair = job && findRepair(app, job)
   const id = repair
     ? inputOf(repair).incident
-    : incidents.problemsOf(target).find(({ outage, severity }) => outage || severity === 'crit')
+    : incidents.problemsOf(target).find((one) => isServiceOutage(one) || one.severity === 'crit')
         ?.incident
   const incident = id === undefined ? undefined : followMerges(app, id)
   if (!incident) return undefined

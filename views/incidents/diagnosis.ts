@@ -1,6 +1,7 @@
 /** What a model found out about an incident: its words, the readings behind them, and its plan. */
 
 import { html } from 'hono/html'
+import { isServiceOutage } from '../../lib/base/account/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { JobState } from '../../lib/jobs/types.ts'
 import type { ToolStep } from '../../lib/problems/steps/plan.ts'
@@ -36,7 +37,7 @@ ${diagnosis.evidence.map(reading)}${diagnosis.edit ? passages(diagnosis.edit) : 
 }
 
 const consentOffer = ({ incident, fileConsent }: IncidentPage): Html | '' =>
-  incident.outage && incident.endedAt === undefined && fileConsent?.isGiven === false
+  isServiceOutage(incident) && incident.endedAt === undefined && fileConsent?.isGiven === false
     ? fileConsentForm(fileConsent, incident.id)
     : ''
 

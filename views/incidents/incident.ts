@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import { isMerged } from '../../lib/base/account/facts.ts'
 import { describeRecovery, incidentSentence, titleOf } from '../../lib/base/account/incidents.ts'
-import { describeProblem, headlineOf } from '../../lib/base/account/problem.ts'
+import { describeProblem, headlineOf, isServiceOutage } from '../../lib/base/account/problem.ts'
 import { duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
@@ -129,7 +129,7 @@ const manualFix = (m: IncidentPage): Html | '' => {
 /** Packages change all the time. Unless one is suspected, they matter only where a service has failed. */
 const hasRelevantChange = ({ changes, incident }: IncidentPage): boolean =>
   (changes?.changes ?? []).some(
-    ({ kind, isSuspect }) => isSuspect || kind !== 'packages' || incident.outage,
+    ({ kind, isSuspect }) => isSuspect || kind !== 'packages' || isServiceOutage(incident),
   )
 
 const otherChanges = (m: IncidentPage): Html | '' =>
@@ -137,7 +137,7 @@ const otherChanges = (m: IncidentPage): Html | '' =>
 
 /** The panel of the changes has this link too. */
 const editorLink = (m: IncidentPage): Html | '' =>
-  m.changes?.files && m.incident.outage && !hasRelevantChange(m)
+  m.changes?.files && isServiceOutage(m.incident) && !hasRelevantChange(m)
     ? linkButton({ text: 'Edit a file', href: m.changes.files.editor })
     : ''
 

@@ -1,6 +1,6 @@
 /** What the outer ring stands for: each service, each guest without a check, and each cause of an outage. */
 
-import { nameSubject } from '../../lib/base/account/problem.ts'
+import { isServiceOutage, nameSubject } from '../../lib/base/account/problem.ts'
 import { isKeyOf, keyOf } from '../../lib/base/keys.ts'
 import { guestRef, refIn, siteOfKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -117,7 +117,7 @@ const isVictim = (reading: Reading, problem: PresentProblem): boolean => {
   // A passing check outranks a suspicion, but a guest that runs may still be cut off.
   if (is === 'up') return kind === 'guest' && isCutOff === true
   if (isCutOff || (kind === 'service' && problem.affected?.includes(name))) return true
-  if (problem.outage || !liesOn(reading, problem.object)) return false
+  if (isServiceOutage(problem) || !liesOn(reading, problem.object)) return false
   if (guest && keyOfGuest(guest) === problem.object) return true
   // A guest on a lost node may have been off before, so it only goes grey.
   return node?.reach !== 'online' && kind === 'service'

@@ -1,4 +1,6 @@
 /** Jarvis' own state, and the problem that it is about. */
+
+import { isServiceOutage } from '../../lib/base/account/problem.ts'
 import { isFresh, minutes } from '../../lib/base/clock.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
@@ -25,8 +27,8 @@ export type JarvisState = {
 const EXAMINED_MS = minutes(5)
 
 /** A disk that fills is a problem, but nothing is down yet. */
-export const isOutage = ({ severity, outage }: PresentProblem): boolean =>
-  severity === 'crit' || (severity === 'warn' && outage !== undefined)
+export const isOutage = (problem: PresentProblem): boolean =>
+  problem.severity === 'crit' || (problem.severity === 'warn' && isServiceOutage(problem))
 
 /** The most urgent comes first. */
 export const listUrgent = ({ problems = [] }: PanelData): PresentProblem[] =>
@@ -42,7 +44,7 @@ const findActivityOn = (problem: PresentProblem, extra: PanelData): Activity => 
 
 /** A service that is down comes first. Among equals a repair does, because it is over soon and its owner may be watching. */
 const weigh = ({ is, problem }: { is: Activity; problem: PresentProblem }): number => {
-  const stopsService = Boolean(problem.outage || problem.affected?.length)
+  const stopsService = Boolean(isServiceOutage(problem) || problem.affected?.length)
   return 4 * Number(stopsService) + 2 * Number(isOutage(problem)) + Number(is === 'repairing')
 }
 

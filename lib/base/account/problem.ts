@@ -59,6 +59,12 @@ export const findEvidence = (
   key: string,
 ): Evidence | undefined => evidence.find((one) => one.key === key)
 
+type Outage = { checks: readonly unknown[]; diagnoses: readonly unknown[] }
+
+/** Tells the failure of a check, a unit or a container from that of a whole guest or node. */
+export const isServiceOutage = ({ outage }: { outage?: Outage | undefined }): boolean =>
+  outage !== undefined && outage.checks.length + outage.diagnoses.length > 0
+
 /** People know a guest by its name, so its VMID stays only if another guest has that name too. */
 export const nameSubject = (told: Told): string => {
   const { site, key } = splitKey(told.object ?? '')

@@ -1,4 +1,6 @@
 /** The open incidents of what a message names, with the buttons of their pages. */
+
+import { isServiceOutage } from '../../base/account/problem.ts'
 import { days } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
 import { guestRef, siteOfKey } from '../../base/sites.ts'
@@ -75,7 +77,7 @@ export const listCritical = (
   )
 
 export const isOutage = ({ severity, outage }: PresentProblem): boolean =>
-  severity === 'crit' || (severity === 'warn' && outage !== undefined)
+  severity === 'crit' || (severity === 'warn' && isServiceOutage({ outage }))
 
 /** Lists the outages that a message may mean without naming them. */
 export const listNewOutages = ({ problems = [], snapshot }: IntentContext): PresentProblem[] =>

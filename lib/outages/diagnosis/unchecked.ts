@@ -15,7 +15,7 @@ import { problemOfService } from '../evidence/collect.ts'
 import { examinedIn } from '../evidence/target.ts'
 import type { Found } from '../evidence/types.ts'
 import type { Outage } from '../record.ts'
-import type { OutageScene as Scene } from '../scene.ts'
+import type { OutageScene } from '../scene.ts'
 import { isOpen } from '../scene.ts'
 import { diagnoseHang, diagnoseState } from './state.ts'
 
@@ -60,7 +60,7 @@ export const restrainUnchecked = (
   service: Owner,
   inside: Inside,
   guest: GuestState,
-  scene: Scene,
+  scene: OutageScene,
 ): Pick<Outage, 'restraint' | 'lacksPolicy'> => {
   const { unit, container } = findState(service, inside)
   const fault = container && faultOf(container)
@@ -99,7 +99,7 @@ const isService = ({ name, wasRunning, end, member }: GuestContainer): boolean =
 }
 
 /** The configuration shows the feature at once, but it only works after a reboot. */
-export const lacksNesting = (guest: GuestState, scene: Scene): boolean =>
+export const lacksNesting = (guest: GuestState, scene: OutageScene): boolean =>
   guest.kind === 'lxc' &&
   (!scene.hasNesting?.(guest.vmid) || isOpen(scene, 'guest.no-nesting', guestKey(guest)))
 
@@ -111,7 +111,7 @@ const failsWithMount = (
   problem: string,
   inside: Inside,
   guest: GuestState,
-  scene: Scene,
+  scene: OutageScene,
 ): boolean => {
   const sinceOf = (id: string): number => scene.sinceOf?.(id) ?? scene.now
   return missingMountsOf(inside, guest.kind).some(

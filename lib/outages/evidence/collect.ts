@@ -19,7 +19,7 @@ import type { GuestState } from '../../cluster/state/types.ts'
 import { diagnose } from '../diagnosis/diagnose.ts'
 import { findProject, isInSameProject } from '../diagnosis/needs.ts'
 import type { Diagnosis } from '../record.ts'
-import type { OutageScene as Scene } from '../scene.ts'
+import type { OutageScene } from '../scene.ts'
 import { seesGuest, shareOf } from '../scene.ts'
 import { guestOf, ownObjectOf } from './failing-checks.ts'
 import { guessNeeds } from './guessed-needs.ts'
@@ -32,7 +32,7 @@ import type { DiskFault, Evidence, ReverseProxy } from './types.ts'
 export const SAME_OUTAGE_MS = minutes(10)
 
 /** Whether a problem may have begun with the failure of a check, or after it. */
-export const isOfSameOutage = (id: string, { since }: CheckState, scene: Scene): boolean =>
+export const isOfSameOutage = (id: string, { since }: CheckState, scene: OutageScene): boolean =>
   (scene.sinceOf?.(id) ?? scene.now) > since - SAME_OUTAGE_MS
 
 const addressOf = ({ check, last }: CheckState): string | undefined => last?.address ?? check.host
@@ -49,14 +49,14 @@ type Index = {
   guestAt: Map<string | undefined, GuestState>
   diagnoses: Map<CheckState, Diagnosis>
 }
-const indexes = new WeakMap<Scene, Index>()
+const indexes = new WeakMap<OutageScene, Index>()
 
 const add = (groups: Index['byGate'], key: string | undefined, state: CheckState): void => {
   if (key !== undefined && !groups.get(key)?.push(state)) groups.set(key, [state])
 }
 
 /** Built once for each scene in which a check fails. */
-const indexOf = (scene: Scene): Index => {
+const indexOf = (scene: OutageScene): Index => {
   const known = indexes.get(scene)
   if (known) return known
   const index: Index = {
@@ -75,14 +75,14 @@ const indexOf = (scene: Scene): Index => {
   return index
 }
 
-export const checksOf = ({ vmid }: GuestState, scene: Scene): CheckState[] =>
+export const checksOf = ({ vmid }: GuestState, scene: OutageScene): CheckState[] =>
   indexOf(scene).byGuest.get(String(vmid)) ?? []
 
-export const checksThrough = (state: CheckState, scene: Scene): CheckState[] =>
+export const checksThrough = (state: CheckState, scene: OutageScene): CheckState[] =>
   indexOf(scene).byGate.get(gateOf(state)) ?? []
 
 /** The other guest to whose address a check goes. */
-export const proxyGuestOf = (state: CheckState, scene: Scene): GuestState | undefined => {
+export const proxyGuestOf = (state: CheckState, scene: OutageScene): GuestState | undefined => {
   const guest = indexOf(scene).guestAt.get(addressOf(state))
   const isOwn = state.check.guest
     ? String(guest?.vmid) === state.check.guest
@@ -94,7 +94,7 @@ export const proxyGuestOf = (state: CheckState, scene: Scene): GuestState | unde
 const OWN_ERRORS: readonly (number | undefined)[] = [500, 503]
 
 /** An address is that of a proxy if it belongs to another guest, or if services of several share it. */
-const proxyOf = (state: CheckState, scene: Scene): ReverseProxy | undefined => {
+const proxyOf = (state: CheckState, scene: OutageScene): ReverseProxy | undefined => {
   const { check, last } = state
   const gate = gateOf(state)
   const isOwn = check.guest && scene.addressOf?.(Number(check.guest)) === addressOf(state)
@@ -130,7 +130,7 @@ const listDiskFaults = (
   inside: Inside,
   guest: GuestState,
   state: CheckState,
-  scene: Scene,
+  scene: OutageScene,
 ): DiskFault[] => {
   const key = guestKey(guest)
   const faults = listMountFaults(inside, guest.kind)
@@ -153,7 +153,11 @@ export const problemOfService = ({ kind, name }: Owner, guest: GuestState): stri
   `${kind === 'unit' ? 'guest.unit-failed' : 'guest.docker-down'} ${guestKey(guest)} ${name}`
 
 /** What has a page of its own is rarely something that a neighbour waits for. */
-const isApplication = (service: Owner, guest: GuestState | undefined, scene: Scene): boolean =>
+const isApplication = (
+  service: Owner,
+  guest: GuestState | undefined,
+  scene: OutageScene,
+): boolean =>
   (guest ? checksOf(guest, scene) : []).some(
     (one) => one.check.type === 'http' && isSameService(serviceOf(one), service),
   )
@@ -162,7 +166,11 @@ const isApplication = (service: Owner, guest: GuestState | undefined, scene: Sce
 const END_KNOWN_MS = seconds(30)
 
 /** The units and containers of a guest that have failed at about the time at which a check did. */
-export const failedServicesIn = (guest: GuestState, state: CheckState, scene: Scene): Owner[] => {
+export const failedServicesIn = (
+  guest: GuestState,
+  state: CheckState,
+  scene: OutageScene,
+): Owner[] => {
   const inside = scene.inside?.(guestKey(guest))
   if (!inside) return []
   const units = failedUnits(inside, guest.kind).filter(
@@ -190,7 +198,7 @@ export const failedServicesIn = (guest: GuestState, state: CheckState, scene: Sc
   })
 }
 
-const stalledParentOf = (state: CheckState, scene: Scene): Owner[] => {
+const stalledParentOf = (state: CheckState, scene: OutageScene): Owner[] => {
   const parent = parentIn(scene.checks ?? [], state)
   const inside = parent && scene.inside?.(keyOf('guest', Number(parent.check.guest)))
   return parent ? stalledIn(inside).filter((one) => isSameService(one, serviceOf(parent))) : []
@@ -200,7 +208,7 @@ const isSilent = ({ status, last }: CheckState): boolean =>
   status === 'down' && (last?.code === 'timeout' || last?.code === 'unreachable')
 
 /** A check that goes through a proxy has never passed at the address of its guest, so it cannot lose that. */
-const findMove = (state: CheckState, guest: GuestState, scene: Scene): Evidence['move'] => {
+const findMove = (state: CheckState, guest: GuestState, scene: OutageScene): Evidence['move'] => {
   const { guestAddress: from } = state
   const usesDhcp = scene.hardwareOf?.(guest.vmid)?.addresses.length === 0
   if (!from || !isIPv4(from) || !usesDhcp || addressOf(state) !== from) return undefined
@@ -209,7 +217,7 @@ const findMove = (state: CheckState, guest: GuestState, scene: Scene): Evidence[
   return to && to !== from ? { from, to } : undefined
 }
 
-export const evidenceFor = (state: CheckState, scene: Scene): Evidence => {
+export const evidenceFor = (state: CheckState, scene: OutageScene): Evidence => {
   const guest = guestOf(state, scene)
   const look = guest && scene.inside?.(guestKey(guest))
   const inside = look && !look.isFromAgent && look.at >= state.since ? look : undefined
@@ -251,7 +259,7 @@ export const evidenceFor = (state: CheckState, scene: Scene): Evidence => {
 }
 
 /** Undefined for a check that is not down, and for a job: Jarvis only hears from it. */
-export const diagnosisOf = (state: CheckState, scene: Scene): Diagnosis | undefined => {
+export const diagnosisOf = (state: CheckState, scene: OutageScene): Diagnosis | undefined => {
   if (state.status !== 'down' || state.check.type === 'push') return undefined
   const { diagnoses } = indexOf(scene)
   if (!diagnoses.has(state)) diagnoses.set(state, diagnose(evidenceFor(state, scene)))
@@ -259,7 +267,11 @@ export const diagnosisOf = (state: CheckState, scene: Scene): Diagnosis | undefi
 }
 
 /** Lists the checks that are down because they need this service. */
-export const listDependents = (service: Owner, { vmid }: GuestState, scene: Scene): CheckState[] =>
+export const listDependents = (
+  service: Owner,
+  { vmid }: GuestState,
+  scene: OutageScene,
+): CheckState[] =>
   (scene.checks ?? []).filter((state) =>
     isSameNeed({ vmid, service }, diagnosisOf(state, scene)?.failedNeed),
   )

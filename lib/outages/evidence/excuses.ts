@@ -3,7 +3,7 @@ import { minutes, seconds } from '../../base/clock.ts'
 import type { CheckState } from '../../checks/types.ts'
 import { hasStaleLock } from '../../cluster/state/locks.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
-import type { OutageScene as Scene } from '../scene.ts'
+import type { OutageScene } from '../scene.ts'
 
 /** After the start of a guest, its services get this long to come up. */
 const BOOT_S = 180
@@ -12,7 +12,7 @@ const STAYS_OFF_MS = seconds(30)
 
 export const isWorkedOnByTask = (
   guest: GuestState,
-  { snapshot: { tasks }, isWorkedOn }: Scene,
+  { snapshot: { tasks }, isWorkedOn }: OutageScene,
 ): boolean =>
   isWorkedOn?.(guest.vmid) === true ||
   (guest.lock !== undefined && !hasStaleLock(guest, tasks)) ||
@@ -22,12 +22,12 @@ export const isWorkedOnByTask = (
   )
 
 /** True if the guest is off, or a task or job works on it. A VM that sleeps or is paused has no such excuse. */
-export const isUnderMaintenance = (guest: GuestState, scene: Scene): boolean =>
+export const isUnderMaintenance = (guest: GuestState, scene: OutageScene): boolean =>
   isWorkedOnByTask(guest, scene) ||
   (guest.condition !== 'running' && guest.word !== 'suspended' && guest.word !== 'paused')
 
 /** The newest task that pauses, resumes or starts the VM tells whether somebody wanted the pause. */
-export const isPausedOnPurpose = ({ vmid }: GuestState, { snapshot }: Scene): boolean => {
+export const isPausedOnPurpose = ({ vmid }: GuestState, { snapshot }: OutageScene): boolean => {
   const [newest] = snapshot.tasks
     .filter(({ object, outcome }) => object === String(vmid) && outcome !== 'failed')
     .filter(({ type }) => ['qmpause', 'qmsuspend', 'qmresume', 'qmstart'].includes(type))
@@ -37,10 +37,10 @@ export const isPausedOnPurpose = ({ vmid }: GuestState, { snapshot }: Scene): bo
 
 export const isBooting = ({ uptime = BOOT_S }: GuestState): boolean => uptime < BOOT_S
 
-export const isExcused = (guest: GuestState, scene: Scene): boolean =>
+export const isExcused = (guest: GuestState, scene: OutageScene): boolean =>
   isUnderMaintenance(guest, scene) || isBooting(guest)
 
-export const isShutDownOnPurpose = (guest: GuestState, scene: Scene): boolean =>
+export const isShutDownOnPurpose = (guest: GuestState, scene: OutageScene): boolean =>
   guest.condition === 'stopped' &&
   scene.now - guest.since >= STAYS_OFF_MS &&
   scene.ends.get(guest.vmid)?.by !== undefined &&
@@ -52,7 +52,7 @@ const BACKUP_EXCUSES_MS = minutes(10)
 export const outlastsBackupExcuse = (
   guest: GuestState,
   { status, since }: CheckState,
-  scene: Scene,
+  scene: OutageScene,
 ): boolean =>
   guest.lock === 'backup' &&
   guest.condition === 'running' &&

@@ -9,7 +9,7 @@ import { byApplication, withParts } from '../../checks/names.ts'
 import type { CheckState } from '../../checks/types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
-import type { OutageScene as Scene } from '../scene.ts'
+import type { OutageScene } from '../scene.ts'
 
 /** Proxmox needs up to 40 s to tell of a lost node or storage, which would be the cause. */
 export const WAIT_FOR_CAUSE_MS = seconds(45)
@@ -18,7 +18,10 @@ const MOST_NAMED = 12
 export const isTroubled = ({ status, isFlapping }: CheckState): boolean =>
   status === 'down' || isFlapping
 
-export const guestOf = ({ check }: CheckState, { snapshot }: Scene): GuestState | undefined =>
+export const guestOf = (
+  { check }: CheckState,
+  { snapshot }: OutageScene,
+): GuestState | undefined =>
   check.guest === undefined ? undefined : findGuest(snapshot, Number(check.guest))
 
 export const ownObjectOf = ({ check: { type, guest, host, name } }: CheckState): string =>
@@ -38,7 +41,7 @@ const hasNoResolver = (checks: readonly CheckState[]): boolean => {
 }
 
 /** Groups the checks that are down or flapping by the object of their problem. */
-export const groupByObject = ({ checks = [] }: Scene): Map<string, CheckState[]> => {
+export const groupByObject = ({ checks = [] }: OutageScene): Map<string, CheckState[]> => {
   const outages = new Map<string, CheckState[]>()
   const troubled = checks.filter(isTroubled)
   const isOurs = troubled.length > 1 && hasNoResolver(checks)

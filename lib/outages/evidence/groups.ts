@@ -5,7 +5,7 @@ import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { CheckState } from '../../checks/types.ts'
 import { meaningOf } from '../reasons.ts'
 import type { WithOutage } from '../record.ts'
-import type { OutageScene as Scene } from '../scene.ts'
+import type { OutageScene } from '../scene.ts'
 import { checksOf, diagnosisOf } from './collect.ts'
 import { isExcused } from './excuses.ts'
 import { groupByObject, guestOf } from './failing-checks.ts'
@@ -22,19 +22,19 @@ export type CheckGroup = {
 export const isListedIn = ({ outage }: WithOutage, { check }: CheckState): boolean =>
   outage?.checks.includes(harmless(check.name)) === true
 
-const hasCauseInGuest = (state: CheckState, scene: Scene): boolean => {
+const hasCauseInGuest = (state: CheckState, scene: OutageScene): boolean => {
   const diagnosis = diagnosisOf(state, scene)
   return (
     !serviceOf(state) || (diagnosis !== undefined && meaningOf(diagnosis.reason).lies !== undefined)
   )
 }
 
-const isWaitingFor = (state: CheckState, other: CheckState, scene: Scene): boolean => {
+const isWaitingFor = (state: CheckState, other: CheckState, scene: OutageScene): boolean => {
   const { cause, detail } = diagnosisOf(state, scene) ?? {}
   return cause === 'dependency' && detail === nameOf(serviceOf(other)?.name)
 }
 
-const belongTogether = (a: CheckState, b: CheckState, scene: Scene): boolean => {
+const belongTogether = (a: CheckState, b: CheckState, scene: OutageScene): boolean => {
   if (isSameService(serviceOf(a), serviceOf(b))) return true
   // While a guest is off or boots, all its services are down, and none for the cause of another.
   const guest = guestOf(a, scene)
@@ -44,7 +44,7 @@ const belongTogether = (a: CheckState, b: CheckState, scene: Scene): boolean => 
 }
 
 /** Names a service after the first of its checks. The first service of a guest needs no such name. */
-const nameService = (state: CheckState, scene: Scene): string | undefined => {
+const nameService = (state: CheckState, scene: OutageScene): string | undefined => {
   const guest = guestOf(state, scene)
   const all = (guest ? checksOf(guest, scene) : [state])
     .filter(({ check }) => check.type !== 'push')
@@ -61,7 +61,7 @@ const createGroup = (object: string, detail: string | undefined): CheckGroup => 
 })
 
 /** A check stays in the open incident that lists it, whatever is learnt about it later. */
-const splitByService = (object: string, states: CheckState[], scene: Scene): CheckGroup[] => {
+const splitByService = (object: string, states: CheckState[], scene: OutageScene): CheckGroup[] => {
   const outages: CheckGroup[] = []
   const add = (state: CheckState, detail: string | undefined): void => {
     if (!outages.some((one) => one.detail === detail)) outages.push(createGroup(object, detail))
@@ -85,9 +85,9 @@ const splitByService = (object: string, states: CheckState[], scene: Scene): Che
   return outages
 }
 
-const known = new WeakMap<Scene, CheckGroup[]>()
+const known = new WeakMap<OutageScene, CheckGroup[]>()
 
-export const groupFailingChecks = (scene: Scene): CheckGroup[] => {
+export const groupFailingChecks = (scene: OutageScene): CheckGroup[] => {
   if (!known.has(scene)) {
     const outages = [...groupByObject(scene)].flatMap(([object, states]) =>
       isKeyOf('guest', object)

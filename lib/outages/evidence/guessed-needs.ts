@@ -7,7 +7,7 @@ import { machineKey } from '../../cluster/machine.ts'
 import { guestName } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { type Diagnosis, listDiagnoses } from '../record.ts'
-import type { OutageScene as Scene } from '../scene.ts'
+import type { OutageScene } from '../scene.ts'
 import { guestOf, ownObjectOf } from './failing-checks.ts'
 import { listUsedPorts } from './needed.ts'
 import { isSameService, parentIn, serviceOf } from './target.ts'
@@ -24,14 +24,18 @@ type Candidate = { name: string; isDown: boolean; since: number }
 /** A guest to whose `ports` the guest of the service has been connected. */
 type Server = { guest: GuestState; ports: number[] }
 
-const listServers = (client: GuestState, scene: Scene): Server[] =>
+const listServers = (client: GuestState, scene: OutageScene): Server[] =>
   scene.snapshot.guests
     .filter((guest) => guest !== client)
     .map((guest) => ({ guest, ports: listUsedPorts(client.vmid, guest.vmid, scene) }))
     .filter(({ ports }) => ports.length > 0)
 
 /** Judges a server by its guest, which also works if it has no check. */
-const judgeServer = ({ guest, ports }: Server, state: CheckState, scene: Scene): Candidate[] => {
+const judgeServer = (
+  { guest, ports }: Server,
+  state: CheckState,
+  scene: OutageScene,
+): Candidate[] => {
   const name = guestName(guest)
   if (guest.condition !== 'running')
     return guest.since > state.since - UNAWARE_MS
@@ -71,14 +75,14 @@ const judgeCheck = (
   return [{ name: harmless(check.name), isDown: status === 'down', since }]
 }
 
-const findLastDiagnosis = (state: CheckState, scene: Scene): Diagnosis | undefined =>
+const findLastDiagnosis = (state: CheckState, scene: OutageScene): Diagnosis | undefined =>
   (scene.openOn?.('check.down', ownObjectOf(state)) ?? [])
     .flatMap(listDiagnoses)
     .find(({ service }) => isSameService(service, serviceOf(state)))
 
 export const guessNeeds = (
   state: CheckState,
-  scene: Scene,
+  scene: OutageScene,
 ): Pick<Evidence, 'suspectedNeed' | 'needBackAt'> => {
   const { checks = [] } = scene
   const guest = guestOf(state, scene)

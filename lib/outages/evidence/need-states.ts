@@ -7,12 +7,18 @@ import type { Owner } from '../../cluster/inside/types.ts'
 import { findGuest, guestName } from '../../cluster/state/find-guest.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import { isStore } from '../diagnosis/needs.ts'
-import type { OutageScene as Scene } from '../scene.ts'
+import type { OutageScene } from '../scene.ts'
 import { isSameNeed, listNeeds, type Site } from './needed.ts'
 import { examinedIn, isSameService, serviceOf } from './target.ts'
 import type { NeedState } from './types.ts'
 
-const toSite = ({ inside, connectionsOf, addressOf, checks = [], snapshot }: Scene): Site => ({
+const toSite = ({
+  inside,
+  connectionsOf,
+  addressOf,
+  checks = [],
+  snapshot,
+}: OutageScene): Site => ({
   insideOf: (key) => inside?.(key),
   connectionsOf,
   addressOf,
@@ -20,11 +26,15 @@ const toSite = ({ inside, connectionsOf, addressOf, checks = [], snapshot }: Sce
   guests: snapshot.guests,
 })
 
-export const listChecksOf = (vmid: Vmid, service: Owner, { checks = [] }: Scene): CheckState[] =>
+export const listChecksOf = (
+  vmid: Vmid,
+  service: Owner,
+  { checks = [] }: OutageScene,
+): CheckState[] =>
   checks.filter((one) => one.check.guest === String(vmid) && isSameService(serviceOf(one), service))
 
 /** Only a look after the failure of the check counts. */
-export const listNeedStates = (state: CheckState, scene: Scene): NeedState[] =>
+export const listNeedStates = (state: CheckState, scene: OutageScene): NeedState[] =>
   listNeeds(state, toSite(scene)).flatMap(({ vmid, service, tie }) => {
     const [guest, inside] = [findGuest(scene.snapshot, vmid), scene.inside?.(keyOf('guest', vmid))]
     if (!guest || !inside || inside.isFromAgent || inside.at < state.since) return []
@@ -34,7 +44,7 @@ export const listNeedStates = (state: CheckState, scene: Scene): NeedState[] =>
   })
 
 /** True if a restart of this database would interrupt an application that works. One that is frozen serves nobody. */
-export const hasWorkingClients = (vmid: Vmid, service: Owner, scene: Scene): boolean => {
+export const hasWorkingClients = (vmid: Vmid, service: Owner, scene: OutageScene): boolean => {
   const examined = examinedIn(scene.inside?.(keyOf('guest', vmid)), service)
   if (!isStore(service) || (examined && isWhollyFrozen(examined))) return false
   return (scene.checks ?? [])

@@ -1,12 +1,13 @@
 /** Finds the update of a node, or the edit of its files, that a failure on it has followed. Pure. */
 import { days } from '../../base/clock.ts'
+import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { Change } from '../../changes/types.ts'
 import { isNewerKernel } from '../../cluster/probes/commands/kernel.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
-import type { Finding } from '../../problems/types.ts'
 import { listDiagnoses, type Suspect } from '../record.ts'
 import { type Timeline, UNPROVED_MS } from './settings.ts'
+import type { Failure } from './types.ts'
 
 /** Of the many packages of an update, these can stop a guest or the node. */
 const PACKAGES = {
@@ -21,7 +22,7 @@ const SHOWS_MS = days(1)
 type Place = { node: string; guest: GuestState | undefined; changes: readonly Change[] }
 
 const findBegin = (
-  problem: Finding,
+  problem: Failure,
   { isFirstStart, goodStartAt, failedAt, workedAt }: Timeline,
 ): number => {
   const mayShowLate =
@@ -30,10 +31,9 @@ const findBegin = (
   return mayShowLate ? Math.min(begin, failedAt - SHOWS_MS) : begin
 }
 
-/** The kernel comes first. Nothing here is called the cause, because a boot changes many things at once. */
 export const listNodeSuspects = (
   { node, guest, changes }: Place,
-  problem: Finding,
+  problem: Failure,
   timeline: Timeline,
 ): Suspect[] => {
   const open = changes.filter(
@@ -45,7 +45,7 @@ export const listNodeSuspects = (
     name: string,
     what: Partial<Suspect>,
   ): Suspect => ({
-    vmid: guest?.vmid ?? 0,
+    machine: keyOf('node', node),
     changes: [id],
     kind,
     at: latest,

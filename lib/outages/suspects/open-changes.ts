@@ -10,11 +10,10 @@ import {
 } from '../../changes/services/compare.ts'
 import type { ServiceState } from '../../changes/services/types.ts'
 import type { Change, FileChange, PackageChange } from '../../changes/types.ts'
-import type { Suspect } from '../record.ts'
 import { beginsToReferTo, type Clues, rateNaming, readVersions } from './naming.ts'
+import type { Candidate } from './types.ts'
 
-/** `isOwn`: it belongs to the service, and not to its libraries or its guest. `naming` says how exactly the error names it, from 0 to 3. */
-export type OpenChange = Omit<Suspect, 'evidence' | 'vmid'> & {
+export type OpenChange = Omit<Candidate, 'evidence' | 'machine'> & {
   earliest: number
   isOwn: boolean
   naming: number

@@ -4,10 +4,10 @@ import { days, hours, minutes, seconds } from '../../base/clock.ts'
 import { list } from '../../base/format.ts'
 import { isRevertible } from '../../changes/settings.ts'
 import type { Change, SettingChange } from '../../changes/types.ts'
-import type { Finding } from '../../problems/types.ts'
 import { isBrokenInside } from '../decide.ts'
 import { meaningOf } from '../reasons.ts'
 import { listDiagnoses, type Suspect } from '../record.ts'
+import type { Failure } from './types.ts'
 
 /** `goodStartAt`: the last start after which it worked. `isFirstStart`: it has not worked since a later one. Times in ms. */
 export type Timeline = {
@@ -33,13 +33,13 @@ const NOTICED_MS = minutes(1)
 export const UNPROVED_MS = days(7)
 
 /** Such a start says what it lacks, so a change is a suspect only if the error names it. */
-export const isStartExplained = ({ failedStart }: Finding): boolean =>
+export const isStartExplained = ({ failedStart }: Pick<Failure, 'failedStart'>): boolean =>
   /^(?:storage-.*|(?:bridge|volume)-missing|no-quorum|locked|io-error|thin-metadata|read-only|interrupted)$/.test(
     failedStart?.code ?? '',
   )
 
 /** Its service may be well, and only out of reach. */
-const mayBeCutOff = ({ outage, cause = '' }: Finding): boolean =>
+const mayBeCutOff = ({ outage, cause = '' }: Failure): boolean =>
   listDiagnoses({ outage }).some(
     ({ cause: found, reason }) =>
       reason === 'no-link' ||
@@ -71,7 +71,7 @@ const listOpen = (
 const listNames = (text = ''): string[] =>
   (text.match(/[\w./-]{2,}\w/g) ?? []).filter((word) => /[a-z]/i.test(word) && /[\d./-]/.test(word))
 
-const isNamed = ({ key, before, after }: SettingChange, problem: Finding): boolean => {
+const isNamed = ({ key, before, after }: SettingChange, problem: Failure): boolean => {
   const { subject } = problem.failedStart ?? {}
   const line = findEvidence(problem, 'log')?.value
   const hasSubject = (value = ''): boolean => !!subject && value.split(/[,=:]/).includes(subject)
@@ -83,7 +83,7 @@ const isNamed = ({ key, before, after }: SettingChange, problem: Finding): boole
 const weigh = (
   item: SettingChange,
   at: number,
-  problem: Finding,
+  problem: Failure,
   timeline: Timeline,
 ): Suspect['evidence'] | undefined => {
   if (isNamed(item, problem)) return 'named'
@@ -95,11 +95,10 @@ const weigh = (
   return !problem.outage || isBrokenInside(problem.outage) ? 'nearby' : undefined
 }
 
-/** Returns the changes with the most evidence, the newest first. Only one that the error names is called the cause. */
+/** Returns the changes with the most evidence, the newest first. */
 export const listSettingSuspects = (
-  vmid: number,
   changes: readonly Change[],
-  problem: Finding,
+  problem: Failure,
   timeline: Timeline,
 ): Suspect[] => {
   const open = listOpen(changes, timeline)
@@ -109,7 +108,7 @@ export const listSettingSuspects = (
       if (meant.length === 0) return []
       const revertible = meant.filter(({ key, isHidden }) => !isHidden && isRevertible(key))
       return {
-        vmid,
+        machine: problem.object,
         changes: [id],
         kind,
         evidence,
@@ -120,11 +119,7 @@ export const listSettingSuspects = (
         canRevert: revertible.length > 0,
       }
     })
-    if (suspects.length > 0)
-      return suspects.map((one) => ({
-        ...one,
-        isCause: evidence === 'named' && suspects.length === 1,
-      }))
+    if (suspects.length > 0) return suspects
   }
   return []
 }

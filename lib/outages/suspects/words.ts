@@ -3,14 +3,15 @@
 import { basename, extname } from 'node:path'
 import type { Phrase } from '../../base/action-names.ts'
 import { hours, minutes } from '../../base/clock.ts'
-import { dayName, list, timeOfDay } from '../../base/format.ts'
+import { dateTime, dayName, list, timeOfDay } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { SettingChange } from '../../changes/types.ts'
+import type { RecentUpdate } from '../../cluster/state/past.ts'
 import type { Suspect } from '../record.ts'
 
 type Moment = { now: number; timeZone?: string | undefined }
 
-const MOST_NAMED = 3
+export const MOST_NAMED = 3
 
 /** A network card has many options, of which only those that differ are named. */
 const describeSetting = ({ key, before, after }: SettingChange): string => {
@@ -78,4 +79,12 @@ export const nameWayBack = ({ kind, subject, how, before, after }: Suspect): Phr
   if (how === 'deleted') return [['restore', extname(subject) ? basename(subject) : subject]]
   if (how) return [['revert', `the edit of ${basename(subject)}`]]
   return after ? [['revert', `to ${subject} ${before}`]] : [['install', `${subject} again`]]
+}
+
+export const describeUpdate = (
+  { label, what, at, snapshot, backup, oldImages }: RecentUpdate,
+  timeZone = 'UTC',
+): string => {
+  const gone = snapshot || backup || oldImages ? '' : '. It can no longer be rolled back'
+  return `The guest ${label} got an update of ${what} on ${dateTime(at, timeZone).slice(0, -3)}${gone}`
 }

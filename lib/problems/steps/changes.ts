@@ -4,33 +4,19 @@ import { isDeepStrictEqual } from 'node:util'
 import { conjugate, type Phrase } from '../../base/action-names.ts'
 import { minutes } from '../../base/clock.ts'
 import { capitalised } from '../../base/format.ts'
-import { listDiagnoses, type Suspect } from '../../outages/record.ts'
+import { isInside, listDiagnoses, type Suspect } from '../../outages/record.ts'
 import { nameWayBack } from '../../outages/suspects/words.ts'
 import { type Repair, type RepairScene, vmidOf } from '../repair.ts'
 import type { Finding } from '../types.ts'
 
 type WayBack = { args: Record<string, unknown>; phrase: Phrase }
 
-/** A start is tried first for a crash that nothing connects with the change. */
-const isWorthTrying = (
-  { evidence, at }: Suspect,
-  problem: Finding,
-  { spentSteps = [] }: RepairScene,
-): boolean => {
-  const [{ flaw, cause, reason } = {}] = listDiagnoses(problem)
-  if (evidence === 'named' || evidence === 'first-start') return true
-  if (flaw) return flaw.kind !== 'damaged-data'
-  if (spentSteps.length > 0 || reason === 'crash-loop') return true
-  return (
-    cause !== 'crashed' && cause !== 'stopped' && at > (problem.outage?.passedAt ?? 0) - minutes(1)
-  )
-}
-
 const listWaysBack = (problem: Finding, scene: RepairScene): WayBack[] => {
   const [{ flaw, service, reason } = {}] = listDiagnoses(problem)
   const own = vmidOf(problem)
   const toArgs = ([first, ...others]: readonly Suspect[]): WayBack['args'] => {
-    const { vmid, packages, canRevert } = first!
+    const { machine, packages, canRevert } = first!
+    const vmid = vmidOf({ object: machine })
     const args: WayBack['args'] = {
       vmid,
       changes: [first!, ...others].flatMap(({ changes }) => changes),
@@ -41,14 +27,14 @@ const listWaysBack = (problem: Finding, scene: RepairScene): WayBack[] => {
     if (!canRevert) args.backup = scene.guest?.workingBackup()?.volid
     return args
   }
-  const isInBackup = ({ kind, vmid }: Suspect): boolean =>
-    kind === 'files' && vmid === own && scene.guest?.workingBackup() !== undefined
-  const suspects = (problem.outage?.suspects ?? [])
+  const isInBackup = ({ kind, machine }: Suspect): boolean =>
+    kind === 'files' && machine === problem.object && scene.guest?.workingBackup() !== undefined
+  const suspects = (scene.toRevert ?? [])
+    .filter(isInside)
     .filter((one) => one.canRevert || isInBackup(one))
-    .filter((one) => isWorthTrying(one, problem, scene))
   const ways = suspects.map((one): WayBack => ({ args: toArgs([one]), phrase: nameWayBack(one) }))
   const files = suspects.filter(
-    ({ kind, vmid, canRevert }) => kind === 'files' && vmid === own && canRevert,
+    ({ kind, machine, canRevert }) => kind === 'files' && machine === problem.object && canRevert,
   )
   if (files.length > 1)
     ways.push({ args: toArgs(files), phrase: [['revert', `${files.length} changes together`]] })

@@ -1,7 +1,9 @@
 /** Passes each repair of a problem through `decideStep`. Pure. */
 
+import { isServiceOutage } from '../../base/account/problem.ts'
 import { isKeyOf } from '../../base/keys.ts'
-import { decideStep, type StepKind } from '../../outages/decide.ts'
+import { decideStep, type Facts, type StepKind } from '../../outages/decide.ts'
+import { listSuspects } from '../../outages/record.ts'
 import type { RepairScene } from '../repair.ts'
 import type { Finding } from '../types.ts'
 import type { DecidedPlan, RunbookPlan } from './plan.ts'
@@ -11,34 +13,46 @@ type Candidate<Problem> = RunbookPlan['runbook'] & {
   steps(problem: Problem, scene: RepairScene<Problem>): RunbookPlan['steps'] | undefined
 }
 
-/** Steps: decides on each repair, and keeps those that can help. The repairs of all other problems come this way too. */
+/** Decides on each repair, and keeps those that can help. The repairs of all other problems come this way too. */
 export const decideSteps = <Problem extends Finding & { kind: string }>(
   runbooks: readonly Candidate<Problem>[],
   problem: Problem,
-  scene: RepairScene<Problem>,
-): DecidedPlan[] =>
-  putInOrder(runbooks, problem).flatMap((runbook) => {
+  given: RepairScene<Problem>,
+): DecidedPlan[] => {
+  const { tried = [], spentSteps = [] } = given
+  const facts: Facts = {
+    now: given.now ?? given.snapshot.now,
+    outage: isServiceOutage(problem) ? problem.outage : undefined,
+    isLeftByRule: problem.mayRepair === false,
+    hasRepairFailed: tried.length > 0,
+    wasRepairRefused: tried.length === 0 && spentSteps.length > 0,
+    hasRebootFailed: tried.some((one) => one.runbook === 'reboot-guest' && one.hasFailed),
+    isGuestLooping: problem.kind === 'guest.crash-loop',
+    keepsRelapsing: given.keepsRelapsing,
+    takesCheckDown: problem.severity === 'crit',
+    atWork: given.atWork,
+    isInstalling: given.isInstalling,
+  }
+  const toRevert = listSuspects(problem).filter(
+    (suspect) => decideStep('revert', { ...facts, suspect }).when !== 'never',
+  )
+  const scene = { ...given, toRevert }
+  return putInOrder(runbooks, problem).flatMap((runbook) => {
     const kind = findKind(runbook, problem)
     // A check may watch a host, in which Jarvis can repair nothing.
-    if (runbook.does && problem.outage && !isKeyOf('guest', problem.object)) return []
+    if (runbook.does && facts.outage && !isKeyOf('guest', problem.object)) return []
     const tries = runbook.tries?.(problem, scene) ?? { losesNothing: runbook.losesNothing }
     const decision = decideStep(kind, {
-      now: scene.now ?? scene.snapshot.now,
-      outage: problem.outage,
-      isLeftByRule: problem.mayRepair === false,
+      ...facts,
       isProtected:
         (kind === 'reboot' || kind === 'force-stop') && scene.guest?.whyProtected() !== undefined,
-      hasRebootFailed: scene.tried?.some((one) => one.runbook === 'reboot-guest' && one.hasFailed),
-      keepsRelapsing: scene.keepsRelapsing,
-      takesCheckDown: problem.severity === 'crit',
-      atWork: scene.atWork,
-      isInstalling: scene.isInstalling,
       personActedAt: findPersonsAction(problem, scene, tries.losesNothing),
     })
     const steps = decision.when === 'never' ? undefined : runbook.steps(problem, scene)
     if (!steps) return []
     return { runbook, steps, decision, words: runbook.words?.(problem, scene, decision), ...tries }
   })
+}
 
 const putInOrder = <One extends RunbookPlan['runbook']>(
   runbooks: readonly One[],

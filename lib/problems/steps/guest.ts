@@ -8,19 +8,14 @@ import { harmless } from '../../base/sanitize.ts'
 import { findGuest, guestName } from '../../cluster/state/find-guest.ts'
 import type { RecentUpdate } from '../../cluster/state/past.ts'
 import { meaningOf } from '../../outages/reasons.ts'
-import { isStrong, listDiagnoses, type Suspect } from '../../outages/record.ts'
-import { revertOf, rollbackOf } from '../recent-updates.ts'
-import { type Repair, type RepairScene, vmidOf } from '../repair.ts'
+import { listDiagnoses, listUpdates, type Suspect } from '../../outages/record.ts'
+import { type Repair, type RepairScene, type Step, vmidOf } from '../repair.ts'
 import type { Finding } from '../types.ts'
 import { chooseSnapshot, followsChange, updateToUndo } from './least-loss.ts'
 import { outcomeOf } from './service.ts'
 
-/** A change that only came shortly before waits until a restart has failed, and the log names nothing else. */
-const suspectOf = (problem: Finding, { tried = [] }: RepairScene): Suspect | undefined =>
-  problem.suspectSettings?.find(
-    (one) =>
-      one.canRevert && (isStrong(one) || (tried.length > 0 && !listDiagnoses(problem)[0]?.flaw)),
-  )
+const findSetting = ({ toRevert }: RepairScene): Suspect | undefined =>
+  toRevert?.find(({ settings, canRevert }) => settings && canRevert)
 
 const nameIn = (problem: Finding, { snapshot }: RepairScene): string => {
   const guest = findGuest(snapshot, vmidOf(problem))
@@ -33,13 +28,13 @@ export const revertChange: Repair = {
   when: 'A change of the settings of a guest explains why it does not start, or why its service is down.',
   tools: ['guest_revert_change'],
   steps(problem, scene) {
-    const change = suspectOf(problem, scene)?.changes[0]
+    const change = findSetting(scene)?.changes[0]
     return change
       ? [{ tool: 'guest_revert_change', args: { vmid: vmidOf(problem), change } }]
       : undefined
   },
-  words(problem, scene) {
-    const change = `the change of ${suspectOf(problem, scene)?.subject}`
+  words(_, scene) {
+    const change = `the change of ${findSetting(scene)?.subject}`
     return { action: `Revert ${change}`, phrase: [['revert', change]] }
   },
   // Time for the guest to boot, and for a check to pass again.
@@ -95,19 +90,10 @@ export const forceRestart: Repair = {
   onRealNode: 'yes, after a kernel panic',
 }
 
-/** In a loop, systemd, Docker or Jarvis has started the service again several times. */
-const hasRestartFailed = (
-  problem: Finding & { kind: string },
-  { tried = [] }: RepairScene,
-): boolean =>
-  tried.length > 0 ||
-  problem.kind === 'guest.crash-loop' ||
-  problem.outage?.diagnoses[0]?.reason === 'crash-loop'
-
 /** An older update comes into question only if the failing container is one of its own. */
-const findImageUpdate = (problem: Finding & { kind: string }): RecentUpdate | undefined => {
+const findImageUpdate = (problem: Finding, { toRevert }: RepairScene): RecentUpdate | undefined => {
   const failed = problem.outage?.diagnoses[0]?.service?.name ?? problem.detail ?? ''
-  return problem.suspectUpdates?.find(
+  return listUpdates(toRevert).find(
     ({ oldImages }, index) => oldImages && (index === 0 || oldImages.members.includes(failed)),
   )
 }
@@ -118,11 +104,11 @@ export const revertImages: Repair = {
   when: 'A service fails inside its guest, a restart has not helped, and an update of Docker images is on probation. Only the projects of that update go back, and their data is kept.',
   tools: ['guest_update_revert'],
   steps(problem, scene) {
-    const update = findImageUpdate(problem)
-    return update && hasRestartFailed(problem, scene) ? [revertOf(update)] : undefined
+    const update = findImageUpdate(problem, scene)
+    return update && [revertOf(update)]
   },
-  words(problem) {
-    const { oldImages } = findImageUpdate(problem)!
+  words(problem, scene) {
+    const { oldImages } = findImageUpdate(problem, scene)!
     return {
       action: `Revert to the old images of ${someOf(oldImages!.projects)}`,
       phrase: [['revert', `to the old images of ${someOf(oldImages!.projects)}`]],
@@ -152,10 +138,9 @@ export const rollBackSnapshot: Repair = {
   title: 'Roll back to a snapshot',
   when: 'A guest or its service fails after a change, or a restart has not helped, and a snapshot from before the fault loses less than any backup.',
   tools: ['guest_rollback'],
-  does: (problem) => (followsChange(problem) ? 'choice' : 'restore'),
+  does: (problem) => (followsChange(problem) ? 'choice' : 'rollback'),
   steps(problem, scene) {
-    const isDue = followsChange(problem) || hasRestartFailed(problem, scene)
-    const snapshot = isDue && chooseSnapshot(problem, scene)?.name
+    const snapshot = chooseSnapshot(problem, scene)?.name
     return snapshot ? [rollbackOf({ vmid: vmidOf(problem), snapshot })] : undefined
   },
   words(problem, scene) {
@@ -176,12 +161,12 @@ export const rollBackUpdate: Repair = {
   title: 'Roll back the update',
   when: 'A service fails inside its guest, a restart has not helped, and an update of that guest, or of one that it depends on, is on probation.',
   tools: ['guest_rollback', 'guest_restore_over'],
-  steps(problem, scene) {
-    const update = updateToUndo(problem)
-    return update && hasRestartFailed(problem, scene) ? [rollbackOf(update)] : undefined
+  steps(_, { toRevert }) {
+    const update = updateToUndo(toRevert)
+    return update && [rollbackOf(update)]
   },
-  words(problem, { snapshot }) {
-    const { label, vmid, at } = updateToUndo(problem)!
+  words(problem, { snapshot, toRevert }) {
+    const { label, vmid, at } = updateToUndo(toRevert)!
     const whose = problem.object === keyOf('guest', vmid) ? '' : ` of ${label}`
     return {
       action: `Roll back the update${whose} (loses ${lostTime(snapshot.now - at)})`,
@@ -247,3 +232,17 @@ export const restoreBackup: Repair = {
   startsJob: true,
   onRealNode: 'in part: its tool',
 }
+
+export const rollbackOf = ({
+  vmid,
+  snapshot,
+  backup,
+}: Pick<RecentUpdate, 'vmid' | 'snapshot' | 'backup'>): Step =>
+  snapshot
+    ? { tool: 'guest_rollback', args: { vmid, snapshot, backUp: true } }
+    : { tool: 'guest_restore_over', args: { vmid, backup } }
+
+export const revertOf = ({ vmid, job }: RecentUpdate): Step => ({
+  tool: 'guest_update_revert',
+  args: { vmid, job },
+})

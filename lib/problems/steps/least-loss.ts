@@ -1,31 +1,35 @@
 /** Chooses among the snapshots, updates and backups of a guest by what a return to them loses. Pure. */
 import type { PastSnapshot } from '../../changes/types.ts'
 import type { RecentUpdate } from '../../cluster/state/past.ts'
-import { isStrong, type Suspect } from '../../outages/record.ts'
+import {
+  isInside,
+  isStrong,
+  listSuspects,
+  listUpdates,
+  type Suspect,
+} from '../../outages/record.ts'
 import { type RepairScene, vmidOf } from '../repair.ts'
 import type { Finding } from '../types.ts'
 
-const listSuspects = ({ outage, suspectSettings = [] }: Finding): Suspect[] => [
-  ...(outage?.suspects ?? []),
-  ...suspectSettings,
-]
-
 /** A reboot would only load the same change again. */
 export const followsChange = (problem: Finding): boolean =>
-  listSuspects(problem).some((one) => isStrong(one) && one.vmid === vmidOf(problem))
+  listSuspects(problem).some((one) => isStrong(one) && one.machine === problem.object)
 
 /** The newest update loses least. */
-export const updateToUndo = ({ suspectUpdates = [] }: Finding): RecentUpdate | undefined =>
-  suspectUpdates.find(({ snapshot, backup, hasJarvis }) => (snapshot || backup) && !hasJarvis)
+export const updateToUndo = (suspects: readonly Suspect[] = []): RecentUpdate | undefined =>
+  listUpdates(suspects).find(
+    ({ snapshot, backup, hasJarvis }) => (snapshot || backup) && !hasJarvis,
+  )
 
 /** Returns the time (ms) after which a state of the guest may hold the fault, or 0 if that is unknown. */
 export const findLastGood = (problem: Finding): number => {
-  const { outage, suspectUpdates = [] } = problem
-  const suspects = listSuspects(problem)
+  const { outage } = problem
+  const [update] = listUpdates(outage?.suspects)
+  const suspects = listSuspects(problem).filter((one) => isInside(one) || one.settings)
   const toTime = ({ at, unchangedAt = at }: Suspect): number => unchangedAt
   if (followsChange(problem))
     return Math.min(outage?.since ?? Infinity, ...suspects.filter(isStrong).map(toTime))
-  return Math.min(outage?.passedAt ?? 0, suspectUpdates[0]?.at ?? Infinity, ...suspects.map(toTime))
+  return Math.min(outage?.passedAt ?? 0, update?.at ?? Infinity, ...suspects.map(toTime))
 }
 
 /** Returns the newest snapshot from before the fault, unless a backup or the rollback of an update loses less. */
@@ -36,7 +40,7 @@ export const chooseSnapshot = (problem: Finding, scene: RepairScene): PastSnapsh
   if (!guest || !found || guest.isVital()) return undefined
   const hasTried = (name: string): boolean => tried.some(({ runbook }) => runbook === name)
 
-  const update = updateToUndo(problem)
+  const update = updateToUndo(listSuspects(problem))
   if (update?.snapshot === found.name) return undefined
   if (update && update.at >= found.at && !hasTried('roll-back-update')) return undefined
 
@@ -50,5 +54,5 @@ export const chooseSnapshot = (problem: Finding, scene: RepairScene): PastSnapsh
 
 /** A change is the cause, and the guest has a state from before that change. */
 export const canRollBackCause = (problem: Finding, scene: RepairScene): boolean =>
-  listSuspects(problem).some(({ isCause, vmid }) => isCause && vmid === vmidOf(problem)) &&
-  (chooseSnapshot(problem, scene) ?? updateToUndo(problem)) !== undefined
+  listSuspects(problem).some(({ isCause, machine }) => isCause && machine === problem.object) &&
+  (chooseSnapshot(problem, scene) ?? updateToUndo(listSuspects(problem))) !== undefined

@@ -23,48 +23,31 @@ import {
   startContainer,
 } from './service.ts'
 
-export const CHECKED_STEPS: readonly Repair[] = [
-  resumeGuest,
-  restartService,
-  takeBackChange,
-  restartNeed,
-  revertChange,
-  raiseMemory,
-  revertImages,
-  rebootGuest,
-  forceRestart,
-  bootFormerKernel,
-  rollBackSnapshot,
-  rollBackUpdate,
-  findWorkingBackup,
-  restoreBackup,
-]
+/** What has failed: a check, or a unit or container without one. A `loop` is a container that Docker keeps restarting. */
+const ALL = ['check', 'unit', 'container', 'loop'] as const
+type Failed = (typeof ALL)[number]
 
 /** Without a check, nothing could tell whether a reboot or a restore has helped. */
-export const UNIT_STEPS: readonly Repair[] = [
-  restartUnit,
-  takeBackChange,
-  revertChange,
-  revertImages,
-  rollBackSnapshot,
-  rollBackUpdate,
-]
-export const CONTAINER_STEPS: readonly Repair[] = [
-  startContainer,
-  takeBackChange,
-  revertChange,
-  revertImages,
-  rollBackSnapshot,
-  rollBackUpdate,
+const STEPS: readonly [Repair, readonly Failed[]][] = [
+  [resumeGuest, ['check']],
+  [restartService, ['check']],
+  [restartUnit, ['unit']],
+  [startContainer, ['container']],
+  [takeBackChange, ALL],
+  [restartNeed, ['check']],
+  [revertChange, ['check', 'unit', 'container']],
+  [raiseMemory, ['check']],
+  [revertImages, ALL],
+  [rebootGuest, ['check']],
+  [forceRestart, ['check']],
+  [bootFormerKernel, ['check']],
+  [rollBackSnapshot, ALL],
+  [rollBackUpdate, ALL],
+  [findWorkingBackup, ['check', 'loop']],
+  [restoreBackup, ['check', 'loop']],
+  // Docker has tried restarts already, so a restart is the second button while a way back is left.
+  [restartLooping, ['loop']],
 ]
 
-/** Docker has tried restarts already, so a restart is the second button while a way back is left. */
-export const LOOP_STEPS: readonly Repair[] = [
-  takeBackChange,
-  revertImages,
-  rollBackSnapshot,
-  rollBackUpdate,
-  findWorkingBackup,
-  restoreBackup,
-  restartLooping,
-]
+export const listSteps = (failed: Failed): Repair[] =>
+  STEPS.filter(([, fits]) => fits.includes(failed)).map(([repair]) => repair)

@@ -144,12 +144,10 @@ export const restartNeed: Repair = {
   title: 'Restart needed service',
   when: 'A service waits for another service, in any guest, or its own restart has not helped. The other service is not proved to hang, so this waits for a click.',
   tools: ['guest_unit_restart', 'guest_docker_restart'],
-  steps(problem, { tried = [] }) {
-    const [{ doubtfulNeed, cause, flaw } = {}] = listDiagnoses(problem)
-    if (!doubtfulNeed || flaw || (cause !== 'dependency' && tried.length === 0)) return undefined
-    // A change explains the failure better than a service that seems to work.
-    if (cause !== 'dependency' && problem.outage?.suspects?.[0]?.isCause) return undefined
-    return [planRestart(doubtfulNeed.service, doubtfulNeed.vmid)]
+  does: 'need',
+  steps(problem) {
+    const [{ doubtfulNeed } = {}] = listDiagnoses(problem)
+    return doubtfulNeed && [planRestart(doubtfulNeed.service, doubtfulNeed.vmid)]
   },
   words(problem) {
     const { name } = listDiagnoses(problem)[0]!.doubtfulNeed!

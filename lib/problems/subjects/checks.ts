@@ -21,7 +21,7 @@ import { listDiagnoses } from '../../outages/record.ts'
 import { advice, FACT, failure, lasting, subject } from '../define.ts'
 import { explain } from '../explain-outage.ts'
 import { type Reasoned, sh } from '../manual.ts'
-import { CHECKED_STEPS } from '../steps/sequences.ts'
+import { listSteps } from '../steps/sequences.ts'
 import { restartService } from '../steps/service.ts'
 import type { Finding, Rule, Scene } from '../types.ts'
 import { JARVIS_HOST } from './access.ts'
@@ -304,7 +304,7 @@ const correct: Reasoned = (target) => ({
 export const checkProblems = subject({
   'check.down': failure('Service down', down, lasting(WAIT_FOR_CAUSE_MS, seconds(20)), {
     repair: restartService,
-    sequence: CHECKED_STEPS,
+    sequence: listSteps('check'),
     isSeenLate: true,
     manual: examine,
   }),

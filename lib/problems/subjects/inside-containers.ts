@@ -22,7 +22,7 @@ import {
   type Repeated,
 } from '../inside-rules.ts'
 import { type ManualFor, sh } from '../manual.ts'
-import { CONTAINER_STEPS } from '../steps/sequences.ts'
+import { listSteps } from '../steps/sequences.ts'
 import { startContainer } from '../steps/service.ts'
 import type { Assessment, Scene } from '../types.ts'
 import { exitCodeLine, pageLine } from '../words.ts'
@@ -136,7 +136,7 @@ export const containerProblems = subject({
   [KIND]: failure('Docker container in a guest down', limitedRule(DOWN_CONTAINERS), CONFIRMED, {
     recovery: (detail) => `${detail} in {name} no longer fails`,
     repair: startContainer,
-    sequence: CONTAINER_STEPS,
+    sequence: listSteps('container'),
     manual: containerCommands,
   }),
 })

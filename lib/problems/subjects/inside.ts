@@ -28,7 +28,7 @@ import {
   type Repeated,
 } from '../inside-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
-import { LOOP_STEPS, UNIT_STEPS } from '../steps/sequences.ts'
+import { listSteps } from '../steps/sequences.ts'
 import { restartUnit } from '../steps/service.ts'
 import type { Assessment } from '../types.ts'
 import { exitCodeLine, pageLine } from '../words.ts'
@@ -257,12 +257,12 @@ export const insideProblems = subject({
   'guest.unit-failed': failure('Service in a guest failed', limitedRule(UNITS), FACT, {
     recovery: (detail) => `${detail} in {name} no longer fails`,
     repair: restartUnit,
-    sequence: UNIT_STEPS,
+    sequence: listSteps('unit'),
     manual: unitCommands,
   }),
   'guest.docker-loop': failure('Docker restart loop in a guest', limitedRule(LOOPS), CONFIRMED, {
     recovery: (detail) => `${detail} in {name} no longer crashes`,
-    sequence: LOOP_STEPS,
+    sequence: listSteps('loop'),
     manual: loopInGuest,
   }),
   'guest.many-problems': failure('Many problems in a guest', manyProblems, CONFIRMED, {

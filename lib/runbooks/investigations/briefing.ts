@@ -1,4 +1,6 @@
 /** What Jarvis knows about an incident before a model looks at it. */
+
+import { isServiceOutage } from '../../base/account/problem.ts'
 import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
 import { type SiteId, splitKey } from '../../base/sites.ts'
 import { isFileOf } from '../../changes/services/compare.ts'
@@ -38,8 +40,8 @@ export const findFailedService = (
   problem: Problem,
 ): FailedService | undefined => {
   const { site, key } = splitKey(problem.object)
-  if (!problem.outage || !isKeyOf('guest', key)) return undefined
-  const other = problem.outage.diagnoses[0]?.errorIn
+  if (!isServiceOutage(problem) || !isKeyOf('guest', key)) return undefined
+  const other = problem.outage?.diagnoses[0]?.errorIn
   const vmid = other?.vmid ?? Number(parseKey(key).ref)
   const name = (other?.service ?? failedServiceOf(problem))?.name
   const error = quoteError(readServiceError(sites, problem), problem)

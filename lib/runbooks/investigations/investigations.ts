@@ -1,4 +1,6 @@
 /** Where the cause is unknown, or a repair has failed, a model looks for the cause. Each search is a job. */
+
+import { isServiceOutage } from '../../base/account/problem.ts'
 import { type Clock, days, hours, isWithin, minutes, sleep } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import type { Bus } from '../../base/event-bus.ts'
@@ -146,7 +148,7 @@ const noteEnd = ({ incidents, bus, jobs }: Options, job: Job): void => {
   const text = proposal ? `A model proposes ${proposal}.` : 'A model has written a diagnosis.'
   incidents.note(incident, text, by.name)
   // Alerts that have not left yet get the diagnosis. The fix of an outage is worth one of its own.
-  const hasProposal = Boolean(diagnosis.edit || (proposal && outage))
+  const hasProposal = Boolean(diagnosis.edit || (proposal && isServiceOutage({ outage })))
   bus.emit('incident.changed', { incident, target, text, hasProposal })
 }
 

@@ -1,6 +1,7 @@
 /** Incidents, and the repairs that Jarvis made. */
 
 import { endText, incidentSentence } from '../../../lib/base/account/incidents.ts'
+import { isServiceOutage } from '../../../lib/base/account/problem.ts'
 import { age, count } from '../../../lib/base/format.ts'
 import { keyOf } from '../../../lib/base/keys.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
@@ -111,7 +112,7 @@ export const incidentLookups = (
       (a, b) => b.seenSince - a.seenSince,
     )
     const outages = checkOutages(asked, object)
-    const isTold = all.some((one) => isLead(one) && one.outage && one.severity === 'crit')
+    const isTold = all.some((one) => isLead(one) && isServiceOutage(one) && one.severity === 'crit')
     const recent = outages.filter(({ until }) =>
       until ? !isOnlyOpen && until >= span.from : !isTold,
     )

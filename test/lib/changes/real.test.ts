@@ -12,8 +12,9 @@ import { readDifference } from '../../../lib/changes/difference.ts'
 import { createInsides } from '../../../lib/cluster/inside/insides.ts'
 import { dataFilesIn } from '../../../lib/db/backup-files.ts'
 import { diagnoseState } from '../../../lib/outages/diagnosis/state.ts'
+import { weighChanges } from '../../../lib/outages/suspects/inside.ts'
 import { listOpenChanges } from '../../../lib/outages/suspects/open-changes.ts'
-import { rankChanges } from '../../../lib/outages/suspects/rank.ts'
+import { rankSuspects } from '../../../lib/outages/suspects/rank.ts'
 import { findRejection } from '../../../lib/outages/suspects/rejection.ts'
 import { openTestDb } from '../../support/database.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
@@ -98,8 +99,8 @@ test.before(async (t) => {
       passedAt: 0,
       error,
       flaw,
-    })
-    return rankChanges(open, { since: failedLoadAt || t.now, failedLoadAt, flaw })
+    }).map((change) => ({ ...change, machine: 'guest/100' }))
+    return rankSuspects(weighChanges(open, { since: failedLoadAt || t.now, failedLoadAt, flaw }))
       .map(({ subject, evidence, isCause }) => `${subject} ${evidence}${isCause ? ' cause' : ''}`)
       .sort()
   }

@@ -31,8 +31,24 @@ const decide = (step, reason, more) => {
 }
 
 const atWork = { sign: 'shell', until: NOW + minutes(3) }
+const edit = { machine: 'guest/303', kind: 'files', evidence: 'nearby', at: ago(5) }
+const setting = { ...edit, kind: 'configuration', settings: [] }
+const update = { ...edit, kind: 'update', update: {} }
+const kernel = { ...edit, machine: 'node/pve', kind: 'version' }
 
 const TABLE = [
+  ['revert', 'failed', { suspect: edit }, 'never: restart-first'],
+  ['revert', 'failed', { suspect: { ...edit, evidence: 'named' } }, 'click: owners-choice'],
+  ['revert', 'failed', { suspect: edit, hasRepairFailed: true }, 'click: owners-choice'],
+  ['revert', 'failed', { suspect: edit, flaw: { kind: 'damaged-data' } }, 'never: other-cause'],
+  ['revert', 'fails-inside', { suspect: edit, passedAt: ago(5) }, 'click: owners-choice'],
+  ['revert', 'failed', { suspect: setting }, 'never: restart-first'],
+  ['revert', 'failed', { suspect: update }, 'never: restart-first'],
+  ['revert', 'crash-loop', { suspect: update }, 'click: owners-choice'],
+  ['revert', 'works-inside', { suspect: kernel }, 'never: cannot-help'],
+  ['rollback', 'failed', {}, 'never: restart-first'],
+  ['rollback', 'failed', { hasRepairFailed: true }, 'click: owners-choice'],
+  ['need', 'fails-inside', { doubtfulNeed: {} }, 'never: restart-first'],
   ['service', 'failed', {}, 'now: is-down'],
   ['service', 'failed', { checks: [], signs: undefined }, 'now: is-down'],
   ['service', 'failed', { restraint: 'policy-no' }, 'click: policy-no'],
@@ -47,7 +63,12 @@ const TABLE = [
   ['service', 'deadlocked', { suspectedNeed: 'db' }, 'in 26: need-is-down, discouraged'],
   ['service', 'deadlocked', { needBackAt: ago(1) }, 'in 1: need-is-back'],
   ['service', 'fails-inside', {}, 'in 6: no-progress'],
-  ['service', 'fails-inside', { suspects: [{ isCause: true }] }, 'in 6: no-progress, discouraged'],
+  [
+    'service',
+    'fails-inside',
+    { suspects: [{ ...edit, isCause: true }] },
+    'in 6: no-progress, discouraged',
+  ],
   ['service', 'fails-inside', { since: ago(10) }, 'now: no-progress'],
   ['service', 'fails-inside', { since: ago(60), isWatched: false }, 'in 2: no-progress'],
   ['service', 'fails-inside', { startedAt: ago(1) }, 'in 9: no-progress'],

@@ -4,7 +4,7 @@ import { canRollBackCause, chooseSnapshot } from '../../../lib/problems/steps/le
 
 const problem = (isCause) => ({
   object: 'guest/303',
-  outage: { since: 90, suspects: [{ vmid: 303, at: 50, evidence: 'named', isCause }] },
+  outage: { since: 90, suspects: [{ machine: 'guest/303', at: 50, evidence: 'named', isCause }] },
 })
 const scene = (backupAt) => ({
   snapshot: { backups: [{ vmid: 303, points: [{ at: backupAt }] }] },

@@ -4,7 +4,7 @@ import { approve, owner } from '../../../cli/drills/owner.ts'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { zfsOf } from '../../../lab/world/zfs.ts'
 import { days, hours, minutes } from '../../../lib/base/clock.ts'
-import { withRecentUpdate } from '../../../lib/problems/recent-updates.ts'
+import { listUpdateSuspects } from '../../../lib/outages/suspects/updates.ts'
 import { fullStorageOf, isSeenToWork } from '../../../lib/updates/probation/ending.ts'
 import { countFailure, deriveState } from '../../../lib/updates/probation/state.ts'
 import { holderOf, needsProtection } from '../../../lib/updates/probation/store.ts'
@@ -362,14 +362,14 @@ test('only the storage that holds the snapshot counts as full', () => {
 test('an update is suspected only if nothing else explains the failure', () => {
   const recentUpdates = [{ vmid: 1, at: 0, worked: { checks: [], services: ['a.service'] } }]
   const isSuspected = (more) => {
+    const service = { name: more.detail ?? 'a.service' }
     const problem = {
       kind: 'guest.unit-failed',
       object: 'guest/1',
-      detail: 'a.service',
-      evidence: [],
       ...more,
+      outage: { ...more.outage, diagnoses: [{ service, ...more.outage?.diagnoses?.[0] }] },
     }
-    return withRecentUpdate(problem, { now: hours(1), recentUpdates }).suspectUpdates?.length > 0
+    return listUpdateSuspects(problem, { now: hours(1), recentUpdates }).length > 0
   }
   assert.ok(
     isSuspected({}) &&

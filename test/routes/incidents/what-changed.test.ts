@@ -38,7 +38,7 @@ test('any setting since the last good start is a suspect, and only a named one t
   guest.disk.damaged = true
   await inProxmox('start')
   await until(() => alerts().length > 0)
-  const suspects = () => down().suspectSettings.map(({ subject, isCause }) => [subject, isCause])
+  const suspects = () => down().outage.suspects.map(({ subject, isCause }) => [subject, isCause])
   assert.equal(suspects(), [['memory', false]])
   assert.match(alerts()[0].text, 'This change may be the cause: its setting memory')
   assert.is(down().step.button.runbook, 'revert-change')

@@ -1,21 +1,58 @@
-/** Begins the account of an outage with what has changed since its service worked. */
+/** Finds the files, packages and images that have changed since a service worked. */
 
-import { isKeyOf, keyOf } from '../../base/keys.ts'
+import { dirname } from 'node:path'
+import { minutes } from '../../base/clock.ts'
+import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
 import type { ServiceState } from '../../changes/services/types.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
-import type { Problem } from '../../problems/problems.ts'
-import { vmidOf } from '../../problems/repair.ts'
-import type { Scene } from '../../problems/types.ts'
-import { pageLine } from '../../problems/words.ts'
 import { findError } from '../errors/decisive-line.ts'
+import type { Flaw } from '../errors/flaws.ts'
 import { isListedIn } from '../evidence/groups.ts'
 import { listNeedStates } from '../evidence/need-states.ts'
 import { examinedIn, isSameService, serviceOf } from '../evidence/target.ts'
 import { meaningOf } from '../reasons.ts'
-import type { Diagnosis } from '../record.ts'
-import { listOpenChanges, ROUNDING_MS } from './open-changes.ts'
-import { type Candidate, rankChanges } from './rank.ts'
-import { describePastCause, describeSuspects } from './words.ts'
+import type { Diagnosis, Suspect } from '../record.ts'
+import type { OutageScene } from '../scene.ts'
+import { listOpenChanges, type OpenChange, ROUNDING_MS } from './open-changes.ts'
+import type { Candidate, Failure } from './types.ts'
+
+/** `isOfNeed`: the change belongs to a service that the failing one needs. */
+type Involved = OpenChange & { machine: string; isOfNeed: boolean }
+
+/** `failedLoadAt`: the start or reload with which the service has not worked, if that is how it has failed. Times in ms. */
+type Onset = { since: number; failedLoadAt: number | undefined; flaw: Flaw | undefined }
+
+const SHORTLY_MS = minutes(30)
+
+/** A new version can bring any error, while a file that the error does not name can bring only some. */
+const fitsFlaw = ({ kind, how, subject }: Involved, flaw: Flaw | undefined): boolean => {
+  if (how === 'permissions' || how === 'unproved') return false
+  if (!flaw || flaw.kind === 'other') return true
+  if (flaw.kind === 'stale-lock' || flaw.kind === 'port-taken') return false
+  const isProgram = kind !== 'files' || /\/s?bin\//.test(subject)
+  if (isProgram || flaw.kind === 'login-refused') return true
+  if (flaw.kind === 'bad-config') return !flaw.subject || dirname(flaw.subject) === dirname(subject)
+  return flaw.kind !== 'damaged-data' && /\/systemd\/|compose/.test(subject)
+}
+
+const weigh = (
+  change: Involved,
+  { since, failedLoadAt, flaw }: Onset,
+): Suspect['evidence'] | undefined => {
+  if (change.naming > 0) return 'named'
+  const wasLoaded = failedLoadAt !== undefined && change.earliest <= failedLoadAt + ROUNDING_MS
+  if (wasLoaded && change.isOwn && !change.isOfNeed && fitsFlaw(change, flaw)) return 'first-start'
+  const isRecent = change.at > since - SHORTLY_MS && change.earliest <= since + ROUNDING_MS
+  if (!isRecent || flaw?.kind === 'stale-lock' || flaw?.holder) return undefined
+  return change.isOfNeed ? 'needed' : 'nearby'
+}
+
+export const weighChanges = (changes: readonly Involved[], onset: Onset): Candidate[] =>
+  changes.flatMap((change) => {
+    const { earliest, isOfNeed, ...suspect } = change
+    const evidence = weigh(change, onset)
+    return evidence ? { ...suspect, evidence } : []
+  })
 
 /** With these findings, no file or version of the service is at fault. */
 const isExplained = ({ reason, cause, failedNeed }: Diagnosis): boolean =>
@@ -57,20 +94,25 @@ const toUnrecorded = ({ kind, name }: Owner): ServiceState => ({
   versions: {},
 })
 
-const addSuspects = (problem: Problem, scene: Scene): Problem => {
-  const { outage, words } = problem
+/** Returns when the service last worked (ms), or 0. */
+export const findPassedAt = ({ outage, object }: Failure, scene: OutageScene): number =>
+  outage?.passedAt ??
+  examinedIn(scene.inside?.(object), outage?.diagnoses[0]?.service)?.workedAt ??
+  0
+
+export const listInsideSuspects = (problem: Failure, scene: OutageScene): Candidate[] => {
+  const { outage } = problem
   const [diagnosis] = outage?.diagnoses ?? []
   const { changes } = scene
-  if (!changes || !outage || !diagnosis?.service || !isKeyOf('guest', problem.object))
-    return problem
-  const vmid = vmidOf(problem)
-  const inside = scene.inside?.(keyOf('guest', vmid))
-  if (!inside?.fileDigest || isExplained(diagnosis)) return problem
+  if (!changes || !outage || !diagnosis?.service || !isKeyOf('guest', problem.object)) return []
+  const vmid = Number(parseKey(problem.object).ref)
+  const inside = scene.inside?.(problem.object)
+  if (!inside?.fileDigest || isExplained(diagnosis)) return []
 
   const { service, flaw } = diagnosis
   const examined = examinedIn(inside, service)
   const since = outage.since ?? scene.sinceOf?.(problem.id) ?? scene.now
-  const passedAt = outage.passedAt ?? examined?.workedAt ?? 0
+  const passedAt = findPassedAt(problem, scene)
   const source = diagnosis.errorIn ?? { vmid, service }
   const look = scene.inside?.(keyOf('guest', source.vmid))
   const error = findError(examinedIn(look, source.service), look, outage.passedAt)
@@ -83,7 +125,7 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
     ...needs.map(({ need }) => need),
   ]
 
-  const candidates: Candidate[] = []
+  const candidates: Involved[] = []
   // An invalid unit has failed to load without a start.
   let loadedAt = examined?.isInvalid ? inside.at : (examined?.startedAt ?? 0)
   for (const [index, one] of involved.entries()) {
@@ -104,7 +146,7 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
       flaw,
     }
     for (const change of listOpenChanges(inquiry))
-      candidates.push({ ...change, vmid: one.vmid, isOfNeed })
+      candidates.push({ ...change, machine: keyOf('guest', one.vmid), isOfNeed })
   }
   // A unit that has gone with its package is no mistake of its check.
   const removal =
@@ -113,24 +155,5 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
   if (removal) removal.naming = 2
   const hasFailed =
     loadedAt > passedAt - ROUNDING_MS && hasFailedToLoad(diagnosis, inside, loadedAt, since)
-  const suspects = rankChanges(candidates, {
-    since,
-    flaw,
-    failedLoadAt: hasFailed ? loadedAt : undefined,
-  })
-  if (suspects.length === 0) return problem
-  const changed = describeSuspects(suspects, passedAt, scene)
-  const cause = suspects.find(({ isCause }) => isCause)
-  const past = cause ? describePastCause(cause, words?.isPlural) : words?.past
-  return {
-    ...problem,
-    button: removal ? undefined : problem.button,
-    nextStep: removal ? 'If you meant to remove it, delete its check.' : problem.nextStep,
-    outage: { ...outage, suspects },
-    words: { ...words, changed, past },
-    evidence: [...problem.evidence, pageLine('What changed', changed)],
-  }
+  return weighChanges(candidates, { since, flaw, failedLoadAt: hasFailed ? loadedAt : undefined })
 }
-
-export const withSuspects = (problems: Problem[], scene: Scene): Problem[] =>
-  problems.map((problem) => addSuspects(problem, scene))
