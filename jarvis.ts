@@ -24,6 +24,7 @@ import type { Pages } from './lib/tools/pages/pages.ts'
 import { createProbationStore } from './lib/updates/probation/store.ts'
 import { openAccess, type PasswordCost } from './lib/wiring/access.ts'
 import { openAlerts } from './lib/wiring/alerts.ts'
+import { openApplications } from './lib/wiring/applications.ts'
 import { openBackupServers } from './lib/wiring/backup-servers.ts'
 import { openChat } from './lib/wiring/chat.ts'
 import { openChecks } from './lib/wiring/checks.ts'
@@ -198,12 +199,13 @@ export type Storage = Awaited<ReturnType<typeof openStorage>>
 export const connectCluster = (storage: Storage, machines: Machines, onStop: OnStop) => {
   const reached = { ...storage, machines, ...openSsh(storage, machines, onStop) }
   const polled = { ...reached, ...openSites(reached, onStop) }
-  const read = {
+  const checked = {
     ...polled,
     backupServers: openBackupServers(polled, onStop),
     checks: openChecks(polled, onStop),
     presence: openPresence(polled, onStop),
   }
+  const read = { ...checked, applications: openApplications(checked, onStop) }
   return { ...read, incidents: watchForIncidents(read, onStop) }
 }
 export type Connected = ReturnType<typeof connectCluster>

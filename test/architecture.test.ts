@@ -48,6 +48,7 @@ const arrows: Record<string, string[]> = {
   cluster: ['base', 'db', 'events', 'proxmox', 'ssh'],
   changes: ['base', 'db', 'cluster', 'safety'],
   checks: ['base', 'db'],
+  applications: ['base', 'db', 'cluster', 'checks'],
   outages: ['base', 'cluster', 'checks', 'changes'],
   problems: ['base', 'cluster', 'checks', 'outages'],
   incidents: ['base', 'db', 'cluster', 'events', 'outages', 'problems'],

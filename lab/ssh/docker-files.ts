@@ -32,9 +32,12 @@ export const giveDockerFiles = (host: Guest, { containers, stackOf }: Docker): v
 /** Returns the lines that a survey prints for a container. */
 export const describeContainer = (one: Container, docker: Docker): string[] => {
   const stack = one.project ? docker.stackOf(one.project) : undefined
+  const needs = (one.dependsOn ?? []).map((service) => `${service}:service_started:false`)
   return [
     `loaded ${new Date(docker.stateOf(one).since).toISOString()}`,
     `compose "${stack?.directory ?? ''}" "${stack?.files.join() ?? ''}"`,
     `mount "${locateSettings(one)}" "/config/settings.json"`,
+    `member "${one.project ?? ''}" "${one.service ?? ''}" "${needs.join()}" "" "${one.image}" false`,
+    `network "${one.project ? `${one.project}_default` : 'bridge'}"`,
   ]
 }

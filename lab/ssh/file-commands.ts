@@ -47,6 +47,7 @@ const describeService = (word: string, guest: Guest, { docker }: World): string[
   const container = docker.containers.find(({ name }) => word === `container:${name}`)
   if (container && guest.vmid === DOCKER_IN) rows.push(...describeContainer(container, docker))
   if (unit) rows.push(`loaded ${new Date(findStart(guest, unit)).toISOString().slice(0, 19)}Z`)
+  if (word.startsWith('unit:')) rows.push(`load ${unit ? 'loaded' : 'not-found'}`)
   if (unit === units[0])
     rows.push(`path ${locateFolder(guest)}`, `package ${nameMainPackage(guest)}`)
   return rows

@@ -1,4 +1,6 @@
 /** An application is what people use, with the parts that only it needs. */
+import type { SiteId } from '../base/sites.ts'
+import type { Traits } from '../changes/services/traits.ts'
 import type { Owner } from '../cluster/inside/types.ts'
 
 export type Application = {
@@ -23,5 +25,37 @@ export type Application = {
   isRemoved: boolean
 }
 
+/** A paused check is `stopped`. */
+export const PART_STATES = ['up', 'down', 'stopped', 'missing', 'unknown'] as const
+export type PartState = (typeof PART_STATES)[number]
+export type Part = { kind: Owner['kind'] | 'check'; name: string; state: PartState }
+
+/** `degraded`: its main service runs and no check fails, but another part does not run. */
+export const STATES = ['up', 'degraded', 'down', 'stopped', 'removed', 'unknown'] as const
+export type State = (typeof STATES)[number]
+
+export type JudgedApplication = Application & {
+  site: SiteId
+  machineName: string | undefined
+  state: State
+  parts: readonly Part[]
+}
+
 /** Takes a key without the site, such as `guest/303`. */
 export type ApplicationsOf = (machine: string) => readonly Application[]
+
+/** What Jarvis remembers of a unit or container. Times in ms since 1970. */
+export type Member = Owner & {
+  traits?: Traits | undefined
+  /** One of the packages that have installed a unit. Units from one source have the same. */
+  package?: string | undefined
+  /** The services that its traits name, and those to which it was seen to connect. */
+  uses: readonly string[]
+  /** It has listened on a port that other machines can reach. */
+  isServing: boolean
+  hasRemoteClients?: boolean | undefined
+  files: readonly string[]
+  version?: string | undefined
+  /** The first look that has found it uninstalled or deleted. */
+  missingSince?: number | undefined
+}

@@ -30,6 +30,8 @@ export type ProvidedCheck = { definition: CheckDefinition; run: RunCheck }
 export type Checks = {
   /** By name. */
   list(): CheckState[]
+  /** Takes the ref of a guest, or undefined for the checks that have none. */
+  ofGuest(guest: string | undefined): CheckState[]
   /** Throws `not-found`. */
   find(name: string): CheckState
   /** The last 24 hours, from memory. Hours without a result are absent. */
@@ -123,6 +125,14 @@ const mayShareCause = (failed: CheckState, { check, last }: CheckState): boolean
   (check.host !== undefined && mayBeWidespread(failed, check)) ||
   (failed.last?.code === 'no-resolver' && (check.type === 'dns' || isByName(check)))
 
+const indexByGuest = (watches: readonly Watch[]): Map<string | undefined, Watch[]> => {
+  const index = new Map(
+    watches.map(({ check }): [string | undefined, Watch[]] => [check.guest, []]),
+  )
+  for (const watch of watches) index.get(watch.check.guest)?.push(watch)
+  return index
+}
+
 export const createChecks = (options: ChecksOptions): Checks => {
   const { db, clock, timeZone, log, guestOf } = options
   const startedAt = clock.now()
@@ -131,6 +141,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
   /** What the database holds of each. */
   const saved = new WeakMap<Watch, { memory: string | undefined; at: number }>()
   let sorted: Watch[] | undefined
+  let byGuest: Map<string | undefined, Watch[]> | undefined
   /** Push checks by the digests of their tokens, so that the time of a search tells nothing about a token. */
   let byDigest: Map<string, Watch> | undefined
   const unsaved = new Set<Watch>()
@@ -246,6 +257,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
     byDigest = undefined
     saved.set(watch, { memory: essenceOf(stored), at: 0 })
     sorted = undefined
+    byGuest = undefined
     return watch
   }
   const begin = (some: readonly Watch[]): void => {
@@ -262,6 +274,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
     watches.delete(idOf(watch.check.name))
     byDigest = undefined
     sorted = undefined
+    byGuest = undefined
     options.onChange()
   }
 
@@ -297,6 +310,10 @@ export const createChecks = (options: ChecksOptions): Checks => {
 
   return {
     list: () => all().map((watch) => watch.state()),
+    ofGuest(guest) {
+      byGuest ??= indexByGuest(all())
+      return (byGuest.get(guest) ?? []).map((watch) => watch.state())
+    },
     find: (name) => watchOf(name).state(),
     day: (name) => watchOf(name).day,
     history(name) {

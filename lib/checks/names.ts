@@ -2,14 +2,16 @@
 import { nameOf } from '../base/sanitize.ts'
 import type { Owner } from '../cluster/inside/types.ts'
 
-/** Only for their spelling: any other application is named as its unit or container is. */
-const APPLICATIONS = [
-  ...['AdGuard Home', 'Pi-hole', 'Unbound', 'Home Assistant', 'Mosquitto', 'Zigbee2MQTT'],
-  ...['Node-RED', 'ESPHome', 'Frigate', 'Jellyfin', 'Plex', 'Sonarr', 'Radarr', 'Prowlarr'],
-  ...['qBittorrent', 'Nextcloud', 'Immich', 'Paperless', 'Syncthing', 'Vaultwarden', 'Gitea'],
-  ...['Forgejo', 'Portainer', 'Grafana', 'Prometheus', 'InfluxDB', 'Uptime Kuma', 'Open WebUI'],
-  ...['Ollama', 'UniFi', 'PostgreSQL', 'MariaDB', 'MySQL', 'MongoDB', 'Redis'],
-]
+/** Popular applications in their own spelling, each with its other names. Any other is named as its unit or container is. */
+const APPLICATIONS = `AdGuard Home, Alertmanager, Apache=apache2=httpd, Audiobookshelf, Authelia, authentik=goauthentik, Bazarr,
+  Caddy, cAdvisor, cloudflared, CrowdSec, Deluge=deluged, Emby=embyserver, ESPHome, FlareSolverr, Forgejo, Frigate,
+  Gitea, Gluetun, Grafana, Home Assistant, Homepage, Immich, InfluxDB, Jackett, Jellyfin, Jellyseerr, Lidarr, Loki,
+  MariaDB, Miniflux, MongoDB=mongo=mongod, Mosquitto=eclipse-mosquitto, MySQL, Navidrome, Nextcloud,
+  Nginx Proxy Manager, Node exporter=prometheus-node-exporter, Node-RED, Ollama, Open WebUI, Overseerr,
+  Paperless, Paperless-ngx, Pi-hole=pihole-FTL, Plex=plexmediaserver=pms, Portainer, PostgreSQL=postgres, Prometheus,
+  Promtail, Prowlarr, qBittorrent, Radarr, Redis, SABnzbd, Samba=smb=smbd, Sonarr, Syncthing, Tailscale=tailscaled, Tautulli,
+  Telegraf, Traefik, Transmission=transmission-openvpn, Unbound, UniFi=unifi-network=unifi-controller, Uptime Kuma, Vaultwarden, Watchtower,
+  WireGuard, WordPress, Zigbee2MQTT`
 /** They serve another application, after which their guest is usually named. */
 const WEB_SERVER = /^(?:nginx|apache2|httpd|caddy|lighttpd|openresty|docker)$/
 
@@ -24,19 +26,24 @@ const PARTS: Record<number, string> = {
   ...{ 25: 'SMTP', 143: 'IMAP', 993: 'IMAPS', 445: 'SMB', 2049: 'NFS', 1883: 'MQTT' },
 }
 
-const squeezed = (name: string): string => name.toLowerCase().replace(/[^a-z\d]/g, '')
+export const squeeze = (name: string): string => name.toLowerCase().replace(/[^\p{L}\d]/gu, '')
+
+const SPELLINGS = new Map(
+  APPLICATIONS.split(/,\s+/)
+    .map((entry) => entry.split('='))
+    .flatMap((names) => names.map((name) => [squeeze(name), names[0]!] as const)),
+)
+
+export const findSpelling = (name: string): string | undefined => SPELLINGS.get(squeeze(name))
 
 export const isNodeExporter = (name = ''): boolean => /node[-_]?exporter/i.test(name)
 
 /** Compose puts the project first, so the last application counts: `immich_redis` is Redis. */
 const knownAs = (name: string): string | undefined => {
   if (isNodeExporter(name)) return 'Node exporter'
-  if (/^(?:smbd?|samba)$/.test(name)) return 'Samba'
   const words = name.split(/[^a-z\d]+/i)
   const candidates = words.flatMap((word, i) => [word, word + (words[i + 1] ?? '')])
-  return candidates
-    .map((candidate) => APPLICATIONS.find((one) => squeezed(one) === squeezed(candidate)))
-    .findLast(Boolean)
+  return candidates.map(findSpelling).findLast(Boolean)
 }
 
 /** Fits into the name of a check. Empty if nothing of it does. */
@@ -55,8 +62,9 @@ export const applicationOf = (
   // A guest that is named after Docker runs many applications, and its name tells of none.
   const servesGuest = (isAlone || WEB_SERVER.test(program)) && !/docker/i.test(guest)
   const isGuest = servesGuest || !plainName(program)
-  const ofGuest = APPLICATIONS.find((one) => squeezed(one) === squeezed(guest)) ?? guest
-  return knownAs(program) ?? (isGuest ? ofGuest : plainName(program))
+  const ofGuest = findSpelling(guest) ?? guest
+  const known = isGuest && WEB_SERVER.test(program) ? undefined : knownAs(program)
+  return known ?? (isGuest ? ofGuest : plainName(program))
 }
 
 export const partOf = (port: number): string => PARTS[port] ?? `port ${port}`
@@ -64,11 +72,16 @@ export const partOf = (port: number): string => PARTS[port] ?? `port ${port}`
 export const withParts = (application: string, parts: readonly string[]): string =>
   parts.length === 0 ? application : `${application} (${parts.join(', ')})`
 
+export const splitCheckName = (name: string): { application: string; part: string | undefined } => {
+  const [, application = name, part] = /^(.+) \(([^()]+)\)$/.exec(name) ?? []
+  return { application, part }
+}
+
 /** Joins the checks of one application: `shop (web)` and `shop (DNS)` are `shop` with two parts. */
 export const byApplication = (names: readonly string[]): Map<string, string[]> => {
   const applications = new Map<string, string[]>()
   for (const name of names) {
-    const [, application = name, part] = /^(.+) \(([^()]+)\)$/.exec(name) ?? []
+    const { application, part } = splitCheckName(name)
     applications.set(application, [
       ...(applications.get(application) ?? []),
       ...(part ? [part] : []),

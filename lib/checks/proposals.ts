@@ -1,5 +1,5 @@
 /** Checks that follow from the ports on which guests listen, and from the sites of their web servers. */
-import type { Inside, ListeningPort } from '../cluster/inside/types.ts'
+import type { Inside, ListeningPort, Owner } from '../cluster/inside/types.ts'
 import type { VirtualHost } from '../cluster/inside/virtual-hosts.ts'
 import { idOf } from './define.ts'
 import { applicationOf, isNodeExporter, partOf, plainName, withParts } from './names.ts'
@@ -11,6 +11,8 @@ export type ListeningGuest = {
   name: string
   address: string
   inside: Inside
+  /** Returns the name of the application to which a unit or container belongs. */
+  nameApplication?: ((owner: Owner | undefined) => string | undefined) | undefined
   sites?: readonly VirtualHost[] | undefined
 }
 
@@ -38,6 +40,8 @@ const NOT_HTTP = new Set([
 ])
 export const HTTPS_PORTS = [443, 8443]
 const MOST_PER_GUEST = 20
+/** The name of a check has 60 characters, and may also hold its guest and its part. */
+const LONGEST_NAME = 21
 
 export const isService = ({ port, protocol, isLocal }: ListeningPort): boolean =>
   !isLocal && port < EPHEMERAL && !BACKGROUND.has(port) && (protocol === 'tcp' || port === 53)
@@ -52,17 +56,19 @@ const proposePorts = (
   const checked = new Set(
     checks.flatMap(({ guest, host, port }) => [`${guest} ${port}`, `${host} ${port}`]),
   )
-  return guests.flatMap(({ ref, name, address, inside }) => {
+  return guests.flatMap(({ ref, name, address, inside, nameApplication }) => {
     const ports = [...new Map(inside.ports.filter(isService).map((p) => [p.port, p])).values()]
     const guest = plainName(name) || 'guest'
     const isAlone = new Set(ports.map(({ owner }) => owner?.name)).size === 1
-    const applications = ports.map(({ owner }) => applicationOf(owner, guest, isAlone))
+    const findName = (owner: Owner | undefined): string =>
+      nameApplication?.(owner)?.slice(0, LONGEST_NAME) ?? applicationOf(owner, guest, isAlone)
+    const applications = ports.map(({ owner }) => findName(owner))
     return ports
       .filter(({ port }) => !checked.has(`${ref} ${port}`) && !checked.has(`${address} ${port}`))
       .sort((a, b) => a.port - b.port)
       .slice(0, MOST_PER_GUEST)
       .map(({ port, owner }): Proposal => {
-        const application = applicationOf(owner, guest, isAlone)
+        const application = findName(owner)
         const hasParts = applications.filter((one) => one === application).length > 1
         const parts = hasParts ? [partOf(port)] : []
         const placed =

@@ -1,5 +1,6 @@
 /** What the jobs for restores and updates work with. */
 
+import type { ApplicationsOf } from '../applications/types.ts'
 import type { Clock } from '../base/clock.ts'
 import type { SiteId } from '../base/sites.ts'
 import type { Changes } from '../changes/changes.ts'
@@ -32,6 +33,7 @@ export type JobSite = {
   addressOf(vmid: Vmid): string | undefined
   /** The checks of a guest that are not paused, without those of an earlier guest with its VMID. */
   checksOf(vmid: Vmid): CheckState[]
+  applicationsOf: ApplicationsOf
   /** Those of all sites that are not paused. */
   allChecks(): CheckState[]
   runCheck(name: string): Promise<void>

@@ -1,5 +1,6 @@
 /** What the diagnosis of an outage looks at. The scene of the rules in lib/problems builds on it. */
 
+import type { ApplicationsOf } from '../applications/types.ts'
 import type { Evidence } from '../base/account/problem.ts'
 import { isFresh } from '../base/clock.ts'
 import { parseKey } from '../base/keys.ts'
@@ -38,6 +39,7 @@ export type OutageScene = {
   addressOf?: ((vmid: Vmid) => string | undefined) | undefined
   /** The guest gets its address by DHCP, and has none. */
   lacksAddress?: ((vmid: Vmid) => boolean) | undefined
+  applicationsOf?: ApplicationsOf | undefined
   connectionsOf?: Insides['connectionsOf'] | undefined
   changes?: Pick<Changes, 'of' | 'startsOf' | 'surveyOf' | 'copies' | 'surveyor'> | undefined
   /** The checks of this site; their `guest` is a bare VMID. */

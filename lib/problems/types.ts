@@ -230,6 +230,7 @@ export type Rule<Own extends string = never> = {
 export type DiagnosisReaders = Pick<
   Scene,
   | 'addressOf'
+  | 'applicationsOf'
   | 'changes'
   | 'connectionsOf'
   | 'lacksAddress'

@@ -34,6 +34,7 @@ type ForClusterJobs = Needs<
   | 'hasSshKey'
   | 'probations'
   | 'presence'
+  | 'applications'
 > &
   Needs<
     'checks' | 'records' | 'jobs' | 'stop' | 'incidents' | 'auditLog' | 'db' | 'safety' | 'rights'
@@ -60,6 +61,7 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
     changes: sites.of(id).changes,
     owners,
     checksOf,
+    applicationsOf: (machine) => needs.applications.of(id, machine),
     ssh: hasSshKey ? sshOfSite(ssh, id) : undefined,
     hasRole: (role) => tokenFor(place, role) !== undefined,
     forgetUpdates: (vmid) => sites.of(id).guestUpdates?.forget(vmid),

@@ -1,4 +1,5 @@
 /** What the rules of one site get for the diagnosis of its failed checks. */
+import type { ApplicationsOf } from '../applications/types.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { seconds } from '../base/clock.ts'
 import { keyOf } from '../base/keys.ts'
@@ -11,7 +12,7 @@ import type { Site } from '../sites/types.ts'
 import { checksIn } from './checks.ts'
 import type { Needs } from './services.ts'
 
-type ForDiagnosis = Needs<'clock' | 'log' | 'bus' | 'ssh' | 'sites' | 'checks'>
+type ForDiagnosis = Needs<'clock' | 'log' | 'bus' | 'ssh' | 'sites' | 'checks' | 'applications'>
 
 /** The end of a container is known only as exactly as a look takes. */
 const STOP_MS = seconds(30)
@@ -25,9 +26,17 @@ export const openDiagnosis = (
   const { clock, log, bus } = needs
   const { id, insides, cluster } = site
   const { of: addressOf, lastOf: lastAddressOf, isMissing: lacksAddress } = site.guestAddresses
+  const applicationsOf: ApplicationsOf = (machine) => needs.applications.of(id, machine)
   if (!insides) {
     const why = site.hasSsh ? 'Looking into guests is switched off' : 'Jarvis has no SSH'
-    return { addressOf, lastAddressOf, lacksAddress, changes: site.changes, whyUnseen: () => why }
+    return {
+      addressOf,
+      lastAddressOf,
+      lacksAddress,
+      applicationsOf,
+      changes: site.changes,
+      whyUnseen: () => why,
+    }
   }
   const examiner = createExaminer({
     clock,
@@ -66,6 +75,7 @@ export const openDiagnosis = (
     addressOf,
     lastAddressOf,
     lacksAddress,
+    applicationsOf,
     connectionsOf: insides.connectionsOf,
     changes: site.changes,
     examinationOf: examiner.of,

@@ -22,7 +22,7 @@ import { openDiagnosis } from './diagnosis.ts'
 import type { Needs } from './services.ts'
 
 type Watched = Needs<
-  'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'failure' | 'hasSshKey'
+  'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'failure' | 'hasSshKey' | 'applications'
 > &
   Needs<'auditLog' | 'ssh' | 'sites' | 'checks' | 'backupServers' | 'records' | 'probations'>
 

@@ -1,6 +1,7 @@
 /** Every service by its name. `jarvis.ts` creates them; each file here names those that it takes. */
 
 import type { Alerts } from '../alerts/alerts.ts'
+import type { Applications } from '../applications/applications.ts'
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { Auth } from '../auth/auth.ts'
 import type { Rights } from '../auth/rights.ts'
@@ -80,6 +81,7 @@ export type Services = {
   /** Where Jarvis itself runs. */
   self: Self
   checks: Checks
+  applications: Applications
   backupServers: BackupServers
   /** Copies, restore tests, and the guests that a job works on. */
   records: Records

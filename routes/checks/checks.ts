@@ -1,9 +1,11 @@
 /** `/services` and `/checks/:name`: the pages of service checks. */
+import { findByService } from '../../lib/applications/find.ts'
 import { covers } from '../../lib/auth/auth.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { idOf } from '../../lib/checks/define.ts'
 import { type Proposal, proposalsFor } from '../../lib/checks/proposals.ts'
+import type { Owner } from '../../lib/cluster/inside/types.ts'
 import { machineKey } from '../../lib/cluster/machine.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import { type CheckPage, checkPage, checkPageJson, checkText } from '../../views/checks/check.ts'
@@ -39,8 +41,10 @@ export const proposalsOf = (
     const inside = app.sites.find(guest.site)?.insides?.of(machineKey(guest))
     const address = inside && addressOf(app, guest)
     const sites = app.sites.find(guest.site)?.virtualHosts?.of(guest.vmid)
+    const applications = app.applications.of(guest.site, machineKey(guest))
+    const nameApplication = (owner: Owner | undefined) => findByService(applications, owner)?.name
     return inside && address
-      ? { ref: guestRef(guest), name: guest.name, address, inside, sites }
+      ? { ref: guestRef(guest), name: guest.name, address, inside, sites, nameApplication }
       : []
   })
   const checks = app.checks.list().map(({ check }) => check)

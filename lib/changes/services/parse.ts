@@ -1,9 +1,11 @@
 /** Reads what the scripts of a survey print. A guest can write anything there. Pure. */
+
 import { isBelow, isPlainPath } from '../../base/sanitize.ts'
 import { clockIn } from '../../cluster/inside/parse-services.ts'
 import { LOCAL_TYPES } from '../../cluster/inside/script.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
 import type { FileVersion } from '../types.ts'
+import { parseTraits } from './traits.ts'
 import type { KnownFile, Root, ServiceState } from './types.ts'
 
 /** These folders belong to the whole system, or to many services. */
@@ -93,6 +95,9 @@ export const parseServiceStates = (
       libraries: listValues(block, 'library').filter(isPackage),
       versions: Object.fromEntries(versions.filter((pair) => pair !== undefined)),
       image: id ? { id, tag, version } : undefined,
+      packageVersion: /^release (\d[\w.]{0,30})/m.exec(block)?.[1],
+      traits: parseTraits(block),
+      isUninstalled: /^load not-found$/m.test(block) || undefined,
       loadedAt: toOwnTime(Math.max(0, ...listValues(block, 'loaded').map(Date.parse))),
     }
   })

@@ -4,6 +4,7 @@ import { PREFIX } from '../../cluster/inside/compose.ts'
 import { LISTING, MOST_LISTED } from '../../cluster/inside/file-script.ts'
 import { HAS_DOCKERD, LIMIT } from '../../cluster/inside/script.ts'
 import { guestScript } from '../../cluster/machine.ts'
+import { CONTAINER_TRAITS, HOSTS, LIST_PEERS } from './traits.ts'
 
 export const LARGEST_FILE = 256 * 1024
 
@@ -14,6 +15,7 @@ const OF_PACKAGE = `of_package() {
   source=$(printf '%s\\n' "$installed" | awk -v name="$package" '$1 == name { print $2; exit }')
   own=$(printf '%s\\n' "$installed" | awk -v source="$source" '$2 == source { print $1 }')
   for one in $own; do echo "$2 $one"; done
+  [ "$2" = library ] || dpkg-query -W -f 'release \${source:Upstream-Version}\\n' "$package"
   dpkg-query -W -f '\${Depends},' $own | tr ',|' '\\n\\n' | awk 'NF { sub(/:.*/, "", $1); print "library", $1 }' | sort -u
   [ "$2" = library ] || for one in $own; do cut -d/ -f1-3 "/var/lib/dpkg/info/$one.conffiles"; done | sort -u | sed 's/^/path /'
 }`
@@ -33,7 +35,7 @@ const VERSIONS = `versions() {
 
 /** Only the paths of a command line leave the guest, because its other words may be passwords. */
 const OF_UNIT = `of_unit() {
-  shown=$(TZ=UTC $limit systemctl show -p FragmentPath,EnvironmentFiles,ExecStart,ExecReload,WorkingDirectory,User,InactiveExitTimestamp -- "$1")
+  shown=$(TZ=UTC $limit systemctl show -p FragmentPath,EnvironmentFiles,ExecStart,ExecReload,WorkingDirectory,User,Description,LoadState,After,InactiveExitTimestamp -- "$1")
   value() { printf '%s\\n' "$shown" | sed -n "s/^$1=//p"; }
   word=\${1%.service}; word=\${word%%@*}; unit=$(value FragmentPath); folder=$(value WorkingDirectory | sed 's/^[!-]//')
   paths=$({ value ExecStart; value EnvironmentFiles; } | tr ' =' '\\n\\n' | grep -E '^/[A-Za-z0-9_./@+-]+$' | grep -vE '^/(mnt|media)/' | uniq | head -n 10)
@@ -45,6 +47,9 @@ const OF_UNIT = `of_unit() {
   sites=; case $word in nginx|apache2|caddy|lighttpd)
     sites=$(grep -RhoE '^[[:space:]]*(root|DocumentRoot|server.document-root)[ *="]+/[A-Za-z0-9_./-]+' "/etc/$word" | sed 's,^[^/]*,,; s,/$,,' | sort -u | head -n 5)
   esac
+  printf 'load %s\\ndescription %s\\nfolder %s\\n' "$(value LoadState)" "$(value Description)" "$folder"
+  [ -z "$sites" ] || printf 'site %s\\n' $sites
+  value After | tr ' ' '\\n' | sed -n '/^systemd-/d; s/.*[.]service$/after &/p'
   script=$(value ExecStart | tr ' ' '\\n' | grep -xE '[A-Za-z0-9_./-]+[.](js|py|rb|ru|sh)' | grep -v '^/' | head -n 1)
   for path in $paths \${script:+"$folder/$script"}; do
     if [ -d "$path" ]; then echo "path $path"; else echo "file $path"; fi
@@ -90,17 +95,18 @@ const OF_CONTAINER = `of_container() {
 image {{.Image}} {{.Config.Image}} ${label('org.opencontainers.image.version')}
 compose ${label(`${PREFIX}project.working_dir`)} ${label(`${PREFIX}project.config_files`)}
 {{range .Mounts}}mount {{json .Source}} {{json .Destination}}
-{{end}}' "$1"
+{{end}}${CONTAINER_TRAITS}' "$1" | hosts
 }`
 
 /** Takes `unit:NAME`, `container:NAME` or `named:PATH`, and prints where each service keeps its files, and its versions. */
 export const FIND_FILES = guestScript(
   'survey-services',
   `exec 2>/dev/null
-${[LIMIT, HAS_DOCKERD, OF_PACKAGE, VERSIONS, OF_UNIT, REFERENCES, OF_NAMED, OF_CONTAINER].join('\n')}
+${[LIMIT, HAS_DOCKERD, OF_PACKAGE, VERSIONS, OF_UNIT, REFERENCES, OF_NAMED, HOSTS, OF_CONTAINER].join('\n')}
 date '+now %s'
 awk '$3 != "overlay" && n++ < 200 { print "mounted", $2, $3 }' /proc/mounts
 installed=$(dpkg-query -W -f '\${Package} \${source:Package}\\n')
+peers=$(has_dockerd && $limit ${LIST_PEERS})
 for service; do
   printf 'service %s\\n' "$service"
   case $service in

@@ -72,6 +72,8 @@ const PROVES_MS = minutes(3)
 const LIMIT_MS = seconds(20)
 const MOST_BYTES = 1_500_000
 const MOST_SERVICES = 50
+/** A stored survey of another format lacks fields, and is taken again. */
+const FORMAT = 2
 /** A service in a crash loop has a new run at each look, and a slow guest would fail each survey. */
 const REST_MS = minutes(2)
 
@@ -123,7 +125,7 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
   const toObject = (key: string): string => keyIn(options.site, key)
   /** The consent to copies and the paths of the owner lead to a survey too. */
   const extendDigest = (key: string, digest = ''): string =>
-    JSON.stringify([digest, copies.isOn(), store.ownPathsOf(toObject(key))])
+    JSON.stringify([FORMAT, digest, copies.isOn(), store.ownPathsOf(toObject(key))])
 
   const remember = (key: string, survey: Survey | undefined): Followed => {
     const { digest = '', runs = '', at = 0, services = [] } = survey ?? {}

@@ -1,6 +1,8 @@
 /** What Jarvis knows of the services of one machine. Times in ms since 1970. */
+
 import type { Owner } from '../../cluster/inside/types.ts'
 import type { FileVersion } from '../types.ts'
+import type { Traits } from './traits.ts'
 
 /**
  * `whole`: every file below it is configuration. `top`: only files with the usual names in its top two levels are.
@@ -24,6 +26,10 @@ export type ServiceState = Owner & {
   /** By the name of the application or its library. */
   versions: Record<string, string>
   image?: { id: string; tag: string; version: string | undefined } | undefined
+  packageVersion?: string | undefined
+  traits?: Traits | undefined
+  /** systemd no longer has a file for this unit. */
+  isUninstalled?: boolean | undefined
   /** Its last start, or its last reload that has checked the configuration. */
   loadedAt?: number | undefined
   /** It has loaded its files at this time, and has then worked. That clears all earlier changes. */

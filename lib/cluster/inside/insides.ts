@@ -149,6 +149,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
   /** The Docker containers that were seen running. They outlast a restart of their guest. */
   const ran = new Map<string, Set<string | undefined>>()
   const memory = createInsideMemory(options.db, options.site)
+  const listeners: ((key: string, inside: Inside) => void)[] = []
   const sources: ((key: string) => readonly Owner[])[] = []
   const suspectsIn = (key: string): Owner[] => sources.flatMap((list) => list(key))
 
@@ -243,6 +244,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
       options.surveyor?.maskLogs(key, inside)
       isSoon ||= options.surveyor?.awaitsProof(key, at) === true
       Object.assign(entry, { last: inside, failures: 0 })
+      for (const listener of listeners) listener(key, inside)
     } catch (error) {
       isSoon ||= entry.obstacle === 'frozen' || entry.stillness?.isConnected === true
       if (!isSoon) entry.failures += 1
@@ -328,6 +330,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     connectionsOf: memory.connectionsOf,
     hasAnswered: (key) => entries.get(key)?.last !== undefined,
     look,
+    onLook: (listener) => void listeners.push(listener),
     examine: (source) => void sources.push(source),
     close() {
       closing.abort()

@@ -227,6 +227,8 @@ export type Insides = {
   hasAnswered(key: string): boolean
   /** Looks now, then has the problems judged again. Concurrent callers share one look. Never rejects. */
   look(key: string): Promise<void>
+  /** The listener gets each look after its survey. */
+  onLook(listener: (key: string, inside: Inside) => void): void
   /** From now on, each look also examines the services that this function names. */
   examine(suspectsIn: (key: string) => readonly Owner[]): void
 }

@@ -1,0 +1,142 @@
+/**
+ * The applications of all sites. After each look, members.ts updates the units and containers of its machine.
+ * group.ts divides those, name.ts names the groups, and assemble.ts adds the checks and the ids.
+ */
+import { minutes } from '../base/clock.ts'
+import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
+import { keyIn, refIn, type SiteId } from '../base/sites.ts'
+import type { Checks } from '../checks/checks.ts'
+import type { CheckState } from '../checks/types.ts'
+import type { Inside } from '../cluster/inside/types.ts'
+import type { GuestState } from '../cluster/state/types.ts'
+import type { Site, Sites } from '../sites/types.ts'
+import { assembleApplications, isOfApplication } from './assemble.ts'
+import { updateMembers } from './members.ts'
+import { judgeApplication, judgeService } from './state.ts'
+import { type ApplicationStore, EMPTY, type MachineRecord } from './store.ts'
+import type { Application, JudgedApplication } from './types.ts'
+
+/** A `machine` is a key without its site. Undefined stands for the checks of outside addresses. */
+export type Applications = {
+  of(site: SiteId, machine: string | undefined): readonly Application[]
+  /** Lists those of all machines, each with its present state. */
+  list(): JudgedApplication[]
+  /** Forgets the units and containers of an application. Its checks stay. */
+  forget(site: SiteId, application: Application): void
+  close(): void
+}
+
+export type ApplicationsOptions = {
+  store: ApplicationStore
+  sites: Sites
+  checks: Pick<Checks, 'ofGuest'>
+  /** A guest that a job has restored for a test has no applications of its own. */
+  isCopy(site: SiteId, vmid: number): boolean
+}
+
+/** A deleted part leaves its application once that has worked without it for this long. */
+const DISPENSABLE_MS = minutes(10)
+
+/** Grouping takes milliseconds and is asked for with each poll, so it is repeated only for other inputs. */
+type Assembled = { record: MachineRecord; inputs: string; applications: Application[] }
+
+export const createApplications = (options: ApplicationsOptions): Applications => {
+  const { store, sites, checks } = options
+  const assembled = new Map<string, Assembled>()
+
+  const toObject = (site: SiteId, machine: string | undefined): string =>
+    machine ? keyIn(site, machine) : 'outside'
+  const findGuest = (site: SiteId, machine = ''): GuestState | undefined =>
+    isKeyOf('guest', machine)
+      ? sites.find(site)?.cluster.guest(Number(parseKey(machine).ref))
+      : undefined
+  const listChecks = (site: SiteId, machine: string | undefined): CheckState[] => {
+    if (machine && !isKeyOf('guest', machine)) return []
+    return checks.ofGuest(machine && refIn(site, parseKey(machine).ref)).filter(isOfApplication)
+  }
+
+  const of: Applications['of'] = (site, key) => {
+    const object = toObject(site, key)
+    const [record, states] = [store.read(object), listChecks(site, key)]
+    const name = findGuest(site, key)?.name ?? parseKey(object).ref
+    const watched = states.map((one) => [one.check.name, (one.owner ?? one.likelyOwner)?.name])
+    const inputs = [name, ...watched].join('\n')
+    const known = assembled.get(object)
+    if (known?.record === record && known.inputs === inputs) return known.applications
+    const { applications, ids } = assembleApplications({ site, key, name }, record, states)
+    store.save(object, { members: record.members, ids })
+    assembled.set(object, { record: store.read(object), inputs, applications })
+    return applications
+  }
+
+  const listOn = (site: Site | undefined, machine: string | undefined): JudgedApplication[] => {
+    const facts = {
+      site: site?.id,
+      guest: findGuest(site?.id, machine),
+      inside: machine ? site?.insides?.of(machine) : undefined,
+      checks: listChecks(site?.id, machine),
+      members: store.read(toObject(site?.id, machine)).members,
+    }
+    return of(site?.id, machine).map((one) => judgeApplication(one, facts))
+  }
+
+  const dropMembers = (object: string, dropped: readonly { name: string }[]): void => {
+    const { members, ids } = store.read(object)
+    const kept = members.filter(({ name }) => !dropped.some((one) => one.name === name))
+    store.save(object, { members: kept, ids })
+  }
+
+  const dropDispensable = (site: Site, machine: string, inside: Inside): void => {
+    const object = toObject(site.id, machine)
+    const gone = store
+      .read(object)
+      .members.filter(({ missingSince = inside.at }) => inside.at - missingSince >= DISPENSABLE_MS)
+    if (gone.length === 0) return
+    for (const { services, parts } of listOn(site, machine)) {
+      const runs = services.some((one) => judgeService(one, inside) === 'up')
+      if (!runs || parts.some(({ state }) => state === 'down')) continue
+      dropMembers(
+        object,
+        services.filter(({ name }) => gone.some((one) => one.name === name)),
+      )
+    }
+  }
+
+  const learn = (site: Site, machine: string, inside: Inside): void => {
+    const object = toObject(site.id, machine)
+    const { members, ids } = store.read(object)
+    const { services = [], files = {} } = site.changes.surveyOf(machine) ?? {}
+    const connections = site.insides?.connectionsOf(machine) ?? []
+    store.save(object, {
+      members: updateMembers(members, { inside, services, files, connections }),
+      ids,
+    })
+    dropDispensable(site, machine, inside)
+  }
+
+  for (const site of sites.all)
+    site.insides?.onLook((machine, inside) => learn(site, machine, inside))
+  // The next guest with this number is another guest.
+  const stopListening = sites.all.map(({ id, bus }) =>
+    bus.on('guest.vanished', ({ vmid }) => {
+      const object = toObject(id, keyOf('guest', vmid))
+      store.save(object, EMPTY)
+      assembled.delete(object)
+    }),
+  )
+
+  const listIn = (site: Site): JudgedApplication[] =>
+    site.cluster
+      .snapshot()
+      .guests.filter(({ template, vmid }) => !template && !options.isCopy(site.id, vmid))
+      .flatMap(({ vmid }) => listOn(site, keyOf('guest', vmid)))
+
+  return {
+    of,
+    list: () => [...sites.all.flatMap(listIn), ...listOn(undefined, undefined)],
+    forget: (site, { machine, services }) => dropMembers(toObject(site, machine), services),
+    close() {
+      for (const stop of stopListening) stop()
+    },
+  }
+}

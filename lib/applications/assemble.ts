@@ -1,0 +1,88 @@
+/** Joins the grouped services of one machine with its checks. Pure. */
+import { parseKey } from '../base/keys.ts'
+import { refIn, type SiteId } from '../base/sites.ts'
+import { isWebServer, splitCheckName, squeeze } from '../checks/names.ts'
+import type { CheckState } from '../checks/types.ts'
+import { type Group, groupMembers, isUsingGroup } from './group.ts'
+import { assignIds, type KnownId } from './ids.ts'
+import { identifyMember } from './members.ts'
+import { nameGroups } from './name.ts'
+import type { MachineRecord } from './store.ts'
+import type { Application } from './types.ts'
+
+/** `key` has no site, and is undefined for the checks of outside addresses. */
+export type NamedMachine = { site: SiteId; key: string | undefined; name: string }
+
+type Draft = { name: string; group: Group; checks: CheckState[] }
+
+/** A ping asks a machine, a push check hears from a job, and an environment has its own page. */
+export const isOfApplication = ({ check, isOfEarlierGuest }: CheckState): boolean =>
+  !isOfEarlierGuest && check.origin !== 'environment' && !['ping', 'push'].includes(check.type)
+
+const readName = ({ check }: CheckState): string => splitCheckName(check.name).application
+const isHostName = (name: string): boolean => /^[\w-]+(?:\.[\w-]+)+$/.test(name)
+
+const isCalled = ({ name, checks }: Draft, said: string): boolean =>
+  [name, ...checks.map(readName)].some((one) => squeeze(one) === squeeze(said))
+
+const findDraft = (state: CheckState, drafts: readonly Draft[]): Draft | undefined => {
+  const service = state.owner ?? state.likelyOwner
+  const name = readName(state)
+  const listening = drafts.find(({ group }) =>
+    group.some(({ member }) => member.name === service?.name),
+  )
+  if (!listening) return drafts.find((one) => isCalled(one, name))
+  if (!isWebServer(listening.group[0]!.member)) return listening
+  // The port belongs to a proxy, so a check of grafana.example.com is about the Grafana beside it.
+  const site = isHostName(name) ? name.replace(/\..*/, '') : name
+  return drafts.find((one) => one.group.length > 0 && isCalled(one, site)) ?? listening
+}
+
+/** The owner has named his checks, so their name wins where they agree. That of a database or a site names only a part. */
+const chooseName = ({ name, group, checks }: Draft): string => {
+  const backEnds = group.slice(1).filter(({ role }) => role === 'back end')
+  const own = checks.filter(
+    ({ owner }) => !backEnds.some(({ member }) => member.name === owner?.name),
+  )
+  const [first, ...others] = new Set(own.map(readName).filter((one) => !isHostName(one)))
+  return first && others.length === 0 ? first : name
+}
+
+const listMarks = ({ group, checks }: Draft): string[] => [
+  ...group.flatMap(({ member }) => [member.name, identifyMember(member)]),
+  ...checks.flatMap(({ check }) => [`check ${check.name}`, `${check.host} ${check.port}`]),
+]
+
+export const assembleApplications = (
+  machine: NamedMachine,
+  record: MachineRecord,
+  checks: readonly CheckState[],
+): { applications: Application[]; ids: KnownId[] } => {
+  const groups = groupMembers(record.members)
+  const names = nameGroups(groups, machine.name)
+  const drafts = groups.map((group, index): Draft => ({ name: names[index]!, group, checks: [] }))
+  // A check without a known service follows the other checks of its name, so those come first.
+  for (const state of checks.toSorted((a, b) => Number(!a.owner) - Number(!b.owner))) {
+    const draft = findDraft(state, drafts)
+    if (draft) draft.checks.push(state)
+    else drafts.push({ name: readName(state), group: [], checks: [state] })
+  }
+  const prefix = machine.key ? refIn(machine.site, parseKey(machine.key).ref) : 'outside'
+  const marked = drafts.map((draft) => ({ name: draft.name, marks: listMarks(draft) }))
+  const ids = assignIds(marked, record.ids, prefix)
+  const applications = drafts.map((draft, index): Application => {
+    const members = draft.group.map(({ member }) => member)
+    return {
+      id: ids[index]!.id,
+      name: chooseName(draft),
+      machine: machine.key,
+      services: members.map(({ kind, name }) => ({ kind, name })),
+      checks: draft.checks.map(({ check }) => check.name),
+      files: [...new Set(members.flatMap(({ files }) => files))],
+      version: members[0]?.version,
+      needs: groups.flatMap((used, at) => (isUsingGroup(draft.group, used) ? ids[at]!.id : [])),
+      isRemoved: members.length > 0 && members.every(({ missingSince }) => missingSince),
+    }
+  })
+  return { applications: applications.sort((a, b) => (a.id < b.id ? -1 : 1)), ids }
+}

@@ -1,0 +1,41 @@
+/** The table of what Jarvis remembers about the applications of each machine. */
+import type { Db } from '../db/db.ts'
+import type { WriteBuffer } from '../db/write-buffer.ts'
+import type { KnownId } from './ids.ts'
+import type { Member } from './types.ts'
+
+export type MachineRecord = { members: readonly Member[]; ids: readonly KnownId[] }
+
+export type ApplicationStore = {
+  read(object: string): MachineRecord
+  /** Writes only what has changed. */
+  save(object: string, record: MachineRecord): void
+}
+
+export const EMPTY: MachineRecord = { members: [], ids: [] }
+
+/** The first looks find the applications of hundreds of guests at once, so writes go through the buffer. */
+export const createApplicationStore = (
+  db: Db,
+  buffer: Pick<WriteBuffer, 'add'>,
+): ApplicationStore => {
+  const rows = db.all<{ object: string; record: string }>('select * from machine_applications')
+  const records = new Map<string, MachineRecord>(
+    rows.map(({ object, record }) => [object, JSON.parse(record)]),
+  )
+  const read: ApplicationStore['read'] = (object) => records.get(object) ?? EMPTY
+  return {
+    read,
+    save(object, record) {
+      const text = JSON.stringify(record)
+      if (text === JSON.stringify(read(object))) return
+      if (record === EMPTY) {
+        records.delete(object)
+        buffer.add('delete from machine_applications where object = ?', [object])
+      } else {
+        records.set(object, record)
+        buffer.add('insert or replace into machine_applications values (?, ?)', [object, text])
+      }
+    },
+  }
+}
