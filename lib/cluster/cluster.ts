@@ -308,7 +308,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
     const { verdict, rows } = await readLists()
     if (stopped) return verdict
     answeredAt = rows ? clock.monotonic() : undefined
-    readings.fullInDays = history.forecasts()
+    readings.growth = history.forecasts()
     updateSnapshot()
     if (rows) {
       history.record(current, rates.current, clock.now())

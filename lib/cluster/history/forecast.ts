@@ -11,11 +11,8 @@ const MIN_SAMPLES = 12
 const MIN_R_SQUARED = 0.6
 const MAX_DAYS = 365
 
-/**
- * Whole days from `now` (ms) until `total` bytes are used; undefined if use is steady, falling or
- * irregular.
- */
-export const daysUntilFull = (past: Series, total: number, now: number): number | undefined => {
+/** Returns bytes per day, and undefined if the use is steady, falling or irregular. `now` is in ms. */
+export const measureGrowth = (past: Series, now: number): number | undefined => {
   const points = past.times.flatMap((time, i) => {
     const used = past.values[i]
     return used === null || used === undefined ? [] : [{ t: (time - now) / 86_400_000, used }]
@@ -24,8 +21,15 @@ export const daysUntilFull = (past: Series, total: number, now: number): number 
   if (!first || !last || points.length < MIN_SAMPLES) return undefined
   if ((last.t - first.t) * 86_400_000 < MIN_SPAN_MS) return undefined
   const { slope, explained: rSquared } = fit(points)
-  if (!(slope > 0) || rSquared < MIN_R_SQUARED) return undefined
-  const left = (total - last.used) / slope
+  return slope > 0 && rSquared >= MIN_R_SQUARED ? slope : undefined
+}
+
+/** Counts whole days from the present use, so that a clean-up shows at once. */
+export const daysUntilFull = (
+  { used, total }: Use,
+  perDay: number | undefined,
+): number | undefined => {
+  const left = perDay ? (total - used) / perDay : Infinity
   return left > MAX_DAYS ? undefined : Math.max(0, Math.floor(left))
 }
 
@@ -50,7 +54,10 @@ export const outlookOf = (past: Series, { used, total }: Use, now: number): Outl
   const readings = past.values.filter((value) => value !== null).length
   if (within < MIN_SPAN_MS || readings < MIN_SAMPLES) return { growth, full: 'too few readings' }
   const untilNow = { times: [...past.times, now], values: [...past.values, used] }
-  return { growth, full: daysUntilFull(untilNow, total, now) ?? 'no trend' }
+  return {
+    growth,
+    full: daysUntilFull({ used, total }, measureGrowth(untilNow, now)) ?? 'no trend',
+  }
 }
 
 const fit = (points: { t: number; used: number }[]) => {

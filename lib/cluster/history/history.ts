@@ -25,7 +25,7 @@ import {
   storeBlocks,
 } from './blocks.ts'
 import { type DiskUse, isWorthRecording } from './disks.ts'
-import { daysUntilFull } from './forecast.ts'
+import { measureGrowth } from './forecast.ts'
 import { createOnDemand, isLastHour, type OnDemand } from './on-demand.ts'
 import { createSamples, KEEP_MS, type Metric, metricsOf, type Samples } from './samples.ts'
 
@@ -53,7 +53,7 @@ export type History = {
   record(snapshot: ClusterSnapshot, net: Map<Vmid, Net>, at: number): void
   /** Records the disks that are over half full. Calls `read` at most once a minute. */
   recordDisks(read: () => readonly DiskUse[]): void
-  /** Days until full by storage id; only storages that have been filling for 6 h. */
+  /** The growth in bytes per day, by storage id; only storages that have been filling for 6 h. */
   forecasts(): Map<string, number>
   /** Starts periodic writes, and the backfill from RRD after the first snapshot. */
   start(): void
@@ -81,7 +81,7 @@ const CHECKED_MS: Partial<Record<Timeframe, number>> = { hour: hours(1), day: da
 
 export const createHistory = ({ db, clock, log, source, site, sites }: HistoryOptions): History => {
   const samples = createSamples({ db, clock, log, site })
-  const totals = new Map<string, number>()
+  const storages = new Set<string>()
   let forecasts = new Map<string, number>()
   let forecastAt = 0
   let stopTimer: (() => void) | undefined
@@ -138,7 +138,7 @@ export const createHistory = ({ db, clock, log, source, site, sites }: HistoryOp
     record(snapshot, net, at) {
       recordNodes(snapshot, at, samples.add)
       recordGuests(snapshot, net, at, samples.add)
-      recordStorages(snapshot, at, samples.add, totals)
+      recordStorages(snapshot, at, samples.add, storages)
       latest = snapshot
       if (started && !onDemand) startBackfill()
     },
@@ -154,7 +154,7 @@ export const createHistory = ({ db, clock, log, source, site, sites }: HistoryOp
       const now = clock.now()
       if (isWithin(forecastAt, FORECAST_EVERY_MS, now)) return forecasts
       forecastAt = now
-      forecasts = computeForecasts(totals, series, now)
+      forecasts = computeForecasts(storages, series, now)
       return forecasts
     },
     start() {
@@ -193,17 +193,12 @@ const recordGuests = (snapshot: ClusterSnapshot, net: Map<Vmid, Net>, at: number
   }
 }
 
-const recordStorages = (
-  snapshot: ClusterSnapshot,
-  at: number,
-  add: Add,
-  totals: Map<string, number>,
-) => {
-  totals.clear()
+const recordStorages = (snapshot: ClusterSnapshot, at: number, add: Add, storages: Set<string>) => {
+  storages.clear()
   for (const { id, condition, use } of snapshot.storages) {
     if (condition !== 'available' || !use) continue
     add(keyOf('storage', id), at, [use.used])
-    totals.set(id, use.total)
+    storages.add(id)
   }
 }
 
@@ -238,16 +233,16 @@ const reader = (block: (at: number) => Block, base: Step, metric: number) => {
   }
 }
 
-const computeForecasts = (totals: Map<string, number>, series: History['series'], now: number) => {
+const computeForecasts = (storages: Set<string>, series: History['series'], now: number) => {
   const found = new Map<string, number>()
-  for (const [id, total] of totals) {
+  for (const id of storages) {
     const past = series(keyOf('storage', id), 'used', {
       from: now - days(7),
       to: now,
       step: QUARTER,
     })
-    const left = daysUntilFull(past, total, now)
-    if (left !== undefined) found.set(id, left)
+    const perDay = measureGrowth(past, now)
+    if (perDay) found.set(id, perDay)
   }
   return found
 }

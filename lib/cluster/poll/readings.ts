@@ -96,8 +96,8 @@ export type Readings = {
   /** How far the clock of each node is ahead of ours (ms). Replaced, never changed. */
   clocks: ClockOffsets
   guestNet: Map<Vmid, GuestRates>
-  /** By storage id. */
-  fullInDays: Map<string, number>
+  /** The growth in bytes per day, by storage id. */
+  growth: Map<string, number>
   directStates: DirectStates
   offVms: OffVms
   /** `offVms` was filled from a list of guests. */
@@ -128,7 +128,7 @@ export const emptyReadings = (nodes: KnownNode[], limits: Limits, memory: LastKn
   nodeRates: new Map(),
   clocks: new Map(),
   guestNet: new Map(),
-  fullInDays: new Map(),
+  growth: new Map(),
   directStates: new Map(),
   offVms: new Map(),
   hasSeenVms: false,

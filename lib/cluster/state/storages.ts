@@ -2,8 +2,10 @@
  * State of each storage: use from the cluster's list, active or not from its nodes. Proxmox lists a
  * shared storage once per node; here it is one row.
  */
+
 import { isFresh } from '../../base/clock.ts'
 import type { StorageResource, StorageRow } from '../../proxmox/types.ts'
+import { daysUntilFull } from '../history/forecast.ts'
 import type { Readings } from '../poll/readings.ts'
 import { useOf } from './nodes.ts'
 import type { NodeState, Reach, StorageState } from './types.ts'
@@ -40,7 +42,7 @@ export const storageStates = (
     else groups.set(id, [seen])
   }
   return [...groups]
-    .map(([id, seen]) => storageState(id, seen, readings.fullInDays.get(id)))
+    .map(([id, seen]) => storageState(id, seen, readings.growth.get(id)))
     .sort((a, b) => (a.id < b.id ? -1 : 1))
 }
 
@@ -55,7 +57,7 @@ const FULL = 0.99
 const storageState = (
   id: string,
   group: StorageOnNode[],
-  fullInDays: number | undefined,
+  growth: number | undefined,
 ): StorageState => {
   const preferred = group.reduce((a, b) => (rank(b) > rank(a) ? b : a))
   const { row } = preferred
@@ -72,7 +74,7 @@ const storageState = (
     why,
     use,
     // A full storage needs no forecast.
-    fullInDays: use && use.used >= use.total * FULL ? undefined : fullInDays,
+    fullInDays: use && use.used < use.total * FULL ? daysUntilFull(use, growth) : undefined,
   }
 }
 

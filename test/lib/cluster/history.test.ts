@@ -357,8 +357,8 @@ history('a storage that fills steadily gets a forecast, a steady one gets none',
     h.local.used += GiB / 4
     if (i === 20) assert.is(h.room.forecasts().size, 0, 'six hours are needed')
   }
-  // 1 GiB an hour, 28 of 100 GiB used: three days are left.
-  assert.equal([...h.room.forecasts()], [['Home/local', 3]])
+  const perDay = [...h.room.forecasts()].map(([id, bytes]) => [id, Math.round(bytes / GiB)])
+  assert.equal(perDay, [['Home/local', 24]])
   h.end()
 })
 
@@ -382,6 +382,10 @@ history('a storage with RRD data has a forecast from the start', async () => {
     1,
     'a shared one once',
   )
+  for (const storage of w.resources.storages) storage.disk = 5 * GiB
+  await s.clock.advance(MINUTE)
+  const after = s.cluster.snapshot().storages.find((one) => one.id === 'Home/local').fullInDays
+  assert.is(after - days, 15, 'a clean-up counts at once')
   await s.end()
 })
 
