@@ -2,17 +2,20 @@
  * Makes a power cut one story. What is down on a node after an unexpected restart keeps its own incident
  * and repairs, but the incident of the restart sends the messages: one at the start, and one at the end. Pure.
  */
+
 import { problemSentence } from '../base/account/problem.ts'
 import { minutes } from '../base/clock.ts'
-import { count, timeOfDay } from '../base/format.ts'
+import { timeOfDay } from '../base/format.ts'
 import { parseKey } from '../base/keys.ts'
 import type { CheckState } from '../checks/types.ts'
-import { findGuest } from '../cluster/state/find-guest.ts'
+import { findGuest, guestKey } from '../cluster/state/find-guest.ts'
+import type { GuestState } from '../cluster/state/types.ts'
 import { guestOf } from '../outages/evidence/failing-checks.ts'
 import type { WithOutage } from '../outages/record.ts'
 import type { Problem } from './problems.ts'
 import { nodeOf } from './repair.ts'
-import { realGuestsOn } from './scene.ts'
+import { realGuestsOn, seesNode } from './scene.ts'
+import { unwantedEnd } from './subjects/guests-down.ts'
 import type { Evidence, Scene } from './types.ts'
 import { essentialLine } from './words.ts'
 
@@ -39,6 +42,18 @@ export const AFTER_BOOT: readonly string[] = [
   'guest.many-problems',
 ]
 
+/**
+ * These problems do not record when their object last worked, but show within this time after the start of
+ * the guests. A later one is a new fault. Mounts and shares are read every five minutes.
+ */
+const SHOWS_WITHIN_MS: Record<string, number> = {
+  'storage.away': minutes(2),
+  'pbs.unreachable': minutes(2),
+  'guest.stopped': VERDICT_MS,
+  'mount.failed': minutes(6),
+  'share.silent': minutes(6),
+}
+
 /** `seenAt`: when Jarvis first saw the problem (ms). */
 type Sighting = WithOutage & { kind: string; object: string; seenAt: number }
 type Boots = Pick<Scene, 'snapshot' | 'boots' | 'isMuted'>
@@ -62,6 +77,7 @@ const followsRestartOf = (
   const mayBeUnexpected = noticedAt !== undefined && (wasShutDown === false || !readyAt)
   // A service that has worked since the boot was back, and has a new fault.
   if ((outage?.passedAt ?? 0) > (readyAt ?? at) + BACK_MS) return false
+  if (readyAt && seenAt > readyAt + (SHOWS_WITHIN_MS[kind] ?? Infinity)) return false
   const isSoonAfter = seenAt >= at && seenAt < at + STORY_MS
   return mayBeUnexpected && isSoonAfter && AFTER_BOOT.includes(kind) && isOn(node, object, scene)
 }
@@ -107,11 +123,19 @@ const tellStory = (restart: Problem, problems: readonly Problem[], scene: Scene)
   const isExplaining = guests.some(({ vmid }) => ends.get(vmid)?.isPending)
   const isUnsettled = isExplaining || following.length > 0 || checks.some(awaitsAnswer)
 
+  // A guest has no problem in the list while a start of it runs, or while its node cannot be seen.
+  const isMissing = (guest: GuestState): boolean =>
+    guest.condition === 'unknown' ||
+    (unwantedEnd(guest, scene) !== undefined &&
+      !scene.isMuted?.({ kind: 'guest.stopped', object: guestKey(guest) }))
+
   const told = severityOf?.(restart.id)
   const isTooEarly = down.length > 0 ? isExplaining : isUnsettled
   if (!told && isTooEarly && now - readyAt < VERDICT_MS) return []
   const storyEnd = at + STORY_MS
-  if (down.length === 0 && !(told === 'crit' && isUnsettled && now < storyEnd))
+  const isUnproved =
+    !seesNode(scene, restart.object) || guests.some(isMissing) || (isUnsettled && now < storyEnd)
+  if (down.length === 0 && !(told === 'crit' && isUnproved))
     return [{ ...restart, severity: told === 'crit' ? 'info' : (told ?? restart.severity) }]
   const later = `Jarvis tells you when everything is back. What is still down at ${timeOfDay(storyEnd, timeZone)} gets an alert of its own.`
   return [
@@ -122,7 +146,7 @@ const tellStory = (restart: Problem, problems: readonly Problem[], scene: Scene)
       evidence: [...restart.evidence, ...listDown(down)],
       // The lines about what is not back say more than the count of the guests.
       words: down.length > 0 ? { why: [] } : undefined,
-      nextStep: now < storyEnd ? later : `Open the ${count(down.length, 'incident')} listed here.`,
+      nextStep: now < storyEnd ? later : 'What is still down has an incident of its own.',
     },
   ]
 }

@@ -75,6 +75,12 @@ const restarted: Rule = {
       const guests = realGuestsOn(scene, node.name)
       const off = guests.filter((guest) => unwantedEnd(guest, scene))
       const running = guests.filter(({ condition }) => condition === 'running').length
+      const share = `${running} of ${running + off.length}`
+      const back = {
+        label: 'Guests that run again',
+        value: share,
+        sentence: `${share} guests are running again.`,
+      }
       // Its owner has heard of the outage already.
       const wasReported =
         scene.hadIncident?.('node.lost', nodeKey(node), at) ||
@@ -90,11 +96,7 @@ const restarted: Rule = {
             sentence: `It booted at ${timeOfDay(at, scene.timeZone ?? 'UTC')}.`,
             isEssential: true,
           },
-          {
-            label: 'Guests that run again',
-            value: `${running} of ${running + off.length}`,
-            sentence: `${running} of ${running + off.length} guests are running again.`,
-          },
+          ...(running + off.length > 0 ? [back] : []),
           ...named('Still off', off),
         ],
         nextStep:

@@ -73,6 +73,47 @@ test('a service that fails after it was back is not blamed on the power cut', as
   assert.is(stage.incidents.find(messages()[0].incident).kind, 'check.down')
 })
 
+test('a guest whose start fails again is not back', async () => {
+  const { stage, subjects, until } = await cutPower(({ stage }) =>
+    stage.scenarios.on('wrong-bridge', '303'),
+  )
+  const start = () => stage.tools.call({ tool: 'guest_start', args: { vmid: 303 }, caller: person })
+  for (let tries = 0; tries < 3; tries++) {
+    await stage.pass(minutes(6))
+    await start()
+  }
+  await stage.pass(minutes(1))
+  assert.equal(
+    subjects().filter((one) => /everything/.test(one)),
+    [NOT_BACK],
+  )
+  stage.scenarios.off('wrong-bridge', '303')
+  await until(() => subjects().includes(ALL_BACK))
+})
+
+test('a second power cut does not end the story of the first', async () => {
+  const { stage, subjects, until } = await cutPower(delayStorage)
+  await stage.pass(minutes(6))
+  stage.scenarios.on('node-down', 'agent1')
+  await until(() => incidentOf(stage, 'node.lost'))
+  assert.equal(subjects(), [NOT_BACK])
+  assert.not.match(JSON.stringify(incidentOf(stage, 'node.restarted')), '0 of 0')
+  stage.scenarios.off('node-down')
+  await stage.pass(minutes(6))
+  assert.not(subjects().includes(ALL_BACK))
+})
+
+test('a backup server and a storage that fail eight minutes later are not blamed on the boot', async () => {
+  const { stage, subjects } = await cutPower(({ stage }) => stage.backupServers.start())
+  await stage.pass(minutes(8))
+  stage.scenarios.on('pbs-down')
+  delayStorage({ stage })
+  await stage.pass(minutes(5))
+  assert.not.match(subjects().join(), 'everything')
+  assert.match(subjects().join(), /Storage .* is not available/)
+  assert.ok(incidentOf(stage, 'pbs.unreachable'))
+})
+
 test('a node that comes back whole adds nothing to the messages about its outage', async () => {
   const { stage, subjects } = await cutPower(() => {})
   await stage.pass(minutes(16))
