@@ -73,8 +73,9 @@ const setsid: Command = (words, { node }) => {
 }
 
 const iptables: Command = (words, { node }) => {
+  if (words[1] !== 'FORWARD') return { code: words[0] === '-C' ? 1 : 0 }
   if (words[0] === '-C') return { code: hasAilment(node, 'docker-blocks') ? 1 : 0 }
-  if (words[0] === '-I' || words[0] === '-D') setAilment(node, 'docker-blocks', words[0] === '-D')
+  if (words[0] === '-A' || words[0] === '-D') setAilment(node, 'docker-blocks', words[0] === '-D')
   return {}
 }
 

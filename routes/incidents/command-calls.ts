@@ -42,7 +42,7 @@ const ON_NODE: Patterns = [
   ['pvenode acme cert renew', 'certificate_renew'],
   ['ethtool -K $card tso off gso off', 'offload_off'],
   ['umount -f -l $path', 'share_release'],
-  ['iptables -I DOCKER-USER -i * -o * -j ACCEPT', 'bridge_allow'],
+  ['iptables -A FORWARD -m physdev --physdev-is-bridged -j ACCEPT', 'bridge_allow'],
   ['ha-manager set * --state disabled|started', 'run_command'],
   ['ha-manager crm-command node-maintenance disable *', 'run_command'],
   ['qm guest cmd * fsfreeze-thaw', 'run_command'],

@@ -29,6 +29,7 @@ const SYSTEM_TESTS = [
   /^test\/scripts\//,
   /^test\/lib\/(space|diagnosis|outages|changes|wake-on-lan)\/real\./,
   /^test\/lib\/space\/grow-real\./,
+  /^test\/lib\/tools\/bridges-real\./,
   /^test\/lib\/cluster\/real-agent\./,
   /^test\/routes\/terminals\/(terminals|server-pty|install-tmux)\./,
   /^test\/lab\/(foreign-|container-network)/,

@@ -6,6 +6,7 @@ import { nameOf } from '../../base/sanitize.ts'
 import { defineProbe, plainName, unreadable } from '../../cluster/probes/command.ts'
 import { mountPathOf } from '../../cluster/probes/commands/failed-units.ts'
 import { FACT, failure, lasting, RECHECKED, subject } from '../define.ts'
+import { BRIDGE_RULE, dockerBlocksGuests } from '../docker-firewall.ts'
 import { about, isKnownOn, nodeFactRule } from '../fact-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { onNode, type Repair } from '../repair.ts'
@@ -13,30 +14,6 @@ import { onlineNodes, realGuestsOn, seesNode } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
 import { pageLine } from '../words.ts'
 import { JARVIS_HOST } from './access.ts'
-
-/**
- * Whether Docker on the node drops the traffic of guests: it sets the policy of forwarded packets to DROP,
- * and the kernel applies the same rules to bridged packets (bridge-nf-call-iptables). A rule that accepts
- * traffic of a bridge (`vmbr0`) or between its ports (`physdev`) lets them through.
- */
-export const dockerBlocksGuests = defineProbe<boolean>({
-  name: 'dockerBlocksGuests',
-  every: minutes(15),
-  readsLog: false,
-  program: 'iptables',
-  lines: /^(?:\d+$|-[PNA] )/,
-  script: `pgrep -x dockerd >/dev/null || exit $(($? - 1))
-cat /proc/sys/net/bridge/bridge-nf-call-iptables || exit 0
-iptables -w 2 -S FORWARD || exit 3
-iptables -w 2 -S DOCKER-USER || true`,
-  parse(output) {
-    if (output === '') return false
-    const [, filters, policy] = /^([01])\n-P FORWARD (ACCEPT|DROP)\n/.exec(output) ?? []
-    if (!policy) throw unreadable('iptables')
-    const isOpened = /^-A (?:FORWARD|DOCKER-USER) .*(?:vmbr|physdev).*-j ACCEPT$/m.test(output)
-    return filters === '1' && policy === 'DROP' && !isOpened
-  },
-})
 
 /** Names that are passed on. A process of a container can call itself anything. */
 const KNOWN = new Set(['nfsd', 'smbd', 'kvm', 'rsync', 'tar', 'txg_sync', 'pvestatd', 'vgs', 'lvs'])
@@ -132,19 +109,28 @@ const sambaErrors = nodeFactRule('samba', ({ errors }) =>
       ],
 )
 
-const dockerBridges = nodeFactRule(dockerBlocksGuests, (blocks, node, scene) =>
-  blocks
-    ? [
-        {
-          says: 'runs Docker, which blocks the network of its guests',
-          severity: realGuestsOn(scene, node.name).length > 0 ? 'crit' : 'warn',
-          evidence: [{ label: 'Policy for forwarded packets', value: 'DROP' }],
-          nextStep:
-            'Let them through: iptables -I DOCKER-USER -i vmbr0 -o vmbr0 -j ACCEPT. Better: run Docker in a virtual machine.',
-        },
-      ]
-    : [],
-)
+const dockerBridges = nodeFactRule(dockerBlocksGuests, (forwarding, node, scene) => {
+  if (forwarding === 'open') return []
+  const severity = realGuestsOn(scene, node.name).length > 0 ? 'crit' : 'warn'
+  if (forwarding === 'misplaced')
+    return [
+      {
+        says: 'has a rule for Docker that bypasses the firewall of its guests',
+        severity,
+        evidence: [pageLine('Rule', BRIDGE_RULE)],
+        nextStep: 'Move that rule to the end of the chain FORWARD.',
+        detail: forwarding,
+      },
+    ]
+  return [
+    {
+      says: 'runs Docker, which blocks the network of its guests',
+      severity,
+      evidence: [{ label: 'Policy for forwarded packets', value: 'DROP' }],
+      nextStep: `Let them through: iptables -A ${BRIDGE_RULE}. Better: run Docker in a virtual machine.`,
+    },
+  ]
+})
 
 const stuck = nodeFactRule(stuckProcesses, (counts) =>
   Object.entries(counts).map(([name, count]) => ({
@@ -223,12 +209,11 @@ const setClock: Repair = {
   onRealNode: 'yes',
 }
 
-const acceptBridge: ManualFor = () => ({
+const acceptBridge: ManualFor = ({ problem }) => ({
   commands: [
-    [
-      'Accept bridged packets until the next boot',
-      'iptables -I DOCKER-USER -i vmbr0 -o vmbr0 -j ACCEPT',
-    ],
+    problem.detail === 'misplaced'
+      ? ['Move the rule to the end', `iptables -A ${BRIDGE_RULE} && iptables -D ${BRIDGE_RULE}`]
+      : ['Accept bridged packets until the next boot', `iptables -A ${BRIDGE_RULE}`],
   ],
   tab: 'node/jsconsole',
 })
@@ -274,7 +259,10 @@ const readSambaLog: Reasoned = () => ({
 
 export const serviceProblems = subject({
   'docker.blocks': failure('Docker blocks guests', dockerBridges, FACT, {
-    recovery: 'Docker on {name} no longer blocks guests',
+    recovery: (detail) =>
+      detail === 'misplaced'
+        ? 'The firewall of {name} filters its guests again'
+        : 'Docker on {name} no longer blocks guests',
     repair: openBridge,
     manual: acceptBridge,
     persist: () => ({ tool: 'bridge_persist', args: {} }),

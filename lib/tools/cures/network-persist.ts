@@ -36,9 +36,9 @@ const reading = async (
   }
 }
 
-type Fix = { unit: string; text: string; revert: string[] }
+type Fix = { unit: string; text: string; reverts: string[][] }
 
-const commandsFor = (state: State, now: Now, { unit, text, revert }: Fix): NodeCommand[] => {
+const commandsFor = (state: State, now: Now, { unit, text, reverts }: Fix): NodeCommand[] => {
   const reload = { words: ['systemctl', 'daemon-reload'] }
   if (state === 'permanent')
     return [
@@ -51,7 +51,7 @@ const commandsFor = (state: State, now: Now, { unit, text, revert }: Fix): NodeC
     ...(now.isEnabled ? [{ words: ['systemctl', 'disable', '--now', unit] }] : []),
     { words: ['rm', '-f', pathOf(unit)] },
     reload,
-    ...(now.isApplied ? [{ words: revert }] : []),
+    ...(now.isApplied ? reverts.map((words) => ({ words })) : []),
   ]
 }
 
@@ -97,7 +97,7 @@ export const offloadPersist = nodeCure<{ node: string; card: string; state: Stat
   commands: ({ card, state }, now) =>
     commandsFor(state, now, {
       unit: offloadUnit(card),
-      revert: setOffloading(card, 'on'),
+      reverts: [setOffloading(card, 'on')],
       text: `[Unit]
 Description=Disable segmentation offloading of ${card}
 After=network.target
@@ -115,33 +115,44 @@ WantedBy=multi-user.target
 
 const bridgeUnit = (bridge: string): string => `jarvis-bridge-${bridge}.service`
 
-export const bridgePersist = nodeCure<{ node: string; bridge: string; state: State }, Now>({
+/** Releases up to 0.5 have set this rule, so an undo removes it too. */
+const formerRule = (verb: '-C' | '-D', bridge: string): string[] =>
+  `iptables ${verb} DOCKER-USER -i ${bridge} -o ${bridge} -j ACCEPT`.split(' ')
+
+export const bridgePersist = nodeCure<
+  { node: string; bridge: string; state: State },
+  Now & Pick<Fix, 'reverts'>
+>({
   ...shared,
   name: 'bridge_persist',
   title: 'Keep or undo the Docker firewall fix',
   description:
-    'Adds the rule that accepts packets between the guests of a bridge whenever Docker starts, or removes it.',
+    'Adds the rule that accepts the bridged packets of guests whenever Docker starts, or removes it.',
   input: () => z.strictObject({ node: nodeInput, bridge: bridgeInput, state: stateInput }),
   part: ({ bridge }) => bridge,
   async look(read, { node, bridge, state }) {
-    const { code } = await read(bridgeRule('-C', bridge))
-    if (code !== 0 && code !== 1) throw unreadable('iptables')
-    const what = `The rule for ${bridge} on ${node}`
-    return reading(read, { unit: bridgeUnit(bridge), state, isApplied: code === 0 }, what)
+    const reverts: string[][] = []
+    for (const rule of state === 'undone' ? [bridgeRule, formerRule] : [bridgeRule]) {
+      const { code } = await read(rule('-C', bridge))
+      if (code !== 0 && code !== 1) throw unreadable('iptables')
+      if (code === 0) reverts.push(rule('-D', bridge))
+    }
+    const fix = { unit: bridgeUnit(bridge), state, isApplied: reverts.length > 0 }
+    return { ...(await reading(read, fix, `The rule for the bridges of ${node}`)), reverts }
   },
   commands: ({ bridge, state }, now) =>
     commandsFor(state, now, {
       unit: bridgeUnit(bridge),
-      revert: bridgeRule('-D', bridge),
+      reverts: now.reverts,
       text: `[Unit]
-Description=Let the guests of ${bridge} pass the firewall of Docker
-After=docker.service
+Description=Let bridged guests pass the firewall of Docker
+After=docker.service pve-firewall.service
 PartOf=docker.service
 
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStart=/bin/sh -c '${bridgeRule('-C', bridge).join(' ')} || ${bridgeRule('-I', bridge).join(' ')}'
+ExecStart=/bin/sh -c '${bridgeRule('-C').join(' ')} || ${bridgeRule('-A').join(' ')}'
 
 [Install]
 WantedBy=docker.service

@@ -1,8 +1,8 @@
 /** Network cards that hang, and bridges that Docker blocks. */
 import * as z from 'zod'
-import { dockerBlocksGuests } from '../../problems/subjects/services.ts'
+import { BRIDGE_RULE, dockerBlocksGuests, type Forwarding } from '../../problems/docker-firewall.ts'
 import { nodeInput } from '../find-target.ts'
-import { CURE_RULES, nodeCure, type ReadOnNode } from './node-cure.ts'
+import { CURE_RULES, nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
 import { readMatch, readProbe } from './reading.ts'
 
 export const cardInput = z
@@ -28,11 +28,14 @@ export const bridgeInput = z
   .string()
   .regex(/^vmbr\d{1,4}$/, 'expected the name of a bridge')
   .default('vmbr0')
-  .meta({ description: 'Name of the bridge, such as vmbr0.' })
+  .meta({ description: 'Name of the bridge, such as vmbr0. The rule covers all bridges.' })
 
-/** Inserts, checks or deletes the rule. */
-export const bridgeRule = (verb: '-I' | '-C' | '-D', bridge: string): string[] =>
-  `iptables ${verb} DOCKER-USER -i ${bridge} -o ${bridge} -j ACCEPT`.split(' ')
+/** Appends, checks or deletes the rule. */
+export const bridgeRule = (verb: '-A' | '-C' | '-D'): string[] => [
+  'iptables',
+  verb,
+  ...BRIDGE_RULE.split(' '),
+]
 
 export const offloadOff = nodeCure({
   name: 'offload_off',
@@ -72,11 +75,14 @@ export const offloadOff = nodeCure({
   commands: ({ card }) => [{ words: setOffloading(card, 'off') }],
 })
 
-export const bridgeAllow = nodeCure({
+export const bridgeAllow = nodeCure<
+  { node: string; bridge: string },
+  Reading & { forwarding: Forwarding }
+>({
   name: 'bridge_allow',
   title: 'Allow guest traffic in the Docker firewall',
   description:
-    'Adds a rule that accepts packets between the guests of a bridge, which Docker on the node blocks. Lasts until Docker restarts.',
+    'Adds a rule that accepts the bridged packets of guests, which Docker on the node blocks. Lasts until the node reboots.',
   proof: 'Docker no longer blocks bridged packets',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the rule can be removed again' },
@@ -94,15 +100,21 @@ export const bridgeAllow = nodeCure({
       bridge: bridgeInput,
     }),
   part: ({ bridge }) => bridge,
-  expected: 'The guests of the bridge reach each other.',
-  undo: 'iptables -D DOCKER-USER -i BRIDGE -o BRIDGE -j ACCEPT',
-  stays: 'The firewall rules of Docker containers',
-  async look(read, { node, bridge }) {
-    const isBlocked = await readProbe(read, dockerBlocksGuests)
-    return {
-      isWell: !isBlocked,
-      says: `Docker on ${node} ${isBlocked ? 'blocks' : 'does not block'} the guests of ${bridge}.`,
-    }
+  expected: 'The guests of all bridges reach their network.',
+  undo: bridgeRule('-D').join(' '),
+  stays: 'The firewall rules of Docker containers and of guests',
+  async look(read, { node }) {
+    const forwarding = await readProbe(read, dockerBlocksGuests)
+    const says = {
+      open: `Docker on ${node} does not block its guests.`,
+      blocked: `Docker on ${node} blocks its guests.`,
+      misplaced: `The rule for Docker on ${node} bypasses the firewall of its guests.`,
+    }[forwarding]
+    return { isWell: forwarding === 'open', says, forwarding }
   },
-  commands: ({ bridge }) => [{ words: bridgeRule('-I', bridge) }],
+  // iptables deletes the first of two equal rules, so a misplaced rule moves without a gap.
+  commands: (_, { forwarding }) => [
+    { words: bridgeRule('-A') },
+    ...(forwarding === 'misplaced' ? [{ words: bridgeRule('-D') }] : []),
+  ],
 })

@@ -9,11 +9,12 @@ import { END } from '../../../lib/cluster/probes/command.ts'
 import { failedUnits } from '../../../lib/cluster/probes/commands/failed-units.ts'
 import { journal } from '../../../lib/cluster/probes/commands/journal.ts'
 import { samba } from '../../../lib/cluster/probes/commands/samba.ts'
+import { dockerBlocksGuests } from '../../../lib/problems/docker-firewall.ts'
 import { degradedArrays, isDegraded, usbDisks } from '../../../lib/problems/subjects/disks.ts'
 import { strayMachines } from '../../../lib/problems/subjects/guests.ts'
 import { networkMounts } from '../../../lib/problems/subjects/network.ts'
 import { acceptsPasswords } from '../../../lib/problems/subjects/security.ts'
-import { dockerBlocksGuests, stuckProcesses } from '../../../lib/problems/subjects/services.ts'
+import { stuckProcesses } from '../../../lib/problems/subjects/services.ts'
 import { securityUpdates } from '../../../lib/problems/subjects/updates.ts'
 import { recorded } from '../../support/recordings.ts'
 
@@ -64,8 +65,8 @@ output('software RAID: source (drivers/md/md.c); a RAID 0 without a disk is brok
 
 output('Docker blocks nothing if bridges are not filtered, or forwarding is accepted', () => {
   const rules = recorded('iptables/docker-blocks')
-  assert.is(dockerBlocksGuests.parse(rules.replace(/^1/, '0')), false)
-  assert.is(dockerBlocksGuests.parse(rules.replace('DROP', 'ACCEPT')), false)
+  assert.is(dockerBlocksGuests.parse(rules.replace(/^1/, '0')), 'open')
+  assert.is(dockerBlocksGuests.parse(rules.replace('DROP', 'ACCEPT')), 'open')
 })
 
 output('Samba: errors of other days do not count', () => {
@@ -169,7 +170,7 @@ scripts('units that fail while the node shuts down are not reported', (t) => {
 
 scripts('missing programs and drivers are no problem', (t) => {
   const none = { pgrep: 'exit 1' }
-  assert.is(dockerBlocksGuests.parse(runHere(t.folder, dockerBlocksGuests.script, none)), false)
+  assert.is(dockerBlocksGuests.parse(runHere(t.folder, dockerBlocksGuests.script, none)), 'open')
   assert.equal(samba.parse(runHere(t.folder, samba.script)), { openShares: [], errors: 0 })
   assert.equal(degradedArrays.parse(runHere(t.folder, degradedArrays.script)), [])
   const now = stuckProcesses.script.replace('sleep 5', ':')

@@ -3,6 +3,7 @@
  * read: each is found when it is there, and only then. Where outputs come from: test/lib/cluster/commands.test.ts
  * and test/lib/proxmox/health.test.ts.
  */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days } from '../../../lib/base/clock.ts'
@@ -10,13 +11,14 @@ import { END, type ProbeCommand } from '../../../lib/cluster/probes/command.ts'
 import { journal } from '../../../lib/cluster/probes/commands/journal.ts'
 import { samba } from '../../../lib/cluster/probes/commands/samba.ts'
 import type { ClusterSnapshot } from '../../../lib/cluster/state/types.ts'
+import { dockerBlocksGuests } from '../../../lib/problems/docker-firewall.ts'
 import { sentenceOf } from '../../../lib/problems/problems.ts'
 import type { ProblemKind } from '../../../lib/problems/registry.ts'
 import { usbDisks } from '../../../lib/problems/subjects/disks.ts'
 import { strayMachines } from '../../../lib/problems/subjects/guests.ts'
 import { networkMounts } from '../../../lib/problems/subjects/network.ts'
 import { acceptsPasswords } from '../../../lib/problems/subjects/security.ts'
-import { dockerBlocksGuests, stuckProcesses } from '../../../lib/problems/subjects/services.ts'
+import { stuckProcesses } from '../../../lib/problems/subjects/services.ts'
 import { securityUpdates } from '../../../lib/problems/subjects/updates.ts'
 import { ceph } from '../../../lib/proxmox/ceph/health.ts'
 import { thinPools } from '../../../lib/proxmox/health.ts'
@@ -249,7 +251,7 @@ const issues: Issue[] = [
     sick: { dockerBlocksGuests: read(dockerBlocksGuests, docker('DROP')) },
     well: { dockerBlocksGuests: read(dockerBlocksGuests, docker('ACCEPT')) },
     says: 'Home runs Docker, which blocks the network of its guests.',
-    next: /iptables -I DOCKER-USER/,
+    next: /iptables -A FORWARD/,
   },
 ]
 
