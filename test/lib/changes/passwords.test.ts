@@ -1,5 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { maskedDifference } from '../../../lib/changes/difference.ts'
 import { listPasswords, maskPasswords } from '../../../lib/changes/services/passwords.ts'
 
 const mask = (content: string, line: string): string =>
@@ -23,6 +24,15 @@ test('paths, addresses and switches stay readable', () => {
     'password shop\nssl_key /etc/shop/tls\nproxy_pass http://app;\nauth true\nauth = file'
   const line = '/etc/shop/tls http://app true: No such file or directory'
   assert.is(mask(content, line), line)
+})
+
+test('a difference hides hashes and keys that have no name', () => {
+  const added = [
+    'alice:$2y$10$N9qo.8uLOickgx2Z/MRZoMye',
+    'peer xTIBA5rboUvnH4htodjb6e697QjLERt1NAB4mZqp8Dg=',
+  ]
+  const shown = maskedDifference('/etc/shop/shop.conf', 'port 80', added.join('\n'))
+  assert.equal(shown, ['- port 80', '+ alice:***', '+ peer ***'])
 })
 
 test.run()
