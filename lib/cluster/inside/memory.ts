@@ -13,7 +13,7 @@ const EPHEMERAL_FROM = 32_768
 const MOST_SOCKETS = 5
 /** These listen in many guests, and no application waits for them. */
 const OF_THE_SYSTEM =
-  /^(?:systemd-.*|dbus.*|sshd?|dropbear|containerd|postfix|exim4|rpc.*|avahi-daemon|snapd|uuidd|cron)(?:@.*)?\.service$/
+  /^(?:systemd-.*|dbus.*|sshd?|dropbear|containerd|postfix|exim4|rpc.*|nfs-mountd|avahi-daemon|snapd|uuidd|cron)(?:@.*)?\.service$/
 
 /** `day` is when it was last seen (ms). A finer time would cost a write with each look. */
 type Seen = Connection & { day: number }
@@ -53,16 +53,31 @@ const listRunning = ({ units = [], containers = [] }: Inside): Owner[] => [
 const isExamined = ({ name }: Owner, { examined }: Inside): boolean =>
   examined?.services.some((one) => one.name === name) ?? false
 
+/** Clients of DHCP, NTP and mDNS hold these UDP ports. */
+const CLIENT_PORTS = [68, 123, 323, 546, 5353]
+
+const isServing = ({ port, protocol }: Inside['ports'][number]): boolean =>
+  protocol === 'tcp' || (port < EPHEMERAL_FROM && !CLIENT_PORTS.includes(port))
+
+/** Another service may be a job that ends by design. The ports that a container does not publish are not seen. */
+export const hasFixedAddress = ({ kind, ports, sockets }: Server): boolean =>
+  kind === 'container' || ports.length + sockets.length > 0
+
+const isWorthFollowing = ({ name }: Owner, { ports, units = [] }: Inside): boolean =>
+  ports.some((one) => one.owner?.name === name && isServing(one)) ||
+  units.some((one) => one.name === name && one.isOwn)
+
 const updateServers = (known: readonly Server[], inside: Inside): Server[] => {
   if (inside.isFromAgent || inside.incomplete?.length) return [...known]
   const servers = new Map<string, Server>()
   for (const one of known) servers.set(one.name, { ...one, goneAt: one.goneAt ?? inside.at })
   for (const service of listRunning(inside).filter(({ name }) => !OF_THE_SYSTEM.test(name))) {
     const [before, now] = [servers.get(service.name), describeServer(service, inside)]
-    // The ports that a container does not publish are not seen.
-    const listens = service.kind === 'container' || now.ports.length + now.sockets.length > 0
     if (before) before.goneAt = undefined
-    if (listens && !(before && isExamined(service, inside))) servers.set(service.name, now)
+    const isNews = before
+      ? hasFixedAddress(now) && !isExamined(service, inside)
+      : hasFixedAddress(now) || isWorthFollowing(service, inside)
+    if (isNews) servers.set(service.name, now)
   }
   return [...servers.values()]
     .filter(({ goneAt = inside.at }) => inside.at - goneAt < KEPT_MS)

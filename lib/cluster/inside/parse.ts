@@ -1,6 +1,6 @@
 /** Reduces what a guest prints to numbers, states and names. A row in an unknown form makes its list incomplete. */
 import { quoteForReport } from '../../base/not-understood.ts'
-import { END, unreadable } from '../probes/command.ts'
+import { END, matches, unreadable } from '../probes/command.ts'
 import { findStrangeService, parseOpenRcUnits, parseStoppedUnits } from './openrc.ts'
 import { parseEnded } from './parse-ended.ts'
 import { parseConnections, parseMembers, parseUnixSockets } from './parse-needs.ts'
@@ -152,13 +152,15 @@ const isRestartLoop = (block = ''): boolean => {
 const parseUnits = (text: string): GuestUnit[] => {
   const ends = new Map(text.split('\n\n').map((block) => [propertiesOf(block).Id, block]))
   const rows = [...text.matchAll(/^(\S{1,128}) ([a-z-]{1,20}) ([a-z]{1,20})$/gm)]
+  const own = new Set(matches(text, /^own (\S+)$/gm))
   return rows.flatMap(([, name = '', load, word = '']): GuestUnit[] => {
     const state = Object.hasOwn(UNIT_STATES, word) ? UNIT_STATES[word] : undefined
     if (!state || !UNIT_NAME.test(name)) return []
     const restarts = Number(propertiesOf(ends.get(name) ?? '').NRestarts)
     if (state !== 'failed' && restarts >= LOOP_RESTARTS && !isRestartLoop(ends.get(name)))
       return [{ name, state, restarts }]
-    if (state !== 'failed' && !isRestartLoop(ends.get(name))) return [{ name, state }]
+    if (state !== 'failed' && !isRestartLoop(ends.get(name)))
+      return [own.has(name) ? { name, state, isOwn: true } : { name, state }]
     return load === 'loaded' ? [{ name, state, end: endOf(ends.get(name)) }] : []
   })
 }

@@ -1,5 +1,6 @@
 /** Finds the failures that systemd does not call so: a fast crash loop, a clean end, and a service that stands still. */
 import { minutes, seconds } from '../../base/clock.ts'
+import { hasFixedAddress } from './memory.ts'
 import type { ExaminedService, GuestUnit, Inside, Owner, Server } from './types.ts'
 
 const LOOP_CRASHES = 3
@@ -78,7 +79,7 @@ export const markQuietFailures = (inside: Inside, before: Inside | undefined): v
     unit.end = describeEnd('loop')
   }
   inside.endedUnits = (inside.servers ?? [])
-    .filter((one) => isOff(one, inside))
+    .filter((one) => hasFixedAddress(one) && isOff(one, inside))
     .flatMap((one) => findEnded(one, inside, before))
   for (const service of inside.examined?.services ?? [])
     service.stalledSince = findStall(service, inside.at, before)

@@ -64,11 +64,16 @@ const MEMBERS = `members() {
 
 /**
  * A unit in a fast crash loop is "active" nearly all the time, so the count of restarts is read for each unit that
- * has started within two minutes. systemd renews its link in /run with each start.
+ * has started within two minutes. systemd renews its link in /run with each start. Packages put their units
+ * elsewhere, so an enabled unit in /etc is one that the owner has installed.
  */
 const UNITS = `units() {
   all=$($limit systemctl list-units --type=service,mount --plain --no-legend --no-pager --full) || return
   printf '%s\\n' "$all" | awk '$1 !~ /[.]mount$/ || $3 == "failed" { print $1, $2, $3 }'
+  for name in $(printf '%s\\n' "$all" | awk '$4 == "running" { print $1 }'); do
+    [ -f "/etc/systemd/system/$name" ] || continue
+    for link in /etc/systemd/system/*.wants/"$name"; do [ -L "$link" ] && echo "own $name"; done
+  done
   failed=$(printf '%s\\n' "$all" | awk '$1 ~ /[.]service$/ && ($3 == "failed" || $4 ~ /^auto-restart/) && n++ < 50 { print $1 }')
   young=$(find /run/systemd/units -name 'invocation:*.service' -mmin -2)
   for link in $young; do failed="$failed \${link#*:}"; done

@@ -16,7 +16,7 @@ export type ListeningPort = {
 
 export type UnixSocket = { path: string; owner: Owner | undefined }
 
-/** A service that has listened while all was well. `goneAt`: the first look that has found it off (ms). */
+/** A service that has listened while all was well, or that the owner has installed. `goneAt`: the first look that has found it off (ms). */
 export type Server = Owner & {
   ports: readonly number[]
   sockets: readonly string[]
@@ -31,6 +31,8 @@ export type GuestUnit = {
   state: 'active' | 'activating' | 'failed'
   /** Only of a unit that systemd has just started again, for at least the third time. */
   restarts?: number
+  /** The owner has installed and enabled this unit, and its process runs. */
+  isOwn?: true
   /** Only of a unit that has failed, or is activating in a restart loop. `result` as systemd or OpenRC names it: exit-code, oom-kill, crashed. */
   end?: { result: string; status: number; isOneShot: boolean; isEnabled: boolean } | undefined
 }

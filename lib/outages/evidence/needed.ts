@@ -5,6 +5,7 @@ import { keyOf } from '../../base/keys.ts'
 import { isWebServer } from '../../checks/names.ts'
 import { mayBeHttp } from '../../checks/proposals.ts'
 import type { CheckState } from '../../checks/types.ts'
+import { hasFixedAddress } from '../../cluster/inside/memory.ts'
 import type { Connection, Inside, Insides, Owner } from '../../cluster/inside/types.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import { findApplicationBehind, findProject, isStore, listNeeded } from '../diagnosis/needs.ts'
@@ -124,6 +125,7 @@ const listBeside = ({ vmid, service }: Placed, site: Site): Need[] => {
     )
   const project = findProject(inside, service)
   return (inside.servers ?? [])
+    .filter(hasFixedAddress)
     .filter((one) => findProject(inside, one) === project && !hasPage(one))
     .filter((one) => project || isStore(one) || (isWebServer(service) && one.kind === 'unit'))
     .map((one) => ({ vmid, service: toOwner(one), tie: 'beside' }))

@@ -286,4 +286,35 @@ test('a unit that systemd refuses to load has failed, and was not stopped', asyn
   })
 })
 
+test('units on a high port, on UDP or without a socket have a record, and a job may end', async (t) => {
+  const units = {
+    high: ['/usr/lib', "require('net').createServer().listen(61208)"],
+    voice: ['/usr/lib', "require('dgram').createSocket('udp4').bind(9987)"],
+    bot: ['/etc', "process.on('SIGHUP', () => process.exit()); setInterval(() => {}, 1e6)"],
+  }
+  for (const [name, [root, code]] of Object.entries(units)) {
+    writeFileSync(
+      join(t.folder, `${name}.js`),
+      `${code}; require('fs').writeFileSync('/run/${name}.up', '')`,
+    )
+    await t.system.sh(`mkdir /etc/${name}; echo 'a 1' >/etc/${name}/main.conf
+printf '[Service]\\nExecStart=/usr/bin/node /mnt/${name}.js\\n[Install]\\nWantedBy=multi-user.target\\n' >${root}/systemd/system/${name}.service
+systemctl enable --now ${name}`)
+    await until(async () => (await t.system.sh('ls /run')).said.includes(`${name}.up`))
+  }
+  await t.after()
+  await t.after('for name in high voice bot; do echo typo >>/etc/$name/main.conf; done')
+  const edited = t.edits().filter(({ items }) => items[0].path.endsWith('/main.conf'))
+  assert.equal(edited.flatMap(({ services }) => services).sort(), [
+    'bot.service',
+    'high.service',
+    'voice.service',
+  ])
+
+  await t.system.sh('systemctl kill -s HUP bot')
+  await until(async () => (await t.system.sh('systemctl is-active bot')).said.includes('inactive'))
+  await t.after()
+  assert.not.ok(t.insides.of('guest/100').endedUnits.some(({ name }) => name === 'bot.service'))
+})
+
 test.run()
