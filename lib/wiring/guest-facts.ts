@@ -1,18 +1,20 @@
 /** What the later repairs of a guest go by: its snapshots, its tested backups and its protection. */
 import { days, isWithin } from '../base/clock.ts'
 import { parseKey } from '../base/keys.ts'
+import { lazy } from '../base/lazy.ts'
 import { splitKey } from '../base/sites.ts'
+import { listPastOutages } from '../incidents/past-outages.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { GuestFacts } from '../problems/repair.ts'
 import type { Needs } from './services.ts'
 
-type Known = Needs<'config' | 'clock' | 'sites' | 'records' | 'safety' | 'incidents'>
+type Known = Needs<'config' | 'clock' | 'sites' | 'records' | 'safety' | 'incidents' | 'probations'>
 
 /** After that, the backup may have been pruned. */
 const PROOF_MS = days(1)
 
 export const guestFactsOf =
-  ({ config, clock, sites, records, safety, incidents }: Known) =>
+  ({ config, clock, sites, records, safety, incidents, probations }: Known) =>
   (object: string, incident: Incident | undefined): GuestFacts | undefined => {
     const { site, key } = splitKey(object)
     const { kind, ref } = parseKey(key)
@@ -22,7 +24,17 @@ export const guestFactsOf =
     return {
       now,
       timeZone: config.timeZone,
-      snapshots: () => sites.find(site)?.changes.snapshotsOf(vmid) ?? [],
+      // A rollback to the snapshot of a broken state would bring that fault back.
+      snapshots: lazy(() => {
+        const all = sites.find(site)?.changes.snapshotsOf(vmid) ?? []
+        const outages = all.length > 0 ? listPastOutages(incidents, object, all.at(-1)!.at) : []
+        const reverts = probations.of(site, vmid).filter(({ isRevert }) => isRevert)
+        return all
+          .filter(({ name }) => !reverts.some(({ snapshot }) => snapshot === name))
+          .filter(
+            ({ at }) => !outages.some(({ earliest, latest }) => at >= earliest && at <= latest),
+          )
+      }),
       workingBackup() {
         const since = began()
         const { backup, backupAt } =

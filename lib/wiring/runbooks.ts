@@ -13,7 +13,7 @@ import { warnOfNames } from './names.ts'
 import { readAgain } from './read-again.ts'
 import type { Needs } from './services.ts'
 
-type ForRunbooks = Needs<'checks' | 'backupServers' | 'presence'> &
+type ForRunbooks = Needs<'checks' | 'backupServers' | 'presence' | 'probations'> &
   Needs<'config' | 'clock' | 'log' | 'bus' | 'sites' | 'macOf'> &
   Needs<'incidents' | 'stop' | 'safety' | 'llm' | 'jobs' | 'tools' | 'records'>
 

@@ -24,6 +24,7 @@ import type { GuestRef } from '../../proxmox/guests.ts'
 import { requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
 import type { Outcome, Snapshot, TaskRow } from '../../proxmox/types.ts'
 import { describePackage } from '../../updates/packages.ts'
+import type { Probation } from '../../updates/probation/store.ts'
 import {
   defineActionTool,
   type PreparedAction,
@@ -115,7 +116,7 @@ export const guestRollback = defineActionTool({
     /** What was seen of those containers after the rollback. */
     let started = ''
     const packages = update?.packages ?? []
-    const undone = packages.map((one) => clean(one.name))
+    const what = update?.isRevert ? 'revert' : 'update'
     // ZFS goes back only to its newest snapshot, so the snapshots of later updates have to go.
     const ofLaterUpdates =
       update && isOnZfs(zfs) ? newer.filter((one) => UPDATE_SNAPSHOT.test(one)) : []
@@ -125,8 +126,8 @@ export const guestRollback = defineActionTool({
         ? newerAreInTheWay(newer.filter(isStaying))
         : whyNoRollback(zfs, name, listed.filter(isStaying))
     const listings = [...settings.listings]
-    if (undone.length > 0)
-      listings.push({ title: 'The update', lines: packages.map(describePackage), isDetail: true })
+    if (packages.length > 0)
+      listings.push({ title: `The ${what}`, lines: packages.map(describePackage), isDetail: true })
     const prepared: PreparedAction = {
       label,
       targets: target.targets,
@@ -145,8 +146,8 @@ export const guestRollback = defineActionTool({
           `POST /nodes/${ref.node}/${ref.kind}/${vmid}/snapshot/${name}/rollback`,
         ],
         expected: `${label} is back at the snapshot and ${after}.`,
-        title: update && `Roll back the update of ${label}`,
-        summary: undone.length > 0 ? `This undoes the update of ${someOf(undone)}.` : undefined,
+        title: update && `Roll back the ${what} of ${label}`,
+        summary: update && describeUndone(update),
         listings,
         warnings: settings.warnings,
         option: { argument: 'backUp', text: 'Back it up first', isOn: backUp === true },
@@ -220,6 +221,14 @@ export const guestRollback = defineActionTool({
     return withBackup(prepared, save, startsJob(context, 'rollback', input, onBehalfOf))
   },
 })
+
+const describeUndone = ({ packages, isRevert }: Probation): string | undefined => {
+  if (packages.length === 0) return undefined
+  if (!isRevert)
+    return `This undoes the update of ${someOf(packages.map(({ name }) => clean(name)))}.`
+  const versions = packages.map(({ name, from = '' }) => clean(`${name} ${from}`).trim())
+  return `This brings back ${someOf(versions)}, which did not work.`
+}
 
 /** Between two attempts, no task of Proxmox shows that the guest is off and locked on purpose. */
 const workOn = (

@@ -36,7 +36,10 @@ const explainNeed = (
   if (failed)
     return `${subject} may be the way back from job ${failed.id}, which did not end well. Finish or dismiss that job first.`
 
-  const whole = all.filter((one) => !one.isIncomplete).sort((a, b) => (a.at ?? 0) - (b.at ?? 0))
+  const reverts = clusterJobs?.probations.of(site, vmid).filter((one) => one.isRevert) ?? []
+  const whole = all
+    .filter((one) => !one.isIncomplete && !reverts.some(({ snapshot }) => snapshot === one.name))
+    .sort((a, b) => (a.at ?? 0) - (b.at ?? 0))
   const failure = problems()
     .filter(({ object }) => object === keyOf('guest', vmid))
     .find((one) => whole.findLast(({ at }) => at && at * 1000 <= findLastGood(one))?.name === name)

@@ -143,6 +143,29 @@ test('a revert that does not help returns, and the next suspect comes before a s
   assert.not.ok(actions().includes('guest_rollback'))
 })
 
+for (const pause of [minutes(0.5), minutes(10)])
+  test(`a snapshot of a broken state is no way back, ${pause / 1000} s after its repair`, async () => {
+    const { stage, guest, outages, until, press, approve } = await openHome()
+    await stage.proxmox.guests.snapshot(guest, { name: 'good' })
+    await stage.pass(minutes(2))
+    stage.scenarios.on('updated-by-hand', '303')
+    await until(() => outages().length > 0)
+    await stage.pass(seconds(5))
+    if (pause > minutes(1)) await stage.proxmox.guests.snapshot(guest, { name: 'broken' })
+    await stage.pass(seconds(20))
+    await approve(await press())
+    await stage.pass(pause)
+    stage.scenarios.on('service-corrupt', '303')
+    const offered = () => outages()[0] && stage.runbooks.planFor(outages()[0], 'roll-back-snapshot')
+    await until(offered, minutes(20))
+    assert.is(offered().steps[0].args.snapshot, 'good')
+
+    const plan = (tool, snapshot) =>
+      stage.tools.dryRun({ tool, args: { vmid: 303, snapshot }, caller: person })
+    const ofRevert = await plan('guest_rollback', guest.snapshots.at(-1).name)
+    assert.match(ofRevert.plan.summary, 'brings back homeassistant 1.1, which did not work')
+  })
+
 test('an admin chooses the watched files, and bad input changes nothing', async () => {
   const { stage, alice, view } = await openHome()
   const read = async () =>
