@@ -122,6 +122,7 @@ const arrows: Record<string, string[]> = {
     'schedules',
   ],
   runbooks: [
+    'cluster',
     'base',
     'outages',
     'problems',

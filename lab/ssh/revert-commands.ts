@@ -10,8 +10,8 @@ const CONDITIONS: Record<string, string> = { active: 'running', failed: 'failed'
 const findUnits = (words: string[], { guest }: Place): LabUnit[] =>
   insideOf(guest!).units.filter(({ name }) => words.includes(`unit:${name}`))
 
-const describeRun = ({ name, state, runs }: LabUnit): string =>
-  `unit:${name} ${CONDITIONS[state] ?? 'starting'} ${runs}`
+const describeRun = ({ name, state }: LabUnit): string =>
+  `unit:${name} ${CONDITIONS[state] ?? 'starting'}`
 
 const findContainers = (words: string[], { guest }: Place, { docker }: World): Container[] =>
   docker.containers.filter(
@@ -19,9 +19,9 @@ const findContainers = (words: string[], { guest }: Place, { docker }: World): C
   )
 
 const describeContainerRun = (one: Container, { docker }: World): string => {
-  const { running, since, code } = docker.stateOf(one)
+  const { running, code } = docker.stateOf(one)
   if (!running) return `container:${one.name} ${code === 1 ? 'failed' : 'off'}`
-  return `container:${one.name} ${docker.isCrashing(one) ? 'looping' : `running ${since}`}`
+  return `container:${one.name} ${docker.isCrashing(one) ? 'looping' : 'running'}`
 }
 
 export const revertScripts: Record<

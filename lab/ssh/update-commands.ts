@@ -6,6 +6,7 @@ import {
   installedVersion,
   installPackages,
   logUpgrade,
+  publishedFor,
   takeBackPackages,
   waitingFor,
 } from '../world/packages.ts'
@@ -118,6 +119,18 @@ const takeBack: Work = ([, held = '', , , ...pins], { guest }, now) => {
   return { code: 0, log: pins.map((pin) => `Setting up ${pin}`), plan: [] }
 }
 
+const undoTakingBack: Work = ([, held = '', , ...pins], { guest }, now) => {
+  for (const [name = '', to = ''] of pins.map((pin) => pin.split('=')))
+    logUpgrade(guest!, name, to, now)
+  takeBackPackages(guest!, pins, [])
+  installPackages(
+    guest!,
+    publishedFor(guest!).filter(({ name, version }) => pins.includes(`${name}=${version}`)),
+  )
+  guest!.data!.held = guest!.data!.held!.filter((pin) => !held.split(' ').includes(pin))
+  return { code: 0, log: pins.map((pin) => `Setting up ${pin}`), plan: [] }
+}
+
 const listFormer = (pins: string[], { guest }: Place): LabPackage[] =>
   pins.map((pin) => {
     const [name = '', to = ''] = pin.split('=')
@@ -133,6 +146,7 @@ const runApt: Work = ([verb, ...pins], place, now) => {
   if (place.guest?.data?.isAptLocked) return refuse(locked('/var/lib/dpkg/lock-frontend'))
   if (verb === 'fetch') return { code: 0, log: [], plan: [] }
   if (verb === 'back') return takeBack(pins, place, now)
+  if (verb === 'undo') return undoTakingBack(pins, place, now)
   const waiting = installableIn(place)
   const gone = pins.find((pin) => !waiting.some(({ name, to }) => pin === `${name}=${to}`))
   const [name, version] = gone?.split('=') ?? []

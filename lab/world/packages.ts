@@ -10,7 +10,7 @@ const OUTDATED: Published[] = [
 ]
 
 /** Until something is published, the number of a guest decides how many of its packages are outdated. */
-const publishedFor = (guest: Guest): Published[] => {
+export const publishedFor = (guest: Guest): Published[] => {
   // Stored, so that a copy under another number has the same.
   guest.published ??= OUTDATED.slice(0, guest.vmid % (OUTDATED.length + 1))
   return guest.published

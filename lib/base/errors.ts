@@ -29,6 +29,7 @@ export type OutcomeCode =
   | 'lapsed' // Jarvis was away from the job for too long
   | 'restored' // the database of Jarvis was restored from a backup that was made during the job
   | 'persists' // all steps of a repair have worked, and the problem is still there
+  | 'unsure' // a change stays although it is not seen to work, because it may still help
   | 'plan-changed' // a new approval has taken the place of the one that was confirmed
   | 'port-in-use'
   | 'no-repository'

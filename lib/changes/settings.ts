@@ -82,3 +82,18 @@ export const privilegeFor = (key: string): string | undefined =>
   PRIVILEGES.find(([keys]) => keys.test(key))?.[1]
 
 export const isRevertible = (key: string): boolean => privilegeFor(key) !== undefined
+
+export const paramsOf = (settings: readonly SettingChange[]): Record<string, string> => {
+  const gone = settings.filter(({ after }) => after === undefined).map(({ key }) => key)
+  return Object.fromEntries([
+    ...settings.flatMap(({ key, after }) => (after === undefined ? [] : [[key, after]])),
+    ...(gone.length > 0 ? [['delete', gone.join(',')]] : []),
+  ])
+}
+
+/** Proxmox sorts tags and the parts of a value such as `net0`, and may put tags in lower case. */
+const partsOf = (value: string | undefined) => value?.toLowerCase().split(/[,;]/).sort().join(',')
+
+/** The keys that do not have their new value. */
+export const keysNotSet = (settings: readonly SettingChange[], { all }: GuestConfig): string[] =>
+  settings.filter(({ key, after }) => partsOf(all[key]) !== partsOf(after)).map(({ key }) => key)

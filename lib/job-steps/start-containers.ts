@@ -63,7 +63,7 @@ const awaitDocker = async (
 }
 
 /** `text` holds sentences about what was seen, and is empty without containers. `isDown`: one is seen not to run. */
-export type Started = { text: string; isDown: boolean }
+export type Started = { text: string; isDown: boolean; running?: string[] }
 
 /** Waits for the boot of the guest, and can be repeated. */
 export const startContainers = async (
@@ -112,5 +112,5 @@ const describeStart = (
   if (running.length > 0) sentences.push(`These containers run again: ${someOf(running)}.`)
   if (missing.length > 0)
     sentences.push(`These containers do not exist in that state: ${someOf(missing)}.`)
-  return { text: sentences.join(' '), isDown: down.length > 0 }
+  return { text: sentences.join(' '), isDown: down.length > 0, running }
 }

@@ -50,7 +50,13 @@ export const withDetails = (containers: readonly GuestContainer[], output: strin
 }
 
 /** `needsMs`: it may take this long to pass. */
-export type ContainerFault = { text: string; needsMs?: number | undefined; isStopped?: true }
+export type ContainerFault = {
+  text: string
+  needsMs?: number | undefined
+  isStopped?: true
+  isUnhealthy?: true
+  name?: string
+}
 
 /** An application often ends once or twice before its database answers. */
 const SETTLES_MS = minutes(1)
@@ -61,7 +67,9 @@ const SETTLES_MS = minutes(1)
  */
 export const watchContainers = (names: readonly string[], before: readonly Inspected[] = []) => {
   const runOf = ({ id, restarts }: Inspected): string => `${id} ${restarts}`
-  const runs = new Map(before.map((one) => [one.name, { run: runOf(one), since: -Infinity }]))
+  const runs = new Map(
+    before.filter(({ id }) => id).map((one) => [one.name, { run: runOf(one), since: -Infinity }]),
+  )
   const hasJustRestarted = (now: Inspected, at: number): boolean => {
     if (now.restarts === undefined) return now.isLooping === true
     const last = runs.get(now.name)
@@ -79,7 +87,7 @@ export const watchContainers = (names: readonly string[], before: readonly Inspe
     if (hasJustRestarted(now, at)) return { text: 'keeps restarting' }
     if (before.find(({ name }) => name === now.name)?.health !== 'healthy') return undefined
     if (now.health === 'starting') return { text: 'is not healthy yet', needsMs: now.startsMs }
-    return now.health === 'unhealthy' ? { text: 'is unhealthy' } : undefined
+    return now.health === 'unhealthy' ? { text: 'is unhealthy', isUnhealthy: true } : undefined
   }
   return (containers: readonly Inspected[], at: number): ContainerFault[] =>
     names.flatMap((name) => {
@@ -88,6 +96,6 @@ export const watchContainers = (names: readonly string[], before: readonly Inspe
         containers.find((one) => one.name === name) ??
         containers.find((one) => replica && one.replica === replica)
       const fault = judge(now && { ...now, name }, at)
-      return fault ? { ...fault, text: `the container ${nameOf(name)} ${fault.text}` } : []
+      return fault ? { ...fault, name, text: `the container ${nameOf(name)} ${fault.text}` } : []
     })
 }

@@ -1,4 +1,5 @@
-/** What no longer works after an update, and what each fault says about the update. Pure. */
+/** What does not work after a change, and what each fault says about that change. Pure. */
+import { count } from '../base/format.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
 import type { CheckState } from '../checks/types.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'
@@ -21,6 +22,10 @@ const KINDS = [
   'retrying',
   // It runs and does not answer yet, which excuses no other service.
   'unready',
+  // It shows no sign of a start, and the repair has not brought it any further.
+  'lasting',
+  // The repair has got further, and has met another fault.
+  'further',
   // It is not seen to fail inside this guest.
   'outside',
   // It says nothing about the guest.
@@ -28,11 +33,33 @@ const KINDS = [
 ] as const
 
 export type FaultKind = (typeof KINDS)[number]
-/** `text` is a clause. `isOwnCheck`: a check of the guest itself fails. */
-export type Fault = { text: string; kind: FaultKind; isOwnCheck?: boolean }
+export type Fault = {
+  /** The text is a clause. */
+  text: string
+  kind: FaultKind
+  /** The name of the check, unit or container that fails. */
+  of?: string | undefined
+  /** Only the fault of a check has a symptom. */
+  symptom?: string
+  /** The service runs, and reports an error. */
+  hasAnswered?: boolean | undefined
+  /** A check of the guest itself fails. */
+  isOwnCheck?: boolean
+}
+
+export const describeSymptom = ({ last }: CheckState): string => `${last?.code} ${last?.status}`
 
 export const decidingKind = (faults: readonly Fault[]): FaultKind | undefined =>
   KINDS.find((kind) => faults.some((fault) => fault.kind === kind))
+
+/** A proxy has a check for each of its sites. */
+const MOST_TOLD = 4
+
+export const describeFaults = (faults: readonly Fault[]): string => {
+  const told = faults.slice(0, MOST_TOLD).map(({ text }) => text)
+  const more = faults.length - told.length
+  return told.join('; ') + (more > 0 ? `; and Jarvis sees ${count(more, 'more fault')}` : '')
+}
 
 /** RFC 9110, 15.6, and RFC 6585, 4. */
 const TRY_LATER: readonly (number | undefined)[] = [429, 503]
@@ -58,12 +85,17 @@ export const faultsOfChecks = (
   diagnose: (check: string) => Diagnosis | undefined,
 ): Fault[] => {
   const faults: Fault[] = []
-  const add = ({ check, last }: CheckState, kind: FaultKind, which = ''): void =>
-    void faults.push({
+  const add = (state: CheckState, kind: FaultKind, which = ''): void => {
+    const { check, last } = state
+    faults.push({
       kind,
+      of: check.name,
+      symptom: describeSymptom(state),
+      hasAnswered: !NO_ANSWER.includes(last?.status),
       isOwnCheck: before.checks.includes(check.name),
       text: `the check ${harmless(check.name)}${which} fails (${last?.text})`,
     })
+  }
   // The update may have broken a neighbour or a dependant too, so only another failure excuses it.
   const affected = [...before.checks, ...(before.dependants ?? [])].map((name) => harmless(name))
   for (const state of failingOf(states, before.checks)) {
@@ -103,21 +135,26 @@ export const faultsInside = (
 ): Fault[] => {
   const { units = [], stoppedUnits = [], containers, incomplete } = inside
   const faults: Fault[] = []
-  const add = (kind: FaultKind, text: string): void => void faults.push({ kind, text })
+  const add = (kind: FaultKind, text: string, of?: string): void =>
+    void faults.push({ kind, text, of })
   for (const name of stoppedUnits)
-    if (before.units.includes(name)) add('stopped', `${nameOf(name)} does not run`)
+    if (before.units.includes(name)) add('stopped', `${nameOf(name)} does not run`, name)
   for (const { name, state, end } of units.filter((unit) => before.units.includes(unit.name))) {
-    if (end?.result === 'stopped') add('stopped', `${nameOf(name)} does not run`)
-    else if (state === 'failed') add('final', `${nameOf(name)} has failed`)
+    if (end?.result === 'stopped') add('stopped', `${nameOf(name)} does not run`, name)
+    else if (state === 'failed') add('final', `${nameOf(name)} has failed`, name)
     else if (restarted.includes(name) || (state === 'activating' && end))
-      add('broken', `${nameOf(name)} keeps restarting`)
-    else if (state === 'activating') add('starting', `${nameOf(name)} is still starting`)
+      add('broken', `${nameOf(name)} keeps restarting`, name)
+    else if (state === 'activating') add('starting', `${nameOf(name)} is still starting`, name)
   }
   const isDockerUnseen = !containers && incomplete?.includes('containers')
   if (!containers && before.containers.length > 0)
     add(isDockerUnseen ? 'unseen' : 'broken', 'Docker does not answer')
   for (const port of before.ports.filter((one) => !portsIn(inside).includes(one)))
-    add(judgeClosedPort(before.owners?.[port], inside), `port ${port} is closed`)
+    add(
+      judgeClosedPort(before.owners?.[port], inside),
+      `port ${port} is closed`,
+      before.owners?.[port]?.name,
+    )
   for (const path of badMountsIn(inside))
     if (before.badMounts?.includes(path) === false) add('elsewhere', `the mount ${path} has failed`)
   return faults

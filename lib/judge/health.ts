@@ -1,4 +1,4 @@
-/** What worked in a guest before its update. */
+/** What worked in a guest before a change. */
 
 import { seconds, sleep } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
@@ -35,13 +35,34 @@ export type Health = {
   badMounts?: string[]
 }
 
+export const NOTHING: Health = { checks: [], units: [], containers: [], ports: [] }
+
+/** Returns the health without these units and containers, and without their ports. */
+export const leaveOut = (health: Health, names: readonly string[]): Health => {
+  const isKept = (name = ''): boolean => !names.includes(name)
+  const select = <Value>(all: Record<string, Value> = {}): Record<string, Value> =>
+    Object.fromEntries(Object.entries(all).filter(([name]) => isKept(name)))
+  return {
+    ...health,
+    units: health.units.filter(isKept),
+    containers: health.containers.filter(isKept),
+    ports: health.ports.filter((port) => isKept(health.owners?.[port]?.name)),
+    restarts: health.restarts && select(health.restarts),
+    unitFiles: select(health.unitFiles),
+  }
+}
+
 /** Started by timers or logins, and no service of the guest. */
 const TRANSIENT = /^(?:run-|user(?:-runtime-dir)?@|apt-daily)/
 
-/** Ports from 32768 on are chosen anew at each start. */
+/** Ports from here on are chosen anew at each start. */
+export const FIRST_RANDOM_PORT = 32_768
+
 export const portsIn = ({ ports }: Inside): number[] => [
   ...new Set(
-    ports.filter((p) => p.protocol === 'tcp' && !p.isLocal && p.port < 32_768).map((p) => p.port),
+    ports
+      .filter((p) => p.protocol === 'tcp' && !p.isLocal && p.port < FIRST_RANDOM_PORT)
+      .map((p) => p.port),
   ),
 ]
 
@@ -111,11 +132,16 @@ export const findVanished = async (
   return vanished.filter((name) => !isRenamed(name))
 }
 
-/** Runs those of the guest and those that are tied to them. A copy has none. */
-export const runChecks = async (site: JobSite, vmid: Vmid) => {
+/** Runs the checks of the guest, those that are tied to them, and `more`. A copy has none. */
+export const runChecks = async (site: JobSite, vmid: Vmid, more: readonly string[] = []) => {
   const read = () => {
     const own = site.checksOf(vmid)
-    return { own, ...relatedChecks(site.allChecks(), own) }
+    const { needs, dependants } = relatedChecks(site.allChecks(), own)
+    const known = [...own, ...needs, ...dependants].map(({ check }) => check.name)
+    const named = site
+      .allChecks()
+      .filter(({ check }) => more.includes(check.name) && !known.includes(check.name))
+    return { own, needs, dependants, named }
   }
   const due = Object.values(read()).flat()
   await Promise.all(due.map(({ check }) => site.runCheck(check.name)))
@@ -134,6 +160,12 @@ export const badMountsIn = (inside: Inside): string[] => [
   ...(inside.silentShares ?? []),
   ...(inside.readOnlyMounts ?? []),
 ]
+
+/** Reads a guest into which Jarvis cannot look. */
+export const readChecks = async (site: JobSite, { vmid }: GuestRef): Promise<Health> => ({
+  ...NOTHING,
+  checks: passingOf((await runChecks(site, vmid)).own.filter(canJudge)),
+})
 
 export const readHealth = async (site: JobSite, step: Step, ref: GuestRef): Promise<Health> => {
   const [inside, checks] = await Promise.all([look(site, step, ref), runChecks(site, ref.vmid)])

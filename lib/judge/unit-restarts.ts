@@ -25,13 +25,19 @@ const SETTLES_MS = minutes(1)
 /** Some workers end after each task, and a getty without its terminal always does. */
 const HABITUAL = 10
 
-/** The function that it returns takes the counters at a time in ms, and names the units that have just restarted. */
-export const watchRestarts = (before: Restarts) => {
-  let last = before
+/**
+ * The function that it returns takes the counters at a time in ms, and names the units that have just restarted.
+ * Without `before`, the first counters take its place. A `repaired` unit has no habit that would excuse it.
+ */
+export const watchRestarts = (before: Restarts | undefined, repaired: readonly string[] = []) => {
+  let [first, last] = [before, before]
   const restartedAt = new Map<string, number>()
+  const isHabitual = (name: string): boolean =>
+    (first?.[name] ?? 0) >= HABITUAL && !repaired.includes(name)
   return (now: Restarts | undefined, at: number): string[] => {
+    first ??= now
     for (const [name, count] of Object.entries(now ?? {}))
-      if (count !== last[name] && (before[name] ?? 0) < HABITUAL) restartedAt.set(name, at)
+      if (last && count !== last[name] && !isHabitual(name)) restartedAt.set(name, at)
     last = now ?? last
     return [...restartedAt].filter(([, since]) => at - since < SETTLES_MS).map(([name]) => name)
   }

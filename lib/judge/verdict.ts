@@ -1,15 +1,24 @@
-/** Watches a guest after its update or rollback, until it works or its time is up. */
+/** The one judge of restarts, reverts, edits, updates and restores. It watches a guest until it works or its time is up. */
 
 import { hours, minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
+import { LASTS_MS } from '../cluster/inside/types.ts'
 import { runOn } from '../cluster/machine.ts'
 import { isRunning } from '../job-steps/power.ts'
 import { START } from '../job-steps/start-containers.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { watchContainers } from './container-health.ts'
-import { decidingKind, type Fault, type FaultKind, faultsInside, faultsOfChecks } from './faults.ts'
+import { addCure, type Cure, faultsOfCure, weighFault } from './cure.ts'
+import {
+  decidingKind,
+  describeFaults,
+  type Fault,
+  type FaultKind,
+  faultsInside,
+  faultsOfChecks,
+} from './faults.ts'
 import { findVanished, type Health, inspect, look, readRestarts, runChecks } from './health.ts'
 import { watchRestarts } from './unit-restarts.ts'
 
@@ -22,6 +31,8 @@ const PATIENCE_MS: Record<FaultKind, number> = {
   stopped: minutes(10),
   retrying: hours(6),
   unready: minutes(30),
+  lasting: minutes(3),
+  further: minutes(3),
   outside: minutes(5),
   unseen: minutes(2),
 }
@@ -31,15 +42,31 @@ const BOOTS_MS = minutes(5)
 const CONFIRMS_MS = seconds(45)
 /** A service that crashes right after its start must not pass. */
 const HOLDS_MS = seconds(4)
+/** A repaired service has just failed, so its check must pass for longer. */
+export const CURES_MS = seconds(12)
 /** How long another version must work. It may crash only with its first task, or after a migration. */
 export const PROVES_MS = seconds(30)
 
 /** The function that it returns takes one look. */
-const watchFaults = (site: JobSite, step: Pick<Step, 'signal'>, ref: GuestRef, before: Health) => {
+const watchFaults = (
+  site: JobSite,
+  step: Pick<Step, 'signal'>,
+  ref: GuestRef,
+  before: Health,
+  cure?: Cure,
+) => {
   const judgeContainers = watchContainers(before.containers, before.inspected)
-  const judgeRestarts = watchRestarts(before.restarts ?? {})
+  const judgeRestarts = watchRestarts(
+    before.restarts,
+    cure?.services.map(({ name }) => name),
+  )
+  const needsLook = !cure || before.units.length + before.containers.length > 0
+  const named = [...(cure?.dependants ?? []), ...(cure?.rest?.checks ?? [])]
   return async (): Promise<Fault[]> => {
-    const [inside, checks] = await Promise.all([look(site, step, ref), runChecks(site, ref.vmid)])
+    const [inside, checks] = await Promise.all([
+      needsLook ? look(site, step, ref) : undefined,
+      runChecks(site, ref.vmid, named),
+    ])
     const ofChecks = faultsOfChecks(Object.values(checks).flat(), before, site.diagnose)
     if (!inside) {
       // If the node does not answer either, the failing checks may be Jarvis' own network.
@@ -48,17 +75,21 @@ const watchFaults = (site: JobSite, step: Pick<Step, 'signal'>, ref: GuestRef, b
           throw new AppError('conflict', `${ref.vmid} has left ${ref.node} during its check.`)
       })
       if (runs === false) return [{ text: 'the guest has stopped', kind: 'broken' }]
+      if (runs && !needsLook) return ofChecks
       return [...(runs ? ofChecks : []), { text: 'Jarvis cannot look into it', kind: 'unseen' }]
     }
-    const restarts = before.restarts && (await readRestarts(site, step, ref))
+    const restarts = (before.restarts || cure) && (await readRestarts(site, step, ref))
     const inspected = inside.containers && (await inspect(site, step, ref, inside))
     const at = site.clock.monotonic()
     const faults = faultsInside(inside, before, judgeRestarts(restarts, at))
-    for (const { text, needsMs, isStopped } of inspected ? judgeContainers(inspected, at) : []) {
-      const ofEnded = isStopped ? 'stopped' : 'broken'
-      const kind = needsMs ? 'starting' : ofEnded
-      faults.push({ text, kind: inside.incomplete?.includes('containers') ? 'unseen' : kind })
+    for (const fault of inspected ? judgeContainers(inspected, at) : []) {
+      const ofEnded = fault.isStopped ? 'stopped' : 'broken'
+      const seen = fault.needsMs ? 'starting' : ofEnded
+      const kind = inside.incomplete?.includes('containers') ? 'unseen' : seen
+      faults.push({ text: fault.text, kind, of: fault.name, hasAnswered: fault.isUnhealthy })
     }
+    for (const fault of cure ? faultsOfCure(inside, cure) : [])
+      if (!faults.some(({ of }) => of === fault.of)) faults.push(fault)
     for (const name of await findVanished(site, step, ref, before, inside))
       faults.push({ text: `${nameOf(name)} no longer exists`, kind: 'broken' })
     faults.push(...ofChecks)
@@ -105,33 +136,56 @@ const startByHand = async (
   return ran?.code === 0
 }
 
-/** `text`: clauses. `doubt`: a sentence that says why the update may be innocent. */
-export type Verdict = { text: string; doubt: string | undefined }
+/** `text` has a clause for each fault. `doubt` is a sentence that says why the change may be innocent. */
+export type Verdict =
+  | { is: 'works'; text?: undefined }
+  | { is: 'broken'; text: string }
+  | { is: 'unsure'; text: string; doubt: string }
 
 const STILL_STARTING = 'It may still be starting.'
 export const DOUBTS: Partial<Record<FaultKind, string>> = {
   elsewhere: 'Something that it needs has failed at the same time.',
   starting: STILL_STARTING,
-  stopped: 'It worked after the update, so somebody may have stopped it on purpose.',
+  stopped: 'Somebody may have stopped it on purpose.',
   retrying: STILL_STARTING,
   unready: STILL_STARTING,
+  further: 'There may be a second fault.',
   outside: 'Nothing is seen to fail inside it.',
+  unseen: 'It may work all the same.',
 }
 
 /** The examination of a failing check needs its turn too, and only one look runs at a time. */
 const pauseAfter = (waitedMs: number): number =>
   Math.min(Math.max(waitedMs / 8, seconds(1)), seconds(10))
 
-/** Undefined once all has worked for `holdsMs`. Throws `unreachable` if the guest cannot be seen. */
-export const findBroken = async (
+type Options = {
+  /** An update cures nothing, and only has to keep what worked. */
+  cure?: Cure | undefined
+  hasBooted?: boolean | undefined
+  hasNewDocker?: boolean | undefined
+  holdsMs?: number | undefined
+  /** A caller that has nothing to undo, and a next step to take, decides itself how long a fault may last. */
+  isImpatient?(): boolean
+}
+
+const chooseHold = (cure: Cure | undefined): number => {
+  if (!cure) return HOLDS_MS
+  return cure.services.some(({ ports }) => ports) ? LASTS_MS : CURES_MS
+}
+
+/**
+ * Answers "works" once the cure and all that worked `before` have held for `holdsMs`. Throws `busy` while the guest
+ * is locked, and `unreachable` if it cannot be seen after an update, so that the step is repeated.
+ */
+export const awaitVerdict = async (
   site: JobSite,
   step: Step,
   ref: GuestRef,
   before: Health,
-  { hasBooted = false, hasNewDocker = false, holdsMs = HOLDS_MS } = {},
-): Promise<Verdict | undefined> => {
+  { cure, hasBooted, hasNewDocker, holdsMs = chooseHold(cure), isImpatient }: Options = {},
+): Promise<Verdict> => {
   const { clock } = site
-  const findFaults = watchFaults(site, step, ref, before)
+  const findFaults = watchFaults(site, step, ref, cure ? addCure(before, cure) : before, cure)
   const began = clock.monotonic()
   /** For how long each kind has decided so far. */
   const spentMs = new Map<FaultKind, number>()
@@ -152,32 +206,40 @@ export const findBroken = async (
     // A backup may have stopped or frozen it.
     const { lock } = await site.proxmox.guests.status(ref)
     if (lock) throw new AppError('busy', `${ref.vmid} is locked (${harmless(lock, 40)}).`)
-    if (kind === 'unseen')
+    if (kind === 'unseen' && !cure)
       throw new AppError('unreachable', `Whether ${ref.vmid} works is unknown: ${text}.`, {
         next: 'Look at the guest, then retry this step.',
       })
     // A service that has failed without its database may stay down when that is back.
-    return { text, doubt: DOUBTS[spentMs.has('elsewhere') ? 'elsewhere' : kind] }
+    const doubt = DOUBTS[spentMs.has('elsewhere') ? 'elsewhere' : kind]
+    return doubt ? { is: 'unsure', text, doubt } : { is: 'broken', text }
+  }
+
+  const weigh = (fault: Fault): Fault => {
+    const kind = cure ? weighFault(fault, before, cure) : fault.kind
+    const isTouched = !cure || cure.services.some(({ name }) => name === fault.of)
+    // A service that has not run since the change was stopped by the change itself.
+    return { ...fault, kind: kind === 'stopped' && isTouched && !hasWorked ? 'broken' : kind }
   }
 
   while (true) {
     if (!hasStarted) hasStarted = await startByHand(site, step, ref, before)
-    const faults = await findFaults()
-    const [seen, at] = [decidingKind(faults), clock.monotonic()]
-    // A service that has not run since the installation was stopped by the update itself.
-    const kind = seen === 'stopped' && !hasWorked ? 'broken' : seen
+    const faults = (await findFaults()).map(weigh)
+    const [kind, at] = [decidingKind(faults), clock.monotonic()]
     if (kind) {
       wellSince = undefined
       spentMs.set(kind, (spentMs.get(kind) ?? 0) + at - lookedAt)
-      const text = faults.map((fault) => fault.text).join('; ')
+      const text = describeFaults(faults)
       step.report(`waits: ${text}`)
       if (kind === 'starting') startedAt = at
-      const since = kind === 'broken' && at - began < PATIENCE_MS.starting ? startedAt : began
-      if (isTimeUp(kind, at - since)) return verdictOn(kind, text)
+      const followsStart = kind === 'broken' || kind === 'lasting' || kind === 'further'
+      const since = followsStart && at - began < PATIENCE_MS.starting ? startedAt : began
+      const isOver = isImpatient && kind !== 'final' ? isImpatient() : isTimeUp(kind, at - since)
+      if (isOver) return verdictOn(kind, text)
     } else {
       hasWorked = true
       wellSince ??= at
-      if (at - wellSince >= holdsMs) return undefined
+      if (at - wellSince >= holdsMs) return { is: 'works' }
     }
     lookedAt = at
     await sleep(clock, pauseAfter(at - began), step.signal)

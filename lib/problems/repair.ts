@@ -83,9 +83,9 @@ export type Tries = {
 
 /**
  * After the steps, while the problem lasts. `starting`: it is worth waiting for. `other-cause`: the steps
- * have done their part. `failed-again`: no wait will end it.
+ * have done their part.
  */
-export type Outcome = 'starting' | 'other-cause' | 'failed-again' | undefined
+export type Outcome = 'starting' | 'other-cause' | undefined
 
 export type Repair = {
   /** `start-guest` */

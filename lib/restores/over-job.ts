@@ -1,9 +1,10 @@
 /** Restores a backup over its guest, after proving the backup and saving the present state. */
-import { minutes, seconds, sleep } from '../base/clock.ts'
+
 import { AppError, toAppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
 import { harmless } from '../base/sanitize.ts'
 import { refIn } from '../base/sites.ts'
+import { machineKey } from '../cluster/machine.ts'
 import { restoreTaskName, shutDown } from '../job-steps/destroy.ts'
 import { type Claim, guard, type Room } from '../job-steps/guard.ts'
 import {
@@ -17,7 +18,7 @@ import {
 } from '../job-steps/guest-mark.ts'
 import { guestKey, holdsIn } from '../job-steps/holds.ts'
 import { followUpIn, leaveRunning, startGuest } from '../job-steps/power.ts'
-import { startContainers } from '../job-steps/start-containers.ts'
+import { type Started, startContainers } from '../job-steps/start-containers.ts'
 import { once, recall, repeatable } from '../job-steps/step.ts'
 import type { InSite, JobSite, Step } from '../job-steps/types.ts'
 import { requireDeletable } from '../job-steps/zfs-guard.ts'
@@ -28,6 +29,8 @@ import {
   type Left,
   type WindUpContext,
 } from '../jobs/types.ts'
+import { NOTHING } from '../judge/health.ts'
+import { awaitVerdict } from '../judge/verdict.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { SAVED_STATE_NOTE } from '../proxmox/storage.ts'
 import { backUp } from './back-up.ts'
@@ -57,8 +60,6 @@ export type OverInput = InSite & {
   containers?: string[]
 }
 
-const CHECKS_MS = minutes(3)
-
 const SHUT_DOWN = 'Shut down the guest'
 const SAVE = 'Save the present state'
 const RESTORE = 'Restore over it'
@@ -78,29 +79,28 @@ const whereSaved = (step: Pick<Step, 'savedBy'>): string => {
   return volid ? ` Its state from before is in ${harmless(volid, 200)}.` : ''
 }
 
-/** Returns how many passed. `ofContainers` holds sentences that may explain a failing check. */
-const awaitChecks = async (
+/** Returns how many checks passed. A backup may be older than a service, so only one that fails counts against it. */
+const requireWorking = async (
   site: JobSite,
   step: Step,
-  { vmid }: GuestRef,
-  ofContainers: string,
+  ref: GuestRef,
+  started: Started,
 ): Promise<number> => {
-  const end = site.clock.monotonic() + CHECKS_MS
-  for (;;) {
-    await Promise.all(site.checksOf(vmid).map(({ check }) => site.runCheck(check.name)))
-    const checks = site
-      .checksOf(vmid)
-      .filter(({ check, last }) => check.type !== 'push' && last?.code !== 'cannot-run')
-    const failing = checks.filter(({ last }) => last?.code !== 'ok')
-    if (failing.length === 0) return checks.length
-    const names = failing.map(({ check }) => harmless(check.name)).join(', ')
-    if (site.clock.monotonic() > end) {
-      const text = `These checks still fail: ${names}. ${ofContainers}`.trim()
-      throw new AppError('failed', text, { code: 'bad-backup' })
-    }
-    step.report(`waits for ${names}`)
-    await sleep(site.clock, seconds(2), step.signal)
-  }
+  const checks = site
+    .checksOf(ref.vmid)
+    .filter(({ check, last }) => check.type !== 'push' && last?.code !== 'cannot-run')
+    .map(({ check }) => check.name)
+  const units = site
+    .applicationsOf(machineKey(ref))
+    .flatMap(({ services }) => services.filter(({ kind }) => kind === 'unit'))
+    .map(({ name }) => name)
+  const before = { ...NOTHING, units, containers: started.running ?? [] }
+  const cure = { services: [], checks, dependants: [], wasDown: true }
+  const verdict = await awaitVerdict(site, step, ref, before, { cure, hasBooted: true })
+  if (verdict.is === 'works') return checks.length
+  const text = `After the restore, ${verdict.text}. ${started.text}`.trim()
+  if (verdict.is === 'broken') throw new AppError('failed', text, { code: 'bad-backup' })
+  throw new AppError('failed', `${text} ${verdict.doubt}`, { code: 'unsure' })
 }
 
 const stepsOf = (services: JobServices, input: OverInput): JobStep<OverInput>[] => {
@@ -158,9 +158,10 @@ const stepsOf = (services: JobServices, input: OverInput): JobStep<OverInput>[] 
     repeatable('Check its services', async (step) => {
       const site = begin(step)
       await requireNotReplaced(site, guest, 1)
-      const { text, isDown } = await startContainers(site, step.signal, original, input.containers)
+      const started = await startContainers(site, step.signal, original, input.containers)
+      const { text, isDown } = started
       if (isDown) throw new AppError('failed', text, { code: 'bad-backup' })
-      const passed = wasRunning ? await awaitChecks(site, step, original, text) : 0
+      const passed = wasRunning ? await requireWorking(site, step, original, started) : 0
       await requireNotReplaced(site, guest, 1)
       const checks = passed > 0 ? `${count(passed, 'check')} passed` : 'No service was checked'
       return `${label} is restored.${whereSaved(step)} ${checks}. ${text}`.trim()
@@ -177,7 +178,7 @@ const windUp = async (site: JobSite, context: WindUpContext<OverInput>): Promise
       ? followUpIn(site.id, 'Find a backup that works', 'backup_find_working', { vmid })
       : undefined
   const next =
-    context.error.code === 'bad-backup'
+    context.error.code === 'bad-backup' || context.error.code === 'unsure'
       ? search
       : followUpIn(site.id, 'Request the restore again', 'guest_restore_over', {
           vmid,

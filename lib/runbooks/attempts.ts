@@ -28,6 +28,7 @@ export const createAttempts = ({ jobs, tools }: Options) => {
     if (job.code === 'cancelled' || job.code === 'denied' || job.code === 'unanswered')
       return 'declined'
     if (job.state === 'cancelled') return 'refused'
+    if (job.code === 'unsure') return job.code
     const saved = readSaved(job)
     if (saved.some(wasHeld) && !saved.some(hasActed)) return undefined
     const { steps, isPreparation } = inputOf(job)

@@ -1,15 +1,20 @@
 /**
  * A runbook as a job: each step is a tool call on behalf of Jarvis, judged like any other. The job waits
- * for approvals, and is done when the problem is over.
+ * for approvals, and is done when the problem is over and the judge has seen its application work.
  */
 
 import { isMerged } from '../base/account/facts.ts'
 import { hours, minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, type OutcomeCode } from '../base/errors.ts'
+import { keyOf } from '../base/keys.ts'
 import { type SiteId, siteOfKey } from '../base/sites.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { Incident } from '../incidents/store.ts'
-import { defineJob, type Job, type JobKind, type JobStep } from '../jobs/types.ts'
+import type { JobSite } from '../job-steps/types.ts'
+import { patiently } from '../jobs/patience.ts'
+import { defineJob, type Job, type JobKind, type JobStep, type StepContext } from '../jobs/types.ts'
+import { NOTHING } from '../judge/health.ts'
+import { awaitVerdict } from '../judge/verdict.ts'
 import type { Outcome } from '../problems/repair.ts'
 import type { RunbookInput } from '../problems/steps/plan.ts'
 import {
@@ -23,9 +28,13 @@ import {
   type ToolStepOptions,
   withdrawRequest,
 } from './tool-step.ts'
+import type { Wanted } from './wanted.ts'
 
 export const RUNBOOK_JOB = 'runbook'
 export const PROOF = 'Check that the problem is over'
+
+/** Only the repair of an outage in a guest has `wanted`. */
+type Input = RunbookInput & { wanted?: Wanted | undefined }
 
 export type RunbookJobOptions = ToolStepOptions & {
   incidents: Pick<Incidents, 'active' | 'find'>
@@ -33,9 +42,10 @@ export type RunbookJobOptions = ToolStepOptions & {
   refresh(site: SiteId): Promise<void>
   /** Repeats the reading behind an incident, which may not be due for hours. */
   readAgain(incident: Incident): Promise<void>
+  siteOf(id: SiteId): JobSite
   stillFits: StillFits
   reviewStep(incident: number): void
-  outcomeOf(input: RunbookInput, job: number): Outcome
+  outcomeOf(input: RunbookInput): Outcome
   onEnd(job: Job, code?: OutcomeCode): void
   reportsItself(job: Job, code?: OutcomeCode): boolean
   /** Receives the approval that each job waits for, by job. */
@@ -47,8 +57,10 @@ const REFRESH_EVERY_MS = seconds(5)
 const READS_TASK_MS = seconds(2)
 /** How much longer a repair waits for a service that is starting. */
 const STARTING_MS = minutes(30)
+/** After a longer wait for an approval, the neighbours may no longer be as the job has found them. */
+const FOUND_MS = minutes(5)
 
-export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInput> => {
+export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => {
   const { clock, incidents } = options
   // A problem that was dismissed or put on hold is still there.
   const isOver = (problem: string) => !incidents.active().some((i) => i.problem === problem)
@@ -69,25 +81,52 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
       throw new AppError('failed', actions[0]!.text ?? 'Its actions have failed.')
   }
 
-  const proof: JobStep<RunbookInput> = {
+  const hasMerged = ({ incident }: Input): boolean => isMerged(incidents.find(incident))
+
+  /** Returns false if the outage goes on with another cause or in another incident, and throws for any other fault. */
+  const awaitWorking = async (
+    step: StepContext<Input>,
+    { ref, before, cure, holdsMs }: Wanted,
+    isLate: () => boolean,
+  ): Promise<boolean> => {
+    const { input, job, signal } = step
+    const site = options.siteOf(siteOfKey(input.object))
+    const hasMovedOn = (): boolean => options.outcomeOf(input) === 'other-cause' || hasMerged(input)
+    const found = clock.now() - options.jobs.find(job)!.startedAt < FOUND_MS ? before : NOTHING
+    const isImpatient = (): boolean => hasMovedOn() || isLate()
+    const verdict = await patiently({ clock, signal, limitMs: STARTING_MS }, () =>
+      awaitVerdict(site, step, ref, found, { cure, holdsMs, isImpatient }),
+    )
+    void site.lookAgain(keyOf('guest', ref.vmid))
+    if (verdict.is === 'works' || hasMovedOn()) return verdict.is === 'works'
+    const code = verdict.is === 'unsure' && isOver(input.problem) ? 'unsure' : 'persists'
+    throw new AppError('failed', `After the repair, ${verdict.text}.`, { code })
+  }
+
+  const proof: JobStep<Input> = {
     name: PROOF,
     title: 'Verify the fix',
     timeoutMs: hours(2),
-    isDone: ({ input }) => isOver(input.problem),
-    async run({ job, input, signal, save, savedBy }) {
+    isDone: ({ input }) => !input.wanted && isOver(input.problem),
+    async run(context) {
+      const { input, signal, save, savedBy } = context
       const until = clock.monotonic() + (input.overWithinMs ?? 0)
+      const isLate = (): boolean =>
+        clock.monotonic() >= until + (options.outcomeOf(input) === 'starting' ? STARTING_MS : 0)
+      const hasRun = input.steps.some((step, i) => hasActed(savedBy(toolStep(step, i).name)))
+      const goOn = (): string => {
+        if (hasMerged(input)) return 'The problem goes on as part of another incident.'
+        save('other-cause')
+        return 'This cause is gone, but the problem has another one.'
+      }
+      if (input.wanted && hasRun && !(await awaitWorking(context, input.wanted, isLate)))
+        return goOn()
       let hasAsked = false
       let isRead = false
       for (let next = 0; !isOver(input.problem); ) {
         throwIfAllFailed(input, savedBy)
-        const outcome = options.outcomeOf(input, job)
-        if (outcome === 'other-cause') {
-          save(outcome)
-          return 'This cause is gone, but the problem has another one.'
-        }
-        if (outcome === 'failed-again')
-          throw new AppError('failed', 'The service has failed again.', { code: 'persists' })
-        if (clock.monotonic() >= until + (outcome === 'starting' ? STARTING_MS : 0)) {
+        if (options.outcomeOf(input) === 'other-cause') return goOn()
+        if (isLate()) {
           const incident = incidents.find(input.incident)
           if (isRead || !incident)
             throw new AppError('failed', 'The problem persists.', { code: 'persists' })
@@ -107,13 +146,11 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
         }
         await sleep(clock, LOOK_EVERY_MS, signal)
       }
-      return isMerged(incidents.find(input.incident))
-        ? 'The problem goes on as part of another incident.'
-        : 'The problem is resolved.'
+      return hasMerged(input) ? goOn() : 'The problem is resolved.'
     },
   }
 
-  return defineJob<RunbookInput>({
+  return defineJob<Input>({
     kind: RUNBOOK_JOB,
     target: ({ object, problem, isBeside }) => (isBeside ? problem : object),
     title: ({ title, text }) => `${title} (${text.replace(/\.$/, '')})`,

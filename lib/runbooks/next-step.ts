@@ -98,6 +98,7 @@ const describeAttempts = (course: Course, { problem }: Occasion): string => {
     relapsed && 'Restarts do not last: it has failed again after each of them.',
     describe('failed', 'failed'),
     describe('persists', 'did not help'),
+    describe('unsure', 'has not been enough so far, and Jarvis has not undone it'),
     problem.kind === 'storage.full' ? describe('done', 'has not made enough room') : undefined,
     isRefusal ? `Jarvis could not ${sayJob(last.job, 'plain')}: ${last.job.text}` : undefined,
   )
@@ -166,10 +167,7 @@ const isResting = (
     const { result, job } = attempt
     const { endedAt = 0 } = job
     // After a proof that has passed, the same failure is a new one.
-    const hasRun =
-      result === 'done'
-        ? inputOf(job).overWithinMs === undefined
-        : result === 'persists' || result === 'failed'
+    const hasRun = result === 'done' ? inputOf(job).overWithinMs === undefined : wasInVain(attempt)
     return hasRun && isAttemptOf(attempt, plan) && now - endedAt < REST_MS && endedAt > checkedAt
   })
 

@@ -127,7 +127,7 @@ export const createReports = (
     incidents.note(id, text, RUNBOOK_CALLER.name)
     const hasOtherCause = job.state === 'done' && !inputOf(job).isPreparation
     if (!hasOtherCause && isNews(job, incident)) {
-      const isError = job.state !== 'done' && code !== 'persists'
+      const isError = job.state !== 'done' && code !== 'persists' && code !== 'unsure'
       const isVeto = code === 'cancelled' || code === 'denied'
       escalate(id, object, { text, failure: isError ? text : doubtOf(job), isVeto })
     } else if (hasOtherCause || incident.stage !== 'escalated') incidents.setState(id, 'open')

@@ -15,6 +15,7 @@ import { isAccepted } from '../incidents/acknowledged.ts'
 import type { Incidents, PresentProblem } from '../incidents/incidents.ts'
 import type { StepOf } from '../incidents/next-step.ts'
 import type { Incident } from '../incidents/store.ts'
+import type { JobSite } from '../job-steps/types.ts'
 import type { Job, JobRequester } from '../jobs/types.ts'
 import { findFault } from '../outages/same-fault.ts'
 import { type NextStep, type Problem, sentenceOf } from '../problems/problems.ts'
@@ -23,7 +24,6 @@ import type { Outcome } from '../problems/repair.ts'
 import { type Course, deriveCourse } from '../problems/steps/course.ts'
 import type { RunbookInput, RunbookPlan } from '../problems/steps/plan.ts'
 import { inputOf, isAttemptOf, isRequested } from '../problems/steps/plan.ts'
-import { hasFailedAgain } from '../problems/steps/service.ts'
 import type { Level } from '../safety/levels.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import { createAttempts } from './attempts.ts'
@@ -43,6 +43,7 @@ import {
   withdrawRequest,
 } from './tool-step.ts'
 import type { Runbook } from './types.ts'
+import { planWanted, startsJudgedJob } from './wanted.ts'
 
 /** `repairing`: a repair is being checked or runs. */
 export type RepairStatus = { is: 'repairing' } | { is: 'approval'; approval: number }
@@ -84,6 +85,7 @@ export type RunbooksOptions = ToolStepOptions &
     nodeOf(site: SiteId, vmid: number): string | undefined
     /** The node of a guest that has just ended is not ready to start it; a poll follows when it is. */
     isCleaningUp(site: SiteId, vmid: number): boolean
+    siteOf(id: SiteId): JobSite
     refresh(site: SiteId): Promise<void>
     readAgain(incident: Incident): Promise<void>
     /** The level that the owner has set. */
@@ -256,11 +258,8 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
       (!plan?.decision.isDiscouraged || input.isDiscouraged === true)
     )
   }
-  const outcomeOf = (input: RunbookInput, job: number): Outcome => {
+  const outcomeOf = (input: RunbookInput): Outcome => {
     const problem = problemOf(input)
-    const { startedAt = clock.now() } = jobs.find(job) ?? {}
-    if (problem && builtInOf(input)?.does === 'service' && hasFailedAgain(problem, startedAt))
-      return 'failed-again'
     return problem && builtInOf(input)?.outcome?.(problem, input.steps)
   }
   const kind = createRunbookJob({
@@ -284,6 +283,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const open = jobs.openOn(problem.object)
     const isShared =
       open?.kind === RUNBOOK_JOB && inputOf(open).problem !== problem.id && !isActing(open)
+    const startsJob = runbook.startsJob || startsJudgedJob(plan) || undefined
     const job = jobs.start(
       kind,
       {
@@ -297,15 +297,16 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
         times: incidents.find(problem.incident)?.times,
         problem: problem.id,
         object: problem.object,
-        isBeside: runbook.startsJob || isShared || undefined,
+        isBeside: startsJob || isShared || undefined,
         text: sentenceOf(problem),
         steps,
         overWithinMs: runbook.overWithinMs,
         isPreparation: runbook.isPreparation,
-        startsJob: runbook.startsJob,
+        startsJob,
         decided: plan.decision?.code,
         isDiscouraged: plan.decision?.isDiscouraged,
         requestedIn,
+        wanted: planWanted(options.siteOf, problem, plan),
       },
       by,
     )

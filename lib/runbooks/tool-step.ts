@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { nameRefusal } from '../base/account/actions.ts'
 import { type Clock, hours, minutes, sleep } from '../base/clock.ts'
-import { AppError, errorText } from '../base/errors.ts'
+import { AppError, errorText, type OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { formerToolTitles } from '../compat/former-tool-titles.ts'
 import type { Events } from '../events/types.ts'
@@ -209,13 +209,19 @@ export const createToolSteps = (
     }
   }
 
+  const findVerdict = (job = 0): OutcomeCode | undefined => {
+    const { code } = jobs.find(job) ?? {}
+    return code === 'persists' || code === 'unsure' ? code : undefined
+  }
+
   /** Throws if the action did not do what it should. */
   const follow = async (id: number, signal: AbortSignal): Promise<string> => {
     for (;;) {
       const action = tools.action(id)
       if (!action) throw new AppError('failed', 'The action is unknown.')
       if (action.state === 'done' || action.state === 'warnings') return action.text ?? 'done'
-      if (action.state !== 'running') throw new AppError('failed', action.text ?? action.state)
+      if (action.state !== 'running')
+        throw new AppError('failed', action.text ?? action.state, { code: findVerdict(action.job) })
       await sleep(clock, LOOK_EVERY_MS, signal)
     }
   }
@@ -226,9 +232,8 @@ export const createToolSteps = (
     for (;;) {
       const job = jobs.find(id)
       if (job?.state === 'done') return job.steps.at(-1)?.text ?? job.text ?? 'done'
-      const code = job?.code === 'persists' ? job.code : undefined
       if (job?.state !== 'running')
-        throw new AppError('failed', job?.text ?? 'The job is unknown.', { code })
+        throw new AppError('failed', job?.text ?? 'The job is unknown.', { code: findVerdict(id) })
       await sleep(clock, LOOK_EVERY_MS, signal).catch((reason) => {
         if (reason instanceof AppError && jobs.find(id)?.state === 'running') jobs.cancel(id, by)
         throw reason

@@ -12,11 +12,10 @@ import { type RollbackInput, rollbackJob } from '../restores/rollback-job.ts'
 import { backupSearchJob, restoreTestJob } from '../restores/test-job.ts'
 import { freeJob } from '../space/free-job.ts'
 import type { SpaceLooks } from '../space/looks.ts'
-import { changeRevertJob } from '../trials/job.ts'
+import { trialJob } from '../trials/job.ts'
 import { guestUpdateJob } from '../updates/guest-job.ts'
 import { nodeUpdateJob } from '../updates/node-job.ts'
 import { acceptJob } from '../updates/probation/accept-job.ts'
-import { revertJob } from '../updates/probation/revert-job.ts'
 import { noteRollback } from '../updates/probation/rolled-back.ts'
 import { needsProtection } from '../updates/probation/store.ts'
 import { rehearsalJob } from '../updates/rehearsal-job.ts'
@@ -34,8 +33,9 @@ const kindsOf = (services: Services) => ({
   guestUpdate: guestUpdateJob(services),
   updateRehearsal: rehearsalJob(services),
   updateAccept: acceptJob(services),
-  updateRevert: revertJob(services),
-  changeRevert: changeRevertJob(services),
+  updateRevert: trialJob(services, 'update-revert'),
+  changeRevert: trialJob(services, 'change-revert'),
+  applicationRestart: trialJob(services, 'application-restart'),
   spaceFree: freeJob(services),
   nodeUpdate: nodeUpdateJob(services),
 })

@@ -26,30 +26,32 @@ export const clusterJobsOf = ({
   throw refusal('state', 'conflict', 'This server runs no jobs.')
 }
 
-/** `whyNot` names a job that works on the same target. The result has `job` and `url`. */
+/** `whyNot` names a job that works on the same target. The result has `job` and `url`. With `awaitsEnd`, the action lasts as long as its job. */
 export const startsJob = <Name extends KindName>(
   context: ToolContext,
   name: Name,
   given: Omit<InputOf<Name>, 'site'>,
   onBehalfOf: OnBehalfOf,
+  { awaitsEnd = false } = {},
 ): Pick<PreparedAction, 'run' | 'resume' | 'readBack' | 'whyNot' | 'holds'> => {
   const { clusterJobs, site } = clusterJobsOf(context)
   const input = { ...given, site: site.id } as InputOf<Name>
   const target = clusterJobs.targetOf(name, input)
   const open = clusterJobs.jobs.openOn(target)
+  const follow = async (id: number, closing?: AbortSignal): Promise<Outcome> => {
+    const waited = sleep(context.clock, WAIT_MS, closing).catch(() => undefined)
+    const ended = clusterJobs.jobs.ended(id)
+    const job = await (awaitsEnd ? ended : Promise.race([ended, waited]))
+    return job?.state === 'failed' ? { result: 'failed', text: job.text ?? '' } : { result: 'ok' }
+  }
   return {
     whyNot: open && `${open.title} is still running. See ${paths.job(open.id)}.`,
     holds: clusterJobs.holdsOf(name, input),
     async run({ closing }) {
       const { id } = clusterJobs.start(name, input, jobRequester(onBehalfOf))
-      const waited = sleep(context.clock, WAIT_MS, closing).catch(() => undefined)
-      const outcome = Promise.race([clusterJobs.jobs.ended(id), waited]).then(
-        (job): Outcome =>
-          job?.state === 'failed' ? { result: 'failed', text: job.text ?? '' } : { result: 'ok' },
-      )
-      return { outcome }
+      return { outcome: follow(id, closing) }
     },
-    resume: async () => ({ result: 'ok' }),
+    resume: async () => (open && awaitsEnd ? follow(open.id) : { result: 'ok' }),
     async readBack(since) {
       const [job] = clusterJobs.jobs.list({ target, limit: 1 })
       if (!job || job.startedAt < since) return { asExpected: false, text: 'No job was started.' }

@@ -1,7 +1,6 @@
-/** Keeps the present state, changes it, starts and checks the services, and returns if that has not helped. */
+/** Keeps the present state, changes it, starts and checks the services, and undoes the change if they are broken. */
 
 import { AppError, toAppError } from '../base/errors.ts'
-import { refIn } from '../base/sites.ts'
 import { machineKey } from '../cluster/machine.ts'
 import { requireApproval } from '../job-steps/guard.ts'
 import { eventsSince, readTasks } from '../job-steps/guest-mark.ts'
@@ -10,15 +9,22 @@ import { memoryOf, once, recall, repeatable } from '../job-steps/step.ts'
 import type { Step } from '../job-steps/types.ts'
 import { mayPass } from '../jobs/patience.ts'
 import { defineJob, type JobKind, type JobStep, type Left } from '../jobs/types.ts'
+import type { Verdict } from '../judge/verdict.ts'
 import type { UpdateServices } from '../updates/services.ts'
+import { FOUND, judgeTrial, readFound } from './check.ts'
 import { TRIAL_KINDS } from './kinds.ts'
-import { keepNewError } from './new-error.ts'
 import { refuse } from './run.ts'
-import { startServices } from './services.ts'
-import { CHANGE, CHECK, KEEP, KEPT_IN, RETURN, type TrialInput, type TrialRun } from './types.ts'
-import { awaitVerdict, type Verdict } from './verdict.ts'
-
-const START = 'Start the services'
+import { startFallen, startServices } from './services.ts'
+import {
+  CHANGE,
+  CHECK,
+  KEEP,
+  KEPT_IN,
+  RETURN,
+  START,
+  type TrialInput,
+  type TrialRun,
+} from './types.ts'
 
 type Saved = Pick<Step, 'savedBy'>
 type Work = (run: TrialRun, input: TrialInput) => Promise<string | undefined>
@@ -58,7 +64,8 @@ const requireSameGuest = async ({ site, guest, step }: TrialRun): Promise<void> 
 const keep: Work = async (run, input) => {
   await requireSameGuest(run)
   for (const { kind, part } of input.parts)
-    await once(run.step, `kept ${kind}`, () => TRIAL_KINDS[kind]!.keep(run, part))
+    await once(run.step, `kept ${kind}`, async () => TRIAL_KINDS[kind]!.keep?.(run, part) ?? '')
+  await once(run.step, FOUND, () => readFound(run, input))
   return describeKept(run.step, input)
 }
 
@@ -67,43 +74,59 @@ const change: Work = async (run, { parts }) => {
   return noteFault(run.step, async () => {
     for (const { kind, part } of parts)
       await once(run.step, `changed ${kind}`, async () => {
-        memoryOf(run.step, `began ${kind}`).set(true)
-        await TRIAL_KINDS[kind]!.change(run, part)
+        const { change } = TRIAL_KINDS[kind]!
+        memoryOf(run.step, `began ${kind}`).set(change !== undefined)
+        await change?.(run, part)
         return true
       })
   })
 }
 
-const start: Work = async (run, { starts }) => {
+const start: Work = async (run, { starts, expected }) => {
   if (recall(run.step, CHANGE, 'fault')) return 'not needed'
   await requireSameGuest(run)
-  return noteFault(run.step, () => once(run.step, 'orphans', () => startServices(run, starts)))
+  return noteFault(run.step, async () => {
+    await once(run.step, 'orphans', () => startServices(run, starts))
+    if (starts.length > 0) await startFallen(run, expected?.rest?.services ?? [])
+  })
 }
 
-const check: Work = async (run, { expected, at }) => {
-  if (findFault(run.step)) return 'not needed'
-  const orphans = recall<string[]>(run.step, START, 'orphans') ?? []
-  const services = expected.services.filter(({ name }) => !orphans.includes(name))
-  // Only a check can tell that the successor of a renamed container works.
-  const wanted = expected.checks.length > 0 ? { ...expected, services } : expected
-  const { hasHelped, text } = await once(run.step, 'verdict', () => awaitVerdict(run, wanted))
-  if (!hasHelped) await keepNewError(run, wanted, at)
-  run.step.report(text, { hasFailed: !hasHelped })
+const describeVerdict = (verdict: Verdict, { expected, guest }: TrialInput): string => {
+  if (verdict.is !== 'works') return `Afterwards, ${verdict.text}.`
+  const curesNothing = expected?.services.length === 0 && expected.checks.length === 0
+  return curesNothing ? `Jarvis has seen no new fault in ${guest.label}.` : 'The application works.'
+}
+
+const check: Work = async (run, input) => {
+  const { expected } = input
+  if (findFault(run.step) || !expected) return 'not needed'
+  const verdict = await once(run.step, 'verdict', () => judgeTrial(run, input, expected))
+  const text = describeVerdict(verdict, input)
+  run.step.report(text, { hasFailed: verdict.is !== 'works' })
   return text
+}
+
+const canUndo = ({ kind, part }: TrialInput['parts'][number]): boolean => {
+  const { undo, stays } = TRIAL_KINDS[kind]!
+  return undo !== undefined && !stays?.(part)
 }
 
 const goBack: Work = async (run, input) => {
   const { step } = run
-  if (recall<Verdict>(step, CHECK, 'verdict')?.hasHelped) return 'The change stays.'
-  // A kind may roll the guest back itself, so this is proved only before the first one.
-  await once(step, 'is the same guest', () => requireSameGuest(run).then(() => true))
+  const begun = listBegun(step, input)
+  if (begun.length === 0) return 'not needed'
+  const isBroken = findFault(step) || recall<Verdict>(step, CHECK, 'verdict')?.is === 'broken'
+  if (!isBroken || !begun.every(canUndo)) return 'The change stays.'
+  await requireSameGuest(run)
+  memoryOf(step, 'has begun').set(true)
   const notes: string[] = []
-  for (const { kind, part } of listBegun(step, input).toReversed()) {
-    const undo = async (): Promise<string> => (await TRIAL_KINDS[kind]!.undo(run, part)) ?? ''
+  for (const { kind, part } of begun.toReversed()) {
+    const undo = async (): Promise<string> => (await TRIAL_KINDS[kind]!.undo!(run, part)) ?? ''
     notes.push(await once(step, `undone ${kind}`, undo))
   }
+  for (const { kind, part } of begun) await TRIAL_KINDS[kind]!.startAgain?.(run, part)
   if (step.savedBy(START)) notes.push(await noteFault(step, () => startServices(run, input.starts)))
-  const text = joinSentences(['Jarvis has returned to the state that it found.', ...notes])
+  const text = joinSentences(['Jarvis has undone its change.', ...notes])
   memoryOf(step, 'returned').set(text)
   return text
 }
@@ -114,27 +137,35 @@ const conclude: Work = async (run, input) => {
   await site.lookAgain(machineKey(guest.ref))
   const unchanged = recall<string>(step, CHANGE, 'fault')
   if (unchanged) throw new AppError('failed', unchanged)
-  if (!verdict?.hasHelped) {
-    const why = verdict?.text ?? findFault(step)
-    throw new AppError('failed', `It has not helped. ${why}`, { code: 'persists' })
+  const seen = verdict ? describeVerdict(verdict, input) : findFault(step)
+  if (verdict?.is === 'unsure') {
+    const text = `Jarvis cannot tell yet whether it has helped. ${seen} ${verdict.doubt}`
+    throw new AppError('failed', text, { code: 'unsure' })
   }
-  const notes: (string | undefined)[] = [verdict.text, describeKept(step, input)]
+  if (verdict?.is === 'broken' || findFault(step))
+    throw new AppError('failed', `It has not helped. ${seen}`, { code: 'persists' })
+  const notes: (string | undefined)[] = [seen, describeKept(step, input)]
   for (const { kind, part } of input.parts) notes.push(await TRIAL_KINDS[kind]!.finish?.(run, part))
   return joinSentences(notes)
 }
 
-const describeLeft = (saved: Saved, input: TrialInput): Left => {
+const describeLeft = (saved: Saved, input: TrialInput): Left | undefined => {
   const { label } = input.guest
   if (listBegun(saved, input).length === 0)
-    return { text: `Jarvis has not changed ${label}.`, isAsBefore: true }
+    return saved.savedBy(START)
+      ? undefined
+      : { text: `Jarvis has not changed ${label}.`, isAsBefore: true }
   const returned = recall<string>(saved, RETURN, 'returned')
   if (returned) return { text: returned, isAsBefore: true }
   const isWhole = recall(saved, CHANGE, 'fault') === '' && !saved.savedBy(RETURN)
   const state = isWhole ? 'is still in place' : 'may be partly in place'
-  return { text: `What Jarvis has changed in ${label} ${state}. ${describeKept(saved, input)}` }
+  return {
+    text: `What Jarvis has changed in ${label} ${state}. ${describeKept(saved, input)}`.trim(),
+  }
 }
 
-export const changeRevertJob = (services: UpdateServices): JobKind<TrialInput> => {
+/** The API names the `kind` of a job, so each tool keeps the name that it has had. */
+export const trialJob = (services: UpdateServices, kind: string): JobKind<TrialInput> => {
   const toStep = (name: string, work: Work): JobStep<TrialInput> =>
     repeatable(name, async (step) => {
       const { site, guest, at } = step.input
@@ -145,16 +176,16 @@ export const changeRevertJob = (services: UpdateServices): JobKind<TrialInput> =
       return (await work(run, step.input)) || undefined
     })
   return defineJob<TrialInput>({
-    kind: 'change-revert',
+    kind,
     target: ({ site, guest }) => guestKey(site, guest.ref.vmid),
-    title: ({ site, guest, parts }) =>
-      `${parts[0]?.kind === 'edits' ? 'Edit of a file' : 'Revert of a change'} in ${refIn(site, guest.label)}`,
+    title: ({ title }) => title,
     holds: ({ site, guest }) => holdsIn(site, { guests: [guest.ref] }),
     isPatient: true,
     whyNotContinued: () => 'Its approval was for one attempt. Request it again.',
     windUp: async (context) => describeLeft(context, context.input),
-    reportsItself: ({ input, left }) =>
-      (input as TrialInput).hasIncident && left?.isAsBefore === true,
+    reportsItself: ({ input, left }, code) =>
+      (input as TrialInput).hasIncident &&
+      (left?.isAsBefore === true || code === 'persists' || code === 'unsure'),
     steps: () => [
       toStep(KEEP, keep),
       toStep(CHANGE, change),

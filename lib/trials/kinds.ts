@@ -2,8 +2,11 @@ import { editsKind } from './edits/kind.ts'
 import { filesKind } from './files/contents.ts'
 import { lockKind } from './files/lock.ts'
 import { permissionsKind } from './files/permissions.ts'
+import { restartKind } from './restart.ts'
+import { settingsKind } from './settings.ts'
 import type { TrialKind } from './types.ts'
 import { versionsKind } from './versions/kind.ts'
+import { oldImagesKind } from './versions/old-images.ts'
 
 /** Stored jobs name these keys. A job keeps and changes in this order, and returns in reverse. */
 export const TRIAL_KINDS: Record<string, TrialKind<unknown>> = {
@@ -12,4 +15,7 @@ export const TRIAL_KINDS: Record<string, TrialKind<unknown>> = {
   lock: lockKind,
   edits: editsKind,
   versions: versionsKind,
+  'old-images': oldImagesKind,
+  settings: settingsKind,
+  restart: restartKind,
 }

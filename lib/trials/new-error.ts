@@ -1,17 +1,19 @@
 /** What a service has logged with a change that did not help. After the return, its log ends with the former error again. */
+
 import { machineKey } from '../cluster/machine.ts'
 import { once } from '../job-steps/step.ts'
 import type { Jobs } from '../jobs/jobs.ts'
+import type { Cure } from '../judge/cure.ts'
 import { findError } from '../outages/errors/decisive-line.ts'
 import { examinedIn } from '../outages/evidence/target.ts'
-import { CHECK, type Expected, type TrialRun } from './types.ts'
+import { CHECK, type TrialRun } from './types.ts'
 
 const NAME = 'new error'
 
 /** `since`: when the change was approved (ms). */
 export const keepNewError = (
   { site, guest, step }: TrialRun,
-  { services }: Expected,
+  { services }: Cure,
   since: number,
 ): Promise<string[]> =>
   once(step, NAME, async () => {

@@ -1,32 +1,35 @@
 /** Starts the services of a revert, and reads how they are. */
+
 import { PREFIX } from '../cluster/inside/compose.ts'
 import { HAS_OPENRC } from '../cluster/inside/script.ts'
 import type { Owner } from '../cluster/inside/types.ts'
 import { guestScript, machineKey } from '../cluster/machine.ts'
+import { hasFailedIn } from '../judge/cure.ts'
+import { badMountsIn, look } from '../judge/health.ts'
 import { PRELUDE, runScript } from './run.ts'
 import type { InGuest, Start, TrialRun } from './types.ts'
 
-/** Takes `KIND:NAME`, and prints each with its condition and the id of its run. `docker stop` ends with 137 or 143. */
+/** Takes `KIND:NAME`, and prints each with its condition. `docker stop` ends with 137 or 143. */
 const STATES = guestScript(
   'revert-states',
   `${PRELUDE}
 of_systemd() {
-  systemctl show -p ActiveState,SubState,InvocationID,Job -- "$1" | awk -F= '{ is[$1] = $2 } END {
+  systemctl show -p ActiveState,SubState,Job -- "$1" | awk -F= '{ is[$1] = $2 } END {
     state = is["ActiveState"]
     if (is["SubState"] ~ /auto-restart/) print "looping"
     else if (is["Job"] + 0 || state ~ /ing$/ || state == "") print "starting"
-    else print (state == "active" ? "running" : state == "failed" ? "failed" : "off"), is["InvocationID"] }'
+    else print (state == "active" ? "running" : state == "failed" ? "failed" : "off") }'
 }
 of_openrc() {
   rc-service "$1" status >/dev/null
   case $? in 0|64) echo running ;; 3) echo off ;; 4|8|16) echo starting ;; *) echo failed ;; esac
 }
 of_docker() {
-  found=$(docker container inspect --format '{{.State.Status}} {{.State.ExitCode}} {{.State.StartedAt}}' "$1")
+  found=$(docker container inspect --format '{{.State.Status}} {{.State.ExitCode}}' "$1")
   case $found in
-    running*) echo "running \${found##* }" ;;
+    running*) echo running ;;
     restarting*) echo looping ;;
-    'exited 0 '*|'exited 137 '*|'exited 143 '*|paused*|'') echo off ;;
+    'exited 0'|'exited 137'|'exited 143'|paused*|'') echo off ;;
     *) echo failed
   esac
 }
@@ -118,12 +121,8 @@ done </dev/null >/dev/null
 echo end`,
 )
 
-/** `looping`: it has crashed, and waits for its next start. `run` changes with each start. */
-export type ServiceRun = {
-  name: string
-  is: 'running' | 'starting' | 'looping' | 'failed' | 'off'
-  run: string | undefined
-}
+/** `looping`: it has crashed, and waits for its next start. */
+type ServiceRun = Owner & { is: 'running' | 'starting' | 'looping' | 'failed' | 'off' }
 
 const toWord = ({ kind, name }: Owner): string => `${kind}:${name}`
 
@@ -134,10 +133,10 @@ export const toOwner = (name: string): Owner => ({
 
 export const readRuns = async (at: InGuest, owners: readonly Owner[]): Promise<ServiceRun[]> => {
   const output = await runScript(at, STATES, owners.map(toWord))
-  const rows = [...output.matchAll(/^(\S+) (running|starting|looping|failed|off) ?(\S*)$/gm)]
+  const rows = [...output.matchAll(/^(\S+) (running|starting|looping|failed|off)$/gm)]
   return owners.map((owner) => {
-    const [, , is = 'failed', run] = rows.find(([, word]) => word === toWord(owner)) ?? []
-    return { name: owner.name, is: is as ServiceRun['is'], run }
+    const [, , is = 'failed'] = rows.find(([, word]) => word === toWord(owner)) ?? []
+    return { ...owner, is: is as ServiceRun['is'] }
   })
 }
 
@@ -163,4 +162,12 @@ export const startServices = async (run: TrialRun, starts: readonly Start[]): Pr
   const due = starts.filter(({ how, name }) => how === 'restart' && !started.includes(name))
   if (due.length > 0) await runScript(run, RESTART, [...new Set(due.map(toWord))])
   return orphans
+}
+
+/** Starts those of the services that have failed. Below a missing mount, a start could write to the wrong disk. */
+export const startFallen = async (run: TrialRun, services: readonly Owner[]): Promise<void> => {
+  const inside = services.length > 0 && (await look(run.site, run.step, run.guest.ref))
+  if (!inside || badMountsIn(inside).length > 0) return
+  const fallen = services.filter((one) => hasFailedIn(inside, one)).reverse()
+  if (fallen.length > 0) await runScript(run, RESTART, fallen.map(toWord))
 }

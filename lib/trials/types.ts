@@ -1,10 +1,12 @@
-/** How a kind of change plugs into the tool `change_revert` and its job. `kinds.ts` lists the kinds. */
+/** A trial is one attempt at a repair: keep, change, judge, and undo if it is broken. `kinds.ts` lists its kinds. */
 
+import type { Application } from '../applications/types.ts'
 import type { Change, FileChange } from '../changes/types.ts'
 import type { Owner } from '../cluster/inside/types.ts'
 import type { Room } from '../job-steps/guard.ts'
 import type { ApprovedGuest, GuestMark } from '../job-steps/guest-mark.ts'
 import type { InSite, JobSite, Step } from '../job-steps/types.ts'
+import type { Cure } from '../judge/cure.ts'
 import type { ProjectData } from '../updates/images/types.ts'
 import type { UpdateServices } from '../updates/services.ts'
 
@@ -37,6 +39,7 @@ export type TrialRequest = InGuest & {
   backup?: string | undefined
   service?: Owner | undefined
   files?: readonly EditedFile[] | undefined
+  restart?: Pick<Application, 'id' | 'name' | 'services'> | undefined
   /** Throws unless the guest can be rolled back. `data` is where its changed containers write. */
   planReturn(data: readonly ProjectData[]): Promise<WayOfReturn>
 }
@@ -56,6 +59,8 @@ export type PlannedPart<Part> = {
   summary: string
   calls: string[]
   starts: Start[]
+  /** These services are uninstalled, so their end is no fault. */
+  removes?: string[]
   warnings?: string[]
   /** What may be lost, without a full stop. It makes the card red. */
   goes?: string | undefined
@@ -74,42 +79,46 @@ export type TrialRun = InGuest & { step: Step; folder: string }
 /** The names of the steps, with which `recall` finds what a kind has stored in them. */
 export const KEEP = 'Keep the present state'
 export const CHANGE = 'Make the change'
+export const START = 'Start the services'
 export const CHECK = 'Check the services'
 export const RETURN = 'Return if it has not helped'
 
 /** Jarvis may die at any point, so each function must bear being called again. */
 export type TrialKind<Part> = {
-  /** Only reads. Returns undefined if the request has nothing of this kind, and refuses by throwing `conflict`. */
-  plan(request: TrialRequest): Promise<PlannedPart<Part> | undefined>
+  /**
+   * Only reads. Returns undefined if the request has nothing of this kind, and refuses by throwing `conflict`.
+   * A kind without this function is planned by a tool of its own.
+   */
+  plan?(request: TrialRequest): Promise<PlannedPart<Part> | undefined>
   /** Changes nothing that a service reads. Returns a sentence that says where the present state is kept. */
-  keep(run: TrialRun, part: Part): Promise<string>
+  keep?(run: TrialRun, part: Part): Promise<string>
   /** An error that cannot pass leads to `undo`. */
-  change(run: TrialRun, part: Part): Promise<void>
-  /** Returns to the kept state, also from half a change. It may return a sentence for the result. */
-  undo(run: TrialRun, part: Part): Promise<string | undefined>
+  change?(run: TrialRun, part: Part): Promise<void>
+  /** Takes back only what `change` has done, also half of it. It may return a sentence for the result. */
+  undo?(run: TrialRun, part: Part): Promise<string | undefined>
+  /** Tells that this part is not undone, although its kind has an undo. */
+  stays?(part: Part): boolean
+  /** Starts what `change` has started itself, once all parts are undone. */
+  startAgain?(run: TrialRun, part: Part): Promise<void>
   /** Runs once the change has helped. It may return a sentence for the result. */
   finish?(run: TrialRun, part: Part): Promise<string | undefined>
 }
 
-/** What must work after the change. */
-export type Expected = {
-  /** `ports` is set for a service without a check. */
-  services: (Owner & { ports?: readonly number[] | undefined })[]
-  checks: string[]
-  /** The checks of other services, which have failed for want of these. */
-  dependants: string[]
-  /** One of the services did not run before the change. */
-  wasDown: boolean
-}
-
 export type TrialInput = InSite & {
   guest: InGuest['guest']
+  title: string
   /** When it was approved (ms). */
   at: number
   /** They are kept and changed in this order, and undone in reverse. */
   parts: { kind: string; part: unknown }[]
   starts: Start[]
-  expected: Expected
+  removes?: string[]
+  /** A guest that stays off has no cure, and is not judged. */
+  expected?: Cure | undefined
+  /** Jarvis cannot look into the guest before the change. */
+  isBlind?: boolean
+  /** The change may start or reboot the guest. */
+  boots?: boolean
   /** An incident tells of the outage already. */
   hasIncident: boolean
 }

@@ -12,7 +12,7 @@ import { repeatable } from '../job-steps/step.ts'
 import type { Step } from '../job-steps/types.ts'
 import { defineJob, type JobKind, type JobStep } from '../jobs/types.ts'
 import { describeHealth, readHealth } from '../judge/health.ts'
-import { DOUBTS, findBroken, kindOfFaults, PROVES_MS } from '../judge/verdict.ts'
+import { awaitVerdict, DOUBTS, kindOfFaults, PROVES_MS } from '../judge/verdict.ts'
 import { requireSameFilesLeftOut } from '../restores/overwrite.ts'
 import { confirmApplication, runUpdater } from './application/run.ts'
 import {
@@ -208,7 +208,7 @@ const stepsOf = (
       throw failedWith(`The update of ${label} has failed. ${DOUBTS.elsewhere}`)
     if (fault) return 'not needed'
     services.probations.change(run, { awaited: health })
-    const verdict = await findBroken(site(), step, ref, health!, {
+    const verdict = await awaitVerdict(site(), step, ref, health!, {
       hasBooted: hasRebooted,
       hasNewDocker:
         input.application ||
@@ -216,11 +216,12 @@ const stepsOf = (
         (!input.images && packages.some(({ name }) => DOCKER.test(name))),
       holdsMs: PROVES_MS,
     })
-    if (!verdict) return `working: ${describeHealth(health!)}`
-    const { text, doubt } = verdict
+    if (verdict.is === 'works') return `working: ${describeHealth(health!)}`
+    const { text } = verdict
     step.log(text)
-    record.set(step, 'isInDoubt', doubt !== undefined)
-    if (doubt) throw failedWith(`After the update of ${label}, ${text}. ${doubt}`)
+    record.set(step, 'isInDoubt', verdict.is === 'unsure')
+    if (verdict.is === 'unsure')
+      throw failedWith(`After the update of ${label}, ${text}. ${verdict.doubt}`)
     record.set(step, 'broken', text)
     return text
   }

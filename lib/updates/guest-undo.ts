@@ -3,7 +3,7 @@ import { AppError } from '../base/errors.ts'
 import { someOf } from '../base/format.ts'
 import { guard } from '../job-steps/guard.ts'
 import type { Step } from '../job-steps/types.ts'
-import { findBroken, PROVES_MS } from '../judge/verdict.ts'
+import { awaitVerdict, PROVES_MS } from '../judge/verdict.ts'
 import {
   type GuestsInput,
   type GuestUpdate,
@@ -64,10 +64,11 @@ export const createUndo = (
     if (failure) return failure
     record.set(step, 'back', true)
     probations.change(run, ON_OLD_IMAGES)
-    const verdict = await findBroken(site(), step, ref, health!, { holdsMs: PROVES_MS })
-    if (verdict?.doubt) throw failedWith(`With its old images, ${verdict.text}. ${verdict.doubt}`)
-    record.set(step, 'has helped', !verdict)
-    return verdict?.text ?? 'its services work again'
+    const verdict = await awaitVerdict(site(), step, ref, health!, { holdsMs: PROVES_MS })
+    if (verdict.is === 'unsure')
+      throw failedWith(`With its old images, ${verdict.text}. ${verdict.doubt}`)
+    record.set(step, 'has helped', verdict.is === 'works')
+    return verdict.text ?? 'its services work again'
   }
 
   const requireOthersCovered = (step: Step): void => {
@@ -91,9 +92,9 @@ export const createUndo = (
       await goBack(site(), step, guest, way!)
     }
     probations.change(run, { isRolledBack: true, isHeld: false, awaited: health })
-    const verdict = await findBroken(site(), step, ref, health!, { hasBooted: !guest.hasJarvis })
-    record.set(step, 'stillBroken', verdict?.text)
-    return verdict?.text ?? 'its services work again'
+    const verdict = await awaitVerdict(site(), step, ref, health!, { hasBooted: !guest.hasJarvis })
+    record.set(step, 'stillBroken', verdict.text)
+    return verdict.text ?? 'its services work again'
   }
 
   return { tryOldImages, rollBack }

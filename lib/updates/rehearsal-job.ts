@@ -21,7 +21,7 @@ import {
   type WindUpContext,
 } from '../jobs/types.ts'
 import { describeHealth, type Health, readHealth } from '../judge/health.ts'
-import { findBroken } from '../judge/verdict.ts'
+import { awaitVerdict } from '../judge/verdict.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { FOR_REHEARSAL } from '../proxmox/storage.ts'
 import { backUp, needsProtection } from '../restores/back-up.ts'
@@ -104,9 +104,10 @@ const stepsOf = (
   const findFault = async (step: Step): Promise<string | undefined> => {
     try {
       const health = kept(step, BEFORE).health!
-      const broken = await findBroken(site(), step, copy(step), health)
-      if (!broken && health.checks.length > 0) await tryOut(site(), step, copy(step), checks())
-      return broken?.text
+      const verdict = await awaitVerdict(site(), step, copy(step), health)
+      if (verdict.is === 'works' && health.checks.length > 0)
+        await tryOut(site(), step, copy(step), checks())
+      return verdict.text
     } catch (thrown) {
       const { code, message } = toAppError(thrown)
       if (code !== 'bad-backup') throw thrown

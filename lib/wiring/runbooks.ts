@@ -13,7 +13,7 @@ import { warnOfNames } from './names.ts'
 import { readAgain } from './read-again.ts'
 import type { Needs } from './services.ts'
 
-type ForRunbooks = Needs<'checks' | 'backupServers' | 'presence' | 'probations'> &
+type ForRunbooks = Needs<'checks' | 'backupServers' | 'presence' | 'probations' | 'clusterJobs'> &
   Needs<'config' | 'clock' | 'log' | 'bus' | 'sites' | 'macOf'> &
   Needs<'incidents' | 'stop' | 'safety' | 'llm' | 'jobs' | 'tools' | 'records'>
 
@@ -43,6 +43,7 @@ export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
     snapshot: (id) => (sites.find(id) ?? sites.home).cluster.snapshot(),
     nodeOf: (id, vmid) => sites.find(id)?.cluster.guest(vmid)?.node,
     isCleaningUp: (id, vmid) => sites.find(id)?.cluster.isCleaningUp(vmid) ?? false,
+    siteOf: services.clusterJobs.siteOf,
     refresh: async (id) => sites.find(id)?.cluster.refresh(),
     readAgain: (incident) => readAgain(services, incident),
     canOperate: (id) => sites.find(id)?.proxmox.tokenId('operate') !== undefined,

@@ -18,7 +18,7 @@ type Need = { path: string; pack: string; wantedBy: RegExp; after?: string }
 /** Test files that boot the Debian system of the lab. */
 const BOOTS = /test\/(lib\/environments\/real|package|apps\/run|docker\/run)/
 
-const RUNS_DOCKER = /test\/(lib\/updates\/images-real|lib\/space\/real|docker\/run)/
+const RUNS_DOCKER = /test\/(lib\/updates\/images-real|lib\/(space|trials)\/real|docker\/run)/
 
 const GROWS_DISKS = /test\/lib\/space\/grow-real/
 

@@ -27,7 +27,7 @@ const SYSTEM_TESTS = [
   /^test\/lib\/(terminals\/cut|checks\/(run|beside-curl)|certificates\/acme|environments\/real)\./,
   /^test\/lib\/updates\/(images|apt|release)-real\./,
   /^test\/scripts\//,
-  /^test\/lib\/(space|diagnosis|outages|changes|wake-on-lan)\/real\./,
+  /^test\/lib\/(space|diagnosis|outages|changes|trials|wake-on-lan)\/real\./,
   /^test\/lib\/space\/grow-real\./,
   /^test\/lib\/tools\/bridges-real\./,
   /^test\/lib\/cluster\/real-agent\./,

@@ -57,11 +57,19 @@ export const inputOf = (job: Job) => job.input as RunbookInput
 /**
  * - `done`: its steps have run, and nothing says that they have not helped.
  * - `persists`: its steps have worked, and the problem is still there.
+ * - `unsure`: its change stays, although the application is not seen to work.
  * - `failed`: one of its steps has failed.
  * - `refused`: it could not run, or may not have, which is no reason for a harsher step.
  * - `declined`: a person has denied or cancelled it, or has not answered its request.
  */
-export type AttemptResult = 'running' | 'done' | 'persists' | 'failed' | 'refused' | 'declined'
+export type AttemptResult =
+  | 'running'
+  | 'done'
+  | 'persists'
+  | 'unsure'
+  | 'failed'
+  | 'refused'
+  | 'declined'
 
 /** `isOfThisOutage`: it was made since the problem last came. `hasRelapsed`: it had ended the problem, and the same incident has returned. */
 export type Attempt = {
@@ -79,7 +87,7 @@ export const doesNotLast = (runbook: string, attempts: readonly Attempt[]): bool
     .length >= MOST_RELAPSES
 
 export const wasInVain = ({ result }: Attempt): boolean =>
-  result === 'persists' || result === 'failed'
+  result === 'persists' || result === 'unsure' || result === 'failed'
 
 /** Whether a script or a model has asked for it. */
 export const isRequested = (job: Job): boolean => inputOf(job).requestedIn !== undefined

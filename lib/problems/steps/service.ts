@@ -63,12 +63,6 @@ export const outcomeOf = (problem: Finding, steps: readonly AnyStep[]): Outcome 
   return left.every(({ cause }) => cause === 'starting') && wasStart ? 'starting' : undefined
 }
 
-/** True if the service has crashed since this time (ms), for a flaw that will not go away by itself. */
-export const hasFailedAgain = (problem: Finding, since: number): boolean => {
-  const [{ flaw, reason, crashedAt = 0 } = {}] = listDiagnoses(problem)
-  return flaw !== undefined && reason === 'failed' && crashedAt > since
-}
-
 const adviseOnFlaw = (problem: Finding): string | undefined => {
   const [{ flaw } = {}] = listDiagnoses(problem)
   return flaw && meaningOfFlaw(flaw).advice

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { AppError } from '../../base/errors.ts'
 import { someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
-import { siteOfKey, splitKey } from '../../base/sites.ts'
+import { refIn, siteOfKey, splitKey } from '../../base/sites.ts'
 import type { Change } from '../../changes/types.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
@@ -50,7 +50,7 @@ const findService = ({ site, guest }: InGuest, name: string): Owner => {
 const planParts = async (request: TrialRequest): Promise<Planned[]> => {
   const parts: Planned[] = []
   for (const [kind, { plan }] of Object.entries(TRIAL_KINDS)) {
-    const planned = await plan(request)
+    const planned = await plan?.(request)
     if (planned) parts.push({ ...planned, kind })
   }
   if (parts.length > 0) return parts
@@ -59,9 +59,9 @@ const planParts = async (request: TrialRequest): Promise<Planned[]> => {
 }
 
 /** Lists the outages that blame one of the changes, or the service. */
-const listOutages = (
+export const listOutages = (
   context: ToolContext,
-  { guest, changes, service }: TrialRequest,
+  { guest, changes, service }: Pick<TrialRequest, 'guest' | 'changes' | 'service'>,
   starts: readonly Start[],
 ): Outage[] =>
   (context.incidents?.active() ?? []).flatMap(({ object, outage }) => {
@@ -84,11 +84,13 @@ const listOutages = (
 const toPlan = (label: string, parts: readonly Planned[], starts: readonly Start[]): Plan => {
   const names = someOf([...new Set(starts.map(({ name }) => name))], 6)
   const losses = parts.flatMap(({ goes }) => goes ?? [])
-  const then = names ? `It then starts and checks ${names}` : 'It then runs the checks'
+  const then = names
+    ? `It then starts ${names} and what has failed with it, checks the whole application`
+    : 'It then runs the checks'
   return {
     title: `${(parts.find(({ goes }) => goes) ?? parts[0]!).title} in ${label}`,
     before: `${label} is running.`,
-    summary: `${parts.map(({ summary }) => summary).join(' ')} ${then}, and returns to the present state if this has not helped.`,
+    summary: `${parts.map(({ summary }) => summary).join(' ')} ${then}, and undoes its change if this has not helped. If Jarvis cannot tell, the change stays.`,
     calls: parts.flatMap(({ calls }) => calls),
     expected: 'The service works again.',
     undo: 'Jarvis keeps the present state, and the job says where',
@@ -100,7 +102,7 @@ const toPlan = (label: string, parts: readonly Planned[], starts: readonly Start
   }
 }
 
-type Arguments = Pick<TrialRequest, 'packages' | 'lock' | 'backup' | 'files'> & {
+type Arguments = Pick<TrialRequest, 'packages' | 'lock' | 'backup' | 'files' | 'restart'> & {
   vmid: number
   changes?: number[] | undefined
   service?: string | undefined
@@ -136,13 +138,25 @@ export const prepareChange = async (
   )
   const parts = planned.map(({ kind, part }) => ({ kind, part }))
   const at = context.clock.now()
-  const input = { guest, at, parts, starts, expected, hasIncident: outages.length > 0 }
+  const change = args.files ? 'Edit of a file' : 'Revert of a change'
+  const title = `${args.restart ? `Restart of ${args.restart.name}` : change} in ${refIn(site.id, label)}`
+  const removes = planned.flatMap((one) => one.removes ?? [])
+  const input = {
+    guest,
+    title,
+    at,
+    parts,
+    starts,
+    removes,
+    expected,
+    hasIncident: outages.length > 0,
+  }
   const shown = JSON.stringify([fingerprintOf(seen), parts, starts])
   return {
     label,
     targets,
     fingerprint: createHash('sha256').update(shown).digest('hex'),
     plan: toPlan(label, planned, starts),
-    ...startsJob(context, 'changeRevert', input, onBehalfOf),
+    ...startsJob(context, args.restart ? 'applicationRestart' : 'changeRevert', input, onBehalfOf),
   }
 }

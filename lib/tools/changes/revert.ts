@@ -6,12 +6,13 @@ import { defineActionTool } from '../define-tool.ts'
 import { vmidInput } from '../guests/target.ts'
 import { unitInput } from '../inside/unit-restart.ts'
 import { prepareChange } from './prepare.ts'
+import { prepareSettings } from './prepare-settings.ts'
 
 export const changeRevert = defineActionTool({
   name: 'change_revert',
   title: 'Revert a change in a guest',
   description:
-    'Reverts recorded changes of files, packages or images in a guest, or sets a stale lock file aside. Undoes that if the service still fails. Needs approval.',
+    "Reverts recorded changes of a guest's files, packages, images or settings, or sets a stale lock file aside. Undoes that if the service still fails. Needs approval.",
   topic: 'guests',
   proof: 'the job runs; it starts and checks the services afterwards',
   rules: {
@@ -62,5 +63,10 @@ export const changeRevert = defineActionTool({
       })
       .refine(({ changes, lock }) => changes?.length || lock, 'expected changes or lock'),
   key: ({ vmid }) => keyOf('guest', vmid),
-  prepare: prepareChange,
+  prepare(context, args, onBehalfOf) {
+    const { vmid, changes: [change, ...more] = [], lock } = args
+    return change && more.length === 0 && !lock && context.changes?.revertOf(vmid, change)
+      ? prepareSettings(context, { vmid, change }, onBehalfOf)
+      : prepareChange(context, args, onBehalfOf)
+  },
 })

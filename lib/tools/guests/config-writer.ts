@@ -1,6 +1,6 @@
 /** Changes the configuration of a guest: with the token of the role manage if it may, else over SSH. */
 import { harmless } from '../../base/sanitize.ts'
-import { privilegeFor } from '../../changes/settings.ts'
+import { paramsOf, privilegeFor } from '../../changes/settings.ts'
 import type { SettingChange } from '../../changes/types.ts'
 import { grantRole } from '../../proxmox/grants.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
@@ -14,6 +14,7 @@ export type Call = { text: string; run(signals: Signals): Promise<Write> }
 
 /** With a digest, Proxmox refuses if the configuration is no longer the one that was read. */
 export type ConfigWriter = {
+  asRoot: boolean
   set(settings: readonly SettingChange[], digest: string | undefined): Call
   resize(disk: string, size: string, digest: string | undefined): Call
 }
@@ -51,18 +52,11 @@ export const configWriter = async (
   )
 }
 
-const paramsOf = (settings: readonly SettingChange[]): Record<string, string> => {
-  const gone = settings.filter(({ after }) => after === undefined).map(({ key }) => key)
-  return Object.fromEntries([
-    ...settings.flatMap(({ key, after }) => (after === undefined ? [] : [[key, after]])),
-    ...(gone.length > 0 ? [['delete', gone.join(',')]] : []),
-  ])
-}
-
 const byToken = ({ proxmox: { guests } }: ToolContext, { ref }: GuestTarget): ConfigWriter => {
   const put = `PUT /nodes/${ref.node}/${ref.kind}/${ref.vmid}`
   const role = 'manage'
   return {
+    asRoot: false,
     set: (settings, digest) => ({
       text: `${put}/config`,
       run: ({ closing: signal }) =>
@@ -86,6 +80,7 @@ const bySsh = (ssh: NonNullable<ToolContext['ssh']>, { ref }: GuestTarget): Conf
     }
   }
   return {
+    asRoot: true,
     set(settings, digest) {
       const options = Object.entries(paramsOf(settings)).flatMap(([k, v]) => [`--${k}`, v])
       return call('set', options, digest)
@@ -114,13 +109,6 @@ export const differenceOf = (settings: readonly SettingChange[]): Listing => ({
     ...(after === undefined ? [] : [`+ ${key}: ${after}`]),
   ]),
 })
-
-/** Proxmox sorts tags and the parts of a value such as `net0`, and may put tags in lower case. */
-const partsOf = (value: string | undefined) => value?.toLowerCase().split(/[,;]/).sort().join(',')
-
-/** The keys that do not have their new value. */
-export const keysNotSet = (settings: readonly SettingChange[], { all }: GuestConfig): string[] =>
-  settings.filter(({ key, after }) => partsOf(all[key]) !== partsOf(after)).map(({ key }) => key)
 
 /** Those of the keys that wait for the next start of the guest. */
 export const keysPending = async (

@@ -3,6 +3,7 @@
 import * as z from 'zod'
 import { bytes, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
+import { keysNotSet } from '../../changes/settings.ts'
 import type { SettingChange } from '../../changes/types.ts'
 import { isWindows } from '../../cluster/guest-inventory.ts'
 import { buildWindowsCommand, LINUX_COMMANDS } from '../../cluster/inside/partition-commands.ts'
@@ -18,7 +19,6 @@ import {
   configOf,
   configWriter,
   differenceOf,
-  keysNotSet,
   keysPending,
   lossBy,
   type Privilege,

@@ -1,9 +1,13 @@
 /** The tool that takes the projects of an image update back to their old images. */
+
 import * as z from 'zod'
 import { age, someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { textIn } from '../../base/sites.ts'
+import type { Owner } from '../../cluster/inside/types.ts'
 import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
+import { planCure } from '../../judge/cure.ts'
 import { whyNot } from '../../proxmox/guest-actions.ts'
 import { whyNotOldImages } from '../../updates/images/old-images.ts'
 import type { Image } from '../../updates/images/types.ts'
@@ -23,6 +27,7 @@ export const guestUpdateRevert = defineActionTool({
   description:
     'Gives the Compose projects of an image update on probation their old images. Their data is kept. Needs approval. Returns a job.',
   topic: 'guests',
+  hidden: true,
   proof: 'the job runs; it ends when the old images run and the checks pass',
   rules: {
     ...LEAVES_GUEST_ALONE,
@@ -68,7 +73,18 @@ export const guestUpdateRevert = defineActionTool({
     const update = { run, packages, args, expected }
     const seen = await seeGuest(site, ref)
     const guest = { label, ref, mark: seen.mark }
-    const job = startsJob(context, 'updateRevert', { guest, update, health }, onBehalfOf)
+    const services = health.containers.map((name): Owner => ({ kind: 'container', name }))
+    const cure = planCure(site, ref, { services, failing: [], wasDown: true })
+    const trial = {
+      guest,
+      title: textIn(site.id, `Revert of ${label} to its old images`),
+      at: context.clock.now(),
+      parts: [{ kind: 'old-images', part: update }],
+      starts: [],
+      expected: { ...cure, checks: health.checks },
+      hasIncident: false,
+    }
+    const job = startsJob(context, 'updateRevert', trial, onBehalfOf)
     const busy = job.whyNot ?? whyNot('shutdown', target.guest)
     const obstacle = busy ? undefined : await whyNotOldImages({ site, ref, label }, update)
     const hasSnapshot = snapshot !== undefined && snapshot in seen.mark.snapshots

@@ -71,6 +71,7 @@ const plan: TrialKind<Part>['plan'] = async (request) => {
 }
 
 export const editsKind: TrialKind<Part> = {
+  ...filesKind,
   plan,
   keep: (run, part) =>
     keepFiles(run, part, async (write) => {
@@ -78,6 +79,4 @@ export const editsKind: TrialKind<Part> = {
       if (!isSameVersion(from, write.from)) throw refuseFor('changed', write.path)
       return Buffer.from(restoreText(after))
     }),
-  change: filesKind.change,
-  undo: filesKind.undo,
 }

@@ -1,15 +1,13 @@
-/** Former packages and images are an update in reverse, with its snapshot, detached run and rollback. */
+/** Former packages and images are an update in reverse, with its snapshot and its detached run. */
 import { hours } from '../../base/clock.ts'
-import { AppError } from '../../base/errors.ts'
+import { AppError, toAppError } from '../../base/errors.ts'
 import { someOf } from '../../base/format.ts'
 import { guard } from '../../job-steps/guard.ts'
 import { defineRecord } from '../../job-steps/record.ts'
-import { type Health, readHealth } from '../../judge/health.ts'
-import { findBroken } from '../../judge/verdict.ts'
 import { requireSameFilesLeftOut } from '../../restores/overwrite.ts'
 import { follow, newRunName, type Run, UNCHANGED } from '../../updates/detached.ts'
 import { addHolds, dropHolds } from '../../updates/former/holds.ts'
-import { toAptArguments } from '../../updates/former/packages.ts'
+import { planUndo, toAptArguments } from '../../updates/former/packages.ts'
 import { RUN as COMPOSE } from '../../updates/images/scripts.ts'
 import type { InGuest } from '../../updates/looks.ts'
 import { USUAL_HOURS } from '../../updates/probation/store.ts'
@@ -17,7 +15,6 @@ import { RUN as APT } from '../../updates/scripts.ts'
 import {
   claimOf,
   deleteSnapshots,
-  goBack,
   nameOfWay,
   snapshotOf,
   takeBackup,
@@ -26,14 +23,15 @@ import {
 } from '../../updates/way-back.ts'
 import { refuse } from '../run.ts'
 import { CHANGE, KEEP, type TrialKind, type TrialRun } from '../types.ts'
-import { planVersions, type Versions } from './plan.ts'
+import { askIn, planVersions, type Versions } from './plan.ts'
 
-/** `name` is part of the names of the snapshot and of the detached runs. `health` is what still worked. */
-type Kept = { name: string; way: WayBack; health: Health }
+/** `name` is part of the names of the snapshot and of the detached runs. */
+type Kept = { name: string; way: WayBack }
 
 const record = defineRecord<{
   'name of the run': string
-  'health before': Health
+  'is proven': boolean
+  'newer packages': string[]
   'kept guest': Kept
   'may have changed': boolean
 }>()
@@ -41,30 +39,14 @@ const record = defineRecord<{
 const locate = ({ site, guest }: TrialRun): InGuest => ({ site: site.id, vmid: guest.ref.vmid })
 const recallKept = ({ step }: TrialRun): Kept => record.of(step, KEEP)['kept guest']!
 
-/** A service that keeps crashing can look well for a moment, so those that are repaired do not count. */
-const readOthers = async (
-  { site, step, guest }: TrialRun,
-  repaired: readonly string[],
-): Promise<Health> => {
-  const health = await readHealth(site, step, guest.ref)
-  const isOther = (name = ''): boolean => !repaired.includes(name)
-  return {
-    ...health,
-    units: health.units.filter(isOther),
-    containers: health.containers.filter(isOther),
-    inspected: (health.inspected ?? []).filter(({ name }) => isOther(name)),
-    ports: health.ports.filter((port) => isOther(health.owners?.[port]?.name)),
-  }
-}
-
 const saveGuest = async (
   run: TrialRun,
-  { apt, saveTo, room, leftOut, repaired }: Versions,
+  { apt, saveTo, room, leftOut }: Versions,
 ): Promise<Kept> => {
   const { services, site, step, guest } = run
   const { ref, mark } = guest
   const name = await record.once(step, 'name of the run', async () => newRunName())
-  const health = await record.once(step, 'health before', async () => {
+  await record.once(step, 'is proven', async () => {
     const fetched =
       apt && (await follow(site, step, ref, { script: APT, name, args: ['fetch', ...apt.words] }))
     if (fetched && fetched.code !== 0)
@@ -72,12 +54,12 @@ const saveGuest = async (
     const notSince = { mark, events: ['stopped'] } as const
     await guard(site, step, { guest, notSince, wayBack: { backups: [] }, room })
     if (saveTo) await requireSameFilesLeftOut(site, ref, saveTo, leftOut)
-    return readOthers(run, repaired)
+    return true
   })
   const way = await (saveTo
     ? takeBackup(services, site, step, ref, { storage: saveTo, protectMs: hours(USUAL_HOURS) })
     : takeSnapshot(site, step, ref, snapshotOf(name)))
-  return { name, way, health }
+  return { name, way }
 }
 
 /** The page Updates lists the snapshot with its buttons. The probation is over at once, because no outage is cured by that state. */
@@ -125,21 +107,47 @@ const change = async (run: TrialRun, { apt, compose, held, room }: Versions): Pr
   }
 }
 
-/** Installing the newer version again would leave whatever the older one has done to the data. */
-const undo = async (run: TrialRun): Promise<string> => {
-  const { services, site, step, guest } = run
-  const { name, way, health } = recallKept(run)
-  const hasChanged = record.of(step, CHANGE)['may have changed']
-  if (hasChanged) await goBack(site, step, guest, way)
-  dropHolds(services.looks, locate(run), ({ job }) => job === step.job)
+const installNewer = async ({ site, step, guest }: TrialRun, run: Run): Promise<void> => {
+  const { code, cause } = await follow(site, step, guest.ref, run)
   site.forgetUpdates(guest.ref.vmid)
-  const broken =
-    hasChanged && (await findBroken(site, step, guest.ref, health, { hasBooted: true }))
-  if (broken)
-    throw new AppError('failed', `It has not helped, and since the rollback ${broken.text}.`)
-  const staying = await deleteSnapshots(site, step, guest.ref, [snapshotOf(name)])
-  if (staying.length === 0) services.probations.remove(name)
-  return (hasChanged ? [`${guest.label} was rolled back for that.`, ...staying] : staying).join(' ')
+  if (code !== 0) throw failUndo(cause)
+}
+
+const failUndo = (why: string): AppError =>
+  new AppError('failed', `It has not helped, and the newer version could not be put back. ${why}`)
+
+const hasChanged = ({ step }: TrialRun): boolean =>
+  record.of(step, CHANGE)['may have changed'] === true
+
+/** A rollback would lose what the neighbours have written. The snapshot stays, because the older program may have changed the data. */
+const undo = async (run: TrialRun, { apt }: Versions): Promise<string> => {
+  const { services, site, step, guest } = run
+  const { name, way } = recallKept(run)
+  if (!hasChanged(run)) {
+    const staying = await deleteSnapshots(site, step, guest.ref, [snapshotOf(name)])
+    if (staying.length === 0) services.probations.remove(name)
+    return staying.join(' ')
+  }
+  if (apt) {
+    const args = await record.once(step, 'newer packages', () =>
+      planUndo(askIn(run), apt, `${name}-apt`).catch((thrown) => {
+        const { kind, message } = toAppError(thrown)
+        throw kind === 'conflict' ? failUndo(message) : thrown
+      }),
+    )
+    await installNewer(run, { script: APT, name: `${name}-apt-undo`, args })
+  }
+  return `The data from before the attempt is in ${nameOfWay(way)}.`
+}
+
+/** Compose takes the newer image only once its file names that image again. */
+const startAgain = async (run: TrialRun, { compose, composeUndo }: Versions): Promise<void> => {
+  if (compose && hasChanged(run)) {
+    if (!composeUndo) throw failUndo('An earlier version of Jarvis began this job.')
+    const name = `${recallKept(run).name}-compose-undo`
+    await installNewer(run, { script: COMPOSE, name, args: composeUndo })
+  }
+  dropHolds(run.services.looks, locate(run), ({ job }) => job === run.step.job)
 }
 
 export const versionsKind: TrialKind<Versions> = {
@@ -147,6 +155,7 @@ export const versionsKind: TrialKind<Versions> = {
   keep,
   change,
   undo,
+  startAgain,
   finish: async (_, { held }) =>
     held.length > 0 ? 'The version that failed is held; see the page Updates.' : undefined,
 }

@@ -7,20 +7,24 @@ import type { HeldVersion } from '../../updates/former/holds.ts'
 import { type FormerImages, planFormerImages } from '../../updates/former/images.ts'
 import { type Ask, type FormerPackages, planFormerPackages } from '../../updates/former/packages.ts'
 import { describePackage, type Package } from '../../updates/packages.ts'
-import type { PlannedPart, Start, TrialRequest, WayOfReturn } from '../types.ts'
+import type { Place, PlannedPart, Start, TrialRequest, WayOfReturn } from '../types.ts'
 
 /** `compose` has the arguments of that run. `updates` names packages and containers with their versions. */
 export type Versions = Omit<WayOfReturn, 'losses'> & {
   apt: FormerPackages | undefined
   compose: string[] | undefined
+  composeUndo: string[] | undefined
   updates: Package[]
   held: HeldVersion[]
-  /** The units and containers that are meant to work again. */
-  repaired: string[]
 }
 
 const MIGRATED =
   'Data that the newer version has migrated does not go back, and the older version may not be able to read it'
+
+export const askIn =
+  ({ site, guest }: Place): Ask =>
+  async (script, args) =>
+    (await runOn(site.ssh, guest.ref, { script, args })).stdout
 
 const planPackages = async ({
   site,
@@ -29,9 +33,7 @@ const planPackages = async ({
   packages,
 }: TrialRequest): Promise<FormerPackages | undefined> => {
   const items = changes.flatMap((one) => (one.kind === 'packages' ? one.items : []))
-  const ask: Ask = async (script, args) =>
-    (await runOn(site.ssh, guest.ref, { script, args })).stdout
-  return items.length > 0 ? planFormerPackages(ask, items, packages) : undefined
+  return items.length > 0 ? planFormerPackages(askIn({ site, guest }), items, packages) : undefined
 }
 
 const planImages = async ({
@@ -102,15 +104,18 @@ export const planVersions = async (
     ...listUnits(request, packages),
     ...containers.map((name): Start => ({ kind: 'container', name, how: 'none' })),
   ]
-  const repaired = [...starts, request.service].flatMap((one) => one?.name ?? [])
+  const removes = (request.site.changes.surveyOf(machineKey(request.guest.ref))?.services ?? [])
+    .filter((one) => packages.some(({ name, to }) => !to && one.packages.includes(name)))
+    .map(({ name }) => name)
   const keeps = way.saveTo ? `a backup to ${way.saveTo}` : 'a snapshot'
   const holds = held.length > 0 ? ', and keeps the version that fails out of later updates' : ''
   return {
-    part: { ...way, apt, compose: images?.args, updates, held, repaired },
+    part: { ...way, apt, compose: images?.args, composeUndo: images?.undoArgs, updates, held },
     title: harmless(nameAction(updates)),
     summary: `Jarvis takes ${keeps} before the revert${holds}.`,
     calls: [`take ${keeps}`, ...updates.map(describePackage)],
     starts,
+    removes,
     warnings: listWarnings(apt, images),
     goes: (held.length > 0 ? [MIGRATED, ...losses] : losses).join('. '),
   }

@@ -1,6 +1,6 @@
 /** The shell scripts that find, install and hold former packages. */
 import { guestScript } from '../../cluster/machine.ts'
-import { UNCHANGED } from '../detached.ts'
+import { FOLDER, UNCHANGED } from '../detached.ts'
 
 /**
  * Takes `NAME=FORMER`. Prints what is installed, and the word under which apt gets the former version. The cache
@@ -58,8 +58,9 @@ release() { for pin; do rm -f "$(pin_file "$pin")" || return; done; }`
 export const RELEASE = guestScript('former-release', `${PINS}\nrelease "$@"`)
 
 /**
- * Two more verbs for the run of apt. `back` takes the checksum of the plan, then three lists: the versions to hold,
+ * Three more verbs for the run of apt. `back` takes the checksum of the plan, then three lists: the versions to hold,
  * the packages that were removed, and the configuration to put back. The words for apt follow.
+ * `undo` takes the name of that run, the versions that it holds, the checksum of its own plan, and its words.
  */
 export const APT_BACK = `${PLAN_BACK}
 ${PINS}
@@ -68,8 +69,18 @@ apt_back() {
   sum=$1 held=$2 removed=$3 replaced=$4 keeps_cache=1; shift 4
   [ "$(plan_back "$@" | sum_plan)" = "$sum" ] ||
     { echo 'E: apt now plans other changes than those that were approved.'; return ${UNCHANGED}; }
+  for old in $replaced; do
+    file=\${old%.*}; [ -f "$file" ] || continue
+    (umask 077; mkdir -p "$dir/found\${file%/*}") && cp -p "$file" "$dir/found$file" || return ${UNCHANGED}
+  done
   hold $held || { release $held; echo 'E: /etc/apt/preferences.d cannot be written.'; return ${UNCHANGED}; }
   apt_install $backwards "$@" || { code=$?; [ $code != ${UNCHANGED} ] || release $held; return $code; }
   [ -z "$removed" ] || apt-mark manual $removed
   for old in $replaced; do cp -pv --remove-destination "$old" "\${old%.*}" || return 1; done
+}
+apt_undo() {
+  found=${FOLDER}/$1/found pinned=$2 sum=$3; shift 3
+  apt_back "$sum" '' '' '' "$@" && release $pinned || return
+  find "$found" -type f -printf '/%P\\n' 2>/dev/null |
+    while read -r file; do cp -pv --remove-destination "$found$file" "$file" || exit; done
 }`

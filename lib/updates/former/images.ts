@@ -20,6 +20,8 @@ import { refuse } from './refusal.ts'
 export type FormerImages = {
   changes: ImageChange[]
   args: string[]
+  /** These arguments bring the present images back. */
+  undoArgs: string[]
   containers: string[]
   data: ProjectData[]
   held: HeldVersion[]
@@ -154,9 +156,13 @@ export const planFormerImages = async (
   const lines = changes.map(
     ({ from, formerTag }, i) => `${chosen[i]!.id} ${chosen[i]!.service} ${from} ${formerTag}`,
   )
+  const undoLines = changes.map(
+    ({ name, to, tag }, i) => `${name} ${chosen[i]!.service} ${to} ${tag}`,
+  )
   return {
     changes,
     args: ['former', lines.join('\n'), project.words, scaled.join(' ')],
+    undoArgs: ['former', undoLines.join('\n'), project.words, scaled.join(' ')],
     containers: recreated.map(({ name }) => name).sort(),
     data: listData(inventory, recreated),
     held: changes.map(({ tag, to, after = to }, i) => ({

@@ -89,6 +89,20 @@ const resolve = async (ask: Ask, candidates: readonly Candidate[], first: readon
   }
 }
 
+const findVersions = async (ask: Ask, items: readonly PackageChange[]): Promise<string> => {
+  const output = await ask(
+    FIND_FORMER,
+    items.map(({ name, before = '' }) => `${name}=${before}`),
+  )
+  if (output === 'no-apt\n')
+    throw refuse(
+      'unsupported',
+      'Jarvis reverts packages only with apt, which this guest does not have. A snapshot or backup from before the update has the former version.',
+    )
+  if (!output.endsWith('end\n')) throw refuse('state', 'The guest has not listed its packages.')
+  return output
+}
+
 /** `items` come with the oldest first, and `only` limits them by name. Returns undefined if all are back, and refuses with `conflict`. */
 export const planFormerPackages = async (
   ask: Ask,
@@ -98,16 +112,7 @@ export const planFormerPackages = async (
   const firsts = items.filter((item) => item === items.find(({ name }) => name === item.name))
   const unknown = only?.find((name) => !firsts.some((one) => one.name === name))
   if (unknown) throw refuse('state', `These changes did not touch the package ${unknown}.`)
-  const output = await ask(
-    FIND_FORMER,
-    firsts.map(({ name, before = '' }) => `${name}=${before}`),
-  )
-  if (output === 'no-apt\n')
-    throw refuse(
-      'unsupported',
-      'Jarvis reverts packages only with apt, which this guest does not have. A snapshot or backup from before the update has the former version.',
-    )
-  if (!output.endsWith('end\n')) throw refuse('state', 'The guest has not listed its packages.')
+  const output = await findVersions(ask, firsts)
   const candidates = listCandidates(firsts, output)
   const chosen = choose(candidates, only)
   if (chosen.length === 0) return undefined
@@ -137,4 +142,18 @@ export const toAptArguments = ({
 }: FormerPackages): string[] => {
   const removed = packages.filter(({ from }) => !from).map(({ name }) => name)
   return ['back', sum, toPins(held).join(' '), removed.join(' '), replaced.join(' '), ...words]
+}
+
+/** Returns the arguments that undo the run with this name. A package that has got yet another version since then stays. */
+export const planUndo = async (
+  ask: Ask,
+  { packages, held }: FormerPackages,
+  run: string,
+): Promise<string[]> => {
+  const items = packages.map(({ name, from }) => ({ name, before: from }))
+  const candidates = listCandidates(items, await findVersions(ask, items)).filter(
+    ({ name, from }) => packages.some((one) => one.name === name && one.to === from),
+  )
+  const { words, sum } = await resolve(ask, candidates, candidates)
+  return ['undo', run, toPins(held).join(' '), sum, ...words]
 }

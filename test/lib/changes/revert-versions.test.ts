@@ -66,27 +66,30 @@ test('the former version comes back through kills, and is held until its release
   assert.equal(t.read(), { ...AS_FOUND, version: '1.0' })
 })
 
-test('a version that does not help is rolled back once through kills, and nothing stays', async () => {
+test('a version that does not help gives way to the newer one through kills, without a rollback', async () => {
   const t = await open('tool')
   const { left, text } = await runWithKills(t)
   assert.ok(left.isAsBefore, text)
   assert.equal([t.read(), t.statusOf()], [AS_FOUND, 'running'])
   assert.equal(
     t.tasksOn().filter((type) => /snapshot|rollback/.test(type)),
-    ['vzsnapshot', 'vzrollback', 'vzdelsnapshot'],
+    ['vzsnapshot'],
   )
 })
 
-test('a guest without snapshots returns to its backup', async () => {
+test('a guest without snapshots is not restored either', async () => {
   const t = await open('tool')
   t.world.guest(302).own.mp0 = '/srv/pages,mp=/pages'
   const { left, text } = await t.ended(await t.runUntil('Keep', 'change_revert', t.args))
-  assert.ok(left.isAsBefore && t.tasksOn().includes('vzrestore'), text)
+  assert.ok(
+    left.isAsBefore && t.tasksOn().includes('vzdump') && !t.tasksOn().includes('vzrestore'),
+    text,
+  )
   assert.equal([t.read(), t.statusOf()], [AS_FOUND, 'running'])
 })
 
-test('after an absence the rollback waits for the owner, who finds the snapshot and the hold', async () => {
-  for (const ms of [minutes(20), days(2)]) {
+test('after an absence the undo waits for the owner, who finds the snapshot and the hold', async () => {
+  for (const ms of [minutes(90), days(2)]) {
     const t = await open('tool')
     const id = await t.killAt('Return', 'change_revert', t.args)
     await t.away(ms)

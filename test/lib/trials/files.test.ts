@@ -23,7 +23,7 @@ echo blue >conf.d/theme.conf; ln -s conf.d/theme.conf enabled
 touch data/base/1/'a table' data/certs/ca; ln -s /nowhere data/base/link
 chown -hR 7:8 data; chmod -R go= data; chown -R 0:0 data/certs`
 
-const recordFiles = ({ sh, copies }) => {
+const recordFiles = ({ sh, copies, image }) => {
   const files = {}
   for (const path of sh('find "$PWD" -maxdepth 2').split('\n')) {
     const stat = lstatSync(path)
@@ -36,7 +36,7 @@ const recordFiles = ({ sh, copies }) => {
     Object.assign(files[path], { type: stat.isFile() ? 'file' : 'link', id, stamp: id })
   }
   const roots = [{ path: sh('pwd') }]
-  return { at: Date.now(), files, services: [{ name: 'shop.service', roots, versions: {} }] }
+  return { at: Date.now(), files, services: [{ name: 'shop.service', roots, versions: {}, image }] }
 }
 
 test.before.each((t) => {
@@ -271,6 +271,15 @@ test('an edit refuses what is no small text file, what guards logins, and a file
   const edit = await t.edit('conf.d/theme.conf', 'blue', 'red')
   t.sh('echo wide >>conf.d/theme.conf')
   assert.is(await ruleOf(edit.keep()), 'changed')
+})
+
+test('an edit does not give a database an older major version', async (t) => {
+  t.image = { tag: 'postgres:17' }
+  t.record("echo 'image: postgres:17' >compose.yaml")
+  t.image = undefined
+  const edits = [{ passage: '17', replacement: '16' }]
+  const files = [{ path: `${t.sh('pwd')}/compose.yaml`, exists: true, edits }]
+  assert.is(await t.plan('edits', { files }).catch((error) => error.details.rule), 'database')
 })
 
 test.run()

@@ -7,7 +7,12 @@ import { nodeMachine, runOn } from '../../../lib/cluster/machine.ts'
 import { follow, newRunName, UNCHANGED } from '../../../lib/updates/detached.ts'
 import { RELEASE } from '../../../lib/updates/former/apt-scripts.ts'
 import { isSuperseded } from '../../../lib/updates/former/holds.ts'
-import { planFormerPackages, toAptArguments, toPins } from '../../../lib/updates/former/packages.ts'
+import {
+  planFormerPackages,
+  planUndo,
+  toAptArguments,
+  toPins,
+} from '../../../lib/updates/former/packages.ts'
 import { parsePlan, pinsOf } from '../../../lib/updates/packages.ts'
 import { RUN } from '../../../lib/updates/scripts.ts'
 import { openAptRoot } from '../../support/apt-root.ts'
@@ -23,10 +28,11 @@ const ask = async (script, args) =>
   (await runOn(apt.site.ssh, nodeMachine('pve'), { script, args })).stdout
 const plan = (items, only?) => planFormerPackages(ask, items, only)
 const findRefusal = (items) => plan(items).catch((error) => error.details.rule)
-const goBack = async (planned) => {
-  const run = { script: RUN, name: newRunName(), args: toAptArguments(planned) }
+const runApt = async (args, name = newRunName()) => {
+  const run = { script: RUN, name, args }
   return (await follow(apt.site, apt.newStep(), nodeMachine('pve'), run)).code
 }
+const goBack = (planned) => runApt(toAptArguments(planned))
 const publish = (suite, debs) => {
   apt.publish(suite, debs)
   apt.sh('apt-get update')
@@ -50,6 +56,20 @@ real(
     assert.equal(listUpgrades(), ['app=3', 'lib++=2'])
   },
 )
+
+real('an undo brings back the newer version and its configuration, and releases it', async () => {
+  apt.install([['app 2'], ['added 1']])
+  publish('stable', [['app 1', 'Conflicts: added'], ['app 2'], ['added 1']])
+  apt.write('app.conf', 'newer')
+  apt.write('app.conf.dpkg-old', 'older')
+  const planned = await plan([upgraded('app'), { name: 'added', after: '1' }])
+  planned.replaced = [`${apt.root}/app.conf.dpkg-old`]
+  const read = () => apt.sh('echo $(dpkg-query -W; cat app.conf)').stdout.trim()
+  assert.is(await runApt(toAptArguments(planned), 'back'), 0)
+  assert.is(read(), 'app 1 older')
+  assert.is(await runApt(await planUndo(ask, planned, 'back')), 0)
+  assert.equal([read(), apt.sh('ls etc/apt/preferences.d').stdout], ['added 1 app 2 newer', ''])
+})
 
 real('a version that is gone is refused, unless the cache has it', async () => {
   apt.install([['app 1:1']])

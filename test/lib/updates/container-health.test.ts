@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { minutes } from '../../../lib/base/clock.ts'
 import { readHealth } from '../../../lib/judge/health.ts'
-import { findBroken } from '../../../lib/judge/verdict.ts'
+import { awaitVerdict } from '../../../lib/judge/verdict.ts'
 import { fakeClock } from '../../support/clock.ts'
 
 /** `check`: start period and interval in ns, and retries. */
@@ -50,7 +50,7 @@ const judge = async (
   const health = await readHealth(site, step, ref)
   if (isEarlierRelease) delete health.inspected
   stateAt = after
-  const found = findBroken(site, step, ref, health, { holdsMs })
+  const found = awaitVerdict(site, step, ref, health, { holdsMs })
   await clock.advance(minutes(31))
   const { text = 'works', doubt } = (await found) ?? {}
   return doubt ? `${text}. ${doubt}` : text

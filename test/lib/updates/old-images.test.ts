@@ -63,7 +63,7 @@ test('a late failure offers the old images first, and the rollback beside them',
   assert.match(goes, /does not undo what the new version has migrated.*snapshot .* stays/)
 
   const job = await t.run(...REVERT)
-  assert.match(job.steps.at(-1).text, 'runs its old images again, and its checks pass')
+  assert.match(job.steps.at(-1).text, /works\. .* runs its old images again/)
   assert.equal([t.running(), t.hasRolledBack()], [digestOf(IMAGE), false])
   await t.away(hours(25))
   await t.until(() => t.probation().isRolledBack)
@@ -76,7 +76,7 @@ test('if they do not help, the job says so and the rollback is still offered', a
   t.failLate()
   t.data().isDataDamaged = true
   const job = await t.run(...REVERT)
-  assert.match(job.text, 'runs its old images again, but')
+  assert.match(job.text, /It has not helped.*is still in place/)
   const offers = () => JSON.stringify(t.problem('check.down')?.step ?? '')
   await t.until(() => offers().includes('Roll back the update'))
   assert.not.match(offers(), 'old images')
@@ -89,7 +89,7 @@ test('going back survives a restart of Jarvis, but does not begin days later', a
   ]) {
     const t = await openWith()
     await t.run(...UPDATE)
-    const id = await t.killAt('Go back', ...REVERT)
+    const id = await t.killAt('Make', ...REVERT)
     await t.away(awayMs)
     assert.is((await t.ended(id)).state, state)
     assert.is(t.running(), state === 'done' ? digestOf(IMAGE) : t.digest)

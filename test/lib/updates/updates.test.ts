@@ -9,7 +9,7 @@ import { buildAgentCall } from '../../../lib/cluster/inside/agent.ts'
 import { SILENT } from '../../../lib/cluster/inside/agent-scripts.ts'
 import { LOOK } from '../../../lib/cluster/inside/script.ts'
 import { readHealth } from '../../../lib/judge/health.ts'
-import { findBroken } from '../../../lib/judge/verdict.ts'
+import { awaitVerdict } from '../../../lib/judge/verdict.ts'
 import { parsePlan, pinsOf, whyNoUpdate } from '../../../lib/updates/packages.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { approveCall, runJob } from '../../support/run-job.ts'
@@ -302,9 +302,11 @@ updates('a VM that has just been started gets longer to work again', async (t) =
     ssh: { exec: async () => (clock.now() < upAt ? silent : answer) },
     proxmox: { guests: { status: async () => ({ status: 'running' }) } },
   }
-  const found = findBroken(booting, step, ref, health, { hasBooted: true }).catch((error) => error)
+  const found = awaitVerdict(booting, step, ref, health, { hasBooted: true }).catch(
+    (error) => error,
+  )
   await clock.advance(minutes(5))
-  assert.is(await found, undefined)
+  assert.equal(await found, { is: 'works' })
 })
 
 updates('the chat takes an update as an order', async (t) => {

@@ -58,7 +58,7 @@ test('a service that a script stops after a good update causes no rollback', asy
   const t = await open({ probes: 'all' })
   for (const [version, stopMinutes, says] of [
     ['2', 4, '302 wiki is updated'],
-    ['3', 15, 'somebody may have stopped it on purpose'],
+    ['3', 15, 'Somebody may have stopped it on purpose'],
   ]) {
     const id = await t.install(version)
     await t.scene.pass(seconds(10))

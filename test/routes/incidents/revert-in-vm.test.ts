@@ -1,4 +1,5 @@
 /** The revert of a Docker container's file in a VM, through the whole server. */
+
 import * as assert from 'uvu/assert'
 import { FILE_PASSWORD } from '../../../lab/world/files.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
@@ -6,6 +7,7 @@ import { person } from '../../support/actions.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { connectTo, use } from '../../support/mcp.ts'
 import { approveIn } from '../../support/people-on-stage.ts'
+import { runJob } from '../../support/run-job.ts'
 import { stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('reverting a file in a VM', { hasFiles: true })
@@ -57,6 +59,18 @@ test('an MCP client lists the edit behind a Docker loop, and its revert waits fo
   await approve(asked.structuredContent.approval.id)
   await until(() => !step(), minutes(15))
   assert.not.ok(docker.isCrashing(docker.find(PROMETHEUS)))
+})
+
+test('a container without a check does not work while Docker calls it unhealthy', async () => {
+  const { stage, step, until } = await openMetrics()
+  const kuma = stage.world.docker.find('uptime-kuma')
+  stage.scenarios.on('docker-loop', kuma.name)
+  await until(() => step()?.button?.runbook === 'take-back-change', minutes(15))
+  kuma.onStart = () => Object.assign(kuma, { health: 'unhealthy' })
+  const changes = [stage.sites.home.changes.of('guest/103').find(({ kind }) => kind === 'files').id]
+  const { code, text } = await runJob(stage, 'change_revert', { vmid: 103, changes })
+  assert.equal([code, stage.world.docker.isCrashing(kuma)], ['unsure', false], text)
+  assert.match(text, 'is unhealthy')
 })
 
 test('without a stored copy, the file of a VM comes from a booted copy of its tested backup', async () => {
