@@ -16,6 +16,7 @@ import type { Events } from '../events/types.ts'
 import { diagnosisOf } from '../outages/evidence/collect.ts'
 import type { Diagnosis } from '../outages/record.ts'
 import { listUpdates } from '../outages/record.ts'
+import { isSeenBroken } from '../outages/suspects/updates.ts'
 import { failedServiceOf } from '../problems/failed-service.ts'
 import { type Disk, disksIn } from '../problems/full-disks.ts'
 import { findStoryEnd } from '../problems/node-restart.ts'
@@ -77,7 +78,7 @@ export type Incidents = {
   diagnose(site: SiteId, check: string): Diagnosis | undefined
   /** The disk that an incident reports as full; undefined without a current reading. */
   diskOf(incident: Incident): Disk | undefined
-  /** The updates that may have caused a problem, also one that is muted, dismissed or not yet reported. */
+  /** The suspected updates of all that is seen to be broken, also if it is muted, dismissed or not yet reported. */
   blamedUpdates(): (RecentUpdate & { failsSince: number })[]
   /** Looks again now, for example after an action. */
   check(): void
@@ -99,7 +100,7 @@ export type Incidents = {
   /** Adds a part of Jarvis that is created later to those whose failures are problems. */
   watchOwn(failures: IncidentsOptions['own']): void
   /** Jobs are created later, too. */
-  watchJobs(failed: () => readonly FailedJob[]): void
+  watchJobs(failed: () => readonly FailedJob[], isOwnRepair?: Scene['isOwnRepair']): void
   /** So is safety. The keys of protected objects decide the order of problems. */
   watchProtection(keys: () => readonly string[]): void
   /** Names what ends the incidents of an object, where no action on it tells. */
@@ -161,6 +162,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const { active, reload } = recorder
   const ownParts = [options.own]
   let hasOwnRunbook = (_: Problem): boolean => false
+  let isOwnRepair: Scene['isOwnRepair']
   let failedJobs = (): readonly FailedJob[] => []
   /** Undefined for an object of a site that was removed. */
   const watchOf = (object: string): Watch | undefined =>
@@ -196,6 +198,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       store.ended({ object: keyIn(watch.id, object), endedSince }).some((one) => one.kind === kind),
     isMuted: ({ kind, object }: Problem) => isOnHold({ kind, object: keyIn(watch.id, object) }),
     hasOwnRunbook: (problem: Problem) => hasOwnRunbook(problemIn(watch.id, problem, false)),
+    isOwnRepair: (machine, change) => isOwnRepair?.(keyIn(watch.id, machine), change) === true,
     timeZone: options.timeZone,
     own: watch === watches[0] ? ownFailures() : [],
     ...readingsOf(watch),
@@ -400,7 +403,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     blamedUpdates: () =>
       watches.flatMap(({ tracked }) =>
         [...tracked.values()].flatMap(({ problem: { outage }, phase, since }) =>
-          phase === 'clearing'
+          phase === 'clearing' || !isSeenBroken(outage)
             ? []
             : listUpdates(outage?.suspects).map((one) => ({ ...one, failsSince: since })),
         ),
@@ -463,7 +466,8 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     isOnHold,
     storyEndOf,
     watchOwn: (failures) => void ownParts.push(failures),
-    watchJobs(failed) {
+    watchJobs(failed, isRepair) {
+      isOwnRepair = isRepair
       failedJobs = failed
     },
     watchProtection(keys) {

@@ -12,7 +12,7 @@ import {
 import { formerEvidence, formerWords } from '../compat/former-words.ts'
 import type { Db } from '../db/db.ts'
 import type { Outage } from '../outages/record.ts'
-import { findFault, isNewFault } from '../outages/same-fault.ts'
+import { findFault, followsNewChange, isNewFault } from '../outages/same-fault.ts'
 import { detailOf, type Problem } from '../problems/problems.ts'
 import { kindInfo, type ProblemKind } from '../problems/registry.ts'
 import type { Evidence, ProblemSeverity } from '../problems/types.ts'
@@ -219,7 +219,10 @@ export const createIncidentStore = (db: Db) => {
           [problem.id, recent],
         )
         .map(incidentOf)
-        .find((one) => !isNewFault(findFault(one), findFault(problem)))
+        .find(
+          (one) =>
+            !isNewFault(findFault(one), findFault(problem)) && !followsNewChange(one, problem),
+        )
       const id = last ? reopen(db, last.id, problem, since) : insert(db, problem, since, now)
       log(id, {
         at: now,

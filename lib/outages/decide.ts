@@ -220,16 +220,18 @@ const hasRestartFailed = ({ hasRepairFailed, isGuestLooping, outage }: Facts): b
   hasRepairFailed || isGuestLooping || outage?.diagnoses[0]?.reason === 'crash-loop'
 
 const decideRevert = (suspect: Suspect, facts: Facts): Decision => {
-  const { outage, hasRepairFailed, wasRepairRefused } = facts
+  const { outage, wasRepairRefused } = facts
   const { flaw, cause, reason } = outage?.diagnoses[0] ?? {}
   const offer = click('owners-choice')
   // The change of a node goes back by a reboot of that node.
   if (isKeyOf('node', suspect.machine))
     return !outage || isBrokenInside(outage) || reason === 'vm-frozen' ? offer : NEVER
+  if (suspect.settings && flaw?.kind === 'damaged-data') return OTHER_CAUSE
   if (isStrong(suspect)) return offer
+  if (suspect.update && cause === 'starting') return NEVER
   if (suspect.update) return hasRestartFailed(facts) ? offer : RESTART_FIRST
   if (flaw) return suspect.settings || flaw.kind === 'damaged-data' ? OTHER_CAUSE : offer
-  if (suspect.settings) return hasRepairFailed ? offer : RESTART_FIRST
+  if (suspect.settings) return hasRestartFailed(facts) ? offer : RESTART_FIRST
   if (hasRestartFailed(facts) || wasRepairRefused) return offer
   const hasWorkedWithIt = suspect.at <= (outage?.passedAt ?? 0) - minutes(1)
   return cause === 'crashed' || cause === 'stopped' || hasWorkedWithIt ? RESTART_FIRST : offer

@@ -76,7 +76,8 @@ export const recordUnchecked = (
   const { reason, detail } = diagnoseUnchecked(service, inside, { wasReported, isNeeded }) ?? {}
   if (!reason) return undefined
   const { cause, isBroken } = meaningOf(reason)
-  const passedAt = dependents[0]?.passedAt
+  const own = listChecksOf(guest.vmid, service, scene).find(({ status }) => status === 'down')
+  const passedAt = (dependents[0] ?? own)?.passedAt
   const crashedAt = examinedIn(inside, service)?.crashes.at(-1)?.at
   const diagnosis: Diagnosis = { reason, cause, detail, service, crashedAt }
   if (cause === 'hangs' && reason !== 'unhealthy') {

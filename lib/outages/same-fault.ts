@@ -1,6 +1,6 @@
 /** Whether two outages have one cause. A new cause starts a new incident, and forgets earlier attempts. Pure. */
 import { meaningOf } from './reasons.ts'
-import { type Diagnosis, listDiagnoses, type WithOutage } from './record.ts'
+import { type Diagnosis, isStrong, listDiagnoses, listSuspects, type WithOutage } from './record.ts'
 
 export type Fault = Pick<Diagnosis, 'reason' | 'cause' | 'service'>
 
@@ -24,3 +24,15 @@ export const isNewFault = (before: Fault | undefined, now: Fault | undefined): b
   if (isOfOtherService(before, now)) return true
   return before.cause !== now.cause && !isUndecided(before) && !isUndecided(now)
 }
+
+/** A change that came after an incident had begun, and that it never suspected, has caused this failure. */
+export const followsNewChange = (
+  before: WithOutage & { seenSince: number },
+  now: WithOutage,
+): boolean =>
+  listSuspects(now).some(
+    (one) =>
+      isStrong(one) &&
+      one.at > before.seenSince &&
+      !listSuspects(before).some(({ subject }) => subject === one.subject),
+  )

@@ -5,6 +5,7 @@ import type { Evidence } from '../base/account/problem.ts'
 import { isFresh } from '../base/clock.ts'
 import { parseKey } from '../base/keys.ts'
 import type { Changes } from '../changes/changes.ts'
+import type { Span } from '../changes/types.ts'
 import type { CheckState } from '../checks/types.ts'
 import type { Inventory } from '../cluster/guest-inventory.ts'
 import type { Insides } from '../cluster/inside/types.ts'
@@ -48,6 +49,8 @@ export type OutageScene = {
   hardwareOf?: Inventory['of'] | undefined
   /** Whether a container has the feature `nesting`. */
   hasNesting?: ((vmid: Vmid) => boolean) | undefined
+  /** Whether Jarvis was writing a repair into the machine at the time of a change. */
+  isOwnRepair?: ((machine: string, change: Span) => boolean) | undefined
   /** Those on probation, the newest first. */
   recentUpdates?: readonly RecentUpdate[] | undefined
   /** Whether Jarvis restores, updates or rolls back the guest now. */

@@ -13,7 +13,7 @@ import {
 } from '../outages/suspects/words.ts'
 import type { Problem } from './problems.ts'
 import type { Scene } from './types.ts'
-import { essentialLine, pageLine } from './words.ts'
+import { pageLine } from './words.ts'
 
 const addSuspects = (problem: Problem, scene: Scene): Problem => {
   const suspects = findSuspects(problem, scene)
@@ -22,28 +22,21 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
   const outage = { checks: [], diagnoses: [], ...problem.outage, suspects }
   const words = { ...problem.words }
   const evidence = [...problem.evidence]
-  const { cause, reason, needBackAt } = listDiagnoses(problem)[0] ?? {}
-
-  const inside = suspects.filter(isInside)
-  if (inside[0]) {
-    words.changed = describeSuspects(inside, findPassedAt(problem, scene), scene)
-    if (inside[0].isCause) words.past = describePastCause(inside[0], words.isPlural)
+  const [first] = suspects
+  if (first) {
+    const workedAt = isInside(first)
+      ? findPassedAt(problem, scene)
+      : findWorkedAt(problem, scene) - UNSEEN_MS
+    words.changed = describeSuspects(suspects, workedAt, scene)
+    if (first.isCause) words.past = describePastCause(first, words.isPlural)
     evidence.push(pageLine('What changed', words.changed))
   }
-  const around = suspects.filter((one) => !isInside(one) && !one.update)
-  if (around[0]) {
-    const changed = describeSuspects(around, findWorkedAt(problem, scene) - UNSEEN_MS, scene)
-    words.changed = `${changed} ${words.changed ?? ''}`.trim()
-    evidence.push(pageLine('Changed in Proxmox', changed))
-  }
-  // Beside another cause, a message that names the update would suggest a connection.
-  const isRelevant = !needBackAt && (suspects.some(({ update }) => update) || cause === 'starting')
-  const toLine = isRelevant ? essentialLine : pageLine
   for (const one of updates)
-    evidence.push(toLine('Recent update', describeUpdate(one, scene.timeZone)))
+    evidence.push(pageLine('Recent update', describeUpdate(one, scene.timeZone)))
 
   const told = { ...problem, outage, words, evidence }
-  if (reason === 'no-such-unit' && inside.some((one) => isRemoval(one) && one.evidence === 'named'))
+  const isUninstalled = suspects.some((one) => isRemoval(one) && one.evidence === 'named')
+  if (isUninstalled && listDiagnoses(problem)[0]?.reason === 'no-such-unit')
     return { ...told, button: undefined, nextStep: 'If you meant to remove it, delete its check.' }
   return told
 }

@@ -1,6 +1,6 @@
 /** Tells the changes that a job of Jarvis has made from those that somebody made by hand. */
 import { minutes, seconds } from '../base/clock.ts'
-import type { Change } from '../changes/types.ts'
+import type { Change, Span } from '../changes/types.ts'
 import type { Job } from '../jobs/types.ts'
 import { CHANGE, RETURN, type TrialInput } from './types.ts'
 
@@ -11,13 +11,13 @@ const ROUNDING_MS = seconds(1)
 /** A change without a time of its own is seen by the look at the end of the job. */
 const SEEN_WITHIN_MS = minutes(3)
 
-const isDuring = ({ earliest, latest }: Change, { steps }: Job, name: string): boolean => {
-  const { startedAt, endedAt } = steps.find((step) => step.name === name) ?? {}
+const isDuring = ({ earliest, latest }: Span, job: Job, name: string): boolean => {
+  const { startedAt, endedAt } = job.steps.find((step) => step.name === name) ?? {}
   if (!startedAt || !endedAt) return false
   return (
     earliest <= endedAt + ROUNDING_MS &&
     latest >= startedAt - ROUNDING_MS &&
-    latest <= endedAt + SEEN_WITHIN_MS
+    latest <= Math.min(endedAt + SEEN_WITHIN_MS, job.endedAt ?? Infinity)
   )
 }
 
@@ -31,3 +31,7 @@ export const findOrigin = (change: Change, jobs: readonly Job[]): Origin | undef
   }
   return undefined
 }
+
+/** An edit of a service that worked is the owner's change, although Jarvis has written it. */
+export const isOwnRepair = (span: Span, jobs: readonly Job[]): boolean =>
+  jobs.some((job) => (job.input as TrialInput).hasIncident && isDuring(span, job, CHANGE))

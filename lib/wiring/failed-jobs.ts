@@ -16,6 +16,7 @@ import { inputOf } from '../problems/steps/plan.ts'
 import type { FailedJob } from '../problems/types.ts'
 import { RUNBOOK_JOB } from '../runbooks/job.ts'
 import { toolNamed } from '../tools/registry.ts'
+import { isOwnRepair } from '../trials/origin.ts'
 import type { Needs } from './services.ts'
 
 type Watched = Needs<
@@ -140,7 +141,10 @@ const byButton = (who: string | undefined, button: string, phrase: Phrase): EndC
 
 export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
   const { bus, jobs, incidents } = watched
-  incidents.watchJobs(() => jobs.needingAttention().map((job) => describe(watched, job)))
+  incidents.watchJobs(
+    () => jobs.needingAttention().map((job) => describe(watched, job)),
+    (machine, change) => isOwnRepair(change, jobs.latestOn('change-revert', machine)),
+  )
   let known = jobs.needingAttention()
 
   /** `why`: what has ended the jobs that no longer need attention. */

@@ -9,6 +9,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { hasCauseInside } from '../../lib/outages/record.ts'
+import { dropReverted } from '../../lib/outages/suspects/reverted.ts'
 import type { ProblemKind } from '../../lib/problems/registry.ts'
 import type { RunbookPlan } from '../../lib/problems/steps/plan.ts'
 import { findOrigin } from '../../lib/trials/origin.ts'
@@ -65,11 +66,12 @@ export const changesBefore = (
   const failure = { incident, problem, guest, began }
   const ranked = selectSuspects(known, failure)
   const hasCause = hasCauseInside(incident)
-  const settings = found.changes.filter(
-    (one) => guest && SETTINGS_MATTER.includes(kind) && isWorthReverting(one, known, guest),
+  const standing = dropReverted(found.changes)
+  const settings = standing.filter(
+    (one) => SETTINGS_MATTER.includes(kind) && isWorthReverting(one, known, failure),
   )
   const suspected = [...ranked, ...settings].map((one) => one.id)
-  const others = found.changes
+  const others = standing
     .filter((change) => !hasCause && !ranked.some((one) => one.id === change.id))
     .filter((change) => suspected.includes(change.id) || isNearby(change, known, failure))
   const revertible = mayAct ? listRevertible(app, incident) : []

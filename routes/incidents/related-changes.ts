@@ -2,13 +2,13 @@
 
 import { isServiceOutage } from '../../lib/base/account/problem.ts'
 import { minutes } from '../../lib/base/clock.ts'
-import { keyOf } from '../../lib/base/keys.ts'
 import type { Changes } from '../../lib/changes/changes.ts'
 import type { Change } from '../../lib/changes/types.ts'
 import { machineKey } from '../../lib/cluster/machine.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { listSuspects, type Suspect } from '../../lib/outages/record.ts'
+import { givesMore } from '../../lib/outages/suspects/settings.ts'
 import type { Finding } from '../../lib/problems/types.ts'
 
 /** A change that nothing else points to counts if it came within this time before the incident. */
@@ -43,15 +43,13 @@ export const selectSuspects = (known: Changes, { incident, problem }: Failure): 
     .map((change) => narrow(change, suspects))
 }
 
-/** A change that undid the one before it is not worth a revert, which would bring the first one back. */
-export const isWorthReverting = ({ id }: Change, known: Changes, { vmid }: GuestState): boolean => {
-  const earlier = known
-    .of(keyOf('guest', vmid))
-    .flatMap((one) => (one.kind === 'configuration' && one.id < id ? one.items : []))
-  return (known.revertOf(vmid, id)?.settings ?? []).some(({ key, after }) => {
-    const last = earlier.find((setting) => setting.key === key)
-    return !last || last.before !== after
-  })
+export const isWorthReverting = (
+  { id }: Change,
+  known: Changes,
+  { guest, incident }: Failure,
+): boolean => {
+  const settings = (guest && known.revertOf(guest.vmid, id)?.settings) ?? []
+  return settings.some((one) => !(isServiceOutage(incident) && givesMore(one)))
 }
 
 /** The ranking of an outage has already judged all that changed inside a surveyed guest. */

@@ -129,7 +129,8 @@ export const listInsideSuspects = (problem: Failure, scene: OutageScene): Candid
   // An invalid unit has failed to load without a start.
   let loadedAt = examined?.isInvalid ? inside.at : (examined?.startedAt ?? 0)
   for (const [index, one] of involved.entries()) {
-    const survey = changes.surveyOf(keyOf('guest', one.vmid))
+    const machine = keyOf('guest', one.vmid)
+    const survey = changes.surveyOf(machine)
     const recorded = survey?.services.find((other) => isSameService(other, one.service))
     const known = recorded ?? (index === 0 ? toUnrecorded(service) : undefined)
     if (!survey || !known) continue
@@ -138,7 +139,7 @@ export const listInsideSuspects = (problem: Failure, scene: OutageScene): Candid
     const inquiry = {
       service: known,
       survey,
-      changes: changes.of(keyOf('guest', one.vmid)),
+      changes: changes.of(machine),
       copies: changes.copies,
       passedAt,
       error: error?.lines.join(' ') ?? '',
@@ -146,7 +147,8 @@ export const listInsideSuspects = (problem: Failure, scene: OutageScene): Candid
       flaw,
     }
     for (const change of listOpenChanges(inquiry))
-      candidates.push({ ...change, machine: keyOf('guest', one.vmid), isOfNeed })
+      if (!scene.isOwnRepair?.(machine, { earliest: change.earliest, latest: change.at }))
+        candidates.push({ ...change, machine, isOfNeed })
   }
   // A unit that has gone with its package is no mistake of its check.
   const removal =

@@ -11,6 +11,7 @@ import {
 import type { ServiceState } from '../../changes/services/types.ts'
 import type { Change, FileChange, PackageChange } from '../../changes/types.ts'
 import { beginsToReferTo, type Clues, rateNaming, readVersions } from './naming.ts'
+import { undoes } from './reverted.ts'
 import type { Candidate } from './types.ts'
 
 export type OpenChange = Omit<Candidate, 'evidence' | 'machine'> & {
@@ -52,30 +53,24 @@ const isSettled = ({ id, items: [item] }: FilesChange, inquiry: Inquiry): boolea
   const { changes, passedAt } = inquiry
   const ofFile = changes.filter(
     (one): one is FilesChange =>
-      one.kind === 'files' &&
-      one.latest <= passedAt &&
-      one.items[0]?.path === item?.path &&
-      one.items[0]?.how === 'edited',
+      one.kind === 'files' && one.latest <= passedAt && one.items[0]?.path === item?.path,
   )
   return ofFile.some(
     (mistake) =>
       mistake.id <= id &&
       !isCleared(mistake.latest, inquiry) &&
-      ofFile.some(
-        (one) => one.id >= id && hasSameContent(one.items[0]?.after, mistake.items[0]?.before),
-      ),
+      ofFile.some((one) => one.id >= id && undoes(one, mistake)),
   )
 }
 
 const listFileChanges = (inquiry: Inquiry): OpenChange[] => {
   const { service, changes, passedAt, copies } = inquiry
-  const open = changes
-    .filter(
-      (change): change is FilesChange =>
-        change.kind === 'files' &&
-        !isCleared(change.latest, inquiry) &&
-        !isSettled(change, inquiry),
-    )
+  const unproved = changes.filter(
+    (change): change is FilesChange =>
+      change.kind === 'files' && !isCleared(change.latest, inquiry) && !isSettled(change, inquiry),
+  )
+  const open = unproved
+    .filter((change) => !unproved.some((earlier) => undoes(change, earlier)))
     .filter(({ services = [] }) => services.length === 0 || services.includes(service.name))
     .filter(({ items }) => items.some((item) => hasEffect(item, inquiry)))
   // The way back from a failed correction leads to the version that last worked.

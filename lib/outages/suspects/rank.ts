@@ -6,11 +6,11 @@ import type { Candidate } from './types.ts'
 const MOST_INSIDE = 5
 const ORDER: readonly Suspect['evidence'][] = ['named', 'first-start', 'needed', 'nearby']
 
-/** Settings and nodes change less often than the files of a guest, so such a change is less likely a coincidence. */
+/** The files of a guest change most often, so their change is most likely a coincidence. */
 const rankKind = ({ kind, machine }: Suspect): number => {
   if (kind === 'configuration') return 0
   if (isKeyOf('node', machine)) return kind === 'version' ? 1 : 2
-  return kind === 'update' ? 4 : 3
+  return kind === 'update' ? 3 : 4
 }
 
 /** The removal of a package deletes files too, so it comes before those files. */

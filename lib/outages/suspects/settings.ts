@@ -80,6 +80,10 @@ const isNamed = ({ key, before, after }: SettingChange, problem: Failure): boole
   return added.some((name) => listNames(line).includes(name) && !listNames(before).includes(name))
 }
 
+/** More memory or cores can keep a guest from starting, but they break no service in a guest that runs. */
+export const givesMore = ({ key, before, after }: SettingChange): boolean =>
+  /^(?:memory|swap|cores|sockets)$/.test(key) && Number(after) > Number(before)
+
 const weigh = (
   item: SettingChange,
   at: number,
@@ -87,7 +91,7 @@ const weigh = (
   timeline: Timeline,
 ): Suspect['evidence'] | undefined => {
   if (isNamed(item, problem)) return 'named'
-  if (isStartExplained(problem)) return undefined
+  if (isStartExplained(problem) || (problem.outage && givesMore(item))) return undefined
   if (timeline.isFirstStart) return 'first-start'
   if (timeline.workedAt > at + (MEMORY.test(item.key) ? hours(1) : TAKES_EFFECT_MS))
     return undefined

@@ -3,8 +3,10 @@ import { keyOf } from '../../base/keys.ts'
 import type { RecentUpdate } from '../../cluster/state/past.ts'
 import { groupFailingChecks } from '../evidence/groups.ts'
 import { meaningOf } from '../reasons.ts'
-import { listDiagnoses, type Suspect } from '../record.ts'
+import { listDiagnoses, type Outage, type Suspect } from '../record.ts'
 import type { OutageScene } from '../scene.ts'
+import { findPassedAt } from './inside.ts'
+import { dropReverted } from './reverted.ts'
 import type { Failure } from './types.ts'
 
 const OF_THE_GUEST = ['guest.crashed', 'guest.crash-loop', 'guest.panicked']
@@ -23,16 +25,35 @@ const isAfter = (update: RecentUpdate, problem: Failure, scene: OutageScene): bo
   )
 }
 
-/** An update is a suspect only for what is seen to fail inside its guest, and has no other cause. */
-const isEvidenceAgainstUpdate = ({ outage, partOf, keepsWords }: Failure): boolean => {
-  const { checks = [], diagnoses = [], hasDiskFault } = outage ?? {}
-  if (hasDiskFault || partOf || keepsWords) return false
+/** Only such a failure counts against the probation of an update. A check may also fail for a reason outside its guest. */
+export const isSeenBroken = (outage: Outage | undefined): boolean => {
+  const { checks = [], diagnoses = [] } = outage ?? {}
   const isExamined = checks.length > 0 && diagnoses.length > 0
   return !isExamined || diagnoses.some(({ reason }) => meaningOf(reason).isBroken)
 }
 
+/** Beside another cause, a message that names the update would suggest a connection. */
+const hasOtherCause = ({ outage, partOf, keepsWords }: Failure): boolean => {
+  if (outage?.hasDiskFault || partOf || keepsWords) return true
+  if (isSeenBroken(outage)) return false
+  const { cause, needBackAt } = outage?.diagnoses[0] ?? {}
+  return Boolean(needBackAt || outage?.isStarved) || (cause !== 'unknown' && cause !== 'starting')
+}
+
+/** Until the old versions have worked again, the data that the new ones have written may still be at fault. */
+const isTakenBack = (update: RecentUpdate, problem: Failure, scene: OutageScene): boolean => {
+  const steps = (scene.changes?.of(keyOf('guest', update.vmid)) ?? []).filter(
+    ({ kind, latest }) => (kind === 'image' || kind === 'packages') && latest >= update.at,
+  )
+  const isBack = update.isOnOldImages || (steps.length > 0 && dropReverted(steps).length === 0)
+  const backAt = steps[0]?.latest ?? update.at
+  return isBack && findPassedAt(problem, scene) > backAt
+}
+
 export const listUpdatesBefore = (problem: Failure, scene: OutageScene): RecentUpdate[] =>
-  (scene.recentUpdates ?? []).filter((one) => isAfter(one, problem, scene))
+  (scene.recentUpdates ?? []).filter(
+    (one) => isAfter(one, problem, scene) && !isTakenBack(one, problem, scene),
+  )
 
 const toSuspect = (update: RecentUpdate): Suspect => ({
   machine: keyOf('guest', update.vmid),
@@ -46,4 +67,4 @@ const toSuspect = (update: RecentUpdate): Suspect => ({
 })
 
 export const listUpdateSuspects = (problem: Failure, scene: OutageScene): Suspect[] =>
-  isEvidenceAgainstUpdate(problem) ? listUpdatesBefore(problem, scene).map(toSuspect) : []
+  hasOtherCause(problem) ? [] : listUpdatesBefore(problem, scene).map(toSuspect)

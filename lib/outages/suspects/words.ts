@@ -32,7 +32,16 @@ const describeSetting = ({ key, before, after }: SettingChange): string => {
   return `its ${setting} was changed from ${gone.join(',')} to ${come.join(',')}`
 }
 
-const describeChange = ({ subject, how, before, after, settings, included }: Suspect): string => {
+const describeChange = ({
+  subject,
+  how,
+  before,
+  after,
+  settings,
+  included,
+  update,
+}: Suspect): string => {
+  if (update) return `${update.label} got an update of ${subject}`
   if (settings) return harmless(list(settings.map(describeSetting)), 300)
   if (how === 'permissions') return `the permissions of ${subject} were changed`
   if (included) return `${subject} was ${how} to use the new ${included}`
@@ -60,11 +69,15 @@ export const describeSuspects = (
       : `It has failed since ${change}.`
   const isStrong = first.evidence === 'named' || first.evidence === 'first-start'
   const named = suspects.filter(({ evidence }) => !isStrong || evidence === first.evidence)
-  const changes = list([...new Set(named.slice(0, MOST_NAMED).map(describeChange))])
+  // An update stays a suspect for its whole probation, so it may be a day old.
+  const describe = (one: Suspect): string =>
+    one.update ? `${describeChange(one)} ${describeTime(one, moment)}` : describeChange(one)
+  const before = named.some(({ update }) => update) ? 'Earlier' : 'Shortly before'
+  const changes = list([...new Set(named.slice(0, MOST_NAMED).map(describe))])
   if (isStrong && named.length === 1) return `This change may be the cause: ${changes}.`
   return isStrong
     ? `One of these changes may be the cause: ${changes}.`
-    : `Shortly before, ${changes}, which may be unrelated.`
+    : `${before}, ${changes}, which may be unrelated.`
 }
 
 /** Returns the clause for the account of a resolved outage. */

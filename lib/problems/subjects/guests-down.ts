@@ -304,7 +304,7 @@ const start: ManualFor = (target) => ({
 
 const whenDown = {
   repair: startGuest,
-  sequence: [revertChange, startGuest, bootFormerKernel, rollBackSnapshot],
+  sequence: [revertChange, startGuest, bootFormerKernel, rollBackSnapshot, rollBackUpdate],
   button: (ref: string) => buildGuestButton('Start', 'start', ref),
   manual: start,
 }

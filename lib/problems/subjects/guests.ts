@@ -14,6 +14,7 @@ import { nodeFactRule } from '../fact-rules.ts'
 import { type ManualFor, onlineNode, type Reasoned, sh } from '../manual.ts'
 import { buildGuestButton, type Repair, vmidOf } from '../repair.ts'
 import { guestRule, hasTasks, realGuests } from '../scene.ts'
+import { revertChange, rollBackUpdate } from '../steps/guest.ts'
 import { bootFormerKernel } from '../steps/node.ts'
 import type { Rule, Scene } from '../types.ts'
 import { describeFill, nameDisk, pageLine } from '../words.ts'
@@ -313,7 +314,7 @@ export const guestProblems = subject({
   'guest.panicked': failure('Guest kernel panic', panicked, STATE, {
     recovery: '{name} is no longer halted',
     repair: resetGuest,
-    sequence: [resetGuest, bootFormerKernel],
+    sequence: [resetGuest, revertChange, bootFormerKernel, rollBackUpdate],
     manual: reset,
   }),
   'guest.ha-error': failure('HA error state', haError, STATE, {

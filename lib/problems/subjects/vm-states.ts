@@ -12,7 +12,7 @@ import { failure, lasting, STATE, subject } from '../define.ts'
 import { type ManualFor, sh } from '../manual.ts'
 import { type Repair, vmidOf } from '../repair.ts'
 import { guestRule } from '../scene.ts'
-import { forceRestart } from '../steps/guest.ts'
+import { forceRestart, revertChange } from '../steps/guest.ts'
 import { bootFormerKernel } from '../steps/node.ts'
 import type { Rule, Scene } from '../types.ts'
 import { resumeGuest } from './guests.ts'
@@ -133,7 +133,7 @@ export const vmStateProblems = subject({
   'guest.unresponsive': failure('VM not responding', untilSeen(unresponsive), STATE, {
     recovery: '{name} no longer hangs',
     repair: forceRestart,
-    sequence: [forceRestart, bootFormerKernel],
+    sequence: [forceRestart, revertChange, bootFormerKernel],
     manual: reset,
   }),
   'guest.asleep': failure('VM asleep', asleep, STATE, {

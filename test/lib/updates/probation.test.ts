@@ -60,7 +60,7 @@ test('a late failure names the update, keeps its way back, and holds the version
   await t.addCheck('photos', 303)
   await t.update('2+late10')
   await t.until(() => t.scene.alerts.length > 0)
-  assert.match(t.scene.alerts[0].text, /302 wiki got an update of app on \d/)
+  assert.match(t.scene.alerts[0].text, /302 wiki got an update of app at \d/)
   await restartInVain(t)
   await t.until(() => /Roll back the update \(loses \d+ min\)/.test(t.scene.alerts.at(-1).text))
   await later(t, hours(30))
