@@ -88,7 +88,10 @@ const findRepairWait = ({ kind, severity }: Incident): number => {
 /** The first repairs of a problem are each reported at once. After those, it flaps. */
 const findRepairDelay = ({ times }: Incident): number => (times > FLAPS_FROM ? FLAP_MS : 0)
 
-type Change = Pick<Events['incident.changed'], 'isWorse' | 'victims' | 'faults' | 'hasProposal'>
+type Change = Pick<
+  Events['incident.changed'],
+  'isWorse' | 'victims' | 'faults' | 'hasProposal' | 'isNewPart'
+>
 type Send = { to: readonly Channel[]; delay?: number; url?: string | undefined }
 
 export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
@@ -311,7 +314,10 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       logLines.delete(incident.id)
       alarm(incident)
     },
-    changed(incident: Incident, { isWorse, victims = [], faults = [], hasProposal }: Change) {
+    changed(
+      incident: Incident,
+      { isWorse, victims = [], faults = [], hasProposal, isNewPart }: Change,
+    ) {
       const { id, phase, severity, state } = incident
       const last = outbox.lastTopic(id)
       if (phase === 'clearing' && repairs.has(id) && last !== 'over')
@@ -321,9 +327,11 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
         return last === 'critical' ? endStory(incident) : undefined
       // The owner has switched off what was down, and needs no reminder.
       if (severity === 'info') return void withdraw(id)
+      // The repair of one part has not brought the application back.
+      if (isNewPart) repairs.delete(id)
       // It is back although its repair was reported.
       if (last === 'over' && repairs.delete(id)) alarm(incident)
-      else if (faults.length > 0) alarm(incident, true)
+      else if (faults.length > 0 || isNewPart) alarm(incident, true)
       // The failed repair of a warning has the topic of a critical alarm too.
       else if (severity === 'crit' && isWorse && !outbox.hasCritical(id)) alarm(incident, true)
       else if (severity === 'crit' ? last !== 'critical' : isWorse && !last) alarm(incident, true)

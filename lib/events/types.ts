@@ -109,6 +109,8 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     target: string
     text: string
     isWorse?: boolean
+    /** Another part of its application is now the one to repair. */
+    isNewPart?: boolean
     /** A model has just proposed a fix. */
     hasProposal?: boolean
     faults?: string[]

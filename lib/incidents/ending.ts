@@ -54,7 +54,7 @@ export const isBack = ({ kind, object, outage }: Incident, site: WatchedSite): b
     return nodes.some(({ name, reach }) => name === ref && reach === 'online')
   if (kind === 'guest.crashed' || kind === 'guest.stopped')
     return guests.some(({ vmid, condition }) => `${vmid}` === ref && condition === 'running')
-  if (kind !== 'check.down') return false
+  if (!outage) return false
   const failed = site.checks?.()?.filter((state) => isListedIn({ outage }, state))
   return failed !== undefined && failed.length > 0 && failed.every(({ status }) => status === 'up')
 }

@@ -23,6 +23,11 @@ import { findStoryEnd } from '../problems/node-restart.ts'
 import { lookForProblems, type NextStep, type Problem } from '../problems/problems.ts'
 import type { FailedJob, OwnFailure, Scene } from '../problems/types.ts'
 import { isAccepted } from './acknowledged.ts'
+import {
+  type FailedApplication,
+  listAwaitedChecks,
+  listFailedApplications,
+} from './application-parts.ts'
 import { type BackupFailures, createBackupFailures } from './backup-failures.ts'
 import { isOutageInMaintenance } from './check-maintenance.ts'
 import { hasLostItsGuest, isBack } from './ending.ts'
@@ -220,7 +225,8 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     } catch (error) {
       log.error('incidents: pools and disks could not be stored', { why: messageOf(error) })
     }
-    const look = lookForProblems(sceneOf(watch))
+    const scene = sceneOf(watch)
+    const look = lookForProblems(scene)
     const why = look.broken.map((b) => `${b.kind}: ${b.why}`).join('; ')
     if (why && why !== watch.broken) log.error('incidents: a rule failed', { why })
     watch.broken = why
@@ -231,6 +237,15 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       log.error('incidents: failed backups could not be stored', { why: messageOf(error) })
     }
     const isOwn = ({ object }: { object: string }): boolean => watchOf(object) === watch
+    const listAwaited = (problem: Problem): string[] =>
+      active().has(problem.id) ? listAwaitedChecks(problem, look.problems, scene) : []
+    const findSuccessor = (problem: Problem): string | undefined => {
+      const checks = listAwaited(problem)
+      const cause = look.problems.find(({ affected }) =>
+        affected?.some((name) => checks.includes(name)),
+      )
+      return look.successorOf(identityOf(problem)) ?? cause?.id
+    }
     const seen: Parameters<typeof track>[1] = {
       problems: look.problems
         .filter(
@@ -239,9 +254,12 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
         )
         .map((problem) => problemIn(watch.id, problem, sites.length > 1))
         .filter(isOwn),
-      isOver: (problem) => look.isOver(identityOf(problem)),
+      isOver: (problem) => look.isOver(identityOf(problem)) && listAwaited(problem).length === 0,
     }
     watch.tracked = track(watch.tracked, seen, clock.now(), clock.monotonic()).tracked
+    for (const entry of watch.tracked.values()) entry.ledBy = undefined
+    const open = [...active().values()].filter(isOwn)
+    for (const one of listFailedApplications(watch.tracked, open, scene)) join(watch, one)
     index = undefined
     protectedKeys = undefined
     for (const entry of watch.tracked.values())
@@ -254,17 +272,40 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       if (phase === 'uncertain')
         merge(watch, {
           id: asItsSiteSees(problem).id,
-          partOf: look.successorOf(identityOf(problem)),
+          partOf: findSuccessor(problem),
         })
     recheck(watch, clock.monotonic())
   }
 
+  /** An application has several incidents after an upgrade of Jarvis, or if its parts were not known to belong together. */
+  const join = ({ tracked }: Watch, { lead, others, incidents }: FailedApplication): void => {
+    const { id } = lead.problem
+    const kept = incidents.find(({ problem }) => problem === id) ?? incidents[0]
+    try {
+      if (kept && incidents.length > 1)
+        recorder.endAll((one) => one !== kept && incidents.includes(one), {
+          is: 'merged',
+          into: kept.id,
+        })
+      if (kept && kept.problem !== id) recorder.handOver(kept, lead.problem)
+    } catch (error) {
+      log.error('incidents: not joined', { problem: id, why: messageOf(error) })
+      return
+    }
+    tracked.set(id, lead)
+    for (const other of others) {
+      other.ledBy = id
+      if (other.phase === 'clearing' || other.problem.partOf) tracked.delete(other.problem.id)
+    }
+  }
+
   /** An action that is under way keeps its incident until it has ended. */
   const merge = (watch: Watch, { id, partOf }: Pick<Problem, 'id' | 'partOf'>): void => {
-    const whole = partOf ? active().get(idIn(watch, partOf)) : undefined
+    const cause = partOf ? watch.tracked.get(idIn(watch, partOf)) : undefined
+    const whole = cause && active().get(cause.ledBy ?? cause.problem.id)
     const part = whole && active().get(idIn(watch, id))
     // A wake-up proves itself, and takes longer than its alert waits.
-    if (!part || (part.stage === 'acting' && part.kind !== 'node.lost')) return
+    if (!part || part === whole || (part.stage === 'acting' && part.kind !== 'node.lost')) return
     try {
       recorder.endAll((one) => one === part, { is: 'merged', into: whole.id })
       watch.tracked.delete(part.problem)
@@ -277,7 +318,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   /** Entries are changed in place, so the index stays valid. */
   const nameSteps = (entries: readonly Tracked[], stepOf: StepOf): void => {
     for (const entry of entries) {
-      if (entry.phase !== 'present' && entry.phase !== 'uncertain') continue
+      if (entry.ledBy || (entry.phase !== 'present' && entry.phase !== 'uncertain')) continue
       const { problem } = entry
       try {
         entry.problem = withNextStep(problem, active().get(problem.id), stepOf)

@@ -11,7 +11,8 @@ import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
-import { byUrgency, downToo, sentenceOf } from '../problems/problems.ts'
+import { findFault, isOfOtherService, isOnItsWay } from '../outages/same-fault.ts'
+import { byUrgency, downToo, type Problem, sentenceOf } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import { isAccepted } from './acknowledged.ts'
 import { causeOfEnd, mayHaveHelped, VERIFY_MS } from './ending.ts'
@@ -30,6 +31,8 @@ export type Recorder = {
   record(tracked: ReadonlyMap<string, Tracked>, isOwn: Filter): void
   /** The same for the problem of one open incident. */
   recordOne(entry: Tracked): void
+  /** Lets an open incident go on with the problem of another part of its application. */
+  handOver(incident: Incident, problem: Problem): void
   /** Ends incidents that nobody looks at any more. No event tells that they are resolved. */
   endAll(which: Filter, cause: EndCause): void
   /** Adds the start or the end of an action to the incidents of its target, and to related ones. */
@@ -71,7 +74,13 @@ const STATE_AFTER: Partial<Record<Progress, 'acting' | 'open'>> = {
 
 type Changes = {
   opened: Incident[]
-  changed: { incident: Incident; isWorse: boolean; victims: string[]; faults: string[] }[]
+  changed: {
+    incident: Incident
+    isWorse: boolean
+    victims: string[]
+    faults: string[]
+    isNewPart: boolean
+  }[]
   ended: Incident[]
 }
 
@@ -133,7 +142,10 @@ export const createRecorder = (options: Options): Recorder => {
     if (end) return end
     const entries = entriesOf(id)
     const seenAt = entries[0]?.what === 'returned' ? entries[0].at : seenSince
-    const beganAt = beginnings.get(incident.problem) ?? seenAt
+    const beganAt = Math.min(
+      beginnings.get(incident.problem) ?? seenAt,
+      toldParts.has(id) ? seenAt : Infinity,
+    )
     const isGone = !isBack(incident) && hasLostItsGuest(incident)
     const cause = isGone ? GUEST_IS_GONE : causeOfEnd(incident, entries, clock.now())
     return {
@@ -167,6 +179,32 @@ export const createRecorder = (options: Options): Recorder => {
     }
   }
 
+  /** By incident that was handed over: the services of which it has told. */
+  const toldParts = new Map<number, Set<string | undefined>>()
+  const handOver: Recorder['handOver'] = (incident, problem) => {
+    const { id, stage } = incident
+    store.handOver(id, problem)
+    const [before, now] = [findFault(incident), findFault(problem)]
+    if (stage !== 'acting' && isOfOtherService(before, now) && !isOnItsWay(problem))
+      store.setState(id, 'open')
+    if (!toldParts.has(id)) toldParts.set(id, new Set([before?.service?.name]))
+    // A part that has recovered and takes the application down again is news again.
+    if (byUrgency(problem, incident) < 0) toldParts.get(id)!.clear()
+    victimsOf.set(id, new Set([...(problem.victims ?? []), ...(problem.outage?.checks ?? [])]))
+    beginnings.delete(incident.problem)
+    active.delete(incident.problem)
+    reload(id)
+  }
+  /** A part often recovers by itself right after the one that it needs, so it gets the usual time for that. */
+  const noteNewPart = ({ id }: Incident, { problem, phase, since }: Tracked): boolean => {
+    const [told, name] = [toldParts.get(id), findFault(problem)?.service?.name]
+    if (!told || told.has(name) || phase !== 'present') return false
+    const hasLasted = problem.isCertain || clock.now() - since >= kindInfo(problem.kind).opensAfter
+    if (!hasLasted || problem.isWaiting || isOnItsWay(problem)) return false
+    told.add(name)
+    return true
+  }
+
   const hasOutlastedAction = ({ id, stage }: Incident, { phase }: Tracked): boolean =>
     stage === 'verifying' &&
     phase === 'present' &&
@@ -178,7 +216,7 @@ export const createRecorder = (options: Options): Recorder => {
     const now = clock.now()
     const changes: Changes = { opened: [], changed: [], ended: [] }
     for (const [id, entry] of tracked) {
-      if (entry.phase === 'pending') continue
+      if (entry.phase === 'pending' || entry.ledBy) continue
       if (kindInfo(entry.problem.kind).isSeenLate) beginnings.set(id, entry.problem.since)
       const incident = active.get(id)
       if (!incident) {
@@ -191,10 +229,12 @@ export const createRecorder = (options: Options): Recorder => {
       const faults = newFaults(incident, entry)
       const isWorse = byUrgency(entry.problem, incident) < 0 || faults.length > 0
       const victims = newVictims(incident, entry)
+      const isNewPart = noteNewPart(incident, entry)
       // A person has acknowledged the problem as it was.
-      const hasOutgrown = incident.state === 'dismissed' && (isWorse || victims.length > 0)
+      const hasOutgrown =
+        incident.state === 'dismissed' && (isWorse || isNewPart || victims.length > 0)
       const isOpenAgain = hasOutgrown || hasOutlastedAction(incident, entry)
-      const isNews = isWorse || victims.length > 0 || hasChanged(incident, entry)
+      const isNews = isWorse || isNewPart || victims.length > 0 || hasChanged(incident, entry)
       if (
         !isOpenAgain &&
         !isNews &&
@@ -206,7 +246,7 @@ export const createRecorder = (options: Options): Recorder => {
       store.update(incident.id, entry.problem, entry.phase, end)
       if (hasOutgrown) store.acknowledge(incident.id, undefined)
       if (isOpenAgain) store.setState(incident.id, 'open')
-      if ((isOpenAgain && isWorse) || faults.length > 0)
+      if ((isOpenAgain && isWorse) || isNewPart || faults.length > 0)
         store.log(incident.id, {
           at: now,
           what: 'worse',
@@ -214,7 +254,13 @@ export const createRecorder = (options: Options): Recorder => {
         })
       if (victims.length > 0)
         store.log(incident.id, { at: now, what: 'worse', text: downToo(victims) })
-      changes.changed.push({ incident: store.find(incident.id)!, isWorse, victims, faults })
+      changes.changed.push({
+        incident: store.find(incident.id)!,
+        isWorse,
+        victims,
+        faults,
+        isNewPart,
+      })
     }
     for (const [id, incident] of active) {
       if (tracked.has(id) || !isOwn(incident)) continue
@@ -222,6 +268,7 @@ export const createRecorder = (options: Options): Recorder => {
       unseen.delete(incident.id)
       credits.delete(incident.id)
       victimsOf.delete(incident.id)
+      toldParts.delete(incident.id)
       beginnings.delete(id)
       foundAtStart.delete(incident.id)
       changes.ended.push(incident)
@@ -238,8 +285,8 @@ export const createRecorder = (options: Options): Recorder => {
   const emit = ({ opened, changed, ended }: Changes) => {
     for (const incident of opened)
       bus.emit('incident.opened', { ...about(incident), severity: incident.severity })
-    for (const { incident, isWorse, victims, faults } of changed)
-      bus.emit('incident.changed', { ...about(incident), isWorse, victims, faults })
+    for (const { incident, isWorse, victims, faults, isNewPart } of changed)
+      bus.emit('incident.changed', { ...about(incident), isWorse, victims, faults, isNewPart })
     for (const incident of ended)
       bus.emit('incident.ended', { ...about(incident), by: store.find(incident.id)?.endedBy ?? '' })
   }
@@ -267,6 +314,7 @@ export const createRecorder = (options: Options): Recorder => {
       }
     },
     record,
+    handOver,
     recordOne: (entry) => record(new Map([[entry.problem.id, entry]]), () => false),
     follow({ target, by, ...logged }, isRelated, isOfOtherService, isOfOtherRepair) {
       const { id: action, tool, outcome: state } = logged

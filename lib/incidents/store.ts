@@ -239,6 +239,13 @@ export const createIncidentStore = (db: Db) => {
         { ...shownOf(problem), phase, id, end: JSON.stringify(end) },
       )
     },
+    handOver(id: number, problem: Problem) {
+      db.run('update incidents set problem = ?, kind = ? where id = ?', [
+        problem.id,
+        problem.kind,
+        id,
+      ])
+    },
     setState(id: number, state: Exclude<Incident['stage'], 'resolved'>) {
       db.run('update incidents set state = ? where id = ? and ended_at is null', [state, id])
     },

@@ -24,6 +24,8 @@ export type Tracked = {
   phaseSince: number
   /** While services come back: the problem as it was before. The incident ends with its words. */
   atWorst?: Problem | undefined
+  /** The id of the problem that has the incident of its application, if that is another one. */
+  ledBy?: string | undefined
 }
 
 export type Progress = {
@@ -125,7 +127,7 @@ export const presentProblems = (
   isProtected: (object: string) => boolean = () => false,
 ): Tracked[] =>
   [...tracked.values()]
-    .filter(({ phase }) => phase === 'present' || phase === 'uncertain')
+    .filter(({ phase, ledBy }) => !ledBy && (phase === 'present' || phase === 'uncertain'))
     .map((entry) => ({ entry, rank: rankOf(entry.problem, isProtected) }))
     .sort(
       ({ entry: a, rank: rankOfA }, { entry: b, rank: rankOfB }) =>

@@ -13,6 +13,12 @@ export const findFault = (problem: WithOutage): Fault | undefined => {
 const isUndecided = ({ reason, cause }: Fault): boolean =>
   cause === 'starting' || meaningOf(reason).isPassing === true
 
+/** The service has been started, and only has to show that it works. */
+export const isOnItsWay = (problem: WithOutage): boolean => {
+  const { cause, reason } = findFault(problem) ?? {}
+  return cause === 'starting' || reason === 'recovering'
+}
+
 export const isOfOtherService = (before: Fault | undefined, now: Fault | undefined): boolean =>
   before?.service !== undefined &&
   now?.service !== undefined &&

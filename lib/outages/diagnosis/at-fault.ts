@@ -8,7 +8,7 @@ import { examinedIn, isSameService, serviceOf } from '../evidence/target.ts'
 import type { Evidence, Found, NeedState } from '../evidence/types.ts'
 import { meaningOf } from '../reasons.ts'
 import type { Diagnosis } from '../record.ts'
-import { isStore } from './needs.ts'
+import { isFinishedJob, isStore } from './needs.ts'
 import { diagnoseHang, diagnoseState } from './state.ts'
 
 /** A client may go on for this long after its server has gone, until it needs that server again. */
@@ -43,12 +43,13 @@ const hasFailed = (one: NeedState, evidence: Evidence): boolean => {
     return isRefusing || diagnoseHang(need.service, inside) !== undefined
   }
   const server = inside.servers?.find((other) => isSameService(other, need.service))
-  const isFinishedJob =
+  const mayBeJob =
     reason === 'ended' &&
     need.service.kind === 'container' &&
     !isStore(need.service) &&
     one.tie === 'beside'
-  if (!server || isFinishedJob || reason === 'starting' || reason === 'removed') return false
+  if (isFinishedJob(inside, need.service)) return false
+  if (!server || mayBeJob || reason === 'starting' || reason === 'removed') return false
   if (meaningOf(reason).cause === 'stopped' && examinedIn(inside, need.service)?.startsOnDemand)
     return false
   return (server.goneAt ?? inside.at) > earliest

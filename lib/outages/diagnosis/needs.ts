@@ -26,9 +26,19 @@ export const isInSameProject = (inside: Inside, a: Owner, b: Owner | undefined):
   return !isSameService(a, b) && project !== undefined && project === findProject(inside, b)
 }
 
-/** Lists the containers that Compose starts before a service. */
+/** A look may have caught an init container at work, but such a container has neither a port nor a restart policy. */
+export const isFinishedJob = (inside: Inside, service: Owner): boolean => {
+  const { exitCode, end, wasRunning } = findContainer(inside, service) ?? {}
+  if (exitCode !== 0 || end?.isByHand !== false || end.isWithDocker) return false
+  if (end.ports.length > 0 || (wasRunning && end.hasPolicy)) return false
+  return !isStore(service) || /init|migrat|setup/.test(service.name)
+}
+
+/** Lists the containers that Compose starts before a service, and that have to keep running. */
 export const listNeeded = (inside: Inside, service: Owner | undefined): Owner[] =>
-  (findContainer(inside, service)?.member?.needs ?? []).map((name) => ({ kind: 'container', name }))
+  (findContainer(inside, service)?.member?.needs ?? [])
+    .map((name): Owner => ({ kind: 'container', name }))
+    .filter((one) => !isFinishedJob(inside, one))
 
 const PHP = /^php[\d.]*-fpm[\d]*\.service$/
 /** Compose names a container after its project and its service. */

@@ -1,5 +1,6 @@
-/** Splits the failing checks of a guest into outages: one for each service, unless they share a cause. Pure. */
+/** Splits the failing checks of a guest into outages: one for each application, unless they share a cause. Pure. */
 
+import { findByCheck } from '../../applications/find.ts'
 import { isKeyOf } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { CheckState } from '../../checks/types.ts'
@@ -8,7 +9,7 @@ import type { WithOutage } from '../record.ts'
 import type { OutageScene } from '../scene.ts'
 import { checksOf, diagnosisOf } from './collect.ts'
 import { isExcused } from './excuses.ts'
-import { groupByObject, guestOf } from './failing-checks.ts'
+import { groupByObject, guestOf, ownObjectOf } from './failing-checks.ts'
 import { isSameService, serviceOf } from './target.ts'
 
 /** `id` is that of its problem, and ends with `detail`. */
@@ -36,6 +37,9 @@ const isWaitingFor = (state: CheckState, other: CheckState, scene: OutageScene):
 
 const belongTogether = (a: CheckState, b: CheckState, scene: OutageScene): boolean => {
   if (isSameService(serviceOf(a), serviceOf(b))) return true
+  const applications = scene.applicationsOf?.(ownObjectOf(a))
+  const isOneApplication = findByCheck(applications, a.check.name)?.checks.includes(b.check.name)
+  if (isOneApplication && a.hasPassed && b.hasPassed) return true
   // While a guest is off or boots, all its services are down, and none for the cause of another.
   const guest = guestOf(a, scene)
   if (guest && isExcused(guest, scene)) return false

@@ -1,0 +1,151 @@
+/** An application has one incident, until all of it works again. Through the whole server. */
+import * as assert from 'uvu/assert'
+import { minutes } from '../../../lib/base/clock.ts'
+import { createIncidentStore } from '../../../lib/incidents/store.ts'
+import { openChecked } from '../../support/checked-stage.ts'
+import { stageSuite } from '../../support/stage.ts'
+
+const { test, open } = stageSuite('one incident for an application', { hasFiles: true })
+
+const PARTS = { web: 'shop:1', worker: 'shop:1', init: 'shop:1', db: 'postgres:17' }
+
+const addShop = ({ docker }) => {
+  const model = docker.find('monitoring-prometheus-1')
+  for (const [index, [service, image]] of Object.entries(PARTS).entries())
+    docker.containers.push({
+      ...structuredClone(model),
+      id: `${index + 1}`.repeat(64),
+      name: `shop-${service}-1`,
+      project: 'shop',
+      service,
+      image,
+      restart: service === 'init' ? 'no' : 'unless-stopped',
+      dependsOn: service === 'web' ? ['db', 'init'] : [],
+      ports: service === 'web' ? [{ host: 8400, inside: 8400 }] : [],
+    })
+}
+
+const openShop = async (level) => {
+  const checked = await openChecked(open, [], { level, prepare: addShop })
+  const { stage } = checked
+  await checked.add('Shop', 103, 8400)
+  const part = (name) => stage.world.docker.find(`shop-${name}-1`)
+  const exit = (name, code) => {
+    part(name).state = { running: false, since: stage.world.now(), code, isByHand: false }
+  }
+  exit('init', 0)
+  const isOfService = ({ outage }) => outage !== undefined
+  return {
+    ...checked,
+    part,
+    crash: (name) => exit(name, 1),
+    incidents: () => stage.incidents.active().filter(isOfService),
+    ended: () => stage.incidents.ended().filter(isOfService),
+    recoveries: () =>
+      checked
+        .alerts()
+        .filter(({ topic }) => topic === 'over')
+        .map(({ subject }) => subject),
+  }
+}
+
+test('the incident of a database goes on while its application is down', async () => {
+  const t = await openShop(1)
+  t.part('db').crashes = true
+  t.part('web').conduct = { answers: 500 }
+  await t.until(() => t.alerts().length > 0)
+  const [{ id, kind }] = t.incidents()
+  assert.is(kind, 'guest.docker-loop')
+
+  t.part('db').crashes = false
+  await t.stage.pass(minutes(8))
+  assert.equal([t.incidents().map((one) => one.id), t.recoveries()], [[id], []])
+  assert.match(t.alerts().at(-1).text, 'Restart shop-web-1')
+
+  t.part('web').conduct = undefined
+  await t.until(() => t.recoveries().length > 0)
+  assert.equal([t.ended().length, t.alerts().length], [1, 3])
+})
+
+test('parts that crash together are all started, with one incident and one recovery', async () => {
+  const t = await openShop(3)
+  const names = ['web', 'worker', 'db']
+  names.forEach(t.crash)
+  await t.until(() => t.recoveries().length > 0, minutes(10))
+  assert.equal(
+    names.filter((name) => !t.part(name).state.running),
+    [],
+  )
+  await t.stage.pass(minutes(5))
+  assert.equal([t.incidents(), t.ended().length, t.recoveries().length], [[], 1, 1])
+})
+
+test('a worker that stays broken hides neither the alert nor the repair of a later failure', async () => {
+  const t = await openShop(3)
+  t.part('worker').crashes = true
+  await t.until(() => t.alerts().length > 0, minutes(10))
+  await t.stage.pass(minutes(11))
+  t.part('web').conduct = { answers: 500 }
+  await t.until(() => t.alerts().some(({ severity }) => severity === 'crit'))
+  t.crash('web')
+  await t.until(() => t.part('web').state.running)
+  await t.stage.pass(minutes(5))
+  assert.equal([t.incidents().length, t.ended(), t.recoveries()], [1, [], []])
+})
+
+test('the open incidents that an earlier release has left of one application become one', async () => {
+  const t = await openShop(1)
+  const store = createIncidentStore(t.stage.db)
+  const now = t.stage.clock.now()
+  for (const part of [t.part('worker'), t.part('db')]) {
+    part.crashes = true
+    const [kind, object] = ['guest.docker-loop', 'guest/103']
+    const outage = { checks: [], diagnoses: [], suspects: [{ vmid: 103, changes: [] }] }
+    const problem = {
+      id: `${kind} ${object} ${part.name}`,
+      kind,
+      object,
+      name: '103 management',
+      says: 'loops',
+      severity: 'warn',
+      evidence: [],
+      outage,
+    }
+    assert.is(store.open({ problem, since: now }, now, now).outage.suspects[0].machine, object)
+  }
+  await t.stage.restart()
+  await t.stage.pass(minutes(6))
+  const [{ id, evidence }, ...others] = t.incidents()
+  assert.equal([others, t.ended().map(({ end }) => end.cause)], [[], [{ is: 'merged', into: id }]])
+  assert.is(evidence.find(({ label }) => label === 'Also failing').value, 'shop-worker-1')
+})
+
+test('another application of the guest has its own incident', async () => {
+  const t = await openShop(1)
+  t.crash('web')
+  t.stage.scenarios.on('docker-crashed', 'uptime-kuma')
+  await t.stage.pass(minutes(5))
+  assert.is(t.incidents().length, 2)
+})
+
+test('a part is not resolved by the crash of its guest', async () => {
+  const t = await openShop(1)
+  t.part('web').crashes = true
+  await t.until(() => t.alerts().length > 0)
+  t.stage.world.become(t.stage.world.guest(103), 'stopped')
+  await t.stage.pass(minutes(5))
+  assert.equal([t.recoveries(), t.ended().map(({ end }) => end.cause.is)], [[], ['merged']])
+})
+
+test('an init container that has finished is not blamed', async () => {
+  const t = await openShop(1)
+  t.part('web').conduct = { answers: 500 }
+  await t.stage.pass(minutes(4))
+  assert.equal(
+    t.incidents().map(({ kind }) => kind),
+    ['check.down'],
+  )
+  assert.not.match(JSON.stringify(t.alerts()), 'shop-init-1')
+})
+
+test.run()
