@@ -227,8 +227,8 @@ const decideRevert = (suspect: Suspect, facts: Facts): Decision => {
   if (isKeyOf('node', suspect.machine))
     return !outage || isBrokenInside(outage) || reason === 'vm-frozen' ? offer : NEVER
   if (suspect.settings && flaw?.kind === 'damaged-data') return OTHER_CAUSE
-  if (isStrong(suspect)) return offer
   if (suspect.update && cause === 'starting') return NEVER
+  if (isStrong(suspect)) return offer
   if (suspect.update) return hasRestartFailed(facts) ? offer : RESTART_FIRST
   if (flaw) return suspect.settings || flaw.kind === 'damaged-data' ? OTHER_CAUSE : offer
   if (suspect.settings) return hasRestartFailed(facts) ? offer : RESTART_FIRST

@@ -12,6 +12,7 @@ import { paths } from '../base/urls.ts'
 import { failureOf } from '../claude/alerts.ts'
 import { buttonOf } from '../jobs/next-step.ts'
 import type { Job } from '../jobs/types.ts'
+import { listUpdates } from '../outages/record.ts'
 import { inputOf } from '../problems/steps/plan.ts'
 import type { FailedJob } from '../problems/types.ts'
 import { RUNBOOK_JOB } from '../runbooks/job.ts'
@@ -132,6 +133,18 @@ const whyMoot = (watched: Watched, job: Job): string | undefined => {
   return tool === 'guest_start' && isRunning(sites, key) ? 'its guest runs again' : undefined
 }
 
+/** Returns the incident of an outage that blames this update, and whose main button is that of its job. */
+const findOutageOf = (watched: Watched, job: Job): number | undefined => {
+  const { tool, key = '' } = followUpOf(watched, job)
+  if (tool !== 'guest_update_revert') return undefined
+  return watched.incidents
+    .problemsOf(key)
+    .filter(
+      ({ severity, step }) => severity === 'crit' && step?.button?.runbook === 'revert-images',
+    )
+    .find(({ outage }) => listUpdates(outage?.suspects).some((one) => one.job === job.id))?.incident
+}
+
 const byButton = (who: string | undefined, button: string, phrase: Phrase): EndCause => ({
   is: 'action',
   who: who ?? '',
@@ -193,7 +206,9 @@ export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
     bus.on('cluster.polled', () => {
       for (const job of jobs.needingAttention()) {
         const why = whyMoot(watched, job)
+        const into = findOutageOf(watched, job)
         if (why) settle(job, { is: 'moot', why })
+        else if (into) settle(job, { is: 'merged', into })
       }
     }),
   )

@@ -7,10 +7,12 @@ const MOST_INSIDE = 5
 const ORDER: readonly Suspect['evidence'][] = ['named', 'first-start', 'needed', 'nearby']
 
 /** The files of a guest change most often, so their change is most likely a coincidence. */
-const rankKind = ({ kind, machine }: Suspect): number => {
+const rankKind = ({ kind, machine, evidence }: Suspect): number => {
   if (kind === 'configuration') return 0
   if (isKeyOf('node', machine)) return kind === 'version' ? 1 : 2
-  return kind === 'update' ? 3 : 4
+  if (kind !== 'update') return 4
+  // A single package or image that has failed to start says more than its whole update.
+  return evidence === 'nearby' ? 3 : 5
 }
 
 /** The removal of a package deletes files too, so it comes before those files. */

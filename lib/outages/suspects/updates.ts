@@ -1,5 +1,6 @@
 /** Finds the updates on probation before which a failed service or guest has worked. Pure. */
 import { keyOf } from '../../base/keys.ts'
+import type { Change } from '../../changes/types.ts'
 import type { RecentUpdate } from '../../cluster/state/past.ts'
 import { groupFailingChecks } from '../evidence/groups.ts'
 import { meaningOf } from '../reasons.ts'
@@ -40,14 +41,20 @@ const hasOtherCause = ({ outage, partOf, keepsWords }: Failure): boolean => {
   return Boolean(needBackAt || outage?.isStarved) || (cause !== 'unknown' && cause !== 'starting')
 }
 
+/** Lists the versions that an update has installed, and all that have followed. The newest comes first. */
+const listSteps = ({ vmid, at }: RecentUpdate, { changes }: OutageScene): Change[] =>
+  (changes?.of(keyOf('guest', vmid)) ?? []).filter(
+    ({ kind, latest }) => (kind === 'image' || kind === 'packages') && latest >= at,
+  )
+
+const hasWorkedSince = (update: RecentUpdate, problem: Failure, scene: OutageScene): boolean =>
+  findPassedAt(problem, scene) > (listSteps(update, scene)[0]?.latest ?? update.at)
+
 /** Until the old versions have worked again, the data that the new ones have written may still be at fault. */
 const isTakenBack = (update: RecentUpdate, problem: Failure, scene: OutageScene): boolean => {
-  const steps = (scene.changes?.of(keyOf('guest', update.vmid)) ?? []).filter(
-    ({ kind, latest }) => (kind === 'image' || kind === 'packages') && latest >= update.at,
-  )
+  const steps = listSteps(update, scene)
   const isBack = update.isOnOldImages || (steps.length > 0 && dropReverted(steps).length === 0)
-  const backAt = steps[0]?.latest ?? update.at
-  return isBack && findPassedAt(problem, scene) > backAt
+  return isBack && hasWorkedSince(update, problem, scene)
 }
 
 export const listUpdatesBefore = (problem: Failure, scene: OutageScene): RecentUpdate[] =>
@@ -55,16 +62,18 @@ export const listUpdatesBefore = (problem: Failure, scene: OutageScene): RecentU
     (one) => isAfter(one, problem, scene) && !isTakenBack(one, problem, scene),
   )
 
-const toSuspect = (update: RecentUpdate): Suspect => ({
+const toSuspect = (update: RecentUpdate, problem: Failure, scene: OutageScene): Suspect => ({
   machine: keyOf('guest', update.vmid),
   changes: [],
   kind: 'update',
   update,
-  evidence: 'nearby',
+  evidence: update.hasWorked || hasWorkedSince(update, problem, scene) ? 'nearby' : 'first-start',
   at: update.at,
   subject: update.what,
   canRevert: Boolean(update.snapshot || update.backup || update.oldImages),
 })
 
 export const listUpdateSuspects = (problem: Failure, scene: OutageScene): Suspect[] =>
-  hasOtherCause(problem) ? [] : listUpdatesBefore(problem, scene).map(toSuspect)
+  hasOtherCause(problem)
+    ? []
+    : listUpdatesBefore(problem, scene).map((one) => toSuspect(one, problem, scene))

@@ -118,6 +118,7 @@ export const revertImages: Repair = {
   },
   overWithinMs: minutes(2),
   needsClick: true,
+  leads: true,
   isAlternative: true,
   isTriedOnce: true,
   startsJob: true,

@@ -25,7 +25,9 @@ export const updateToUndo = (suspects: readonly Suspect[] = []): RecentUpdate | 
 export const findLastGood = (problem: Finding): number => {
   const { outage } = problem
   const [update] = listUpdates(outage?.suspects)
-  const suspects = listSuspects(problem).filter((one) => isInside(one) || one.settings)
+  const suspects = listSuspects(problem).filter(
+    (one) => isInside(one) || one.settings || (one.update && isStrong(one)),
+  )
   const toTime = ({ at, unchangedAt = at }: Suspect): number => unchangedAt
   if (followsChange(problem))
     return Math.min(outage?.since ?? Infinity, ...suspects.filter(isStrong).map(toTime))

@@ -5,6 +5,7 @@ import { writeFile } from '../../../lab/world/files.ts'
 import { publishService } from '../../../lab/world/packages.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import { checkShape } from '../../../lib/config/checks.ts'
 import { person } from '../../support/actions.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { approveIn } from '../../support/people-on-stage.ts'
@@ -142,6 +143,31 @@ test('an update whose old images are back and have worked is no suspect', async 
   t.stage.scenarios.on('docker-loop', PROMETHEUS)
   await t.until(t.problem)
   assert.equal(t.suspects(), [`/opt/appdata/${PROMETHEUS}/settings.json`])
+})
+
+test('an update that fails while DNS is down leaves one incident for each application, with one button', async () => {
+  const t = await openWith('home', 303, { level: 3 })
+  const { stage } = t
+  const dns = { name: 'dns', dns: 'example.org', server: stage.world.guest(302).net.ip, guest: 302 }
+  stage.checks.add([{ definition: checkShape.parse(dns) }], 'alice')
+  await stage.pass(minutes(1))
+  stage.scenarios.on('firewall-drops', '302')
+  stage.scenarios.on('image-breaks', '303')
+  await stage.pass(minutes(2))
+  await t.run('guest_update', { vmids: [303], images: true })
+  await stage.pass(minutes(3))
+  const left = stage.incidents
+    .problems()
+    .filter(
+      ({ kind, object, outage }) => kind === 'job.failed' || (outage && object === 'guest/303'),
+    )
+  assert.equal(
+    left.map(({ kind, step }) => [kind, step.button?.runbook]),
+    [
+      ['check.down', 'revert-images'],
+      ['guest.docker-down', 'revert-images'],
+    ],
+  )
 })
 
 test('a full disk does not show a typo that was reverted', async () => {
