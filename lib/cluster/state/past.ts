@@ -94,7 +94,6 @@ export type RecentUpdate = {
   /** The Compose projects that can go back to their old images, and the names of all their containers. */
   oldImages?: { projects: string[]; members: string[] } | undefined
   hasWorked?: boolean | undefined
-  isOnOldImages?: boolean | undefined
   /** By name. The checks include those of other guests that depend on it. */
   worked: { checks: string[]; services: string[] }
 }

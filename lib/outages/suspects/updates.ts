@@ -53,7 +53,7 @@ const hasWorkedSince = (update: RecentUpdate, problem: Failure, scene: OutageSce
 /** Until the old versions have worked again, the data that the new ones have written may still be at fault. */
 const isTakenBack = (update: RecentUpdate, problem: Failure, scene: OutageScene): boolean => {
   const steps = listSteps(update, scene)
-  const isBack = update.isOnOldImages || (steps.length > 0 && dropReverted(steps).length === 0)
+  const isBack = steps.length > 0 && dropReverted(steps).length === 0
   return isBack && hasWorkedSince(update, problem, scene)
 }
 
