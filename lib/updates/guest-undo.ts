@@ -63,7 +63,7 @@ export const createUndo = (
     const failure = await restoreImages(step)
     if (failure) return failure
     record.set(step, 'back', true)
-    probations.change(run, ON_OLD_IMAGES)
+    probations.change(run, { ...ON_OLD_IMAGES, revertedAt: site().clock.now() })
     const verdict = await awaitVerdict(site(), step, ref, health!, { holdsMs: PROVES_MS })
     if (verdict.is === 'unsure')
       throw failedWith(`With its old images, ${verdict.text}. ${verdict.doubt}`)

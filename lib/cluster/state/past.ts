@@ -93,6 +93,8 @@ export type RecentUpdate = {
   backup?: string | undefined
   /** The Compose projects that can go back to their old images, and the names of all their containers. */
   oldImages?: { projects: string[]; members: string[] } | undefined
+  /** When it went back to its old images (ms). */
+  revertedAt?: number | undefined
   hasWorked?: boolean | undefined
   /** By name. The checks include those of other guests that depend on it. */
   worked: { checks: string[]; services: string[] }

@@ -52,6 +52,7 @@ const hasWorkedSince = (update: RecentUpdate, problem: Failure, scene: OutageSce
 
 /** Until the old versions have worked again, the data that the new ones have written may still be at fault. */
 const isTakenBack = (update: RecentUpdate, problem: Failure, scene: OutageScene): boolean => {
+  if (update.revertedAt) return findPassedAt(problem, scene) > update.revertedAt
   const steps = listSteps(update, scene)
   const isBack = steps.length > 0 && dropReverted(steps).length === 0
   return isBack && hasWorkedSince(update, problem, scene)

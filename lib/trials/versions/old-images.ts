@@ -26,7 +26,7 @@ export const oldImagesKind: TrialKind<ImageUpdate> = {
         'failed',
         `${guest.label} could not go back to its old images: ${failure}.`,
       )
-    probations.change(update.run, ON_OLD_IMAGES)
+    probations.change(update.run, { ...ON_OLD_IMAGES, revertedAt: site.clock.now() })
   },
   async finish({ services, site, guest }, update) {
     services.probations.change(update.run, { hasWorked: true })
