@@ -4,6 +4,7 @@
  */
 
 import type { EndCause } from '../base/account/facts.ts'
+import { isServiceOutage } from '../base/account/problem.ts'
 import { type Clock, days } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
@@ -105,7 +106,7 @@ export type Incidents = {
   /** Adds a part of Jarvis that is created later to those whose failures are problems. */
   watchOwn(failures: IncidentsOptions['own']): void
   /** Jobs are created later, too. */
-  watchJobs(failed: () => readonly FailedJob[], isOwnRepair?: Scene['isOwnRepair']): void
+  watchJobs(jobs: WatchedJobs): void
   /** So is safety. The keys of protected objects decide the order of problems. */
   watchProtection(keys: () => readonly string[]): void
   /** Names what ends the incidents of an object, where no action on it tells. */
@@ -117,6 +118,13 @@ export type Incidents = {
   backupFailures: BackupFailures
   sweep(): void
   close(): void
+}
+
+type WatchedJobs = {
+  listFailed(): readonly FailedJob[]
+  /** The key of the machine has its site. */
+  isOwnRepair: NonNullable<Scene['isOwnRepair']>
+  isRepairing(incident: number): boolean
 }
 
 export type PresentProblem = Problem & {
@@ -167,8 +175,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const { active, reload } = recorder
   const ownParts = [options.own]
   let hasOwnRunbook = (_: Problem): boolean => false
-  let isOwnRepair: Scene['isOwnRepair']
-  let failedJobs = (): readonly FailedJob[] => []
+  let jobs: WatchedJobs | undefined
   /** Undefined for an object of a site that was removed. */
   const watchOf = (object: string): Watch | undefined =>
     OF_NO_SITE.includes(parseKey(object).kind)
@@ -197,13 +204,13 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     thresholds: (object) => thresholds.of(keyIn(watch.id, object)),
     restartPolicy: (vmid) => restartPolicies.of(vmid, watch.id),
     backupServers: watch === watches[0] ? options.backupServers?.() : undefined,
-    failedJobs: watch === watches[0] ? failedJobs() : undefined,
+    failedJobs: watch === watches[0] ? jobs?.listFailed() : undefined,
     hadIncident: (kind, object, endedSince) =>
       openIn(watch, `${kind} ${object}`) !== undefined ||
       store.ended({ object: keyIn(watch.id, object), endedSince }).some((one) => one.kind === kind),
     isMuted: ({ kind, object }: Problem) => isOnHold({ kind, object: keyIn(watch.id, object) }),
     hasOwnRunbook: (problem: Problem) => hasOwnRunbook(problemIn(watch.id, problem, false)),
-    isOwnRepair: (machine, change) => isOwnRepair?.(keyIn(watch.id, machine), change) === true,
+    isOwnRepair: (machine, change) => jobs?.isOwnRepair(keyIn(watch.id, machine), change) === true,
     timeZone: options.timeZone,
     own: watch === watches[0] ? ownFailures() : [],
     ...readingsOf(watch),
@@ -255,6 +262,13 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
         .map((problem) => problemIn(watch.id, problem, sites.length > 1))
         .filter(isOwn),
       isOver: (problem) => look.isOver(identityOf(problem)) && listAwaited(problem).length === 0,
+      awaitsVerdict(problem) {
+        const { kind, ref } = parseKey(splitKey(problem.object).key)
+        if (kind !== 'guest' || !isServiceOutage(problem)) return false
+        return Boolean(
+          watch.isWorkedOn?.(Number(ref)) || jobs?.isRepairing(active().get(problem.id)?.id ?? 0),
+        )
+      },
     }
     watch.tracked = track(watch.tracked, seen, clock.now(), clock.monotonic()).tracked
     for (const entry of watch.tracked.values()) entry.ledBy = undefined
@@ -507,9 +521,8 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     isOnHold,
     storyEndOf,
     watchOwn: (failures) => void ownParts.push(failures),
-    watchJobs(failed, isRepair) {
-      isOwnRepair = isRepair
-      failedJobs = failed
+    watchJobs(watched) {
+      jobs = watched
     },
     watchProtection(keys) {
       readProtected = keys

@@ -39,7 +39,12 @@ export type Progress = {
 /** Takes the problems that are seen at `now` (ms) and the ones known so far. Waits go by `monotonic`. */
 export const track = (
   known: ReadonlyMap<string, Tracked>,
-  look: { problems: readonly Problem[]; isOver(problem: Problem): boolean },
+  look: {
+    problems: readonly Problem[]
+    isOver(problem: Problem): boolean
+    /** A job is still judging its repair, so the problem may clear but not end. */
+    awaitsVerdict?(problem: Problem): boolean
+  },
   now: number,
   monotonic: number = now,
 ): Progress => {
@@ -51,7 +56,9 @@ export const track = (
   }
   for (const before of known.values()) {
     if (seen.has(before.problem.id)) continue
-    const next = whenMissing(before, look.isOver(before.problem), monotonic)
+    const { problem } = before
+    const wait = look.awaitsVerdict?.(problem) ? Infinity : kindInfo(problem.kind).closesAfter
+    const next = whenMissing(before, look.isOver(problem), wait, monotonic)
     if (next) keep(progress, before, next)
     else if (before.phase !== 'pending') progress.over.push(before)
   }
@@ -103,13 +110,17 @@ const isReceding = ({ outage: before }: Problem, { outage: now }: Problem): bool
   return isOnItsWay && was.cause !== 'unknown'
 }
 
-const whenMissing = (before: Tracked, isOver: boolean, now: number): Tracked | undefined => {
+const whenMissing = (
+  before: Tracked,
+  isOver: boolean,
+  wait: number,
+  now: number,
+): Tracked | undefined => {
   if (before.phase === 'pending') return isOver ? undefined : before
   // What was last seen to be gone does not come back with its old evidence. Its wait begins anew.
   if (before.phase === 'clearing' && !isOver) return { ...before, phaseSince: now }
   const phase = isOver ? 'clearing' : 'uncertain'
   const phaseSince = before.phase === phase && before.phaseSince <= now ? before.phaseSince : now
-  const wait = kindInfo(before.problem.kind).closesAfter
   if (isOver && hasLasted(phaseSince, wait, now)) return undefined
   if (!isOver || !before.atWorst) return { ...before, phase, phaseSince }
   const { name, says, words, evidence, outage, recorded = outage } = before.atWorst

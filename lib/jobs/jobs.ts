@@ -33,8 +33,8 @@ export type Jobs = {
   find(id: number): Job | undefined
   /** The newest first. */
   list(query?: JobQuery): Job[]
-  /** The newest jobs of one kind on one target, from memory. Their steps have no titles. */
-  latestOn(kind: string, target: string): readonly Job[]
+  /** The newest jobs of one kind on one target or on any, from memory. Their steps have no titles. */
+  latestOn(kind: string, target?: string): readonly Job[]
   /** The open job of a target. */
   openOn(target: string): Job | undefined
   /** The open jobs, the oldest first. */

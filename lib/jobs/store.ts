@@ -109,7 +109,7 @@ export const createJobStore = (db: Db) => {
     /** The newest first. */
     list,
     /** The newest jobs of one kind on one target, the newest first. They are kept until any job changes. */
-    latestOn(kind: string, target: string): readonly Job[] {
+    latestOn(kind: string, target?: string): readonly Job[] {
       const key = `${kind} ${target}`
       const jobs = keptJobs.get(key) ?? list({ kind, target, limit: LATEST })
       keptJobs.set(key, jobs)

@@ -78,8 +78,7 @@ export const recordUnchecked = (
   const { cause, isBroken } = meaningOf(reason)
   const own = listChecksOf(guest.vmid, service, scene).find(({ status }) => status === 'down')
   const passedAt = (dependents[0] ?? own)?.passedAt
-  const crashedAt = examinedIn(inside, service)?.crashes.at(-1)?.at
-  const diagnosis: Diagnosis = { reason, cause, detail, service, crashedAt }
+  const diagnosis: Diagnosis = { reason, cause, detail, service }
   if (cause === 'hangs' && reason !== 'unhealthy') {
     const restraint = restrainRestart(service, guest, dependents, scene)
     return { checks: [], diagnoses: [diagnosis], restraint, passedAt }

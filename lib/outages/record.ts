@@ -46,8 +46,6 @@ export type Diagnosis = {
   /** What the decisive line of its log proves, and whose log that is, if not its own. */
   flaw?: Flaw | undefined
   errorIn?: Need | undefined
-  /** The last failure that systemd has logged for it. */
-  crashedAt?: number | undefined
   /** It is seen to be down or to hang, and so gets the incident and the repair. */
   failedNeed?: Need | undefined
   /** It runs, and may still be at fault, so its restart is offered. */

@@ -1,10 +1,11 @@
 /** Reads from the jobs of runbooks what has been tried for a problem, and how each try ended. */
 
+import { isKeyOf } from '../base/keys.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Job } from '../jobs/types.ts'
 import type { WithOutage } from '../outages/record.ts'
-import { findFault, isNewFault } from '../outages/same-fault.ts'
+import { findFault, isNewFault, isOfOtherService } from '../outages/same-fault.ts'
 import { type Attempt, type AttemptResult, inputOf, isRequested } from '../problems/steps/plan.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import { RUNBOOK_JOB } from './job.ts'
@@ -13,10 +14,16 @@ import { actionOf, approvalOf, hasActed, wasHeld } from './tool-step.ts'
 type Options = { jobs: Jobs; tools: Pick<ToolExecutor, 'action'> }
 
 export const createAttempts = ({ jobs, tools }: Options) => {
-  const listJobs = (problem: string, object: string): Job[] =>
-    [object, problem]
-      .flatMap((target) => jobs.latestOn(RUNBOOK_JOB, target))
-      .sort((a, b) => b.id - a.id)
+  /** The incident of an application may have had another problem, which is then the target of its earlier jobs. */
+  const listJobs = (problem: string, object: string): Job[] => {
+    const targets = [object, problem]
+    const earlier = (isKeyOf('guest', object) ? jobs.latestOn(RUNBOOK_JOB) : []).filter(
+      (job) => inputOf(job).object === object && !targets.includes(job.target),
+    )
+    return [...targets.flatMap((target) => jobs.latestOn(RUNBOOK_JOB, target)), ...earlier].sort(
+      (a, b) => b.id - a.id,
+    )
+  }
   const readSaved = ({ id, steps }: Job): unknown[] => steps.map(({ name }) => jobs.saved(id, name))
   const hasChangedAnything = (job: Job): boolean => readSaved(job).some(hasActed)
 
@@ -55,7 +62,9 @@ export const createAttempts = ({ jobs, tools }: Options) => {
     ): Attempt[] =>
       listJobs(problem.id, problem.object).flatMap((job) => {
         const input = inputOf(job)
-        const result = input.problem === problem.id ? judge(job) : undefined
+        const isOfSamePart =
+          input.incident === incident?.id && !isOfOtherService(input.fault, findFault(problem))
+        const result = input.problem === problem.id || isOfSamePart ? judge(job) : undefined
         const isOfThisOutage = input.incident === incident?.id && input.times === incident.times
         if (!isOfThisOutage && isNewFault(input.fault, findFault(problem))) return []
         const hasRelapsed = result === 'done' && input.incident === incident?.id && !isOfThisOutage

@@ -62,8 +62,9 @@ const FOUND_MS = minutes(5)
 
 export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => {
   const { clock, incidents } = options
-  // A problem that was dismissed or put on hold is still there.
-  const isOver = (problem: string) => !incidents.active().some((i) => i.problem === problem)
+  // A problem that was dismissed or put on hold is still there, and its incident may go on with another part.
+  const isOver = ({ problem, incident }: Input): boolean =>
+    !incidents.active().some((one) => one.problem === problem || one.id === incident)
   const toolStep = createToolSteps(options, options.awaited, options.stillFits, options.reviewStep)
 
   const hasFailedTask = (saved: unknown): boolean => {
@@ -99,7 +100,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
     )
     void site.lookAgain(keyOf('guest', ref.vmid))
     if (verdict.is === 'works' || hasMovedOn()) return verdict.is === 'works'
-    const code = verdict.is === 'unsure' && isOver(input.problem) ? 'unsure' : 'persists'
+    const code = verdict.is === 'unsure' && isOver(input) ? 'unsure' : 'persists'
     throw new AppError('failed', `After the repair, ${verdict.text}.`, { code })
   }
 
@@ -107,7 +108,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
     name: PROOF,
     title: 'Verify the fix',
     timeoutMs: hours(2),
-    isDone: ({ input }) => !input.wanted && isOver(input.problem),
+    isDone: ({ input }) => !input.wanted && isOver(input),
     async run(context) {
       const { input, signal, save, savedBy } = context
       const until = clock.monotonic() + (input.overWithinMs ?? 0)
@@ -123,7 +124,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
         return goOn()
       let hasAsked = false
       let isRead = false
-      for (let next = 0; !isOver(input.problem); ) {
+      for (let next = 0; !isOver(input); ) {
         throwIfAllFailed(input, savedBy)
         if (options.outcomeOf(input) === 'other-cause') return goOn()
         if (isLate()) {

@@ -17,7 +17,7 @@ import type { StepOf } from '../incidents/next-step.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import type { Job, JobRequester } from '../jobs/types.ts'
-import { findFault } from '../outages/same-fault.ts'
+import { findFault, isOfOtherService, isOnItsWay } from '../outages/same-fault.ts'
 import { type NextStep, type Problem, sentenceOf } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { Outcome } from '../problems/repair.ts'
@@ -260,7 +260,10 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   }
   const outcomeOf = (input: RunbookInput): Outcome => {
     const problem = problemOf(input)
-    return problem && builtInOf(input)?.outcome?.(problem, input.steps)
+    if (problem) return builtInOf(input)?.outcome?.(problem, input.steps)
+    const next = incidents.problemsOf(input.object).find((one) => one.incident === input.incident)
+    if (next && isOnItsWay(next)) return 'starting'
+    return next && isOfOtherService(input.fault, findFault(next)) ? 'other-cause' : undefined
   }
   const kind = createRunbookJob({
     ...options,

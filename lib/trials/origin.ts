@@ -25,7 +25,8 @@ const isDuring = ({ earliest, latest }: Span, job: Job, name: string): boolean =
 export const findOrigin = (change: Change, jobs: readonly Job[]): Origin | undefined => {
   if (change.kind === 'configuration') return undefined
   for (const job of jobs) {
-    if (job.state === 'failed' && isDuring(change, job, RETURN)) return { is: 'undo', job: job.id }
+    const isUndone = job.state === 'failed' && job.code !== 'unsure'
+    if (isUndone && isDuring(change, job, RETURN)) return { is: 'undo', job: job.id }
     const isEdit = (job.input as TrialInput).parts[0]?.kind === 'edits'
     if (isDuring(change, job, CHANGE)) return { is: isEdit ? 'edit' : 'revert', job: job.id }
   }

@@ -154,10 +154,16 @@ const byButton = (who: string | undefined, button: string, phrase: Phrase): EndC
 
 export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
   const { bus, jobs, incidents } = watched
-  incidents.watchJobs(
-    () => jobs.needingAttention().map((job) => describe(watched, job)),
-    (machine, change) => isOwnRepair(change, jobs.latestOn('change-revert', machine)),
-  )
+  incidents.watchJobs({
+    listFailed: () => jobs.needingAttention().map((job) => describe(watched, job)),
+    isOwnRepair: (machine, change) => isOwnRepair(change, jobs.latestOn('change-revert', machine)),
+    isRepairing: (incident) =>
+      jobs
+        .open()
+        .filter(({ kind }) => kind === RUNBOOK_JOB)
+        .map(inputOf)
+        .some((input) => input.incident === incident && !input.isPreparation),
+  })
   let known = jobs.needingAttention()
 
   /** `why`: what has ended the jobs that no longer need attention. */

@@ -35,9 +35,8 @@ export const diagnose = (evidence: Evidence): Diagnosis => {
   const { suspectedNeed, needBackAt } = evidence
   const signs = service && readSigns(evidence)
   const { cause } = meaningOf(reason)
-  const crashedAt = examinedIn(evidence.inside, service)?.crashes.at(-1)?.at
   const { flaw, errorIn } = findFlaw(found, evidence)
-  return { ...found, cause, service, signs, suspectedNeed, needBackAt, flaw, errorIn, crashedAt }
+  return { ...found, cause, service, signs, suspectedNeed, needBackAt, flaw, errorIn }
 }
 
 const diagnoseWrongGuest = ({ state, isGuestGone }: Evidence): Found | undefined => {

@@ -170,6 +170,17 @@ test('an update that fails while DNS is down leaves one incident for each applic
   )
 })
 
+test('an incident does not end before its revert has been judged', async () => {
+  const t = await openWith('home', 303)
+  t.stage.scenarios.on('config-typo', '303')
+  await t.until(t.problem)
+  const { incident } = t.problem()
+  await t.revert()
+  await t.until(() => t.stage.incidents.find(incident).endedAt)
+  const [trial] = t.stage.jobs.list({ kind: 'change-revert' })
+  assert.ok(t.stage.incidents.find(incident).endedAt >= trial.endedAt)
+})
+
 test('a full disk does not show a typo that was reverted', async () => {
   const t = await openWith('home', 303)
   t.stage.scenarios.on('config-typo', '303')
