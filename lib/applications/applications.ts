@@ -12,14 +12,15 @@ import type { GuestState } from '../cluster/state/types.ts'
 import type { Site, Sites } from '../sites/types.ts'
 import { assembleApplications, isOfApplication } from './assemble.ts'
 import { updateMembers } from './members.ts'
-import { judgeApplication, judgeService } from './state.ts'
+import { judgeApplication, judgeCheck, judgeService } from './state.ts'
 import { type ApplicationStore, EMPTY, type MachineRecord } from './store.ts'
 import type { Application, JudgedApplication } from './types.ts'
 
 /** A `machine` is a key without its site. Undefined stands for the checks of outside addresses. */
 export type Applications = {
   of(site: SiteId, machine: string | undefined): readonly Application[]
-  /** Lists those of all machines, each with its present state. */
+  /** These two add the present state, for one machine or for all. */
+  listOn(site: SiteId, machine: string | undefined): readonly JudgedApplication[]
   list(): JudgedApplication[]
   /** Forgets the units and containers of an application. Its checks stay. */
   forget(site: SiteId, application: Application): void
@@ -39,9 +40,12 @@ const DISPENSABLE_MS = minutes(10)
 
 /** Grouping takes milliseconds and is asked for with each poll, so it is repeated only for other inputs. */
 type Assembled = { record: MachineRecord; inputs: string; applications: Application[] }
+/** The ring asks for all states with each update. */
+type Judged = { inputs: string; inside: Inside | undefined; result: readonly JudgedApplication[] }
 
 export const createApplications = (options: ApplicationsOptions): Applications => {
   const { store, sites, checks } = options
+  const judged = new WeakMap<readonly Application[], Judged>()
   const assembled = new Map<string, Assembled>()
 
   const toObject = (site: SiteId, machine: string | undefined): string =>
@@ -69,15 +73,21 @@ export const createApplications = (options: ApplicationsOptions): Applications =
     return applications
   }
 
-  const listOn = (site: Site | undefined, machine: string | undefined): JudgedApplication[] => {
+  const listOn: Applications['listOn'] = (site, machine) => {
     const facts = {
-      site: site?.id,
-      guest: findGuest(site?.id, machine),
-      inside: machine ? site?.insides?.of(machine) : undefined,
-      checks: listChecks(site?.id, machine),
-      members: store.read(toObject(site?.id, machine)).members,
+      site,
+      guest: findGuest(site, machine),
+      inside: machine ? sites.find(site)?.insides?.of(machine) : undefined,
+      checks: listChecks(site, machine),
+      members: store.read(toObject(site, machine)).members,
     }
-    return of(site?.id, machine).map((one) => judgeApplication(one, facts))
+    const applications = of(site, machine)
+    const inputs = [facts.guest?.condition, facts.checks.map(judgeCheck)].join()
+    const known = judged.get(applications)
+    if (known?.inputs === inputs && known.inside === facts.inside) return known.result
+    const result = applications.map((one) => judgeApplication(one, facts))
+    judged.set(applications, { inputs, inside: facts.inside, result })
+    return result
   }
 
   const dropMembers = (object: string, dropped: readonly { name: string }[]): void => {
@@ -92,7 +102,7 @@ export const createApplications = (options: ApplicationsOptions): Applications =
       .read(object)
       .members.filter(({ missingSince = inside.at }) => inside.at - missingSince >= DISPENSABLE_MS)
     if (gone.length === 0) return
-    for (const { services, parts } of listOn(site, machine)) {
+    for (const { services, parts } of listOn(site.id, machine)) {
       const runs = services.some((one) => judgeService(one, inside) === 'up')
       if (!runs || parts.some(({ state }) => state === 'down')) continue
       dropMembers(
@@ -129,10 +139,11 @@ export const createApplications = (options: ApplicationsOptions): Applications =
     site.cluster
       .snapshot()
       .guests.filter(({ template, vmid }) => !template && !options.isCopy(site.id, vmid))
-      .flatMap(({ vmid }) => listOn(site, keyOf('guest', vmid)))
+      .flatMap(({ vmid }) => listOn(site.id, keyOf('guest', vmid)))
 
   return {
     of,
+    listOn,
     list: () => [...sites.all.flatMap(listIn), ...listOn(undefined, undefined)],
     forget: (site, { machine, services }) => dropMembers(toObject(site, machine), services),
     close() {

@@ -48,6 +48,12 @@ const chooseName = ({ name, group, checks }: Draft): string => {
   return first && others.length === 0 ? first : name
 }
 
+/** The version of PHP or nginx is not that of the site that they serve. */
+const findVersion = ({ name, group: [main] }: Draft): string | undefined => {
+  const isHost = !main?.product || (main.role === 'web server' && squeeze(name) !== main.product)
+  return isHost ? undefined : main?.member.version
+}
+
 const listMarks = ({ group, checks }: Draft): string[] => [
   ...group.flatMap(({ member }) => [member.name, identifyMember(member)]),
   ...checks.flatMap(({ check }) => [`check ${check.name}`, `${check.host} ${check.port}`]),
@@ -79,7 +85,7 @@ export const assembleApplications = (
       services: members.map(({ kind, name }) => ({ kind, name })),
       checks: draft.checks.map(({ check }) => check.name),
       files: [...new Set(members.flatMap(({ files }) => files))],
-      version: members[0]?.version,
+      version: findVersion(draft),
       needs: groups.flatMap((used, at) => (isUsingGroup(draft.group, used) ? ids[at]!.id : [])),
       isRemoved: members.length > 0 && members.every(({ missingSince }) => missingSince),
     }

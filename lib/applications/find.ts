@@ -1,4 +1,6 @@
 /** Finds the application to which a part belongs, among those of one machine. Pure. */
+import { harmless, nameOf } from '../base/sanitize.ts'
+import { withParts } from '../checks/names.ts'
 import type { Owner } from '../cluster/inside/types.ts'
 import type { Application } from './types.ts'
 
@@ -14,3 +16,14 @@ export const findByCheck = (
   applications: readonly Application[] | undefined,
   check: string,
 ): Application | undefined => applications?.find(({ checks }) => checks.includes(check))
+
+/** Returns `Mosquitto` for the only unit of that application, and `Immich (immich_redis)` for one of several parts. */
+export const nameService = (
+  applications: readonly Application[] | undefined,
+  service: Owner,
+): string | undefined => {
+  const application = findByService(applications, service)
+  if (!application) return undefined
+  const isOnly = application.services.length === 1
+  return withParts(harmless(application.name), isOnly ? [] : [nameOf(service.name)])
+}

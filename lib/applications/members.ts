@@ -1,6 +1,6 @@
 /** Follows the units and containers of a machine from look to look, also while they are down. Pure. */
 
-import { days } from '../base/clock.ts'
+import { days, minutes } from '../base/clock.ts'
 import { isBelow } from '../base/sanitize.ts'
 import type { ServiceState, Survey } from '../changes/services/types.ts'
 import { squeeze } from '../checks/names.ts'
@@ -19,8 +19,12 @@ export type Sighting = {
 
 const MOST_MEMBERS = 200
 const MOST_FILES = 10
+/** A unit may start with a shell or an interpreter, which belongs to no application. */
+const SHARED_PROGRAM = /^(?:\/usr)?\/s?bin\//
 /** A service that is deleted and set up again within this time keeps the id of its application. */
 const KEPT_MS = days(7)
+/** The next regular look has had its survey within this time. */
+const SURVEYED_MS = minutes(10)
 
 const findVersion = ({
   name,
@@ -58,6 +62,7 @@ const describe = (service: Owner, known: Member | undefined, sighting: Sighting)
   const files = surveyed?.roots
     .filter(({ scope, path }) => scope !== 'mode' && paths.some((one) => isBelow(one, path)))
     .map(({ path }) => path)
+    .filter((path) => !SHARED_PROGRAM.test(path))
   return {
     kind,
     name,
@@ -98,15 +103,20 @@ const isForgotten = (member: Member, inside: Inside): boolean => {
 
 export const updateMembers = (known: readonly Member[], sighting: Sighting): Member[] => {
   const { inside } = sighting
+  const followed = known.map((one) => describe(one, one, sighting))
+  // Only its survey tells whether a new container replaces one that has just gone.
+  const awaitsSurvey = followed.some(
+    ({ missingSince }) => missingSince && inside.at - missingSince < SURVEYED_MS,
+  )
   const added = (inside.servers ?? [])
     .filter(({ name }) => !OF_THE_SYSTEM.test(name) && !known.some((one) => one.name === name))
     .map((service) => describe(service, undefined, sighting))
     .filter(({ missingSince }) => missingSince === undefined)
-    .filter((one) => one.traits || judgeService(one, inside) === 'up')
+    .filter((one) => one.traits || (!awaitsSurvey && judgeService(one, inside) === 'up'))
   const isReplaced = (member: Member): boolean =>
     member.missingSince !== undefined &&
     added.some((one) => !isJob(one, inside) && identifyMember(one) === identifyMember(member))
-  return [...added, ...known.map((one) => describe(one, one, sighting))]
+  return [...added, ...followed]
     .filter((one) => !isJob(one, inside) && !isReplaced(one) && !isForgotten(one, inside))
     .slice(0, MOST_MEMBERS)
 }

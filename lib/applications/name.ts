@@ -1,5 +1,5 @@
 /** Names the applications of one machine as their owner would. Pure. */
-import { findSpelling, squeeze } from '../checks/names.ts'
+import { findSpelling, knownAs, squeeze } from '../checks/names.ts'
 import type { Group } from './group.ts'
 import { type Profile, splitWords } from './profile.ts'
 
@@ -76,7 +76,9 @@ const nameContainers = (group: Group): string => {
   const { project, image } = main.member.traits ?? {}
   if (role === 'web server') return findSpelling(product) ?? (stem || product || label)
   const known = findKnown(group)
-  if (known || !image) return known ?? label
+  if (known) return known
+  // Before its survey, only the name of a container is known.
+  if (!image) return knownAs(label) ?? label
   const programs = listPrograms(group)
   const own = (group.length === 1 && stem) || label === project ? label : stem
   if (!product) return (programs.every((one) => one.stem === stem) && own) || project || label

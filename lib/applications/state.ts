@@ -30,7 +30,7 @@ export const judgeService = ({ kind, name }: Owner, inside: Inside | undefined):
   return kind === 'unit' ? judgeUnit(name, inside) : judgeContainer(name, inside)
 }
 
-const judgeCheck = ({ status, isPaused }: CheckState): PartState => {
+export const judgeCheck = ({ status, isPaused }: CheckState): PartState => {
   if (isPaused) return 'stopped'
   return status === 'pending' ? 'unknown' : status
 }

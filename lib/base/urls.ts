@@ -389,6 +389,7 @@ export const paths = {
   approvalApprove: (id: Id) => `/approvals/${id}/approve`,
   approvalConfirm: (id: Id) => `/approvals/${id}/confirm`,
   approvalDeny: (id: Id) => `/approvals/${id}/deny`,
+  applications: () => '/api/applications',
   summary: () => '/api/summary',
   state: () => '/api/state',
   events: () => '/api/events',

@@ -39,7 +39,7 @@ export const findSpelling = (name: string): string | undefined => SPELLINGS.get(
 export const isNodeExporter = (name = ''): boolean => /node[-_]?exporter/i.test(name)
 
 /** Compose puts the project first, so the last application counts: `immich_redis` is Redis. */
-const knownAs = (name: string): string | undefined => {
+export const knownAs = (name: string): string | undefined => {
   if (isNodeExporter(name)) return 'Node exporter'
   const words = name.split(/[^a-z\d]+/i)
   const candidates = words.flatMap((word, i) => [word, word + (words[i + 1] ?? '')])

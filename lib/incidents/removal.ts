@@ -3,9 +3,12 @@ import { isKeyOf } from '../base/keys.ts'
 import { detailOf } from '../problems/problems.ts'
 import type { Incident } from './store.ts'
 
-export const mayBeRemoved = ({ kind, phase, endedAt }: Incident): boolean =>
+export const mayBeRemoved = ({ kind, phase, endedAt, outage }: Incident): boolean =>
   endedAt === undefined &&
-  (phase === 'uncertain' || kind === 'pool.missing' || kind === 'storage.disk-lost')
+  (outage?.removed !== undefined ||
+    phase === 'uncertain' ||
+    kind === 'pool.missing' ||
+    kind === 'storage.disk-lost')
 
 /** `tank` of `tank/sda`. */
 const poolOf = ({ problem, kind, object }: Incident): string | undefined =>

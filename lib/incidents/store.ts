@@ -111,9 +111,10 @@ const entryOf = ({ id, at, what, text, who, facts }: LogRow): LogEntry => {
 /** How far back the timelines are searched for the start of a job, in rows. */
 const RECENT_ENTRIES = 2000
 
-const findRecovery = ({ problem: id, kind, object }: Row): string | undefined => {
+const findRecovery = ({ problem: id, kind, object, outage }: Row): string | undefined => {
   const recovery = kindInfo(kind)?.recovery
-  return typeof recovery === 'function' ? recovery(detailOf({ id, kind, object })) : recovery
+  if (typeof recovery !== 'function') return recovery
+  return recovery(JSON.parse(outage ?? '{}').serviceName ?? detailOf({ id, kind, object }))
 }
 
 const incidentOf = (row: Row): Incident => ({

@@ -8,9 +8,12 @@
  * 4. Steps: decide.ts says of each repair in lib/problems/steps/ whether it runs now, at a time, on a click or never.
  */
 
+import { nameService } from '../applications/find.ts'
+import { listRemoved } from '../applications/removed.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { CheckState } from '../checks/types.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'
+import { machineKey } from '../cluster/machine.ts'
 import type { GuestState } from '../cluster/state/types.ts'
 import { selectOwnFlaw } from './diagnosis/at-fault.ts'
 import { diagnoseUnchecked, restrainUnchecked } from './diagnosis/unchecked.ts'
@@ -60,6 +63,11 @@ export const recordChecked = (
     isTooSlowForLook: evidence.isSluggish && !evidence.isGuestSilent,
     hasDiskFault: diskFaults.length > 0,
   }
+  // Docker also lists no containers once the disk with its data is gone.
+  if (guest && inside && !outage.hasDiskFault) {
+    const names = states.map(({ check }) => check.name)
+    outage.removed = listRemoved(scene.applicationsOf?.(machineKey(guest)) ?? [], names, inside)
+  }
   return { outage, diagnosed, evidence }
 }
 
@@ -79,14 +87,15 @@ export const recordUnchecked = (
   const own = listChecksOf(guest.vmid, service, scene).find(({ status }) => status === 'down')
   const passedAt = (dependents[0] ?? own)?.passedAt
   const diagnosis: Diagnosis = { reason, cause, detail, service }
+  const serviceName = nameService(scene.applicationsOf?.(machineKey(guest)), service)
   if (cause === 'hangs' && reason !== 'unhealthy') {
     const restraint = restrainRestart(service, guest, dependents, scene)
-    return { checks: [], diagnoses: [diagnosis], restraint, passedAt }
+    return { checks: [], diagnoses: [diagnosis], restraint, passedAt, serviceName }
   }
   if (isBroken)
     diagnosis.flaw = selectOwnFlaw(findError(examinedIn(inside, service), inside, passedAt))
   const { restraint, lacksPolicy } = restrainUnchecked(service, inside, guest, scene)
-  return { checks: [], diagnoses: [diagnosis], restraint, lacksPolicy, passedAt }
+  return { checks: [], diagnoses: [diagnosis], restraint, lacksPolicy, passedAt, serviceName }
 }
 
 /** Suspects: all changes that may have caused a failure, the likeliest first. */

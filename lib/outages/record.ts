@@ -115,6 +115,10 @@ export type Outage = {
   suspects?: readonly Suspect[] | undefined
   /** The names of its failed checks. A service without a check has none. */
   checks: readonly string[]
+  /** What messages call a service without a check: its application, with the part if that has several. */
+  serviceName?: string | undefined
+  /** The ids of its applications, if all of them have been uninstalled or deleted. */
+  removed?: readonly string[] | undefined
   /** The first diagnosis decides the next step. There is none for a push check, or while the guest is busy. */
   diagnoses: readonly Diagnosis[]
   restraint?: Restraint | undefined

@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { minutes } from '../base/clock.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import { harmless } from '../base/sanitize.ts'
+import { splitCheckName } from '../checks/names.ts'
 import type { CheckState, ResultCode } from '../checks/types.ts'
 import { guestKey } from '../cluster/state/find-guest.ts'
 import type { GuestState } from '../cluster/state/types.ts'
@@ -201,7 +202,13 @@ const countServices = (states: readonly CheckState[]): number =>
 
 const listing = (problem: Problem, states: readonly CheckState[], isCutOff: boolean): Problem => {
   const names = namesOf(states, 30)
-  const line = essentialLine('Affected services', names, `This affects ${names}.`)
+  // The headline names the application already, which does not affect itself.
+  const { application } = splitCheckName(problem.outage?.serviceName ?? '')
+  const others = states.filter(
+    ({ check }) => splitCheckName(check.name).application !== application,
+  )
+  const sentence = others.length > 0 ? `This affects ${namesOf(others, 30)}.` : ''
+  const line = essentialLine('Affected services', names, sentence)
   const matters = states.some((state) => isTroubled(state) && state.check.origin !== 'environment')
   return {
     ...problem,

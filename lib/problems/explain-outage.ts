@@ -1,5 +1,6 @@
 /** What the incident of failed checks says about their cause, and how urgent it is. Pure. */
 
+import { findByService } from '../applications/find.ts'
 import type { ProblemWords } from '../base/account/problem.ts'
 import { minutes, seconds } from '../base/clock.ts'
 import { timeOfDay, withStop } from '../base/format.ts'
@@ -69,6 +70,10 @@ const tellDoubt = ({ doubtfulNeed, detail, flaw }: Diagnosis): string[] =>
   doubtfulNeed && !flaw && detail !== doubtfulNeed.name
     ? [`It uses ${doubtfulNeed.name}, which runs but may be at fault.`]
     : []
+
+/** Returns the subject of a headline about a service without a check. */
+export const nameUnchecked = ({ serviceName, diagnoses }: Outage): string =>
+  `${serviceName ?? nameOf(diagnoses[0]?.service?.name)} in {name}`
 
 /** The words of a service without a check. */
 export const wordUnchecked = ({ diagnoses: [first] }: Outage, headline: string): ProblemWords => ({
@@ -211,6 +216,19 @@ const explainShutdown = ({ vmid }: GuestState, scene: Scene): Explanation => ({
   button: buildGuestButton('Start', 'start', refIn(scene.site, vmid)),
 })
 
+/** Its owner most likely knows, so this wakes nobody. */
+const explainRemoval = (outage: Outage, guest: GuestState): Explanation => {
+  const isOne = outage.removed?.length === 1
+  return {
+    outage,
+    circumstance: `, because ${isOne ? 'it has' : 'they have'} been removed from ${nameOf(guest.name)}`,
+    words: { past: `${isOne ? 'It' : 'They'} had been removed` },
+    severity: 'warn',
+    mayRepair: false,
+    nextStep: `If that was a mistake, install ${isOne ? 'it' : 'them'} again.`,
+  }
+}
+
 /** Explains the checks of one outage. Returns undefined while their failure is no alarm. */
 export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation | undefined => {
   const severity = scene.severityOf?.(id)
@@ -227,6 +245,7 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
   if (isExcused && severity && severity !== 'crit')
     return { severity, keepsWords: true, mayRepair: false }
   if (!diagnosis || !meaning) return { keepsWords: isExcused }
+  if (guest && outage.removed) return explainRemoval(outage, guest)
 
   // Each sentence reads all checks, and hundreds may fail alike.
   const distinct = new Map(
@@ -237,8 +256,13 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
   )
   const [sentence, ...others] = sentences
   // A recovery must say which of a web server and the service behind it was restarted.
+  const application =
+    guest && findByService(scene.applicationsOf?.(machineKey(guest)), diagnosis.service)
+  const programs = application?.services.filter((one) => !isStore(one)) ?? []
   const isApplication =
-    diagnosis.service && !facts.needs?.some(({ need }) => !isStore(need.service))
+    diagnosis.service &&
+    programs.length <= 1 &&
+    !facts.needs?.some(({ need }) => !isStore(need.service))
   const explanation: Explanation = {
     outage,
     sentence,
@@ -310,12 +334,12 @@ export const explainUnchecked = (outage: Outage, scene: Scene): Assessment => {
   const { says, advice } = meaningOf(reason)
   const name = nameOf(service?.name)
   const fill = (subject: string): string =>
-    says.replace('{service}', subject).replace('{detail}', detail)
+    says.replace('{service}', () => subject).replace('{detail}', detail)
   return {
     outage,
     detail: service?.name,
     says: `${fill('has a service that')} (${name})`,
-    words: wordUnchecked(outage, fill(`${name} in {name}`)),
+    words: wordUnchecked(outage, fill(nameUnchecked(outage))),
     evidence: [],
     nextStep:
       cause === 'stopped'

@@ -30,6 +30,8 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
     words.changed = describeSuspects(suspects, workedAt, scene)
     if (first.isCause) words.past = describePastCause(first, words.isPlural)
     evidence.push(pageLine('What changed', words.changed))
+    // The headline of a removed application has told the change already.
+    if (problem.outage?.removed) words.changed = undefined
   }
   for (const one of updates)
     evidence.push(pageLine('Recent update', describeUpdate(one, scene.timeZone)))

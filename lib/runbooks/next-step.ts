@@ -232,6 +232,7 @@ const wordCourse = (course: Course, occasion: Occasion, tried: string): NextStep
       text: sentences(tried, `A repair is running: ${nameStep(automatic!)}.`),
       inAlert: sentences(tried, `Jarvis is now trying to ${sayStep(automatic!)}.`),
     }
+  if (problem.outage?.removed && incident) return wordRemoval(course, occasion, tried)
   if (problem.button || plans.length === 0) return describeWithoutRepair(problem)
 
   const offer = (plan: RunbookPlan | undefined): FindingButton | undefined => {
@@ -291,6 +292,33 @@ const wordCourse = (course: Course, occasion: Occasion, tried: string): NextStep
 const findActivity = ({ state, automatic, next }: Course): NextStep['activity'] => {
   if (state === 'running' || state === 'due') return 'repairing'
   return state === 'waiting' && (automatic === next || !next) ? 'examining' : undefined
+}
+
+/** Only its owner knows whether he meant to remove an application, so he gets a button for each answer. */
+const wordRemoval = (
+  { next }: Course,
+  { problem, incident = 0 }: Occasion,
+  tried: string,
+): NextStep => {
+  const path = paths.incidentAction(incident, 'removed')
+  const accept: FindingButton = { text: 'I removed it', path, needsPerson: true }
+  const runbook = next?.runbook.name
+  const undo =
+    next && runbook
+      ? { text: nameStep(next), path: paths.incidentRepair(incident, runbook), runbook }
+      : undefined
+  const explain = (press: string): string =>
+    sentences(
+      tried,
+      `If that was on purpose, ${press}, which deletes the checks.`,
+      undo ? `If it was a mistake, press "${undo.text}".` : problem.nextStep,
+    )
+  return {
+    text: explain(`press "${accept.text}"`),
+    inAlert: explain(sayPress(accept)),
+    button: undo ?? accept,
+    otherButton: undo && accept,
+  }
 }
 
 export const describeCourse = (course: Course, occasion: Occasion): NextStep => {

@@ -3,6 +3,7 @@
  */
 
 import * as z from 'zod'
+import type { Applications } from '../applications/applications.ts'
 import type { Clock } from '../base/clock.ts'
 import { AppError, type AppErrorKind, type OutcomeCode } from '../base/errors.ts'
 import { describeIssue } from '../base/input/issues.ts'
@@ -90,6 +91,7 @@ export type ToolContext = {
   /** Undefined without an SSH key. */
   environments?: Environments | undefined
   environmentFiles?: EnvironmentFiles | undefined
+  applications?: Pick<Applications, 'list' | 'listOn'> | undefined
   checks?: Pick<Checks, 'list'> | undefined
   backupServers?: Pick<BackupServers, 'list' | 'find'> | undefined
   /** Use both through `clusterJobsOf` and `startsJob`. Undefined in some tests. */

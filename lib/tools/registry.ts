@@ -2,6 +2,8 @@
 
 import { nearest } from '../base/suggest.ts'
 import type { Requester } from './action-store.ts'
+import { applicationList } from './applications/list.ts'
+import { applicationRestart } from './applications/restart.ts'
 import { backupServerRun, backupServerVerify } from './backup-servers/run.ts'
 import { backupServerStatus } from './backup-servers/status.ts'
 import { guestFileEdit } from './changes/file-edit.ts'
@@ -247,6 +249,8 @@ export const tools: readonly Tool[] = [
   sendMail,
   publishContext,
   forget,
+  applicationList,
+  applicationRestart,
   guestUnitRestart,
   guestMount,
   guestDockerRestart,

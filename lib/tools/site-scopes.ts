@@ -218,6 +218,7 @@ const contextOf = (options: Options, site: ToolSite): ToolContext => {
     environments: id === undefined ? options.environments : undefined,
     environmentFiles: options.environmentFiles,
     projects: options.projects,
+    applications: options.applications,
     checks: options.checks,
     backupServers: options.backupServers,
     site: id,

@@ -148,6 +148,7 @@ export type ToolExecutorOptions = {
   memory?: ToolContext['memory']
   claude?: ToolContext['claude']
   projects?: ToolContext['projects']
+  applications?: ToolContext['applications']
   checks?: ToolContext['checks']
   backupServers?: ToolContext['backupServers']
   clusterJobs?: ToolContext['clusterJobs']

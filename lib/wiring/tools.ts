@@ -18,7 +18,13 @@ type ForTools = ForAccess &
     'sites' | 'incidents' | 'stop' | 'safety' | 'memory' | 'alerts' | 'claude' | 'backupServers'
   > &
   Needs<
-    'checks' | 'projects' | 'contextFiles' | 'environments' | 'environmentFiles' | 'clusterJobs'
+    | 'applications'
+    | 'checks'
+    | 'projects'
+    | 'contextFiles'
+    | 'environments'
+    | 'environmentFiles'
+    | 'clusterJobs'
   >
 
 /** The executor, and the approvals that other services request or end. */
@@ -38,6 +44,7 @@ export const openTools = (
     pages,
     lacksFileConsent: () => readFileConsent(needs)?.isGiven === false,
     mail: alerts.mail,
+    applications: needs.applications,
     checks: needs.checks,
     backupServers: needs.backupServers,
     clusterJobs: needs.clusterJobs,

@@ -1,9 +1,10 @@
+import { listApplications } from '../api/applications.ts'
 import * as changes from '../checks/changes.ts'
 import * as checks from '../checks/checks.ts'
 import { push, pushWithResult } from '../checks/push.ts'
 import type { Route } from '../http/route.ts'
 
-/** Service checks. */
+/** Service checks, and the applications that they belong to. */
 export const routes = (): Route[] => [
   checks.list,
   changes.showForm,
@@ -17,6 +18,7 @@ export const routes = (): Route[] => [
   changes.pause,
   changes.move,
   changes.remove,
+  listApplications,
   push,
   pushWithResult,
 ]

@@ -1,14 +1,16 @@
-/** The checks, Docker containers and units that a message can name. */
+/** The applications, checks, Docker containers and units that a message can name. */
+import type { Application } from '../../lib/applications/types.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { normalise } from '../../lib/chat/intents/names.ts'
 import type { Service } from '../../lib/chat/lookups/saying.ts'
 import { applicationOf, byApplication, withParts } from '../../lib/checks/names.ts'
 import type { Owner } from '../../lib/cluster/inside/types.ts'
+import { machineKey } from '../../lib/cluster/machine.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import type { RouteServices } from '../context.ts'
 
-type App = Pick<RouteServices, 'checks' | 'sites' | 'cluster'>
+type App = Pick<RouteServices, 'applications' | 'checks' | 'sites' | 'cluster'>
 
 export const insideOf = ({ sites }: Pick<App, 'sites'>, { site, vmid }: GuestState) =>
   sites.find(site)?.insides?.of(keyOf('guest', vmid))
@@ -31,40 +33,52 @@ const namesOf = (owner: Owner): string[] => {
   return [...new Set([owner.name, bare, inProject, applicationOf(owner, bare, false)])]
 }
 
+/** An application of one unit or container also answers to the names of that. */
+const describeApplication = (
+  application: Application,
+  all: readonly Application[],
+  guest: GuestState,
+): Service => {
+  const { id, name, checks, services } = application
+  const [owner] = services
+  const hasNamesake = all.some((one) => one.id !== id && normalise(one.name) === normalise(name))
+  const names = [
+    name,
+    ...(hasNamesake ? [id] : []),
+    ...(owner && services.length === 1 ? namesOf(owner) : []),
+  ]
+  return { name, names, checks: [...checks], guest, owner, application: hasNamesake ? id : name }
+}
+
+const isCalled = ({ names }: Service, name: string): boolean =>
+  names.some((one) => normalise(one) === normalise(name))
+
+const listServicesIn = (app: App, guest: GuestState): Service[] => {
+  const all = app.applications.of(guest.site, machineKey(guest))
+  const applications = all.map((one) => describeApplication(one, all, guest))
+  const parts = ownersIn(app, guest).flatMap((owner): Service[] => {
+    const names = namesOf(owner).filter((name) => !applications.some((one) => isCalled(one, name)))
+    return names.length > 0 ? [{ name: owner.name, names, checks: [], guest, owner }] : []
+  })
+  return [...applications, ...parts]
+}
+
 export const servicesOf = (app: App): Service[] => {
   const guests = new Map(app.cluster.snapshot().guests.map((guest) => [guestRef(guest), guest]))
+  const inGuests = [...guests.values()].flatMap((guest) => listServicesIn(app, guest))
+  const byCheck = new Map(inGuests.flatMap((one) => one.checks.map((check) => [check, one])))
   const states = new Map(app.checks.list().map((state) => [state.check.name, state]))
-  const ofChecks = (name: string, checks: string[]): Service => {
+  const ofChecks = (name: string, checks: string[]): Service[] => {
     const { check, owner } = states.get(checks[0]!)!
-    return { name, names: [name], checks, guest: guests.get(check.guest ?? ''), owner }
+    const isListed = checks.some((one) => byCheck.has(one) && isCalled(byCheck.get(one)!, name))
+    return isListed
+      ? []
+      : [{ name, names: [name], checks, guest: guests.get(check.guest ?? ''), owner }]
   }
-  const groups = [...byApplication([...states.keys()])].map(([name, parts]) => ({
-    name,
-    parts: parts.map((part) => withParts(name, [part])),
-  }))
-  const applications = groups.map(({ name, parts }) =>
-    ofChecks(name, states.has(name) ? [name, ...parts] : parts),
-  )
-  const byGuest = new Map<GuestState | undefined, Service[]>()
-  for (const one of applications) byGuest.set(one.guest, [...(byGuest.get(one.guest) ?? []), one])
-  const unchecked = [...guests.values()].flatMap((guest) =>
-    ownersIn(app, guest).flatMap((owner): Service[] => {
-      const names = namesOf(owner)
-      const checked = byGuest
-        .get(guest)
-        ?.find((one) =>
-          one.owner
-            ? one.owner.name === owner.name
-            : names.map(normalise).includes(normalise(one.name)),
-        )
-      if (!checked) return [{ name: owner.name, names, checks: [], guest, owner }]
-      Object.assign(checked, { owner, names: [...checked.names, ...names] })
-      return []
-    }),
-  )
-  return [
-    ...applications,
-    ...groups.flatMap(({ parts }) => parts.map((name) => ofChecks(name, [name]))),
-    ...unchecked,
-  ]
+  const named = [...byApplication([...states.keys()])].flatMap(([name, words]) => {
+    const parts = words.map((part) => withParts(name, [part]))
+    const whole = ofChecks(name, states.has(name) ? [name, ...parts] : parts)
+    return [...whole, ...parts.flatMap((part) => ofChecks(part, [part]))]
+  })
+  return [...inGuests, ...named]
 }

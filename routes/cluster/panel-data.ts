@@ -60,6 +60,7 @@ export type PanelContext = Pick<
   | 'environments'
   | 'runbooks'
   | 'checks'
+  | 'applications'
   | 'jobs'
   | 'records'
   | 'investigations'
@@ -123,6 +124,7 @@ export const extraOf = (
     costs: app.llm.costs(),
     environments: () => rowsOf(app),
     claude: () => claudeOf(app),
+    applications: lazy(app.applications.list),
     downChecks: selectDown(app.checks.list()),
     checks: lazy(() =>
       app.checks.list().map((one) => ({ ...one, day: app.checks.day(one.check.name) })),

@@ -7,6 +7,7 @@ import { taintOfNames } from '../../lib/safety/instruction-names.ts'
 import { MAX_QUERY } from '../../views/help/palette.ts'
 import { searchPage, searchText } from '../../views/help/search.ts'
 import {
+  applicationEntries,
   clusterEntries,
   consoleEntries,
   type Entry,
@@ -55,13 +56,13 @@ export const createSearch = (site: AllRoutes): Route =>
       method: 'get',
       path: paths.search(),
       scope: 'view',
-      // A guest chooses the names of its containers.
+      // A guest chooses the names of its units and containers.
       taints: (c, app) =>
-        findsContainer(app, c.req.query('q')?.trim())
+        findsNameFromGuest(app, c.req.query('q')?.trim())
           ? c.req.path
           : taintOfNames(app.cluster.snapshot()),
       summary:
-        'Finds pages, guests, nodes, storages, checks, Docker containers, actions and sections of the manual.',
+        'Finds pages, guests, nodes, storages, applications, checks, Docker containers, actions and sections of the manual.',
       query: searchQuery,
       response: searchResults,
       types: pageTypes,
@@ -99,11 +100,14 @@ const sectionsFor = ({ config }: AppContext, q: string, hasObjects: boolean): En
 
 const servicesIn = (app: AppContext): Entry[] => {
   const snapshot = app.cluster.snapshot()
-  return serviceEntries(snapshot, extraOf(app, false), containersOf(app, snapshot).found)
+  return [
+    ...applicationEntries(app.applications.list()),
+    ...serviceEntries(snapshot, extraOf(app, false), containersOf(app, snapshot).found),
+  ]
 }
 
-const findsContainer = (app: AppContext, q = ''): boolean =>
-  q !== '' && findEntries(servicesIn(app), q).some(({ kind }) => kind === 'container')
+const findsNameFromGuest = (app: AppContext, q = ''): boolean =>
+  q !== '' && findEntries(servicesIn(app), q).some(({ kind }) => kind !== 'check')
 
 const objectsFor = (caller: Caller, app: AppContext) => {
   const snapshot = app.cluster.snapshot()

@@ -39,6 +39,7 @@ import { closerLookAt } from './closer-look.ts'
 import { manualFix, repairOffers } from './fixes.ts'
 import { recoveryOf } from './guest-recovery.ts'
 import { loadDiskHistory, readingsFor } from './readings.ts'
+import { forgetRemovedApplications } from './removed-applications.ts'
 import * as schemas from './schemas.ts'
 import { withDifferences } from './watched-files.ts'
 
@@ -133,7 +134,7 @@ export const buildPage = (
     timeZone: config.timeZone,
     incident: present,
     readings: readingsFor(app, incident),
-    mayBeRemoved: mayBeRemoved(incident),
+    mayBeRemoved: mayBeRemoved(incident) && !incident.outage?.removed,
     log: incidents.entries(incident.id),
     changes: withDifferences(
       changesBefore(app, incident, mayAct),
@@ -235,10 +236,12 @@ export const acceptRemoval = route(
   {
     ...change('removed'),
     summary:
-      'Ends the incident of something that was removed on purpose, such as a disk or a pool.',
+      'Ends the incident of something that was removed on purpose, such as a disk or a pool. Of an application, it also deletes the checks, which needs an admin.',
   },
   ({ c, params, done }, app) => {
-    if (!app.incidents.acceptRemoval(find(app, params.id).id, nameOf(c)))
+    const incident = find(app, params.id)
+    forgetRemovedApplications(c, app, incident)
+    if (!app.incidents.acceptRemoval(incident.id, nameOf(c)))
       throw new AppError(
         'conflict',
         'Jarvis still sees what this incident is about, or it is already resolved.',

@@ -1,6 +1,8 @@
 /** What the search can find, and which of it matches a query. */
 
-import { guestRef } from '../../lib/base/sites.ts'
+import type { JudgedApplication } from '../../lib/applications/types.ts'
+import { parseKey } from '../../lib/base/keys.ts'
+import { guestRef, refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import { tabs } from '../account/settings.ts'
@@ -21,6 +23,7 @@ export const entryKinds = [
   'check',
   'container',
   'manual',
+  'application',
 ] as const
 
 export type Entry = {
@@ -63,6 +66,21 @@ export const clusterEntries = (snapshot: ClusterSnapshot, extra: PanelData): Ent
     ({ id }): Entry => ({ kind: 'storage', title: shown(id), detail: '', href: paths.storage(id) }),
   ),
 ]
+
+/** One that consists of a check alone is found as that check. */
+export const applicationEntries = (applications: readonly JudgedApplication[]): Entry[] =>
+  applications
+    .filter(({ services }) => services.length > 0)
+    .map(({ name, site, machine = '', machineName, state, parts }) => {
+      const guest = refIn(site, parseKey(machine).ref)
+      return {
+        kind: 'application',
+        title: shown(name),
+        detail: `on ${guest} ${shown(machineName)}, ${state}`,
+        href: paths.guest(guest),
+        keywords: parts.map((part) => part.name).join(' '),
+      }
+    })
 
 export const serviceEntries = (
   snapshot: ClusterSnapshot,

@@ -1,8 +1,9 @@
-/** What the outer ring stands for: each service, each guest without a check, and each cause of an outage. */
+/** What the outer ring stands for: each application, each other check, each guest with neither, and each cause of an outage. */
 
+import type { JudgedApplication, State } from '../../lib/applications/types.ts'
 import { isServiceOutage, nameSubject } from '../../lib/base/account/problem.ts'
 import { isKeyOf, keyOf } from '../../lib/base/keys.ts'
-import { guestRef, refIn, siteOfKey } from '../../lib/base/sites.ts'
+import { guestRef, keyIn, refIn, siteOfKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, GuestState, NodeState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
@@ -15,12 +16,15 @@ import { isOutage, listUrgent } from './state.ts'
 export type Health = 'up' | 'off' | 'unknown' | 'unsteady' | 'affected' | 'cause'
 
 export type Reading = {
-  kind: 'service' | 'guest' | 'node' | 'cause'
+  /** A `service` has a check, and `unchecked` is an application without one. */
+  kind: 'service' | 'unchecked' | 'guest' | 'node' | 'cause'
   /** Readings with one place share a segment's room, so that an outage moves no other segment. */
   place: string
   name: string
   href: string
   is: Health
+  checks?: readonly string[]
+  services?: JudgedApplication['services']
   /** It has an incident of its own, so no other outage claims it. */
   isBlamed?: boolean
   guest?: GuestState | undefined
@@ -47,9 +51,53 @@ const readCheck = ({ check: { name }, is, guest }: JudgedCheck, node?: NodeState
   name,
   href: paths.check(name),
   is: HEALTH[is],
+  checks: [name],
   guest,
   node,
 })
+
+export const WORST_FIRST: readonly Health[] = [
+  'cause',
+  'affected',
+  'unsteady',
+  'unknown',
+  'up',
+  'off',
+]
+
+/** An application without a check goes red only with an incident. */
+const UNCHECKED_HEALTH: Record<State, Health> = {
+  up: 'up',
+  degraded: 'unsteady',
+  down: 'unsteady',
+  stopped: 'off',
+  removed: 'off',
+  unknown: 'unknown',
+}
+
+const readServices = (
+  applications: readonly JudgedApplication[],
+  judgedChecks: readonly JudgedCheck[],
+  { guest, node }: Pick<Reading, 'guest' | 'node'>,
+): Reading[] => {
+  const rest = new Map(judgedChecks.map((one) => [one.check.name, readCheck(one, node)]))
+  const readings: Reading[] = []
+  for (const { id: place, name, checks, services, state } of applications) {
+    const [worst, ...others] = checks
+      .flatMap((check) => rest.get(check) ?? [])
+      .sort((a, b) => WORST_FIRST.indexOf(a.is) - WORST_FIRST.indexOf(b.is))
+    for (const check of checks) rest.delete(check)
+    // One site of a proxy may be down while the others work, and its alert then names that site.
+    const isOnlyPart = worst && isDown(worst) && !others.every(isDown)
+    if (worst)
+      readings.push({ ...worst, place, name: isOnlyPart ? worst.name : name, checks, services })
+    else if (guest && state !== 'removed') {
+      const [href, is] = [paths.guest(guestRef(guest)), UNCHECKED_HEALTH[state]]
+      readings.push({ kind: 'unchecked', place, name, href, is, services, guest, node })
+    }
+  }
+  return [...readings, ...rest.values()]
+}
 
 export const judgeGuest = ({ condition }: GuestState): Health => {
   if (condition === 'running') return 'up'
@@ -92,16 +140,23 @@ const listPlaces = (snapshot: ClusterSnapshot, extra: PanelData): Reading[] => {
     .sort((a, b) => a.vmid - b.vmid)
   const checksOf = groupBy(checks, ({ guest }) => guest)
   const guestsOf = groupBy(guests, ({ node }) => node)
+  const applicationsOf = groupBy(
+    extra.applications?.() ?? [],
+    ({ site, machine }) => machine && keyIn(site, machine),
+  )
+  const readAll = (guest?: GuestState, node?: NodeState): Reading[] =>
+    readServices(applicationsOf.get(guest && keyOfGuest(guest)) ?? [], checksOf.get(guest) ?? [], {
+      guest,
+      node,
+    })
   const hosted = snapshot.nodes.flatMap(
     (node) =>
-      guestsOf
-        .get(node.name)
-        ?.flatMap(
-          (guest) =>
-            checksOf.get(guest)?.map((check) => readCheck(check, node)) ?? readGuest(guest, node),
-        ) ?? readEmptyNode(node),
+      guestsOf.get(node.name)?.flatMap((guest) => {
+        const services = readAll(guest, node)
+        return services.length > 0 ? services : readGuest(guest, node)
+      }) ?? readEmptyNode(node),
   )
-  return [...hosted, ...(checksOf.get(undefined) ?? []).map((check) => readCheck(check))]
+  return [...hosted, ...readAll()]
 }
 
 const liesOn = ({ guest, node, place }: Reading, object: string): boolean =>
@@ -110,29 +165,33 @@ const liesOn = ({ guest, node, place }: Reading, object: string): boolean =>
   (node !== undefined && keyOf('node', node.name) === object)
 
 const isVictim = (reading: Reading, problem: PresentProblem): boolean => {
-  const { kind, name, guest, node, is } = reading
+  const { kind, checks, guest, node, is } = reading
   if (is === 'off' || reading.isBlamed) return false
   const site = siteOfKey(problem.object)
   const isCutOff = guest && problem.guests?.some((vmid) => refIn(site, vmid) === guestRef(guest))
   // A passing check outranks a suspicion, but a guest that runs may still be cut off.
-  if (is === 'up') return kind === 'guest' && isCutOff === true
-  if (isCutOff || (kind === 'service' && problem.affected?.includes(name))) return true
+  if (is === 'up') return kind !== 'service' && isCutOff === true
+  if (isCutOff || checks?.some((name) => problem.affected?.includes(name))) return true
   if (isServiceOutage(problem) || !liesOn(reading, problem.object)) return false
   if (guest && keyOfGuest(guest) === problem.object) return true
   // A guest on a lost node may have been off before, so it only goes grey.
   return node?.reach !== 'online' && kind === 'service'
 }
 
-const isOwnReading = (
-  { kind, name, place }: Reading,
-  { outage, object }: PresentProblem,
-): boolean => place === object || (kind === 'service' && outage?.checks.includes(name) === true)
+const isOwnReading = (reading: Reading, { outage, object }: PresentProblem): boolean => {
+  const { place, checks = [], services = [] } = reading
+  if (place === object || checks.some((name) => outage?.checks.includes(name))) return true
+  const failed = outage?.checks.length === 0 ? outage.diagnoses[0]?.service : undefined
+  return services.some(({ name }) => name === failed?.name) && liesOn(reading, object)
+}
 
-/** A service without a check has the name of its unit or container. */
+/** A service without a check has the name of its application, or else of its unit or container. */
 export const nameCause = (problem: PresentProblem): string => {
   const { checks, diagnoses } = problem.outage ?? {}
   const service = checks?.length === 0 ? diagnoses?.[0]?.service : undefined
-  return service?.name.replace(/\.service$/, '') ?? nameSubject(problem)
+  return (
+    problem.outage?.serviceName ?? service?.name.replace(/\.service$/, '') ?? nameSubject(problem)
+  )
 }
 
 /** A cause without a reading of its own, such as a storage, gets one beside its first victim. */

@@ -188,10 +188,11 @@ const drawRepairs = ({ repairedToday, timeZone }: PanelData, size: RingSize): Ht
     },
   )
 
-/** Without checks, the guests are counted. */
+/** Without checks and applications, the guests are counted. */
 const listCounted = (readings: readonly Reading[]): [noun: string, counted: Reading[]] => {
-  const noun = readings.some(({ kind }) => kind === 'service') ? 'service' : 'guest'
-  return [noun, readings.filter(({ kind, is }) => kind === noun && is !== 'off')]
+  const services = readings.filter(({ kind }) => kind === 'service' || kind === 'unchecked')
+  const all = services.length > 0 ? services : readings.filter(({ kind }) => kind === 'guest')
+  return [services.length > 0 ? 'service' : 'guest', all.filter(({ is }) => is !== 'off')]
 }
 
 const summarise = (readings: readonly Reading[], problems: readonly PresentProblem[]): string => {

@@ -109,11 +109,13 @@ const drawChoice = (page: IncidentPage): Html => {
     paths.incident(incident.id),
     isOffered ? step?.button : undefined,
   )
+  const removed =
+    isOffered && step?.otherButton?.needsPerson ? stepButton(incident, step.otherButton, false) : ''
   const details =
     mayAct && incident.kind === 'job.failed' && step?.button
       ? remedyFor(incident, paths.incident(incident.id), undefined)
       : ''
-  return html`<div class="steps">${main}${details}${isOffered ? workButton(work) : ''}</div>`
+  return html`<div class="steps">${main}${removed}${details}${isOffered ? workButton(work) : ''}</div>`
 }
 
 /** Where the timeline tells what was tried, the next step does not repeat it. */

@@ -4,7 +4,7 @@ import { count } from '../../lib/base/format.ts'
 import { DEFAULT_SITE, guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { groupBy } from './group-by.ts'
-import { type Health, isDown, type Reading } from './readings.ts'
+import { isDown, type Reading, WORST_FIRST } from './readings.ts'
 
 export type Span = { from: number; to: number }
 export type Segment = Span & Omit<Reading, 'place'>
@@ -41,8 +41,6 @@ const GROUPINGS: Grouping[] = [
     },
   },
 ]
-
-const WORST_FIRST: readonly Health[] = ['cause', 'affected', 'unsteady', 'unknown', 'up', 'off']
 
 type Piece = Omit<Segment, keyof Span>
 

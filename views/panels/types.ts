@@ -1,5 +1,6 @@
 /** The shape of every panel: one model, rendered as HTML, text and JSON. */
 
+import type { JudgedApplication } from '../../lib/applications/types.ts'
 import type { Risk } from '../../lib/base/display-names.ts'
 import type { PanelTopic } from '../../lib/base/topic-words.ts'
 import type { PanelName } from '../../lib/base/urls.ts'
@@ -138,6 +139,7 @@ export type PanelData = Moment & {
   costs?: Costs | undefined
   /** A function, because it reads the database and only one panel needs it. */
   environments?: (() => readonly EnvironmentRow[]) | undefined
+  applications?: (() => readonly JudgedApplication[]) | undefined
   downChecks?: readonly CheckState[] | undefined
   checks?: (() => readonly ShownCheck[]) | undefined
   /** Logins and the newest runs of Claude Code, as viewers may see them. */

@@ -35,7 +35,7 @@ const VERSIONS = `versions() {
 
 /** Only the paths of a command line leave the guest, because its other words may be passwords. */
 const OF_UNIT = `of_unit() {
-  shown=$(TZ=UTC $limit systemctl show -p FragmentPath,EnvironmentFiles,ExecStart,ExecReload,WorkingDirectory,User,Description,LoadState,After,InactiveExitTimestamp -- "$1")
+  shown=$(TZ=UTC $limit systemctl show -p FragmentPath,EnvironmentFiles,ExecStart,ExecReload,WorkingDirectory,User,Description,LoadState,After,Type,TriggeredBy,InactiveExitTimestamp -- "$1")
   value() { printf '%s\\n' "$shown" | sed -n "s/^$1=//p"; }
   word=\${1%.service}; word=\${word%%@*}; unit=$(value FragmentPath); folder=$(value WorkingDirectory | sed 's/^[!-]//')
   paths=$({ value ExecStart; value EnvironmentFiles; } | tr ' =' '\\n\\n' | grep -E '^/[A-Za-z0-9_./@+-]+$' | grep -vE '^/(mnt|media)/' | uniq | head -n 10)
@@ -48,6 +48,7 @@ const OF_UNIT = `of_unit() {
     sites=$(grep -RhoE '^[[:space:]]*(root|DocumentRoot|server.document-root)[ *="]+/[A-Za-z0-9_./-]+' "/etc/$word" | sed 's,^[^/]*,,; s,/$,,' | sort -u | head -n 5)
   esac
   printf 'load %s\\ndescription %s\\nfolder %s\\n' "$(value LoadState)" "$(value Description)" "$folder"
+  case $(value Type)$(value TriggeredBy) in oneshot*|*.timer*) echo job; esac
   [ -z "$sites" ] || printf 'site %s\\n' $sites
   value After | tr ' ' '\\n' | sed -n '/^systemd-/d; s/.*[.]service$/after &/p'
   script=$(value ExecStart | tr ' ' '\\n' | grep -xE '[A-Za-z0-9_./-]+[.](js|py|rb|ru|sh)' | grep -v '^/' | head -n 1)

@@ -7,7 +7,7 @@ export type Traits = {
   project?: string | undefined
   service?: string | undefined
   image?: string | undefined
-  /** The container comes from `docker compose run` or `docker run --rm`. */
+  /** The container comes from `docker compose run` or `docker run --rm`, or the unit is a one-shot or has a timer. */
   isOneOff?: boolean | undefined
   networks?: string[] | undefined
   /** The units, Compose services and containers that it starts after, or that its environment names as hosts. */
@@ -71,6 +71,7 @@ export const parseTraits = (block: string): Traits | undefined => {
   }
   if (!/^load loaded$/m.test(block)) return undefined
   return {
+    isOneOff: /^job$/m.test(block),
     description: /^description ([\w .+-]{1,60})/m.exec(block)?.[1],
     folder: listMatches(block, /^folder (.{1,200}?)\/?$/gm).find(isPlainPath),
     sites: listMatches(block, /^site (.{1,200})$/gm).filter(isPlainPath),

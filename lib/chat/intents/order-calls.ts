@@ -127,7 +127,7 @@ const editOf = (verb: Verb, guest: GuestState, value: string): object | undefine
 
 export const serviceCallOf = (
   verb: Verb,
-  { checks, guest, owner }: Service,
+  { checks, guest, owner, application }: Service,
 ): OrderCall | undefined => {
   if (checks.length > 0 && (verb === 'pause' || verb === 'resume'))
     return { tool: verb, args: { checks } }
@@ -135,6 +135,8 @@ export const serviceCallOf = (
     return { tool: verb, args: { objects: checks.map((name) => keyOf('check', name)) } }
   if (!guest || !owner) return undefined
   const { vmid } = guest
+  if (application && verb === 'reboot')
+    return { tool: 'application_restart', args: { vmid, application } }
   if (owner.kind === 'unit')
     return verb === 'reboot'
       ? { tool: 'guest_unit_restart', args: { vmid, unit: owner.name } }

@@ -2,9 +2,11 @@
  * Reads orders such as "restart homeassistant". The whole message must be the order: one more word
  * ("don't", "if", "yesterday") means that nothing runs.
  */
+
 import { keyOf } from '../../base/keys.ts'
 import { onlySite } from '../../base/site-rows.ts'
 import { guestRef } from '../../base/sites.ts'
+import { findSpelling, squeeze } from '../../checks/names.ts'
 import type { ClusterSnapshot, GuestState } from '../../cluster/state/types.ts'
 import { snapshotLookups } from '../lookups/index.ts'
 import type { Service } from '../lookups/saying.ts'
@@ -24,7 +26,7 @@ export type OrderReading = {
   /** Orders that would run, in the language of the message. For buttons. */
   offers: string[]
   /** Why it did not run, as a key of the texts. */
-  why?: 'unsure' | 'later'
+  why?: 'unsure' | 'later' | 'wholeGuest'
 }
 
 const MAX_LENGTH = 120
@@ -181,7 +183,7 @@ const hasSwap = (word: string, meant: string): boolean => {
 
 const readTargets = (
   { X, Y }: { X: string[]; Y: string[] },
-  { verb, isUnclear }: Form,
+  { verb, isUnclear, words }: Form,
   grammar: Grammar,
 ): OrderReading | undefined => {
   const { language, snapshot } = grammar
@@ -192,8 +194,16 @@ const readTargets = (
   const { exact, partial, similar } = findTarget(snapshot, split?.name ?? name, kind)
   const to = split?.to ?? (Y.length > 0 ? nameIn(Y, language).name : undefined)
   const isOfCheck = verb === 'pause' || verb === 'resume'
-  const ofService = (exact.length === 0 || isOfCheck) && readService(name, verb, grammar)
+  // "The immich container" is one container, and not the application with its database.
+  const services = kind
+    ? grammar.services.map((one) => ({ ...one, application: undefined }))
+    : grammar.services
+  const ofService =
+    (exact.length === 0 || isOfCheck) && readService(name, verb, { ...grammar, services })
   if (ofService) return isUnclear ? { ...ofService, call: undefined } : ofService
+  const ofApplication =
+    verb === 'reboot' && !kind && readAmbiguousRestart(name, exact, words, grammar)
+  if (ofApplication) return isUnclear ? { ...ofApplication, call: undefined } : ofApplication
   const callFor = (target: OrderTarget): OrderCall | undefined => {
     const { site } = target.kind === 'node' ? target.node : target.guest
     const call = callOf(verb, target, to, onlySite(snapshot, site))
@@ -214,6 +224,41 @@ const readTargets = (
     target && callFor(target) ? [wordsFor(verb, nameOf(target), to, language)] : [],
   )
   return offers.length > 0 ? { language, offers, why: 'unsure' } : undefined
+}
+
+/**
+ * A guest often bears the name of one of its applications, and its reboot would interrupt the others.
+ * Returns undefined where the words clearly mean the guest.
+ */
+const readAmbiguousRestart = (
+  name: string,
+  targets: readonly OrderTarget[],
+  form: readonly string[],
+  grammar: Grammar,
+): OrderReading | undefined => {
+  const { language, snapshot, services } = grammar
+  const guests = targets
+    .flatMap((one) => (one.kind === 'guest' ? one.guest : []))
+    .filter((guest) => squeeze(guest.name) === squeeze(name))
+  if (guests.length === 0) return undefined
+  const saysReboot = form.some((word) => word.includes('boot'))
+  const isHostName = guests.some((guest) => foldCase(guest.name) === name)
+  const applications = services.filter(
+    (one) => one.application && one.names.some((said) => squeeze(said) === squeeze(name)),
+  )
+  if (isHostName && saysReboot) return undefined
+  // Without SSH and a check, only its spelling tells that "Home Assistant" is an application.
+  if (applications.length === 0 && foldCase(findSpelling(name) ?? '') !== name) return undefined
+  const restart = readService(name, 'reboot', { ...grammar, services: applications })
+  if (restart?.call && !saysReboot && targets.length === 1) return restart
+  const reboots = guests.map((guest) =>
+    wordsFor('reboot', nameOfGuest(snapshot, guest), undefined, language),
+  )
+  return {
+    language,
+    offers: [...(restart?.offers ?? []), ...reboots],
+    why: restart ? 'unsure' : 'wholeGuest',
+  }
 }
 
 /** What a service cannot do itself is offered for its guest. */

@@ -35,9 +35,9 @@ export const findServices = (
 /** For a button. `isInGuest`: the order acts on its container or unit. */
 export const serviceName = (
   snapshot: ClusterSnapshot,
-  { name, guest, owner }: Service,
+  { name, guest, owner, application }: Service,
   isInGuest: boolean,
 ): string =>
   isInGuest && guest && owner
-    ? `${owner.name} in ${uniqueName(snapshot, guest.site, guestRef(guest))}`
+    ? `${application ?? owner.name} in ${uniqueName(snapshot, guest.site, guestRef(guest))}`
     : name

@@ -39,6 +39,8 @@ export type Service = {
   checks: string[]
   guest?: GuestState | undefined
   owner?: Owner | undefined
+  /** It stands for a whole application, which `application_restart` finds by this name or id. */
+  application?: string | undefined
 }
 
 /** What the page of an incident says, as Markdown, and the pages that help with it. */

@@ -12,7 +12,7 @@ import { meaningOf } from '../../outages/reasons.ts'
 import type { Outage } from '../../outages/record.ts'
 import { isOpen } from '../../outages/scene.ts'
 import { failure, subject } from '../define.ts'
-import { explainUnchecked, wordUnchecked } from '../explain-outage.ts'
+import { explainUnchecked, nameUnchecked, wordUnchecked } from '../explain-outage.ts'
 import {
   allowRepair,
   CONFIRMED,
@@ -58,7 +58,7 @@ const ended = (container: GuestContainer, fault: ContainerFault, outage: Outage)
   ],
   words: wordUnchecked(
     outage,
-    `${nameOf(container.name)} in {name} ${fault === 'not-startable' ? 'does not start' : WORDS[fault].says}`,
+    `${nameUnchecked(outage)} ${fault === 'not-startable' ? 'does not start' : WORDS[fault].says}`,
   ),
   nextStep: WORDS[fault].advice,
   detail: container.name,
@@ -66,10 +66,10 @@ const ended = (container: GuestContainer, fault: ContainerFault, outage: Outage)
 })
 
 /** A migration of its database makes it unhealthy too, so only a person restarts it. */
-const unhealthy = ({ name }: GuestContainer): Assessment => ({
+const unhealthy = ({ name }: GuestContainer, outage: Outage): Assessment => ({
   says: `has a Docker container that fails its health check (${nameOf(name)})`,
   evidence: [pageLine('Health', 'unhealthy')],
-  words: { headline: `${nameOf(name)} in {name} fails its health check` },
+  words: { headline: `${nameUnchecked(outage)} fails its health check` },
   nextStep: meaningOf('unhealthy').advice,
   detail: name,
   cause: 'unhealthy',
@@ -105,7 +105,7 @@ const judgeEach: Judge = (inside, guest, scene) =>
     if (isLooping && !isOpen(scene, KIND, guestKey(guest), name)) return []
     if (!isLooping && state !== 'running' && !isWanted) return []
     if (reason !== 'unhealthy') return explainUnchecked(outage, scene)
-    return isOnHost(container, scene) ? [] : { ...unhealthy(container), outage }
+    return isOnHost(container, scene) ? [] : { ...unhealthy(container, outage), outage }
   })
 
 /** The Supervisor of Home Assistant decides what runs after a boot, and only it may change a container. */

@@ -15,7 +15,7 @@ import { listDependents } from '../../outages/evidence/collect.ts'
 import { recordUnchecked } from '../../outages/outages.ts'
 import { isOpen } from '../../outages/scene.ts'
 import { FACT, failure, subject } from '../define.ts'
-import { explainUnchecked, wordUnchecked } from '../explain-outage.ts'
+import { explainUnchecked, nameUnchecked, wordUnchecked } from '../explain-outage.ts'
 import {
   allowRepair,
   CONFIRMED,
@@ -106,7 +106,7 @@ const judgeFailedUnits: Judge = (inside, guest, scene) =>
     const { noun, state } = describeUnit(unit)
     return {
       says: `has a ${noun} (${nameOf(name)})`,
-      words: wordUnchecked(outage, `${nameOf(name)} in {name} ${state}`),
+      words: wordUnchecked(outage, `${nameUnchecked(outage)} ${state}`),
       evidence: [pageLine('Service', nameOf(name)), ...endEvidence(unit)],
       nextStep: needsNesting
         ? `It could not set up its sandbox. ${ENABLE_NESTING}`
@@ -157,7 +157,7 @@ const judgeContainers: Judge = (inside, guest, scene) => {
         guest,
         scene,
       )
-      const words = wordUnchecked(outage!, `${nameOf(container.name)} in {name} keeps crashing`)
+      const words = wordUnchecked(outage!, `${nameUnchecked(outage!)} keeps crashing`)
       return { says, words, detail: container.name, evidence, nextStep, outage }
     })
 }

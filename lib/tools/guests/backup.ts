@@ -29,7 +29,7 @@ export const guestBackup = defineActionTool({
   name: 'guest_backup',
   title: 'Back up a guest',
   description:
-    'Backs up a guest without a shutdown, which can take long. Keeps older backups. Without a storage, it uses the first backup storage with enough space.',
+    'Backs up a guest without a shutdown, which can take long. Keeps older backups. The default storage is the first with enough space.',
   topic: 'guests',
   proof: 'the storage lists a new backup of the guest',
   rules: {

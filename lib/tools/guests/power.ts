@@ -153,7 +153,7 @@ export const guestShutdown = guestPowerTool({
 export const guestReboot = guestPowerTool({
   name: 'guest_reboot',
   title: 'Reboot a guest',
-  description: 'Reboots a running container or VM cleanly and waits until it runs.',
+  description: 'Reboots a whole container or VM. For one app, use application_restart.',
   verb: 'reboot',
   proof: 'the guest is running, and its uptime has restarted',
   rules: {

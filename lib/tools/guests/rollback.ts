@@ -51,7 +51,7 @@ export const guestRollback = defineActionTool({
   name: 'guest_rollback',
   title: 'Roll a guest back to a snapshot',
   description:
-    'Rolls the disks and settings of a guest back to a snapshot. Everything written since then is lost. A running guest is stopped and started again. Needs approval.',
+    'Rolls the disks and settings of a guest back to a snapshot. All later writes are lost. A running guest restarts. Needs approval.',
   topic: 'guests',
   proof: 'its rollback has ended well, and the guest runs if it ran before',
   rules: {

@@ -14,7 +14,7 @@ export const remember = defineActionTool({
   name: 'remember',
   title: 'Store a memory entry',
   description:
-    'Stores one sentence: a preference of the operator, a fact, the outcome of an action, or an observation. A newer entry with the same subject and key replaces the old one.',
+    'Stores one sentence: a preference, fact, outcome or observation. It replaces an entry with the same subject and key.',
   topic: 'jarvis',
   proof: 'the memory has the entry',
   idempotent: true,

@@ -13,6 +13,8 @@ export const OWNER_WORDS: Readonly<Partial<Record<string, string>>> = {
   guest_file_edit: 'configuration yaml compose typo write',
   change_list: 'changed edited configuration files history',
   guest_inside: 'services units failed mounts docker containers filesystems changes',
+  application_list: 'apps installed versions',
+  application_restart: 'app',
   guest_unit_restart: 'service systemd daemon',
   guest_docker_restart: 'container',
   guest_docker_start: 'container',

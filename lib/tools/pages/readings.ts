@@ -16,7 +16,7 @@ export const updateStatus = defineReadOnlyTool({
   name: 'update_status',
   title: 'Waiting updates',
   description:
-    'Lists the packages, Docker images and applications that have an update, needed reboots, recent updates and the schedule: all, or those of one guest.',
+    'Lists updates of packages, Docker images and applications, needed reboots, recent updates and the schedule, also for one guest.',
   topic: 'guests',
   rules: reads('the waiting updates'),
   input: () => z.strictObject({ vmid: vmidInput.optional() }),

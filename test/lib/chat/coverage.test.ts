@@ -94,6 +94,7 @@ const OWN_ORDERS = [
   'node_rolling_reboot',
   'incident_repair',
   'guest_unit_restart',
+  'application_restart',
   'guest_configure',
 ]
 
@@ -122,11 +123,14 @@ test('containers are found by name, and their log taints', async ({ jarvis }) =>
   assert.ok(log.tainted)
   assert.match(await log.read!(), 'Log of monitoring-grafana-1')
   const [offer] = answerTo(jarvis, 'prometheus needs a kick')!.offers!
-  for (const order of [offer!, 'restart the prometheus container'])
-    assert.equal(answerTo(jarvis, order)!.call, {
-      tool: 'guest_docker_restart',
-      args: { vmid: 103, container: 'monitoring-prometheus-1' },
-    })
+  assert.equal(answerTo(jarvis, offer!)!.call, {
+    tool: 'application_restart',
+    args: { vmid: 103, application: 'Prometheus' },
+  })
+  assert.equal(answerTo(jarvis, 'restart the prometheus container')!.call, {
+    tool: 'guest_docker_restart',
+    args: { vmid: 103, container: 'monitoring-prometheus-1' },
+  })
 })
 
 test('every button of a loose order is an order that its tool accepts', ({ jarvis }) => {

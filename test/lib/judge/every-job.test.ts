@@ -30,6 +30,9 @@ const JOBS = {
       unit().state = 'failed'
     },
   },
+  'the restart of an application': {
+    prepare: async () => ['application_restart', { vmid, application: 'home' }],
+  },
   'the revert of a file': {
     prepare: async (t) => ['change_revert', await breakBy(t, 'config-typo')],
     isKept: hasNoTypo,

@@ -1,0 +1,37 @@
+/** What "I removed it" does to the applications of an incident, and to their checks. */
+import type { Application } from '../../lib/applications/types.ts'
+import { covers } from '../../lib/auth/auth.ts'
+import { AppError } from '../../lib/base/errors.ts'
+import { splitKey } from '../../lib/base/sites.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
+import { auditDetailsOf } from '../checks/audit-details.ts'
+import type { AppContext } from '../context.ts'
+import { record } from '../http/audit-log.ts'
+import { callerIn } from '../http/request.ts'
+import type { Ctx } from '../http/respond.ts'
+
+const listRemoved = (app: AppContext, { object, outage }: Incident): Application[] => {
+  const { site, key } = splitKey(object)
+  return app.applications.of(site, key).filter(({ id }) => outage?.removed?.includes(id))
+}
+
+/** Throws `forbidden` for anybody but an admin, and `conflict` if an application is back. */
+export const forgetRemovedApplications = (c: Ctx, app: AppContext, incident: Incident): void => {
+  if (!incident.outage?.removed || incident.endedAt !== undefined) return
+  if (!covers(callerIn(c).scope, 'admin'))
+    throw new AppError('forbidden', 'This deletes checks, which only an admin may do.')
+  const applications = listRemoved(app, incident)
+  if (applications.some(({ isRemoved }) => !isRemoved))
+    throw new AppError('conflict', 'The application is installed again, so its checks stay.')
+  for (const application of applications) {
+    for (const name of application.checks) {
+      const { check } = app.checks.find(name)
+      // Jarvis does not write to jarvis.yaml, so it can only pause a check from there.
+      const isAdded = check.origin === 'added'
+      record(c, app, isAdded ? 'check.remove' : 'check.pause', 'done', auditDetailsOf(check))
+      if (isAdded) app.checks.remove(name)
+      else app.checks.setPaused(name, true)
+    }
+    app.applications.forget(splitKey(incident.object).site, application)
+  }
+}
