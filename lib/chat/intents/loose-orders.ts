@@ -234,10 +234,10 @@ export const looseOrder = (
             checks.length > 0 &&
             owner,
         )
-        .map((one) => serviceName(snapshot, one, true))
+        .map((one) => serviceName(snapshot, one, true, verb))
     if (s.kind === 'store') return s.stores.map(({ id }) => id)
     if (s.kind === 'service')
-      return [serviceName(snapshot, s.service, /^(start|shutdown|reboot|force)$/.test(verb))]
+      return [serviceName(snapshot, s.service, /^(start|shutdown|reboot|force)$/.test(verb), verb)]
     return [
       s.kind === 'node'
         ? uniqueName(snapshot, s.node.site, s.node.name)

@@ -304,7 +304,7 @@ const readService = (
             call,
             offer: wordsFor(
               verb,
-              serviceName(snapshot, one, 'vmid' in call.args),
+              serviceName(snapshot, one, 'vmid' in call.args, verb),
               undefined,
               language,
             ),

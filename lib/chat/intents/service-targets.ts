@@ -1,7 +1,9 @@
 /** Finds the services that an order names. As with guests, only exact names count. */
+
 import { guestRef } from '../../base/sites.ts'
 import type { ClusterSnapshot } from '../../cluster/state/types.ts'
 import type { Service } from '../lookups/saying.ts'
+import type { Verb } from './languages/language.ts'
 import { normalise } from './names.ts'
 import { uniqueName } from './site-names.ts'
 import { findTarget } from './targets.ts'
@@ -32,12 +34,13 @@ export const findServices = (
   return services.filter(({ checks }) => checks.length > 0).filter(isIn(said))
 }
 
-/** For a button. `isInGuest`: the order acts on its container or unit. */
+/** For a button. `isInGuest`: the order acts on its container or unit. Only a restart acts on a whole application. */
 export const serviceName = (
   snapshot: ClusterSnapshot,
   { name, guest, owner, application }: Service,
   isInGuest: boolean,
+  verb: Verb,
 ): string =>
   isInGuest && guest && owner
-    ? `${application ?? owner.name} in ${uniqueName(snapshot, guest.site, guestRef(guest))}`
+    ? `${(verb === 'reboot' && application) || owner.name} in ${uniqueName(snapshot, guest.site, guestRef(guest))}`
     : name
