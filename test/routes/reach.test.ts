@@ -11,6 +11,7 @@ import { root } from '../support/start-jarvis.ts'
 const READINGS = {
   '/': 'cluster_status incident_list',
   '/jarvis': 'cluster_status incident_list',
+  '/api/applications': 'application_list',
   '/f/nodes.json': 'cluster_status',
   '/f/guests.json': 'guest_list',
   '/f/storage.json': 'storage_status',

@@ -238,8 +238,9 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
       isSoon ||= failuresIn(inside) !== failuresIn(entry.last)
       isSoon ||= mayHaveRecovered(inside) || hasJustStarted(inside) || hasFullFileSystem(inside)
       isSoon ||= Boolean(inside.readOnlyMounts?.length)
-      // Only the first alert of an outage must wait for what has changed.
-      if (!inside.examined) entry.last = inside
+      // The first alert of an outage waits for what has changed, and proposed checks for their applications' names.
+      const isFirstSight = !entry.last && options.surveyor?.listRoots(key).length === 0
+      if (!inside.examined && !isFirstSight) entry.last = inside
       if (inside.fileDigest) await options.surveyor?.follow(guest, inside)
       options.surveyor?.maskLogs(key, inside)
       isSoon ||= options.surveyor?.awaitsProof(key, at) === true

@@ -72,6 +72,25 @@ test('the API, the search and the ring know an application with and without a ch
   ])
 })
 
+test('the first look into a guest counts only once its applications are known', async () => {
+  const stage = await open({
+    isDemo: true,
+    pollsRarely: true,
+  })
+  const { insides, changes } = stage.sites.home
+  const { follow } = changes.surveyor
+  const wasShown = []
+  // A new guest takes the number 303.
+  stage.sites.home.bus.emit('guest.vanished', { vmid: 303, name: 'homeassistant', node: 'agent1' })
+  stage.world.restart(stage.world.guest(303))
+  changes.surveyor.follow = (guest, inside) => {
+    if (guest.vmid === 303) wasShown.push(insides.of(`guest/${guest.vmid}`) === inside)
+    return follow(guest, inside)
+  }
+  await stage.pass(minutes(3), () => wasShown.length === 2)
+  assert.equal(wasShown, [false, true])
+})
+
 test('an id outlasts a new container, a migration and a restart, and the parts outlast a stop', async () => {
   const { stage, find, container, look } = await openDemo()
   const { id } = find('Open WebUI')
