@@ -11,9 +11,11 @@ import {
 import { type RepairScene, vmidOf } from '../repair.ts'
 import type { Finding } from '../types.ts'
 
-/** A reboot would only load the same change again. */
+/** A reboot would only load the same change again. It may complete an update, though. */
 export const followsChange = (problem: Finding): boolean =>
-  listSuspects(problem).some((one) => isStrong(one) && one.machine === problem.object)
+  listSuspects(problem).some(
+    (one) => isStrong(one) && !one.update && one.machine === problem.object,
+  )
 
 /** The newest update loses least. */
 export const updateToUndo = (suspects: readonly Suspect[] = []): RecentUpdate | undefined =>
@@ -25,9 +27,7 @@ export const updateToUndo = (suspects: readonly Suspect[] = []): RecentUpdate | 
 export const findLastGood = (problem: Finding): number => {
   const { outage } = problem
   const [update] = listUpdates(outage?.suspects)
-  const suspects = listSuspects(problem).filter(
-    (one) => isInside(one) || one.settings || (one.update && isStrong(one)),
-  )
+  const suspects = listSuspects(problem).filter((one) => isInside(one) || one.settings)
   const toTime = ({ at, unchangedAt = at }: Suspect): number => unchangedAt
   if (followsChange(problem))
     return Math.min(outage?.since ?? Infinity, ...suspects.filter(isStrong).map(toTime))
