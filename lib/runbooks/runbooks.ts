@@ -77,7 +77,7 @@ export type RunbooksOptions = ToolStepOptions &
   ReportOptions & {
     incidents: Pick<
       Incidents,
-      'problems' | 'active' | 'isOnHold' | 'setSteps' | 'setStep' | 'watchOwnRunbooks'
+      'problems' | 'check' | 'active' | 'isOnHold' | 'setSteps' | 'setStep' | 'watchOwnRunbooks'
     >
     tools: Pick<ToolExecutor, 'dryRun' | 'last'>
     log: Log
@@ -242,6 +242,8 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   const onEnd = (job: Job, code?: OutcomeCode) => {
     const others = code === 'held' ? jobs.open().map(({ id }) => id) : []
     if (others.length > 0) holders.set(inputOf(job).incident, others)
+    // The rules are blind while a job works in a guest, so the report would describe the state before that job.
+    if (inputOf(job).startsJob && job.state === 'failed') incidents.check()
     reports.onEnd(job, code)
   }
   const problemOf = ({ object, problem }: RunbookInput): PresentProblem | undefined =>

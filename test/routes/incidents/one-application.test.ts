@@ -1,15 +1,19 @@
 /** An application has one incident, until all of it works again. Through the whole server. */
 import * as assert from 'uvu/assert'
+import { giveDockerFiles } from '../../../lab/ssh/docker-files.ts'
 import { minutes } from '../../../lib/base/clock.ts'
+import { paths } from '../../../lib/base/urls.ts'
 import { createIncidentStore } from '../../../lib/incidents/store.ts'
 import { openChecked } from '../../support/checked-stage.ts'
+import { approveIn } from '../../support/people-on-stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('one incident for an application', { hasFiles: true })
 
 const PARTS = { web: 'shop:1', worker: 'shop:1', init: 'shop:1', db: 'postgres:17' }
 
-const addShop = ({ docker }) => {
+const addShop = (world) => {
+  const { docker } = world
   const model = docker.find('monitoring-prometheus-1')
   for (const [index, [service, image]] of Object.entries(PARTS).entries())
     docker.containers.push({
@@ -23,10 +27,11 @@ const addShop = ({ docker }) => {
       dependsOn: service === 'web' ? ['db', 'init'] : [],
       ports: service === 'web' ? [{ host: 8400, inside: 8400 }] : [],
     })
+  giveDockerFiles(world.guest(103), docker)
 }
 
 const openShop = async (level) => {
-  const checked = await openChecked(open, [], { level, prepare: addShop })
+  const checked = await openChecked(open, [], { level, marks: true, prepare: addShop })
   const { stage } = checked
   await checked.add('Shop', 103, 8400)
   const part = (name) => stage.world.docker.find(`shop-${name}-1`)
@@ -65,6 +70,26 @@ test('the incident of a database goes on while its application is down', async (
   t.part('web').conduct = undefined
   await t.until(() => t.recoveries().length > 0)
   assert.equal([t.ended().length, t.alerts().length], [1, 3])
+})
+
+test('after a revert that cures only the database, the next alert is about the application', async () => {
+  const t = await openShop(1)
+  const { stage, alice } = t
+  stage.scenarios.on('docker-loop', 'shop-db-1')
+  t.part('web').conduct = { answers: 500 }
+  await t.until(() => t.alerts().length > 0)
+  const [{ id }] = t.incidents()
+  await alice.post(paths.incidentRepair(id, 'take-back-change'))
+  await t.until(() => stage.safety.approvals.waiting().length > 0)
+  await approveIn(stage, alice, stage.safety.approvals.waiting()[0].id)
+  await stage.pass(minutes(8))
+  assert.equal(
+    t
+      .alerts()
+      .slice(1)
+      .map(({ incident, subject }) => [incident, subject]),
+    [[id, 'Shop is down']],
+  )
 })
 
 test('parts that crash together are all started, with one incident and one recovery', async () => {
