@@ -1,9 +1,10 @@
 /** An application has one incident, until all of it works again. Through the whole server. */
 import * as assert from 'uvu/assert'
 import { giveDockerFiles } from '../../../lab/ssh/docker-files.ts'
-import { minutes } from '../../../lib/base/clock.ts'
+import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { createIncidentStore } from '../../../lib/incidents/store.ts'
+import { person } from '../../support/actions.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { approveIn } from '../../support/people-on-stage.ts'
 import { stageSuite } from '../../support/stage.ts'
@@ -90,6 +91,25 @@ test('after a revert that cures only the database, the next alert is about the a
       .map(({ incident, subject }) => [incident, subject]),
     [[id, 'Shop is down']],
   )
+})
+
+test('an incident does not end while the judge still watches a part', async () => {
+  const { stage, alice, until, part, incidents } = await openShop(1)
+  part('web').conduct = { answers: 500 }
+  await until(() => incidents().length > 0)
+  const [{ id }] = incidents()
+  void stage.tools.call({
+    tool: 'application_restart',
+    args: { vmid: 103, application: 'Shop' },
+    caller: person,
+  })
+  await stage.pass(seconds(5))
+  for (const card of stage.safety.approvals.waiting()) await approveIn(stage, alice, card.id)
+  await until(() => incidents().length === 0)
+  await stage.pass(seconds(21))
+  stage.incidents.check()
+  assert.equal([stage.jobs.open().length, stage.incidents.find(id).endedAt], [1, undefined])
+  await until(() => stage.incidents.find(id).endedAt)
 })
 
 test('parts that crash together are all started, with one incident and one recovery', async () => {

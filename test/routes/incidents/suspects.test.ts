@@ -170,25 +170,6 @@ test('an update that fails while DNS is down leaves one incident for each applic
   )
 })
 
-test('an incident does not end before its revert has been judged', async () => {
-  const { stage, alice, until, problem, unit } = await openWith('home', 303, { level: 1 })
-  stage.scenarios.on('config-typo', '303')
-  await until(() => problem()?.step?.button)
-  const { incident, step } = problem()
-  await alice.post(step.button.path)
-  await until(() => stage.safety.approvals.waiting().length > 0)
-  await approveIn(stage, alice, stage.safety.approvals.waiting()[0].id)
-  await until(() => unit().state === 'active')
-  await stage.checks.runNow('home')
-  stage.incidents.check()
-  await stage.pass(seconds(25))
-  stage.incidents.check()
-  const { phase, endedAt } = stage.incidents.find(incident)
-  const [trial] = stage.jobs.list({ kind: 'change-revert' })
-  assert.equal([trial.state, phase, endedAt], ['running', 'clearing', undefined])
-  await until(() => stage.incidents.find(incident).endedAt)
-})
-
 test('a full disk does not show a typo that was reverted', async () => {
   const t = await openWith('home', 303)
   t.stage.scenarios.on('config-typo', '303')
