@@ -51,6 +51,7 @@ export const findLeftovers = (scene: Scene): Violation[] => {
   const add = (property, rule: string, text: string) => found.push({ property, rule, text })
   for (const vmid of guestsDown(scene)) {
     const state = whyDown(world.guest(vmid))
+    scene.count('judged: guests left down')
     if (!hasOpenAlert(scene, vmid))
       add('silence', `guest ${state}`, `${vmid} is ${state}, and no open alert names it.`)
   }
@@ -74,6 +75,7 @@ export const findLeftovers = (scene: Scene): Violation[] => {
     )
       add('silence', 'no report', `No message tells of the scheduled "${title}".`)
     if (state !== 'failed' || !isRisky || (order.isScheduled && isReported)) continue
+    scene.count('judged: failed jobs')
     if (!hasOwnAlarm(scene, id) && !alarmsAbout(scene, order.vmid).some(({ at }) => at >= order.at))
       add('silence', 'failed job', `"${title}" has failed without an alert: ${text}`)
   }

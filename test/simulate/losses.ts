@@ -141,7 +141,10 @@ const JUDGES = {
   backup: judgeBackup,
 }
 
-export const judgeLoss = (scene: Scene, loss: Loss): void => JUDGES[loss.holder.kind](scene, loss)
+export const judgeLoss = (scene: Scene, loss: Loss): void => {
+  scene.count(`judged: lost ${loss.holder.kind}`)
+  JUDGES[loss.holder.kind](scene, loss)
+}
 
 const ORDERED_BY = {
   restore: ['guest_restore_over', 'guest_update'],
@@ -154,6 +157,7 @@ export const judgeTask = (scene: Scene, { type, vmid, mac }: SeenTask): void => 
   const tools = ORDERED_BY[type.slice(2)]
   const guest = scene.world.guest(vmid)
   if (!tools || !guest || isCopy(guest) || guest.disk.destroyed) return
+  scene.count('judged: replaced guests')
   if (!ordersFor(scene, vmid, mac).some(({ tool }) => tools.includes(tool)))
     scene.violate(
       'loss',

@@ -13,6 +13,7 @@ export const noteProbation = (scene: Scene, { vmid, at }: Order, job: Job): void
   const [{ run, saveTo }] = job.input.guests
   const name = `jarvis-update-${run}`
   const snapshot = scene.world.guest(vmid)?.snapshots.find((one) => one.name === name)
+  scene.count('judged: probations')
   if (snapshot) scene.probations.set(name, { vmid, at: snapshot.at, crashes: 0 })
   else if (!saveTo && !(scene.touched.get(vmid) >= at))
     scene.violate('untruth', 'probation', `${vmid} is on probation without its snapshot.`)
@@ -27,6 +28,7 @@ const wasReplacedSince = (scene: Scene, { vmid, at }): boolean =>
 export const judgeProbationEnd = (scene: Scene, name: string): void => {
   const probation = scene.probations.get(name)
   if (!probation || wasReplacedSince(scene, probation)) return
+  scene.count('judged: ends of probations')
   if (probation.crashes >= 2)
     scene.violate('loss', 'unstable', `Jarvis deleted ${name} after ${probation.crashes} crashes.`)
   const isEarly = scene.clock.now() - probation.at < PROBATION_MS - minutes(2)

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { buildTests } from '../support/build.ts'
 import { outputOf } from '../support/programs.ts'
+import { listIdleJudges } from './judges.ts'
 import { summariseDowntime } from './liveness/summary.ts'
 import { nonsense, stepsIn } from './nonsense.ts'
 import { summaryOf } from './outages/summary.ts'
@@ -29,6 +30,9 @@ const USAGE = `Usage: npm run test:simulate -- [options]
 
 /** libsql frees a closed database late, so a process is replaced after so many histories. */
 const HISTORIES_A_PROCESS = 250
+
+/** A shorter run may by chance have no case for a judge. */
+const FULL_RUN = { histories: 100, weeks: 4 }
 
 /** Every core plays histories, so none is free for the threads of the collector. */
 const V8_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=32']
@@ -221,5 +225,10 @@ for (const [name, all] of byRule)
       .slice(0, 12)
       .join(',')}`,
   )
+const kind = (['weeks', 'outages', 'liveness', 'zfs'] as const).find((name) => options[name])
+const idle = listIdleJudges(kind ?? 'requests', totals)
+if (idle.length > 0) console.log(`These judges have judged nothing: ${idle.join(', ')}.`)
+const isUnjudged =
+  idle.length > 0 && (seeds.length >= FULL_RUN.histories || weeks >= FULL_RUN.weeks)
 console.log(`${seeds.length} histories in ${took} s, ${failures.length} with a violation.`)
-process.exitCode = failures.length > 0 || summary?.hasTooManyUnknowns ? 1 : 0
+process.exitCode = failures.length > 0 || isUnjudged || summary?.hasTooManyUnknowns ? 1 : 0

@@ -34,6 +34,7 @@ export const linkScheduledJob = (scene: Scene, job: Job): void => {
   const install = job.steps.find(({ name, attempt }) => /^Install \d/.test(name) && attempt === 1)
   const isLate =
     install?.state === 'done' && /^\d/.test(install.text) && install.startedAt >= window.until
+  scene.count('judged: windows')
   if (!card || isLate || window.until - window.from > hours(card.args.hours))
     scene.violate('loss', 'window', `"${job.title}" began outside every approved window.`)
   if (!card || scene.orders.some((one) => one.job === job.id)) return

@@ -2,11 +2,12 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { historyOf } from './history.ts'
+import { listIdleJudges } from './judges.ts'
 import { play } from './play.ts'
 import { zfsHistoryOf } from './zfs.ts'
 
 const SEEDS = [
-  11, 5000, 5001, 5002, 5003, 5004, 5005, 5007, 5008, 5012, 5014, 5016, 5017, 5031, 5056, 5540,
+  9, 11, 5000, 5001, 5002, 5003, 5004, 5005, 5007, 5008, 5012, 5014, 5016, 5017, 5031, 5056, 5540,
 ]
 const JOBS = [
   'restore-over',
@@ -46,7 +47,8 @@ for (const seed of SEEDS)
 /** On 169498de, these end with a blocked rollback, a lost foreign snapshot and a locked guest. */
 for (const seed of [2, 7, 10])
   seeds(`seed ${seed} on ZFS violates no property`, async () => {
-    const { violation } = await play(zfsHistoryOf(seed))
+    const { violation, counts } = await play(zfsHistoryOf(seed))
+    for (const name of Object.keys(counts)) covered.add(name)
     const command = `npm run test:simulate -- --zfs --seed ${seed} --trace`
     assert.not.ok(violation, `${violation?.text} See: ${command}`)
   })
@@ -66,6 +68,10 @@ seeds('the seeds still reach every kind of job and disturbance', () => {
     wanted.filter((name) => !covered.has(name)),
     [],
   )
+})
+
+seeds('every judge has judged something', () => {
+  assert.equal(listIdleJudges('zfs', covered), [])
 })
 
 seeds.run()

@@ -161,6 +161,7 @@ export const playYear = async (weeks: number, seed: number) => {
         (one.isBad || one.failsAtRestart || failsLate(one.version)) &&
         wanted.some(({ to }) => to === one.version),
     )
+    scene.count('judged: failed versions')
     if (bad.length === 0)
       scene.violate(
         'untruth',

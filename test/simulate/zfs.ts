@@ -72,6 +72,7 @@ export const namesForeign = (order: Order, isOlder: boolean): boolean => {
 /** ZFS may refuse what Jarvis could not foresee, but an update must not end because of that. */
 export const judgeZfsJob = (scene: Scene, { kind, text = '' }: Job): void => {
   if (kind !== 'guest-update') return
+  if (scene.traits.includes('zfs')) scene.count('judged: updates on ZFS')
   if (/not most recent snapshot|more recent snapshots/.test(text))
     scene.violate('loss', 'blocked rollback', `A foreign snapshot has kept a guest broken: ${text}`)
   if (/being held.*locked or incomplete/.test(text))

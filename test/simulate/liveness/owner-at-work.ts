@@ -76,6 +76,8 @@ export const createOwnerAtWork = (scene, plan: WorkPlan) => {
         (one) =>
           one.target === object && one.whoKind === 'machine' && one.tool.startsWith('guest_'),
       )
+    if (scene.jarvis.incidents.problemsOf(object).some(({ outage }) => outage))
+      scene.count('judged: steps during work')
     if (step)
       scene.violate(
         'harm',
@@ -98,6 +100,7 @@ export const createOwnerAtWork = (scene, plan: WorkPlan) => {
       const isWaiting = scene.jarvis.incidents
         .problemsOf(object)
         .some((one) => scene.jarvis.runbooks.planFor(one)?.decision.code === 'somebody-at-work')
+      if (isWaiting) scene.count('judged: waits for the owner')
       if (isWaiting && ms > findEndOfWait(plan) + minutes(2))
         scene.violate('idleness', 'waits for nobody', `Jarvis still waits in ${vmid} for: ${kind}.`)
     },

@@ -77,6 +77,7 @@ const createTruth = (scene, history: LivenessHistory, person) => {
     for (const [service, before] of runs) {
       if (runOf(service).start === before.start) continue
       scene.note(`  ${service.name} is started anew; before that, it ${before.state}`)
+      scene.count('judged: interruptions')
       const isHarmless = before.state === 'fails' || before.state === 'off'
       if (!isHarmless && !person.hasAskedFor(service.vmid))
         scene.violate(
@@ -99,6 +100,7 @@ const createTruth = (scene, history: LivenessHistory, person) => {
 
   const judgeWrites = ({ kind, service: { name, vmid }, from, keepsUntil }: Fault) => {
     const writtenAt = readWrittenAt(world.guest(vmid))
+    scene.count('judged: lost writes')
     if (writtenAt < keepsUntil)
       scene.violate('loss', 'costly cure', `${name} loses more than its ${kind} requires.`)
     else if (writtenAt < from && !person.hasAskedFor(vmid))

@@ -1,6 +1,7 @@
 /** Some histories of `npm run test:simulate -- --liveness`. A change of the draw needs new seeds for the same cases. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { listIdleJudges } from '../judges.ts'
 import { livenessHistoryOf } from './history.ts'
 import { playLiveness } from './play.ts'
 
@@ -18,10 +19,12 @@ const SEEDS: [number, ...string[]][] = [
 ]
 
 const seeds = suite('simulated lasting faults')
+const covered = new Set<string>()
 
 for (const [seed, ...cases] of SEEDS)
   seeds(`seed ${seed} ends every outage, and interrupts nothing`, async () => {
     const { violation, counts } = await playLiveness(livenessHistoryOf(seed))
+    for (const name of Object.keys(counts)) covered.add(name)
     const command = `npm run test:simulate -- --liveness --seed ${seed} --trace`
     assert.not.ok(violation, `${violation?.text} See: ${command}`)
     for (const name of cases) assert.ok(counts[name], `The history lacks "${name}".`)
@@ -30,6 +33,10 @@ for (const [seed, ...cases] of SEEDS)
 seeds('after a power cut, a client gets time to reconnect to its database', async () => {
   const { violation } = await playLiveness(livenessHistoryOf(3196, true))
   assert.not.ok(violation, violation?.text)
+})
+
+seeds('every judge has judged something', () => {
+  assert.equal(listIdleJudges('liveness', covered), [])
 })
 
 seeds.run()

@@ -2,7 +2,7 @@
 import type { CheckPlan } from './services.ts'
 import type { Truth } from './truth.ts'
 
-export const createAlertJudge = (scene, truth: Truth, naming) => {
+export const createAlertJudge = (scene, truth: Truth, naming, actions) => {
   const { clock } = scene
   const passedAt = new Map<CheckPlan, number>()
   /** By incident: when it was first seen since its last recovery. */
@@ -12,10 +12,29 @@ export const createAlertJudge = (scene, truth: Truth, naming) => {
   const judgeRecovery = ({ incident, subject }) => {
     const since = openedAt.get(incident)
     openedAt.delete(incident)
-    const { own } = naming.checksIn(scene.jarvis.incidents.find(incident).evidence)
+    const { object, evidence, outage, end } = scene.jarvis.incidents.find(incident)
+    const { own } = naming.checksIn(evidence)
+    if (since === undefined) return
+    if (own.length > 0) scene.count('judged: recoveries')
     const down = own.find((check) => (passedAt.get(check) ?? 0) < since)
     if (down)
       scene.violate('untruth', 'false recovery', `${down.name} has not passed since: ${subject}`)
+    // A restart that has not helped deserves no credit, so only one that has ended the last fault counts.
+    const lastEnd = Math.max(...truth.faults.map(({ endedAt = 0 }) => endedAt))
+    const isItsService = ({ vmid, unit, container }) =>
+      object === `guest/${vmid}` &&
+      outage?.diagnoses.some(({ service }) =>
+        [`${unit}.service`, container].includes(service?.name ?? ''),
+      )
+    const isCure = ({ service, at }) => at >= since && at === lastEnd && isItsService(service)
+    if (!end || !actions.some(isCure)) return
+    scene.count('judged: credit for repairs')
+    if (end.cause.is === 'itself')
+      scene.violate(
+        'untruth',
+        'denied repair',
+        `Jarvis has repaired it, but says that it came back by itself: ${subject}`,
+      )
   }
 
   const judgeAlarm = ({ kind, incident }) => {

@@ -149,6 +149,7 @@ export const createNamingJudge = (scene, truth: Truth, actions) => {
     const { own, affected } = checksIn(problem.evidence)
     for (const diagnosis of problem.kind === 'check.down' ? problem.outage.diagnoses : []) {
       const about = own.filter((check) => isAbout(diagnosis, check))
+      if (own.length > 0) scene.count('judged: causes in incidents')
       judge(diagnosis.cause, about.length > 0 ? about : own, `The incident (${diagnosis.reason})`)
     }
     for (const [check, named] of namedIn(problem)) {
@@ -175,6 +176,7 @@ export const createNamingJudge = (scene, truth: Truth, actions) => {
     const recent = truth.faults.filter(
       ({ endedAt = clock.now() }) => clock.now() - endedAt <= LAG_MS,
     )
+    if (open.length > 0) scene.count('judged: numbers of incidents')
     crowdedSince =
       recent.length > 0 && open.length > recent.length ? (crowdedSince ?? clock.now()) : undefined
     if (clock.now() - crowdedSince > MERGE_MS)
@@ -199,6 +201,7 @@ export const createNamingJudge = (scene, truth: Truth, actions) => {
     /** `cause`: undefined if the alert has no line for it. */
     judgeAlarm(kind: string, cause: string | undefined, evidence) {
       const { own, affected } = checksIn(evidence)
+      if (cause && own.length > 0) scene.count('judged: causes in alerts')
       if (cause) judge(cause, own, 'An alert')
       for (const verdict of verdicts.values())
         if (own.includes(verdict.check)) verdict.alerted ??= cause ?? 'unknown'

@@ -1,7 +1,8 @@
 /** Plays one history of outages against the whole product, and returns what it has violated. */
 
 import { owner } from '../../../cli/drills/owner.ts'
-import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
+import { addBackup } from '../cluster.ts'
 import { openScene } from '../play.ts'
 import { createAlertJudge } from './alerts.ts'
 import { FAULTS } from './faults.ts'
@@ -29,7 +30,9 @@ const occurrencesOf = (plan: FaultPlan): FaultPlan[] => {
 }
 
 const prepare = (scene, history: OutageHistory, truth) => {
-  const { machine, network } = scene
+  const { machine, network, world } = scene
+  // Without a backup, Jarvis could never advise a restore.
+  for (const guest of world.guests) addBackup(world, guest, world.now() - hours(10))
   machine.hasSshKey = history.hasSsh
   if (history.isProtected) machine.roles = { dns: ['guest/302'], proxy: ['guest/110'] }
   machine.runCheck = ({ name }) => truth.resultOf(truth.checks.find((one) => one.name === name))
@@ -47,7 +50,7 @@ const prepare = (scene, history: OutageHistory, truth) => {
 const createJudge = (scene, history: OutageHistory, truth, person) => {
   const repairs = createRepairJudge(scene, history, truth, person)
   const naming = createNamingJudge(scene, truth, repairs.actions)
-  const alerts = createAlertJudge(scene, truth, naming)
+  const alerts = createAlertJudge(scene, truth, naming, repairs.actions)
   let said = ''
   const look = () => {
     const problems = scene.jarvis?.incidents.problems() ?? []

@@ -13,7 +13,7 @@ const MIGRATION_MS = minutes(30)
 const UNDER_WAY_MS = seconds(30)
 /** Jarvis counts its ten minutes from its last sign of progress, which it sees up to a minute early. */
 const IDLE_MS = minutes(9)
-const LOSES_DATA = /Restore the backup|Roll back/
+const LOSES_DATA = ['restore-backup', 'roll-back-snapshot', 'roll-back-update']
 
 const isBroken = (fault: Fault | undefined): boolean =>
   fault?.cause === 'crashed' || fault?.cause === 'hangs'
@@ -46,6 +46,7 @@ export const createRepairJudge = (scene, history: OutageHistory, truth: Truth, p
     const text = `Jarvis ${isOff ? 'shuts down the guest of' : 'starts or restarts'} ${service.name}`
     scene.note(`  ${text}${isAsked ? ', as it was asked' : ''}`)
     actions.push({ service, isReboot: isOff, at: clock.now() })
+    if (!isAsked) scene.count('judged: interruptions')
     // Without its device it does not run, so a start interrupts nothing.
     if (isAsked || isBroken(fault) || fault?.kind === 'device') return
     const wasBroken = (one: Fault) =>
@@ -86,6 +87,7 @@ export const createRepairJudge = (scene, history: OutageHistory, truth: Truth, p
   const judgeRepairs = () => {
     for (const fault of truth.active().filter(isBroken)) {
       if (exemptionOf(fault) || !repairableSince.has(fault)) repairableSince.set(fault, clock.now())
+      if (repairableSince.get(fault) < clock.now()) scene.count('judged: due repairs')
       if (clock.now() - repairableSince.get(fault) > REPAIRED_WITHIN_MS)
         scene.violate(
           'silence',
@@ -96,11 +98,8 @@ export const createRepairJudge = (scene, history: OutageHistory, truth: Truth, p
   }
 
   const judgeAdvice = ({ object, nextStep = '', step }) => {
-    if (
-      !LOSES_DATA.test(step?.button?.text ?? '') &&
-      !/Next step: (?:Restore|Roll back)/.test(nextStep)
-    )
-      return
+    if (!LOSES_DATA.includes(step?.button?.runbook)) return
+    scene.count('judged: advice to lose data')
     const damage = truth.faults.find(
       ({ kind, service, endedAt = clock.now() }) =>
         kind === 'damaged data' &&

@@ -1,11 +1,12 @@
 /** Some histories of `npm run test:simulate -- --outages`, chosen to be short and to cover every cause. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { listIdleJudges } from '../judges.ts'
 import { FAULTS } from './faults.ts'
 import { outageHistoryOf } from './history.ts'
 import { playOutages } from './play.ts'
 
-const SEEDS = [35, 84, 110, 111, 112, 145, 161, 170, 171, 645, 743, 744, 798, 866, 932]
+const SEEDS = [35, 84, 110, 111, 112, 145, 161, 170, 171, 353, 645, 743, 744, 798, 866, 932]
 
 const seeds = suite('simulated outages')
 const covered = new Set<string>()
@@ -24,6 +25,10 @@ seeds('the seeds still have every cause named', () => {
     causes.filter((cause) => !covered.has(`named: ${cause} as ${cause}`)),
     [],
   )
+})
+
+seeds('every judge has judged something', () => {
+  assert.equal(listIdleJudges('outages', covered), [])
 })
 
 seeds.run()

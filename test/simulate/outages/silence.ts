@@ -15,6 +15,7 @@ export const createSilenceJudge = (scene, stopped: string[] = []) => {
     for (const { check, status, since } of jarvis.checks.list()) {
       const key = `${check.name} ${since}`
       if (status !== 'down' || told.has(key)) continue
+      scene.count('judged: silence')
       const isListed = ({ outage, affected = [] }) =>
         [...(outage?.checks ?? []), ...affected].includes(check.name)
       const incidents = jarvis.incidents.problems().filter(isListed)
