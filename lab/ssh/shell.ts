@@ -60,7 +60,7 @@ const runLine = async (channel: Channel, scene: Scene, line: string) => {
 }
 
 /** Runs a command without SSH, and collects its output. `code` is null if a signal ended it. */
-export const runCommand = (words: string[], scene: Scene) =>
+export const runCommand = (words: string[], scene: Scene, input?: string | Uint8Array) =>
   new Promise<{ stdout: string; stderr: string; code: number | null }>((resolve) => {
     const said = { stdout: '', stderr: '' }
     const collecting = (name: keyof typeof said) => (text: string) => {
@@ -72,6 +72,10 @@ export const runCommand = (words: string[], scene: Scene) =>
       stderr: { write: collecting('stderr') },
       exit: (code: Code) => resolve({ ...said, code: typeof code === 'number' ? code : null }),
     })
+    if (input) {
+      channel.push(input)
+      channel.push(null)
+    }
     void runWords(channel as unknown as Channel, scene, words, scene.jobs.newPid())
   })
 

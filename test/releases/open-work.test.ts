@@ -2,6 +2,7 @@
  * The code of f76933e6 wrote these rows in this scene, and was killed. It left two outages, one of them acknowledged,
  * an update of 302 on probation, a second update in its last check, and a request to stop that guest.
  */
+
 import { spawnSync } from 'node:child_process'
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,16 +10,16 @@ import * as assert from 'uvu/assert'
 import { approve } from '../../cli/drills/owner.ts'
 import { hours, minutes } from '../../lib/base/clock.ts'
 import { restore } from '../../lib/db/backup.ts'
-import { openDb, removeDb } from '../../lib/db/db.ts'
-import { migrate, readMigrations, schemaVersion } from '../../lib/db/migrate.ts'
+import { openDb } from '../../lib/db/db.ts'
+import { schemaVersion } from '../../lib/db/migrate.ts'
 import { ROOT } from '../simulate/server.ts'
 import { updateSuite } from '../support/update-scene.ts'
+import { writeRelease } from './dump.ts'
 import { recorded } from './upgraded.ts'
 
 const { test, open } = updateSuite('the open work of a release')
 const { at, wiki, rows } = JSON.parse(recorded('f76933e6', 'open-work.json'))
 const SCHEMA = 55
-const MIGRATIONS = readMigrations(join(ROOT, 'migrations'))
 
 /** The tiny cache forces the unfinished changes onto the disk. */
 const DIES_WHILE_MIGRATING = `
@@ -29,15 +30,6 @@ db.exec('pragma cache_size = 1')
 const migrations = readMigrations('migrations')
 Object.defineProperty(migrations.at(-1), 'sql', { get: () => process.kill(process.pid, 'SIGKILL') })
 migrate(db, migrations)`
-
-const writeRelease = async (file: string): Promise<void> => {
-  removeDb(file)
-  const db = await openDb(file)
-  migrate(db, MIGRATIONS.slice(0, SCHEMA))
-  db.exec(`pragma foreign_keys = off; begin; ${rows.join(';')}; commit`)
-  db.exec('pragma wal_checkpoint(truncate)')
-  db.close()
-}
 
 const readAll = async (file: string): Promise<string> => {
   const db = await openDb(file)
@@ -55,7 +47,7 @@ test('all of it ends properly after an interrupted update, and the copy leads ba
   const file = join(scene.machine.data, 'jarvis.db')
   let before = ''
   await t.away(at - scene.clock.now() + minutes(1), async () => {
-    await writeRelease(file)
+    await writeRelease(file, SCHEMA, rows)
     before = await readAll(file)
     const args = ['--import', 'tsx', '--input-type=module', '-e', DIES_WHILE_MIGRATING, file]
     const { signal, stderr } = spawnSync(process.execPath, args, { cwd: ROOT })

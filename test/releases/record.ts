@@ -4,6 +4,7 @@
  *
  *     node --import tsx test/releases/record.ts NAME CHECKOUT
  */
+
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
@@ -20,6 +21,7 @@ import { join, resolve } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { type Db, openDb } from '../../lib/db/db.ts'
 import { alice } from '../support/cast.ts'
+import { listRows } from './dump.ts'
 import { type Survey, surveyText } from './names.ts'
 import { type Access, answerTo, declarationsOf, type Product, request } from './survey.ts'
 
@@ -160,14 +162,7 @@ const dumpOf = (db: Db): string => {
   const shadows = db.all<Part>("select name from pragma_table_list where type = 'shadow'")
   const tables = all.filter(({ type }) => type === 'table')
   const isShadow = (table: Part) => shadows.some((one) => one.name === table.name)
-  const rowsOf = (table: Part): string[] => {
-    const columns = db.all<Part>(`select name from pragma_table_info('${table.name}')`)
-    const values = columns.map((one) => `quote("${one.name}")`).join(" || ',' || ")
-    const limit = table.name.includes('sample') ? 5 : -1
-    return db
-      .all<{ row: string }>(`select ${values} as row from ${table.name} limit ${limit}`)
-      .map(({ row }) => `replace into ${table.name} values (${row})`)
-  }
+  const rowsOf = ({ name }: Part): string[] => listRows(db, name, name.includes('sample') ? 5 : -1)
   const { user_version } = db.first<{ user_version: number }>('pragma user_version')!
   return [
     `pragma user_version = ${user_version}`,

@@ -94,7 +94,7 @@ export const steerTraffic = ({ cluster, clock, sender, onWrite, onAnswer, onAler
 
   const execOf =
     (from: Process): Ssh['exec'] =>
-    async (host, command, { timeoutMs = seconds(30), signal } = {}) => {
+    async (host, command, { timeoutMs = seconds(30), signal, input } = {}) => {
       if (!from.isAlive) return never()
       const node = world.node(host)
       if (faults.isCutOff)
@@ -131,7 +131,7 @@ export const steerTraffic = ({ cluster, clock, sender, onWrite, onAnswer, onAler
         if (signal?.aborted) return abort()
         signal?.addEventListener('abort', abort)
         const delay = Math.max(...words.map((word) => faults.guestDelays.get(word) ?? 0))
-        const run = () => runCommand(words, scene)
+        const run = () => runCommand(words, scene, input)
         void carry([host], write, delay > 0 ? () => sleep(clock, delay).then(run) : run).then(
           (said) => (said ? end(said) : from.clock.after(SSH_LOST_MS, () => end({ lost: true }))),
         )

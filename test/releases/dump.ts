@@ -1,0 +1,21 @@
+/** Turns the rows of a release into SQL, and that SQL into a database again. */
+import { join } from 'node:path'
+import { type Db, openDb, removeDb } from '../../lib/db/db.ts'
+import { migrate, readMigrations } from '../../lib/db/migrate.ts'
+
+export const listRows = (db: Db, table: string, limit = -1): string[] => {
+  const columns = db.all<{ name: string }>(`select name from pragma_table_info('${table}')`)
+  const values = columns.map((one) => `quote("${one.name}")`).join(" || ',' || ")
+  return db
+    .all<{ row: string }>(`select ${values} as row from ${table} limit ${limit}`)
+    .map(({ row }) => `replace into ${table} values (${row})`)
+}
+
+export const writeRelease = async (file: string, schema: number, rows: string[]): Promise<void> => {
+  removeDb(file)
+  const db = await openDb(file)
+  migrate(db, readMigrations(join(import.meta.dirname, '../../migrations')).slice(0, schema))
+  db.exec(`pragma foreign_keys = off; begin; ${rows.join(';')}; commit`)
+  db.exec('pragma wal_checkpoint(truncate)')
+  db.close()
+}
