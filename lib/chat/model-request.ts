@@ -12,7 +12,7 @@ import { usefulWords } from '../memory/recall.ts'
 import type { Safety } from '../safety/safety.ts'
 import type { Tool } from '../tools/define-tool.ts'
 import { foundTools, namedTools, schemaForModels, selectTools } from '../tools/find-tools.ts'
-import { tools as allTools, toolsFor } from '../tools/registry.ts'
+import { tools as allTools, toolsForModel } from '../tools/registry.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import { factsOf, summaryOf } from './cluster-summary.ts'
 import { isLastRound } from './last-round.ts'
@@ -132,7 +132,7 @@ export const createRequests = (options: Options) => {
 
   const toolsOf = (before: TurnWithSteps[], now: TurnWithSteps): PromptInput['tools'] => {
     const { caller, question } = now.turn
-    const allowed = toolsFor(caller)
+    const allowed = toolsForModel(caller)
     const recent = [...before.slice(-1), now]
     const called = recent.flatMap(({ steps }) => steps.map(({ tool = '' }) => tool))
     const known = new Set([...called, ...recent.flatMap(foundIn).map(({ name }) => name)])
@@ -178,7 +178,7 @@ export const createRequests = (options: Options) => {
         now,
         tools: toolsOf(before, now),
         outageTools: findIncidentStep(now.steps)
-          ? specsOf(toolsFor(turn.caller).filter(({ name }) => OUTAGE_TOOLS.includes(name)))
+          ? specsOf(toolsForModel(turn.caller).filter(({ name }) => OUTAGE_TOOLS.includes(name)))
           : [],
         maxTokens: MAX_ANSWER_TOKENS,
         timeZone: options.timeZone,

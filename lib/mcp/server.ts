@@ -11,7 +11,7 @@ import type { Log } from '../base/log.ts'
 import { repairArguments } from '../llm/arguments.ts'
 import type { Requester } from '../tools/action-store.ts'
 import { isCore } from '../tools/find-tools.ts'
-import { toolNamed, toolsFor } from '../tools/registry.ts'
+import { toolNamed, toolsForModel } from '../tools/registry.ts'
 import type { Result, ToolExecutor } from '../tools/types.ts'
 import { toMcpResult } from './outcome.ts'
 import { complete, getPrompt, type Names, prompts } from './prompts.ts'
@@ -81,7 +81,7 @@ export const createMcpServer = (options: McpServerOptions): Server => {
     safely('tools/list', () => {
       const { caller, allTools } = clientOf(extra)
       return {
-        tools: toolsFor(caller)
+        tools: toolsForModel(caller)
           .filter((tool) => allTools || isCore(tool) || found.has(tool.name))
           .map((tool) =>
             describe({ ...tool, schema: options.schemaOf(tool) }, options.canBeRed(tool.name)),

@@ -287,6 +287,8 @@ type Common = {
   scope?: 'view' | 'operate' | 'admin' | undefined
   /** For buttons, runbooks and schedules only; models do not see it. */
   hidden?: boolean | undefined
+  /** Models are offered another tool for its work. The HTTP API still lists this one, and all callers can call it. */
+  isSuperseded?: boolean | undefined
   /**
    * Validates the arguments and returns them with the key of the target. They have `cluster` unless
    * they are for the site without an id. Throws `invalid`.

@@ -78,7 +78,7 @@ export const namedTools = (tools: readonly Tool[], question: string): Tool[] => 
 /** What `find_tools` answers. */
 export const foundTools = (tools: readonly Tool[], words: string): Tool[] =>
   searchTools(
-    tools.filter((tool) => !tool.hidden && tool.name !== 'find_tools'),
+    tools.filter((tool) => !tool.hidden && !tool.isSuperseded && tool.name !== 'find_tools'),
     words,
   )
 

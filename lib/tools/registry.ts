@@ -304,6 +304,9 @@ export const tools: readonly Tool[] = [
 export const toolsFor = (caller: Pick<Requester, 'kind' | 'scope'>): Tool[] =>
   tools.filter((tool) => !tool.hidden && canUse(tool, caller))
 
+export const toolsForModel = (caller: Pick<Requester, 'kind' | 'scope'>): Tool[] =>
+  toolsFor(caller).filter((tool) => !tool.isSuperseded)
+
 const RANK = { view: 0, operate: 1, admin: 2 } as const
 
 /** The scope that a tool requires. */

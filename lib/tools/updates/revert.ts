@@ -27,7 +27,7 @@ export const guestUpdateRevert = defineActionTool({
   description:
     'Gives the Compose projects of an image update on probation their old images. Their data is kept. Needs approval. Returns a job.',
   topic: 'guests',
-  hidden: true,
+  isSuperseded: true,
   proof: 'the job runs; it ends when the old images run and the checks pass',
   rules: {
     ...LEAVES_GUEST_ALONE,

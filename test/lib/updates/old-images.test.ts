@@ -76,7 +76,7 @@ test('if they do not help, the job says so and the rollback is still offered', a
   t.failLate()
   t.data().isDataDamaged = true
   const job = await t.run(...REVERT)
-  assert.match(job.text, /It has not helped.*is still in place/)
+  assert.match(job.text, /the check wiki fails.*is still in place/)
   const offers = () => JSON.stringify(t.problem('check.down')?.step ?? '')
   await t.until(() => offers().includes('Roll back the update'))
   assert.not.match(offers(), 'old images')

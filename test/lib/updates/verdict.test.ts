@@ -295,7 +295,7 @@ test('a dependant that flaps takes no part', async () => {
 test('a mount that was lost before the update excuses nothing', () => {
   const before = { units: [], containers: [], ports: [], badMounts: ['/old'] }
   assert.equal(faultsInside({ silentShares: ['/old', '/new'] }, before, []), [
-    { kind: 'elsewhere', text: 'the mount /new has failed' },
+    { kind: 'elsewhere', text: 'the mount /new has failed', of: undefined },
   ])
 })
 
