@@ -121,6 +121,8 @@ const findUserOfBackEnd = (backEnd: Group, applications: readonly Group[]): Grou
   // People open InfluxDB and MinIO themselves, and many programs write to them.
   if (member.isServing && /influxdb|minio/.test(backEnd[0]!.product) && beside.length > 1)
     return findOnly(named)
+  // Programs often name Docker's proxy in a command or a file, so a single known user proves nothing.
+  if (/socket-proxy/.test(backEnd[0]!.program) && beside.length > 1) return findOnly(named)
   if (users.length > 0) return findOnly(users)
   if (named.length > 0) return findOnly(named)
   // Only its neighbours can reach a unit that listens on loopback.

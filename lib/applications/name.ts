@@ -70,12 +70,18 @@ const nameImages = (programs: readonly Profile[]): string => {
   return words.flatMap((word) => word ?? []).sort((a, b) => countImages(b) - countImages(a))[0]!
 }
 
+const REMOTE_PART = /\b(?:agent|runner|client)$/
+
 const nameContainers = (group: Group): string => {
   const main = group[0]!
   const { program, product, stem, containerStem, label, role } = main
   const { project, image } = main.member.traits ?? {}
   if (role === 'web server') return findSpelling(product) ?? (stem || product || label)
   const known = findKnown(group)
+  // An agent without its server, such as that of Portainer, is not the product itself.
+  const [remote] = REMOTE_PART.exec(program) ?? []
+  const isAlone = group.filter((one) => one.product === product).length === 1
+  if (known && remote && isAlone && findSpelling(product)) return `${known} ${remote}`
   if (known) return known
   // Before its survey, only the name of a container is known.
   if (!image) return knownAs(label) ?? label

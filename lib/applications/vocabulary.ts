@@ -8,13 +8,14 @@ export const PART_WORDS = toSet(`
   core cron daemon dashboard docker ee engine fpm front frontend gateway gui init job jobs learning
   machine main master microservices migrate migration migrations ml nox oss prod production proxy
   queue runner runners scheduler server service setup sidekiq streaming task tasks ui web webapp
-  webserver websocket worker workers`)
+  webserver websocket worker workers
+  aarch amd arm armhf armv rpi`)
 
 /** These programs hold data for an application, or do a part of its work. */
 export const BACK_ENDS = toSet(`
   broker browserless cache chrome chromium clickhouse couchdb database db dragonfly elasticsearch etcd
   gotenberg guacd influxdb kafka keydb mariadb meilisearch memcached minio mongo mongodb mssql mysql mysqld
-  nats opensearch pg pgautoupgrade pgbouncer pgvecto pgvector postgis postgres postgresql qdrant
+  nats novnc opensearch pg pgautoupgrade pgbouncer pgvecto pgvector postgis postgres postgresql qdrant
   rabbitmq redis redpanda sockpuppetbrowser solr sql tika timescaledb typesense valkey zookeeper`)
 
 /** These programs serve the pages of one application, or pass requests on to many. */

@@ -173,4 +173,21 @@ test('of an environment, only the names of hosts leave the guest', () => {
   )
 })
 
+test('an agent is not named as its server, and an image is not named after its processor', () => {
+  const members = [
+    container('runner', 'forgejo/runner'),
+    container('caddy', 'some/arm-caddy', [], 'web'),
+  ]
+  assert.equal(summarise(members).sort(), ['Caddy: 1', 'Forgejo runner: 1'])
+})
+
+test("Docker's proxy among several applications belongs to none of them", () => {
+  const members = [
+    container('socket-proxy', 'tecnativa/docker-socket-proxy'),
+    container('portainer', 'portainer/portainer-ce', ['socket-proxy']),
+    container('homepage', 'gethomepage/homepage'),
+  ]
+  assert.is(summarise(members).length, 3)
+})
+
 test.run()
