@@ -74,9 +74,8 @@ const change: Work = async (run, { parts }) => {
   return noteFault(run.step, async () => {
     for (const { kind, part } of parts)
       await once(run.step, `changed ${kind}`, async () => {
-        const { change } = TRIAL_KINDS[kind]!
-        memoryOf(run.step, `began ${kind}`).set(change !== undefined)
-        await change?.(run, part)
+        memoryOf(run.step, `began ${kind}`).set(true)
+        await TRIAL_KINDS[kind]!.change?.(run, part)
         return true
       })
   })
@@ -114,7 +113,6 @@ const canUndo = ({ kind, part }: TrialInput['parts'][number]): boolean => {
 const goBack: Work = async (run, input) => {
   const { step } = run
   const begun = listBegun(step, input)
-  if (begun.length === 0) return 'not needed'
   const isBroken = findFault(step) || recall<Verdict>(step, CHECK, 'verdict')?.is === 'broken'
   if (!isBroken || !begun.every(canUndo)) return 'The change stays.'
   await requireSameGuest(run)
@@ -186,13 +184,21 @@ export const trialJob = (services: UpdateServices, kind: string): JobKind<TrialI
     reportsItself: ({ input, left }, code) =>
       (input as TrialInput).hasIncident &&
       (left?.isAsBefore === true || code === 'persists' || code === 'unsure'),
-    steps: () => [
-      toStep(KEEP, keep),
-      toStep(CHANGE, change),
-      toStep(START, start),
-      toStep(CHECK, check),
-      { ...toStep(RETURN, goBack), title: 'Keep the change or undo it' },
-      toStep('Result', conclude),
-    ],
+    steps: ({ parts }) =>
+      parts[0]?.kind === 'restart'
+        ? [
+            { ...toStep(KEEP, keep), title: 'Note what works' },
+            { ...toStep(START, start), title: 'Restart the services' },
+            toStep(CHECK, check),
+            toStep('Result', conclude),
+          ]
+        : [
+            toStep(KEEP, keep),
+            toStep(CHANGE, change),
+            toStep(START, start),
+            toStep(CHECK, check),
+            { ...toStep(RETURN, goBack), title: 'Keep the change or undo it' },
+            toStep('Result', conclude),
+          ],
   })
 }

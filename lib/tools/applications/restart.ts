@@ -76,7 +76,7 @@ export const applicationRestart = defineActionTool({
     exemptions: [],
   },
   words: {
-    action: 'Restart application[ {application}] in {label}',
+    action: 'Restart the application[ {application}] in {label}',
     button: 'Restart',
     event: 'restart of an application in',
     tag: 'restarting an application',
