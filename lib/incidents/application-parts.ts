@@ -27,6 +27,9 @@ type Part = Pick<Problem, 'id' | 'kind' | 'object' | 'outage'>
 /** `incidents` are the open ones of the application. */
 export type FailedApplication = { lead: Tracked; others: Tracked[]; incidents: Incident[] }
 
+/** A try to repair a problem, which has ended at this time (ms). */
+export type EndedRepair = { incident: number; problem: string; endedAt: number }
+
 /** A part that Jarvis can start leads for this long, so that a part which stays broken blocks no other repair. */
 const TURN_MS = minutes(5)
 
@@ -63,6 +66,7 @@ export const listAwaitedChecks = (
 const chooseLead = (
   parts: readonly Tracked[],
   incidents: readonly Incident[],
+  repairs: readonly EndedRepair[],
   scene: Scene,
 ): Tracked => {
   const { now } = scene
@@ -72,8 +76,14 @@ const chooseLead = (
     listDiagnoses(problem).some(({ service }) => service && isStore(service))
   const isMain = ({ problem }: Tracked): boolean =>
     failedServiceOf(problem)?.name === findApplication(problem, scene)?.services[0]?.name
-  const hasTurn = ({ problem: { outage }, since }: Tracked): boolean =>
-    now - since < TURN_MS && decideStep('service', { now, outage }).when === 'now'
+  const isUntried = ({ problem, since }: Tracked): boolean =>
+    !repairs.some((one) => one.problem === problem.id && one.endedAt >= since)
+  // A part that has waited for the repair of another one gets its turn afterwards.
+  const hasWaited = (part: Tracked): boolean =>
+    isUntried(part) && repairs.some(({ endedAt }) => now - endedAt < TURN_MS)
+  const hasTurn = (part: Tracked): boolean =>
+    (now - part.since < TURN_MS || hasWaited(part)) &&
+    decideStep('service', { now, outage: part.problem.outage }).when === 'now'
   // Each preference narrows the choice, unless no part meets it.
   const preferences: ((part: Tracked) => boolean)[] = [
     ({ phase }) => phase !== 'clearing',
@@ -84,6 +94,7 @@ const chooseLead = (
     ({ problem }) => problem.severity !== 'info',
     ({ problem }) => !isOnItsWay(problem),
     hasTurn,
+    (part) => hasTurn(part) && isUntried(part),
     ({ problem }) => problem.severity === 'crit',
     ({ problem }) => listSuspects(problem).some(isStrong),
     ({ problem }) => listDiagnoses(problem)[0]?.cause === 'crashed',
@@ -132,6 +143,7 @@ const speakFor = (lead: Problem, others: readonly Tracked[]): Problem => {
 export const listFailedApplications = (
   tracked: ReadonlyMap<string, Tracked>,
   open: readonly Incident[],
+  repairs: readonly EndedRepair[],
   scene: Scene,
 ): FailedApplication[] => {
   const groups = new Map<string | undefined, { parts: Tracked[]; incidents: Incident[] }>()
@@ -148,7 +160,8 @@ export const listFailedApplications = (
     if (!part || group?.parts.includes(part)) group?.incidents.push(incident)
   }
   return [...groups.values()].map(({ parts, incidents }) => {
-    const chosen = chooseLead(parts, incidents, scene)
+    const own = repairs.filter(({ incident }) => incidents.some(({ id }) => id === incident))
+    const chosen = chooseLead(parts, incidents, own, scene)
     const others = parts.filter((one) => one !== chosen)
     const problem = speakFor(keepAccount(chosen, incidents[0]), others)
     // An application that is already reported needs no second confirmation.

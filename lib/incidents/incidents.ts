@@ -25,6 +25,7 @@ import { lookForProblems, type NextStep, type Problem } from '../problems/proble
 import type { FailedJob, OwnFailure, Scene } from '../problems/types.ts'
 import { isAccepted } from './acknowledged.ts'
 import {
+  type EndedRepair,
   type FailedApplication,
   listAwaitedChecks,
   listFailedApplications,
@@ -125,6 +126,7 @@ type WatchedJobs = {
   /** The key of the machine has its site. */
   isOwnRepair: NonNullable<Scene['isOwnRepair']>
   isRepairing(incident: number): boolean
+  listEndedRepairs(): EndedRepair[]
 }
 
 export type PresentProblem = Problem & {
@@ -273,7 +275,8 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     watch.tracked = track(watch.tracked, seen, clock.now(), clock.monotonic()).tracked
     for (const entry of watch.tracked.values()) entry.ledBy = undefined
     const open = [...active().values()].filter(isOwn)
-    for (const one of listFailedApplications(watch.tracked, open, scene)) join(watch, one)
+    const repairs = jobs?.listEndedRepairs() ?? []
+    for (const one of listFailedApplications(watch.tracked, open, repairs, scene)) join(watch, one)
     index = undefined
     protectedKeys = undefined
     for (const entry of watch.tracked.values())

@@ -163,6 +163,11 @@ export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
         .filter(({ kind }) => kind === RUNBOOK_JOB)
         .map(inputOf)
         .some((input) => input.incident === incident && !input.isPreparation),
+    listEndedRepairs: () =>
+      jobs.latestOn(RUNBOOK_JOB).flatMap((job) => {
+        const { incident, problem } = inputOf(job)
+        return job.endedAt === undefined ? [] : { incident, problem, endedAt: job.endedAt }
+      }),
   })
   let known = jobs.needingAttention()
 

@@ -125,6 +125,20 @@ test('parts that crash together are all started, with one incident and one recov
   assert.equal([t.incidents(), t.ended().length, t.recoveries().length], [[], 1, 1])
 })
 
+test('a part that never starts does not keep the others from being started', async () => {
+  const t = await openShop(3)
+  t.crash('web')
+  t.crash('worker')
+  const { state } = t.part('web')
+  Object.defineProperty(t.part('web'), 'state', { get: () => state, set() {} })
+  await t.until(() => t.part('worker').state.running, minutes(5))
+  await t.stage.pass(minutes(10))
+  assert.equal(
+    [t.incidents().map(({ kind }) => kind), t.ended(), t.recoveries()],
+    [['check.down'], [], []],
+  )
+})
+
 test('a worker that stays broken hides neither the alert nor the repair of a later failure', async () => {
   const t = await openShop(3)
   t.part('worker').crashes = true
