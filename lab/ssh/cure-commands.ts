@@ -75,7 +75,9 @@ const setsid: Command = (words, { node }) => {
 const iptables: Command = (words, { node }) => {
   if (words[1] !== 'FORWARD') return { code: words[0] === '-C' ? 1 : 0 }
   if (words[0] === '-C') return { code: hasAilment(node, 'docker-blocks') ? 1 : 0 }
-  if (words[0] === '-A' || words[0] === '-D') setAilment(node, 'docker-blocks', words[0] === '-D')
+  if (words[0] === '-S')
+    return lines(`-P FORWARD ${hasAilment(node, 'docker-blocks') ? 'DROP' : 'ACCEPT'}`)
+  if (words[0] === '-P') setAilment(node, 'docker-blocks', words[2] === 'DROP')
   return {}
 }
 

@@ -5,11 +5,15 @@
 import { minutes } from '../base/clock.ts'
 import { defineProbe, matches, unreadable } from '../cluster/probes/command.ts'
 
-/** A card with `firewall=1` has a bridge of its own, so the rule names none. It belongs at the end of its chain. */
-export const BRIDGE_RULE = 'FORWARD -m physdev --physdev-is-bridged -j ACCEPT'
+/**
+ * The fix sets the policy to ACCEPT, because only the policy always comes after the chain that pve-firewall appends
+ * at each start. A jump to that chain would keep pve-firewall from deleting it (remove_pvefw_chains_iptables in
+ * PVE/Firewall.pm). This rule goes on dropping the routed connections that the policy has dropped.
+ */
+export const ROUTING_RULE =
+  'FORWARD -m physdev ! --physdev-is-bridged -m conntrack ! --ctstate RELATED,ESTABLISHED -j DROP'
 
-/** `misplaced`: the firewall of Proxmox has appended its chain after the rule, and so filters no guest. */
-export type Forwarding = 'open' | 'blocked' | 'misplaced'
+export const OPEN_BRIDGES = `iptables -A ${ROUTING_RULE} && iptables -P FORWARD ACCEPT`
 
 /** iptables takes a final `+` for any rest of a name. */
 const accepts = (rule: string, bridge: string): boolean => {
@@ -20,7 +24,7 @@ const accepts = (rule: string, bridge: string): boolean => {
   )
 }
 
-export const dockerBlocksGuests = defineProbe<Forwarding>({
+export const dockerBlocksGuests = defineProbe<boolean>({
   name: 'dockerBlocksGuests',
   every: minutes(15),
   readsLog: false,
@@ -33,17 +37,15 @@ iptables -w 2 -S DOCKER-USER
 ports=$(ip -o link) || exit 3
 echo "$ports" | sed -nE 's/^[0-9]+: (tap|veth|fwpr)[0-9]+[ip].* master ([^ ]+) .*/bridge \\2/p' | sort -u`,
   parse(output) {
-    if (output === '') return 'open'
+    if (output === '') return false
     const [, filters, policy] = /^([01])\n-P FORWARD (ACCEPT|DROP)\n/.exec(output) ?? []
     if (!policy) throw unreadable('iptables')
     const rules = matches(output, /^-A (.*)$/gm)
-    const own = rules.indexOf(BRIDGE_RULE)
-    if (own >= 0 && own < rules.indexOf('FORWARD -j PVEFW-FORWARD')) return 'misplaced'
-    if (filters === '0' || policy === 'ACCEPT') return 'open'
+    if (filters === '0' || policy === 'ACCEPT') return false
     const used = matches(output, /^bridge (.*)$/gm)
     const isOpen = (bridge: string): boolean =>
       rules.some((rule) => rule.endsWith(' -j ACCEPT') && accepts(rule, bridge))
     // While no guest runs, the usual bridge stands for those that will start.
-    return (used.length > 0 ? used : ['vmbr0']).every(isOpen) ? 'open' : 'blocked'
+    return !(used.length > 0 ? used : ['vmbr0']).every(isOpen)
   },
 })

@@ -4,6 +4,7 @@
  */
 import { isKeyOf } from '../../lib/base/keys.ts'
 import type { ToolName } from '../../lib/base/tools/generated.ts'
+import { OPEN_BRIDGES } from '../../lib/problems/docker-firewall.ts'
 import type { Target } from '../../lib/problems/manual.ts'
 import type { ToolStep } from '../../lib/problems/steps/plan.ts'
 import type { CommandPolicy } from '../../lib/safety/commands/command-policy.ts'
@@ -42,7 +43,6 @@ const ON_NODE: Patterns = [
   ['pvenode acme cert renew', 'certificate_renew'],
   ['ethtool -K $card tso off gso off', 'offload_off'],
   ['umount -f -l $path', 'share_release'],
-  ['iptables -A FORWARD -m physdev --physdev-is-bridged -j ACCEPT', 'bridge_allow'],
   ['ha-manager set * --state disabled|started', 'run_command'],
   ['ha-manager crm-command node-maintenance disable *', 'run_command'],
   ['qm guest cmd * fsfreeze-thaw', 'run_command'],
@@ -111,10 +111,12 @@ const findCall = (
   return undefined
 }
 
-/** Names may be in capitals too, such as a storage `NAS`. `ACCEPT` is a word of iptables. */
+/** Names may be in capitals too, such as a storage `NAS`. So are the chains and targets of iptables. */
 const isPlaceholder = (word: string, { problem, node, detail }: Target): boolean =>
   /^[A-Z][A-Z_]+$/.test(word) &&
-  !['ACCEPT', node, ...problem.object.split('/'), ...detail.split('/')].includes(word)
+  !['ACCEPT', 'DROP', 'FORWARD', node, ...problem.object.split('/'), ...detail.split('/')].includes(
+    word,
+  )
 
 /** `on`: where the incident says that it runs. Undefined if the command stays text. */
 export const callFor = (
@@ -134,6 +136,7 @@ export const callFor = (
   if (isKeyOf('backup-server', problem.object))
     return findCall(ON_BACKUP_SERVER, words, { server: on })
   if (!snapshot.nodes.some(({ name, reach }) => name === on && reach === 'online')) return undefined
+  if (line === OPEN_BRIDGES) return { tool: 'bridge_allow', args: { node: on }, isReading: false }
   if (words.join(' ') === `pvesh delete /nodes/${node}/tasks/${detail}`)
     return { tool: 'cancel_task', args: { upid: detail }, isReading: false }
 

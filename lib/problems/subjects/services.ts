@@ -6,7 +6,7 @@ import { nameOf } from '../../base/sanitize.ts'
 import { defineProbe, plainName, unreadable } from '../../cluster/probes/command.ts'
 import { mountPathOf } from '../../cluster/probes/commands/failed-units.ts'
 import { FACT, failure, lasting, RECHECKED, subject } from '../define.ts'
-import { BRIDGE_RULE, dockerBlocksGuests } from '../docker-firewall.ts'
+import { dockerBlocksGuests, OPEN_BRIDGES } from '../docker-firewall.ts'
 import { about, isKnownOn, nodeFactRule } from '../fact-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { onNode, type Repair } from '../repair.ts'
@@ -109,25 +109,15 @@ const sambaErrors = nodeFactRule('samba', ({ errors }) =>
       ],
 )
 
-const dockerBridges = nodeFactRule(dockerBlocksGuests, (forwarding, node, scene) => {
-  if (forwarding === 'open') return []
+const dockerBridges = nodeFactRule(dockerBlocksGuests, (blocks, node, scene) => {
+  if (!blocks) return []
   const severity = realGuestsOn(scene, node.name).length > 0 ? 'crit' : 'warn'
-  if (forwarding === 'misplaced')
-    return [
-      {
-        says: 'has a rule for Docker that bypasses the firewall of its guests',
-        severity,
-        evidence: [pageLine('Rule', BRIDGE_RULE)],
-        nextStep: 'Move that rule to the end of the chain FORWARD.',
-        detail: forwarding,
-      },
-    ]
   return [
     {
       says: 'runs Docker, which blocks the network of its guests',
       severity,
       evidence: [{ label: 'Policy for forwarded packets', value: 'DROP' }],
-      nextStep: `Let them through: iptables -A ${BRIDGE_RULE}. Better: run Docker in a virtual machine.`,
+      nextStep: `Let them through: ${OPEN_BRIDGES}. Better: run Docker in a virtual machine.`,
     },
   ]
 })
@@ -209,12 +199,8 @@ const setClock: Repair = {
   onRealNode: 'yes',
 }
 
-const acceptBridge: ManualFor = ({ problem }) => ({
-  commands: [
-    problem.detail === 'misplaced'
-      ? ['Move the rule to the end', `iptables -A ${BRIDGE_RULE} && iptables -D ${BRIDGE_RULE}`]
-      : ['Accept bridged packets until the next boot', `iptables -A ${BRIDGE_RULE}`],
-  ],
+const acceptBridge: ManualFor = () => ({
+  commands: [['Accept bridged packets until the next boot', OPEN_BRIDGES]],
   tab: 'node/jsconsole',
 })
 
@@ -259,10 +245,7 @@ const readSambaLog: Reasoned = () => ({
 
 export const serviceProblems = subject({
   'docker.blocks': failure('Docker blocks guests', dockerBridges, FACT, {
-    recovery: (detail) =>
-      detail === 'misplaced'
-        ? 'The firewall of {name} filters its guests again'
-        : 'Docker on {name} no longer blocks guests',
+    recovery: 'Docker on {name} no longer blocks guests',
     repair: openBridge,
     manual: acceptBridge,
     persist: () => ({ tool: 'bridge_persist', args: {} }),

@@ -1,8 +1,16 @@
 /** Makes the fixes of network.ts survive a reboot with a systemd unit, or undoes them. */
 import * as z from 'zod'
-import { unreadable } from '../../cluster/probes/command.ts'
+import { OPEN_BRIDGES } from '../../problems/docker-firewall.ts'
 import { nodeInput } from '../find-target.ts'
-import { bridgeInput, bridgeRule, cardInput, isOffloading, setOffloading } from './network.ts'
+import {
+  bridgeInput,
+  cardInput,
+  hasRule,
+  isOffloading,
+  routingRule,
+  setOffloading,
+  setPolicy,
+} from './network.ts'
 import {
   CURE_RULES,
   installFile,
@@ -11,6 +19,7 @@ import {
   type Reading,
   type ReadOnNode,
 } from './node-cure.ts'
+import { readMatch } from './reading.ts'
 
 const stateInput = z
   .enum(['permanent', 'undone'])
@@ -126,18 +135,17 @@ export const bridgePersist = nodeCure<
   ...shared,
   name: 'bridge_persist',
   title: 'Keep or undo the Docker firewall fix',
-  description:
-    'Adds the rule that accepts the bridged packets of guests whenever Docker starts, or removes it.',
+  description: 'Accepts the bridged packets of guests whenever Docker starts, or undoes that.',
   input: () => z.strictObject({ node: nodeInput, bridge: bridgeInput, state: stateInput }),
   part: ({ bridge }) => bridge,
   async look(read, { node, bridge, state }) {
     const reverts: string[][] = []
-    for (const rule of state === 'undone' ? [bridgeRule, formerRule] : [bridgeRule]) {
-      const { code } = await read(rule('-C', bridge))
-      if (code !== 0 && code !== 1) throw unreadable('iptables')
-      if (code === 0) reverts.push(rule('-D', bridge))
-    }
-    const fix = { unit: bridgeUnit(bridge), state, isApplied: reverts.length > 0 }
+    if (await hasRule(read, routingRule('-C'))) reverts.push(setPolicy('DROP'), routingRule('-D'))
+    if (state === 'undone' && (await hasRule(read, formerRule('-C', bridge))))
+      reverts.push(formerRule('-D', bridge))
+    const [, policy] = await readMatch(read, ['iptables', '-S', 'FORWARD'], /^-P FORWARD (\w+)$/m)
+    const isApplied = state === 'undone' ? reverts.length > 0 : policy === 'ACCEPT'
+    const fix = { unit: bridgeUnit(bridge), state, isApplied }
     return { ...(await reading(read, fix, `The rule for the bridges of ${node}`)), reverts }
   },
   commands: ({ bridge, state }, now) =>
@@ -146,13 +154,13 @@ export const bridgePersist = nodeCure<
       reverts: now.reverts,
       text: `[Unit]
 Description=Let bridged guests pass the firewall of Docker
-After=docker.service pve-firewall.service
+After=docker.service
 PartOf=docker.service
 
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStart=/bin/sh -c '${bridgeRule('-C').join(' ')} || ${bridgeRule('-A').join(' ')}'
+ExecStart=/bin/sh -c 'iptables -S FORWARD | grep -qx -e "-P FORWARD ACCEPT" || { ${routingRule('-C').join(' ')} || ${OPEN_BRIDGES}; }'
 
 [Install]
 WantedBy=docker.service

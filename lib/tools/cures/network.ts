@@ -1,6 +1,7 @@
 /** Network cards that hang, and bridges that Docker blocks. */
 import * as z from 'zod'
-import { BRIDGE_RULE, dockerBlocksGuests, type Forwarding } from '../../problems/docker-firewall.ts'
+import { unreadable } from '../../cluster/probes/command.ts'
+import { dockerBlocksGuests, ROUTING_RULE } from '../../problems/docker-firewall.ts'
 import { nodeInput } from '../find-target.ts'
 import { CURE_RULES, nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
 import { readMatch, readProbe } from './reading.ts'
@@ -31,11 +32,19 @@ export const bridgeInput = z
   .meta({ description: 'Name of the bridge, such as vmbr0. The rule covers all bridges.' })
 
 /** Appends, checks or deletes the rule. */
-export const bridgeRule = (verb: '-A' | '-C' | '-D'): string[] => [
+export const routingRule = (verb: '-A' | '-C' | '-D'): string[] => [
   'iptables',
   verb,
-  ...BRIDGE_RULE.split(' '),
+  ...ROUTING_RULE.split(' '),
 ]
+
+export const setPolicy = (to: 'ACCEPT' | 'DROP'): string[] => ['iptables', '-P', 'FORWARD', to]
+
+export const hasRule = async (read: ReadOnNode, check: string[]): Promise<boolean> => {
+  const { code } = await read(check)
+  if (code !== 0 && code !== 1) throw unreadable('iptables')
+  return code === 0
+}
 
 export const offloadOff = nodeCure({
   name: 'offload_off',
@@ -77,12 +86,12 @@ export const offloadOff = nodeCure({
 
 export const bridgeAllow = nodeCure<
   { node: string; bridge: string },
-  Reading & { forwarding: Forwarding }
+  Reading & { hasRule: boolean }
 >({
   name: 'bridge_allow',
   title: 'Allow guest traffic in the Docker firewall',
   description:
-    'Adds a rule that accepts the bridged packets of guests, which Docker on the node blocks. Lasts until the node reboots.',
+    'Accepts the bridged packets of guests, which Docker on the node blocks. Lasts until the node reboots.',
   proof: 'Docker no longer blocks bridged packets',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the rule can be removed again' },
@@ -100,21 +109,20 @@ export const bridgeAllow = nodeCure<
       bridge: bridgeInput,
     }),
   part: ({ bridge }) => bridge,
-  expected: 'The guests of all bridges reach their network.',
-  undo: bridgeRule('-D').join(' '),
+  expected:
+    'The guests of all bridges reach their network. Later rules that allow routing, as for a VPN, need iptables -I instead of -A.',
+  undo: `${setPolicy('DROP').join(' ')} && ${routingRule('-D').join(' ')}`,
   stays: 'The firewall rules of Docker containers and of guests',
   async look(read, { node }) {
-    const forwarding = await readProbe(read, dockerBlocksGuests)
-    const says = {
-      open: `Docker on ${node} does not block its guests.`,
-      blocked: `Docker on ${node} blocks its guests.`,
-      misplaced: `The rule for Docker on ${node} bypasses the firewall of its guests.`,
-    }[forwarding]
-    return { isWell: forwarding === 'open', says, forwarding }
+    const blocks = await readProbe(read, dockerBlocksGuests)
+    return {
+      isWell: !blocks,
+      says: `Docker on ${node} ${blocks ? 'blocks' : 'does not block'} its guests.`,
+      hasRule: blocks && (await hasRule(read, routingRule('-C'))),
+    }
   },
-  // iptables deletes the first of two equal rules, so a misplaced rule moves without a gap.
-  commands: (_, { forwarding }) => [
-    { words: bridgeRule('-A') },
-    ...(forwarding === 'misplaced' ? [{ words: bridgeRule('-D') }] : []),
+  commands: (_, now) => [
+    ...(now.hasRule ? [] : [{ words: routingRule('-A') }]),
+    { words: setPolicy('ACCEPT') },
   ],
 })

@@ -65,8 +65,8 @@ output('software RAID: source (drivers/md/md.c); a RAID 0 without a disk is brok
 
 output('Docker blocks nothing if bridges are not filtered, or forwarding is accepted', () => {
   const rules = recorded('iptables/docker-blocks')
-  assert.is(dockerBlocksGuests.parse(rules.replace(/^1/, '0')), 'open')
-  assert.is(dockerBlocksGuests.parse(rules.replace('DROP', 'ACCEPT')), 'open')
+  assert.is(dockerBlocksGuests.parse(rules.replace(/^1/, '0')), false)
+  assert.is(dockerBlocksGuests.parse(rules.replace('DROP', 'ACCEPT')), false)
 })
 
 output('Samba: errors of other days do not count', () => {
@@ -170,7 +170,7 @@ scripts('units that fail while the node shuts down are not reported', (t) => {
 
 scripts('missing programs and drivers are no problem', (t) => {
   const none = { pgrep: 'exit 1' }
-  assert.is(dockerBlocksGuests.parse(runHere(t.folder, dockerBlocksGuests.script, none)), 'open')
+  assert.is(dockerBlocksGuests.parse(runHere(t.folder, dockerBlocksGuests.script, none)), false)
   assert.equal(samba.parse(runHere(t.folder, samba.script)), { openShares: [], errors: 0 })
   assert.equal(degradedArrays.parse(runHere(t.folder, degradedArrays.script)), [])
   const now = stuckProcesses.script.replace('sleep 5', ':')

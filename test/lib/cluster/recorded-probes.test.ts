@@ -56,7 +56,7 @@ const cases: Record<keyof typeof commands, Record<string, unknown>> = {
     'nfs/answers': { shares: [{ state: 'ok', ...share }], readOnly: [] },
     'nfs/server-gone': { shares: [{ state: 'hangs', ...share }], readOnly: [] },
   },
-  dockerBlocksGuests: { 'iptables/docker-blocks': 'blocked', 'iptables/bridge-allowed': 'open' },
+  dockerBlocksGuests: { 'iptables/docker-blocks': true, 'iptables/bridge-allowed': false },
   strayMachines: { 'ps/known-machine': [], 'ps/stray-machine': [201] },
   usbDisks: {
     'usb/disk': [{ port: '2-1', isHidden: false }],

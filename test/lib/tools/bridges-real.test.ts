@@ -37,6 +37,9 @@ echo ready; exec cat`
 const PVE_FIREWALL = `iptables -N PVEFW-FORWARD; iptables -A FORWARD -j PVEFW-FORWARD
 iptables -A PVEFW-FORWARD -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
 iptables -A PVEFW-FORWARD -m physdev --physdev-is-bridged --physdev-in fwln+ -j DROP`
+/** This is one transaction, which fails if another rule refers to the chain (remove_pvefw_chains_iptables). */
+const STOP_PVE_FIREWALL = `printf '%s\\n' '*filter' '-D FORWARD -j PVEFW-FORWARD' '-F PVEFW-FORWARD' '-X PVEFW-FORWARD' COMMIT | iptables-restore -n`
+const START_UNIT = "sed -n 's/^ExecStart=//p' /etc/systemd/system/* | sh"
 const FORMER_RULE = 'iptables -I DOCKER-USER -i vmbr0 -o vmbr0 -j ACCEPT'
 
 test.before.each(async (t) => {
@@ -91,19 +94,45 @@ test('the firewall of a guest still applies', async (t) => {
   assert.equal([t.reaches(102, '192.0.2.101'), t.reaches(101, '192.0.2.102')], [true, false])
 })
 
-test('the rule is moved behind a firewall that was switched on later', async (t) => {
+test('a firewall that starts after the repair applies at once, and can be stopped', async (t) => {
   await t.call(bridgeAllow)
-  t.run(PVE_FIREWALL)
-  assert.ok((await t.call(bridgeAllow)).asExpected)
+  for (const start of ['first start', 'restart']) {
+    t.run(PVE_FIREWALL)
+    const reached = [t.reaches(102, '192.0.2.101'), t.reaches(101, '192.0.2.102')]
+    assert.equal(reached, [true, false], start)
+    assert.is(t.run(STOP_PVE_FIREWALL).code, 0)
+    assert.ok(t.reaches(101, '192.0.2.102'))
+  }
+})
+
+test('a firewall that starts after the unit applies at once', async (t) => {
+  await t.call(bridgePersist, { state: 'permanent' })
+  t.run(`${START_UNIT}; ${PVE_FIREWALL}`)
   assert.equal([t.reaches(102, '192.0.2.101'), t.reaches(101, '192.0.2.102')], [true, false])
+  assert.not(t.reaches(101, '198.51.100.103'))
+})
+
+test('what the owner has allowed to be routed still passes', async (t) => {
+  t.run(`iptables -A FORWARD -i vmbr0 -o vmbr1 -j ACCEPT; ${PVE_FIREWALL}`)
+  await t.call(bridgeAllow)
+  t.run(`${STOP_PVE_FIREWALL}; ${PVE_FIREWALL}`)
+  assert.ok(t.reaches(101, '198.51.100.103'))
 })
 
 test('the unit sets the rule once, and the undo also removes the rule of version 0.5', async (t) => {
   const before = t.run('iptables -S').stdout
   t.run(FORMER_RULE)
   await t.call(bridgePersist, { state: 'permanent' })
-  t.run("for start in 1 2; do sed -n 's/^ExecStart=//p' /etc/systemd/system/* | sh; done")
+  t.run(`${START_UNIT}; iptables -P FORWARD DROP; ${START_UNIT}`)
   assert.ok(t.reaches(101, '192.0.2.102'))
+  await t.call(bridgePersist, { state: 'undone' })
+  assert.is(t.run('iptables -S').stdout, before)
+})
+
+test('the unit and its undo leave a node alone on which Docker drops nothing', async (t) => {
+  await t.call(bridgePersist, { state: 'permanent' })
+  const before = t.run('iptables -P FORWARD ACCEPT; iptables -S').stdout
+  assert.is(t.run(`${START_UNIT} && iptables -S`).stdout, before)
   await t.call(bridgePersist, { state: 'undone' })
   assert.is(t.run('iptables -S').stdout, before)
 })
