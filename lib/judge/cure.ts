@@ -1,6 +1,6 @@
 /** What a repair is meant to cure, and how that changes the weight of each fault. */
 import type { Application } from '../applications/types.ts'
-import { nameOf } from '../base/sanitize.ts'
+import { harmless, nameOf } from '../base/sanitize.ts'
 import type { CheckState } from '../checks/types.ts'
 import { downUnitsOf, isMissed } from '../cluster/inside/faults.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'
@@ -9,7 +9,7 @@ import type { JobSite } from '../job-steps/types.ts'
 import { serviceOf } from '../outages/evidence/target.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { describeSymptom, type Fault, type FaultKind } from './faults.ts'
-import { canJudge, FIRST_RANDOM_PORT, type Health, leaveOut } from './health.ts'
+import { FIRST_RANDOM_PORT, type Health, leaveOut } from './health.ts'
 import { relatedChecks } from './related-checks.ts'
 
 /** Jobs store their cure. Those of 0.5.0 lack its optional fields. */
@@ -23,6 +23,8 @@ export type Cure = {
   rest?: { services: Owner[]; checks: string[] }
   /** One of the services, or the guest, did not run before the repair. */
   wasDown: boolean
+  /** The change belongs to these services alone, unlike a package or a setting of the guest. */
+  isLocal?: boolean
   /** How each check failed before the repair. */
   symptoms?: Record<string, string>
 }
@@ -35,6 +37,9 @@ export const runsIn = ({ units = [], containers = [] }: Inside, { name }: Owner)
 export const hasFailedIn = (inside: Inside, { name }: Owner): boolean =>
   downUnitsOf(inside).some((one) => one.name === name && one.end?.result !== 'stopped') ||
   (inside.containers ?? []).some((one) => one.name === name && (one.isLooping || isMissed(one)))
+
+/** A check that flaps cannot blame a neighbour, but its own application does not work while it fails. */
+const runsOnRequest = ({ check }: CheckState): boolean => check.type !== 'push'
 
 const nameCheck = ({ check }: CheckState): string => check.name
 const hasName = (all: readonly Owner[], name?: string): boolean =>
@@ -52,8 +57,8 @@ type Repaired = {
 export const planCure = (site: JobSite, ref: GuestRef, repaired: Repaired): Required<Cure> => {
   const { services, meant = services, failing, wasDown } = repaired
   const inside = site.insideOf(machineKey(ref))
-  const all = site.allChecks().filter(canJudge)
-  const ofGuest = site.checksOf(ref.vmid).filter(canJudge)
+  const all = site.allChecks().filter(runsOnRequest)
+  const ofGuest = site.checksOf(ref.vmid).filter(runsOnRequest)
   const proved = ofGuest.filter(({ hasPassed }) => hasPassed)
   const own =
     meant.length > 0
@@ -94,6 +99,7 @@ export const planCure = (site: JobSite, ref: GuestRef, repaired: Repaired): Requ
     dependants,
     rest,
     wasDown,
+    isLocal: false,
     symptoms: Object.fromEntries(failed.map((one) => [nameCheck(one), describeSymptom(one)])),
   }
 }
@@ -138,6 +144,23 @@ export const faultsOfCure = (inside: Inside, { services }: Cure): Fault[] =>
     return { of, kind: 'unready', text: `${nameOf(of)} does not listen on port ${closed}` }
   })
 
+/** A check that somebody pauses or deletes meanwhile has not passed. */
+export const faultsOfLostChecks = (
+  states: readonly CheckState[],
+  { checks, dependants, rest }: Cure,
+): Fault[] =>
+  [...checks, ...dependants, ...(rest?.checks ?? [])]
+    .filter((name) => !states.some(({ check }) => check.name === name))
+    .map((name) => ({ kind: 'unseen', text: `the check ${harmless(name)} was paused or deleted` }))
+
+/** A unit that runs and listens nowhere may be starting without any sign of work. */
+export const isAnySilent = (inside: Inside, { services }: Cure): boolean => {
+  const listeners = [...inside.ports, ...(inside.sockets ?? [])].flatMap(({ owner }) => owner ?? [])
+  return services.some(
+    (one) => one.kind === 'unit' && runsIn(inside, one) && !hasName(listeners, one.name),
+  )
+}
+
 /**
  * An undo would bring the first fault back, so a repair that has got further is never called broken for a wrong
  * answer. Where it has got no further, only signs of a start are worth a long wait.
@@ -152,7 +175,12 @@ export const weighFault = (fault: Fault, before: Health, cure: Cure): FaultKind 
   const isRepaired = isCheck ? cure.checks.includes(of) : hasName(cure.services, of)
   const isOfRest = isCheck ? cure.rest?.checks.includes(of) : hasName(cure.rest?.services ?? [], of)
   const isDependant = isCheck && cure.dependants.includes(of)
-  const hasGotFurther = cure.wasDown || (isCheck && (cure.symptoms?.[of] ?? symptom) !== symptom)
+  const hasGotFurther =
+    cure.wasDown || fault.mayBeStarting || (isCheck && (cure.symptoms?.[of] ?? symptom) !== symptom)
+  const hadFailed = cure.wasDown || Object.keys(cure.symptoms ?? {}).length > 0
+  const isNeighbour = !isRepaired && !isOfRest && !isDependant && kind !== 'elsewhere'
+  // The undo would certainly bring the outage back, for a fault that the change has hardly caused.
+  if (isNeighbour && cure.isLocal && hadFailed) return 'further'
   if (!hasWorked) {
     if (isOfRest || (isDependant && cure.wasDown)) return 'further'
     const answersWrongly = fault.hasAnswered || (isCheck && kind === 'broken')

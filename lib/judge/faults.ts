@@ -43,6 +43,7 @@ export type Fault = {
   symptom?: string
   /** The service runs, and reports an error. */
   hasAnswered?: boolean | undefined
+  mayBeStarting?: boolean | undefined
   /** A check of the guest itself fails. */
   isOwnCheck?: boolean
 }

@@ -10,7 +10,14 @@ import { START } from '../job-steps/start-containers.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { watchContainers } from './container-health.ts'
-import { addCure, type Cure, faultsOfCure, weighFault } from './cure.ts'
+import {
+  addCure,
+  type Cure,
+  faultsOfCure,
+  faultsOfLostChecks,
+  isAnySilent,
+  weighFault,
+} from './cure.ts'
 import {
   decidingKind,
   describeFaults,
@@ -67,7 +74,9 @@ const watchFaults = (
       needsLook ? look(site, step, ref) : undefined,
       runChecks(site, ref.vmid, named),
     ])
-    const ofChecks = faultsOfChecks(Object.values(checks).flat(), before, site.diagnose)
+    const states = Object.values(checks).flat()
+    const ofChecks = faultsOfChecks(states, before, site.diagnose)
+    if (cure) ofChecks.push(...faultsOfLostChecks(states, cure))
     if (!inside) {
       // If the node does not answer either, the failing checks may be Jarvis' own network.
       const runs = await isRunning(site, ref).catch((thrown) => {
@@ -92,7 +101,8 @@ const watchFaults = (
       if (!faults.some(({ of }) => of === fault.of)) faults.push(fault)
     for (const name of await findVanished(site, step, ref, before, inside))
       faults.push({ text: `${nameOf(name)} no longer exists`, kind: 'broken' })
-    faults.push(...ofChecks)
+    const mayBeStarting = cure && isAnySilent(inside, cure)
+    faults.push(...ofChecks.map((fault) => ({ ...fault, mayBeStarting })))
     // A fault of something else does not matter while the guest works.
     return faults.every(({ kind, isOwnCheck }) => kind === 'elsewhere' && !isOwnCheck) ? [] : faults
   }
@@ -168,7 +178,7 @@ type Options = {
   isImpatient?(): boolean
 }
 
-const chooseHold = (cure: Cure | undefined): number => {
+export const chooseHold = (cure: Cure | undefined): number => {
   if (!cure) return HOLDS_MS
   return cure.services.some(({ ports }) => ports) ? LASTS_MS : CURES_MS
 }

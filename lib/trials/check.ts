@@ -3,18 +3,26 @@
 import { recall } from '../job-steps/step.ts'
 import type { Cure } from '../judge/cure.ts'
 import { type Health, leaveOut, NOTHING, readChecks, readHealth } from '../judge/health.ts'
-import { awaitVerdict, type Verdict } from '../judge/verdict.ts'
+import { awaitVerdict, chooseHold, PROVES_MS, type Verdict } from '../judge/verdict.ts'
 import { keepNewError } from './new-error.ts'
 import { KEEP, START, type TrialInput, type TrialRun } from './types.ts'
 
 export const FOUND = 'what worked'
+
+const hasKind = ({ parts }: TrialInput, ...kinds: string[]): boolean =>
+  parts.some(({ kind }) => kinds.includes(kind))
 
 export const readFound = async (
   { site, step, guest }: TrialRun,
   input: TrialInput,
 ): Promise<Health> => {
   if (input.isBlind) return readChecks(site, guest.ref)
-  return leaveOut(await readHealth(site, step, guest.ref), input.removes ?? [])
+  const health = await readHealth(site, step, guest.ref).catch((thrown) => {
+    // A guest with too little memory answers no look, and its settings are written without one.
+    if (!hasKind(input, 'settings') || step.signal.aborted) throw thrown
+    return readChecks(site, guest.ref)
+  })
+  return leaveOut(health, input.removes ?? [])
 }
 
 export const judgeTrial = async (
@@ -32,6 +40,7 @@ export const judgeTrial = async (
   const cure = expected.checks.length > 0 ? { ...expected, services } : expected
   const verdict = await awaitVerdict(site, step, guest.ref, before, {
     cure,
+    holdsMs: Math.max(chooseHold(cure), hasKind(input, 'versions', 'old-images') ? PROVES_MS : 0),
     hasBooted: input.boots,
     hasNewDocker: starts.some(({ name }) => name === 'docker.service'),
   })

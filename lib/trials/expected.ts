@@ -11,11 +11,14 @@ import type { Start, TrialRequest } from './types.ts'
 /** Two services that fall together may be seen by different looks. */
 const TOGETHER_MS = minutes(6)
 
-/** Lists what has fallen together with the services. A package, or a file of the whole guest, can reach any of them. */
+/** A package, or a file of the whole guest, can reach any of its services. */
+const reachesAll = ({ changes }: Pick<TrialRequest, 'changes'>): boolean =>
+  changes.some(({ kind, services }) => kind === 'packages' || !services?.length)
+
+/** Lists what has fallen together with the services. */
 const listFallen = ({ site, guest, changes }: TrialRequest, known: readonly Owner[]): Owner[] => {
   const inside = site.insideOf(machineKey(guest.ref))
-  const reachesAll = changes.some(({ kind, services }) => kind === 'packages' || !services?.length)
-  if (!inside?.servers || !reachesAll) return []
+  if (!inside?.servers || !reachesAll({ changes })) return []
   const isKnown = ({ name }: Owner): boolean => known.some((one) => one.name === name)
   const times = inside.servers.filter(isKnown).flatMap(({ goneAt }) => goneAt ?? [])
   return inside.servers
@@ -35,10 +38,9 @@ export const planStarts = async (
   const owners = [...new Map(wanted.map(({ kind, name }) => [name, { kind, name }])).values()]
   const runs = await readRuns(request, owners)
   const areAllOff = runs.every(({ is }) => is === 'off')
-  const main = service ?? restart?.services[0]
   // A service beside the failing one may be off on purpose, or may fail for a reason of its own.
   const started = runs.filter(
-    ({ name, is }) => is !== 'off' || name === main?.name || (!service && areAllOff),
+    ({ name, is }) => is !== 'off' || restart || (service ? name === service.name : areAllOff),
   )
   const judged = started.filter(
     ({ name, is }) => !service || name === service.name || is === 'running',
@@ -55,6 +57,10 @@ export const planStarts = async (
   })
   if (judged.length + expected.checks.length + expected.dependants.length === 0)
     throw refuse('unjudged', 'Jarvis could not tell whether this helps. Name the failing service.')
+  expected.isLocal =
+    judged.length > 0 &&
+    !reachesAll(request) &&
+    !owners.some(({ name }) => name === 'docker.service')
   expected.rest.services.push(...listFallen(request, [...judged, ...expected.rest.services]))
   return { starts: wanted.filter(({ name }) => started.some((one) => one.name === name)), expected }
 }

@@ -74,6 +74,9 @@ export const guestUpdateRevert = defineActionTool({
     const seen = await seeGuest(site, ref)
     const guest = { label, ref, mark: seen.mark }
     const services = health.containers.map((name): Owner => ({ kind: 'container', name }))
+    const checks = health.checks.filter((name) =>
+      site.checksOf(vmid).some(({ check }) => check.name === name),
+    )
     const cure = planCure(site, ref, { services, failing: [], wasDown: true })
     const trial = {
       guest,
@@ -81,7 +84,7 @@ export const guestUpdateRevert = defineActionTool({
       at: context.clock.now(),
       parts: [{ kind: 'old-images', part: update }],
       starts: [],
-      expected: { ...cure, checks: health.checks },
+      expected: { ...cure, checks },
       hasIncident: false,
     }
     const job = startsJob(context, 'updateRevert', trial, onBehalfOf)

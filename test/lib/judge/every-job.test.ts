@@ -108,7 +108,7 @@ const CASES = [
     ({ units }, clock) => clock.after(seconds(5), () => fail(units[0])),
   ],
   ['it crashes between its checks', 'broken', crashAgain],
-  ['a neighbour without a check fails', 'broken', ({ units }) => fail(units[1])],
+  ['a neighbour without a check fails', 'no success', ({ units }) => fail(units[1])],
   ['it answers 500', 'no success', behave({ answers: 500 })],
   ['it is frozen', 'no success', behave(CONDUCTS.frozen)],
   ['the guest cannot be seen', 'unsure', (inside) => Object.assign(inside, { isSluggish: true })],

@@ -101,14 +101,14 @@ test('a start that fails ends the wait, and the service is started with the file
   assert.ok(job.endedAt - job.startedAt < seconds(30))
 })
 
-test('a revert that breaks the check of a neighbour is undone', async () => {
+test('a neighbour whose check fails meanwhile is told, and does not bring the typo back', async () => {
   const { t, shop } = await openShop('active')
   const job = await t.ended(
     await t.runUntil('Check the', 'change_revert', shop.args, () => {
       insideOf(t.world.guest(302)).units[0].conduct = { answers: 500 }
     }),
   )
-  assert.equal([job.code, read()], ['persists', BAD])
+  assert.equal([job.code, read()], ['unsure', GOOD])
   assert.match(job.text, 'the check wiki fails')
 })
 
