@@ -4,9 +4,11 @@
  * A Compose project is only a hint, because many owners keep all their applications in one file. So the programs
  * that are parts of one product are joined first. Then each database or web server joins the one application that it serves.
  */
+
 import { findSpelling, squeeze } from '../checks/names.ts'
 import { describeMember, type Profile, splitWords } from './profile.ts'
 import type { Member } from './types.ts'
+import { TUNNELS } from './vocabulary.ts'
 
 /** The main service comes first. */
 export type Group = Profile[]
@@ -52,6 +54,8 @@ const areOneProduct = (a: Profile, b: Profile): boolean => {
       isLinked || (isInProject && [a, b].some((one) => !one.stem || IN_BACKGROUND.test(one.label)))
     )
   if (!isSame(a.maker, b.maker)) return false
+  // A maker that is itself a known application publishes the parts of that application.
+  if (findSpelling(a.maker!)) return true
   return isLinked || isShortFor(splitWords(a.product)[0] ?? '', b.product)
 }
 
@@ -150,7 +154,9 @@ const findServedBy = (server: Group, applications: readonly Group[]): Group | un
 
 /** A sidecar is a program that nobody opens, such as a worker or a backup job with an image of its own. */
 const findOwnerOfSidecar = (sidecar: Group, applications: readonly Group[]): Group | undefined => {
-  const { member, product, stem } = sidecar[0]!
+  const { member, program, product, stem } = sidecar[0]!
+  if (TUNNELS.has(program))
+    return findOnly(applications.filter((one) => isUsingGroup(one, sidecar)))
   if (!member.traits?.project || findSpelling(product)) return undefined
   if (sidecar.some((one) => one.member.isServing)) return undefined
   const beside = listBeside(sidecar, applications)

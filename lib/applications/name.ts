@@ -1,7 +1,9 @@
 /** Names the applications of one machine as their owner would. Pure. */
+
 import { findSpelling, knownAs, squeeze } from '../checks/names.ts'
 import type { Group } from './group.ts'
 import { type Profile, splitWords } from './profile.ts'
+import { TUNNELS } from './vocabulary.ts'
 
 const spell = (name: string): string => findSpelling(name) ?? name
 
@@ -32,7 +34,9 @@ const isWithin = (word: string | undefined, text: string | undefined): boolean =
   Boolean(word && text && squeeze(text).includes(squeeze(word)))
 
 const listPrograms = (group: Group): Profile[] =>
-  group.filter(({ role }) => role === group[0]!.role)
+  group
+    .filter(({ role }) => role === group[0]!.role)
+    .filter(({ program }, index) => index === 0 || !TUNNELS.has(program))
 
 const findKnown = (group: Group): string | undefined =>
   listPrograms(group)
@@ -90,6 +94,7 @@ const nameContainers = (group: Group): string => {
   if (!product) return (programs.every((one) => one.stem === stem) && own) || project || label
   if (programs.filter((one) => !one.isTool).some((one) => one.product && one.product !== product))
     return nameImages(programs)
+  if (squeeze(main.member.name) === squeeze(program) && programs.length === 1) return program
   // A name on which the owner and the image agree is the surest.
   if (own && own === project) return own
   const agreed = [own, stem, containerStem].find((one) => isWithin(one, readImagePath(main)))

@@ -25,6 +25,9 @@ export const WEB_SERVERS = toSet('apache apache2 caddy httpd lighttpd nginx open
 export const TOOLS = toSet(`
   adminer autoheal backup backups commander exporter express insight pgadmin pgadmin4 phpmyadmin watchtower`)
 
+/** These programs give other containers their network, and belong to an application that is their only user. */
+export const TUNNELS = toSet('gluetun nordvpn openvpn-client tailscale wireguard')
+
 /** The images of these languages and systems say nothing about what runs in them. */
 export const RUNTIMES = toSet('alpine busybox debian golang node openjdk php python ruby ubuntu')
 

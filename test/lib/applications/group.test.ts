@@ -190,4 +190,16 @@ test("Docker's proxy among several applications belongs to none of them", () => 
   assert.is(summarise(members).length, 3)
 })
 
+test('a tunnel belongs to its only user, and a component to the application of its maker', () => {
+  const members = [
+    container('vpn', 'qmcgaw/gluetun'),
+    container('slskd', 'slskd/slskd', ['vpn']),
+    container('server', 'goauthentik/server'),
+    container('ldap', 'goauthentik/ldap'),
+  ]
+  assert.equal(summarise(members).sort(), ['authentik: 2', 'slskd: 2'])
+  members.push(container('sonarr', 'linuxserver/sonarr', ['vpn']))
+  assert.ok(summarise(members).includes('Gluetun: 1'))
+})
+
 test.run()
