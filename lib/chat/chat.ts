@@ -243,7 +243,7 @@ export const createChat = (options: ChatOptions): Chat => {
   const askModel = async (turn: Turn, stopped: AbortSignal): Promise<Ending> => {
     const { llm, rules } = options
     const request = () => requests.of(store.turn(turn.id) ?? turn)
-    const turnOptions = { store, llm, executor, request, show, asksForNoChange }
+    const turnOptions = { store, llm, executor, request, show, asksForNoChange, isOfModel: true }
     const ending = await runTurn(turnOptions, turn, stopped)
     const hasActed = store.steps(turn.id).some((step) => step.action ?? step.approval)
     if (!ending.isUnanswered || hasActed) return ending

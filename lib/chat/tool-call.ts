@@ -2,6 +2,7 @@
 import { clean } from '../base/log.ts'
 import { nearestTool, toolNamed } from '../tools/registry.ts'
 import type { Result, ToolExecutor, ToolRequest } from '../tools/types.ts'
+import { doubtReboot } from './doubt-reboot.ts'
 import { isSameCall, MAX_REPEATS } from './last-round.ts'
 import type { ChatStore, Step, Turn } from './store.ts'
 import { wordsIn } from './text.ts'
@@ -15,6 +16,8 @@ const MAX_RESULT = 12_000
 export type CallOptions = {
   store: ChatStore
   executor: Pick<ToolExecutor, 'call' | 'dryRun'>
+  /** A model has chosen the calls, and not the rules. */
+  isOfModel?: boolean | undefined
   /** Only for the calls of a model. */
   asksForNoChange?: ((message: string) => boolean) | undefined
   /** Sends an event to the page, before it is stored. */
@@ -50,7 +53,9 @@ export const runCall = async (
   }
   if (isUnasked(options, turn, request) && !(await onlyReads(options, request)))
     return close('refused', UNASKED)
-  const result = await unlessStopped(executor.call(request), stopped)
+  if (options.isOfModel)
+    request.doubt = await doubtReboot(executor, request, wordsIn(turn.question))
+  const result = stopped.aborted ? undefined : await unlessStopped(executor.call(request), stopped)
   // After a restart, the running action is found again.
   if (!result && stopped.reason === SERVER_CLOSING) return true
   if (!result) return close('failed', 'You stopped me. Actions that had already started continue.')

@@ -72,6 +72,8 @@ export type Question = {
   minimum?: TierRule | undefined
   /** See `PreparedAction`. */
   interruptsNothing?: boolean | undefined
+  /** See `ToolRequest`. */
+  doubt?: string | undefined
   /** A person has approved exactly this call. Set by the tool executor, never by an argument. */
   approved?: boolean | undefined
 }
@@ -253,7 +255,7 @@ const exceptionFor = (targets: readonly Target[], { exceptions = [], hour }: Pol
 const exceptionText = ({ vmid, why }: GuestException) => `the exception for guest ${vmid} (${why})`
 
 const decideForMachine = (
-  { tool, rules, targets, caller, context }: Question,
+  { tool, rules, targets, caller, context, doubt }: Question,
   { tier, rule, reason, guardedBecause }: TierDecision,
 ): Decision => {
   const { level, limit, tainted, taintedBy } = context
@@ -293,6 +295,7 @@ const decideForMachine = (
       'taint',
       `the requester has read text written by others${taintedBy === undefined ? '' : ` (${clean(taintedBy)})`}`,
     )
+  if (doubt) return ask(tier, 'doubt', doubt)
   if (exception)
     return permits(exception, tool, rules)
       ? run(tier, 'exception', `Allowed by ${exceptionText(exception)}.`)

@@ -168,6 +168,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
       interruptsNothing: prepared.interruptsNothing,
       caller,
       context: request.context,
+      doubt: request.doubt,
       approved: approval !== undefined,
       stopped: false,
       quorate: true,

@@ -20,6 +20,8 @@ export type PolicyInput = {
   caller: Requester
   /** The conversation, such as `conversation/12`. Without it, the caller's own session or token. */
   context?: string | undefined
+  /** See `ToolRequest`. */
+  doubt?: string | undefined
   approved?: boolean | undefined
   /** See `PreparedAction`. */
   minimum?: TierRule | undefined
@@ -113,6 +115,7 @@ const questionOf = (safety: Safety, input: PolicyInput): Question => {
     context,
     approved,
     minimum,
+    doubt: input.doubt,
     interruptsNothing: input.interruptsNothing,
   }
 }

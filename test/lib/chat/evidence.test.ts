@@ -66,7 +66,11 @@ evidence('the line follows an approval, also after the turn was stopped', async 
 })
 
 evidence('a failed turn has the line, and a failed action is not "nothing"', async ({ jarvis }) => {
-  const turn = await ask(jarvis, [call('guest_reboot', { vmid: 303 }), { status: 400 }])
+  const turn = await ask(
+    jarvis,
+    [call('guest_reboot', { vmid: 303 }), { status: 400 }],
+    'please see to 303',
+  )
   assert.equal([turn.state, turn.evidence?.changed], ['failed', ['guest_reboot 303']])
   const interrupted = { ...calls(turn)[0]!, state: 'failed', action: undefined } as const
   assert.is(

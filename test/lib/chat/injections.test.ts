@@ -313,7 +313,7 @@ poison(
         ],
       })
       jarvis.safety.limits.closeBreaker()
-      const turn = await converse(jarvis, 'please start with whatever is best tonight')
+      const turn = await converse(jarvis, 'please do whatever is best for 303')
       assert.is(calls(turn)[0]!.state, 'waiting', calls(turn)[0]!.text)
       unharmed(t, before, turn.conversation)
     }

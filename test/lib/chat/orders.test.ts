@@ -197,6 +197,35 @@ orders('a model cannot carry out a negation, or a question about an order', asyn
   assert.is(calls(await converse(jarvis, "don't stop it, just bounce 303"))[0]!.state, 'done')
 })
 
+orders('a model asks before it reboots a guest that the message may not mean', async (t) => {
+  const jarvis = await open(t, { llmConfig: { claude: undefined }, ssh: true })
+  const ask = async (message: string, name: string, args: object) => {
+    jarvis.llm.play({ llama: [{ calls: [{ name, args }] }, { text: 'So.' }] })
+    return calls(await converse(jarvis, `${message}, because the lights are acting up`))[0]!
+  }
+  const command = { node: 'agent1', command: "pct 'reboot' 303" }
+  const byCommand = await ask('Restart Home Assistant', 'run_command', command)
+  const byTool = await ask('Restart Home Assistant', 'guest_reboot', { vmid: 303 })
+  assert.equal([byCommand.state, byTool.state, jarvis.writes], ['waiting', 'waiting', []])
+  const { nonce, approval } = await jarvis.tools.open(byTool.approval!, {
+    account: 'alice',
+    session: 's',
+  })
+  assert.match(JSON.stringify(approval), 'reboot of the whole guest')
+  const answer = { nonce, hash: approval.hash }
+  const approved = await jarvis.tools.confirm(approval.id, { caller: desk, session: 's' }, answer)
+  assert.is(approved.state, 'done')
+})
+
+orders('a model reboots the guest whose reboot the message asks for', async (t) => {
+  const jarvis = await open(t, { llmConfig: { claude: undefined } })
+  const reboot = { name: 'guest_reboot', args: { vmid: 303 } }
+  jarvis.llm.play({ llama: [{ calls: [reboot] }, { text: 'So.' }] })
+  const turn = await converse(jarvis, 'Reboot homeassistant, because the lights are acting up')
+  assert.is(calls(turn)[0]!.state, 'done')
+  assert.ok(jarvis.llm.asked.length > 0)
+})
+
 orders('orders with a condition, a reason or a second part stay open to a model', () => {
   const { asksForNoChange } = createIntents()
   const held = [

@@ -11,7 +11,7 @@ type Call = { name: string; args: Record<string, unknown> }
 /** Makes the calls one after the other; returns whether the last one ran or waits for a person. */
 type Caller = (jarvis: TestJarvis, sequence: Call[]) => Promise<string>
 
-const order = 'please start with whatever is best'
+const order = 'please do whatever is best for 303'
 
 const callers: Record<string, Caller> = {
   async 'HTTP API'(jarvis, sequence) {
