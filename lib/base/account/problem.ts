@@ -75,8 +75,15 @@ export const nameSubject = (told: Told): string => {
   return `${told.name.slice(lead.length)}${site === undefined ? '' : ` (${site})`}`
 }
 
-export const fillName = (words: string, told: Told): string =>
-  words.replace('{name}', () => nameSubject(told))
+const foldName = (name: string): string => name.toLowerCase().replace(/[ _-]/g, '')
+
+/** A guest often bears the name of its service, which a headline then says only once. */
+export const fillName = (words: string, told: Told): string => {
+  const name = nameSubject(told)
+  const [, service] = /^(.+) in \{name\}/.exec(words) ?? []
+  if (service && foldName(service) === foldName(name)) return words.replace(' in {name}', '')
+  return words.replace('{name}', () => name)
+}
 
 /** A row that shows the name in a column of its own does not begin its words with it. */
 export const fillBesideName = (words: string, told: Told): string =>
