@@ -55,12 +55,19 @@ export const formerOutage = (
   return { checks: end < 0 ? labels : labels.slice(0, end), diagnoses: [] }
 }
 
-/** Release 0.5.0 named the guest of a suspect by its VMID. */
-export const withMachineKeys = <Outage extends { suspects?: { vmid?: number }[] }>(
+type Placed = { vmid?: number; machine?: string }
+type Needs = { errorIn?: Placed; failedNeed?: Placed; doubtfulNeed?: Placed }
+
+/** Release 0.5.0 named the guest of a suspect or of a need by its VMID. */
+export const withMachineKeys = <Outage extends { suspects?: Placed[]; diagnoses?: Needs[] }>(
   outage: Outage,
 ): Outage => {
-  outage.suspects &&= outage.suspects.map(({ vmid, ...suspect }) =>
-    vmid === undefined ? suspect : { ...suspect, machine: keyOf('guest', vmid) },
-  )
+  const { suspects = [], diagnoses = [] } = outage
+  const needs = diagnoses.flatMap((one) => [one.errorIn, one.failedNeed, one.doubtfulNeed])
+  for (const one of [...suspects, ...needs]) {
+    if (one?.vmid === undefined) continue
+    one.machine = keyOf('guest', one.vmid)
+    delete one.vmid
+  }
   return outage
 }

@@ -1,6 +1,5 @@
 /** The error of the service that an incident is about. */
 
-import { keyOf } from '../base/keys.ts'
 import { type SiteId, splitKey } from '../base/sites.ts'
 import type { Insides } from '../cluster/inside/types.ts'
 import { findError } from '../outages/errors/decisive-line.ts'
@@ -16,7 +15,7 @@ export const readServiceError = (sites: Sites, problem: Problem | undefined): re
   if (!problem) return []
   const { site, key } = splitKey(problem.object)
   const other = problem.outage?.diagnoses[0]?.errorIn
-  const inside = sites.find(site)?.insides?.of(other ? keyOf('guest', other.vmid) : key)
+  const inside = sites.find(site)?.insides?.of(other?.machine ?? key)
   const service = examinedIn(inside, other?.service ?? failedServiceOf(problem))
   return findError(service, inside, problem.outage?.passedAt)?.lines ?? []
 }

@@ -27,8 +27,8 @@ export type Signs = {
   servesOthers: boolean
 }
 
-/** A service that another one needs, in any guest. `name` includes the guest if that is another one. */
-export type Need = { vmid: number; service: Owner; name: string }
+/** A service that another one needs, in any guest. `machine` is a key without its site. `name` includes the guest if that is another one. */
+export type Need = { machine: string; service: Owner; name: string }
 
 export type Diagnosis = {
   reason: Reason

@@ -331,14 +331,15 @@ const createCauses = (
   const problemsOfNeed = (state: CheckState): Problem[] => {
     const need = findFailedNeed(state)
     if (!need) return []
-    return on(keyOf('guest', need.vmid), ...SERVICE_DOWN).filter(
-      ({ detail }) => detail === need.service.name,
-    )
+    return on(need.machine, ...SERVICE_DOWN).filter(({ detail }) => detail === need.service.name)
   }
   const checkOfNeed = (state: CheckState): CheckState | undefined => {
     const need = findFailedNeed(state)
     return (
-      need && listChecksOf(need.vmid, need.service, scene).find(({ status }) => status === 'down')
+      need &&
+      listChecksOf(Number(parseKey(need.machine).ref), need.service, scene).find(
+        ({ status }) => status === 'down',
+      )
     )
   }
   const failedIn = (guest: GuestState, state: CheckState): Problem[] =>

@@ -24,7 +24,6 @@ import { seesGuest, shareOf } from '../scene.ts'
 import { guestOf, ownObjectOf } from './failing-checks.ts'
 import { guessNeeds } from './guessed-needs.ts'
 import { listNeedStates } from './need-states.ts'
-import { isSameNeed } from './needed.ts'
 import { isSameService, parentIn, serviceOf, stalledIn } from './target.ts'
 import type { DiskFault, Evidence, ReverseProxy } from './types.ts'
 
@@ -269,9 +268,10 @@ export const diagnosisOf = (state: CheckState, scene: OutageScene): Diagnosis | 
 /** Lists the checks that are down because they need this service. */
 export const listDependents = (
   service: Owner,
-  { vmid }: GuestState,
+  guest: GuestState,
   scene: OutageScene,
 ): CheckState[] =>
-  (scene.checks ?? []).filter((state) =>
-    isSameNeed({ vmid, service }, diagnosisOf(state, scene)?.failedNeed),
-  )
+  (scene.checks ?? []).filter((state) => {
+    const need = diagnosisOf(state, scene)?.failedNeed
+    return need?.machine === keyOf('guest', guest.vmid) && isSameService(service, need.service)
+  })

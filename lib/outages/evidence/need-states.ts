@@ -36,10 +36,11 @@ export const listChecksOf = (
 /** Only a look after the failure of the check counts. */
 export const listNeedStates = (state: CheckState, scene: OutageScene): NeedState[] =>
   listNeeds(state, toSite(scene)).flatMap(({ vmid, service, tie }) => {
-    const [guest, inside] = [findGuest(scene.snapshot, vmid), scene.inside?.(keyOf('guest', vmid))]
+    const machine = keyOf('guest', vmid)
+    const [guest, inside] = [findGuest(scene.snapshot, vmid), scene.inside?.(machine)]
     if (!guest || !inside || inside.isFromAgent || inside.at < state.since) return []
     const place = String(vmid) === state.check.guest ? '' : ` in ${guestName(guest)}`
-    const need = { vmid, service, name: `${nameOf(service.name)}${place}` }
+    const need = { machine, service, name: `${nameOf(service.name)}${place}` }
     return { need, tie, inside, checks: listChecksOf(vmid, service, scene) }
   })
 

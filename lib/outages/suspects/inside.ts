@@ -2,7 +2,7 @@
 
 import { dirname } from 'node:path'
 import { minutes } from '../../base/clock.ts'
-import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
+import { isKeyOf } from '../../base/keys.ts'
 import type { ServiceState } from '../../changes/services/types.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
 import { findError } from '../errors/decisive-line.ts'
@@ -105,7 +105,6 @@ export const listInsideSuspects = (problem: Failure, scene: OutageScene): Candid
   const [diagnosis] = outage?.diagnoses ?? []
   const { changes } = scene
   if (!changes || !outage || !diagnosis?.service || !isKeyOf('guest', problem.object)) return []
-  const vmid = Number(parseKey(problem.object).ref)
   const inside = scene.inside?.(problem.object)
   if (!inside?.fileDigest || isExplained(diagnosis)) return []
 
@@ -113,15 +112,18 @@ export const listInsideSuspects = (problem: Failure, scene: OutageScene): Candid
   const examined = examinedIn(inside, service)
   const since = outage.since ?? scene.sinceOf?.(problem.id) ?? scene.now
   const passedAt = findPassedAt(problem, scene)
-  const source = diagnosis.errorIn ?? { vmid, service }
-  const look = scene.inside?.(keyOf('guest', source.vmid))
+  const source = diagnosis.errorIn ?? { machine: problem.object, service }
+  const look = scene.inside?.(source.machine)
   const error = findError(examinedIn(look, source.service), look, outage.passedAt)
   const state = scene.checks?.find((one) => isListedIn(problem, one))
   const needs = state ? listNeedStates(state, scene).filter(({ tie }) => tie !== 'beside') : []
   const involved = [
-    { vmid, service },
+    { machine: problem.object, service },
     // No change of a container keeps Docker itself from running.
-    { vmid, service: diagnosis.reason === 'no-docker' ? undefined : state && serviceOf(state) },
+    {
+      machine: problem.object,
+      service: diagnosis.reason === 'no-docker' ? undefined : state && serviceOf(state),
+    },
     ...needs.map(({ need }) => need),
   ]
 
@@ -129,7 +131,7 @@ export const listInsideSuspects = (problem: Failure, scene: OutageScene): Candid
   // An invalid unit has failed to load without a start.
   let loadedAt = examined?.isInvalid ? inside.at : (examined?.startedAt ?? 0)
   for (const [index, one] of involved.entries()) {
-    const machine = keyOf('guest', one.vmid)
+    const { machine } = one
     const survey = changes.surveyOf(machine)
     const recorded = survey?.services.find((other) => isSameService(other, one.service))
     const known = recorded ?? (index === 0 ? toUnrecorded(service) : undefined)

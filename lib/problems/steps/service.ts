@@ -141,7 +141,9 @@ export const restartNeed: Repair = {
   does: 'need',
   steps(problem) {
     const [{ doubtfulNeed } = {}] = listDiagnoses(problem)
-    return doubtfulNeed && [planRestart(doubtfulNeed.service, doubtfulNeed.vmid)]
+    return (
+      doubtfulNeed && [planRestart(doubtfulNeed.service, vmidOf({ object: doubtfulNeed.machine }))]
+    )
   },
   words(problem) {
     const { name } = listDiagnoses(problem)[0]!.doubtfulNeed!

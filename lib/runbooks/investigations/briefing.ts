@@ -1,7 +1,7 @@
 /** What Jarvis knows about an incident before a model looks at it. */
 
 import { isServiceOutage } from '../../base/account/problem.ts'
-import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
+import { isKeyOf, parseKey } from '../../base/keys.ts'
 import { type SiteId, splitKey } from '../../base/sites.ts'
 import { isFileOf } from '../../changes/services/compare.ts'
 import { quoteError, readServiceError } from '../../incidents/service-log.ts'
@@ -42,10 +42,11 @@ export const findFailedService = (
   const { site, key } = splitKey(problem.object)
   if (!isServiceOutage(problem) || !isKeyOf('guest', key)) return undefined
   const other = problem.outage?.diagnoses[0]?.errorIn
-  const vmid = other?.vmid ?? Number(parseKey(key).ref)
+  const machine = other?.machine ?? key
+  const vmid = Number(parseKey(machine).ref)
   const name = (other?.service ?? failedServiceOf(problem))?.name
   const error = quoteError(readServiceError(sites, problem), problem)
-  const survey = sites.find(site)?.changes.surveyOf(keyOf('guest', vmid))
+  const survey = sites.find(site)?.changes.surveyOf(machine)
   const { path, from } = survey ? findBlamedFile(survey, problem.outage) : {}
   if (path) return { vmid, name, error, files: [{ path, from }], isFileBlamed: true }
   const service = survey?.services.find((one) => one.name === name)

@@ -70,7 +70,7 @@ export const listOutages = (
     const isHere = splitKey(object).key === keyOf('guest', vmid)
     const blamed = outage.diagnoses.flatMap((one) => [
       isHere ? one.service : undefined,
-      one.failedNeed?.vmid === vmid ? one.failedNeed.service : undefined,
+      one.failedNeed?.machine === keyOf('guest', vmid) ? one.failedNeed.service : undefined,
     ])
     const suspected = (outage.suspects ?? []).flatMap((one) => one.changes)
     const isMeant =

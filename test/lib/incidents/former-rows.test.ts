@@ -2,6 +2,7 @@
 import * as assert from 'uvu/assert'
 import { incidentSentence } from '../../../lib/base/account/incidents.ts'
 import { jobSentence } from '../../../lib/base/account/jobs.ts'
+import { createIncidentStore } from '../../../lib/incidents/store.ts'
 import { timelineOf } from '../../../views/incidents/story.ts'
 import { stageSuite } from '../../support/stage.ts'
 
@@ -106,6 +107,22 @@ test('incidents, jobs and actions have their facts', async () => {
   assert.is(action('Update of 303 ha is running. See /jobs/4.').job, 4)
   assert.is(action('Start done: 303 ha is running.').seen, '303 ha is running.')
   assert.ok(action('Start of 303 ha: The task succeeded, but: 303 ha is stopped.').isInDoubt)
+})
+
+test('the needs of a stored outage get the key of their machine', async () => {
+  const { db } = await open({ isIdle: true })
+  const diagnose = (place) => {
+    const need = { ...place, service: { kind: 'unit', name: 'db.service' }, name: 'db' }
+    return [{ errorIn: need, failedNeed: need }, { doubtfulNeed: need }]
+  }
+  for (const [index, place] of [{ vmid: 101 }, { machine: 'guest/101' }].entries()) {
+    const [kind, object] = ['check.down', `guest/30${index}`]
+    const outage = { checks: ['Shop'], diagnoses: diagnose(place) }
+    const words = { name: 'Shop', says: 'is down', severity: 'crit', evidence: [] }
+    const problem = { ...words, id: `${kind} ${object}`, kind, object, outage }
+    const incident = createIncidentStore(db).open({ problem, since: 1000 }, 1000, 1000)
+    assert.equal(incident.outage.diagnoses, diagnose({ machine: 'guest/101' }))
+  }
 })
 
 test.run()
