@@ -91,7 +91,7 @@ for (const [fault, change] of Object.entries({
     unit().conduct = { answers: 500 }
     await until(() => alerts().some(({ subject }) => subject.startsWith('Resolved')))
     assert.equal([database.runs, unit().runs], [2, 1])
-    assert.match(alerts()[0].subject, 'postgresql.service')
+    assert.match(alerts()[0].subject, 'PostgreSQL in adguard')
   })
 
 test('the start of a stopped database is the main button, and waits for a click', async () => {
