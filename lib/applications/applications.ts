@@ -105,9 +105,12 @@ export const createApplications = (options: ApplicationsOptions): Applications =
     for (const { services, parts } of listOn(site.id, machine)) {
       const runs = services.some((one) => judgeService(one, inside) === 'up')
       if (!runs || parts.some(({ state }) => state === 'down')) continue
+      // Only a check can show that an application works without its main service.
+      const passes = parts.some(({ kind, state }) => kind === 'check' && state === 'up')
+      const dispensable = passes ? services : services.slice(1)
       dropMembers(
         object,
-        services.filter(({ name }) => gone.some((one) => one.name === name)),
+        dispensable.filter(({ name }) => gone.some((one) => one.name === name)),
       )
     }
   }

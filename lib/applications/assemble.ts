@@ -7,6 +7,7 @@ import { type Group, groupMembers, isUsingGroup } from './group.ts'
 import { assignIds, type KnownId } from './ids.ts'
 import { identifyMember } from './members.ts'
 import { nameGroups } from './name.ts'
+import { findDeletedAt, isRemoved } from './removed.ts'
 import type { MachineRecord } from './store.ts'
 import type { Application } from './types.ts'
 
@@ -76,8 +77,9 @@ export const assembleApplications = (
   const prefix = machine.key ? refIn(machine.site, parseKey(machine.key).ref) : 'outside'
   const marked = drafts.map((draft) => ({ name: draft.name, marks: listMarks(draft) }))
   const ids = assignIds(marked, record.ids, prefix)
+  const memberLists = drafts.map(({ group }) => group.map(({ member }) => member))
   const applications = drafts.map((draft, index): Application => {
-    const members = draft.group.map(({ member }) => member)
+    const members = memberLists[index]!
     return {
       id: ids[index]!.id,
       name: chooseName(draft),
@@ -87,7 +89,8 @@ export const assembleApplications = (
       files: [...new Set(members.flatMap(({ files }) => files))],
       version: findVersion(draft),
       needs: groups.flatMap((used, at) => (isUsingGroup(draft.group, used) ? ids[at]!.id : [])),
-      isRemoved: members.length > 0 && members.every(({ missingSince }) => missingSince),
+      isRemoved: isRemoved(members, memberLists),
+      deletedAt: findDeletedAt(members),
     }
   })
   return { applications: applications.sort((a, b) => (a.id < b.id ? -1 : 1)), ids }

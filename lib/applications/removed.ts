@@ -1,9 +1,48 @@
-/** Tells an application that somebody has removed from one that is only being replaced. Pure. */
+/** Tells an application that somebody has removed from one that is only being replaced, or that Docker has lost. Pure. */
+import { hours } from '../base/clock.ts'
+import type { Change } from '../changes/types.ts'
 import { isMissed } from '../cluster/inside/faults.ts'
 import { hasSupervisor } from '../cluster/inside/home-assistant.ts'
 import type { Inside } from '../cluster/inside/types.ts'
 import { findByCheck, findByService } from './find.ts'
-import type { Application } from './types.ts'
+import type { Application, Member } from './types.ts'
+
+const DOCKER_PACKAGE = /^(?:docker(?:-ce|\.io|-engine)?|moby-engine|containerd(?:\.io)?)(?::|$)/
+/** A change of Docker may take effect only with its next restart. */
+const DOCKER_CHANGE_MS = hours(1)
+
+export const findDeletedAt = (members: readonly Member[]): number | undefined => {
+  const times = members
+    .filter(({ kind }) => kind === 'container')
+    .flatMap(({ missingSince }) => missingSince ?? [])
+  return times.length > 0 ? Math.max(...times) : undefined
+}
+
+const isGone = (members: readonly Member[]): boolean =>
+  members.length > 0 && members.every(({ missingSince }) => missingSince)
+
+/** People remove one project at a time, while Docker loses all at once. `all` has the members of each application. */
+export const isRemoved = (members: readonly Member[], all: readonly Member[][]): boolean => {
+  if (!isGone(members)) return false
+  const at = findDeletedAt(members)
+  if (at === undefined) return true
+  const projects = all
+    .filter((others) => isGone(others) && findDeletedAt(others) === at)
+    .map(([main]) => main!.traits?.project || main!.name)
+  return new Set(projects).size === 1
+}
+
+const isOfDocker = ({ kind, items }: Change): boolean =>
+  kind === 'files'
+    ? items.some(({ path }) => path === '/etc/docker/daemon.json')
+    : kind === 'packages' && items.some(({ name }) => DOCKER_PACKAGE.test(name))
+
+/** With another data-root or storage driver, Docker no longer lists its containers. */
+const mayBeLost = ({ deletedAt }: Application, changes: readonly Change[]): boolean =>
+  deletedAt !== undefined &&
+  changes
+    .filter(isOfDocker)
+    .some(({ earliest, latest }) => earliest <= deletedAt && deletedAt - latest < DOCKER_CHANGE_MS)
 
 /** An unknown container may be the same one under a new name, and Home Assistant's Supervisor deletes containers to restart them. */
 const mayBeReplaced = (
@@ -20,8 +59,10 @@ export const listRemoved = (
   applications: readonly Application[],
   checks: readonly string[],
   inside: Inside,
+  listChanges: () => readonly Change[],
 ): string[] | undefined => {
   const found = [...new Set(checks.map((check) => findByCheck(applications, check)))]
   if (!found.every((one) => one?.isRemoved) || mayBeReplaced(applications, inside)) return undefined
+  if (found.some((one) => mayBeLost(one!, listChanges()))) return undefined
   return found.map((one) => one!.id)
 }

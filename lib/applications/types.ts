@@ -21,8 +21,10 @@ export type Application = {
   version: string | undefined
   /** The ids of the applications on its machine that it uses, such as a shared database. */
   needs: readonly string[]
-  /** All its units are uninstalled, and all its containers are deleted. */
+  /** All its units are uninstalled, and all its containers are deleted, but not along with those of other projects. */
   isRemoved: boolean
+  /** When a look first missed the last of its deleted containers (ms). */
+  deletedAt?: number | undefined
 }
 
 /** A paused check is `stopped`. */

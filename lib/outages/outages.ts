@@ -66,7 +66,9 @@ export const recordChecked = (
   // Docker also lists no containers once the disk with its data is gone.
   if (guest && inside && !outage.hasDiskFault) {
     const names = states.map(({ check }) => check.name)
-    outage.removed = listRemoved(scene.applicationsOf?.(machineKey(guest)) ?? [], names, inside)
+    const key = machineKey(guest)
+    const applications = scene.applicationsOf?.(key) ?? []
+    outage.removed = listRemoved(applications, names, inside, () => scene.changes?.of(key) ?? [])
   }
   return { outage, diagnosed, evidence }
 }

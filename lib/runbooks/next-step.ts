@@ -310,7 +310,7 @@ const wordRemoval = (
   const explain = (press: string): string =>
     sentences(
       tried,
-      `If that was on purpose, ${press}, which deletes the checks.`,
+      `If that was on purpose, ${press}, which deletes the failing checks.`,
       undo ? `If it was a mistake, press "${undo.text}".` : problem.nextStep,
     )
   return {

@@ -236,7 +236,7 @@ export const acceptRemoval = route(
   {
     ...change('removed'),
     summary:
-      'Ends the incident of something that was removed on purpose, such as a disk or a pool. Of an application, it also deletes the checks, which needs an admin.',
+      'Ends the incident of something that was removed on purpose, such as a disk or a pool. Of an application, it also deletes the failing checks, which needs an admin.',
   },
   ({ c, params, done }, app) => {
     const incident = find(app, params.id)

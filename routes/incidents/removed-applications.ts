@@ -25,7 +25,9 @@ export const forgetRemovedApplications = (c: Ctx, app: AppContext, incident: Inc
     throw new AppError('conflict', 'The application is installed again, so its checks stay.')
   for (const application of applications) {
     for (const name of application.checks) {
-      const { check } = app.checks.find(name)
+      const { check, status, last } = app.checks.find(name)
+      // A check with a long interval may have failed without counting as down yet.
+      if (status !== 'down' && (!last || last.code === 'ok')) continue
       // Jarvis does not write to jarvis.yaml, so it can only pause a check from there.
       const isAdded = check.origin === 'added'
       record(c, app, isAdded ? 'check.remove' : 'check.pause', 'done', auditDetailsOf(check))

@@ -190,6 +190,37 @@ test('a container that crashes under a new name has not been removed', async () 
   assert.not.match(JSON.stringify(alerts()), 'I removed it')
 })
 
+test('the button keeps a check that passes', async () => {
+  const { stage, alice, find, container, alerts, until, step } = await openDemo()
+  const http = `http://${stage.world.guest(303).net.ip}:8123/`
+  addCheck(stage, { name: 'Prometheus (mirror)', http, guest: 103 })
+  takeOut(stage.world.docker.containers, container('monitoring-prometheus-1'))
+  await until(() => alerts().length > 0)
+  assert.is(find('Prometheus').checks.length, 2)
+  await alice.post(step().button.path)
+  assert.equal(
+    stage.checks.list().map(({ check }) => check.name),
+    ['Home Assistant', 'Prometheus (mirror)'],
+  )
+})
+
+test('containers of several projects that vanish together are a critical outage', async () => {
+  const { stage, find, alerts, until } = await openDemo()
+  stage.world.docker.containers.length = 0
+  await until(() => alerts().length > 0)
+  assert.equal([alerts()[0].severity, find('Prometheus').state], ['crit', 'down'])
+})
+
+test('a container that vanishes after a change of daemon.json is a critical outage', async () => {
+  const { stage, container, alerts, until } = await openDemo()
+  const { world } = stage
+  const text = '{"data-root": "/srv/docker"}'
+  world.guest(103).data.files['/etc/docker/daemon.json'] = { text, at: world.now() }
+  takeOut(world.docker.containers, container('monitoring-prometheus-1'))
+  await until(() => alerts().length > 0)
+  assert.is(alerts()[0].severity, 'crit')
+})
+
 test('containers that vanish with a disk are a critical outage', async () => {
   const { stage, container, alerts, outages, until } = await openDemo()
   takeOut(stage.world.docker.containers, container('monitoring-prometheus-1'))
