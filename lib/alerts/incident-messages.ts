@@ -101,7 +101,7 @@ export const recoveryMessage = (incident: Incident, logLines: readonly string[])
   return {
     topic: 'over',
     severity: 'info',
-    subject: `Resolved: ${harmless(headline, LONGEST_REASON)}`,
+    subject: `${incident.end?.cause.is === 'moot' ? 'Closed' : 'Resolved'}: ${harmless(headline, LONGEST_REASON)}`,
     text: linesOf(
       harmless(how, LONGEST_REASON) || 'This problem is over.',
       quoteLog(incident, logLines),

@@ -1,12 +1,18 @@
 /** What has ended a problem, and whether its object works again. Pure. */
 
+import { findByService } from '../applications/find.ts'
+import { judgeService } from '../applications/state.ts'
+import type { Application } from '../applications/types.ts'
 import { type EndCause, joinActions, type LoggedAction } from '../base/account/facts.ts'
 import { minutes } from '../base/clock.ts'
 import { parseKey } from '../base/keys.ts'
+import { harmless, nameOf } from '../base/sanitize.ts'
 import { splitKey } from '../base/sites.ts'
+import type { Owner } from '../cluster/inside/types.ts'
 import { formerPhrase } from '../compat/former-phrases.ts'
 import { isListedIn } from '../outages/evidence/groups.ts'
-import type { WatchedSite } from './site-watch.ts'
+import { failedServiceOf } from '../problems/failed-service.ts'
+import { identityOf, type Watch, type WatchedSite } from './site-watch.ts'
 import type { Incident, LogEntry } from './store.ts'
 
 /** A poll may see the effect of an action before that has ended. */
@@ -60,9 +66,72 @@ export const isBack = ({ kind, object, outage }: Incident, site: WatchedSite): b
 }
 
 /** A problem also ends when its guest is deleted, and then nothing has recovered. */
-export const hasLostItsGuest = ({ object }: Incident, site: WatchedSite): boolean => {
+const hasLostItsGuest = ({ object }: Incident, site: WatchedSite): boolean => {
   const { kind, ref } = parseKey(splitKey(object).key)
   const { parts, guests } = site.snapshot()
   const hasList = parts.resources.at !== undefined && !parts.guests.failure
   return kind === 'guest' && hasList && !guests.some(({ vmid }) => `${vmid}` === ref)
+}
+
+const findService = (incident: Incident): Owner | undefined =>
+  failedServiceOf(identityOf({ ...incident, id: incident.problem }))
+
+const findApplication = (incident: Incident, site: WatchedSite): Application | undefined => {
+  const service = findService(incident)
+  const { key } = splitKey(incident.object)
+  return service && findByService(site.diagnosis?.applicationsOf?.(key), service)
+}
+
+/** The incident of a unit or container lists no checks, so those that fail with it are followed until they pass. */
+export const followFailedChecks = (
+  open: readonly Incident[],
+  watch: Watch,
+): Watch['failedChecks'] => {
+  const followed: Watch['failedChecks'] = new Map()
+  for (const incident of open) {
+    const names = new Set(watch.failedChecks.get(incident.id) ?? [])
+    const application = findApplication(incident, watch)
+    if (!application && !incident.outage) continue
+    for (const state of watch.checks?.() ?? []) {
+      const { name } = state.check
+      if (state.status === 'up') names.delete(name)
+      if (state.status !== 'down') continue
+      if (application?.checks.includes(name) || isListedIn(incident, state)) names.add(name)
+    }
+    followed.set(incident.id, [...names])
+  }
+  return followed
+}
+
+const describeDroppedCheck = ({ id, outage }: Incident, watch: Watch): string | undefined => {
+  const running = watch.checks?.()?.filter(({ isPaused }) => !isPaused)
+  if (!running) return undefined
+  const followed = (watch.failedChecks.get(id) ?? []).map((name) => harmless(name))
+  const dropped = [...(outage?.checks ?? []), ...followed].find(
+    (name) => !running.some(({ check }) => harmless(check.name) === name),
+  )
+  return dropped && `the check ${dropped} was paused or deleted`
+}
+
+const describeStoppedService = (incident: Incident, site: WatchedSite): string | undefined => {
+  const failed = findService(incident)
+  if (!failed) return undefined
+  const inside = site.inside?.(splitKey(incident.object).key)
+  const main = findApplication(incident, site)?.services[0]
+  for (const service of main ? [failed, main] : [failed]) {
+    const state = judgeService(service, inside)
+    if (state === 'missing') return `${nameOf(service.name)} was deleted`
+    // A service outside any application may be a job, which stops when it has succeeded.
+    const isByHand = inside?.containers?.find(({ name }) => name === service.name)?.end?.isByHand
+    if (state === 'stopped' && (main || isByHand)) return `${nameOf(service.name)} was stopped`
+  }
+  return undefined
+}
+
+/** Says why a problem has ended although nothing is seen to have recovered. */
+export const explainMootEnd = (incident: Incident, watch: Watch): string | undefined => {
+  if (isBack(incident, watch)) return undefined
+  // The list does not tell whether the guest was deleted, or the token may no longer see it.
+  if (hasLostItsGuest(incident, watch)) return 'Proxmox no longer lists the guest'
+  return describeStoppedService(incident, watch) ?? describeDroppedCheck(incident, watch)
 }

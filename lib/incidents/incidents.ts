@@ -32,7 +32,7 @@ import {
 } from './application-parts.ts'
 import { type BackupFailures, createBackupFailures } from './backup-failures.ts'
 import { isOutageInMaintenance } from './check-maintenance.ts'
-import { hasLostItsGuest, isBack } from './ending.ts'
+import { explainMootEnd, followFailedChecks, isBack } from './ending.ts'
 import { followActions } from './follow-actions.ts'
 import { asItsSiteSees, problemIn } from './in-site.ts'
 import { createKeptNotes, type KeptNotes } from './kept-notes.ts'
@@ -169,9 +169,9 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       const watch = watchOf(incident.object)
       return watch !== undefined && isBack(incident, watch)
     },
-    hasLostItsGuest(incident) {
+    explainMootEnd(incident) {
       const watch = watchOf(incident.object)
-      return watch !== undefined && hasLostItsGuest(incident, watch)
+      return watch && explainMootEnd(incident, watch)
     },
   })
   const { active, reload } = recorder
@@ -284,6 +284,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
         entry.problem = withKeptWords(entry.problem, active().get(entry.problem.id))
     bus.emit('problems.found', { site: watch.id })
     recorder.record(watch.tracked, isOwn)
+    watch.failedChecks = followFailedChecks([...active().values()].filter(isOwn), watch)
     for (const problem of look.problems) merge(watch, problem)
     for (const { problem, phase } of [...watch.tracked.values()])
       if (phase === 'uncertain')

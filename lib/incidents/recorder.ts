@@ -57,14 +57,11 @@ type Options = {
   bus: Pick<Bus<Events>, 'emit'>
   store: IncidentStore
   isBack(incident: Incident): boolean
-  hasLostItsGuest(incident: Incident): boolean
+  explainMootEnd(incident: Incident): string | undefined
 }
 
 /** A problem that returns within this time is the same incident. */
 const RETURN_MS = minutes(30)
-
-/** The guest was deleted, or the token may no longer see it. The list does not tell which. */
-const GUEST_IS_GONE: EndCause = { is: 'moot', why: 'Proxmox no longer lists the guest' }
 
 const STATE_AFTER: Partial<Record<Progress, 'acting' | 'open'>> = {
   running: 'acting',
@@ -85,7 +82,7 @@ type Changes = {
 }
 
 export const createRecorder = (options: Options): Recorder => {
-  const { db, clock, log, bus, store, isBack, hasLostItsGuest } = options
+  const { db, clock, log, bus, store, isBack, explainMootEnd } = options
   const active = new Map(store.active().map((incident) => [incident.problem, incident]))
   const reload = (id: number) => {
     const incident = store.find(id)
@@ -136,20 +133,27 @@ export const createRecorder = (options: Options): Recorder => {
     reload(id)
   }
 
+  /** While an incident clears, its service may be stopped, or be started again after a repair. */
+  const isEndOutdated = (incident: Incident): boolean =>
+    incident.end !== undefined &&
+    isServiceOutage(incident) &&
+    !unseen.has(incident.id) &&
+    (incident.end.cause.is === 'moot') !== (explainMootEnd(incident) !== undefined)
+
   /** As of the moment at which its problem was first gone. */
   const endOf = (incident: Incident): IncidentEnd => {
     const { id, end, seenSince } = incident
-    if (end) return end
+    if (end && !isEndOutdated(incident)) return end
     const entries = entriesOf(id)
     const seenAt = entries[0]?.what === 'returned' ? entries[0].at : seenSince
     const beganAt = Math.min(
       beginnings.get(incident.problem) ?? seenAt,
       toldParts.has(id) ? seenAt : Infinity,
     )
-    const isGone = !isBack(incident) && hasLostItsGuest(incident)
-    const cause = isGone ? GUEST_IS_GONE : causeOfEnd(incident, entries, clock.now())
+    const why = explainMootEnd(incident)
+    const cause = credits.get(id) ?? causeOfEnd(incident, entries, clock.now())
     return {
-      cause: credits.get(id) ?? cause,
+      cause: why ? { is: 'moot', why } : cause,
       lastedMs:
         unseen.has(id) || foundAtStart.has(id) ? undefined : Math.max(0, clock.now() - beganAt),
       isBack: isBack(incident),
@@ -238,6 +242,7 @@ export const createRecorder = (options: Options): Recorder => {
       if (
         !isOpenAgain &&
         !isNews &&
+        !isEndOutdated(incident) &&
         (incident.nextStep ?? '') === (entry.problem.nextStep ?? '') &&
         !hasOtherChecks(incident, entry)
       )

@@ -58,6 +58,8 @@ export type Watch = WatchedSite & {
   /** Why rules have thrown. */
   broken: string
   rechecked: Set<string>
+  /** By open incident: the checks that have failed with it, and have not passed since. */
+  failedChecks: Map<number, string[]>
 }
 
 export const createWatch = (db: Db, site: WatchedSite): Watch => ({
@@ -68,6 +70,7 @@ export const createWatch = (db: Db, site: WatchedSite): Watch => ({
   found: [],
   broken: '',
   rechecked: new Set(),
+  failedChecks: new Map(),
 })
 
 /** The part of a scene that needs nothing but its site. */

@@ -24,7 +24,7 @@ const inPast = ({ actions, phrase, phrases }: Repaired, itself: readonly string[
 /** `resolved by itself`, `resolved after alice started 303 web` */
 export const endText = (cause: EndCause = { is: 'itself' }): string => {
   if (cause.is === 'action') return `resolved after ${cause.who} ${inPast(cause)}`
-  if (cause.is === 'moot') return `resolved because ${cause.why}`
+  if (cause.is === 'moot') return `closed because ${cause.why}`
   return cause.is === 'merged' ? endedByOf(cause) : 'resolved by itself'
 }
 
@@ -67,7 +67,8 @@ const writeRecoveryHeadline = (
 ): string => {
   if (isBack && told.kind === 'quorum.lost') return fill('{name} has its quorum again', told)
   if (isBack) return fill(`{name} ${isPlural(told) ? 'are' : 'is'} back`, told)
-  const words = cause.is === 'moot' ? undefined : told.recovery
+  if (cause.is === 'moot') return `Jarvis no longer tracks “${headlineOf(told)}”`
+  const words = told.recovery
   if (!words) return `The problem “${headlineOf(told)}” has ended`
   return fill(words, told)
 }
@@ -86,7 +87,7 @@ export const describeRecovery = (
   const story = [past, repair].filter(Boolean)
   const sentences = [
     story.length > 0 && `${story.join(', and ')}${worksAgain}.`,
-    describeLength(told, end),
+    cause.is !== 'moot' && describeLength(told, end),
     describeClosing(cause),
   ]
   return { headline: writeRecoveryHeadline(told, end), how: sentences.filter(Boolean).join(' ') }

@@ -196,6 +196,55 @@ test('a part is not resolved by the crash of its guest', async () => {
   assert.equal([t.recoveries(), t.ended().map(({ end }) => end.cause.is)], [[], ['merged']])
 })
 
+for (const how of ['stopped', 'deleted'])
+  test(`a crash loop is not resolved when the main container is ${how}`, async () => {
+    const t = await openShop(1)
+    const { world, checks, applications } = t.stage
+    const web = t.part('web')
+    checks.remove('Shop')
+    await t.stage.pass(minutes(7))
+    web.crashes = true
+    await t.until(() => t.alerts().length > 0, minutes(15))
+    web.crashes = false
+    web.state = { running: false, since: world.now(), code: 0, isByHand: true }
+    if (how === 'deleted') world.docker.containers.splice(world.docker.containers.indexOf(web), 1)
+    await t.stage.pass(minutes(20))
+    assert.is(applications.list().find(({ id }) => /shop/.test(id)).state, 'down')
+    assert.match(t.recoveries()[0], /^Closed: /)
+    assert.match(t.alerts().at(-1).text, `because shop-web-1 was ${how}.`)
+  })
+
+for (const how of ['paused', 'deleted'])
+  for (const fault of ['check.down', 'guest.docker-loop'])
+    test(`${fault} is not resolved when the failing check is ${how}`, async () => {
+      const t = await openShop(1)
+      t.part('db').crashes = fault === 'guest.docker-loop'
+      t.part('web').conduct = { answers: 500 }
+      await t.until(() => t.alerts().length > 0)
+      assert.is(t.incidents()[0].kind, fault)
+      t.part('db').crashes = false
+      if (how === 'paused') t.stage.checks.setPaused('Shop', true)
+      else t.stage.checks.remove('Shop')
+      await t.until(() => t.recoveries().length > 0, minutes(15))
+      assert.match(t.recoveries()[0], /^Closed: /)
+      assert.match(t.alerts().at(-1).text, 'because the check Shop was paused or deleted.')
+    })
+
+test('a container that is stopped for its repair is resolved once it runs', async () => {
+  const t = await openShop(1)
+  const worker = t.part('worker')
+  const { state } = structuredClone(worker)
+  worker.crashes = true
+  await t.until(() => t.alerts().length > 0, minutes(15))
+  worker.crashes = false
+  worker.state = { running: false, since: t.stage.world.now(), code: 0, isByHand: true }
+  await t.until(() => t.incidents().length === 0)
+  worker.state = state
+  await t.stage.sites.home.insides.look('guest/103')
+  await t.until(() => t.recoveries().length > 0, minutes(15))
+  assert.match(t.recoveries()[0], /^Resolved: /)
+})
+
 test('an init container that has finished is not blamed', async () => {
   const t = await openShop(1)
   t.part('web').conduct = { answers: 500 }
