@@ -1,6 +1,6 @@
 /** What a repair is meant to cure, and how that changes the weight of each fault. */
 import type { Application } from '../applications/types.ts'
-import { harmless, nameOf } from '../base/sanitize.ts'
+import { nameOf } from '../base/sanitize.ts'
 import type { CheckState } from '../checks/types.ts'
 import { downUnitsOf, isMissed } from '../cluster/inside/faults.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'
@@ -144,15 +144,6 @@ export const faultsOfCure = (inside: Inside, { services }: Cure): Fault[] =>
     return { of, kind: 'unready', text: `${nameOf(of)} does not listen on port ${closed}` }
   })
 
-/** A check that somebody pauses or deletes meanwhile has not passed. */
-export const faultsOfLostChecks = (
-  states: readonly CheckState[],
-  { checks, dependants, rest }: Cure,
-): Fault[] =>
-  [...checks, ...dependants, ...(rest?.checks ?? [])]
-    .filter((name) => !states.some(({ check }) => check.name === name))
-    .map((name) => ({ kind: 'unseen', text: `the check ${harmless(name)} was paused or deleted` }))
-
 /** A unit that runs and listens nowhere may be starting without any sign of work. */
 export const isAnySilent = (inside: Inside, { services }: Cure): boolean => {
   const listeners = [...inside.ports, ...(inside.sockets ?? [])].flatMap(({ owner }) => owner ?? [])
@@ -167,7 +158,7 @@ export const isAnySilent = (inside: Inside, { services }: Cure): boolean => {
  */
 export const weighFault = (fault: Fault, before: Health, cure: Cure): FaultKind => {
   const { kind, of = '', symptom } = fault
-  if (kind === 'starting' || kind === 'unseen') return kind
+  if (kind === 'starting' || kind === 'unchecked' || kind === 'unseen') return kind
   const isCheck = symptom !== undefined
   const hasWorked = isCheck
     ? before.checks.includes(of)

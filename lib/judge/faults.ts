@@ -28,6 +28,8 @@ const KINDS = [
   'further',
   // It is not seen to fail inside this guest.
   'outside',
+  // A check that had to pass was paused or deleted.
+  'unchecked',
   // It says nothing about the guest.
   'unseen',
 ] as const
@@ -112,6 +114,17 @@ export const faultsOfChecks = (
     add(state, 'elsewhere', ', on which it depends,')
   return faults
 }
+
+export const faultsOfLostChecks = (
+  states: readonly CheckState[],
+  awaited: ReadonlySet<string>,
+): Fault[] =>
+  [...awaited]
+    .filter((name) => !states.some(({ check }) => check.name === name))
+    .map((name) => ({
+      kind: 'unchecked',
+      text: `the check ${harmless(name)} was paused or deleted`,
+    }))
 
 const judgeClosedPort = (owner: Owner | undefined, inside: Inside): FaultKind => {
   const { units, containers, incomplete } = inside

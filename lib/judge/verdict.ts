@@ -10,14 +10,7 @@ import { START } from '../job-steps/start-containers.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { watchContainers } from './container-health.ts'
-import {
-  addCure,
-  type Cure,
-  faultsOfCure,
-  faultsOfLostChecks,
-  isAnySilent,
-  weighFault,
-} from './cure.ts'
+import { addCure, type Cure, faultsOfCure, isAnySilent, weighFault } from './cure.ts'
 import {
   decidingKind,
   describeFaults,
@@ -25,6 +18,7 @@ import {
   type FaultKind,
   faultsInside,
   faultsOfChecks,
+  faultsOfLostChecks,
 } from './faults.ts'
 import { findVanished, type Health, inspect, look, readRestarts, runChecks } from './health.ts'
 import { watchRestarts } from './unit-restarts.ts'
@@ -41,6 +35,7 @@ const PATIENCE_MS: Record<FaultKind, number> = {
   lasting: minutes(3),
   further: minutes(3),
   outside: minutes(5),
+  unchecked: minutes(2),
   unseen: minutes(2),
 }
 /** A guest checks its file systems, and systemd waits up to two minutes for the network. */
@@ -69,6 +64,7 @@ const watchFaults = (
   )
   const needsLook = !cure || before.units.length + before.containers.length > 0
   const named = [...(cure?.dependants ?? []), ...(cure?.rest?.checks ?? [])]
+  const awaited = new Set([...(cure?.checks ?? []), ...named])
   return async (): Promise<Fault[]> => {
     const [inside, checks] = await Promise.all([
       needsLook ? look(site, step, ref) : undefined,
@@ -76,7 +72,8 @@ const watchFaults = (
     ])
     const states = Object.values(checks).flat()
     const ofChecks = faultsOfChecks(states, before, site.diagnose)
-    if (cure) ofChecks.push(...faultsOfLostChecks(states, cure))
+    for (const { of, isOwnCheck } of ofChecks) if (of && isOwnCheck) awaited.add(of)
+    ofChecks.push(...faultsOfLostChecks(states, awaited))
     if (!inside) {
       // If the node does not answer either, the failing checks may be Jarvis' own network.
       const runs = await isRunning(site, ref).catch((thrown) => {
@@ -161,6 +158,7 @@ export const DOUBTS: Partial<Record<FaultKind, string>> = {
   unready: STILL_STARTING,
   further: 'There may be a second fault.',
   outside: 'Nothing is seen to fail inside it.',
+  unchecked: 'Without that check, nothing shows that it works.',
   unseen: 'It may work all the same.',
 }
 

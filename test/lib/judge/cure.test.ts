@@ -1,7 +1,7 @@
 /** Verdicts that depend on what a repair has found, through the whole server. */
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
-import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { minutes } from '../../../lib/base/clock.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { approveCall, runJob } from '../../support/run-job.ts'
 import { stageSuite } from '../../support/stage.ts'
@@ -33,14 +33,6 @@ test('a neighbour that fails counts against a package, but not against a file', 
     const job = await runJob(stage, 'change_revert', { vmid, changes: [newest().id] })
     assert.equal([job.code, unit().state === 'active'], [code, code === 'unsure'], job.text)
   }
-})
-
-test('a check that is paused during the verdict has not passed', async () => {
-  const { stage, keepAnswering } = await openHome()
-  keepAnswering(500)
-  stage.clock.after(seconds(30), () => stage.checks.setPaused('home', true))
-  const { code, text } = await runJob(stage, ...RESTART)
-  assert.is(code, 'unsure', text)
 })
 
 test('a check that has flapped still judges its own application', async () => {

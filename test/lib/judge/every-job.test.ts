@@ -95,6 +95,11 @@ const crashAgain = (inside, clock) => {
   clock.after(seconds(8), () => crashAgain(inside, clock))
 }
 
+const failAndPause = ({ units }, clock, checks) => {
+  units[0].conduct = { answers: 500 }
+  clock.after(seconds(30), () => checks.setPaused('home', true))
+}
+
 /** Each case begins with the verdict. Where it wants `no success`, the answer depends on what the job has found. */
 const CASES = [
   ['all is well', 'works', () => {}],
@@ -110,6 +115,7 @@ const CASES = [
   ['it crashes between its checks', 'broken', crashAgain],
   ['a neighbour without a check fails', 'no success', ({ units }) => fail(units[1])],
   ['it answers 500', 'no success', behave({ answers: 500 })],
+  ['its failing check is paused', 'unsure', failAndPause],
   ['it is frozen', 'no success', behave(CONDUCTS.frozen)],
   ['the guest cannot be seen', 'unsure', (inside) => Object.assign(inside, { isSluggish: true })],
 ]
@@ -130,7 +136,7 @@ for (const [title, { prepare, isKept }] of Object.entries(JOBS))
         if (id || !steps.some(isJudging) || Boolean(input.wanted) === Boolean(call)) return
         if (call && input.runbook) return
         id = changed
-        play(insideOf(world.guest(vmid)), clock)
+        play(insideOf(world.guest(vmid)), clock, t.stage.checks)
       })
       const result = call && (await approveCall(t.stage, ...call))
       assert.is.not(result?.state, 'refused', result?.text)
