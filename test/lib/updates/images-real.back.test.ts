@@ -91,6 +91,7 @@ docker create --network none --name broken ${AT}/db sh -c 'exit 1'`)
   assert.equal(await startContainers(docker.site, loneStep().signal, docker.ref, names), {
     text: 'These containers do not start: broken. These containers run again: db-sql-1. These containers do not exist in that state: later.',
     isDown: true,
+    running: ['db-sql-1'],
   })
 })
 
