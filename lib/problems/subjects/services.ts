@@ -176,7 +176,7 @@ const openBridge: Repair = {
   when: 'Docker on a node blocks the network of its guests.',
   tools: ['bridge_allow'],
   steps: onNode('bridge_allow'),
-  onRealNode: 'yes',
+  onRealNode: 'in part: with real bridges and iptables, without Proxmox',
 }
 
 const startService: Repair = {
