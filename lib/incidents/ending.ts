@@ -98,7 +98,7 @@ export const followFailedChecks = (
       if (state.status !== 'down') continue
       if (application?.checks.includes(name) || isListedIn(incident, state)) names.add(name)
     }
-    followed.set(incident.id, [...names])
+    if (names.size > 0) followed.set(incident.id, [...names])
   }
   return followed
 }
@@ -130,7 +130,7 @@ const describeStoppedService = (incident: Incident, site: WatchedSite): string |
 
 /** Says why a problem has ended although nothing is seen to have recovered. */
 export const explainMootEnd = (incident: Incident, watch: Watch): string | undefined => {
-  if (isBack(incident, watch)) return undefined
+  if (isBack(incident, watch)) return describeDroppedCheck(incident, watch)
   // The list does not tell whether the guest was deleted, or the token may no longer see it.
   if (hasLostItsGuest(incident, watch)) return 'Proxmox no longer lists the guest'
   return describeStoppedService(incident, watch) ?? describeDroppedCheck(incident, watch)

@@ -50,6 +50,7 @@ import {
   openIn,
   readingsOf,
   recheck,
+  saveFailedChecks,
   trackedOf,
   type Watch,
   type WatchedSite,
@@ -284,7 +285,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
         entry.problem = withKeptWords(entry.problem, active().get(entry.problem.id))
     bus.emit('problems.found', { site: watch.id })
     recorder.record(watch.tracked, isOwn)
-    watch.failedChecks = followFailedChecks([...active().values()].filter(isOwn), watch)
+    saveFailedChecks(db, watch, followFailedChecks([...active().values()].filter(isOwn), watch))
     for (const problem of look.problems) merge(watch, problem)
     for (const { problem, phase } of [...watch.tracked.values()])
       if (phase === 'uncertain')

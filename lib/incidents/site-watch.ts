@@ -3,12 +3,13 @@
 import { seconds } from '../base/clock.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import { lazy } from '../base/lazy.ts'
-import { keyIn, type SiteId, splitKey } from '../base/sites.ts'
+import { keyIn, refIn, type SiteId, splitKey } from '../base/sites.ts'
 import type { History } from '../cluster/history/history.ts'
 import type { Insides, Owner } from '../cluster/inside/types.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import { createKnownPools, type KnownPools } from '../cluster/state/known-pools.ts'
+import { readMark, WRITE_MARK } from '../cluster/state/last-known.ts'
 import { createOwnDisks, type OwnDisks } from '../cluster/state/own-disks.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
@@ -62,6 +63,8 @@ export type Watch = WatchedSite & {
   failedChecks: Map<number, string[]>
 }
 
+const FAILED_CHECKS = 'failed-checks'
+
 export const createWatch = (db: Db, site: WatchedSite): Watch => ({
   ...site,
   pools: createKnownPools(db, site.id),
@@ -70,8 +73,19 @@ export const createWatch = (db: Db, site: WatchedSite): Watch => ({
   found: [],
   broken: '',
   rechecked: new Set(),
-  failedChecks: new Map(),
+  failedChecks: new Map(readMark<[number, string[]][]>(db, refIn(site.id, FAILED_CHECKS))),
 })
+
+export const saveFailedChecks = (db: Db, watch: Watch, failed: Watch['failedChecks']): void => {
+  const text = JSON.stringify([...failed])
+  if (text === JSON.stringify([...watch.failedChecks])) return
+  watch.failedChecks = failed
+  try {
+    db.run(WRITE_MARK, [refIn(watch.id, FAILED_CHECKS), text])
+  } catch {
+    // A full disk must not end the watch over the incidents.
+  }
+}
 
 /** The part of a scene that needs nothing but its site. */
 export const readingsOf = (watch: Watch): Omit<Scene, 'now' | 'thresholds' | 'own'> => ({

@@ -230,6 +230,30 @@ for (const how of ['paused', 'deleted'])
       assert.match(t.alerts().at(-1).text, 'because the check Shop was paused or deleted.')
     })
 
+test('a deleted check is not resolved by another check that recovers', async () => {
+  const t = await openShop(1)
+  await t.add('Shop (API)', 103, 8400)
+  t.part('web').conduct = { answers: 500 }
+  await t.until(() => t.alerts().length > 0 && t.incidents()[0].outage.checks.length === 2)
+  t.stage.checks.remove('Shop (API)')
+  await t.stage.pass(minutes(1))
+  t.part('web').conduct = undefined
+  await t.until(() => t.recoveries().length > 0, minutes(15))
+  assert.match(t.recoveries()[0], /^Closed: /)
+})
+
+test('a deleted check is not forgotten when Jarvis restarts', async () => {
+  const t = await openShop(1)
+  t.part('db').crashes = true
+  t.part('web').conduct = { answers: 500 }
+  await t.until(() => t.alerts().length > 0)
+  t.stage.checks.remove('Shop')
+  await t.stage.restart()
+  t.part('db').crashes = false
+  assert.ok(await t.stage.pass(minutes(20), () => t.ended().length > 0))
+  assert.is(t.ended()[0].end.cause.is, 'moot')
+})
+
 test('a container that is stopped for its repair is resolved once it runs', async () => {
   const t = await openShop(1)
   const worker = t.part('worker')
