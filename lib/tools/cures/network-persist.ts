@@ -122,6 +122,8 @@ WantedBy=multi-user.target
     }),
 })
 
+const OPEN_AFTER_DOCKER = `iptables -S FORWARD | grep -qx -e "-P FORWARD ACCEPT" || { ${routingRule('-C').join(' ')} || ${OPEN_BRIDGES}; }`
+
 const bridgeUnit = (bridge: string): string => `jarvis-bridge-${bridge}.service`
 
 /** Releases up to 0.5 have set this rule, so an undo removes it too. */
@@ -160,7 +162,7 @@ PartOf=docker.service
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStart=/bin/sh -c 'iptables -S FORWARD | grep -qx -e "-P FORWARD ACCEPT" || { ${routingRule('-C').join(' ')} || ${OPEN_BRIDGES}; }'
+ExecStart=/bin/sh -c '${OPEN_AFTER_DOCKER}'
 
 [Install]
 WantedBy=docker.service
