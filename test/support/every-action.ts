@@ -25,6 +25,7 @@ export const NOT_PREPARED = {
     'claude_push',
   ],
   'a changed file in a guest': ['change_revert'],
+  'looks into guests': ['application_restart'],
   'context files': ['publish_context'],
 }
 

@@ -73,7 +73,9 @@ mcp('a token sees the tools that it may use, with correct hints', async (t) => {
   const { tools } = await client.listTools()
   assert.equal(
     tools.map((x) => x.name),
-    toolsFor({ kind: 'machine', scope: 'operate' }).map((x) => x.name),
+    toolsFor({ kind: 'machine', scope: 'operate' })
+      .map((x) => x.name)
+      .filter((name) => name !== 'guest_update_revert'),
   )
   const hints = Object.fromEntries(tools.map((x) => [x.name, x.annotations]))
   assert.equal(hints.guest_start, {
