@@ -8,7 +8,8 @@ import { OBTAIN } from './return-script.ts'
 
 /**
  * Takes lines of `CONTAINER NAME ID IMAGE SOURCE`, and prints `obstacle WORD NAME`. The record of an earlier container
- * could name other data, and Docker would put an empty folder in the place of a missing volume.
+ * could name other data, and Docker would put an empty folder in the place of a missing volume. A note may be a day old,
+ * so a place that has changed since then must prove by its birth time that it is the same, and must not be empty.
  */
 const LIST_OBSTACLES = `${READ_MOUNT}
 list_obstacles() {
@@ -17,9 +18,12 @@ list_obstacles() {
     if docker container inspect "$name" >/dev/null; then echo "obstacle exists $name"
     elif ! grep -qxF "Id $container" "$note"; then echo "obstacle no-record $name"
     elif grep -qE '^Host "(AutoRemove":true|NetworkMode":"container:)|^Labels "com.docker.swarm' "$note"; then echo "obstacle tied $name"
-    else grep '^Data ' "$note" | while read -r _ content birth path; do
-      [ -e "$path" ] && { [ "$birth" = 0 ] || [ "$birth" = "$(print_birth "$path")" ]; } &&
-        { [ "$content" = empty ] || ! is_empty "$path"; } || echo "obstacle no-data $name"
+    else grep '^Data ' "$note" | while read -r _ birth stamp path; do
+      if [ ! -e "$path" ] || [ "$birth" != "$(print_birth "$path")" ]; then echo "obstacle no-data $name"
+      elif [ "$stamp" = "$(print_stamp "$path")" ]; then :
+      elif is_empty "$path"; then echo "obstacle no-data $name"
+      elif [ "$birth" = unknown ]; then echo "obstacle unknown-data $name"
+      fi
     done
     fi
   done 2>/dev/null

@@ -94,6 +94,44 @@ echo Welcome >"$HOME/data/volumes/anew/_data/home"`)
   assert.is(await create(survey), 'no-data')
 })
 
+real('a volume whose data came and went since its note does not count as the data', async () => {
+  const survey = await start('brief', '-v brief:/pages')
+  await keepImages(docker, survey)
+  await docker.sh(`docker exec brief sh -c 'echo Quince >/pages/home'; docker rm -f brief
+rm "$HOME/data/volumes/brief/_data/home"`)
+  assert.is(await create(survey), 'no-data')
+})
+
+real('folders, hidden files and empty files are not the data', async () => {
+  await docker.sh('mkdir -p data/rest/pages; echo "*" >data/rest/.gitignore')
+  const survey = await start('rest', '-v "$HOME/data/rest:/wiki"')
+  await keepImages(docker, survey)
+  await docker.sh('echo Quince >data/rest/pages/home; rm data/rest/pages/home')
+  await docker.sh('docker rm -f rest')
+  assert.is(await create(survey), 'no-data')
+
+  await docker.sh('echo Quince >data/rest/pages/home')
+  const filled = await start('rest', '-v "$HOME/data/rest:/wiki"')
+  await renewNotes(filled)
+  await docker.sh('docker rm -f rest; : >data/rest/pages/home')
+  assert.is(await create(filled), 'no-data')
+  await docker.sh('echo Medlar >data/rest/pages/new; echo 1 >data/rest/index')
+  assert.is(await create(filled), 'done')
+})
+
+real('without birth times, only a folder that has not changed counts as the data', async () => {
+  // An inode of 128 bytes has no room for a birth time.
+  await docker.sh(`truncate -s 8M small; mkfs.ext4 -qI 128 small; mkdir old; mount -o loop small old
+for name in kept swapped; do mkdir old/$name; echo Quince >old/$name/home; touch -d yesterday old/$name; done`)
+  assert.is(await docker.sh('stat -c %W old/kept'), '0')
+  const kept = await start('kept', '-v "$HOME/old/kept:/pages"')
+  const swapped = await start('swapped', '-v "$HOME/old/swapped:/pages"')
+  await keepImages(docker, kept)
+  await docker.sh(`docker rm -f kept swapped
+rm -r old/swapped; mkdir old/swapped; echo Welcome >old/swapped/home`)
+  assert.equal([await create(swapped), await create(kept)], ['unknown-data', 'done'])
+})
+
 for (const [name, question] of [
   ['mounts', '.Source'],
   ['networks', 'network inspect'],
