@@ -68,7 +68,7 @@ const TOO_LATE = 'the window of the schedule had ended'
 
 type Services = UpdateServices & {
   /** Gives up kept versions if the update would lack room. */
-  makeRoom(site: JobSite, guest: GuestUpdate['ref'], signal: AbortSignal): Promise<void>
+  makeRoom(site: JobSite, guest: GuestUpdate['ref'], step: Step): Promise<void>
 }
 
 const stepsOf = (
@@ -105,8 +105,10 @@ const stepsOf = (
 
   const fetch = async (step: Step): Promise<string> => {
     await services
-      .makeRoom(site(), ref, step.signal)
-      .catch((error) => step.log(`The kept versions stay. ${toAppError(error).message}`))
+      .makeRoom(site(), ref, step)
+      .catch((error) =>
+        step.log(`Jarvis could not make room for the update. ${toAppError(error).message}`),
+      )
     if (input.release) {
       await downloadRelease(site(), step, guest)
       return 'Debian 13'

@@ -1,9 +1,11 @@
 /** Carries out a plan in a guest, and stores what the run reports. */
 import { hours, seconds, sleep } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
+import { someOf } from '../base/format.ts'
+import { harmless } from '../base/sanitize.ts'
 import { hasEnded, type Machine, machineKey, runOn } from '../cluster/machine.ts'
 import type { StorageState } from '../cluster/state/types.ts'
-import type { JobSite } from '../job-steps/types.ts'
+import type { JobSite, Step } from '../job-steps/types.ts'
 import { KEEPERS } from './keepers.ts'
 import { type KeepingPlan, pickForRoom } from './plan.ts'
 import { findDisk, LEAST_FOR_UPDATE, measurePoolRoom, UPDATE_PERCENT } from './room.ts'
@@ -97,11 +99,11 @@ export const runKeeping = async (
   }
 }
 
-/** Gives up copies if an update would lack room. Its job takes a snapshot or backup, so it still has a way back. */
+/** Gives up copies if an update would lack room. Its job takes a snapshot or backup, so it still has a way back. The job's log names them. */
 export const makeRoomForUpdate = async (
   site: JobSite,
   guest: Machine,
-  signal: AbortSignal,
+  { signal, log }: Pick<Step, 'signal' | 'log'>,
 ): Promise<void> => {
   const key = machineKey(guest)
   const versions = site.changes.versions.of(key)
@@ -116,5 +118,10 @@ export const makeRoomForUpdate = async (
   const lack = Math.max(LEAST_FOR_UPDATE, ...needs) - (disk.total - disk.used)
   if (lack <= 0) return
   const plan = { keep: [], drop: pickForRoom(kept, lack - setAside), dropsSetAside: true }
+  const names = plan.drop.map(({ subject, label = '' }) => harmless(`${subject} ${label}`.trim()))
+  if (names.length > 0)
+    log(`The update lacks room, so Jarvis deletes what it has kept of ${someOf(names, 10)}.`)
+  if (setAside > 0)
+    log('The update lacks room, so Jarvis deletes the files that going back has set aside.')
   await runKeeping(site, guest, plan, { signal, mustEnd: () => false })
 }

@@ -198,12 +198,15 @@ test('Undo names its version, and ends with the program that was set aside', asy
 test('copies give way to an update that would lack room', async () => {
   const { stage, guest, hasCopy } = await openHome()
   const site = stage.clusterJobs.siteOf(undefined)
+  const said: string[] = []
+  const step = { signal: new AbortController().signal, log: (text) => said.push(text) }
   const prepare = async (used) => {
     const insideOf = () => ({ fileSystems: [{ mount: '/', bytes: { used, total: 1e9 } }] })
-    await makeRoomForUpdate({ ...site, insideOf }, guest, new AbortController().signal)
+    await makeRoomForUpdate({ ...site, insideOf }, guest, step)
     return hasCopy()
   }
   assert.equal([await prepare(0), await prepare(1e9)], [true, false])
+  assert.match(said.join(), /^The update lacks room, so Jarvis deletes .* homeassistant 1.0/)
 })
 
 test('copies go before the next look is due if a disk fills fast', async () => {
