@@ -7,6 +7,7 @@ import { machineKey } from '../cluster/machine.ts'
 import { once } from '../job-steps/step.ts'
 import type { Job } from '../jobs/types.ts'
 import { requireUndoable } from '../updates/former/packages.ts'
+import { requireNewerImages } from '../versions/image/plan.ts'
 import { FIND_SET_ASIDE } from '../versions/program/scripts.ts'
 import { listServicesOf } from './edits/access.ts'
 import { requireDataInPlace } from './files/data.ts'
@@ -73,7 +74,7 @@ const describeReturn = ({ updates }: Versions): string | undefined => {
   return returning.length > 0 ? harmless(someOf(returning)) : undefined
 }
 
-/** Returns the versions that have gone back. Throws if a later update has replaced any version. */
+/** Returns the versions that have gone back. Throws if a later update has replaced any version, or if a newer one is gone. */
 const findGoneBack = async (
   { site, guest }: InGuest,
   { input, endedAt = 0 }: Job,
@@ -92,6 +93,7 @@ const findGoneBack = async (
       'The application has been updated again, and Undo would drop that update.',
     )
   if (versions.apt) await requireUndoable(askIn({ site, guest }), versions.apt)
+  if (versions.composeUndo) await requireNewerImages({ ...guest, site }, versions.composeUndo)
   return versions
 }
 

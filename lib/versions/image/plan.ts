@@ -96,18 +96,34 @@ const findLostVolumes = (
 /** Registries delete old images, and the containerd store also gives a digest to an image that was built in the guest. */
 const requireInRegistry = async (
   { site, ref }: Target,
-  { name, formerTag, formerSource }: ImageChange,
+  subject: string,
+  tag: string,
+  source: string | undefined,
 ): Promise<void> => {
-  const gone = `The former image of ${name} has been deleted from the guest, and Jarvis has no copy of it.`
-  if (!formerSource) throw refuse('gone', gone)
-  const { stdout } = await runOn(site.ssh, ref, { script: ASK, args: [questionOf(formerSource)] })
-  const [answer = ''] = linesAfter(stdout, formerSource)
+  const gone = `${subject} has been deleted from the guest, and Jarvis has no copy of it.`
+  if (!source) throw refuse('gone', gone)
+  const { stdout } = await runOn(site.ssh, ref, { script: ASK, args: [questionOf(source)] })
+  const [answer = ''] = linesAfter(stdout, source)
   if (isDigest(answer)) return
-  const { reason, text } = refusalOf(formerTag, answer.replace(/^error /, ''))
+  const { reason, text } = refusalOf(tag, answer.replace(/^error /, ''))
   throw refuse(
     'gone',
     `${gone} ${reason === 'not-found' ? 'Its registry does not have it either.' : text}`,
   )
+}
+
+/** Takes the `undoArgs` of a plan, and throws if one of their images is neither in the guest nor in its registry. */
+export const requireNewerImages = async (
+  target: Target,
+  [, , , lines = '']: readonly string[],
+): Promise<void> => {
+  for (const line of lines.split('\n')) {
+    const [name, , id = '', tag = '', source] = line.split(' ')
+    const { stdout } = await runOn(target.site.ssh, target.ref, { script: COMPARE, args: [id, id] })
+    if (linesAfter(stdout, 'former').length > 0) continue
+    const subject = `The newer image of ${name}`
+    await requireInRegistry(target, subject, tag, source === '-' ? undefined : source)
+  }
 }
 
 /** The returned change has the present image, because the container may have got yet another image. */
@@ -128,7 +144,8 @@ const confirm = async (
   const versions = version && formerVersion ? [version, formerVersion] : [now.tag, former.tag]
   const why = whyNotOlder(posix.basename(now.path), ...versions)
   if (why) throw refuse('database', why)
-  if (formerVersion === undefined) await requireInRegistry(target, change)
+  if (formerVersion === undefined)
+    await requireInRegistry(target, `The former image of ${name}`, formerTag, change.formerSource)
   const after = to === change.to ? change.after : (one.version ?? `image ${to.slice(7, 19)}`)
   return {
     one,

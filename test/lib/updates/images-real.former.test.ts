@@ -2,6 +2,8 @@
 import { existsSync, rmdirSync } from 'node:fs'
 import * as assert from 'uvu/assert'
 import { startServices } from '../../../lib/trials/services.ts'
+import { CHANGE } from '../../../lib/trials/types.ts'
+import { createUndoKind } from '../../../lib/trials/undo.ts'
 import { newRunName } from '../../../lib/updates/detached.ts'
 import { pullImages, recreate } from '../../../lib/updates/images/images.ts'
 import { readImages } from '../../../lib/updates/images/look.ts'
@@ -182,6 +184,37 @@ docker rm -fv wiki; ! ${run} wiki:2`)
   }
   const refused = '75 E: The container wiki has been replaced meanwhile.'
   assert.equal(results, ['done', 'wiki:2', refused, 'wiki:3', refused, 'wiki:1'])
+})
+
+const planUndo = (composeUndo: string[]): Promise<string> => {
+  const at = Date.now()
+  const parts = [{ kind: 'versions', part: { updates: [], composeUndo } }]
+  const input = { at, parts, starts: [] }
+  const job = { id: 1, kind: 'change-revert', target: 'guest/100', endedAt: at, input }
+  const saved = (_id, step) => (step === CHANGE ? { fault: '' } : undefined)
+  const jobs = { find: () => job, list: () => [job], saved }
+  const site = { ...docker.site, lookAgain: async () => {}, changes: { of: () => [] } }
+  return createUndoKind({})
+    .plan({ site, guest: { label: 'it', ref: docker.ref }, jobs, undo: 1 })
+    .then(() => 'planned', String)
+}
+
+real('an undo is refused beforehand if its image is gone everywhere', async () => {
+  const run = 'docker run -d --name wiki --network none'
+  const answers: string[] = []
+  await sh('publish undone :')
+  for (const newer of ['wiki:2', `${AT}/undone`]) {
+    await sh(`docker rm -f wiki; build wiki:1 1; ${run} wiki:1`)
+    const before = await surveyContainers(docker, ['wiki'])
+    await sh(`build wiki:2 2; docker rm -f wiki; ${run} ${newer}`)
+    const { args, undoArgs } = await plan(before)
+    assert.is(await returnImages(docker, args), 'done')
+    assert.is(await planUndo(undoArgs), 'planned')
+    await sh('docker image prune -af')
+    answers.push(await planUndo(undoArgs))
+  }
+  assert.match(answers[0], 'The newer image of wiki has been deleted from the guest')
+  assert.is(answers[1], 'planned')
 })
 
 const update = async (site) => {
