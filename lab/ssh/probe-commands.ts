@@ -77,8 +77,12 @@ const failedUnits: Answer = (node) => {
   return `${JSON.stringify(rows)}\n`
 }
 
-const fstab: Answer = (node) =>
-  node.share ? `${hasFailedMount(node) ? 'unmounted' : 'mounted'} ${SHARE.path}\n` : ''
+const fstab: Answer = (node) => {
+  if (!node.share) return ''
+  const state = hasFailedMount(node) ? 'unmounted' : 'mounted'
+  const keepers = (node.share.keepers ?? []).map((keeper) => `bare ${keeper}`)
+  return [state, ...keepers].map((what) => `${what} ${SHARE.path}\n`).join('')
+}
 
 const usb = 'devices/2-1:1.0/bInterfaceClass\n'
 const nfsd = '/proc/2041/status:Name:\tnfsd\n/proc/2041/status:voluntary_ctxt_switches:\t7\n'

@@ -42,7 +42,13 @@ export type Node = {
   /** How far its clock is ahead (ms): in its time, its history and its tasks. */
   clockOff?: number
   /** A share in its fstab. Without `mountedAt` (ms) its mount has failed. */
-  share?: { mountedAt?: number; isUnmounted?: boolean; isServerOff?: boolean }
+  share?: {
+    mountedAt?: number
+    isUnmounted?: boolean
+    isServerOff?: boolean
+    /** These see its bare folder, such as `unit pages.service`. */
+    keepers?: string[]
+  }
   /** Whether the card of its second bridge has got another name. Undefined: it has no such bridge. */
   isCardRenamed?: boolean
   /** Only pveproxy is stopped: connections are refused, but the guests go on. */

@@ -12,6 +12,7 @@ import type { Rejection } from '../changes/services/types.ts'
 import type { Insides } from '../cluster/inside/types.ts'
 import type { ProxmoxFault } from '../cluster/probes/checkup/parse.ts'
 import type { OwnProbe } from '../cluster/probes/command.ts'
+import type { Keeper } from '../cluster/probes/commands/bare-folders.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import type { ClusterFacts, NodeFacts } from '../cluster/probes/topics.ts'
 import type { NodeBoot, RestoreTest, TaskReport } from '../cluster/state/past.ts'
@@ -58,6 +59,8 @@ export type Finding = {
   guests?: readonly Vmid[] | undefined
   /** Those of them that should run, and cannot start because of it. */
   waitingGuests?: readonly Vmid[] | undefined
+  /** These applications of its node see the bare folder of a mount until they are restarted. */
+  keepers?: readonly Keeper[] | undefined
   /** False: its runbook runs only when a person starts it. */
   mayRepair?: boolean | undefined
   /** It is confirmed, so it counts at once, without the wait of its kind. */

@@ -4,6 +4,7 @@ import { toAppError } from '../../base/errors.ts'
 import type { DiskHealth, Health } from '../../proxmox/health.ts'
 import { type OwnProbe, runProbe, type SshAccess } from './command.ts'
 import { connectedBridges } from './commands/bridges.ts'
+import { isMissing } from './commands/fstab-mounts.ts'
 import { smart } from './commands/smart.ts'
 import type { createProbeResults, ProbeResults } from './results.ts'
 import type { Probe } from './scheduler.ts'
@@ -34,6 +35,8 @@ export type FactProbesOptions = {
 /** The services that the API lists (pve-manager, PVE/API2/Services.pm). */
 const OF_PROXMOX =
   /^((?:pve|proxmox-)[\w-]+|chrony|corosync|cron|ksmtuned|lxcfs|postfix|qmeventd|spiceproxy|sshd?|systemd-(?:journald|timesyncd))(?:\.service)?$/
+
+const isMountUnit = (unit: string): boolean => unit.endsWith('.mount')
 
 export const factProbes = (options: FactProbesOptions): Probe[] => {
   const { health, ssh, clock, ownProbes = [], store, results, online, uptimeOf } = options
@@ -104,7 +107,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
   /** Outages of services are put down to a failed mount, so its return must be seen soon. */
   const whileMountFails = (node: string): number | undefined => {
     const units = results?.node('failedUnits', node)
-    const hasFailed = units?.isKnown && units.value.some((unit) => unit.endsWith('.mount'))
+    const hasFailed = units?.isKnown && units.value.some(isMountUnit)
     return hasFailed ? minutes(1) : undefined
   }
   /** A fault of the next boot also ends without an edit, as when a disk is plugged in or dpkg finishes. */
@@ -132,26 +135,43 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
         withoutPort: ports.withoutPort.filter(({ bridge }) => !connected.includes(bridge)),
       }
     })
+  /** The rule about a failed mount also needs to know who keeps its bare folder, so the two are read together. */
+  const readMountsWith = async (units: string[], node: string): Promise<void> => {
+    if (!units.some(isMountUnit) && !whileMountFails(node)) return
+    const mounts = byCommand.find(({ name }) => name === 'fstabMounts')
+    await mounts?.read(node).catch(() => undefined)
+  }
   const command = ({ name, every, limit = seconds(15), script, parse }: OwnProbe<unknown>): Probe =>
     probe(
       [name, { every, limit }],
       { ...bySsh, sooner: (node) => soonerOf[name]?.(node) },
-      async (node) => parse(await runProbe(ssh!, node, script, limit)),
+      async (node) => {
+        const value = parse(await runProbe(ssh!, node, script, limit))
+        if (name === 'failedUnits') await readMountsWith(value as string[], node)
+        return value
+      },
     )
   const listMissing = (node: string): string | undefined => {
     const mounts = results?.node('fstabMounts', node)
     if (!mounts?.isKnown) return undefined
-    return mounts.value.flatMap(({ path, state }) => (state === 'mounted' ? [] : path)).join()
+    return mounts.value.flatMap((one) => (isMissing(one) ? one.path : [])).join()
+  }
+  const hasKeepers = (node: string): boolean => {
+    const mounts = results?.node('fstabMounts', node)
+    return mounts?.isKnown === true && mounts.value.some(({ keepers }) => keepers)
   }
   const followMounts = (plain: Probe): Probe => ({
     ...plain,
-    sooner: (node) => (listMissing(node) ? minutes(1) : undefined),
+    sooner: (node) => (listMissing(node) || hasKeepers(node) ? minutes(1) : undefined),
     async read(node) {
       const before = listMissing(node)
       await plain.read(node)
       if (before !== undefined && before !== listMissing(node)) options.onMountsChanged?.()
     },
   })
+  const byCommand: Probe[] = (ssh ? commands : [])
+    .map(command)
+    .map((one) => (one.name === 'fstabMounts' ? followMounts(one) : one))
   return [
     ...entriesOf(clusterTopics).map(([name, timing]) =>
       probe([name, timing], byApi, () => health.cluster[name]({ timeout: timing.limit })),
@@ -168,9 +188,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
           : health.node[name](node, { timeout: timing.limit }),
       )
     }),
-    ...(ssh ? commands : [])
-      .map(command)
-      .map((one) => (one.name === 'fstabMounts' ? followMounts(one) : one)),
+    ...byCommand,
   ]
 }
 

@@ -55,7 +55,7 @@ const OF_STORAGE = ['storage.disk-lost', 'storage.away', 'storage.full', 'storag
 const explains = (mount: Problem, { kind, object }: Problem, scene: Scene): boolean => {
   if (kind === 'guest.stopped' || kind === 'guest.crashed')
     return mount.waitingGuests?.some((vmid) => keyOf('guest', vmid) === object) === true
-  if (!OF_STORAGE.includes(kind)) return false
+  if (!OF_STORAGE.includes(kind) || mount.cause === 'bare') return false
   return listStoragesOn(mount.detail ?? '', nodeOf(mount)!, scene)
     .map(storageKey)
     .includes(object)

@@ -6,8 +6,9 @@ import { capitalised, list } from '../../base/format.ts'
 import { parseKey } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { isStartTask } from '../../base/task-types.ts'
+import type { Keeper } from '../../cluster/probes/commands/bare-folders.ts'
 import { mountPathOf } from '../../cluster/probes/commands/failed-units.ts'
-import type { FstabMount } from '../../cluster/probes/commands/fstab-mounts.ts'
+import { type FstabMount, isMissing } from '../../cluster/probes/commands/fstab-mounts.ts'
 import { guestName } from '../../cluster/state/find-guest.ts'
 import type { MachineState } from '../../cluster/state/machines.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
@@ -26,21 +27,57 @@ import { essentialLine, pageLine, reasonLine } from '../words.ts'
 import { unwantedEnd } from './guests-down.ts'
 import { networkMounts } from './network.ts'
 
+/** A `bare` one is mounted, but something that has started without it does not see it. */
+type Cause = 'failed' | 'bare' | FstabMount['state']
+
 /** systemd calls a mount failed only if it has tried it, and not after `umount` or without its disk. */
-const listMissing = (
-  node: string,
-  { probes }: Scene,
-): Map<string, 'failed' | FstabMount['state']> => {
-  const missing = new Map<string, 'failed' | FstabMount['state']>()
+const listMissing = (node: string, { probes }: Scene): Map<string, Cause> => {
+  const missing = new Map<string, Cause>()
   const [mounts, units] = [probes.node('fstabMounts', node), probes.node('failedUnits', node)]
-  for (const { path, state } of mounts.isKnown ? mounts.value : [])
-    if (state !== 'mounted') missing.set(path, state)
+  for (const mount of mounts.isKnown ? mounts.value : [])
+    if (isMissing(mount)) missing.set(mount.path, mount.state)
+    else if (mount.keepers) missing.set(mount.path, 'bare')
   for (const path of units.isKnown ? units.value.map(mountPathOf) : [])
     if (path) missing.set(path, 'failed')
   return missing
 }
 
-const judgeMount = (path: string, cause: string, node: NodeState, scene: Scene): Finding | [] => {
+const listKeepers = (path: string, node: string, { probes }: Scene): Keeper[] => {
+  const mounts = probes.node('fstabMounts', node)
+  return (mounts.isKnown && mounts.value.find((one) => one.path === path)?.keepers) || []
+}
+
+const isApplication = ({ kind }: Keeper): boolean => kind !== 'guest'
+const nameKeeper = ({ name }: Keeper): string => nameOf(name)
+
+/** It only continues an incident, because a namespace may also hide a disk on purpose. */
+const judgeBare = (path: string, node: NodeState, scene: Scene): Finding | [] => {
+  if (!isOpen(scene, 'mount.failed', nodeKey(node), path)) return []
+  const all = listKeepers(path, node.name, scene)
+  const keepers = all.filter(isApplication)
+  const guests = listGuestsOn(path, node.name, scene).filter(
+    ({ vmid, condition }) =>
+      condition === 'running' &&
+      all.some(({ kind, name }) => kind === 'guest' && name === String(vmid)),
+  )
+  const names = [...guests.map(guestName), ...keepers.map(nameKeeper)]
+  if (names.length === 0) return []
+  return about(node, {
+    says: `has mounted ${harmless(path)}, but ${list(names)} still ${names.length > 1 ? 'see' : 'sees'} the bare folder`,
+    severity: 'crit',
+    evidence: [pageLine('Mount point', harmless(path))],
+    nextStep: `Restart ${list(names)}. What has started without the disk sees it only after a restart.`,
+    detail: path,
+    cause: 'bare',
+    guests: guests.map(({ vmid }) => vmid),
+    keepers,
+    mayRepair: false,
+  })
+}
+
+const judgeMount = (path: string, cause: Cause, node: NodeState, scene: Scene): Finding | [] => {
+  if (cause === 'bare') return judgeBare(path, node, scene)
+  const keepers = listKeepers(path, node.name, scene).filter(isApplication)
   const storages = listStoragesOn(path, node.name, scene)
   const all = listGuestsOn(path, node.name, scene)
   const waiting = all.filter((guest) => {
@@ -50,6 +87,7 @@ const judgeMount = (path: string, cause: string, node: NodeState, scene: Scene):
   const guests = all.filter((guest) => guest.condition === 'running' || waiting.includes(guest))
   const users = [
     ...guests.map(guestName),
+    ...keepers.map(nameKeeper),
     ...storages.map(({ storage }) => `the storage ${nameOf(storage)}`),
   ]
   const isKnown = cause === 'failed' || isOpen(scene, 'mount.failed', nodeKey(node), path)
@@ -74,6 +112,7 @@ const judgeMount = (path: string, cause: string, node: NodeState, scene: Scene):
     cause,
     guests: guests.map(({ vmid }) => vmid),
     waitingGuests: waiting.map(({ vmid }) => vmid),
+    keepers,
     // Somebody may have unmounted it to check or to change the disk.
     mayRepair: cause === 'failed' && !isLeftOff ? undefined : false,
   })
@@ -114,7 +153,10 @@ const failed: Rule = {
     seesNode(scene, object) &&
     isKnownOn(scene, 'failedUnits', object) &&
     isKnownOn(scene, 'fstabMounts', object),
-  seesPart: (scene, object, path) => !awaitsService(path, parseKey(object).ref, scene),
+  seesPart(scene, object, path) {
+    const node = parseKey(object).ref
+    return !scene.probes.node('fstabMounts', node).failure && !awaitsService(path, node, scene)
+  },
 }
 
 const listRunning = ({
@@ -123,33 +165,65 @@ const listRunning = ({
 }: Pick<Finding, 'guests' | 'waitingGuests'>): Vmid[] =>
   guests.filter((vmid) => !waitingGuests.includes(vmid))
 
+const listRestarted = ({ keepers = [] }: Pick<Finding, 'keepers'>): Keeper[] =>
+  keepers.filter(({ kind }) => kind === 'container' || kind === 'unit')
+
+const planRestart = ({ kind, name }: Keeper, node: string | undefined): Step =>
+  kind === 'unit'
+    ? { tool: 'guest_unit_restart', args: { node, unit: name } }
+    : { tool: 'guest_docker_restart', args: { node, container: name } }
+
+const interrupts = (problem: Finding): boolean =>
+  listRunning(problem).length + listRestarted(problem).length > 0
+
 /** Mounting alone would end the incident, while the containers still see the empty folder. */
 const mountAgain: Repair = {
   name: 'mount-again',
   title: 'Mount again',
-  when: 'A mount of a node is missing. It moves stray files aside, and starts the guests that wait. It waits for a click if the mount has not failed, or if running containers use it, which it reboots.',
-  tools: ['mount_start', 'guest_reboot', 'guest_start'],
-  steps: (problem) => [
-    { tool: 'mount_start', args: { node: nodeOf(problem), path: problem.detail } },
-    ...(problem.waitingGuests ?? []).map((vmid): Step => ({ tool: 'guest_start', args: { vmid } })),
-    ...listRunning(problem).map((vmid): Step => ({ tool: 'guest_reboot', args: { vmid } })),
+  when: 'A mount of a node is missing. It moves stray files aside, and starts the guests that wait. It waits for a click if the mount has not failed, or if containers or applications see its bare folder, which it reboots or restarts.',
+  tools: [
+    'mount_start',
+    'guest_reboot',
+    'guest_start',
+    'guest_docker_restart',
+    'guest_unit_restart',
   ],
+  steps(problem) {
+    const node = nodeOf(problem)
+    const after = [
+      ...(problem.waitingGuests ?? []).map(
+        (vmid): Step => ({ tool: 'guest_start', args: { vmid } }),
+      ),
+      ...listRunning(problem).map((vmid): Step => ({ tool: 'guest_reboot', args: { vmid } })),
+      ...listRestarted(problem).map((keeper) => planRestart(keeper, node)),
+    ]
+    if (problem.cause === 'bare') return after.length > 0 ? after : undefined
+    return [{ tool: 'mount_start', args: { node, path: problem.detail } }, ...after]
+  },
   words(problem, { snapshot }) {
     const name = (vmids: readonly Vmid[] = []): string =>
       list(snapshot.guests.filter(({ vmid }) => vmids.includes(vmid)).map(guestName))
     const [waiting, running] = [name(problem.waitingGuests), name(listRunning(problem))]
-    const phrase: Phrase[number][] = [['mount', harmless(problem.detail)]]
+    const restarted = list(listRestarted(problem).map(nameKeeper))
+    const isMounted = problem.cause === 'bare'
+    const phrase: Phrase[number][] = isMounted ? [] : [['mount', harmless(problem.detail)]]
     if (waiting) phrase.push(['start', waiting])
     if (running) phrase.push(['reboot', running])
-    const check = 'Check that the disk or server behind this mount is there.'
+    if (restarted) phrase.push(['restart', restarted])
+    const why = isMounted ? [] : ['Check that the disk or server behind this mount is there.']
+    if (running) why.push('A container sees the files only after a reboot.')
+    else if (restarted) why.push('An application sees the files only after a restart.')
     return {
       action: capitalised(conjugate(phrase, 'plain')),
       phrase,
-      why: running ? `${check} A container sees the files only after a reboot.` : check,
+      why: why.join(' '),
     }
   },
-  does: (problem) => (listRunning(problem).length > 0 ? 'reboot' : 'routine'),
-  tries: (problem) => ({ losesNothing: listRunning(problem).length === 0 }),
+  does(problem) {
+    if (listRunning(problem).length > 0) return 'reboot'
+    return interrupts(problem) ? 'choice' : 'routine'
+  },
+  tries: (problem) => ({ losesNothing: !interrupts(problem) }),
   onRealNode: 'in part: with real systemd and disks, without Proxmox',
 }
 
@@ -160,7 +234,9 @@ const revertAndMount: Repair = {
   when: 'A mount of a node has failed since /etc/fstab was edited.',
   tools: ['change_revert', ...mountAgain.tools],
   steps: (problem, scene) =>
-    revertNodeChange.steps(problem, scene)?.concat(mountAgain.steps(problem, scene) ?? []),
+    problem.cause === 'bare'
+      ? undefined
+      : revertNodeChange.steps(problem, scene)?.concat(mountAgain.steps(problem, scene) ?? []),
   words(problem, scene) {
     const revert = revertNodeChange.words!(problem, scene)!
     const { phrase } = mountAgain.words!(problem, scene)!
@@ -175,6 +251,13 @@ const mountByHand: ManualFor = ({ detail, problem }) => ({
     ['See why it failed', sh`systemctl status -- ${detail}`],
     ['Mount it', sh`systemctl start -- ${detail}`],
     ...listRunning(problem).map((vmid) => [`Let ${vmid} see it`, sh`pct reboot ${vmid}`] as const),
+    ...listRestarted(problem).map(
+      ({ kind, name }) =>
+        [
+          `Let ${nameOf(name)} see it`,
+          kind === 'unit' ? sh`systemctl restart -- ${name}` : sh`docker restart ${name}`,
+        ] as const,
+    ),
   ],
   tab: 'node/jsconsole',
 })

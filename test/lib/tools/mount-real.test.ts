@@ -47,6 +47,23 @@ test('stray files move aside, and never over those of an earlier time', async ()
   assert.is(await sh(`cat /media/*.stray-*/.hidden /media/*.stray-*/dump/a | sort`), 'one\ntwo')
 })
 
+test('a unit that has bound the bare folder keeps it until its restart, and one in a sandbox does not', async () => {
+  const readKeepers = async () =>
+    fstabMounts.parse((await ssh.exec('pve', fstabMounts.script)).stdout)[0].keepers
+  const keepers = [{ kind: 'unit', name: 'pages.service' }]
+  await sh('systemd-run -u plain -p Type=exec sleep 600')
+  assert.is(await readKeepers(), undefined)
+  await sh(`mount --make-rshared /; mkdir '${path}/pages'; touch '${path}/pages/stray'
+    systemd-run -u pages -p Type=exec -p 'BindPaths="${path}/pages":/opt' sleep 600
+    systemd-run -u sandbox -p Type=exec -p PrivateMounts=yes sleep 600`)
+  assert.equal(await readKeepers(), keepers)
+  assert.is(await cure(mountStart, { path }), 'ok')
+  assert.equal(await readKeepers(), keepers)
+  await sh(`mkdir '${path}/pages'; systemctl restart pages`)
+  assert.is(await readKeepers(), undefined)
+  await sh(`systemctl stop plain pages sandbox '${path}'`)
+})
+
 test('a mount that fails moves nothing', async () => {
   await sh(`touch '${path}/kept'; sed -i s/nofail/nofial/ /etc/fstab; systemctl daemon-reload`)
   assert.is(await cure(mountStart, { path }), 'failed')

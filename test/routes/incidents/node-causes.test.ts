@@ -1,7 +1,7 @@
 /** One cause on a node is one incident, whose main button ends it. */
 import * as assert from 'uvu/assert'
 import { setAilment } from '../../../lab/world/ailments.ts'
-import { insideOf } from '../../../lab/world/insides.ts'
+import { insideOf, systemOf } from '../../../lab/world/insides.ts'
 import { kernelOf } from '../../../lab/world/kernels.ts'
 import { poolFaultsOf } from '../../../lab/world/pool-faults.ts'
 import { minutes } from '../../../lib/base/clock.ts'
@@ -73,6 +73,31 @@ test('a mount is not resolved before the service of its rebooted guest answers',
   delete inside.firewall
   await stage.pass(minutes(2))
   assert.equal(listNews(), ['Resolved: /mnt/nas is no longer missing on agent1'])
+})
+
+test('a mount restarts the unit that keeps the bare folder', async () => {
+  const { stage, node, press, listCritical } = await openWith(['failedUnits'])
+  const onStart = () => delete node.share.keepers
+  const pages = { name: 'pages.service', tcp: [], udp: [], state: 'active', runs: 1, onStart }
+  insideOf(systemOf(node)).units.push(pages)
+  await stage.pass(minutes(1))
+  node.share = { keepers: ['unit pages.service'] }
+  await stage.pass(minutes(6))
+  assert.is(await press('mount.failed'), 'Mount /mnt/nas and restart pages.service')
+  assert.equal([pages.runs, listCritical()], [2, []])
+})
+
+test('a mount is not resolved while something keeps the bare folder', async () => {
+  const { stage, node, press, listCritical, listSubjects } = await openWith(['failedUnits'])
+  await stage.pass(minutes(1))
+  node.share = { keepers: ['other libpod-0123456789ab'] }
+  await stage.pass(minutes(6))
+  assert.is(await press('mount.failed'), 'Mount /mnt/nas')
+  assert.match(listCritical()[0].says, 'libpod-0123456789ab still sees the bare folder')
+  assert.not.match(listSubjects().join(), 'Resolved')
+  delete node.share.keepers
+  await stage.pass(minutes(2))
+  assert.equal(listCritical(), [])
 })
 
 test('a kernel on which no container starts is named in the first alert', async () => {

@@ -1,14 +1,24 @@
 /** The file systems that a node should mount at its boot, and whether it has. No disk is read. */
 import { probeCommand } from '../command.ts'
+import { type Keeper, LIST_KEEPERS, parseKeepers } from './bare-folders.ts'
 
-/** An `absent` one is not mounted, and its disk is not connected. */
-export type FstabMount = { path: string; state: 'mounted' | 'unmounted' | 'absent' }
+export type FstabMount = {
+  path: string
+  /** The disk of an `absent` one is not connected. One `of-unit` has a mount unit, and is listed only for its keepers. */
+  state: 'mounted' | 'unmounted' | 'absent' | 'of-unit'
+  /** These see the bare folder until they are restarted. */
+  keepers?: Keeper[]
+}
+
+export const isMissing = ({ state }: FstabMount): boolean =>
+  state === 'unmounted' || state === 'absent'
 
 /** A mount point may be a link, so what the kernel does not list is asked for once more. */
 export const fstabMounts = probeCommand<FstabMount[]>({
   program: 'mountpoint',
-  lines: /^(?:mounted|unmounted|absent) \//,
+  lines: /^(?:mounted|unmounted|absent|bare \w+ \S+) \//,
   script: String.raw`[ "$(systemctl is-system-running)" != stopping ] || exit 3
+list_mounts() {
 awk 'FILENAME != "/etc/fstab" { mounted[$5] = 1; next }
   $1 !~ /^#/ && $2 ~ /^\/./ && $3 != "swap" && $4 !~ /(^|,)(noauto|x-systemd.automount)(,|$)/ {
     sub(/\/+$/, "", $2); gsub(/"/, "", $1); print ($2 in mounted ? "mounted" : "unmounted"), $1, $2 }' /proc/self/mountinfo /etc/fstab |
@@ -21,10 +31,21 @@ awk 'FILENAME != "/etc/fstab" { mounted[$5] = 1; next }
       case $from in /dev/*) [ -e "$from" ] || state=absent ;; esac
     fi
     printf '%s %s\n' "$state" "$at"
-  done`,
-  parse: (output) =>
-    [...output.matchAll(/^(\w+) (\/.{1,254})$/gm)].map(([, state, path = '']) => ({
-      path,
-      state: state as FstabMount['state'],
-    })),
+  done
+}
+mounts=$(list_mounts)
+printf '%s\n' "$mounts"
+FOLDERS=$(printf '%s\n' "$mounts" | cut -s -d ' ' -f 2- | grep -vE '^/(proc|sys|dev|boot|tmp)(/|$)'
+  sed -n 's/^Where=//p' /etc/systemd/system/*.mount 2>/dev/null)
+[ -n "$FOLDERS" ] || exit 0
+${LIST_KEEPERS}`,
+  parse(output) {
+    const rows = output.matchAll(/^(mounted|unmounted|absent) (\/.{1,254})$/gm)
+    const mounts = new Map<string, FstabMount>()
+    for (const [, state, path = ''] of rows)
+      mounts.set(path, { path, state: state as FstabMount['state'] })
+    for (const [path, keepers] of parseKeepers(output))
+      mounts.set(path, { path, state: mounts.get(path)?.state ?? 'of-unit', keepers })
+    return [...mounts.values()]
+  },
 })
