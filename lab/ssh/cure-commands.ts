@@ -200,7 +200,8 @@ const bootTool: Command = ([command, verb, ...rest], { node }) => {
 }
 
 const zpool: Command = ([verb], { node }) => {
-  if (verb !== 'clear') return failure('The simulated zpool knows only clear.')
+  if (verb === 'sync') return {}
+  if (verb !== 'clear') return failure('The simulated zpool knows only clear and sync.')
   poolFaultsOf(node).delete('suspended')
   return {}
 }

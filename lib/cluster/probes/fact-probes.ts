@@ -1,5 +1,5 @@
 /** Makes a probe of every topic. */
-import { type Clock, minutes, seconds } from '../../base/clock.ts'
+import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import type { DiskHealth, Health } from '../../proxmox/health.ts'
 import { type OwnProbe, runProbe, type SshAccess } from './command.ts'
@@ -9,7 +9,7 @@ import { smart } from './commands/smart.ts'
 import type { createProbeResults, ProbeResults } from './results.ts'
 import type { Probe } from './scheduler.ts'
 import { clusterTopics, nodeTopics, sharedCommands, type Timing } from './topics.ts'
-import { createPoolReader } from './zfs-pools.ts'
+import { createPoolReader, isSuspended } from './zfs-pools.ts'
 
 export type FactProbesOptions = {
   health: Health
@@ -35,6 +35,9 @@ export type FactProbesOptions = {
 /** The services that the API lists (pve-manager, PVE/API2/Services.pm). */
 const OF_PROXMOX =
   /^((?:pve|proxmox-)[\w-]+|chrony|corosync|cron|ksmtuned|lxcfs|postfix|qmeventd|spiceproxy|sshd?|systemd-(?:journald|timesyncd))(?:\.service)?$/
+
+/** A pool that has been resumed is read more often for this long, because its disks may fail again. */
+const AFTER_SUSPENSION_MS = minutes(5)
 
 const isMountUnit = (unit: string): boolean => unit.endsWith('.mount')
 
@@ -77,12 +80,19 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
         if (state !== 'unknown') all.set(name, { ...all.get(name), name, state })
       return [...all.values()]
     })
-  const zfsPools = (timing: Timing): Probe =>
-    probe(
-      ['zfsPools', timing],
-      { ...byApi, nodes: online },
-      createPoolReader({ health, ssh, clock, uptimeOf, limit: timing.limit }),
-    )
+  const zfsPools = (timing: Timing): Probe => {
+    const readPools = createPoolReader({ health, ssh, clock, uptimeOf, limit: timing.limit })
+    const suspendedAt = new Map<string, number>()
+    const sooner = (node: string): number | undefined =>
+      isWithin(suspendedAt.get(node) ?? 0, AFTER_SUSPENSION_MS, clock.now())
+        ? seconds(30)
+        : undefined
+    return probe(['zfsPools', timing], { ...byApi, nodes: online, sooner }, async (node) => {
+      const pools = await readPools(node)
+      if (pools.some(isSuspended)) suspendedAt.set(node, clock.now())
+      return pools
+    })
+  }
   /**
    * `lvs` reads the label of every disk, which pvestatd does only for an LVM storage. A node without
    * storage and pool gets another call to pvedaemon, because this probe also tells whether that runs.

@@ -26,7 +26,7 @@ const LATER_PAUSE_MS = days(1)
 /** The status of a sound pool is renewed with every third reading. */
 const STATUS_EVERY = 3
 
-const isSuspended = ({ health }: ZfsPool): boolean => health === 'SUSPENDED'
+export const isSuspended = ({ health }: ZfsPool): boolean => health === 'SUSPENDED'
 
 const isSound = ({ health, status }: ZfsPool): boolean =>
   health === 'ONLINE' &&

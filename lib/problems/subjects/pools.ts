@@ -1,6 +1,7 @@
 /** ZFS pools, whether or not Proxmox has a storage on them. */
 import { minutes } from '../../base/clock.ts'
 import { bytes, list, percent } from '../../base/format.ts'
+import { parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
 import { shareOf } from '../../outages/scene.ts'
@@ -76,6 +77,13 @@ const suspended = poolRule(({ name, health }, node, scene) => {
     },
   ]
 }, isWorking)
+
+/** An earlier reading stays known while the next one fails, as it does on a pool that hangs again. */
+const resumed: Rule = {
+  ...suspended,
+  sees: (scene, object) =>
+    suspended.sees(scene, object) && !scene.probes.node('zfsPools', parseKey(object).ref).failure,
+}
 
 const degraded = poolRule(
   ({ name, health, status }, node, scene) => {
@@ -270,7 +278,8 @@ export const poolProblems = subject({
     recovery: (detail) => `The ZFS pool ${detail} on {name} is no longer missing`,
     manual: importPool,
   }),
-  'pool.suspended': failure('ZFS pool suspended', suspended, FACT, {
+  // A pool whose disks still fail is suspended again at one of its next writes.
+  'pool.suspended': failure('ZFS pool suspended', resumed, lasting(0, minutes(3)), {
     recovery: (detail) => `The ZFS pool ${detail} on {name} works again`,
     repair: resumePool,
     manual: reconnect,

@@ -7,7 +7,8 @@ export const poolResume = nodeCure({
   title: 'Resume a suspended ZFS pool',
   description:
     'Runs zpool clear for a pool that ZFS has suspended, once its disks are connected again. Refuses any other pool.',
-  proof: 'the kernel reports the pool as online or degraded',
+  proof:
+    'its waiting writes reach the disks, and the kernel then reports the pool as online or degraded',
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'it writes to disks that have just failed' },
     ...CURE_RULES,
@@ -35,5 +36,6 @@ export const poolResume = nodeCure({
     const isWell = state === 'online' || state === 'degraded'
     return { isWell, says, whyNot: state === 'suspended' ? undefined : says }
   },
-  commands: ({ pool }) => [{ words: ['zpool', 'clear', pool] }],
+  // The pool is online as soon as it is cleared. Only the writes that have waited show whether its disks work.
+  commands: ({ pool }) => [{ words: ['zpool', 'clear', pool] }, { words: ['zpool', 'sync', pool] }],
 })

@@ -131,6 +131,20 @@ test('a suspended pool speaks for the application that hangs on it', async () =>
   )
 })
 
+test('a pool that is suspended again soon after its resume is not resolved', async () => {
+  const { stage, node, listCritical, listSubjects } = await openWith(['zfsPools'])
+  const faults = poolFaultsOf(node)
+  faults.add('suspended')
+  await stage.pass(minutes(6))
+  stage.runbooks.start(listCritical()[0].incident, person)
+  await stage.pass(minutes(1), () => !faults.has('suspended'))
+  await stage.pass(minutes(1))
+  faults.add('suspended')
+  await stage.pass(minutes(6))
+  assert.not.match(listSubjects().join(), 'Resolved')
+  assert.is(listCritical()[0].kind, 'pool.suspended')
+})
+
 test("the repair of Docker's firewall is not resolved while a guest stays cut off", async () => {
   const { stage, node, press, listCritical, listSubjects } = await openWith(['dockerBlocksGuests'])
   await addChecks(stage, 303, { home: 8123 })
