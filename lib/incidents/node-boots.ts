@@ -9,7 +9,7 @@ import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
 import { refIn, rowsOfSite, type SiteId } from '../base/sites.ts'
 import type { NodeBoot } from '../cluster/state/past.ts'
-import type { ClusterSnapshot, NodeState, TaskState } from '../cluster/state/types.ts'
+import type { ClusterSnapshot, NodeState, PlannedDown, TaskState } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 
@@ -131,10 +131,11 @@ export const createNodeBoots = (options: NodeBootsOptions): NodeBoots => {
 type RebootWatchOptions = Pick<NodeBootsOptions, 'clock' | 'bus' | 'snapshot'> & {
   /** `since` in seconds since 1970. */
   journal(node: string, range: { since: number }): Promise<string[]>
-  expectDown(node: string, command: 'reboot', askedAt?: number): void
+  expectDown(node: string, command: PlannedDown, askedAt?: number): void
 }
 
-const REBOOTING = /^\S(?:(?!: ).)* systemd-logind\[\d+\]: System is rebooting\b/
+const GOING_DOWN =
+  /^\S(?:(?!: ).)* systemd-logind\[\d+\]: System is (rebooting|powering down|halting)\b/
 
 /**
  * `stopall` is the same for a shutdown and a reboot, but a node that reboots must come back. Its journal
@@ -146,7 +147,8 @@ export const watchForReboots = (options: RebootWatchOptions): (() => void) => {
     const since = Math.floor((options.clock.now() - minutes(2)) / 1000)
     const lines = await options.journal(node, { since }).catch(() => [])
     const askedAt = options.snapshot().tasks.find((task) => task.upid === upid)?.start
-    if (lines.some((line) => REBOOTING.test(line))) options.expectDown(node, 'reboot', askedAt)
+    const how = lines.flatMap((line) => GOING_DOWN.exec(line)?.[1] ?? []).at(-1)
+    if (how) options.expectDown(node, how === 'rebooting' ? 'reboot' : 'shutdown', askedAt)
   }
   const stops = [options.bus.on('task.started', look), options.bus.on('task.finished', look)]
   return () => {

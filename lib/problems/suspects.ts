@@ -13,8 +13,10 @@ import {
   MOST_NAMED,
 } from '../outages/suspects/words.ts'
 import type { Problem } from './problems.ts'
+import { nodeKey } from './scene.ts'
+import { BOOT_FAULT } from './subjects/next-boot.ts'
 import type { Scene } from './types.ts'
-import { pageLine } from './words.ts'
+import { essentialLine, pageLine } from './words.ts'
 
 const addSuspects = (problem: Problem, scene: Scene): Problem => {
   const suspects = findSuspects(problem, scene)
@@ -47,5 +49,31 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
   return told
 }
 
+/** The only node is never listed as offline, because its API ends with it. */
+const findLostNode = (problem: Problem, { snapshot }: Scene): string | undefined => {
+  if (problem.kind === 'node.lost') return problem.object
+  const [only, ...others] = snapshot.nodes
+  const isSilent = problem.kind === 'cluster.unreachable' && problem.cause === 'unreachable'
+  return isSilent && only && others.length === 0 && !only.answersSsh ? nodeKey(only) : undefined
+}
+
+const explainLoss = (problem: Problem, object: string, scene: Scene): Problem => {
+  const told = addSuspects({ ...problem, kind: 'node.lost', object }, scene)
+  const faults = (scene.openOn?.('node.next-boot', object) ?? [])
+    .flatMap(({ evidence }) => evidence.filter(({ key }) => key === BOOT_FAULT))
+    .map(({ value }) =>
+      essentialLine('Boot check', value, `The boot checks had found that ${value}.`),
+    )
+  return {
+    ...told,
+    kind: problem.kind,
+    object: problem.object,
+    evidence: [...faults, ...told.evidence],
+  }
+}
+
 export const withSuspects = (problems: Problem[], scene: Scene): Problem[] =>
-  problems.map((problem) => addSuspects(problem, scene))
+  problems.map((problem) => {
+    const lost = findLostNode(problem, scene)
+    return lost ? explainLoss(problem, lost, scene) : addSuspects(problem, scene)
+  })

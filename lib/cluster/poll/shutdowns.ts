@@ -1,5 +1,6 @@
 /** Detects that a node is being shut down outside Jarvis: Proxmox then runs the task `stopall`. */
 import { minutes } from '../../base/clock.ts'
+import { expectDown } from '../state/last-known.ts'
 import type { Readings } from './readings.ts'
 
 /** The same task is a "Bulk Shutdown", after which the node runs on. */
@@ -18,6 +19,9 @@ export const noteShutdowns = (
     const known = memory.nodes.get(node) ?? { reach: 'online' as const, since: now }
     // Jarvis has asked for it, or knows that it is a reboot.
     const isExpected = known.planned && !known.planned.by && now < known.planned.until
+    // The guests may take longer to stop than the whole reboot should.
+    if (isExpected && known.planned?.command === 'reboot' && endtime === undefined)
+      expectDown(memory, node, 'reboot', now, known.planned.at)
     if (known.reach === 'offline' || isExpected) continue
     if (endtime !== undefined) {
       const report = nodeReports.get(node)
@@ -29,6 +33,8 @@ export const noteShutdowns = (
       if (rows.some((t) => t.node === node && t.starttime > endtime)) continue
     }
     const until = now + VALID_MS
-    memory.nodes.set(node, { ...known, planned: { command: 'shutdown', until, by: user } })
+    const mayReboot = known.planned?.mayReboot !== false || now >= known.planned.until
+    const planned = { command: 'shutdown' as const, until, by: user, mayReboot }
+    memory.nodes.set(node, { ...known, planned })
   }
 }

@@ -32,9 +32,15 @@ export type KnownReach = {
   reach: 'online' | 'offline'
   since: number
   /** Somebody has asked the node to go down. `at` is the time of the request, and a restart must end by `until` (ms). */
-  planned?:
-    | { command: PlannedDown; at?: number; until: number; by?: string | undefined }
-    | undefined
+  planned?: Planned | undefined
+}
+type Planned = {
+  command: PlannedDown
+  at?: number
+  until: number
+  by?: string | undefined
+  /** Only the task `stopall` has told of this shutdown, and a reboot runs the same task. */
+  mayReboot?: boolean | undefined
 }
 
 export type LastKnown = {
@@ -78,6 +84,11 @@ export const expectDown = (
   askedAt: number = now,
 ): void => {
   const known = nodes.get(name) ?? { reach: 'online' as const, since: now }
+  const { planned } = known
+  if (command === 'shutdown' && planned?.by && now < planned.until) {
+    nodes.set(name, { ...known, planned: { ...planned, mayReboot: false } })
+    return
+  }
   const until = now + (command === 'reboot' ? REBOOT_MS : SHUTDOWN_MS)
   nodes.set(name, { ...known, planned: { command, at: askedAt, until } })
 }
@@ -97,7 +108,8 @@ export const plannedDown = (
   if (!planned) return undefined
   // A node that was shut down in time stays so until it is back.
   // The only node is never listed as offline: its API ends with it.
-  const isOff = reach === 'offline' || (staleSince ?? now) < planned.until
+  const isOverdue = planned.mayReboot && now > planned.until + REBOOT_MS
+  const isOff = reach === 'offline' || ((staleSince ?? now) < planned.until && !isOverdue)
   const isValid = now < planned.until || (planned.command === 'shutdown' && isOff)
   return isValid ? planned.command : undefined
 }

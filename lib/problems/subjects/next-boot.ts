@@ -9,6 +9,8 @@ import type { Assessment } from '../types.ts'
 import { pageLine } from '../words.ts'
 
 const MOST_TOLD = 3
+/** The key of the lines of evidence that name a fault. */
+export const BOOT_FAULT = 'boot-fault'
 
 const isJudged = ({ unread, isInstalling }: BootReading, part: string): boolean =>
   !isInstalling && !unread.some((one) => one === part)
@@ -24,7 +26,7 @@ const listFaults = (reading: BootReading): Assessment[] => {
     return {
       says: `${part === 'packages' ? 'may' : 'will'} not come back from its next boot`,
       words: { why: [`The node is running now, but ${own.map(describeRemark).join(', and ')}.`] },
-      evidence: own.map((one) => pageLine('Fault', describeRemark(one))),
+      evidence: own.map((one) => ({ ...pageLine('Fault', describeRemark(one)), key: BOOT_FAULT })),
       nextStep: adviseOn(own[0]!),
       detail: part,
       cause: part === 'packages' ? 'dpkg' : undefined,

@@ -7,7 +7,9 @@ import type { BootReading } from '../../../lib/cluster/boot/types.ts'
 import { END } from '../../../lib/cluster/probes/command.ts'
 import { factProbes } from '../../../lib/cluster/probes/fact-probes.ts'
 import { findEditOfLine } from '../../../lib/outages/suspects/node-files.ts'
+import { lookForProblems } from '../../../lib/problems/problems.ts'
 import { kindInfo } from '../../../lib/problems/registry.ts'
+import { BOOT_FAULT } from '../../../lib/problems/subjects/next-boot.ts'
 import { describeBoot } from '../../../lib/updates/node-boot.ts'
 import { probed, sceneOf } from '../../support/incidents.ts'
 import { jobSuite } from '../../support/job-scene.ts'
@@ -36,6 +38,18 @@ const UNREAD: BootReading = {
   unread: ['mounts'],
   isInstalling: false,
 }
+
+rules('the alert of an only node that stays off names the fault of its boot checks', () => {
+  const snapshot = calmEvening()
+  snapshot.nodes.length = 1
+  const failure = { kind: 'unreachable', text: 'No answer.', since: 1 }
+  snapshot.parts.resources = { at: 1, limit: 1, failure }
+  const evidence = [{ key: BOOT_FAULT, label: 'Fault', value: 'vmbr0 needs nic1' }]
+  const openOn = (kind: string) => (kind === 'node.next-boot' ? [{ evidence }] : [])
+  const { problems } = lookForProblems(sceneOf(snapshot, { openOn }))
+  const lost = problems.find(({ kind }) => kind === 'cluster.unreachable')
+  assert.is(lost.evidence[0].sentence, 'The boot checks had found that vmbr0 needs nic1.')
+})
 
 rules('a part that was not read blocks nothing, and is not called sound', () => {
   const { whyNot, hazards, facts } = describeBoot('pve', UNREAD)
