@@ -37,6 +37,8 @@ export type Hardware = {
   leftOut?: string[]
   /** Proxmox starts it when its node boots. */
   startsAtBoot: boolean
+  /** Guests with a lower number start first. */
+  startOrder?: number
   /** The feature of a container. */
   hasNesting?: boolean
   /** By the OS type of a VM. */
@@ -197,6 +199,10 @@ const DISK: Record<GuestKind, RegExp> = {
   qemu: /^(?:(?:scsi|virtio|sata|ide)\d+|efidisk\d+|tpmstate\d+)$/,
 }
 
+/** Reads the option `startup`, as `startall` does: guests without an order come last. */
+export const parseStartOrder = (startup = ''): number =>
+  Number(/(?:^|,)(?:order=)?(\d+)/.exec(startup)?.[1] ?? Number.MAX_SAFE_INTEGER)
+
 /**
  * Parses `net0: virtio=BC:24:11:00:00:01,bridge=vmbr0` and `rootfs:
  * local-lvm:vm-103-disk-0,size=8G` (man pct, man qm). A mount point that begins with a slash is a
@@ -222,6 +228,7 @@ export const hardwareOf = (kind: GuestKind, all: Record<string, string>): Hardwa
       .filter(({ isCdrom, isBackedUp }) => !isCdrom && !isBackedUp)
       .map(({ key }) => key),
     startsAtBoot: all.onboot === '1',
+    startOrder: parseStartOrder(all.startup),
     isWindows: isWindows(all),
     isOci: isOciContainer(all),
     hasNesting: /(?:^|,)nesting=1(?:,|$)/.test(all.features ?? ''),

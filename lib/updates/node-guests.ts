@@ -1,6 +1,8 @@
 /** Moves the guests of a node for its reboot, and starts those that Proxmox does not. */
+
 import { minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
+import { parseStartOrder } from '../cluster/guest-inventory.ts'
 import { requireApproval } from '../job-steps/guard.ts'
 import {
   type Mover,
@@ -158,7 +160,7 @@ export const startInOrder = async (site: JobSite, step: Step, refs: readonly Gue
   const guests: { ref: GuestRef; order: number; delayS: number }[] = []
   for (const ref of refs) {
     const { startup = '' } = await readSettings(site, ref)
-    const order = Number(/(?:^|,)(?:order=)?(\d+)/.exec(startup)?.[1] ?? Number.MAX_SAFE_INTEGER)
+    const order = parseStartOrder(startup)
     guests.push({ ref, order, delayS: Number(/\bup=(\d+)/.exec(startup)?.[1] ?? 0) })
   }
   guests.sort((a, b) => a.order - b.order || a.ref.vmid - b.ref.vmid)

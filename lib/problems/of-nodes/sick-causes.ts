@@ -1,5 +1,6 @@
 /** What the API shows of a sick node belongs to the incident that names the cause. Pure. */
 import { seconds } from '../../base/clock.ts'
+import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { DAEMONS } from '../../cluster/probes/checkup/script.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
@@ -15,7 +16,11 @@ const OF_API = ['cluster.unreachable', 'node.api', 'node.silent']
 /** A check-up gives pmxcfs five seconds, and starts with the next poll. */
 const CHECKUP_MS = seconds(12)
 
-const explains = (sick: Problem, { kind, object, detail = '' }: Problem, scene: Scene): boolean => {
+const explains = (sick: Problem, problem: Problem, scene: Scene): boolean => {
+  const { kind, object, detail = '', failedStart } = problem
+  if (kind === 'guest.stopped' && !failedStart)
+    return sick.waitingGuests?.some((vmid) => keyOf('guest', vmid) === object) === true
+  if (sick.cause === 'guests') return false
   if (object !== sick.object && object !== 'cluster') return false
   const units = sick.proxmoxFaults?.map(({ subject }) => subject) ?? ['corosync']
   if (kind === 'service.failed')

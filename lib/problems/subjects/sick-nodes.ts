@@ -1,14 +1,18 @@
 /** Nodes that answer over SSH, while a part of Proxmox does not do its job. */
 
+import { conjugate, type Phrase } from '../../base/action-names.ts'
 import { minutes, seconds } from '../../base/clock.ts'
+import { capitalised, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { ProxmoxFault } from '../../cluster/probes/checkup/parse.ts'
 import { DAEMONS, WEB_FILES } from '../../cluster/probes/checkup/script.ts'
-import type { NodeState } from '../../cluster/state/types.ts'
+import { guestName } from '../../cluster/state/find-guest.ts'
+import type { GuestState, NodeState } from '../../cluster/state/types.ts'
 import { isOpen } from '../../outages/scene.ts'
 import { failure, lasting, subject } from '../define.ts'
 import { about } from '../fact-rules.ts'
 import { type ManualFor, sh } from '../manual.ts'
+import { listUnstarted } from '../of-nodes/unstarted-guests.ts'
 import { nodeOf, type Repair, type Step } from '../repair.ts'
 import { nodeKey, seesNode } from '../scene.ts'
 import { finishInstallation, revertNodeChange } from '../steps/node.ts'
@@ -93,12 +97,32 @@ const CUT_OFF: Assessment = {
   cause: 'cut-off',
 }
 
+const MOST_NAMED = 4
+
+const nameGuests = (guests: readonly GuestState[]): string =>
+  someOf(guests.map(guestName), MOST_NAMED)
+
+const judgeUnstarted = (unstarted: readonly GuestState[]): Assessment | undefined => {
+  if (unstarted.length === 0) return undefined
+  const vmids = unstarted.map(({ vmid }) => vmid)
+  return {
+    says: `has booted without starting ${nameGuests(unstarted)}`,
+    severity: 'crit',
+    evidence: [sentenceLine('Cause', 'Proxmox did not work at the boot, so it started no guests')],
+    nextStep: 'Start these guests.',
+    cause: 'guests',
+    guests: vmids,
+    waitingGuests: vmids,
+  }
+}
+
 const judge = (node: NodeState, scene: Scene): Assessment | undefined => {
   const all = listFaults(scene, node.name) ?? []
   // An open incident goes on to the daemons that have ended with its cause.
   const goesOn = isOpen(scene, 'node.sick', nodeKey(node))
   const fault = goesOn ? all[0] : all.find((one) => !hasOwnProblem(one))
-  if (!fault) return node.answersSsh && node.reach === 'offline' ? CUT_OFF : undefined
+  if (!fault && node.answersSsh && node.reach === 'offline') return CUT_OFF
+  if (!fault) return goesOn ? judgeUnstarted(listUnstarted(node, scene)) : undefined
   const effect = EFFECTS[fault.subject]
   const isMinor = fault.cause === 'web' || DAEMONS.includes(fault.subject)
   const isDown = node.answersSsh || scene.snapshot.cluster.quorate === false
@@ -108,6 +132,7 @@ const judge = (node: NodeState, scene: Scene): Assessment | undefined => {
     evidence: [...(effect ? [sentenceLine('Effect', effect)] : []), ...quoteFault(fault)],
     cause: fault.cause,
     proxmoxFaults: all.slice(all.indexOf(fault)),
+    waitingGuests: listUnstarted(node, scene).map(({ vmid }) => vmid),
     isCertain: isDown && !isMinor,
   }
 }
@@ -126,7 +151,10 @@ const sick: Rule = {
   },
   sees(scene, object) {
     const node = scene.snapshot.nodes.find((one) => nodeKey(one) === object)
-    return seesNode(scene, object) && (!node || listFaults(scene, node.name) !== undefined)
+    if (!node || !seesNode(scene, object)) return seesNode(scene, object)
+    // Only the uptime tells whether the node has booted meanwhile.
+    const lacksUptime = node.permitted && !node.uptime
+    return !lacksUptime && listFaults(scene, node.name) !== undefined
   },
 }
 
@@ -136,27 +164,36 @@ const listDeadUnits = ({ proxmoxFaults = [] }: Finding): ProxmoxFault[] =>
 const startProxmox: Repair = {
   name: 'start-proxmox',
   title: 'Start the services of Proxmox',
-  when: 'A service of Proxmox has stopped or is frozen. Jarvis starts pve-cluster only on a single node, and never corosync.',
-  tools: ['service_start', 'service_restart'],
+  when: 'A service of Proxmox has stopped or is frozen. Jarvis starts pve-cluster only on a single node, and never corosync. After a boot without Proxmox, it also starts the guests that start at boot.',
+  tools: ['service_start', 'service_restart', 'guest_start'],
   steps(problem, { snapshot }) {
     const node = nodeOf(problem)
     const units = listDeadUnits(problem)
+    const starts = (problem.waitingGuests ?? []).map(
+      (vmid): Step => ({ tool: 'guest_start', args: { vmid } }),
+    )
+    if (problem.cause === 'guests') return starts
     if (units.length === 0 || units[0]!.cause !== problem.cause) return undefined
     const isAlone = snapshot.nodes.some((one) => one.name === node && one.isProvedAlone)
     if (!isAlone && units.some(({ subject }) => !DAEMONS.includes(subject))) return undefined
-    return units.map(({ cause, subject: service }): Step => {
+    const services = units.map(({ cause, subject: service }): Step => {
       // Only for these can `service_start` see that they hang.
       const isAsked = ['pve-cluster', 'pvedaemon', 'pveproxy'].includes(service)
       const tool = cause === 'frozen' && !isAsked ? 'service_restart' : 'service_start'
       return { tool, args: { node, service } }
     })
+    return [...services, ...starts]
   },
-  words(problem) {
+  words(problem, { snapshot }) {
     const [first, ...others] = listDeadUnits(problem)
-    const what = `${first!.subject}${others.length > 0 ? ' and the other services' : ''}`
-    return first!.cause === 'frozen'
-      ? { action: `Restart ${what}`, phrase: [['restart', what]] }
-      : { action: `Start ${what}`, phrase: [['start', what]] }
+    const waiting = snapshot.guests.filter(({ vmid }) => problem.waitingGuests?.includes(vmid))
+    const phrase: Phrase[number][] = []
+    if (first) {
+      const what = `${first.subject}${others.length > 0 ? ' and the other services' : ''}`
+      phrase.push([first.cause === 'frozen' ? 'restart' : 'start', what])
+    }
+    if (waiting.length > 0) phrase.push(['start', nameGuests(waiting)])
+    return { action: capitalised(conjugate(phrase, 'plain')), phrase }
   },
   // An admin stops these services to work on what they hold.
   needsClick: true,
@@ -185,6 +222,11 @@ const reinstallPackage: Repair = {
 }
 
 const examineByHand: ManualFor = ({ problem }) => {
+  if (problem.cause === 'guests')
+    return {
+      commands: [['Start the guests that start at boot', 'pvenode startall']],
+      tab: undefined,
+    }
   const { cause, subject = 'corosync' } = problem.proxmoxFaults?.[0] ?? {}
   const unit = subject in EFFECTS ? subject : cause === 'key' ? 'pveproxy' : 'pve-cluster'
   const why =

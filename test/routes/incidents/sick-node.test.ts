@@ -65,7 +65,7 @@ test('a frozen pvedaemon of a single node is one incident, and no restart of the
 })
 
 test('a node that was shut down and boots with a wrong host name is repaired by buttons', async () => {
-  const { stage, browser, node, findSick, listSubjects, press, set } = await openWith(1, {
+  const { stage, node, findSick, listSubjects, press, set } = await openWith(1, {
     hasFiles: true,
   })
   const rename = (name: string) =>
@@ -88,13 +88,48 @@ test('a node that was shut down and boots with a wrong host name is repaired by 
   await press()
   assert.not.ok(findSick())
   assert.not.match(listSubjects().join(), 'The cluster')
-  const { step } = stage.incidents
-    .problemsOf('guest/303')
-    .find(({ kind }) => kind === 'guest.stopped')
-  await browser.post(step.button.path)
-  await stage.pass(minutes(1))
   assert.is(stage.cluster.guest(303).condition, 'running')
 })
+
+test('Proxmox does not work again while the guests that its boot has skipped are off', async () => {
+  const { stage, node, findSick, listSubjects, press, set } = await openWith(1)
+  const units = ['pve-cluster', 'pvestatd', 'pvescheduler']
+  await stage.pass(minutes(3))
+  await stage.proxmox.nodes.power(node.name, 'shutdown')
+  await stage.pass(minutes(3))
+  stage.world.boot(node)
+  stage.world.mute(node, false)
+  for (const unit of units) set(unit, false)
+  await stage.pass(minutes(3))
+  for (const unit of units) set(unit, true)
+  await stage.pass(minutes(10))
+  assert.is(listSubjects().length, 1, listSubjects().join())
+  assert.match(findSick().says, 'has booted without starting')
+  await press()
+  assert.is(stage.cluster.guest(303).condition, 'running')
+  assert.equal(listSubjects().slice(1), [`Resolved: Proxmox works again on ${node.name}`])
+})
+
+for (const command of ['reboot', 'shutdown'])
+  test(`a single node stays off after its ${command}`, async () => {
+    const { stage, node, listSubjects } = await openWith(1, { hasFiles: true })
+    for (const options of ['nofail', 'nofial']) {
+      const line = `/dev/sdb1 /mnt/usb ext4 ${options} 0 0\n`
+      writeFile(systemOf(node), '/etc/fstab', line, stage.clock.now())
+      await stage.sites.home.insides.look(`node/${node.name}`)
+      await stage.pass(minutes(3))
+    }
+    const { note } = stage.world
+    // The API may end before Jarvis has read in the journal that this is a reboot.
+    if (command === 'reboot')
+      stage.world.note = (on, unit, ...more) => unit === 'systemd-logind' || note(on, unit, ...more)
+    await stage.proxmox.nodes.power(node.name, 'shutdown')
+    await stage.pass(minutes(15))
+    if (command === 'shutdown') return assert.not.match(listSubjects().join(), 'not responding')
+    assert.match(listSubjects().join(), 'not responding')
+    const { evidence } = stage.incidents.problemsOf('cluster')[0]
+    assert.match(JSON.stringify(evidence), '/etc/fstab')
+  })
 
 for (const hasCheck of [true, false])
   test(`an application ${hasCheck ? 'with' : 'without'} a check is repaired while the API is down`, async () => {
