@@ -23,11 +23,11 @@ const logLinesOf = (
     .map((line) => surveyor?.removeFileLines(machine, line) ?? line)
 }
 
-/** The survey of a node may yet find the change behind a failed start or a faulty file, and with it the right button. */
+/** The survey of a node may yet find the change behind a failed start or mount or a faulty file, and with it the right button. */
 const awaitsSurvey = ({ incidents, sites }: ForAlerts, id: number): boolean => {
   const object = incidents.find(id)?.object ?? ''
   const problem = incidents.problemsOf(object).find(({ incident }) => incident === id)
-  if (!problem?.failedStart && !problem?.files) return false
+  if (!problem?.failedStart && !problem?.files && problem?.kind !== 'mount.failed') return false
   const { site, key } = splitKey(object)
   return sites.find(site)?.changes.isSurveyingAround(key) === true
 }

@@ -16,8 +16,8 @@ const { test, open } = stageSuite('changes of a node', { hasFiles: true })
 const FIREWALL = '/etc/pve/firewall/cluster.fw'
 const RULE = 'IN ACCEPT -dport 80\n'
 
-const openNode = async () => {
-  const checked = await openChecked(open, ['adguard'], { probes: ['kernel', 'checkup'] })
+const openNode = async (probes: string[] = []) => {
+  const checked = await openChecked(open, ['adguard'], { probes: ['kernel', 'checkup', ...probes] })
   const { stage, alice, until } = checked
   const guest = stage.world.guest(302)
   const { node } = guest
@@ -26,6 +26,7 @@ const openNode = async () => {
   const write = (path, text) => writeFile(system, path, text, stage.clock.now())
   const look = () => insides.look(`node/${node}`)
   write(FIREWALL, RULE)
+  write('/etc/fstab', 'nas:/share /mnt/nas nfs nofail 0 0\n')
   write('/etc/resolv.conf', 'nameserver 10.0.0.1\n')
   await look()
   await stage.pass(minutes(5))
@@ -146,6 +147,19 @@ for (const takesS of [4, 300])
     await until(() => alerts().length > 0, minutes(1))
     assert.match(alerts()[0].text, 'Go back to lxc-pve 0.9')
   })
+
+test('the alert of a mount that fails again waits for the survey that finds the edit of fstab', async () => {
+  const { stage, node, write, alerts, until } = await openNode(['failedUnits'])
+  const { surveyor } = stage.sites.home.changes
+  const { followNode } = surveyor
+  surveyor.followNode = (...args) => sleep(stage.clock, seconds(20)).then(() => followNode(...args))
+  await stage.pass(minutes(1))
+  write('/etc/fstab', 'nas:/share /mnt/nas nfs nofial 0 0\n')
+  stage.world.node(node).share = { isServerOff: true }
+  await stage.cluster.readNow('failedUnits', node)
+  await until(() => alerts().length > 0, minutes(2))
+  assert.match(alerts()[0].text, 'Revert the edit of fstab')
+})
 
 test('a model reads a crontab of a node only after an approval', async () => {
   const { write, look, call } = await openNode()
