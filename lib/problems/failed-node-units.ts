@@ -40,6 +40,9 @@ const isDownInLook = (scene: Scene, object: string, unit: string): boolean => {
   return inside !== undefined && downUnitsOf(inside).some(({ name }) => name === unit)
 }
 
+const isFailedInLook = ({ inside }: Scene, { object, detail }: Finding): boolean =>
+  inside?.(object)?.units?.some(({ name, state }) => name === detail && state === 'failed') === true
+
 const findByProbe = (scene: Scene): Finding[] =>
   onlineNodes(scene).flatMap((node) =>
     failedOn(scene, node.name).flatMap((unit) => {
@@ -65,6 +68,7 @@ export const failedOnNode: Rule = {
     // An owner's runbook for this kind also runs for a job.
     const seen = byLook
       .find(scene)
+      .map((one) => ({ ...one, hasNotFailed: !isFailedInLook(scene, one) }))
       .map((one) => (hasOwnRunbook(one, scene) ? { ...one, mayRepair: undefined } : one))
     const others = findByProbe(scene).filter(
       ({ object, detail }) => !seen.some((one) => one.object === object && one.detail === detail),

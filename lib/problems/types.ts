@@ -63,6 +63,8 @@ export type Finding = {
   keepers?: readonly Keeper[] | undefined
   /** False: its runbook runs only when a person starts it. */
   mayRepair?: boolean | undefined
+  /** systemd does not call its unit failed, so an owner's runbook for `service.failed` is not meant for it. */
+  hasNotFailed?: boolean | undefined
   /** It is confirmed, so it counts at once, without the wait of its kind. */
   isCertain?: boolean | undefined
   /** A command line that shows the failure of a check. */

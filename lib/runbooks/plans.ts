@@ -95,8 +95,8 @@ export const createPlanner = (options: PlanOptions, offers: Pick<Offers, 'listRe
 
   const ownRunbooks = (): Runbook[] => options.own.all().flatMap(({ runbook }) => runbook ?? [])
 
-  const selectOwn = ({ kind }: Problem, written: readonly Runbook[]): Runbook[] =>
-    written.filter(({ kinds }) => kinds.includes(kind))
+  const selectOwn = ({ kind, hasNotFailed }: Problem, written: readonly Runbook[]): Runbook[] =>
+    hasNotFailed ? [] : written.filter(({ kinds }) => kinds.includes(kind))
   const hasRunbook = (problem: Problem, written: readonly Runbook[]): boolean =>
     selectOwn(problem, written).length + runbooksFor(problem.kind).length > 0
 

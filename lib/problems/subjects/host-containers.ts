@@ -83,6 +83,17 @@ const staysLoopOfHost = (finding: Finding, scene: Scene): boolean =>
   isOpen(scene, 'container.loop', finding.object) ||
   scene.hasOwnRunbook?.({ ...finding, id: '', kind: 'container.loop' }) === true
 
+/** Whether the owner has muted the loop of a node's container under the name that it has on its host. */
+export const isMutedOnHost = ({ object, detail }: Finding, scene: Scene): boolean => {
+  const own = scene.inside?.(object)?.containers?.find(({ name }) => name === detail)
+  return listHosts(scene).some(
+    ([host, containers]) =>
+      own &&
+      containers.some(({ id }) => id === own.id) &&
+      scene.isMuted?.({ kind: 'container.loop', object: objectOf(host, own.name) }),
+  )
+}
+
 const loop: Rule = {
   reads: 'hostContainers',
   find: (scene) =>

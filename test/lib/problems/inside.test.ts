@@ -248,6 +248,30 @@ inside('a loop on a node keeps its open incident and the runbook of its owner', 
   assert.equal(loops({ hasOwnRunbook: ({ kind }) => kind === 'container.loop' }), [id])
 })
 
+inside('the mute of a loop on a container host also holds for the loop on its node', () => {
+  const look = read('debian-faults')
+  const facts = { hostContainers: { pve: look.containers!.slice(0, 1) } }
+  const inside = (key: string) => (key === 'node/pve' ? look : undefined)
+  const isFound = (muted: string) => {
+    const isMuted = ({ kind, object }) => kind === 'container.loop' && object === muted
+    const scene = sceneOf(calmEvening(), { probes: probed(facts), inside, isMuted })
+    const { problems } = lookForProblems(scene)
+    return problems.some(({ id }) => id === 'node.docker-loop node/pve crasher')
+  }
+  assert.equal([isFound('container/pve/other'), isFound('container/pve/crasher')], [true, false])
+})
+
+inside('a unit of a node in a restart loop has not failed', () => {
+  const look = read('debian-faults')
+  look.units!.find(({ name }) => name === 'dnsmasq.service')!.state = 'activating'
+  const scene = sceneOf(calmEvening(), { inside: (key) => (key === 'node/pve' ? look : undefined) })
+  const found = lookForProblems(scene).found.filter(({ kind }) => kind === 'service.failed')
+  assert.equal(
+    Object.fromEntries(found.map(({ detail, hasNotFailed }) => [detail, hasNotFailed])),
+    { 'dnsmasq.service': true, 'backup.service': false },
+  )
+})
+
 inside('only a mount that has failed with it keeps a unit of a node from its start', () => {
   const look = { ...read('debian-faults'), missingMounts: [{ path: '/mnt/usb', isDevice: true }] }
   const findRestraint = (since: number | undefined) => {
