@@ -314,7 +314,7 @@ const createCauses = (
       on(key, nameKind('loop', guest)).filter(({ detail }) => detail === name)
     return [
       ...outside,
-      ...withIds(evidenceFor(state, scene).diskFaults.map(({ problem }) => problem)),
+      ...withIds(evidenceFor(state, scene).diskFaults.flatMap(({ problem }) => problem ?? [])),
       ...((shareOf(guest.disk) ?? 0) >= 0.99 ? on(key, 'guest.disk') : []),
       ...on(key, 'guest.filesystem').filter(({ severity }) => severity === 'crit'),
       ...problemsOfNeed(state),

@@ -2,6 +2,7 @@
 
 import { isIP, isIPv4, isIPv6 } from 'node:net'
 import { minutes, seconds } from '../../base/clock.ts'
+import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { machineOf } from '../../checks/define.ts'
 import type { CheckState } from '../../checks/types.ts'
@@ -120,11 +121,37 @@ const proxyOf = (state: CheckState, scene: OutageScene): ReverseProxy | undefine
 /** Below this share of its space, a full root disk has run out of inodes. */
 const FULL_FOR_PROXMOX = 0.9
 
-const MOUNT_FAULTS: Record<MountFault['is'], { kind: string; says: string }> = {
-  'read-only': { kind: 'guest.read-only', says: 'has turned read-only' },
-  silent: { kind: 'guest.mount-missing', says: 'does not answer' },
-  missing: { kind: 'guest.mount-missing', says: 'is not mounted' },
-  full: { kind: 'guest.filesystem', says: 'is full' },
+/** A full disk of a node has the problem of its root disk or of a storage. */
+const MOUNT_FAULTS: Record<MountFault['is'], { inGuest: string; onNode?: string; says: string }> = {
+  'read-only': {
+    inGuest: 'guest.read-only',
+    onNode: 'node.read-only',
+    says: 'has turned read-only',
+  },
+  silent: { inGuest: 'guest.mount-missing', onNode: 'share.silent', says: 'does not answer' },
+  missing: { inGuest: 'guest.mount-missing', onNode: 'mount.failed', says: 'is not mounted' },
+  full: { inGuest: 'guest.filesystem', says: 'is full' },
+}
+
+/** Proxmox tells the size of a storage, but not the mount point of its disk. */
+const findFullOnNode = (
+  path: string,
+  inside: Inside,
+  machine: MachineState,
+  { snapshot }: OutageScene,
+): string | undefined => {
+  if (path === '/') {
+    const { root } = snapshot.nodes.find(({ name }) => name === machine.node) ?? {}
+    return (shareOf(root) ?? 0) >= FULL_FOR_PROXMOX ? `node.disk ${machineKey(machine)}` : undefined
+  }
+  const size = inside.fileSystems?.find(({ mount }) => mount === path)?.bytes?.total ?? 0
+  const storage = snapshot.storages.find(
+    ({ nodes, use }) =>
+      nodes.includes(machine.node) &&
+      (shareOf(use) ?? 0) >= FULL_FOR_PROXMOX &&
+      Math.abs(use!.total - size) <= size * (1 - FULL_FOR_PROXMOX),
+  )
+  return storage && `storage.full ${keyOf('storage', storage.id)}`
 }
 
 const listDiskFaults = (
@@ -140,11 +167,15 @@ const listDiskFaults = (
   if (guest.kind === 'lxc' && isFull(guest.disk) && !faults.some(isRootOfContainer))
     faults.push({ path: '/', is: 'full' })
   return faults.map((fault) => {
-    const { kind, says } = MOUNT_FAULTS[fault.is]
+    const { inGuest, onNode, says } = MOUNT_FAULTS[fault.is]
+    const text = `${fault.is === 'silent' ? 'the share at ' : ''}${fault.path} ${says}`
+    // Those incidents begin long before the disk is full, so their age tells nothing.
+    if (guest.kind === 'node' && !onNode)
+      return { problem: findFullOnNode(fault.path, inside, guest, scene), text, isNew: true }
+    const kind = guest.kind === 'node' ? onNode : inGuest
     // Proxmox counts the reserve of ext4 as free, so it reports a full root disk as 95 % full.
     const isRootDisk = isRootOfContainer(fault) && (shareOf(guest.disk) ?? 0) >= FULL_FOR_PROXMOX
     const problem = isRootDisk ? `guest.disk ${key}` : `${kind} ${key} ${fault.path}`
-    const text = `${fault.is === 'silent' ? 'the share at ' : ''}${fault.path} ${says}`
     return { problem, text, isNew: isOfSameOutage(problem, state, scene) }
   })
 }

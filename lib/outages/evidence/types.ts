@@ -60,8 +60,8 @@ export type Examination = {
 /** The address of a check leads to a proxy. `isDead`: nothing that goes through it gets an answer. */
 export type ReverseProxy = { name: string; isDead: boolean }
 
-/** `text`: `/data is full`. `problem`: the id of its own problem. `isNew`: it came with the outage. */
-export type DiskFault = { text: string; problem: string; isNew: boolean }
+/** `text`: `/data is full`. `problem`: the id of its own problem, if any. `isNew`: it came with the outage. */
+export type DiskFault = { text: string; problem: string | undefined; isNew: boolean }
 
 /**
  * `declared`: by a unit, Compose or `dependsOn`. `connected`: the service or its guest has talked to the needed

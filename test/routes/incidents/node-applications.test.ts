@@ -1,5 +1,7 @@
 /** Applications on a node, through the whole server. test/apps/faults/node/ breaks real ones. */
 
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { CONDUCTS } from '../../../lab/world/conduct.ts'
 import { writeFile } from '../../../lab/world/files.ts'
@@ -102,6 +104,40 @@ test('a frozen unit with a check is restarted in one incident', async () => {
   )
   await until(() => listOpen().length === 0)
   assert.equal([llama.conduct, actions()], [undefined, ['guest_unit_restart']])
+})
+
+test("an owner's runbook for a failed service is not for one that systemd does not call failed", async () => {
+  const { stage, llama, look, until, listOpen } = await openNode()
+  const steps = [{ tool: 'guest_unit_restart', args: { node: 'pve', unit: 'llama-server' } }]
+  mkdirSync(join(stage.config.data, 'runbooks'))
+  writeFileSync(
+    join(stage.config.data, 'runbooks/mine.yaml'),
+    JSON.stringify({ title: 'Mine', problem: 'service.failed', steps }),
+  )
+  const hasRunMine = () => JSON.stringify(stage.jobs.list({})).includes('Mine')
+  Object.assign(llama, { state: 'inactive', hasEndedByItself: true, stoppedAt: stage.clock.now() })
+  await look()
+  await until(() => listOpen().length > 0)
+  assert.is(listOpen()[0].kind, 'service.failed')
+  await until(() => listOpen().length === 0)
+  assert.not.ok(hasRunMine())
+  llama.state = 'failed'
+  await look()
+  await until(hasRunMine)
+})
+
+test('the full root disk of a node speaks for the application that has failed with it', async () => {
+  const { stage, node, llama, accept } = await openNode()
+  await accept()
+  node.root.used = node.root.total
+  insideOf(systemOf(node)).full.set('/', 'bytes')
+  Object.assign(llama, { state: 'failed', isBroken: true })
+  await stage.pass(minutes(5))
+  const critical = stage.incidents.problemsOf('node/pve').filter((one) => one.severity === 'crit')
+  assert.equal(
+    critical.map(({ kind, affected }) => [kind, affected?.length]),
+    [['node.disk', 1]],
+  )
 })
 
 test('no step or sentence of its outage is about a guest', async () => {
