@@ -63,7 +63,7 @@ const judgeBare = (path: string, node: NodeState, scene: Scene): Finding | [] =>
   const names = [...guests.map(guestName), ...keepers.map(nameKeeper)]
   if (names.length === 0) return []
   return about(node, {
-    says: `has mounted ${harmless(path)}, but ${list(names)} still ${names.length > 1 ? 'see' : 'sees'} the bare folder`,
+    says: `has mounted ${harmless(path)}, but ${list(names)} ${names.length > 1 ? 'do' : 'does'} not see it yet`,
     severity: 'crit',
     evidence: [pageLine('Mount point', harmless(path))],
     nextStep: `Restart ${list(names)}. What has started without the disk sees it only after a restart.`,

@@ -93,7 +93,7 @@ test('a mount is not resolved while something keeps the bare folder', async () =
   node.share = { keepers: ['other libpod-0123456789ab'] }
   await stage.pass(minutes(6))
   assert.is(await press('mount.failed'), 'Mount /mnt/nas')
-  assert.match(listCritical()[0].says, 'libpod-0123456789ab still sees the bare folder')
+  assert.match(listCritical()[0].says, 'libpod-0123456789ab does not see it yet')
   assert.not.match(listSubjects().join(), 'Resolved')
   delete node.share.keepers
   await stage.pass(minutes(2))

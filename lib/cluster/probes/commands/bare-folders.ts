@@ -11,6 +11,7 @@ export type Keeper = { kind: 'container' | 'unit' | 'guest' | 'other'; name: str
  * Reads lines of `grep -H` about cgroups, and takes the folders from `FOLDERS`. A bind mount from below the bare
  * folder never gets the disk. One of the folder or from above it does, if mounts propagate to it.
  * The ids of mounts are unique on a machine, so the first one tells whether a process shares the namespace of the node.
+ * An `orphan` is a container with a disk that the node has lost. Only Docker knows from which folder it has come.
  */
 const FIND_KEEPERS = String.raw`function within(path, top) { return top == "/" || path == top || index(path, top "/") == 1 }
 function move(path, from, to) { path = (to == "/" ? "" : to) (from == "/" ? path : substr(path, length(from) + 1)); return path == "" ? "/" : path }
@@ -19,6 +20,7 @@ function load(pid,  file, line, f) {
   for (n = 0; (getline line < file) > 0; ) {
     split(line, f, " "); n++
     id[n] = f[1]; up[n] = f[2]; dev[n] = f[3]; root[n] = f[4]; at[n] = f[5]; follows[n] = f[7] ~ /^(shared|master):/
+    virtual[n] = line ~ / - (proc|sysfs|tmpfs|devpts|mqueue|cgroup2?|overlay|nsfs) /
   }
   close(file)
 }
@@ -37,6 +39,7 @@ function keeps(p,  m) {
 BEGIN {
   load("self")
   own = id[1]
+  for (m = 1; m <= n; m++) mounted[dev[m]] = 1
   for (i = split(ENVIRON["FOLDERS"], folders, "\n"); i > 0; i--) {
     p = folders[i]; best = 0
     while ((s = index(p, " ")) > 0) p = substr(p, 1, s - 1) "\\040" substr(p, s + 1)
@@ -58,18 +61,33 @@ BEGIN {
   seen[who] = 1
   if (id[1] == own) next
   for (p in bare) if (keeps(p)) print who, shown[p]
+  if (who ~ /^container /) for (m = 1; m <= n; m++) if (!virtual[m] && !(dev[m] in mounted)) print "orphan", substr(who, 11), at[m]
+}`
+
+/** Takes a container and a mount point in it, and prints the folder in `FOLDERS` from which that mount has come. */
+const FIND_SOURCE = String.raw`find_source() {
+  timeout 5 docker inspect -f '{{range .Mounts}}{{.Destination}}{{"\t"}}{{.Source}}{{"\n"}}{{end}}' "$1" 2>/dev/null </dev/null |
+    AT=$(printf %s "$2" | sed 's/\\040/ /g') awk -F '\t' '$1 == ENVIRON["AT"] {
+      for (i = split(ENVIRON["FOLDERS"], folders, "\n"); i > 0; i--)
+        if (index($2 "/", folders[i] "/") == 1 && length(folders[i]) > length(found)) found = folders[i]
+    } END { print found }'
 }`
 
 /** Prints `bare KIND NAME FOLDER` for the folders in the variable `FOLDERS`, which has one in each line. */
 export const LIST_KEEPERS = String.raw`export FOLDERS
+${FIND_SOURCE}
 grep -sH ^0:: /proc/[0-9]*/cgroup | awk '${FIND_KEEPERS}' |
   while read -r kind name at; do
+    if [ "$kind" = orphan ]; then
+      kind=container at=$(find_source "$name" "$at")
+      [ -n "$at" ] || continue
+    fi
     if [ "$kind" = container ]; then
       if known=$(timeout 5 docker inspect -f '{{.Name}}' "$name" 2>/dev/null </dev/null); then name=${'$'}{known#/}
       else kind=other name=docker-$name; fi
     fi
     printf 'bare %s %s %s\n' "$kind" "$name" "$at"
-  done`
+  done | sort -u`
 
 /** Returns the keepers by their folder. The units of Proxmox and of the system are no applications. */
 export const parseKeepers = (output: string): Map<string, Keeper[]> => {
