@@ -99,7 +99,8 @@ export const containerPart = ({ docker, now }: World): string[] =>
   )
 
 const hasDockerd = (guest: Guest): boolean =>
-  guest.vmid === DOCKER_IN && insideOf(guest).units[0]?.state === 'active'
+  insideOf(guest).hasDocker ??
+  (guest.vmid === DOCKER_IN && insideOf(guest).units[0]?.state === 'active')
 
 const listens = ({ state, conduct }: LabUnit): boolean =>
   state === 'active' && conduct?.answers !== 'closed'

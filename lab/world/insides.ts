@@ -50,6 +50,8 @@ export type LabInside = {
   unpartitioned?: number | undefined
   needsReboot: boolean
   readOnly: Set<string>
+  /** It shares the containers of the management VM. */
+  hasDocker?: boolean
   /** Lines of fstab that are not mounted. */
   unmounted: Set<string>
   /** Its shares can be mounted, because their server answers. */

@@ -301,6 +301,23 @@ const unmountedDisk = all(
   call('guest_start', { vmid: 303 }),
   pause(minutes(1)),
 )
+const keptFolder: Cause = ({ world }) => {
+  const node = world.node('agent1')
+  const inside = insideOf(systemOf(node))
+  const onStart = () => delete node.share.keepers
+  inside.units.push({ name: 'pages.service', tcp: [], udp: [], state: 'active', runs: 1, onStart })
+  inside.hasDocker = true
+  node.share = { keepers: ['container ai-llama-1', 'unit pages.service'] }
+}
+const RESTARTS = ['guest_docker_restart', 'guest_unit_restart']
+const bootWithoutProxmox = all(
+  call('node_shutdown', { node: 'agent1' }),
+  pause(minutes(3)),
+  ({ world }) => world.boot(world.node('agent1')),
+  ({ world }) => world.mute(world.node('agent1'), false),
+  fault('service-dead', 'agent1/pvescheduler'),
+  pause(minutes(1)),
+)
 const suspendedPool: Cause = ({ world }) => poolFaultsOf(world.node('agent1')).add('suspended')
 const withoutSsh: Cause = ({ replaceHostKey }) => replaceHostKey('agent1')
 const shutDown = all(call('node_shutdown', { node: 'agent' }), pause(minutes(2)))
@@ -532,6 +549,7 @@ const groups: Record<string, Case[]> = {
     ]),
     runs('node.sick', ails('web-blank'), 'reinstall-package', ['change_revert']),
     runs('node.sick', frozenScheduler, 'start-proxmox', ['service_restart']),
+    runs('node.sick', bootWithoutProxmox, 'start-proxmox', ['guest_start']),
   ],
   'an interrupted dpkg': [
     runs('node.next-boot', interruptDpkg, 'finish-installation', ['change_revert']),
@@ -567,6 +585,10 @@ const groups: Record<string, Case[]> = {
     runs('mount.failed', all(editOnNode('/etc/fstab'), unmountedDisk), 'revert-and-mount', [
       'guest_start',
     ]),
+  ],
+  'a bare folder': [runs('mount.failed', keptFolder, 'mount-again', RESTARTS)],
+  'a changed node: a bare folder': [
+    runs('mount.failed', all(editOnNode('/etc/fstab'), keptFolder), 'revert-and-mount', RESTARTS),
   ],
   'a changed node: no start': [
     runs(
