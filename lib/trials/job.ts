@@ -224,7 +224,9 @@ const describeLeft = (saved: Saved, input: TrialInput): Left | undefined => {
   const returned = recall<string>(saved, RETURN, 'returned')
   if (returned) return { text: returned, isAsBefore: true }
   if (hasKind(input, 'guard') && recall<Verdict>(saved, CHECK, 'verdict')?.is !== 'works')
-    return { text: `Jarvis has not confirmed its change, so ${label} takes it back by itself.` }
+    return {
+      text: `Jarvis has not confirmed its change, so ${label} takes it back by itself. If it cannot, you get an alert about its service jarvis-guard.`,
+    }
   const isWhole =
     recall(saved, CHANGE, 'fault') === '' &&
     !saved.savedBy(RETURN) &&

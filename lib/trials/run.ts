@@ -29,6 +29,9 @@ const REFUSALS = {
     'The node has taken the change back by itself, because Jarvis could not confirm it in time.',
   pending:
     'Another change of this node still waits for its confirmation. Try again in a few minutes.',
+  'not-back': 'The node could not put its former files back.',
+  stuck:
+    'This node could not take an earlier change back. Run "systemctl status jarvis-guard" there to see which file it cannot write.',
   'active-ha':
     'HA is active in this cluster, and would reset a node that loses its network for a minute. Make this change at the console.',
   'no-quorum': 'This node has no quorum, so Jarvis leaves its network and firewall alone.',

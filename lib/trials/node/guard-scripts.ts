@@ -3,9 +3,13 @@ import { guestScript } from '../../cluster/machine.ts'
 import { RETURN_FILES } from '../files/scripts.ts'
 import { PRELUDE } from '../run.ts'
 
-/** This unit exists while a change is pending, and takes it back at the next boot. */
-const UNIT = '/etc/systemd/system/jarvis-guard.service'
-const LINK = '/etc/systemd/system/multi-user.target.wants/jarvis-guard.service'
+/** This unit exists while a change is pending, and takes it back at the next boot. It fails if the files cannot go back. */
+const NAME = 'jarvis-guard.service'
+const UNIT = `/etc/systemd/system/${NAME}`
+const LINK = `/etc/systemd/system/multi-user.target.wants/${NAME}`
+
+/** The tries are 20 seconds apart, which gives a cluster a quarter of an hour to regain its quorum. */
+const MOST_TRIES = 45
 
 /** A router may ignore pings, but it must answer for its address. */
 const GATEWAY = `find_gateway() { { ip -4 route show default; ip -6 route show default; } | sed -n 's/.*via \\([^ ]*\\) dev \\([^ ]*\\).*/\\1 \\2/p' | head -n 1; }
@@ -41,7 +45,10 @@ const QUORUM = `is_clustered() { [ -e /etc/corosync/corosync.conf ]; }
 has_quorum() { ! is_clustered || timeout 10 corosync-quorumtool -s | grep -q '^Quorate: *Yes'; }`
 
 const REQUIRE_SAFE = `${QUORUM}
-[ ! -e ${UNIT} ] || grep -qF " $folder/guard.sh " ${UNIT} || refuse pending
+if [ -e ${UNIT} ] && ! grep -qF " $folder/guard.sh " ${UNIT}; then
+  ! systemctl -q is-failed ${NAME} || refuse stuck
+  refuse pending
+fi
 if [ "$area" != ssh ] && is_clustered; then
   has_quorum || refuse no-quorum
   if [ -e /run/watchdog-mux.active ] || grep -qE '^(vm|ct):' /etc/pve/ha/resources.cfg; then refuse active-ha; fi
@@ -63,12 +70,12 @@ echo end`,
 /**
  * This script lies in the folder of the job, and takes `apply`, `back` or `boot`. The former file may hold a mistake that
  * nobody has applied, so `back` loads it only if it must, and then also restores what ran. The firewall reads its files
- * every ten seconds.
+ * every ten seconds. Failed tries are counted in /run, because the disk may be what fails.
  */
 const GUARD = guestScript(
   'guard',
   `folder=\${0%/*}
-area=$(cat "$folder/area")
+area=$(cat "$folder/area") tries=/run/jarvis-guard-\${folder##*/}
 ${[GATEWAY, RUNNING, DISARM].join('\n')}
 load() {
   case $area in
@@ -86,9 +93,15 @@ if [ "$1" = apply ]; then
 fi
 touch "$folder/taken-back"
 if ! { [ "$area" != firewall ] || mountpoint -q /etc/pve; } || ! xargs -d '\\n' sh "$folder/return.sh" "$folder" <"$folder/paths"; then
-  exec systemd-run -q --no-block --collect -p KillMode=process --on-active=20 --timer-property=AccuracySec=1s /bin/sh "$0" back
+  echo "The node cannot put back $(paste -sd ' ' "$folder/paths"). The former version is in $folder/files." >&2
+  if echo >>"$tries" && [ "$(wc -l <"$tries")" -lt ${MOST_TRIES} ]; then
+    systemd-run -q --no-block --collect -p KillMode=process --on-active=20 --timer-property=AccuracySec=1s /bin/sh "$0" back
+  elif [ "$1" = back ]; then
+    systemctl daemon-reload; systemctl start --no-block ${NAME}
+  fi
+  exit 1
 fi
-if [ "$1" = back ] && [ -e "$folder/applied" ]; then
+if { [ "$1" = back ] || [ -e "$tries" ]; } && [ -e "$folder/applied" ]; then
   if [ -e "$folder/unapplied" ]; then
     describe_network | cmp -s - "$folder/network" || { load; sh "$folder/network"; }
   else
@@ -96,6 +109,7 @@ if [ "$1" = back ] && [ -e "$folder/applied" ]; then
     [ "$area" != network ] || [ ! -e "$folder/had-gateway" ] || gateway_answers || sh "$folder/network"
   fi
 fi
+[ ! -e "$tries" ] || systemctl reset-failed ${NAME}
 disarm`,
 )
 
@@ -135,7 +149,8 @@ After=$after
 Before=$before
 [Service]
 Type=oneshot
-TimeoutStartSec=60
+KillMode=process
+TimeoutStartSec=120
 ExecStart=/bin/sh $folder/guard.sh boot
 END
 ln -sf ${UNIT} ${LINK} && sync -f . /etc || give_up
@@ -147,7 +162,10 @@ echo end`,
 export const RUN_GUARD = guestScript(
   'guard-run',
   `${PRELUDE}
-[ ! -e "$1/guard.sh" ] || systemd-run -q --wait --collect -p KillMode=process /bin/sh "$1/guard.sh" "$2" </dev/null >/dev/null || exit
+[ ! -e "$1/guard.sh" ] || systemd-run -q --wait --collect -p KillMode=process /bin/sh "$1/guard.sh" "$2" </dev/null >/dev/null || {
+  [ "$2" != back ] || [ ! -e "$1/taken-back" ] || refuse not-back
+  exit 1
+}
 [ "$2" = back ] || [ ! -e "$1/taken-back" ] || refuse taken-back
 echo end`,
 )

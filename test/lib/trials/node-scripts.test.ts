@@ -30,6 +30,7 @@ mount --bind etc /etc; mount --bind bin /usr/local/sbin; mount -t tmpfs none /et
 add() { printf '#!/bin/sh\n%s\n' "$2" >"bin/$1"; chmod +x "bin/$1"; }
 add systemd-run 'all=$*; shift $(($# - 3)); case $all in *on-active*) echo "$*" >/run/timer ;; *) "$@"; esac'
 add sync true
+add systemctl 'case $* in start*) touch /run/failed ;; reset-failed*) rm -f /run/failed ;; *is-failed*) [ -e /run/failed ]; esac'
 add ifreload 'sh /etc/network/interfaces'
 add ifquery '[ ! -e /run/unapplied ]'
 add ping 'echo "$*" | grep -qw 192.0.2.1'
@@ -118,6 +119,15 @@ test('the firewall is written without chmod or chown, and goes back once /etc/pv
     mount -o remount,ro /etc/pve; rm /run/timer; boot; cat $file
     mount -o remount,rw /etc/pve; timer; cat $file`)
   assert.is(output, 'new\nold')
+})
+
+test('a file that cannot be put back ends as a failed unit, whose start tries once more', () => {
+  const output = runOnNode(`change 'ip route replace default via 192.0.2.9'; mount --bind -r $file $file
+    sh RUN_GUARD $job back
+    for try in $(seq 60); do next=$(cat /run/timer) && rm /run/timer && sh -c "$next" >/dev/null 2>&1; done
+    boot; ls /run/timer /run/failed; (job=$job.2; arm :)
+    umount $file; boot; ip route show default; ls /run/failed; find /etc -name "jarvis*"`)
+  assert.match(output, /^refused not-back ?\n\/run\/failed\nrefused stuck ?\ndefault via 192.0.2.1 [^\n]*$/)
 })
 
 test('no root, link or reference leads a survey into /etc/pve/priv', () => {
