@@ -5,7 +5,7 @@ import { type Area, findArea, findGuestOf } from '../../changes/node-files.ts'
 import { compareVersions, liesAt } from '../../changes/passages/passages.ts'
 import type { Change, FaultyFile, FileChange } from '../../changes/types.ts'
 import type { Suspect } from '../record.ts'
-import { dropReverted } from './reverted.ts'
+import { type ChangedItem, listStandingItems } from './reverted.ts'
 import { isStartExplained, mayBeCutOff, type Timeline, UNPROVED_MS } from './settings.ts'
 import type { Failure } from './types.ts'
 
@@ -58,13 +58,13 @@ const weigh = (
   return mayLackDevice || POSSIBLE[kind]?.includes(area) ? 'nearby' : undefined
 }
 
-type Edit = { change: Change; item: FileChange }
+type Edit = ChangedItem<FileChange>
 
 /** Lists the last edit of each file that still stands. After its revert, the edit before it takes its place. */
 const listLastEdits = (changes: readonly Change[]): Edit[] =>
-  dropReverted(changes.filter(({ kind }) => kind === 'files'))
-    .flatMap((change) => (change.items as FileChange[]).map((item) => ({ change, item })))
-    .filter((one, _, all) => one === all.find(({ item }) => item.path === one.item.path))
+  listStandingItems<FileChange>(changes.filter(({ kind }) => kind === 'files')).filter(
+    (one, _, all) => one === all.find(({ item }) => item.path === one.item.path),
+  )
 
 export const listSuspectEdits = (
   changes: readonly Change[],

@@ -10,7 +10,7 @@ import { isNewerKernel } from '../../cluster/probes/commands/kernel.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { listDiagnoses, type Suspect } from '../record.ts'
 import { findEditOfLine, listSuspectEdits } from './node-files.ts'
-import { dropReverted } from './reverted.ts'
+import { listStandingItems } from './reverted.ts'
 import { type Timeline, UNPROVED_MS } from './settings.ts'
 import type { Failure } from './types.ts'
 
@@ -35,6 +35,10 @@ type Place = {
 /** The program of an application has the same kind, but belongs to a service. */
 export const isNewKernel = ({ kind, services }: Change): boolean =>
   kind === 'version' && !services?.length
+
+const hasStep = (change: Change, { name, before, after }: PackageChange): boolean =>
+  change.kind === 'packages' &&
+  change.items.some((one) => one.name === name && one.before === before && one.after === after)
 
 const findBegin = (
   problem: Failure,
@@ -91,11 +95,15 @@ export const listNodeSuspects = (
     suspects.push(suspect(boot, 'the kernel', { before, after }))
   // An application on the node does not run on the packages of Proxmox.
   if (!guest && problem.outage?.diagnoses.length) return suspects
-  for (const change of dropReverted(open.filter(({ kind }) => kind === 'packages')))
-    for (const { name, before, after } of change.items as PackageChange[]) {
-      if (!before || before === after || !PACKAGES[guest?.kind ?? 'node'].test(name)) continue
-      const onNode = { node, changes: [change.id], packages: [name] }
-      suspects.push(suspect(change, name, { before, after, onNode, canRevert: true }))
-    }
+  const runs = changes.filter((one) => one.kind === 'packages' && one.earliest <= timeline.failedAt)
+  for (const { change: last, item } of listStandingItems<PackageChange>(runs)) {
+    const { name, before, after } = item
+    if (!open.includes(last) || !before || before === after) continue
+    if (!PACKAGES[guest?.kind ?? 'node'].test(name)) continue
+    // Jarvis installs the newer version again if the former one has not helped.
+    const change = open.findLast((one) => hasStep(one, item))!
+    const onNode = { node, changes: [change.id], packages: [name] }
+    suspects.push(suspect(change, name, { before, after, onNode, canRevert: true }))
+  }
   return suspects
 }

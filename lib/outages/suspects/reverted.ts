@@ -38,3 +38,20 @@ export const dropReverted = (changes: readonly Change[]): Change[] => {
   }
   return left
 }
+
+export type ChangedItem<Kind extends Item> = { change: Change; item: Kind }
+
+/** Lists each file or package by itself, without the steps that a later one has taken back. The newest comes first. */
+export const listStandingItems = <Kind extends Item>(
+  changes: readonly Change[],
+): ChangedItem<Kind>[] => {
+  let standing: ChangedItem<Kind>[] = []
+  for (const change of changes.toReversed())
+    for (const item of change.items as Kind[]) {
+      const first = standing.findIndex((one) => restores(item, one.item))
+      if (first < 0) standing.push({ change, item })
+      else
+        standing = standing.filter((one, at) => at < first || nameItem(one.item) !== nameItem(item))
+    }
+  return standing.toSorted((a, b) => changes.indexOf(a.change) - changes.indexOf(b.change))
+}

@@ -75,6 +75,28 @@ test('only the packages that run a guest are suspects, until it has started with
   assert.equal(list(days(3)), [])
 })
 
+test('a revert is no suspect, also of a part of a change, and its undo leaves the first change', () => {
+  const listSuspects = (kind, ...runs) => {
+    const changes = runs.map((items, id) => ({ id, kind, earliest: id, latest: id + 1, items }))
+    return listNodeSuspects(
+      { node: 'pve', guest: { kind: 'lxc' }, changes: changes.reverse(), copies: { has: Boolean } },
+      { failedStart: { code: 'bridge-missing' } },
+      { goodStartAt: 0, failedAt: days(1), isFirstStart: true },
+    ).map(({ changes }) => changes[0])
+  }
+  const up = { name: 'lxc-pve', before: '1', after: '2' }
+  const down = { name: 'lxc-pve', before: '2', after: '1' }
+  const run = [up, { ...up, name: 'tzdata' }]
+  assert.equal(listSuspects('packages', run, [down]), [])
+  assert.equal(listSuspects('packages', [up, down]), [])
+  assert.equal(listSuspects('packages', run, [down], [up]), [0])
+  const edit = (path, before, after) => ({ path, before: { id: before }, after: { id: after } })
+  const network = '/etc/network/interfaces'
+  const edits = [edit(network, 'a', 'b'), edit('/etc/hosts', 'c', 'd')]
+  assert.equal(listSuspects('files', edits), [0])
+  assert.equal(listSuspects('files', edits, [edit(network, 'b', 'a')]), [])
+})
+
 test('a failed start offers the raw lines or the package together with a start', () => {
   const at = { earliest: days(2), latest: days(2) }
   const upgrade = {
