@@ -62,18 +62,20 @@ on_node() {
     -o "UserKnownHostsFile=/etc/pve/nodes/$1/ssh_known_hosts" "root@$2" "${@:3}" 2>/dev/null 9>&-
 }
 # authorize_spare [LINE]: replaces the line of this installation in the file that each node reads without pve-cluster.
+# The line that Jarvis writes there itself lacks the id, so it is known by the key in $former.
 authorize_spare() {
   local keys=.ssh/authorized_keys2 edit name at
-  edit="cd && umask 077 && { [ ! -e $keys ] || sed -i --follow-symlinks -e '/ jarvis-$id\$/d' -e '\$a\\' $keys; }"
+  edit="cd && umask 077 && { [ ! -e $keys ] || sed -i --follow-symlinks -e '/ jarvis-$id\$/d' -e '\| ${former:-none} spare jarvis\$|d' -e '\$a\\' $keys; }"
   [[ $# == 0 ]] || edit+=" && echo '$1 jarvis-$id' >>$keys"
   while read -r name at; do
     if [[ $name == "$node" ]]; then sh -c "$edit"; else on_node "$name" "$at" "$edit"; fi ||
-      say "  /root/$keys on $name could not be changed. Delete any line there that ends in jarvis-$id."
+      say "  /root/$keys on $name could not be changed. Delete any line there that ends in jarvis-$id or in \"spare jarvis\"."
   done < <(rows /cluster/status type name ip | awk '$1 == "node" { print $2, $3 }')
 }
 # authorize [LINE]: does the same in the file that all nodes share, too.
 authorize() {
-  local keys=/etc/pve/priv/authorized_keys
+  local keys=/etc/pve/priv/authorized_keys former
+  former=$(sed -n "/ jarvis-$id\$/{s|.* \(AAAA[A-Za-z0-9+/=]*\) .*|\1|p;q}" $keys 2>/dev/null) || true
   authorize_spare "$@"
   [[ $# == 1 ]] || grep -q " jarvis-$id\$" $keys || return 0
   { sed -e "/ jarvis-$id\$/d" -e "\$a\\" $keys && if [[ $# == 1 ]]; then say "$1 jarvis-$id"; fi; } >$keys.jarvis

@@ -80,7 +80,10 @@ export const startNode = async (all: Container[], trace: Trace): Promise<BedNode
     if (!real) return REACHES_GUEST.test(words.join(' ')) ? start(words) : undefined
     const place = choosePlace(words)
     if (place === 'simulator') return undefined
-    return place === 'node' ? Promise.resolve(spawnOnNode(words)) : start(words)
+    if (place !== 'node') return start(words)
+    // The real sshd sees each login come from the gateway.
+    const connection = `SSH_CONNECTION=10.88.0.1 50000 ${real.guest.address} 22`
+    return Promise.resolve(spawnOnNode(['env', connection, ...words]))
   }
   const openSshServer: OpenSshServer = (options) =>
     loopback.openSshServer({

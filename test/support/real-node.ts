@@ -30,7 +30,7 @@ export const realNodeSuite = (name: string) => {
   const exec = async (_: string, command: string | string[]) => {
     const line = typeof command === 'string' ? command : command.map(quote).join(' ')
     const { code, said } = await system.sh(
-      `exec 2>/dev/null </dev/null; export HOME=/root; ${line}`,
+      `exec 2>/dev/null </dev/null; export HOME=/root SSH_CONNECTION='192.0.2.9 50000 192.0.2.1 22'; ${line}`,
     )
     return { code, stdout: `${said}\n`, stderr: '' }
   }

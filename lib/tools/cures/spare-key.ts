@@ -8,7 +8,7 @@ export const sshKeyCopy = nodeCure<{ node: string }, Reading, { keys: string[] }
   name: 'ssh_key_copy',
   title: 'Keep the SSH key of Jarvis outside /etc/pve',
   description:
-    'Copies the line of Jarvis from authorized_keys to authorized_keys2 on a node, so that Jarvis can log in while pve-cluster is down.',
+    'Adds the public key of Jarvis to authorized_keys2 on a node, for its present address only, so that Jarvis can log in while pve-cluster is down.',
   proof: 'authorized_keys2 has the key',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the line can be deleted again' },
@@ -21,7 +21,7 @@ export const sshKeyCopy = nodeCure<{ node: string }, Reading, { keys: string[] }
   partName: 'SSH key of Jarvis',
   expected: 'Jarvis can log in while pve-cluster is down.',
   undo: 'delete its line from /root/.ssh/authorized_keys2',
-  stays: 'All other keys, and the restrictions of its line',
+  stays: 'All other keys',
   learn: async (context) => ({ keys: await requireSsh(context).publicKeys() }),
   async look(read, { node, keys }) {
     const isMissing = isKeyMissing(await read(buildKeyCommand(ASK_SPARE_KEY, keys)))
@@ -29,14 +29,14 @@ export const sshKeyCopy = nodeCure<{ node: string }, Reading, { keys: string[] }
       isWell: !isMissing,
       interruptsNothing: true,
       says: isMissing
-        ? `The key of Jarvis on ${node} lies only in /etc/pve. To keep its restrictions, the copy searches /etc/pve/priv/authorized_keys for the line of Jarvis. Nothing from that file leaves the node.`
+        ? `Without /etc/pve, ${node} does not admit Jarvis from its present address. The new line admits only that address, and allows no forwarding. Jarvis does not read its first line, so add any other options of yours, such as an expiry time, to the new one.`
         : `The key of Jarvis on ${node} lacks no copy.`,
     }
   },
   commands: ({ keys }) => [
     {
       words: buildKeyCommand(COPY_SPARE_KEY, keys),
-      shown: 'append the line of Jarvis to ~/.ssh/authorized_keys2',
+      shown: 'write from="ADDRESS",restrict,pty and the key of Jarvis to ~/.ssh/authorized_keys2',
     },
   ],
 })

@@ -101,20 +101,29 @@ echo '${program}' >/usr/share/pve-manager/js/pvemanagerlib.js`)
   assert.is(await countFaults(''), 1)
 })
 
-test('only the line of this Jarvis is copied, once and with its restrictions', async () => {
-  const line = `from="192.0.2.9",restrict ${OWN_KEY}-7`
+const SPARE = `from="192.0.2.9",restrict,pty ${OWN_KEY.replace('jarvis', 'spare jarvis')}`
+
+test('the key is written once, for the present address, without a look into /etc/pve/priv', async () => {
   await sh(`mkdir -p /root/.ssh; cd /root/.ssh; ln -sf /etc/pve/priv/authorized_keys .
-printf '%s\\n' 'ssh-rsa AAAAother jarvis-8' '# ${OWN_KEY}' '${line}' >authorized_keys; printf mine >authorized_keys2`)
+printf '%s\\nmine' '# ${OWN_KEY}' >authorized_keys2`)
   await cure(sshKeyCopy)
-  assert.is(await sh('cat /root/.ssh/authorized_keys2'), `mine\n${line}`)
+  assert.is(await sh('cat /root/.ssh/authorized_keys2'), `# ${OWN_KEY}\nmine\n${SPARE}`)
   assert.is((await prepare(sshKeyCopy)).code, 'nothing-to-mend')
 })
 
-test('only the copy reads the keys in /etc/pve, and it fails if it finds no line of Jarvis', async () => {
-  await sh('cd /root/.ssh; rm /etc/pve/priv/authorized_keys')
+test('its line for a former address is replaced, and a line of the owner stays', async () => {
+  await sh('sed -i "1d; s/2.9/2.8/" /root/.ssh/authorized_keys2')
+  await cure(sshKeyCopy)
+  assert.is(await sh('cat /root/.ssh/authorized_keys2'), `mine\n${SPARE}`)
+  await sh(`echo 'from="192.0.2.0/24" ${OWN_KEY}' >/root/.ssh/authorized_keys2`)
   assert.is((await prepare(sshKeyCopy)).code, 'nothing-to-mend')
-  await sh("sed -i 's/^/# /' /root/.ssh/authorized_keys2")
+})
+
+test('none of the several keys of an agent is written', async () => {
+  await sh('rm /root/.ssh/authorized_keys2')
+  ssh.publicKeys = async () => [OWN_KEY, 'ssh-rsa AAAAother jarvis']
   assert.is(await cure(sshKeyCopy), 'failed')
+  await sh('test ! -e /root/.ssh/authorized_keys2')
 })
 
 test.run()
