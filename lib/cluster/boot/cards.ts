@@ -22,7 +22,8 @@ type Question = {
 }
 
 /** ifupdown2 creates these kinds, so one that exists now proves nothing. */
-const isCard = ({ kind = '' }: Link): boolean => !/^(?:bridge|bond|vlan|openvswitch)$/.test(kind)
+export const isCard = ({ kind = '' }: Link): boolean =>
+  !/^(?:bridge|bond|vlan|openvswitch)$/.test(kind)
 
 const findCard = ({ name }: Member, { output, links }: Question): Link | undefined => {
   const mac = listRows(output, 'rename').find((words) => words[2] === name)?.[3]
@@ -75,10 +76,12 @@ function* findRivals(stack: readonly Member[], question: Question): Generator<Re
     .flatMap(({ values }) => values)
     .filter((name) => cards.includes(name) || own.some((one) => one.name === name))
   for (const rival of stanzas.filter((one) => !own.includes(one)))
-    for (const { values, at } of listSettings(rival, ...PORTS)) {
+    for (const { key, values, at } of listSettings(rival, ...PORTS)) {
       const port = values.find((name) => name === stanza.name || ports.includes(name))
       if (!port || links.some(({ name, master }) => name === port && master === rival.name))
         continue
+      // ovs_ports only starts a port, which joins by its own ovs_bridge (addons/openvswitch_port.py).
+      if (key === 'ovs-ports') continue
       const isLost = port === stanza.name || stanzas.indexOf(rival) > stanzas.indexOf(stanza)
       const hasSpare = cards.includes(port) && cards.length > 1
       const clause = `${nameOf(rival.name)} claims ${nameOf(port)}, which connects the node`

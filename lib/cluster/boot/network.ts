@@ -4,7 +4,7 @@
  */
 import { BlockList, isIP } from 'node:net'
 import { nameOf } from '../../base/sanitize.ts'
-import { judgeCards } from './cards.ts'
+import { isCard, judgeCards } from './cards.ts'
 import {
   type Address,
   type Link,
@@ -40,6 +40,9 @@ const usesDhcp = (stanza: Stanza, ip: string): boolean =>
     ({ values: [, family, method] }) =>
       method === 'dhcp' && (family === 'inet') === (isIP(ip) === 4),
   )
+
+const isManual = (stanza: Stanza): boolean =>
+  listSettings(stanza, 'iface').every(({ values }) => values[2] === 'manual')
 
 /** Prefers the address of Jarvis' connection, and then that of the host name. Tunnels and floating addresses come from elsewhere. */
 const findUplink = (output: string, links: readonly Link[]): Uplink | undefined => {
@@ -168,9 +171,16 @@ function* judgeUplink(output: string, main: string, kernel: string | undefined):
       planned.some((next) => findAddress(one, next)) || (one === namesake && usesDhcp(one, ip)),
   )
   const stanza = same ?? moved
+  const elsewhere: Remark = {
+    is: 'gap',
+    clause: `the address ${ip}, which ifupdown2 does not set itself`,
+  }
+  // Another program, as for Wi-Fi, starts a card that the file calls manual and does not start.
+  if (stanza && !isStarted(stanza) && isCard(link) && stanza === namesake && isManual(stanza))
+    return yield elsewhere
   if (!stanza) {
     if (listRows(output, 'foreign').length > 0 || listSettings(namesake, 'hook').length > 0)
-      return yield { is: 'gap', clause: `the address ${ip}, which ifupdown2 does not set itself` }
+      return yield elsewhere
     const at = (listSettings(namesake, 'address')[0] ?? namesake?.settings[0])?.at ?? { path: main }
     return yield { is: 'fault', clause: `no interface will get its address ${ip}`, at }
   }

@@ -172,10 +172,13 @@ keys='listenaddress|port|permitrootlogin|pubkeyauthentication|allowusers|denyuse
 echo "$all" | sed -nE "s/^($keys) /sshd &/p"
 grep -HnioE "^[[:space:]]*($keys)\\>" /etc/ssh/sshd_config.d/*.conf /etc/ssh/sshd_config | awk -F: '{ print "sshd-line", tolower($3), $1, $2 }'`
 
+/** A bind mount of /etc, which only this check sees, shows the bare folder below pmxcfs without asking pmxcfs. */
 const units = `target=$($limit systemctl get-default) || exit
 echo "target $target"
 for unit in networking ssh ssh.socket pve-cluster pvedaemon pveproxy; do echo "unit $unit $($limit systemctl is-enabled $unit)"; done
-[ ! -e /etc/default/grub ] || sh -n /etc/default/grub || echo grub-syntax wrong`
+[ ! -e /etc/default/grub ] || sh -n /etc/default/grub || echo grub-syntax wrong
+hidden=$($limit unshare -m sh -c 'mount -n --bind /etc /sys && { [ ! -d /sys/pve ] || ls -A /sys/pve; }') || echo below-pve untested
+[ -z "$hidden" ] || echo below-pve files`
 
 const PARTS: Record<BootPart, string> = { packages, initrd, network, mounts, name, login, units }
 

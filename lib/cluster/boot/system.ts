@@ -168,6 +168,15 @@ export function* judgeUnits(output: string): Generator<Remark> {
       clause: `it will boot into ${target}`,
       remedy: 'On the node, run "systemctl set-default multi-user.target".',
     }
+  const [below] = listRows(output, 'below-pve').flat()
+  if (below === 'untested') yield { is: 'gap', clause: 'whether files lie hidden below /etc/pve' }
+  if (below === 'files')
+    yield {
+      is: 'fault',
+      clause: 'files lie hidden below the mount of /etc/pve, so pve-cluster will not start',
+      remedy:
+        'On the node, run "mkdir /run/bare && mount --bind /etc /run/bare", and move all that lies in /run/bare/pve to another folder.',
+    }
   if (listRows(output, 'grub-syntax').length > 0)
     yield {
       is: 'hazard',

@@ -85,11 +85,25 @@ test('what may be meant, or cannot be known, is no fault', () => {
   )
 })
 
+test('a card that the file leaves to another program needs no "auto" line', () => {
+  assert.match(judge(`iface wlp1s0 inet manual; ${IP}`, 'wlp1s0'), /^gap: [^:]*$/)
+  assert.match(judge(`iface eno1 inet static; ${IP}`, 'eno1'), /^fault: no "auto"/)
+  assert.match(
+    judge(`iface vmbr0 inet manual; ${IP}; bridge-ports eno1`, PLAIN),
+    /^fault: no "auto"/,
+  )
+})
+
 test('a second bridge is fatal only if it takes the only card', () => {
   const second = 'auto vmbr1; iface vmbr1; bridge-ports'
   assert.match(judge(`${BRIDGE} eno1; ${second} eno1`, PLAIN), /^fault: vmbr1 claims eno1/)
   assert.match(judge(`${BRIDGE} eno1 eno2; ${second} eno2`, PLAIN), /^hazard: /)
   assert.is(judge(`${BRIDGE} eno1 # LAN; ${second} eno2 # WAN`, PLAIN), '')
+})
+
+test('ovs_ports alone takes no card from the node', () => {
+  const file = `auto eno1; iface eno1; ${IP}; auto vmbr0; iface vmbr0; ovs-ports eno1`
+  assert.is(judge(file, 'eno1 vmbr0:openvswitch'), '')
 })
 
 test('a pinned name counts from the next boot', () => {

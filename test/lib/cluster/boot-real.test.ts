@@ -96,6 +96,13 @@ test('a program that fails leaves a gap, and no fault', () => {
   assert.equal(check('network', broken), ['gap: its network configuration'])
 })
 
+test('files that lie hidden below /etc/pve are a fault, and its own files are none', () => {
+  const bare = 'ln -s /bin/true /usr/local/sbin/systemctl; mkdir -p /etc/pve'
+  const mounted = 'mount -t tmpfs none /etc/pve; touch /etc/pve/storage.cfg'
+  assert.equal(check('units', `${bare}; ${mounted}`), [])
+  assert.match(check('units', `${bare}; mkdir /etc/pve/lxc; ${mounted}`).join(), /^fault: .*pve/)
+})
+
 test('a bridge with only the ports of guests has no card', () => {
   const second = 'ip link add vmbr1 type bridge; ip link add veth101i0 master vmbr1 type veth'
   assert.equal(connectedBridges.parse(runAfter(second, connectedBridges.script)), ['vmbr0'])
