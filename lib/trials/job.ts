@@ -70,7 +70,11 @@ const noteFault = (step: Step, work: () => Promise<unknown>): Promise<string> =>
 
 const requireSameGuest = async ({ site, guest, step }: TrialRun): Promise<void> => {
   const { ref, mark } = guest
-  if (ref.kind !== 'node' && eventsSince(mark!, await readTasks(site, ref)).includes('replaced'))
+  if (
+    ref.kind !== 'node' &&
+    mark &&
+    eventsSince(mark, await readTasks(site, ref)).includes('replaced')
+  )
     throw refuse('guard', `${guest.label} was restored, rolled back or moved outside this job.`)
   requireApproval(step)
 }

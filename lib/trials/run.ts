@@ -53,11 +53,13 @@ export const refuseFor = (rule: Refusal, subject: string): AppError =>
     REFUSALS[rule].replace('{subject}', () => harmless(subject, 200)),
   )
 
-/** Settings, snapshots and backups exist only for guests. */
+/** Settings, snapshots and backups exist only for guests, and need the API. */
 export const requireGuest = ({ guest }: Pick<InGuest, 'guest'>): MarkedGuest => {
   const { label, ref, mark } = guest
-  if (ref.kind !== 'node') return { ...guest, ref, mark: mark! }
-  throw refuse('unsupported', `${label} is a node, which has neither snapshots nor backups.`)
+  if (ref.kind === 'node')
+    throw refuse('unsupported', `${label} is a node, which has neither snapshots nor backups.`)
+  if (mark) return { ...guest, ref, mark }
+  throw refuse('state', `This needs a snapshot or backup of ${label}, and so the API of Proxmox.`)
 }
 
 /** A script that has begun to write must go on when Jarvis dies. */

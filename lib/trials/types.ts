@@ -19,7 +19,7 @@ export type MarkedGuest = ApprovedGuest & { mark: GuestMark }
 export type InGuest = {
   services: UpdateServices
   site: JobSite
-  /** Stored jobs have this name for a node too. Only a guest has a mark. */
+  /** Stored jobs have this name for a node too. Only a guest that the API has shown has a mark. */
   guest: { label: string; ref: Machine; mark?: GuestMark | undefined }
 }
 

@@ -183,7 +183,8 @@ export const prepareChange = async (
 ): Promise<PreparedChange> => {
   const { label, ref, targets } = await reachMachine(context, args)
   const { clusterJobs: services, site } = clusterJobsOf(context)
-  const seen = ref.kind === 'node' ? undefined : await seeGuest(site, ref)
+  const hasApi = ref.kind !== 'node' && !site.cluster.guest(ref.vmid)?.isSeenBySsh
+  const seen = hasApi ? await seeGuest(site, ref) : undefined
   const guest = { label, ref, mark: seen?.mark }
   const place = { services, site, guest }
   const request: TrialRequest = {
@@ -194,7 +195,7 @@ export const prepareChange = async (
     faulty: listFaulty(context, place),
     service: args.service === undefined ? undefined : findService(place, args.service),
     findBackups: async () =>
-      ref.kind === 'node'
+      !hasApi
         ? []
         : findBackups(context, { ...ref, isPinned: true }).catch((thrown) => {
             if (toAppError(thrown).kind !== 'not-found') throw thrown

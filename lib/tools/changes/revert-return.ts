@@ -2,6 +2,7 @@
 
 import { AppError, toAppError } from '../../base/errors.ts'
 import type { Machine } from '../../cluster/machine.ts'
+import { refuse } from '../../trials/run.ts'
 import type { WayOfReturn } from '../../trials/types.ts'
 import { placeOf } from '../../updates/images/data.ts'
 import type { ProjectData } from '../../updates/images/types.ts'
@@ -25,6 +26,8 @@ export const planReturn = async (
 ): Promise<WayOfReturn> => {
   if (vmid === undefined) return goUnsecured('Jarvis cannot take a snapshot of a node.')
   const { site, clusterJobs } = clusterJobsOf(context)
+  if (site.cluster.guest(vmid)?.isSeenBySsh)
+    throw refuse('state', 'A former version needs a snapshot first, and so the API of Proxmox.')
   const guest = await readGuest(context, vmid)
   const { label, ref, settings } = guest
   if (site.runsIn(vmid) || clusterJobs.isVital(site.id, vmid))

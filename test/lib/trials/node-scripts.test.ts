@@ -122,12 +122,16 @@ test('the firewall is written without chmod or chown, and goes back once /etc/pv
 })
 
 test('a file that cannot be put back ends as a failed unit, whose start tries once more', () => {
-  const output = runOnNode(`change 'ip route replace default via 192.0.2.9'; mount --bind -r $file $file
+  const output =
+    runOnNode(`change 'ip route replace default via 192.0.2.9'; mount --bind -r $file $file
     sh RUN_GUARD $job back
     for try in $(seq 60); do next=$(cat /run/timer) && rm /run/timer && sh -c "$next" >/dev/null 2>&1; done
     boot; ls /run/timer /run/failed; (job=$job.2; arm :)
     umount $file; boot; ip route show default; ls /run/failed; find /etc -name "jarvis*"`)
-  assert.match(output, /^refused not-back ?\n\/run\/failed\nrefused stuck ?\ndefault via 192.0.2.1 [^\n]*$/)
+  assert.match(
+    output,
+    /^refused not-back ?\n\/run\/failed\nrefused stuck ?\ndefault via 192.0.2.1 [^\n]*$/,
+  )
 })
 
 test('no root, link or reference leads a survey into /etc/pve/priv', () => {

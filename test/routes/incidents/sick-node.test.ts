@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { setAilment } from '../../../lab/world/ailments.ts'
 import { createCast } from '../../../lab/world/default-cluster.ts'
 import { writeFile } from '../../../lab/world/files.ts'
-import { systemOf } from '../../../lab/world/insides.ts'
+import { insideOf, systemOf } from '../../../lab/world/insides.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import { person } from '../../support/actions.ts'
 import { listenForAlerts } from '../../support/alerts-on-stage.ts'
@@ -130,6 +130,29 @@ for (const command of ['reboot', 'shutdown'])
     const { evidence } = stage.incidents.problemsOf('cluster')[0]
     assert.match(JSON.stringify(evidence), '/etc/fstab')
   })
+
+test('a file in a guest is edited while the API is down', async () => {
+  const { stage, browser, set } = await openWith(1, { hasFiles: true })
+  const path = '/etc/hosts'
+  const system = stage.world.guest(303)
+  writeFile(system, path, 'typo\n', stage.clock.now())
+  await stage.sites.home.insides.look('guest/303')
+  set('pve-cluster', false)
+  await stage.pass(minutes(2))
+  const { name: service } = insideOf(system).units[0]
+  const args = { vmid: 303, service, path, passage: 'typo', replacement: 'right' }
+  const { approval, text } = await stage.tools.call({
+    tool: 'guest_file_edit',
+    args,
+    caller: person,
+  })
+  assert.ok(approval, text)
+  await approveIn(stage, browser, approval.id)
+  await stage.pass(minutes(4))
+  const [job] = stage.jobs.list({ kind: 'change-revert' })
+  assert.is(job.state, 'done', job.text)
+  assert.is(system.data.files[path].text, 'right\n')
+})
 
 for (const hasCheck of [true, false])
   test(`an application ${hasCheck ? 'with' : 'without'} a check is repaired while the API is down`, async () => {
