@@ -124,8 +124,8 @@ test('the firewall is written without chmod or chown, and goes back once /etc/pv
 test('a file that cannot be put back ends as a failed unit, whose start tries once more', () => {
   const output =
     runOnNode(`change 'ip route replace default via 192.0.2.9'; mount --bind -r $file $file
-    sh RUN_GUARD $job back
-    for try in $(seq 60); do next=$(cat /run/timer) && rm /run/timer && sh -c "$next" >/dev/null 2>&1; done
+    sh RUN_GUARD $job back; seq 42 >>/run/jarvis-guard-job
+    for try in 1 2 3 4; do next=$(cat /run/timer) && rm /run/timer && sh -c "$next" >/dev/null 2>&1; done
     boot; ls /run/timer /run/failed; (job=$job.2; arm :)
     umount $file; boot; ip route show default; ls /run/failed; find /etc -name "jarvis*"`)
   assert.match(
