@@ -30,6 +30,8 @@ export type NodeReboot = {
   moves: Move[]
   /** The guests that HA moves, while the node is in its maintenance mode. */
   movedByHa?: GuestRef[]
+  /** The warnings of the boot checks that the confirmation has shown. */
+  shownHazards?: string[]
 }
 
 /** Keeps the services of these guests from raising an alarm. */
@@ -47,7 +49,8 @@ export const STEPS = {
 /** Its guests shut down one after the other, and a server with much memory boots slowly. */
 export const BOOT_MS = minutes(30)
 
-const awaitSafe = async (site: JobSite, step: Step, node: string): Promise<void> => {
+const awaitSafe = async (site: JobSite, step: Step, plan: NodeReboot): Promise<void> => {
+  const { node, shownHazards = [] } = plan
   let boot: Boot | undefined
   await awaitNode(site, step, BOOT_MS, async () => {
     const why =
@@ -57,7 +60,11 @@ const awaitSafe = async (site: JobSite, step: Step, node: string): Promise<void>
   })
   // Waiting for this would reboot the node in the middle of its owner's repair.
   if (boot?.whyNot) throw new AppError('failed', boot.whyNot)
-  for (const hazard of boot?.hazards ?? []) step.log(`CAREFUL: ${hazard}.`)
+  const hazard = boot?.hazards.find((one) => !shownHazards.includes(one))
+  if (hazard)
+    throw new AppError('failed', `The boot checks have a new warning: ${hazard}.`, {
+      next: `If that is as you intend, request the reboot of ${node} again.`,
+    })
   await requireShutdown(site, node)
 }
 
@@ -90,7 +97,7 @@ const handToHa = async (site: JobSite, step: Step, node: string): Promise<void> 
 
 export const leave = async (site: JobSite, step: Step, plan: NodeReboot, silence: Silence) => {
   const { node, moves, movedByHa = [] } = plan
-  await awaitSafe(site, step, node)
+  await awaitSafe(site, step, plan)
   silence([...moves, ...movedByHa])
   const stayed: string[] = []
   for (const planned of moves) {
@@ -103,10 +110,11 @@ export const leave = async (site: JobSite, step: Step, plan: NodeReboot, silence
   return [`${count(gone.length, 'guest has', 'guests have')} left.`, ...stayed].join(' ')
 }
 
-export const reboot = async (site: JobSite, step: Step, { node }: NodeReboot, silence: Silence) => {
+export const reboot = async (site: JobSite, step: Step, plan: NodeReboot, silence: Silence) => {
+  const { node } = plan
   const { proxmox, clock } = site
   if (!nodeRecord.get(step, 'asked')) {
-    await awaitSafe(site, step, node)
+    await awaitSafe(site, step, plan)
     await beginNoout(site, step, node)
     const guests = (await guestsOn(site, node)).filter((g) => g.isRunning).map(({ ref }) => ref)
     const startall = (await lastStartall(site, node))?.starttime ?? 0

@@ -109,7 +109,13 @@ export const withReboot = async (
   const ceph = votes.standalone ? undefined : await whyCephObjects(site, node)
   return {
     // Without SSH, the shutdown policy of HA starts the maintenance mode.
-    update: { ...update, reboots: true, moves, movedByHa: site.ssh ? movedByHa : [] },
+    update: {
+      ...update,
+      reboots: true,
+      moves,
+      movedByHa: site.ssh ? movedByHa : [],
+      shownHazards: boot.hazards,
+    },
     hazards: [
       ...(await findHazards(context, votes)),
       ...boot.hazards,

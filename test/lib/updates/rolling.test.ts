@@ -4,7 +4,9 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { owner } from '../../../cli/drills/owner.ts'
 import { setAilment } from '../../../lab/world/ailments.ts'
+import { writeFile } from '../../../lab/world/files.ts'
 import { addToHa } from '../../../lab/world/ha.ts'
+import { systemOf } from '../../../lab/world/insides.ts'
 import { kernelOf } from '../../../lab/world/kernels.ts'
 import { GiB } from '../../../lab/world/types.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
@@ -130,6 +132,16 @@ test('a card warns of the nodes that a job has rebooted or will reboot, and of n
   assert.match(await card(), /CAREFUL: Home went down .* ago\nCAREFUL: pve went down/)
   await s.scene.pass(minutes(16))
   assert.not.match(await card(), /will reboot|went down/)
+})
+
+test('a warning of the boot checks stops the reboot, unless the confirmation has shown it', async () => {
+  const s = await withKernel()
+  const job = await s.runUntil('Reboot', 'node_rolling_reboot', { nodes: ['Home', 'pve'] })
+  const text = 'auto vmbr0\niface vmbr0 inet dhcp\nbridge-ports eno1\n'
+  writeFile(systemOf(s.world.node('pve')), '/etc/network/interfaces', text, 0)
+  assert.match((await s.ended(job)).text, 'its address may no longer be')
+  await s.scene.pass(minutes(16))
+  assert.is((await run(s, 'node_rolling_reboot', { nodes: ['pve'] })).state, 'done')
 })
 
 test('a snapshot after the approval leaves the guest on its node, and the job ends well', async () => {
