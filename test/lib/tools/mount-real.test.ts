@@ -13,6 +13,11 @@ none /media/my\040disk/ tmpfs nofail 0 0
 none /media/rare tmpfs noauto 0 0
 /dev/pve/swap none swap sw 0 0`
 
+const readKeepers = async (at = path) =>
+  fstabMounts
+    .parse((await ssh.exec('pve', fstabMounts.script)).stdout)
+    .find((mount) => mount.path === at)?.keepers
+
 test('only what fstab mounts at boot counts, and a disk that is gone is refused', async () => {
   await sh(
     `printf '%s\\n' '${FSTAB}' >/etc/fstab; mkdir -p '${path}/dump'; systemctl daemon-reload`,
@@ -48,8 +53,6 @@ test('stray files move aside, and never over those of an earlier time', async ()
 })
 
 test('a unit that has bound the bare folder keeps it until its restart, and one in a sandbox does not', async () => {
-  const readKeepers = async () =>
-    fstabMounts.parse((await ssh.exec('pve', fstabMounts.script)).stdout)[0].keepers
   const keepers = [{ kind: 'unit', name: 'pages.service' }]
   await sh('systemd-run -u plain -p Type=exec sleep 600')
   assert.is(await readKeepers(), undefined)
@@ -62,6 +65,28 @@ test('a unit that has bound the bare folder keeps it until its restart, and one 
   await sh(`mkdir '${path}/pages'; systemctl restart pages`)
   assert.is(await readKeepers(), undefined)
   await sh(`systemctl stop plain pages sandbox '${path}'`)
+})
+
+test('a unit that works in the bare folder keeps it until its restart', async () => {
+  // With WorkingDirectory, systemd would mount the disk first.
+  await sh(`systemd-run -u worker -p Type=notify -p NotifyAccess=all env -C '${path}' sh -c 'systemd-notify --ready; sleep 600'
+    mount '${path}'`)
+  assert.equal(await readKeepers(), [{ kind: 'unit', name: 'worker.service' }])
+  await sh('systemctl restart worker')
+  assert.is(await readKeepers(), undefined)
+  await sh(`systemctl stop worker '${path}'`)
+})
+
+test('a unit keeps a disk that has dropped out and is mounted anew', async () => {
+  // A tmpfs counts as no disk.
+  await sh(`echo 'none /media/usb ramfs nofail 0 0' >>/etc/fstab; mkdir /media/usb; mount /media/usb
+    mkdir /media/usb/films; systemd-run -u films -p Type=exec -p BindPaths=/media/usb/films:/opt sleep 600`)
+  assert.is(await readKeepers('/media/usb'), undefined)
+  await sh('umount -l /media/usb; mount /media/usb; mkdir /media/usb/films')
+  assert.equal(await readKeepers('/media/usb'), [{ kind: 'unit', name: 'films.service' }])
+  await sh('systemctl restart films')
+  assert.is(await readKeepers('/media/usb'), undefined)
+  await sh('systemctl stop films')
 })
 
 test('a mount that fails moves nothing', async () => {
