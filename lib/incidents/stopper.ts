@@ -20,9 +20,14 @@ const STOPS =
   /^(?:vz|qm)(?:stop|shutdown|suspend|rollback|destroy|template|restore|create)$|^(?:hastop|hashutdown|stopall|suspendall)$/
 const INTERRUPTS = /^(?:vzreboot|qmreboot|qmreset|vzdump|vzmigrate|qmigrate|hamigrate)$/
 
-/** Starting a running machine is a failed task, but no fault. */
+/**
+ * Starting a running machine is a failed task, but no fault. The reboot of a container has no task for its
+ * start, so a failed one counts for a guest that is off.
+ */
 export const isFailedStart = (task: TaskState): boolean =>
-  isStartTask(task) && task.outcome === 'failed' && !/already running$/.test(task.text ?? '')
+  (isStartTask(task) || task.type === 'vzreboot') &&
+  task.outcome === 'failed' &&
+  !/already running$|not running$/.test(task.text ?? '')
 
 /** A task without an object is about all guests of its node; a backup locks the one that it is at. */
 const concerns = ({ object, node, type }: TaskState, guest: GuestState): boolean =>
@@ -65,16 +70,17 @@ export const stopperOf = (
         start < (task.end ?? now),
     )
   const counts = (task: TaskState): boolean =>
-    isStartTask(task)
-      ? task.outcome !== 'failed' || isFailedStart(task)
+    isFailedStart(task) ||
+    (isStartTask(task)
+      ? task.outcome !== 'failed'
       : STOPS.test(task.type) &&
         !isPartOfBackup(task) &&
-        (task.outcome !== 'failed' || mayStopAndFail(task, guest, at))
+        (task.outcome !== 'failed' || mayStopAndFail(task, guest, at)))
   const task = own.find(counts)
   if (task && (task.end ?? now) >= since) {
+    if (isFailedStart(task)) return { is: 'failed', task }
     if (!isStartTask(task) || task.outcome === 'stopped') return { is: 'intended', task }
     if (task.outcome === 'running') return { is: 'busy', task }
-    if (task.outcome === 'failed') return { is: 'failed', task }
   }
   const pause = interrupts.find(({ end = now }) => now - end < RETURN_MS)
   return pause && { is: 'busy', task: pause }

@@ -1,6 +1,6 @@
 /** Tasks of Proxmox that failed. */
 
-import { hours, isFresh } from '../../base/clock.ts'
+import { hours, isFresh, seconds } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { isConsoleTask, isStartTask, taskTypeIn } from '../../base/task-types.ts'
@@ -32,6 +32,16 @@ const isRepeated = (task: TaskState, all: readonly TaskState[]) =>
       t.outcome !== 'stopped',
   )
 
+/** The list of the cluster shows within this time that a guest is off. */
+const LISTED_MS = seconds(20)
+
+/** The reboot of a container that has stayed off is a failed start. */
+const mayHaveLeftOff = (task: TaskState, { snapshot, now }: Scene): boolean =>
+  task.type === 'vzreboot' &&
+  (now - (task.end ?? now) < LISTED_MS ||
+    findGuest(snapshot, Number(task.object))?.condition !== 'running' ||
+    snapshot.tasks.some((t) => isStartTask(t) && t.object === task.object && t.start > task.start))
+
 /** Failed backups and starts are problems of their own, which last until they are fixed. */
 const suspects = ({ snapshot: { tasks }, now, isCopy }: Scene): TaskState[] =>
   tasks.filter(
@@ -51,6 +61,7 @@ const failed: Rule = {
     suspects(scene).flatMap((task) => {
       const { reason, isIncomplete } = taskReport(scene, task.upid, task.text) ?? {}
       if (!reason || (task.outcome === 'ok' && !isIncomplete)) return []
+      if (mayHaveLeftOff(task, scene)) return []
       return {
         ...objectOf(scene, task),
         says: withReason('failed', reason),

@@ -31,4 +31,10 @@ test('a failed rollback excuses neither an earlier nor a later crash', () => {
   assert.is(judge(END + hours(3), 0), undefined)
 })
 
+test('a container that is off after its failed reboot has failed to start', () => {
+  const reboot = { ...rollback, type: 'vzreboot', text: "startup for container '302' failed" }
+  const times = { at: END + seconds(8), since: START, now: END + seconds(60) }
+  assert.is(stopperOf([reboot], { vmid: 302, node: 'pve' }, times)?.is, 'failed')
+})
+
 test.run()
