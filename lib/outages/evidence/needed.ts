@@ -1,6 +1,7 @@
 /** Finds the services that a service needs, on any machine. Pure. */
 
 import { hours } from '../../base/clock.ts'
+import { isKeyOf } from '../../base/keys.ts'
 import { machineOf } from '../../checks/define.ts'
 import { isWebServer } from '../../checks/names.ts'
 import { mayBeHttp } from '../../checks/proposals.ts'
@@ -74,12 +75,16 @@ const findServer = (from: string, address: string, port: number, site: Site): Ne
   return machine && server ? [{ machine, service: toOwner(server), tie: 'connected' }] : []
 }
 
-/** Monitors and dashboards ask every web page, so only a web server needs a page that its guest has briefly asked. */
+/**
+ * Monitors and dashboards ask every web page, so only a web server needs a page that its guest has briefly asked.
+ * A node runs unrelated applications and Proxmox itself, so a connection there counts only for its known client.
+ */
 const listConnected = ({ machine, service }: Placed, site: Site): Need[] => {
-  const counts = (one: Connection): boolean =>
-    one.client
-      ? isSameService(one.client, service)
-      : !isStore(service) && (!one.isBrief || !mayBeHttp(one) || isWebServer(service))
+  const counts = (one: Connection): boolean => {
+    if (one.client) return isSameService(one.client, service)
+    if (isKeyOf('node', machine) || isStore(service)) return false
+    return !one.isBrief || !mayBeHttp(one) || isWebServer(service)
+  }
   const own = (site.connectionsOf?.(machine) ?? []).filter(({ direction }) => direction === 'to')
   const needs = own
     .filter(counts)
