@@ -39,7 +39,8 @@ export const findArea = (path: string): Area | undefined => {
 export const findGuestOf = (path: string): number | undefined =>
   Number(/^\/etc\/pve\/.*\/(\d+)\.(?:conf|fw)$/.exec(path)?.[1]) || undefined
 
-const isRaw = (line: string): boolean => line.startsWith('lxc.')
+/** Takes a line of a container's configuration, or its key. Only root may set devices, so they count as raw lines. */
+export const isRaw = (line: string): boolean => /^(?:lxc\.|dev\d+\b)/.test(line)
 
 /** Snapshots and pending settings follow in sections of their own. */
 const splitConfig = (text: string): { lines: string[]; sections: string } => {

@@ -2,6 +2,7 @@
 
 import { hours, minutes, seconds } from '../../base/clock.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
+import { isRaw } from '../../changes/node-files.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { listDiagnoses, type Suspect } from '../record.ts'
@@ -85,7 +86,7 @@ export const listSuspectsAround = (problem: Failure, scene: OutageScene): Suspec
   const timeline = traceFailure(problem, guest, scene)
   const settings = guest ? listSettingSuspects(changes.of(problem.object), problem, timeline) : []
   const place = { node, guest, changes: changes.of(keyOf('node', node)), copies: changes.copies }
-  const raw = settings.find((one) => one.settings?.some(({ key }) => key.startsWith('lxc.')))
+  const raw = settings.find((one) => one.settings?.some(({ key }) => isRaw(key)))
   const edit = raw && findRawEdit(place.changes, guest!.vmid, timeline)
   if (edit) raw.onNode = { node, changes: [edit.change.id], path: edit.item.path }
   const ofNode = listNodeSuspects(place, problem, timeline)

@@ -75,7 +75,8 @@ const choosePower = (
 
 const nameRevert = (suspect: Suspect): Phrase => {
   const { settings, onNode } = suspect
-  if (settings) return [['revert', 'its raw lxc lines']]
+  const isOfDevices = settings?.every(({ key }) => key.startsWith('dev'))
+  if (settings) return [['revert', isOfDevices ? 'the change of its devices' : 'its raw lxc lines']]
   if (onNode?.lines)
     return [['revert', `the faulty passage of ${basename(onNode.path!)} on ${nameOf(onNode.node)}`]]
   const [verb, what] = nameWayBack({

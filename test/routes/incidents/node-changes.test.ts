@@ -95,7 +95,7 @@ test('only the raw lines of a container are recorded and reverted, and Undo brin
   const { node, write, read, look, listChanges, run } = await openNode()
   const path = `/etc/pve/nodes/${node}/lxc/302.conf`
   const snapshot = '\n[old]\nlxc.cap.drop: a\n'
-  const broken = `memory: 256\nlxc.idmap: u 0 1\nlxc.idmap: typo\n${snapshot}`
+  const broken = `dev0: /dev/ttyUSB0\nmemory: 256\nlxc.idmap: u 0 1\nlxc.idmap: typo\n${snapshot}`
   const known = listChanges().length
   for (const text of [
     'memory: 8\nlxc.idmap = u 0 1\n',
