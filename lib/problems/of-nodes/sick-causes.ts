@@ -4,6 +4,7 @@ import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { DAEMONS } from '../../cluster/probes/checkup/script.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
+import { isOpen } from '../../outages/scene.ts'
 import { lostNodes } from '../lost-votes.ts'
 import { asPartOf } from '../part-of.ts'
 import type { Problem } from '../problems.ts'
@@ -16,6 +17,9 @@ const OF_API = ['cluster.unreachable', 'node.api', 'node.silent']
 /** A check-up gives pmxcfs five seconds, and starts with the next poll. */
 const CHECKUP_MS = seconds(12)
 
+/** The API answers this soon after its cause is gone, also on a busy node. */
+const RETURNS_MS = seconds(45)
+
 const explains = (sick: Problem, problem: Problem, scene: Scene): boolean => {
   const { kind, object, detail = '', failedStart } = problem
   if (kind === 'guest.stopped' && !failedStart)
@@ -25,11 +29,13 @@ const explains = (sick: Problem, problem: Problem, scene: Scene): boolean => {
   const units = sick.proxmoxFaults?.map(({ subject }) => subject) ?? ['corosync']
   if (kind === 'service.failed')
     return units.includes(detail.replace(/\.service$/, '')) || isLeftOver(detail, units)
-  if (kind === 'certificate.key') return sick.cause === 'key'
+  if (kind === 'certificate.key') return sick.cause === 'key' || units.includes('pve-cluster')
   if (kind === 'node.disk') return sick.cause === 'disk'
+  if (kind === 'node.next-boot') return sick.cause === 'name' && detail === 'name'
+  if (kind === 'node.silent' && units.includes('pvestatd')) return true
   if (kind === 'quorum.lost') return units.includes('corosync') && lostNodes(scene).length === 0
   const isDeep = sick.cause === 'disk' || (sick.cause !== 'web' && !DAEMONS.includes(units[0]!))
-  return isDeep && OF_API.includes(kind)
+  return isDeep && [...OF_API, 'cluster.hidden'].includes(kind)
 }
 
 /** No unit of Proxmox can start without pmxcfs. */
@@ -43,6 +49,11 @@ const listNodes = ({ object }: Problem, { snapshot }: Scene): NodeState[] =>
 const awaitsCheckup = (problem: Problem, scene: Scene): boolean =>
   scene.now - (scene.seenAtOf?.(problem.id) ?? scene.now) < CHECKUP_MS &&
   listNodes(problem, scene).some((node) => !node.answersSsh && listFaults(scene, node.name))
+
+/** A check-up sees a repair before the poll does. */
+const awaitsApi = (problem: Problem, scene: Scene): boolean =>
+  scene.now - (scene.seenAtOf?.(problem.id) ?? scene.now) < RETURNS_MS &&
+  listNodes(problem, scene).some((node) => isOpen(scene, 'node.sick', nodeKey(node)))
 
 const addCheckup = (problem: Problem, scene: Scene): Problem => {
   const nodes = listNodes(problem, scene)
@@ -69,13 +80,17 @@ export const withSickCauses = (problems: Problem[], scene: Scene): Problem[] => 
   const ofOnlyApi = scene.snapshot.cluster.standalone
     ? problems.find((one) => one.kind === 'cluster.unreachable' && !scene.isMuted?.(one))
     : undefined
+  // Proxmox cannot list its members while its host name has no address.
+  const ofName = problems.find((one) => one.kind === 'node.next-boot' && one.detail === 'name')
   return problems.flatMap((problem) => {
     const cause =
       sick.find((one) => explains(one, problem, scene)) ??
-      (problem.kind === 'node.api' ? ofOnlyApi : undefined)
+      (problem.kind === 'node.api' ? ofOnlyApi : undefined) ??
+      (problem.kind === 'cluster.hidden' && problem.detail === 'status' ? ofName : undefined)
     if (cause && !scene.hasOwnRunbook?.(problem)) return asPartOf(problem, cause, scene)
     const isLoss = problem.kind === 'node.lost' || problem.kind === 'cluster.unreachable'
     if (isLoss && awaitsCheckup(problem, scene)) return { ...problem, isWaiting: true }
-    return OF_API.includes(problem.kind) ? addCheckup(problem, scene) : problem
+    if (!OF_API.includes(problem.kind)) return problem
+    return awaitsApi(problem, scene) ? { ...problem, isWaiting: true } : addCheckup(problem, scene)
   })
 }

@@ -8,7 +8,7 @@ import { nodeFactRule } from '../fact-rules.ts'
 import type { ManualFor } from '../manual.ts'
 import { onNode, type Repair } from '../repair.ts'
 import { nodeKey } from '../scene.ts'
-import type { Rule } from '../types.ts'
+import type { Rule, Scene } from '../types.ts'
 
 /** Proxmox renews its own certificates 14 days before their end, and those of ACME 30 days before. */
 const OWN_LATE_DAYS = 12
@@ -44,8 +44,12 @@ const certificate: Rule<'certificateDays'> = nodeFactRule('certificates', (all, 
   }),
 )
 
-const key = nodeFactRule('journal', ({ unreadableKey }) =>
-  unreadableKey === undefined
+/** The reading may be older than the return of the API, which proves that the key of the only node works. */
+const hasWorkingKey = ({ snapshot: { cluster, parts } }: Scene): boolean =>
+  cluster.standalone === true && !parts.resources.failure
+
+const key = nodeFactRule('journal', ({ unreadableKey }, _, scene) =>
+  unreadableKey === undefined || hasWorkingKey(scene)
     ? []
     : [
         {

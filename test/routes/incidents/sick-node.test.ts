@@ -4,7 +4,8 @@ import { setAilment } from '../../../lab/world/ailments.ts'
 import { createCast } from '../../../lab/world/default-cluster.ts'
 import { writeFile } from '../../../lab/world/files.ts'
 import { insideOf, systemOf } from '../../../lab/world/insides.ts'
-import { minutes } from '../../../lib/base/clock.ts'
+import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { AppError } from '../../../lib/base/errors.ts'
 import { person } from '../../support/actions.ts'
 import { listenForAlerts } from '../../support/alerts-on-stage.ts'
 import { addChecks, approveIn, browserOf } from '../../support/people-on-stage.ts'
@@ -49,6 +50,19 @@ test('a dead pve-cluster of a single node is one alert, and its button ends it',
     `${node.name} is running, but its service pve-cluster has stopped`,
     `Resolved: Proxmox works again on ${node.name}`,
   ])
+})
+
+test('an API that returns some seconds after pve-cluster causes no second alert', async () => {
+  const { stage, node, listSubjects, set } = await openWith(1)
+  set('pve-cluster', false)
+  await stage.pass(minutes(3))
+  const { resources } = stage.proxmox.cluster
+  stage.proxmox.cluster.resources = () => Promise.reject(new AppError('failed', 'Not ready.'))
+  set('pve-cluster', true)
+  await stage.pass(seconds(40))
+  stage.proxmox.cluster.resources = resources
+  await stage.pass(minutes(3))
+  assert.equal(listSubjects().slice(1), [`Resolved: Proxmox works again on ${node.name}`])
 })
 
 test('a frozen pvedaemon of a single node is one incident, and no restart of the node', async () => {

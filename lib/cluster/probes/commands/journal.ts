@@ -30,14 +30,14 @@ const KEY = /\/([\w.-]+\.key): failed to load local private key/g
  */
 export const journal = probeCommand<Journal>({
   program: 'journalctl',
-  script: `journalctl --since=-1h -n 2000 --reverse -q --no-pager -o cat --grep='Detected Hardware Unit Hang|^Out of memory.*: Killed| error, dev |failed to load local private key|^starting server' _TRANSPORT=kernel + _SYSTEMD_UNIT=pveproxy.service; journalctl --disk-usage`,
+  script: `journalctl --since=-1h -n 2000 --reverse -q --no-pager -o cat --grep='Detected Hardware Unit Hang|^Out of memory.*: Killed| error, dev |failed to load local private key|^starting server|^Started pve-cluster' _TRANSPORT=kernel + _SYSTEMD_UNIT=pveproxy.service + UNIT=pve-cluster.service; journalctl --disk-usage`,
   parse: (output) => ({
     size: sizeIn(output),
     hungCards: unique(matches(output, HANG)),
     outOfMemory: matches(output, OUT_OF_MEMORY).length,
     brokenDisks: unique(matches(output, IO_ERROR)),
-    // The newest line comes first, and errors from before the last start of pveproxy are over.
-    unreadableKey: matches(output.split(/^starting server$/m)[0]!, KEY)[0],
+    // The newest line comes first, and errors from before the last start of pveproxy or pve-cluster are over.
+    unreadableKey: matches(output.split(/^starting server$|^Started pve-cluster/m)[0]!, KEY)[0],
   }),
 })
 
