@@ -47,9 +47,12 @@ export const bootFormerKernel: Repair = {
 /** A suspect with only its time against it, or behind a likelier one, waits until another repair has failed. */
 const findNodeChange = (
   problem: Finding,
-  { tried = [], spentSteps = [] }: RepairScene,
+  { tried = [], spentSteps = [], snapshot }: RepairScene,
 ): Suspect | undefined => {
+  const isReachable = (name: string): boolean =>
+    snapshot.nodes.some((one) => one.name === name && (one.reach === 'online' || one.answersSsh))
   const left = listSuspects(problem)
+    .filter(({ onNode }) => !onNode || isReachable(onNode.node))
     .filter(({ canRevert, settings, onNode }) => canRevert || (settings && onNode))
     .filter(
       ({ onNode }) =>

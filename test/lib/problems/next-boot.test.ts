@@ -9,6 +9,7 @@ import { factProbes } from '../../../lib/cluster/probes/fact-probes.ts'
 import { findEditOfLine } from '../../../lib/outages/suspects/node-files.ts'
 import { lookForProblems } from '../../../lib/problems/problems.ts'
 import { kindInfo } from '../../../lib/problems/registry.ts'
+import { revertNodeChange } from '../../../lib/problems/steps/node.ts'
 import { BOOT_FAULT } from '../../../lib/problems/subjects/next-boot.ts'
 import { describeBoot } from '../../../lib/updates/node-boot.ts'
 import { probed, sceneOf } from '../../support/incidents.ts'
@@ -49,6 +50,17 @@ rules('the alert of an only node that stays off names the fault of its boot chec
   const { problems } = lookForProblems(sceneOf(snapshot, { openOn }))
   const lost = problems.find(({ kind }) => kind === 'cluster.unreachable')
   assert.is(lost.evidence[0].sentence, 'The boot checks had found that vmbr0 needs nic1.')
+})
+
+rules('no revert is offered for a node that is out of reach', () => {
+  const snapshot = calmEvening()
+  const [node] = snapshot.nodes
+  const onNode = { node: node.name, changes: [1], path: '/etc/fstab' }
+  const suspect = { changes: [1], kind: 'files', evidence: 'named', canRevert: true, onNode }
+  const problem = { object: `node/${node.name}`, outage: { diagnoses: [], suspects: [suspect] } }
+  assert.is(revertNodeChange.steps(problem, { snapshot }).length, 1)
+  node.reach = 'unknown'
+  assert.is(revertNodeChange.steps(problem, { snapshot }), undefined)
 })
 
 rules('a part that was not read blocks nothing, and is not called sound', () => {
