@@ -90,6 +90,9 @@ export type SurveyorOptions = {
 /** A service has proved its files once it has worked for this long after loading them. */
 const PROVES_MS = minutes(3)
 const LIMIT_MS = seconds(20)
+/** Describing a service takes 0.6 s of processor time (measured), and a busy machine needs ten times as long. */
+const PER_SERVICE_MS = seconds(6)
+const LONGEST_MS = minutes(2)
 const MOST_BYTES = 1_500_000
 const MOST_SERVICES = 50
 /** A stored survey of another format lacks fields, and is taken again. */
@@ -193,14 +196,14 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
   const recall = (key: string): Followed =>
     followed.get(key) ?? remember(key, store.surveyOf(toObject(key)))
 
-  const prepare = (machine: Machine): Surveying => ({
+  const prepare = (machine: Machine, timeoutMs = LIMIT_MS): Surveying => ({
     key: machineKey(machine),
     now: () => clock.now(),
     copies,
     own: store.ownPathsOf(toObject(machineKey(machine))),
     before: store.surveyOf(toObject(machineKey(machine))),
     async run(script, args) {
-      const call = { script, args, timeoutMs: LIMIT_MS, maxBytes: MOST_BYTES }
+      const call = { script, args, timeoutMs, maxBytes: MOST_BYTES }
       const { stdout } = await runOn(ssh, machine, call)
       if (!hasEnded(stdout)) throw new Error('a script has not ended')
       return stdout
@@ -237,9 +240,15 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
   }
 
   const survey = async (machine: Machine, inside: Inside, uptime?: number): Promise<void> => {
-    const surveying = prepare(machine)
     const asked = (inside.servers ?? []).slice(0, MOST_SERVICES)
-    const found = await takeSurvey(asked, listMentions(inside), surveying)
+    const neededMs = Math.min(asked.length * PER_SERVICE_MS, LONGEST_MS)
+    const surveying = prepare(machine, Math.max(LIMIT_MS, neededMs))
+    const found = await takeSurvey(asked, listMentions(inside), surveying).catch(async (error) => {
+      // The boot checks must hear of an edit of the node's own files, whatever its applications do.
+      const { kernel, bootedAt } = surveying.before ?? {}
+      if (kernel && bootedAt) await surveyNode(machine.node, kernel, bootedAt)
+      throw error
+    })
     // What came before the first sight of a service that works is no suspect.
     for (const service of found.services.filter((one) => isWorking(one, inside)))
       service.provedAt ??= service.loadedAt

@@ -91,6 +91,19 @@ test('an edit of the firewall goes back if the check of a guest then fails, and 
   assert.is(read(FIREWALL), RULE)
 })
 
+test('an edit of the node is recorded although its applications cannot be surveyed', async () => {
+  const { stage, write, look, listChanges } = await openNode()
+  const { ssh } = stage.sites.home
+  const { exec } = ssh
+  ssh.exec = (host, command, options) =>
+    `${command}${options?.input}`.includes('jarvis survey-services')
+      ? Promise.reject(new Error('timed out'))
+      : exec(host, command, options)
+  write('/etc/fstab', 'nas:/share /mnt/nas nfs nofial 0 0\n')
+  await look()
+  assert.is(listChanges()[0]?.items[0].path, '/etc/fstab')
+})
+
 test('only the raw lines of a container are recorded and reverted, and Undo brings them back', async () => {
   const { node, write, read, look, listChanges, run } = await openNode()
   const path = `/etc/pve/nodes/${node}/lxc/302.conf`
