@@ -10,7 +10,7 @@ const unitInput = z
   .meta({ description: 'Name of the service, such as smbd.' })
 
 const UNREAD = 'Jarvis could not read the state of the service.'
-const PROPERTIES = 'LoadState,ActiveState,Type,Result'
+const PROPERTIES = 'LoadState,ActiveState,Type,Result,RefuseManualStart'
 
 const readUnit = async (
   read: ReadOnNode,
@@ -103,6 +103,10 @@ export const serviceStart = nodeCure<{ node: string; service: string }, UnitRead
     const hangs = active === 'active' && (await isHanging(read, unit))
     const is = hasFinished ? 'has finished successfully' : `is ${active}`
     const isWell = (active === 'active' && !hangs) || hasFinished
+    if (!isWell && state.RefuseManualStart === 'yes') {
+      const whyNot = `${unit} starts only when ${node} boots.`
+      return { isWell, says: `${unit} on ${node} ${is}.`, whyNot }
+    }
     return {
       isWell,
       says: `${unit} on ${node} ${is}${hangs ? ', but does not answer' : ''}${load === 'masked' ? ' and masked' : ''}.`,
