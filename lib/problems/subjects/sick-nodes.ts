@@ -5,7 +5,7 @@ import { minutes, seconds } from '../../base/clock.ts'
 import { capitalised, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { ProxmoxFault } from '../../cluster/probes/checkup/parse.ts'
-import { DAEMONS, WEB_FILES } from '../../cluster/probes/checkup/script.ts'
+import { DAEMONS } from '../../cluster/probes/checkup/script.ts'
 import { guestName } from '../../cluster/state/find-guest.ts'
 import type { GuestState, NodeState } from '../../cluster/state/types.ts'
 import { isOpen } from '../../outages/scene.ts'
@@ -37,7 +37,8 @@ const STATES = { stopped: 'has stopped', failed: 'has failed', frozen: 'is froze
 /** The poll shows their failure sooner, and `node.api`, `node.silent` or `cluster.unreachable` restarts them. */
 const POLLED = ['pvedaemon', 'pveproxy', 'pvestatd']
 
-export const describeFault = ({ cause, subject }: ProxmoxFault): Omit<Assessment, 'evidence'> => {
+export const describeFault = (fault: ProxmoxFault): Omit<Assessment, 'evidence'> => {
+  const { cause, subject } = fault
   switch (cause) {
     case 'disk':
       return {
@@ -64,7 +65,12 @@ export const describeFault = ({ cause, subject }: ProxmoxFault): Omit<Assessment
     case 'web':
       return {
         says: `has a blank web interface, because ${subject} is damaged`,
-        nextStep: `Reinstall the package ${WEB_FILES[subject]}.`,
+        nextStep: `Reinstall the package ${fault.package}.`,
+      }
+    case 'damaged':
+      return {
+        says: `cannot start a service of Proxmox, because ${subject} is damaged`,
+        nextStep: `Reinstall the package ${fault.package}.`,
       }
     default:
       return {
@@ -126,9 +132,10 @@ const judge = (node: NodeState, scene: Scene): Assessment | undefined => {
   const effect = EFFECTS[fault.subject]
   const isMinor = fault.cause === 'web' || DAEMONS.includes(fault.subject)
   const isDown = node.answersSsh || scene.snapshot.cluster.quorate === false
+  const wasCritical = scene.severityOf?.(`node.sick ${nodeKey(node)}`) === 'crit'
   return {
     ...describeFault(fault),
-    severity: isMinor && !node.answersSsh ? 'warn' : 'crit',
+    severity: isMinor && !node.answersSsh && !wasCritical ? 'warn' : 'crit',
     evidence: [...(effect ? [sentenceLine('Effect', effect)] : []), ...quoteFault(fault)],
     cause: fault.cause,
     proxmoxFaults: all.slice(all.indexOf(fault)),
@@ -198,17 +205,16 @@ const startProxmox: Repair = {
   // An admin stops these services to work on what they hold.
   needsClick: true,
   overWithinMs: minutes(2),
-  onRealNode: 'no',
+  onRealNode: 'yes',
 }
 
-const findDamaged = ({ cause, proxmoxFaults }: Finding): string | undefined =>
-  cause === 'web' ? WEB_FILES[proxmoxFaults?.[0]?.subject ?? ''] : undefined
+const findDamaged = ({ proxmoxFaults }: Finding): string | undefined => proxmoxFaults?.[0]?.package
 
 const reinstallPackage: Repair = {
   ...finishInstallation,
   name: 'reinstall-package',
   title: 'Reinstall a package of Proxmox',
-  when: 'A program of the web interface is missing or damaged.',
+  when: 'A program of the web interface, or a Perl module of a service that fails, is missing or damaged.',
   steps(problem) {
     const name = findDamaged(problem)
     const args = { node: nodeOf(problem), packages: [name], reinstall: true }
@@ -233,8 +239,9 @@ const examineByHand: ManualFor = ({ problem }) => {
     'Jarvis never touches the services that carry a cluster, and guesses no configuration.'
   if (cause === 'config')
     return { why, commands: [['See the faulty lines', 'pvesm status']], tab: undefined }
-  if (cause === 'web') {
-    const reinstall = sh`apt-get install --reinstall ${WEB_FILES[subject]!}`
+  const damaged = findDamaged(problem)
+  if (damaged) {
+    const reinstall = sh`apt-get install --reinstall ${damaged}`
     return { why, commands: [['Reinstall its package', reinstall]], tab: undefined }
   }
   return {

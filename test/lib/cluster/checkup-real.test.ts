@@ -34,6 +34,17 @@ test('a node that is well has no fault, and a frozen daemon is one', async () =>
   await sh('systemctl kill -s CONT pvescheduler')
 })
 
+test('a daemon that fails at each start has failed, although systemd keeps trying', async () => {
+  await sh(`cd /etc/systemd/system; mkdir pveproxy.service.d
+printf '[Service]\\nRestart=on-failure\\nExecStartPre=false\\n' >pveproxy.service.d/loop.conf
+systemctl daemon-reload; systemctl restart --no-block pveproxy
+until [ "$(systemctl show -P NRestarts pveproxy)" -gt 2 ]; do :; done`)
+  assert.equal(await listFaults('routine'), ['failed pveproxy'])
+  await sh(
+    'rm -r /etc/systemd/system/pveproxy.service.d; systemctl daemon-reload; systemctl restart pveproxy',
+  )
+})
+
 test('pve-cluster is started on a single node only', async () => {
   const args = { service: 'pve-cluster' }
   await sh('systemctl stop pve-cluster; touch /etc/corosync/corosync.conf')
@@ -43,6 +54,30 @@ test('pve-cluster is started on a single node only', async () => {
   assert.is((await prepare(serviceStart, args)).minimum.tier, 'RED')
   await cure(serviceStart, args)
   assert.equal(await listFaults(), [])
+})
+
+test('a module is damaged if a service fails in it and it differs from its package', async () => {
+  await sh(`mkdir -p /tmp/deb/DEBIAN /tmp/deb/usr/share/perl5/PVE; cd /tmp/deb
+echo 'use PVE::Server; 1;' >usr/share/perl5/PVE/Patched.pm; echo 'sub run { } 1;' >usr/share/perl5/PVE/Server.pm
+printf 'Package: libpve-server-perl\\nVersion: 1\\nArchitecture: all\\nMaintainer: a\\nDescription: a\\n' >DEBIAN/control
+dpkg-deb -b . /tmp/server.deb; dpkg -i /tmp/server.deb
+echo '# temperatures' >>/usr/share/perl5/PVE/Patched.pm; echo 'sub run {' >/usr/share/perl5/PVE/Server.pm
+echo 'ExecStartPre=sh -c "perl -MPVE::Patched -e1 || { journalctl --sync; exit 1; }"' >>/etc/systemd/system/pveproxy.service
+systemctl daemon-reload; ! systemctl restart pveproxy`)
+  const [first] = await readFaults('routine')
+  assert.equal(
+    [first.cause, first.subject, first.package],
+    ['damaged', '/usr/share/perl5/PVE/Server.pm', 'libpve-server-perl'],
+  )
+  await sh('dpkg -i /tmp/server.deb; systemctl restart pveproxy')
+  assert.equal(await listFaults('routine'), [])
+})
+
+test('a service that refuses to be started by hand is not offered', async () => {
+  await sh(
+    `printf '[Unit]\\nRefuseManualStart=true\\n[Service]\\nExecStart=true\\n' >/etc/systemd/system/pve-guests.service`,
+  )
+  assert.match((await prepare(serviceStart, { service: 'pve-guests' })).whyNot, 'starts only when')
 })
 
 test('a pmxcfs that never answers does not hold up the check-up', async () => {

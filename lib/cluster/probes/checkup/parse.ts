@@ -9,8 +9,10 @@ import { DAEMONS } from './script.ts'
 
 /** `subject` is a unit, a file or a host name. A `stopped` unit has ended without an error. */
 export type ProxmoxFault = {
-  cause: 'disk' | 'name' | 'config' | 'key' | 'stopped' | 'failed' | 'frozen' | 'web'
+  cause: 'disk' | 'name' | 'config' | 'key' | 'stopped' | 'failed' | 'frozen' | 'web' | 'damaged'
   subject: string
+  /** The package that installs the damaged file. */
+  package?: string | undefined
   line?: string | undefined
 }
 
@@ -50,7 +52,8 @@ const judgeUnit = (output: string, unit: string, standsStill: StandsStill): Prox
   if (state === 'inactive' && enabled === 'enabled') return [{ cause: 'stopped', subject: unit }]
   if (state !== 'active') return []
   const hangs = standsStill(unit, beat) || process === 'T' || output.includes(`\nhangs ${unit}\n`)
-  return hangs ? [{ cause: 'frozen', subject: unit }] : []
+  // pveproxy stays active while each of its workers dies.
+  return hangs ? [{ cause: 'frozen', subject: unit, line: findLogLine(output, unit) }] : []
 }
 
 const judgePmxcfs = (output: string): ProxmoxFault[] => {
@@ -95,7 +98,11 @@ export const parseCheckup = (output: string, standsStill: StandsStill = () => fa
   for (const unit of isStandalone ? DAEMONS : ['corosync', ...DAEMONS])
     faults.push(...judgeUnit(output, unit, standsStill))
   const [first] = faults
+  const [, file, owner] =
+    /^damaged (\/[\w/.]{1,200}) ([a-z0-9][a-z0-9+.-]{1,80})$/m.exec(output) ?? []
   if (first?.cause === 'failed' && isDiskFull(output)) faults.unshift({ ...first, cause: 'disk' })
+  else if (first?.cause === 'failed' && file)
+    faults.unshift({ cause: 'damaged', subject: file, package: owner, line: first.line })
 
   const locked = matches(output, /^locked .*\/(\d+)\.conf$/gm)
   const running = matches(output, /^running (\d+) *$/gm).filter((id) => !locked.includes(id))

@@ -35,19 +35,38 @@ timeout -k 1 5 readlink /etc/pve/local >/dev/null 2>&1 </dev/null
 case $? in 0) pmxcfs=works ;; 124 | 137) pmxcfs=frozen ;; *) pmxcfs=dead ;; esac
 echo "pmxcfs $pmxcfs"`
 
+/**
+ * Prints `damaged FILE PACKAGE` for each Perl module that the errors of a unit name and that differs from its package.
+ * Many owners patch modules without harm, so those that have only loaded the faulty one do not count.
+ */
+const LIST_DAMAGED = String.raw`list_damaged() {
+  journalctl -b -q --no-pager -o cat -n 60 "_SYSTEMD_UNIT=$1.service" | grep -vE 'Compilation failed|BEGIN failed' |
+    grep -o 'usr/share/perl5/[A-Za-z0-9/_]*\.pm' | sort -u | head -n 5 | while read -r file; do
+      sums=$(grep -ls " $file\$" /var/lib/dpkg/info/*.md5sums | head -n 1)
+      [ -z "$sums" ] || grep -qxF "$(cd / && md5sum "$file")" "$sums" || echo "damaged /$file $(basename "$sums" .md5sums)"
+    done
+}`
+
 export const ASK_PMXCFS = guestScript('ask-pmxcfs', `${PMXCFS}\necho end`)
 
 /**
  * `$1` is `routine` while the API answers, `silent` while it does not, and `failing` while it answers with
  * an error. Only the last one loads Proxmox' Perl, which takes a second of processor time.
+ * pveproxy fails too slowly for the start limit of systemd, so a loop of starts counts as failed.
  */
 export const CHECKUP = guestScript(
   'checkup',
   String.raw`state=$(systemctl is-system-running); read -r up _ </proc/uptime
 echo "system $state $up"
-log() { journalctl -b -q --no-pager -o cat -n 12 "_SYSTEMD_UNIT=$1.service" | cut -c 1-300 | sed "s/^/log $1 /"; }
-systemctl show -p Id,LoadState,ActiveState,UnitFileState,MainPID,Job pve-cluster corosync ${DAEMONS.join(' ')} |
-  awk -F= 'function put() { if (v["LoadState"] == "loaded") print v["Id"], (v["Job"] ? "changing" : v["ActiveState"]), v["MainPID"], v["UnitFileState"]; split("", v) }
+log() { of=$1; shift; journalctl -b -q --no-pager -o cat -n 12 "$@" "_SYSTEMD_UNIT=$of.service" | cut -c 1-300 | sed "s/^/log $of /"; }
+${LIST_DAMAGED}
+systemctl show -p Id,LoadState,ActiveState,UnitFileState,MainPID,Job,NRestarts pve-cluster corosync ${DAEMONS.join(' ')} |
+  awk -F= 'function put(  state) {
+      state = v["Job"] ? "changing" : v["ActiveState"]
+      if (v["ActiveState"] == "activating" && v["NRestarts"] > 1) state = "failed"
+      if (v["LoadState"] == "loaded") print v["Id"], state, v["MainPID"], v["UnitFileState"]
+      split("", v)
+    }
     NF { sub(/\.service$/, ""); v[$1] = $2; next } { put() } END { put() }' |
   while read -r unit active pid enabled; do
     process=- switches=-
@@ -56,6 +75,7 @@ systemctl show -p Id,LoadState,ActiveState,UnitFileState,MainPID,Job pve-cluster
     done <"/proc/$pid/status"
     echo "unit $unit $active $process $pid:$switches $enabled"
     [ "$active" = active ] || { [ "$unit" = corosync ] && [ ! -e /etc/corosync/corosync.conf ]; } || log "$unit"
+    [ "$active" != failed ] || list_damaged "$unit"
   done
 ${PMXCFS}
 stat -f -c 'free %a %S %d %c' /var/lib
@@ -66,7 +86,7 @@ if [ $pmxcfs = dead ]; then
 fi
 ask() {
   curl -sk --noproxy '*' -m 8 -o /dev/null "$2"
-  [ $? != 28 ] || { echo "hangs $1"; return 1; }
+  [ $? != 28 ] || { echo "hangs $1"; log "$1" --since=-1min; return 1; }
 }
 if [ $pmxcfs = works ] && [ "$1" != routine ]; then
   key=pve-ssl.key

@@ -39,7 +39,7 @@ export const createWebFileJudge = (ssh: SshAccess) => {
       const before = known.get(`${node} ${path}`)
       const error = before && before.stamp === stamp ? before.error : await readError(node, path)
       known.set(`${node} ${path}`, { stamp, error })
-      if (error) faults.push({ cause: 'web', subject: path, line: error })
+      if (error) faults.push({ cause: 'web', subject: path, package: WEB_FILES[path], line: error })
     }
     return faults
   }
