@@ -18,7 +18,7 @@ import { withLostVotes } from './lost-votes.ts'
 import { withRestartStory } from './node-restart.ts'
 import { withKernelCauses } from './of-nodes/kernel-causes.ts'
 import { withMountCauses } from './of-nodes/mount-users.ts'
-import { withSickCauses } from './of-nodes/sick-causes.ts'
+import { awaitsSickNode, withSickCauses } from './of-nodes/sick-causes.ts'
 import { withPoolCauses } from './pool-causes.ts'
 import { kindInfo, type ProblemKind, rules } from './registry.ts'
 import { withSharedCauses } from './shared-causes.ts'
@@ -143,7 +143,11 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
     problems: merged
       .map((problem) => withNodeWords(withoutHarmfulAdvice(problem, scene)))
       .sort(byUrgency),
-    isOver: (problem) => canJudge(problem, scene) && isSeen(problem) && !successorOf(problem),
+    isOver: (problem) =>
+      canJudge(problem, scene) &&
+      isSeen(problem) &&
+      !successorOf(problem) &&
+      !awaitsSickNode(problem, scene),
     successorOf,
     found: problems,
     broken,

@@ -42,13 +42,22 @@ const explains = (sick: Problem, problem: Problem, scene: Scene): boolean => {
 const isLeftOver = (unit: string, dead: readonly string[]): boolean =>
   dead.includes('pve-cluster') && unit.startsWith('pve')
 
-const listNodes = ({ object }: Problem, { snapshot }: Scene): NodeState[] =>
+const listNodes = ({ object }: Pick<Problem, 'object'>, { snapshot }: Scene): NodeState[] =>
   snapshot.nodes.filter((node) => object === 'cluster' || nodeKey(node) === object)
 
 /** SSH has worked until now, and is about to tell whether the node is on. */
 const awaitsCheckup = (problem: Problem, scene: Scene): boolean =>
   scene.now - (scene.seenAtOf?.(problem.id) ?? scene.now) < CHECKUP_MS &&
   listNodes(problem, scene).some((node) => !node.answersSsh && listFaults(scene, node.name))
+
+const isGravelySick = (problem: Pick<Problem, 'object'>, scene: Scene): boolean =>
+  listNodes(problem, scene).some(
+    (node) => scene.severityOf?.(`node.sick ${nodeKey(node)}`) === 'crit',
+  )
+
+/** A side effect that ends first would be reported as resolved while the guests are still off. */
+export const awaitsSickNode = (problem: Pick<Problem, 'kind' | 'object'>, scene: Scene): boolean =>
+  [...OF_API, 'cluster.hidden'].includes(problem.kind) && isGravelySick(problem, scene)
 
 /** A check-up sees a repair before the poll does. */
 const awaitsApi = (problem: Problem, scene: Scene): boolean =>
@@ -74,6 +83,12 @@ const addCheckup = (problem: Problem, scene: Scene): Problem => {
   return { ...problem, nextStep }
 }
 
+/** The boot checks do not run on a node without its API, so the warning that has come true is no finding now. */
+const listWarnings = (sick: Problem, scene: Scene): Problem[] =>
+  ((scene.openOn?.('node.next-boot', sick.object) ?? []) as Problem[]).filter((one) =>
+    explains(sick, one, scene),
+  )
+
 export const withSickCauses = (problems: Problem[], scene: Scene): Problem[] => {
   const sick = problems.filter((one) => one.kind === 'node.sick' && !scene.isMuted?.(one))
   // The API of the only node is that of the cluster.
@@ -82,7 +97,10 @@ export const withSickCauses = (problems: Problem[], scene: Scene): Problem[] => 
     : undefined
   // Proxmox cannot list its members while its host name has no address.
   const ofName = problems.find((one) => one.kind === 'node.next-boot' && one.detail === 'name')
-  return problems.flatMap((problem) => {
+  const warnings = sick
+    .flatMap((one) => listWarnings(one, scene))
+    .filter(({ id }) => !problems.some((one) => one.id === id))
+  return [...problems, ...warnings].flatMap((problem) => {
     const cause =
       sick.find((one) => explains(one, problem, scene)) ??
       (problem.kind === 'node.api' ? ofOnlyApi : undefined) ??
@@ -90,6 +108,9 @@ export const withSickCauses = (problems: Problem[], scene: Scene): Problem[] => 
     if (cause && !scene.hasOwnRunbook?.(problem)) return asPartOf(problem, cause, scene)
     const isLoss = problem.kind === 'node.lost' || problem.kind === 'cluster.unreachable'
     if (isLoss && awaitsCheckup(problem, scene)) return { ...problem, isWaiting: true }
+    // The repair starts the services one after the other.
+    const isOfProxmox = problem.kind === 'service.failed' && problem.detail?.startsWith('pve')
+    if (isOfProxmox && isGravelySick(problem, scene)) return { ...problem, isWaiting: true }
     if (!OF_API.includes(problem.kind)) return problem
     return awaitsApi(problem, scene) ? { ...problem, isWaiting: true } : addCheckup(problem, scene)
   })

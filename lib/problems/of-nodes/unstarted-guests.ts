@@ -10,11 +10,18 @@ const SAME_BOOT_MS = seconds(90)
 /** A check-up finds the fault of a boot within this time. */
 const FOUND_WITHIN_MS = minutes(15)
 
+/** The API lacks the uptime until pvestatd runs again. */
+const findBoot = ({ name, uptime }: NodeState, { now, probes }: Scene): number | undefined => {
+  if (uptime) return now - seconds(uptime)
+  const read = probes.node('checkup', name)
+  return read.isKnown && !read.failure ? read.at - seconds(read.value.uptime) : undefined
+}
+
 /** Returns the time (ms) of the last boot, unless Proxmox has worked since then. */
-const findSickBoot = (node: NodeState, { now, boots, seenAtOf }: Scene): number | undefined => {
-  const known = boots?.get(node.name)
-  if (!known || !node.uptime) return undefined
-  const at = now - seconds(node.uptime)
+const findSickBoot = (node: NodeState, scene: Scene): number | undefined => {
+  const { now, boots, seenAtOf } = scene
+  const [known, at] = [boots?.get(node.name), findBoot(node, scene)]
+  if (!known || at === undefined) return undefined
   const sickAt = seenAtOf?.(`node.sick ${nodeKey(node)}`) ?? now
   const isUnknownToApi = at > known.at + SAME_BOOT_MS
   return isUnknownToApi || sickAt < (known.noticedAt ?? 0) + FOUND_WITHIN_MS ? at : undefined

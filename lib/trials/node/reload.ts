@@ -19,7 +19,7 @@ for path; do
       hostname -F /etc/hostname
       [ "$(hostname)" != "$was" ] || continue
       [ -e /etc/corosync/corosync.conf ] || systemctl try-restart pve-cluster || :
-      for unit in ${DAEMONS.join(' ')}; do systemctl try-restart --no-block "$unit" || :; done ;;
+      for unit in ${DAEMONS.join(' ')}; do systemctl try-restart "$unit" || :; done ;;
     /etc/fstab) systemctl daemon-reload ;;
     /var/spool/cron/*) touch /var/spool/cron/crontabs
   esac

@@ -7,6 +7,7 @@ import type { BootReading } from '../../../lib/cluster/boot/types.ts'
 import { END } from '../../../lib/cluster/probes/command.ts'
 import { factProbes } from '../../../lib/cluster/probes/fact-probes.ts'
 import { findEditOfLine } from '../../../lib/outages/suspects/node-files.ts'
+import { withSickCauses } from '../../../lib/problems/of-nodes/sick-causes.ts'
 import { lookForProblems } from '../../../lib/problems/problems.ts'
 import { kindInfo } from '../../../lib/problems/registry.ts'
 import { revertNodeChange } from '../../../lib/problems/steps/node.ts'
@@ -50,6 +51,20 @@ rules('the alert of an only node that stays off names the fault of its boot chec
   const { problems } = lookForProblems(sceneOf(snapshot, { openOn }))
   const lost = problems.find(({ kind }) => kind === 'cluster.unreachable')
   assert.is(lost.evidence[0].sentence, 'The boot checks had found that vmbr0 needs nic1.')
+})
+
+rules('a warning about the host name joins the incident of the boot that has failed', () => {
+  const object = 'node/pve'
+  const warning = { id: 'warning', kind: 'node.next-boot', object, detail: 'name' }
+  const sick = { id: 'sick', kind: 'node.sick', object, cause: 'name' }
+  const scene = sceneOf(calmEvening(), { openOn: () => [warning], sinceOf: () => 1 })
+  assert.equal(
+    withSickCauses([sick], scene).map(({ id, partOf }) => [id, partOf]),
+    [
+      ['sick', undefined],
+      ['warning', 'sick'],
+    ],
+  )
 })
 
 rules('no revert is offered for a node that is out of reach', () => {

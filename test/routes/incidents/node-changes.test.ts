@@ -93,7 +93,7 @@ test('an edit of the firewall goes back if the check of a guest then fails, and 
 
 test('an edit of the node is recorded although its applications cannot be surveyed', async () => {
   const { stage, write, look, listChanges } = await openNode()
-  const { ssh } = stage.sites.home
+  const { ssh } = stage
   const { exec } = ssh
   ssh.exec = (host, command, options) =>
     `${command}${options?.input}`.includes('jarvis survey-services')

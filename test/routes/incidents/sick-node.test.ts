@@ -124,6 +124,42 @@ test('Proxmox does not work again while the guests that its boot has skipped are
   assert.equal(listSubjects().slice(1), [`Resolved: Proxmox works again on ${node.name}`])
 })
 
+test('the button starts the skipped guests also while the API has no uptime', async () => {
+  const { stage, node, findSick, set } = await openWith(1)
+  await stage.pass(minutes(3))
+  await stage.proxmox.nodes.power(node.name, 'shutdown')
+  await stage.pass(minutes(3))
+  stage.world.boot(node)
+  stage.world.mute(node, false)
+  for (const unit of ['pve-cluster', 'pvestatd']) set(unit, false)
+  await stage.pass(minutes(3))
+  set('pve-cluster', true)
+  await stage.pass(minutes(1))
+  assert.ok(findSick().waitingGuests.includes(303))
+})
+
+test('nothing of a sick node is resolved before its guests run', async () => {
+  const { stage, node, listSubjects, press, set } = await openWith(1)
+  const units = ['pve-cluster', 'pvestatd', 'pvescheduler']
+  await stage.pass(minutes(3))
+  await stage.proxmox.nodes.power(node.name, 'shutdown')
+  await stage.pass(minutes(3))
+  stage.world.boot(node)
+  stage.world.mute(node, false)
+  for (const unit of units) set(unit, false)
+  await stage.pass(minutes(3))
+  const { resources } = stage.proxmox.cluster
+  stage.proxmox.cluster.resources = () => Promise.reject(new AppError('failed', 'Not ready.'))
+  for (const unit of units) set(unit, true)
+  await stage.pass(minutes(3))
+  stage.proxmox.cluster.resources = resources
+  await stage.pass(minutes(5))
+  assert.match(listSubjects().join(), 'The cluster is not responding')
+  assert.not.match(listSubjects().join(), 'Resolved')
+  await press()
+  assert.match(listSubjects().join(), 'The cluster answers again')
+})
+
 for (const command of ['reboot', 'shutdown'])
   test(`a single node stays off after its ${command}`, async () => {
     const { stage, node, listSubjects } = await openWith(1, { hasFiles: true })
