@@ -121,7 +121,7 @@ export const revertNodeChange: Repair = {
   isTriedOnce: true,
   startsJob: true,
   overWithinMs: minutes(3),
-  onRealNode: 'in part: with real ifupdown2, sshd and apt, without Proxmox',
+  onRealNode: 'yes',
 }
 
 /** Only the next run of a failed task shows whether it has helped, which may take a day. */
@@ -132,7 +132,6 @@ export const revertResolver: Repair = {
   when: 'A task cannot resolve names since /etc/resolv.conf of its node was changed.',
   tools: ['change_revert'],
   overWithinMs: undefined,
-  onRealNode: 'no',
 }
 
 export const finishInstallation: Repair = {
@@ -149,5 +148,5 @@ export const finishInstallation: Repair = {
   needsClick: true,
   startsJob: true,
   overWithinMs: minutes(3),
-  onRealNode: 'in part: with real dpkg and apt, without Proxmox',
+  onRealNode: 'yes',
 }

@@ -224,7 +224,7 @@ const mountAgain: Repair = {
     return interrupts(problem) ? 'choice' : 'routine'
   },
   tries: (problem) => ({ losesNothing: !interrupts(problem) }),
-  onRealNode: 'in part: with real systemd and disks, without Proxmox',
+  onRealNode: 'yes',
 }
 
 const revertAndMount: Repair = {
