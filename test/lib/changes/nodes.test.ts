@@ -119,14 +119,17 @@ test('a failed start offers the raw lines or the package together with a start',
         startsOf: () => [days(1)],
       },
     })
-    return revertNodeChange.steps({ ...problem, outage: { suspects } }, {})?.map(({ args }) => args)
+    const snapshot = { nodes: [{ name: 'pve', reach: 'online' }] }
+    const steps = revertNodeChange.steps({ ...problem, outage: { suspects } }, { snapshot })
+    return steps?.map(({ args }) => args)
   }
   assert.equal(listArguments(), [
     { node: 'pve', changes: [1], packages: ['lxc-pve'] },
     { vmid: 101 },
   ])
   assert.equal(listArguments('lxc.idmap'), [{ node: 'pve', changes: [2], path }, { vmid: 101 }])
-  assert.is(listArguments('dev0'), undefined)
+  assert.equal(listArguments('dev0'), listArguments('lxc.idmap'))
+  assert.is(listArguments('features'), undefined)
 })
 
 test('no package of Proxmox is kept for an application on a node', () => {
