@@ -36,6 +36,6 @@ export const poolResume = nodeCure({
     const isWell = state === 'online' || state === 'degraded'
     return { isWell, says, whyNot: state === 'suspended' ? undefined : says }
   },
-  // The pool is online as soon as it is cleared. Only the writes that have waited show whether its disks work.
+  // The pool is online right after zpool clear. Only the writes that have waited show whether its disks work.
   commands: ({ pool }) => [{ words: ['zpool', 'clear', pool] }, { words: ['zpool', 'sync', pool] }],
 })
