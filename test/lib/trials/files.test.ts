@@ -62,7 +62,7 @@ test.before.each((t) => {
     changes: { copies: t.copies, surveyOf: () => survey },
     proxmox: { nodes: { storageContent: async () => [{ volid: VOLID, size: 1e9 }] } },
   }
-  const guest = { label: '100 shop', ref: { kind: 'lxc', node: 'pve', vmid: 100 } }
+  const guest = { label: '100 shop', ref: { kind: 'lxc', node: 'pve', vmid: 100 }, mark: {} }
   const services = { tests: { of: () => t.tests } }
   const run = { services, site, guest, step: loneStep(), folder: join(home, 'kept/job') }
   /** Runs the commands, and returns the changes that they have made. */
