@@ -16,6 +16,7 @@ import { withCausesInGuests } from './causes-in-guests.ts'
 import { withDiskConsumers } from './disk-consumers.ts'
 import { withLostVotes } from './lost-votes.ts'
 import { withRestartStory } from './node-restart.ts'
+import { awaitsGuests, findBootFault } from './of-nodes/boot-ends.ts'
 import { withKernelCauses } from './of-nodes/kernel-causes.ts'
 import { withMountCauses } from './of-nodes/mount-users.ts'
 import { awaitsSickNode, withSickCauses } from './of-nodes/sick-causes.ts'
@@ -123,10 +124,6 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
   const found = new Set(problems.map(({ id }) => id))
   for (const problem of scene.unfinished ?? [])
     if (!found.has(problem.id)) problems.push(problem as Problem)
-  const successorOf: Look['successorOf'] = (problem) =>
-    kindInfo(problem.kind)
-      .worsensTo?.map((kind) => idOf(kind, problem))
-      .find((id) => found.has(id))
   const isSeen = ({ kind, object, detail = '' }: Identity): boolean => {
     const rule = working.get(kind)
     return rule?.sees(scene, object) === true && rule.seesPart?.(scene, object, detail) !== false
@@ -139,6 +136,10 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
       broken.push({ kind: 'check.down', why: messageOf(error) })
     }
   }
+  const successorOf: Look['successorOf'] = (problem) =>
+    kindInfo(problem.kind)
+      .worsensTo?.map((kind) => idOf(kind, problem))
+      .find((id) => found.has(id)) ?? findBootFault(problem, merged, scene)
   return {
     problems: merged
       .map((problem) => withNodeWords(withoutHarmfulAdvice(problem, scene)))
@@ -147,7 +148,8 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
       canJudge(problem, scene) &&
       isSeen(problem) &&
       !successorOf(problem) &&
-      !awaitsSickNode(problem, scene),
+      !awaitsSickNode(problem, scene) &&
+      !awaitsGuests(problem, scene),
     successorOf,
     found: problems,
     broken,
