@@ -33,6 +33,8 @@ const checkup = ([depth]: string[], place: Place, world: World): Answer => {
       'key pveproxy-ssl.key',
       'log pveproxy /etc/pve/local/pveproxy-ssl.key: failed to load local private key (key_file or key)',
     )
+  else if (node.services.some((one) => one.name === 'pveproxy' && one.running && !one.isHanging))
+    said.push('answers pveproxy')
   for (const guest of world.guestsOn(node.name))
     if (isRunning(guest) && !guest.lock) said.push(`running ${guest.vmid}`)
   return lines(...said, 'end')

@@ -61,6 +61,8 @@ export type Finding = {
   waitingGuests?: readonly Vmid[] | undefined
   /** These applications of its node see the bare folder of a mount until they are restarted. */
   keepers?: readonly Keeper[] | undefined
+  /** Its node does not answer over SSH either, so no command can reach it. */
+  isOutOfReach?: boolean | undefined
   /** False: its runbook runs only when a person starts it. */
   mayRepair?: boolean | undefined
   /** systemd does not call its unit failed, so an owner's runbook for `service.failed` is not meant for it. */

@@ -2,7 +2,7 @@
 import { seconds } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import { DAEMONS } from '../../cluster/probes/checkup/script.ts'
+import { NODE_UNITS } from '../../cluster/probes/checkup/script.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
 import { isOpen } from '../../outages/scene.ts'
 import { lostNodes } from '../lost-votes.ts'
@@ -34,7 +34,7 @@ const explains = (sick: Problem, problem: Problem, scene: Scene): boolean => {
   if (kind === 'node.next-boot') return sick.cause === 'name' && detail === 'name'
   if (kind === 'node.silent' && units.includes('pvestatd')) return true
   if (kind === 'quorum.lost') return units.includes('corosync') && lostNodes(scene).length === 0
-  const isDeep = sick.cause === 'disk' || (sick.cause !== 'web' && !DAEMONS.includes(units[0]!))
+  const isDeep = sick.cause === 'disk' || (sick.cause !== 'web' && !NODE_UNITS.includes(units[0]!))
   return isDeep && [...OF_API, 'cluster.hidden'].includes(kind)
 }
 
@@ -77,9 +77,18 @@ const addCheckup = (problem: Problem, scene: Scene): Problem => {
     const cause = essentialLine('Cause', `${nameOf(name)} ${says}`)
     return { ...problem, nextStep, evidence: [cause, ...quoteFault(fault), ...problem.evidence] }
   }
-  const awake = nodes.find(({ answersSsh }) => answersSsh)
-  if (!awake || problem.cause !== 'unreachable') return problem
-  const nextStep = `${nameOf(awake.name)} answers over SSH, and the services of its API are running. Check whether a firewall blocks port 8006.`
+  if (problem.cause !== 'unreachable' || nodes.length === 0) return problem
+  const readCheckup = ({ name }: NodeState) => scene.probes.node('checkup', name)
+  if (nodes.every((node) => readCheckup(node).failure?.kind === 'unreachable')) {
+    const nextStep = 'SSH does not answer either. Check the power and the network.'
+    return { ...problem, nextStep, isOutOfReach: true }
+  }
+  const serving = nodes.find((node) => {
+    const read = readCheckup(node)
+    return node.answersSsh && read.isKnown && read.value.servesApi
+  })
+  if (!serving) return problem
+  const nextStep = `The API of ${nameOf(serving.name)} answers on the node itself. Check whether a firewall blocks port 8006.`
   return { ...problem, nextStep }
 }
 

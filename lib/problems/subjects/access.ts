@@ -1,5 +1,6 @@
 /** Nodes that are on, but do not let Jarvis in. */
 
+import { minutes } from '../../base/clock.ts'
 import { list } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { Failure, NodeState } from '../../cluster/state/types.ts'
@@ -80,12 +81,14 @@ export const startApi: Repair = {
     // If no API answers, one is enough to see and repair the others.
     const any = nodes.find(({ name }) => name === cluster.entry) ?? nodes[0]
     const node = nodeOf(problem) ?? any?.name
-    if (node === undefined || problem.cause !== 'unreachable') return undefined
+    if (node === undefined || problem.cause !== 'unreachable' || problem.isOutOfReach)
+      return undefined
     return ['pvedaemon', 'pveproxy'].map((service) => ({
       tool: 'service_start',
       args: { node, service },
     }))
   },
+  overWithinMs: minutes(2),
   onRealNode: 'yes',
 }
 

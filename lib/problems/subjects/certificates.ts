@@ -72,7 +72,7 @@ export const replaceKey: Repair = {
   steps: (problem) => {
     if (problem.kind === 'node.sick' && problem.cause !== 'key') return undefined
     const file = problem.proxmoxFaults?.[0]?.subject ?? problem.evidence[0]?.value
-    const broken = file === 'pveproxy-ssl.key' ? 'uploaded' : 'cluster'
+    const broken = file?.startsWith('pveproxy-ssl.') ? 'uploaded' : 'cluster'
     return onNode('certificate_restore', () => ({ broken }))(problem)
   },
   onRealNode: 'yes',

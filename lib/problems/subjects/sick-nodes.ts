@@ -5,7 +5,7 @@ import { minutes, seconds } from '../../base/clock.ts'
 import { capitalised, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { ProxmoxFault } from '../../cluster/probes/checkup/parse.ts'
-import { DAEMONS } from '../../cluster/probes/checkup/script.ts'
+import { DAEMONS, NODE_UNITS } from '../../cluster/probes/checkup/script.ts'
 import { guestName } from '../../cluster/state/find-guest.ts'
 import type { GuestState, NodeState } from '../../cluster/state/types.ts'
 import { isOpen } from '../../outages/scene.ts'
@@ -32,6 +32,7 @@ const EFFECTS: Record<string, string> = {
   'pve-firewall': 'Without it, the rules of the firewall are not applied.',
   qmeventd: 'Without it, Proxmox does not clean up after a VM that has shut down.',
   spiceproxy: 'Without it, SPICE consoles do not open.',
+  'pve-guests': 'Without it, the next shutdown of the node does not shut its guests down first.',
 }
 const STATES = { stopped: 'has stopped', failed: 'has failed', frozen: 'is frozen' }
 /** The poll shows their failure sooner, and `node.api`, `node.silent` or `cluster.unreachable` restarts them. */
@@ -59,8 +60,9 @@ export const describeFault = (fault: ProxmoxFault): Omit<Assessment, 'evidence'>
       }
     case 'key':
       return {
-        says: `cannot read ${subject}, so its web interface and API do not answer`,
-        nextStep: 'The key must be in PEM format and without a password.',
+        says: `cannot use ${subject}, so its web interface and API do not answer`,
+        nextStep:
+          'The certificate and its key must belong together, be in PEM format, and have no password.',
       }
     case 'web':
       return {
@@ -69,13 +71,17 @@ export const describeFault = (fault: ProxmoxFault): Omit<Assessment, 'evidence'>
       }
     case 'damaged':
       return {
-        says: `cannot start a service of Proxmox, because ${subject} is damaged`,
+        says: `cannot start a service of Proxmox, because ${subject} is missing or damaged`,
         nextStep: `Reinstall the package ${fault.package}.`,
       }
     default:
       return {
         says: `is running, but its service ${subject} ${STATES[cause]}`,
-        nextStep: `Restart it: systemctl restart ${subject}`,
+        // systemd refuses to start pve-guests by hand.
+        nextStep:
+          subject === 'pve-guests'
+            ? 'Shut the guests down yourself before the next reboot.'
+            : `Restart it: systemctl restart ${subject}`,
       }
   }
 }
@@ -130,16 +136,18 @@ const judge = (node: NodeState, scene: Scene): Assessment | undefined => {
   if (!fault && node.answersSsh && node.reach === 'offline') return CUT_OFF
   if (!fault) return goesOn ? judgeUnstarted(listUnstarted(node, scene)) : undefined
   const effect = EFFECTS[fault.subject]
-  const isMinor = fault.cause === 'web' || DAEMONS.includes(fault.subject)
+  const isMinor = fault.cause === 'web' || NODE_UNITS.includes(fault.subject)
   const isDown = node.answersSsh || scene.snapshot.cluster.quorate === false
   const wasCritical = scene.severityOf?.(`node.sick ${nodeKey(node)}`) === 'crit'
+  const waitingGuests = listUnstarted(node, scene).map(({ vmid }) => vmid)
+  const isGrave = !isMinor || node.answersSsh || wasCritical || waitingGuests.length > 0
   return {
     ...describeFault(fault),
-    severity: isMinor && !node.answersSsh && !wasCritical ? 'warn' : 'crit',
+    severity: isGrave ? 'crit' : 'warn',
     evidence: [...(effect ? [sentenceLine('Effect', effect)] : []), ...quoteFault(fault)],
     cause: fault.cause,
     proxmoxFaults: all.slice(all.indexOf(fault)),
-    waitingGuests: listUnstarted(node, scene).map(({ vmid }) => vmid),
+    waitingGuests,
     isCertain: isDown && !isMinor,
   }
 }
@@ -182,7 +190,7 @@ const startProxmox: Repair = {
     if (problem.cause === 'guests') return starts
     if (units.length === 0 || units[0]!.cause !== problem.cause) return undefined
     const isAlone = snapshot.nodes.some((one) => one.name === node && one.isProvedAlone)
-    if (!isAlone && units.some(({ subject }) => !DAEMONS.includes(subject))) return undefined
+    if (!isAlone && units.some(({ subject }) => !NODE_UNITS.includes(subject))) return undefined
     const services = units.map(({ cause, subject: service }): Step => {
       // Only for these can `service_start` see that they hang.
       const isAsked = ['pve-cluster', 'pvedaemon', 'pveproxy'].includes(service)
@@ -214,7 +222,7 @@ const reinstallPackage: Repair = {
   ...finishInstallation,
   name: 'reinstall-package',
   title: 'Reinstall a package of Proxmox',
-  when: 'A program of the web interface, or a Perl module of a service that fails, is missing or damaged.',
+  when: 'A program of the web interface, or a file or folder that a failing service names, is missing or damaged.',
   steps(problem) {
     const name = findDamaged(problem)
     const args = { node: nodeOf(problem), packages: [name], reinstall: true }

@@ -1,5 +1,6 @@
 import * as z from 'zod'
-import { API_URLS, ASK_PMXCFS } from '../../cluster/probes/checkup/script.ts'
+import { guestScript } from '../../cluster/machine.ts'
+import { API_URLS, ASK_PMXCFS, GUEST_UNIT } from '../../cluster/probes/checkup/script.ts'
 import { isApiService, serviceTier, type TierRule, unitName } from '../../safety/tiers.ts'
 import { nodeInput } from '../find-target.ts'
 import { nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
@@ -43,6 +44,20 @@ const PMXCFS_ALONE: TierRule = {
   reason: 'pve-cluster holds the configuration of all guests',
 }
 
+/**
+ * pve-guests refuses to be started by hand, and its start would also start the guests that somebody has stopped
+ * since the boot. It only has to be active, so a passing override takes both away. Its `Wants` include the firewall.
+ */
+const ACTIVATE_GUEST_UNIT = guestScript(
+  'activate-pve-guests',
+  String.raw`folder=/run/systemd/system/${GUEST_UNIT}.service.d
+trap 'rm -f $folder/zz-jarvis.conf; systemctl daemon-reload' EXIT
+trap 'exit 1' HUP INT PIPE TERM
+mkdir -p $folder &&
+  printf '[Unit]\nRefuseManualStart=no\n[Service]\nExecStartPre=\nExecStart=\nExecStart=/bin/true\n' >$folder/zz-jarvis.conf &&
+  systemctl daemon-reload && systemctl start --job-mode=ignore-dependencies ${GUEST_UNIT}`,
+)
+
 type UnitReading = Reading & { isAlone?: boolean }
 
 /** A pmxcfs that an admin has started by hand works too, whatever systemd says of its unit. */
@@ -82,7 +97,10 @@ export const serviceStart = nodeCure<{ node: string; service: string }, UnitRead
   words: { action: 'Start {label}', button: 'Start', noun: 'Start', doing: 'being started' },
   input: () => z.strictObject({ node: nodeInput, service: unitInput }),
   part: ({ service }) => unitName(service),
-  minimum: ({ service }, { isAlone }) => (isAlone ? PMXCFS_ALONE : serviceTier(service)),
+  minimum({ service }, { isAlone }) {
+    if (unitName(service) === GUEST_UNIT) return undefined
+    return isAlone ? PMXCFS_ALONE : serviceTier(service)
+  },
   expected: 'The service runs.',
   undo: 'systemctl stop',
   goes: 'Whatever still runs of this service is restarted',
@@ -102,8 +120,9 @@ export const serviceStart = nodeCure<{ node: string; service: string }, UnitRead
       state.Result === 'success'
     const hangs = active === 'active' && (await isHanging(read, unit))
     const is = hasFinished ? 'has finished successfully' : `is ${active}`
+    const isDown = active === 'failed' || active === 'inactive'
     const isWell = (active === 'active' && !hangs) || hasFinished
-    if (!isWell && state.RefuseManualStart === 'yes') {
+    if (!isWell && state.RefuseManualStart === 'yes' && !(unit === GUEST_UNIT && isDown)) {
       const whyNot = `${unit} starts only when ${node} boots.`
       return { isWell, says: `${unit} on ${node} ${is}.`, whyNot }
     }
@@ -120,8 +139,11 @@ export const serviceStart = nodeCure<{ node: string; service: string }, UnitRead
         load === 'masked' ? 'somebody has masked this service, so that it stays off' : undefined,
     }
   },
-  commands: ({ service }) => [
-    { words: ['systemctl', 'unmask', unitName(service)] },
-    { words: ['systemctl', 'restart', unitName(service)] },
-  ],
+  commands({ service }) {
+    const unit = unitName(service)
+    if (unit !== GUEST_UNIT)
+      return [{ words: ['systemctl', 'unmask', unit] }, { words: ['systemctl', 'restart', unit] }]
+    const shown = `systemctl start ${unit}, without starting a guest`
+    return [{ words: ['sh', '-c', ACTIVATE_GUEST_UNIT, 'sh'], shown }]
+  },
 })

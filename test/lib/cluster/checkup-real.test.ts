@@ -12,7 +12,7 @@ const { test, sh, ssh, prepare, cure } = realNodeSuite('the check-up of a real s
 const SET_UP = `systemctl is-system-running --wait || true
 mkdir -p /etc/pve/own /etc/pve/priv /etc/corosync; cd /etc/systemd/system
 echo "192.0.2.1 $(uname -n)" >/etc/hosts
-openssl genpkey -algorithm ed25519 -out /etc/pve/own/pve-ssl.key; touch /etc/pve/own/pve-ssl.pem
+openssl genpkey -algorithm ed25519 -out /etc/pve/own/pve-ssl.key; openssl req -x509 -subj /CN=pve -key /etc/pve/own/pve-ssl.key -out /etc/pve/own/pve-ssl.pem
 for unit in pve-cluster pveproxy pvescheduler; do
   printf '[Install]\\nWantedBy=multi-user.target\\n[Unit]\\nStartLimitIntervalSec=0\\n[Service]\\nExecStart=sleep infinity\\n' >$unit.service
 done
@@ -73,11 +73,45 @@ systemctl daemon-reload; ! systemctl restart pveproxy`)
   assert.equal(await listFaults('routine'), [])
 })
 
+test('a missing module is found by its name', async () => {
+  await sh('rm /usr/share/perl5/PVE/Server.pm; ! systemctl restart pveproxy')
+  assert.is((await listFaults('routine'))[0], 'damaged /usr/share/perl5/PVE/Server.pm')
+  await sh('dpkg -i /tmp/server.deb; systemctl restart pveproxy')
+})
+
+test('a pveproxy whose workers die is quoted, and its missing folder is named', async () => {
+  await sh(`journalctl --rotate --vacuum-time=1s; cd /tmp/deb; mkdir -p var/log/pveproxy; dpkg-deb -b . /tmp/server.deb; dpkg -i /tmp/server.deb
+printf '#!/bin/sh\\ncase "$*" in *:8006*) exit 28 ;; esac\\n' | install /dev/stdin /usr/local/bin/curl
+echo "ExecStartPre=sh -c \\"echo unable to open log file '/var/log/pveproxy/access.log' - No such file or directory; journalctl --sync\\"" >>/etc/systemd/system/pveproxy.service
+systemctl daemon-reload; systemctl restart pveproxy`)
+  const [frozen, ...others] = await readFaults()
+  assert.equal([frozen.cause, others], ['frozen', []])
+  assert.match(frozen.line, 'unable to open log file')
+  await sh('rmdir /var/log/pveproxy')
+  assert.equal(await listFaults(), ['damaged /var/log/pveproxy', 'frozen pveproxy'])
+  await sh('rm /usr/local/bin/curl; dpkg -i /tmp/server.deb')
+})
+
 test('a service that refuses to be started by hand is not offered', async () => {
   await sh(
-    `printf '[Unit]\\nRefuseManualStart=true\\n[Service]\\nExecStart=true\\n' >/etc/systemd/system/pve-guests.service`,
+    `printf '[Unit]\\nRefuseManualStart=true\\n[Service]\\nExecStart=true\\n' >/etc/systemd/system/early.service`,
   )
-  assert.match((await prepare(serviceStart, { service: 'pve-guests' })).whyNot, 'starts only when')
+  assert.match((await prepare(serviceStart, { service: 'early' })).whyNot, 'starts only when')
+})
+
+test('pve-guests becomes active without starting anything, and keeps its own shutdown', async () => {
+  await sh(`cd /etc/systemd/system; systemctl stop pvescheduler
+printf '%s\\n' [Install] WantedBy=multi-user.target [Unit] RefuseManualStart=true RefuseManualStop=true Wants=pvescheduler.service \\
+  [Service] Type=oneshot RemainAfterExit=yes 'ExecStart=touch /root/started' 'ExecStop=touch /root/stopped' >pve-guests.service
+systemctl enable pve-guests`)
+  assert.equal(await listFaults(), ['stopped pvescheduler', 'stopped pve-guests'])
+  await cure(serviceStart, { service: 'pve-guests' })
+  assert.equal(await listFaults(), ['stopped pvescheduler'])
+  await sh('test ! -e /root/started && test ! -e /root/stopped && systemctl start pvescheduler')
+  assert.is(await sh('systemctl show -P RefuseManualStart,DropInPaths pve-guests'), 'yes')
+  await sh(`printf '%s\\n' [Unit] Conflicts=pve-guests.service After=pve-guests.service [Service] Type=oneshot ExecStart=true >/etc/systemd/system/end.service
+systemctl start end`)
+  await sh('test -e /root/stopped; systemctl disable pve-guests')
 })
 
 test('a pmxcfs that never answers does not hold up the check-up', async () => {
@@ -102,6 +136,13 @@ test('a key in the format of OpenSSH is named', async () => {
     'cd /etc/pve/local; touch pveproxy-ssl.pem; ssh-keygen -qN "" -t ed25519 -f pveproxy-ssl.key',
   )
   assert.equal(await listFaults(), ['key pveproxy-ssl.key'])
+  await sh('rm /etc/pve/local/pveproxy-ssl.*')
+})
+
+test('a certificate that belongs to another key is named', async () => {
+  await sh(`cd /etc/pve/local; cp pve-ssl.pem pveproxy-ssl.pem
+openssl genpkey -algorithm ed25519 -out pveproxy-ssl.key`)
+  assert.equal(await listFaults(), ['key pveproxy-ssl.pem'])
   await sh('rm /etc/pve/local/pveproxy-ssl.*')
 })
 

@@ -256,6 +256,39 @@ test('a sick node that loses its power is not resolved', async () => {
   assert.not.match(listSubjects().join(), 'Resolved')
 })
 
+for (const how of ['a power cut', 'a reboot'])
+  test(`after ${how}, the cluster is not resolved while a guest has failed to start`, async () => {
+    const { stage, node, listSubjects } = await openWith(1)
+    await stage.pass(minutes(10))
+    if (how === 'a reboot') {
+      const { note } = stage.world
+      stage.world.note = (on, unit, ...more) => unit === 'systemd-logind' || note(on, unit, ...more)
+      await stage.proxmox.nodes.power(node.name, 'shutdown')
+      await stage.pass(minutes(12))
+    }
+    stage.scenarios.on('node-down', node.name)
+    await stage.pass(minutes(3))
+    assert.ok(incidentOf(stage, 'cluster.unreachable'))
+    stage.scenarios.on('wrong-bridge', '303')
+    stage.scenarios.off('node-down', node.name)
+    await stage.pass(minutes(8))
+    assert.not.match(listSubjects().join(), 'Resolved')
+    assert.not.ok(incidentOf(stage, 'cluster.unreachable'))
+    assert.ok(incidentOf(stage, 'guest.stopped'))
+  })
+
+test('a node that is off gets no button that needs SSH, and is resolved with its guests', async () => {
+  const { stage, node, listSubjects } = await openWith(1)
+  await stage.pass(minutes(10))
+  stage.scenarios.on('node-down', node.name)
+  await stage.pass(minutes(15))
+  const [{ step }] = stage.incidents.problemsOf('cluster')
+  assert.not.ok(step?.button?.runbook)
+  stage.scenarios.off('node-down')
+  await stage.pass(minutes(5), () => listSubjects().includes('Resolved: The cluster answers again'))
+  assert.is(stage.cluster.guest(303).condition, 'running')
+})
+
 test('each outage that lasts gets an alert, however often its incident reopens', async () => {
   const { stage, listSubjects, set } = await openWith(1)
   for (let outage = 0; outage < 10; outage++) {

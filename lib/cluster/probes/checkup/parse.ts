@@ -5,7 +5,7 @@ import { LEFT_OUT } from '../../../base/mask/repeated.ts'
 import type { Vmid } from '../../../proxmox/types.ts'
 import { hasEnded } from '../../machine.ts'
 import { matches, plainName, unreadable } from '../command.ts'
-import { DAEMONS } from './script.ts'
+import { NODE_UNITS } from './script.ts'
 
 /** `subject` is a unit, a file or a host name. A `stopped` unit has ended without an error. */
 export type ProxmoxFault = {
@@ -20,6 +20,8 @@ export type Checkup = {
   /** The deepest fault comes first. */
   faults: ProxmoxFault[]
   isStandalone: boolean
+  /** pveproxy answers on the node itself. A routine check-up does not ask it. */
+  servesApi: boolean
   /** The node has run for this many seconds. */
   uptime: number
   /** The guests that run and have no lock. A routine check-up lists none. */
@@ -95,16 +97,17 @@ export const parseCheckup = (output: string, standsStill: StandsStill = () => fa
   const faults = [...judgePmxcfs(output), ...judgeConfig(output)]
   for (const subject of matches(output, /^key ([\w.-]+)$/gm))
     faults.push({ cause: 'key', subject, line: findLogLine(output, 'pveproxy') })
-  for (const unit of isStandalone ? DAEMONS : ['corosync', ...DAEMONS])
+  for (const unit of isStandalone ? NODE_UNITS : ['corosync', ...NODE_UNITS])
     faults.push(...judgeUnit(output, unit, standsStill))
   const [first] = faults
   const [, file, owner] =
-    /^damaged (\/[\w/.]{1,200}) ([a-z0-9][a-z0-9+.-]{1,80})$/m.exec(output) ?? []
+    /^damaged (\/[\w/.-]{1,200}) ([a-z0-9][a-z0-9+.-]{1,80})$/m.exec(output) ?? []
   if (first?.cause === 'failed' && isDiskFull(output)) faults.unshift({ ...first, cause: 'disk' })
-  else if (first?.cause === 'failed' && file)
+  else if (first && ['failed', 'frozen'].includes(first.cause) && file)
     faults.unshift({ cause: 'damaged', subject: file, package: owner, line: first.line })
 
   const locked = matches(output, /^locked .*\/(\d+)\.conf$/gm)
   const running = matches(output, /^running (\d+) *$/gm).filter((id) => !locked.includes(id))
-  return { faults, isStandalone, uptime: Number(uptime), running: running.map(Number) }
+  const servesApi = /^answers pveproxy$/m.test(output)
+  return { faults, isStandalone, servesApi, uptime: Number(uptime), running: running.map(Number) }
 }

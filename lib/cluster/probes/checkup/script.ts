@@ -18,6 +18,12 @@ export const DAEMONS = [
   'spiceproxy',
 ]
 
+/** This unit starts the guests at boot, and shuts them down with the node only if it is active. */
+export const GUEST_UNIT = 'pve-guests'
+
+/** These units concern only their own node, unlike pve-cluster and corosync. */
+export const NODE_UNITS = [...DAEMONS, GUEST_UNIT]
+
 /** Without one of these programs, the web interface is blank. The values are their packages. */
 export const WEB_FILES: Record<string, string> = {
   '/usr/share/javascript/proxmox-widget-toolkit/proxmoxlib.js': 'proxmox-widget-toolkit',
@@ -36,14 +42,18 @@ case $? in 0) pmxcfs=works ;; 124 | 137) pmxcfs=frozen ;; *) pmxcfs=dead ;; esac
 echo "pmxcfs $pmxcfs"`
 
 /**
- * Prints `damaged FILE PACKAGE` for each Perl module that the errors of a unit name and that differs from its package.
- * Many owners patch modules without harm, so those that have only loaded the faulty one do not count.
+ * Prints `damaged PATH PACKAGE` for each path that the errors of a unit name, if its package has it or its folder and
+ * it is missing or differs. Many owners patch modules without harm, so those that have only loaded the faulty one do not count.
  */
 const LIST_DAMAGED = String.raw`list_damaged() {
-  journalctl -b -q --no-pager -o cat -n 60 "_SYSTEMD_UNIT=$1.service" | grep -vE 'Compilation failed|BEGIN failed' |
-    grep -o 'usr/share/perl5/[A-Za-z0-9/_]*\.pm' | sort -u | head -n 5 | while read -r file; do
-      sums=$(grep -ls " $file\$" /var/lib/dpkg/info/*.md5sums | head -n 1)
-      [ -z "$sums" ] || grep -qxF "$(cd / && md5sum "$file")" "$sums" || echo "damaged /$file $(basename "$sums" .md5sums)"
+  read_log "$@" -n 60 | grep -vE 'Compilation failed|BEGIN failed' | sed "s|Can't locate |&/usr/share/perl5/|" |
+    grep -oE '/(usr|var)/[A-Za-z0-9/_.-]*[A-Za-z0-9]' | sort -u | head -n 12 | while read -r path; do
+      [ -e "$(dirname "$path")" ] || path=$(dirname "$path")
+      list=$(grep -lsxF "$path" /var/lib/dpkg/info/*.list | head -n 1)
+      [ -n "$list" ] && [ ! -d "$path" ] || continue
+      package=$(basename "$list" .list)
+      [ -e "$path" ] && { [ -L "$path" ] || grep -qsxF "$(cd / && md5sum ".$path" | sed 's| \./| |')" "/var/lib/dpkg/info/$package.md5sums"; } ||
+        echo "damaged $path $package"
     done
 }`
 
@@ -58,9 +68,10 @@ export const CHECKUP = guestScript(
   'checkup',
   String.raw`state=$(systemctl is-system-running); read -r up _ </proc/uptime
 echo "system $state $up"
-log() { of=$1; shift; journalctl -b -q --no-pager -o cat -n 12 "$@" "_SYSTEMD_UNIT=$of.service" | cut -c 1-300 | sed "s/^/log $of /"; }
+read_log() { of=$1; shift; journalctl -b -q --no-pager -o cat "$@" "_SYSTEMD_UNIT=$of.service"; }
+log() { read_log "$@" -n 12 | cut -c 1-300 | sed "s/^/log $1 /"; }
 ${LIST_DAMAGED}
-systemctl show -p Id,LoadState,ActiveState,UnitFileState,MainPID,Job,NRestarts pve-cluster corosync ${DAEMONS.join(' ')} |
+systemctl show -p Id,LoadState,ActiveState,UnitFileState,MainPID,Job,NRestarts pve-cluster corosync ${NODE_UNITS.join(' ')} |
   awk -F= 'function put(  state) {
       state = v["Job"] ? "changing" : v["ActiveState"]
       if (v["ActiveState"] == "activating" && v["NRestarts"] > 1) state = "failed"
@@ -86,13 +97,20 @@ if [ $pmxcfs = dead ]; then
 fi
 ask() {
   curl -sk --noproxy '*' -m 8 -o /dev/null "$2"
-  [ $? != 28 ] || { echo "hangs $1"; log "$1" --since=-1min; return 1; }
+  case $? in
+    0) echo "answers $1" ;;
+    28) echo "hangs $1"; log "$1" --since=-1min; list_damaged "$1" --since=-1min; return 1 ;;
+  esac
 }
 if [ $pmxcfs = works ] && [ "$1" != routine ]; then
-  key=pve-ssl.key
-  [ ! -e /etc/pve/local/pveproxy-ssl.pem ] || [ ! -e /etc/pve/local/pveproxy-ssl.key ] || key=pveproxy-ssl.key
-  openssl pkey -noout -passin pass: -in /etc/pve/local/$key 2>/dev/null
-  if [ $? = 1 ] && [ -e /etc/pve/local/pve-ssl.pem ]; then echo "key $key"; log pveproxy
+  pair=pve-ssl broken=
+  [ ! -e /etc/pve/local/pveproxy-ssl.pem ] || [ ! -e /etc/pve/local/pveproxy-ssl.key ] || pair=pveproxy-ssl
+  key=$(openssl pkey -pubout -passin pass: -in /etc/pve/local/$pair.key 2>/dev/null)
+  case $? in
+    0) [ "$key" = "$(openssl x509 -noout -pubkey -in /etc/pve/local/$pair.pem 2>/dev/null)" ] || broken=$pair.pem ;;
+    1) broken=$pair.key ;;
+  esac
+  if [ -n "$broken" ] && [ -e /etc/pve/local/pve-ssl.pem ]; then echo "key $broken"; log pveproxy
   else ask pvedaemon ${API_URLS.pvedaemon} && ask pveproxy ${API_URLS.pveproxy}; fi
   [ "$1" != failing ] || timeout 15 pvesh get /cluster/resources 2>&1 >/dev/null | sed -n 's|^file /etc/pve/|config &|p' | head -n 40
   for kind in lxc qemu-server; do
