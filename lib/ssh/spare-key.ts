@@ -25,6 +25,9 @@ ${END_IF_KEPT}
 fail() { echo "$1. Add the line of Jarvis to $file by hand" >&2; exit 1; }
 [ $# = 1 ] || fail 'Jarvis does not know which key of its agent the node admits'
 case $address in ''|*[!0-9A-Za-z.:%]*) fail 'sshd does not tell the address of Jarvis'; esac
+if sshd -T -C "user=$(id -un),addr=$address" 2>/dev/null | grep '^authorizedkeysfile ' | grep -qv authorized_keys2; then
+  echo 'sshd would not read the key. Add .ssh/authorized_keys2 to its option AuthorizedKeysFile' >&2; exit 1
+fi
 umask 077
 [ ! -e "$file" ] || sed -i --follow-symlinks -e "\\\\|^from=.* $1 ${COMMENT}\\$|d" -e '$a\\' "$file" || exit
 describe "$1" >>"$file"`

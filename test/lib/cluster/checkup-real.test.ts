@@ -195,6 +195,16 @@ test('its line for a former address is replaced, and a line of the owner stays',
   assert.is((await prepare(sshKeyCopy)).code, 'nothing-to-mend')
 })
 
+test('no key is written for an sshd that would not read it', async () => {
+  await sh(`mv /root/.ssh/authorized_keys2 /root/.ssh/before
+echo 'echo authorizedkeysfile .ssh/authorized_keys' >/usr/local/bin/sshd; chmod +x /usr/local/bin/sshd`)
+  assert.is(await cure(sshKeyCopy), 'failed')
+  await sh(
+    `test ! -e /root/.ssh/authorized_keys2; sed -i 's|$| .ssh/authorized_keys2|' /usr/local/bin/sshd`,
+  )
+  assert.is(await cure(sshKeyCopy), 'ok')
+})
+
 test('none of the several keys of an agent is written', async () => {
   await sh('rm /root/.ssh/authorized_keys2')
   ssh.publicKeys = async () => [OWN_KEY, 'ssh-rsa AAAAother jarvis']
