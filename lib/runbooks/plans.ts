@@ -30,8 +30,8 @@ export type PlanOptions = {
   snapshot(site: SiteId): ClusterSnapshot
   /** By the ref of the node. */
   macOf?: RunbookScene['macOf']
-  /** Undefined unless the object is a guest. `incident`: undefined while it is being opened. */
   surveyOf?(object: string): Survey | undefined
+  /** Undefined unless the object is a guest. `incident`: undefined while it is being opened. */
   guestFacts?(object: string, incident: Incident | undefined): GuestFacts | undefined
   own: OwnRunbooks
   presence: Presence
