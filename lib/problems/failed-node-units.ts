@@ -4,7 +4,7 @@ import { isServiceOutage } from '../base/account/problem.ts'
 import { nameOf } from '../base/sanitize.ts'
 import { downUnitsOf } from '../cluster/inside/faults.ts'
 import { isOfProxmox } from '../cluster/inside/node-units.ts'
-import { mountPathOf } from '../cluster/probes/commands/failed-units.ts'
+import { findNameInApi, mountPathOf } from '../cluster/probes/commands/failed-units.ts'
 import { isUnderWork } from '../outages/scene.ts'
 import { about, isKnownOn } from './fact-rules.ts'
 import { type ManualFor, sh } from './manual.ts'
@@ -22,6 +22,11 @@ const failedOn = ({ probes }: Scene, node: string): string[] => {
   const services = probes.node('failedServices', node)
   return services.isKnown ? services.value : []
 }
+
+/** A name without the type of its unit has come from the API. */
+const isToldByApi = (scene: Scene, object: string, unit: string): boolean =>
+  (!unit.includes('.') || findNameInApi(unit) !== undefined) &&
+  isKnownOn(scene, 'failedServices', object)
 
 const hasOwnRunbook = (finding: Finding, scene: Scene): boolean =>
   scene.hasOwnRunbook?.({ ...finding, id: '', kind: KIND }) === true
@@ -79,7 +84,7 @@ export const failedOnNode: Rule = {
   seesPart: (scene, object, unit) =>
     isLeftToLook(scene, object, unit)
       ? byLook.sees(scene, object) && byLook.seesPart?.(scene, object, unit) !== false
-      : isKnownOn(scene, 'failedUnits', object) || isKnownOn(scene, 'failedServices', object),
+      : isKnownOn(scene, 'failedUnits', object) || isToldByApi(scene, object, unit),
 }
 
 export const restartOnNode: ManualFor = ({ detail }) => ({

@@ -4,6 +4,7 @@ import { toAppError } from '../../base/errors.ts'
 import type { DiskHealth, Health } from '../../proxmox/health.ts'
 import { type OwnProbe, runProbe, type SshAccess } from './command.ts'
 import { connectedBridges } from './commands/bridges.ts'
+import { findNameInApi } from './commands/failed-units.ts'
 import { isMissing } from './commands/fstab-mounts.ts'
 import { smart } from './commands/smart.ts'
 import type { createProbeResults, ProbeResults } from './results.ts'
@@ -32,10 +33,6 @@ export type FactProbesOptions = {
   onMountsChanged?(): void
 }
 
-/** The services that the API lists (pve-manager, PVE/API2/Services.pm). */
-const OF_PROXMOX =
-  /^((?:pve|proxmox-)[\w-]+|chrony|corosync|cron|ksmtuned|lxcfs|postfix|qmeventd|spiceproxy|sshd?|systemd-(?:journald|timesyncd))(?:\.service)?$/
-
 /** A pool that has been resumed is read more often for this long, because its disks may fail again. */
 const AFTER_SUSPENSION_MS = minutes(5)
 
@@ -62,7 +59,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
     return probe(['failedServices', timing], { ...byApi, nodes }, async (node) => {
       const units = unitsOn(node)
       if (!units?.isKnown) return health.node.failedServices(node, { timeout: timing.limit })
-      return units.value.flatMap((unit) => OF_PROXMOX.exec(unit)?.[1] ?? [])
+      return units.value.flatMap((unit) => findNameInApi(unit) ?? [])
     })
   }
   /** The API wakes every disk. While one sleeps, smartctl tells the health of the others. */

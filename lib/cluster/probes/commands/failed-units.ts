@@ -14,6 +14,12 @@ export const mountPathOf = (unit: string): string | undefined => {
   return `/${Buffer.from(bytes, 'latin1').toString()}`
 }
 
+/** The services that the API lists (pve-manager, PVE/API2/Services.pm). */
+const IN_API =
+  /^((?:pve|proxmox-)[\w-]+|chrony|corosync|cron|ksmtuned|lxcfs|postfix|qmeventd|spiceproxy|sshd?|systemd-(?:journald|timesyncd))(?:\.service)?$/
+
+export const findNameInApi = (unit: string): string | undefined => IN_API.exec(unit)?.[1]
+
 /** Names of systemd units that have failed. The end of a guest is judged elsewhere. Some units fail at every shutdown. */
 export const failedUnits = probeCommand<string[]>({
   program: 'systemctl',
