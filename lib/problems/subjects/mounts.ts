@@ -42,10 +42,13 @@ const listMissing = (node: string, { probes }: Scene): Map<string, Cause> => {
   return missing
 }
 
-const listKeepers = (path: string, node: string, { probes }: Scene): Keeper[] => {
+const findMount = (path: string, node: string, { probes }: Scene): FstabMount | undefined => {
   const mounts = probes.node('fstabMounts', node)
-  return (mounts.isKnown && mounts.value.find((one) => one.path === path)?.keepers) || []
+  return mounts.isKnown ? mounts.value.find((one) => one.path === path) : undefined
 }
+
+const listKeepers = (path: string, node: string, scene: Scene): Keeper[] =>
+  findMount(path, node, scene)?.keepers ?? []
 
 const isApplication = ({ kind }: Keeper): boolean => kind !== 'guest'
 const nameKeeper = ({ name }: Keeper): string => nameOf(name)
@@ -155,7 +158,8 @@ const failed: Rule = {
     isKnownOn(scene, 'fstabMounts', object),
   seesPart(scene, object, path) {
     const node = parseKey(object).ref
-    return !scene.probes.node('fstabMounts', node).failure && !awaitsService(path, node, scene)
+    if (scene.probes.node('fstabMounts', node).failure) return false
+    return findMount(path, node, scene)?.state !== 'unknown' && !awaitsService(path, node, scene)
   },
 }
 

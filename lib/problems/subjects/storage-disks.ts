@@ -82,7 +82,7 @@ const unguarded = partRule(
 const requireMount: Repair = {
   name: 'require-mount',
   title: 'Set is_mountpoint',
-  when: 'A directory storage of one node lies on a disk from its fstab, and lacks is_mountpoint.',
+  when: 'A directory storage of one node lies on a disk that the node mounts at boot, and lacks is_mountpoint.',
   tools: ['storage_require_mount'],
   steps: onNode('storage_require_mount', (storage) => ({ storage })),
   needsClick: true,

@@ -14,7 +14,7 @@ export const mountStart = nodeCure<{ node: string; path: string }, Reading & { h
   name: 'mount_start',
   title: 'Mount a file system that is missing',
   description:
-    'Mounts a file system of a node that has failed to mount, or that its fstab mounts at boot. Files in the bare folder are moved aside.',
+    'Mounts a file system of a node that has failed to mount, or that it mounts at boot. Files in the bare folder are moved aside.',
   proof: 'systemd reports the mount as active',
   rules: {
     tier: {

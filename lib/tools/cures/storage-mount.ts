@@ -16,7 +16,7 @@ export const storageRequireMount = nodeCure<
   name: 'storage_require_mount',
   title: 'Take a storage offline whenever its disk is not mounted',
   description:
-    'Sets is_mountpoint of a directory storage to the mount point in fstab that it lies on, so that Proxmox never writes to the root disk in its place.',
+    'Sets is_mountpoint of a directory storage to the mount point that it lies on, so that Proxmox never writes to the root disk in its place.',
   proof: 'the storage has the option',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the option can be removed again' },
@@ -53,7 +53,7 @@ export const storageRequireMount = nodeCure<
     const mount = findMountToRequire(config, await readProbe(read, fstabMounts), node, nodes)
     const says = mount
       ? `${storage} lies on ${harmless(mount)}, and lacks is_mountpoint.`
-      : `${storage} is not a directory of ${node} alone on a mounted disk from its fstab.`
+      : `${storage} is not a directory of ${node} alone, on a disk that it has mounted and mounts at boot.`
     return { isWell: false, says, mount, whyNot: mount ? undefined : says, interruptsNothing: true }
   },
   commands: ({ storage }, { mount }) =>

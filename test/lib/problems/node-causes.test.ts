@@ -158,6 +158,25 @@ test('without a reading, neither is over', () => {
   assert.ok(isOver('mount.failed', { failedUnits: [], fstabMounts: [] }))
 })
 
+const isOverWith = (kind: 'mount.failed' | 'service.failed', detail: string, facts: Facts) =>
+  lookForProblems(sceneOf(calmEvening(), { probes: probed(facts) })).isOver({
+    kind,
+    object: 'node/pve',
+    detail,
+  })
+
+test('a mount whose folder hangs is not over', () => {
+  const fstabMounts = [{ path: '/mnt/nas/usb', state: 'unknown' } as const]
+  assert.not.ok(isOverWith('mount.failed', '/mnt/nas/usb', { failedUnits: [], fstabMounts }))
+})
+
+test('without SSH, the API ends only the failures of the services that it lists', () => {
+  assert.ok(isOverWith('service.failed', 'postfix', { failedServices: [] }))
+  assert.ok(isOverWith('service.failed', 'postfix.service', { failedServices: [] }))
+  assert.not.ok(isOverWith('service.failed', 'zfs-import@tank.service', { failedServices: [] }))
+  assert.ok(isOverWith('service.failed', 'zfs-import@tank.service', { failedUnits: [] }))
+})
+
 test('a bridge explains no check that gets an answer', async (t) => {
   const demo = await openCheckedDemo({ off: ['all'] })
   t.demo = demo

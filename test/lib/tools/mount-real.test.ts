@@ -13,10 +13,12 @@ none /media/my\040disk/ tmpfs nofail 0 0
 none /media/rare tmpfs noauto 0 0
 /dev/pve/swap none swap sw 0 0`
 
-const readKeepers = async (at = path) =>
+const readMount = async (at: string) =>
   fstabMounts
     .parse((await ssh.exec('pve', fstabMounts.script)).stdout)
-    .find((mount) => mount.path === at)?.keepers
+    .find((mount) => mount.path === at)
+const readKeepers = async (at = path) => (await readMount(at))?.keepers
+const readState = async (at: string) => (await readMount(at))?.state
 
 test('only what fstab mounts at boot counts, and a disk that is gone is refused', async () => {
   await sh(
@@ -87,6 +89,24 @@ test('a unit keeps a disk that has dropped out and is mounted anew', async () =>
   await sh('systemctl restart films')
   assert.is(await readKeepers('/media/usb'), undefined)
   await sh('systemctl stop films')
+})
+
+test('an enabled mount unit counts like a line of fstab, also when it has not failed', async () => {
+  const at = '/media/data'
+  await sh(`printf '[Mount]\\nWhat=none\\nWhere=${at}\\nType=tmpfs\\n[Install]\\nWantedBy=multi-user.target\\n' >/etc/systemd/system/media-data.mount
+    mkdir -p ${at}; systemctl daemon-reload`)
+  assert.is(await readState(at), undefined)
+  await sh('systemctl enable media-data.mount')
+  assert.is(await readState(at), 'unmounted')
+  assert.is(await cure(mountStart, { path: at }), 'ok')
+  assert.is(await readState(at), 'mounted')
+})
+
+test('the state of a mount point that hangs is unknown', async () => {
+  await sh(`echo 'kill -KILL $$' >/usr/local/bin/mountpoint; chmod +x /usr/local/bin/mountpoint`)
+  const state = await readState(path)
+  await sh('rm /usr/local/bin/mountpoint')
+  assert.is(state, 'unknown')
 })
 
 test('a mount that fails moves nothing', async () => {
