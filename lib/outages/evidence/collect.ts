@@ -1,20 +1,12 @@
 /** Collects from a scene what the diagnosis of a failed check goes by. Pure. */
 
 import { isIP, isIPv4, isIPv6 } from 'node:net'
-import { minutes, seconds } from '../../base/clock.ts'
-import { keyOf } from '../../base/keys.ts'
+import { seconds } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { machineOf } from '../../checks/define.ts'
 import type { CheckState } from '../../checks/types.ts'
-import {
-  failedUnits,
-  isFull,
-  isMissed,
-  listMountFaults,
-  type MountFault,
-  mayBeStopped,
-} from '../../cluster/inside/faults.ts'
-import type { Inside, Owner } from '../../cluster/inside/types.ts'
+import { failedUnits, isMissed, mayBeStopped } from '../../cluster/inside/faults.ts'
+import type { Owner } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { type MachineState, nameMachine } from '../../cluster/state/machines.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
@@ -22,20 +14,14 @@ import { diagnose } from '../diagnosis/diagnose.ts'
 import { findProject, isInSameProject } from '../diagnosis/needs.ts'
 import type { Diagnosis } from '../record.ts'
 import type { OutageScene } from '../scene.ts'
-import { findAddress, seesGuest, shareOf } from '../scene.ts'
+import { findAddress, seesGuest } from '../scene.ts'
 import { nameKind } from '../service-kinds.ts'
-import { guestOf, ownObjectOf } from './failing-checks.ts'
+import { listDiskFaults } from './disk-faults.ts'
+import { guestOf, isOfSameOutage, ownObjectOf, SAME_OUTAGE_MS } from './failing-checks.ts'
 import { guessNeeds } from './guessed-needs.ts'
 import { listNeedStates } from './need-states.ts'
 import { isSameService, parentIn, serviceOf, stalledIn } from './target.ts'
-import type { DiskFault, Evidence, ReverseProxy } from './types.ts'
-
-/** A problem that is older than this when a check fails was reported without it, and may be acknowledged. */
-export const SAME_OUTAGE_MS = minutes(10)
-
-/** Whether a problem may have begun with the failure of a check, or after it. */
-export const isOfSameOutage = (id: string, { since }: CheckState, scene: OutageScene): boolean =>
-  (scene.sinceOf?.(id) ?? scene.now) > since - SAME_OUTAGE_MS
+import type { Evidence, ReverseProxy } from './types.ts'
 
 const addressOf = ({ check, last }: CheckState): string | undefined => last?.address ?? check.host
 
@@ -116,68 +102,6 @@ const proxyOf = (state: CheckState, scene: OutageScene): ReverseProxy | undefine
     name: guest ? nameMachine(guest) : nameOf(gate),
     isDead: last?.code === 'refused' || last?.code === 'unreachable' || isSilent || isErring,
   }
-}
-
-/** Below this share of its space, a full root disk has run out of inodes. */
-const FULL_FOR_PROXMOX = 0.9
-
-/** A full disk of a node has the problem of its root disk or of a storage. */
-const MOUNT_FAULTS: Record<MountFault['is'], { inGuest: string; onNode?: string; says: string }> = {
-  'read-only': {
-    inGuest: 'guest.read-only',
-    onNode: 'node.read-only',
-    says: 'has turned read-only',
-  },
-  silent: { inGuest: 'guest.mount-missing', onNode: 'share.silent', says: 'does not answer' },
-  missing: { inGuest: 'guest.mount-missing', onNode: 'mount.failed', says: 'is not mounted' },
-  full: { inGuest: 'guest.filesystem', says: 'is full' },
-}
-
-/** Proxmox tells the size of a storage, but not the mount point of its disk. */
-const findFullOnNode = (
-  path: string,
-  inside: Inside,
-  machine: MachineState,
-  { snapshot }: OutageScene,
-): string | undefined => {
-  if (path === '/') {
-    const { root } = snapshot.nodes.find(({ name }) => name === machine.node) ?? {}
-    return (shareOf(root) ?? 0) >= FULL_FOR_PROXMOX ? `node.disk ${machineKey(machine)}` : undefined
-  }
-  const size = inside.fileSystems?.find(({ mount }) => mount === path)?.bytes?.total ?? 0
-  const storage = snapshot.storages.find(
-    ({ nodes, use }) =>
-      nodes.includes(machine.node) &&
-      (shareOf(use) ?? 0) >= FULL_FOR_PROXMOX &&
-      Math.abs(use!.total - size) <= size * (1 - FULL_FOR_PROXMOX),
-  )
-  return storage && `storage.full ${keyOf('storage', storage.id)}`
-}
-
-const listDiskFaults = (
-  inside: Inside,
-  guest: MachineState,
-  state: CheckState,
-  scene: OutageScene,
-): DiskFault[] => {
-  const key = machineKey(guest)
-  const faults = listMountFaults(inside, guest.kind)
-  const isRootOfContainer = ({ path, is }: MountFault): boolean =>
-    guest.kind === 'lxc' && path === '/' && is === 'full'
-  if (guest.kind === 'lxc' && isFull(guest.disk) && !faults.some(isRootOfContainer))
-    faults.push({ path: '/', is: 'full' })
-  return faults.map((fault) => {
-    const { inGuest, onNode, says } = MOUNT_FAULTS[fault.is]
-    const text = `${fault.is === 'silent' ? 'the share at ' : ''}${fault.path} ${says}`
-    // Those incidents begin long before the disk is full, so their age tells nothing.
-    if (guest.kind === 'node' && !onNode)
-      return { problem: findFullOnNode(fault.path, inside, guest, scene), text, isNew: true }
-    const kind = guest.kind === 'node' ? onNode : inGuest
-    // Proxmox counts the reserve of ext4 as free, so it reports a full root disk as 95 % full.
-    const isRootDisk = isRootOfContainer(fault) && (shareOf(guest.disk) ?? 0) >= FULL_FOR_PROXMOX
-    const problem = isRootDisk ? `guest.disk ${key}` : `${kind} ${key} ${fault.path}`
-    return { problem, text, isNew: isOfSameOutage(problem, state, scene) }
-  })
 }
 
 /** The id of the problem that a failed unit or container has if no check watches it. */

@@ -2,7 +2,7 @@
 
 import { isIP } from 'node:net'
 import type { Evidence } from '../../base/account/problem.ts'
-import { seconds } from '../../base/clock.ts'
+import { minutes, seconds } from '../../base/clock.ts'
 import { list } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
@@ -15,6 +15,13 @@ import type { OutageScene } from '../scene.ts'
 /** Proxmox needs up to 40 s to tell of a lost node or storage, which would be the cause. */
 export const WAIT_FOR_CAUSE_MS = seconds(45)
 const MOST_NAMED = 12
+
+/** A problem that is older than this when a check fails was reported without it, and may be acknowledged. */
+export const SAME_OUTAGE_MS = minutes(10)
+
+/** Whether a problem may have begun with the failure of a check, or after it. */
+export const isOfSameOutage = (id: string, { since }: CheckState, scene: OutageScene): boolean =>
+  (scene.sinceOf?.(id) ?? scene.now) > since - SAME_OUTAGE_MS
 
 export const isTroubled = ({ status, isFlapping }: CheckState): boolean =>
   status === 'down' || isFlapping
