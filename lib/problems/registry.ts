@@ -30,6 +30,7 @@ import { mountProblems } from './subjects/mounts.ts'
 import { networkProblems } from './subjects/network.ts'
 import { nextBootProblems } from './subjects/next-boot.ts'
 import { nodeApplicationProblems } from './subjects/node-applications.ts'
+import { nodeReadOnlyProblems } from './subjects/node-read-only.ts'
 import { nodeProblems } from './subjects/nodes.ts'
 import { ownProblems } from './subjects/own.ts'
 import { poolProblems } from './subjects/pools.ts'
@@ -63,6 +64,7 @@ export const subjects = [
   storageDiskProblems,
   storageProblems,
   mountProblems,
+  nodeReadOnlyProblems,
   bridgeProblems,
   nextBootProblems,
   networkProblems,

@@ -1,8 +1,7 @@
-/** File systems of a node that failed to mount, or that have turned read-only. */
+/** File systems of a node that are not mounted, or that their users do not see yet. */
 
-import { conjugate, type Phrase } from '../../base/action-names.ts'
 import { minutes, seconds } from '../../base/clock.ts'
-import { capitalised, list } from '../../base/format.ts'
+import { list } from '../../base/format.ts'
 import { parseKey } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { isStartTask } from '../../base/task-types.ts'
@@ -14,18 +13,14 @@ import type { MachineState } from '../../cluster/state/machines.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
 import { guestOf } from '../../outages/evidence/failing-checks.ts'
 import { isOpen } from '../../outages/scene.ts'
-import type { Vmid } from '../../proxmox/types.ts'
 import { FACT, failure, subject } from '../define.ts'
-import { about, isKnownOn, nodeFactRule } from '../fact-rules.ts'
-import { type ManualFor, type Reasoned, sh } from '../manual.ts'
+import { about, isKnownOn } from '../fact-rules.ts'
 import { listGuestsOn, listStoragesOn, needsMount } from '../of-nodes/mount-users.ts'
-import { nodeOf, type Repair, type Step } from '../repair.ts'
 import { nodeKey, onlineNodes, seesNode } from '../scene.ts'
-import { revertNodeChange } from '../steps/node.ts'
+import { mountAgain, mountByHand, nameKeeper, revertAndMount } from '../steps/mount.ts'
 import type { Finding, Rule, Scene } from '../types.ts'
 import { essentialLine, pageLine, reasonLine } from '../words.ts'
 import { unwantedEnd } from './guests-down.ts'
-import { networkMounts } from './network.ts'
 
 /** A `bare` one is mounted, but something that has started without it does not see it. */
 type Cause = 'failed' | 'bare' | FstabMount['state']
@@ -51,7 +46,6 @@ const listKeepers = (path: string, node: string, scene: Scene): Keeper[] =>
   findMount(path, node, scene)?.keepers ?? []
 
 const isApplication = ({ kind }: Keeper): boolean => kind !== 'guest'
-const nameKeeper = ({ name }: Keeper): string => nameOf(name)
 
 /** It only continues an incident, because a namespace may also hide a disk on purpose. */
 const judgeBare = (path: string, node: NodeState, scene: Scene): Finding | [] => {
@@ -163,139 +157,11 @@ const failed: Rule = {
   },
 }
 
-const listRunning = ({
-  guests = [],
-  waitingGuests = [],
-}: Pick<Finding, 'guests' | 'waitingGuests'>): Vmid[] =>
-  guests.filter((vmid) => !waitingGuests.includes(vmid))
-
-const listRestarted = ({ keepers = [] }: Pick<Finding, 'keepers'>): Keeper[] =>
-  keepers.filter(({ kind }) => kind === 'container' || kind === 'unit')
-
-const planRestart = ({ kind, name }: Keeper, node: string | undefined): Step =>
-  kind === 'unit'
-    ? { tool: 'guest_unit_restart', args: { node, unit: name } }
-    : { tool: 'guest_docker_restart', args: { node, container: name } }
-
-const interrupts = (problem: Finding): boolean =>
-  listRunning(problem).length + listRestarted(problem).length > 0
-
-/** Mounting alone would end the incident, while the containers still see the empty folder. */
-const mountAgain: Repair = {
-  name: 'mount-again',
-  title: 'Mount again',
-  when: 'A mount of a node is missing. It moves stray files aside, and starts the guests that wait. It waits for a click if the mount has not failed, or if containers or applications see its bare folder, which it reboots or restarts.',
-  tools: [
-    'mount_start',
-    'guest_reboot',
-    'guest_start',
-    'guest_docker_restart',
-    'guest_unit_restart',
-  ],
-  steps(problem) {
-    const node = nodeOf(problem)
-    const after = [
-      ...(problem.waitingGuests ?? []).map(
-        (vmid): Step => ({ tool: 'guest_start', args: { vmid } }),
-      ),
-      ...listRunning(problem).map((vmid): Step => ({ tool: 'guest_reboot', args: { vmid } })),
-      ...listRestarted(problem).map((keeper) => planRestart(keeper, node)),
-    ]
-    if (problem.cause === 'bare') return after.length > 0 ? after : undefined
-    return [{ tool: 'mount_start', args: { node, path: problem.detail } }, ...after]
-  },
-  words(problem, { snapshot }) {
-    const name = (vmids: readonly Vmid[] = []): string =>
-      list(snapshot.guests.filter(({ vmid }) => vmids.includes(vmid)).map(guestName))
-    const [waiting, running] = [name(problem.waitingGuests), name(listRunning(problem))]
-    const restarted = list(listRestarted(problem).map(nameKeeper))
-    const isMounted = problem.cause === 'bare'
-    const phrase: Phrase[number][] = isMounted ? [] : [['mount', harmless(problem.detail)]]
-    if (waiting) phrase.push(['start', waiting])
-    if (running) phrase.push(['reboot', running])
-    if (restarted) phrase.push(['restart', restarted])
-    const why = isMounted ? [] : ['Check that the disk or server behind this mount is there.']
-    if (running) why.push('A container sees the files only after a reboot.')
-    else if (restarted) why.push('An application sees the files only after a restart.')
-    return {
-      action: capitalised(conjugate(phrase, 'plain')),
-      phrase,
-      why: why.join(' '),
-    }
-  },
-  does(problem) {
-    if (listRunning(problem).length > 0) return 'reboot'
-    return interrupts(problem) ? 'choice' : 'routine'
-  },
-  tries: (problem) => ({ losesNothing: !interrupts(problem) }),
-  onRealNode: 'yes',
-}
-
-const revertAndMount: Repair = {
-  ...revertNodeChange,
-  name: 'revert-and-mount',
-  title: 'Revert fstab and mount again',
-  when: 'A mount of a node has failed since /etc/fstab was edited.',
-  tools: ['change_revert', ...mountAgain.tools],
-  steps: (problem, scene) =>
-    problem.cause === 'bare'
-      ? undefined
-      : revertNodeChange.steps(problem, scene)?.concat(mountAgain.steps(problem, scene) ?? []),
-  words(problem, scene) {
-    const revert = revertNodeChange.words!(problem, scene)!
-    const { phrase } = mountAgain.words!(problem, scene)!
-    const action = `${revert.action}, then ${conjugate(phrase, 'plain')}`
-    return { ...revert, action, phrase: [...revert.phrase, ...phrase] }
-  },
-  onRealNode: 'in part: with real systemd, without Proxmox',
-}
-
-const mountByHand: ManualFor = ({ detail, problem }) => ({
-  commands: [
-    ['See why it failed', sh`systemctl status -- ${detail}`],
-    ['Mount it', sh`systemctl start -- ${detail}`],
-    ...listRunning(problem).map((vmid) => [`Let ${vmid} see it`, sh`pct reboot ${vmid}`] as const),
-    ...listRestarted(problem).map(
-      ({ kind, name }) =>
-        [
-          `Let ${nameOf(name)} see it`,
-          kind === 'unit' ? sh`systemctl restart -- ${name}` : sh`docker restart ${name}`,
-        ] as const,
-    ),
-  ],
-  tab: 'node/jsconsole',
-})
-
-const readOnly = nodeFactRule(networkMounts, ({ readOnly: paths }) =>
-  paths.map((path) => ({
-    says: `has a file system that has turned read-only (${path})`,
-    severity: 'crit',
-    evidence: [pageLine('Mount point', path)],
-    nextStep:
-      'Its disk may be failing, and nothing can be saved there. Read the kernel log and copy what you need before you check the file system or reboot.',
-    detail: path,
-  })),
-)
-
-const findDiskError: Reasoned = ({ detail }) => ({
-  why: 'Writing to a damaged file system can lose more data, so find the cause first.',
-  commands: [
-    // The journal may be on that file system, and then lacks the error.
-    ['See what the kernel says', 'dmesg --level=err,crit'],
-    ['Find its disk', sh`findmnt ${detail}`],
-  ],
-  tab: 'node/jsconsole',
-})
-
 export const mountProblems = subject({
   'mount.failed': failure('Mount failed', failed, FACT, {
     recovery: (detail) => `${detail} is no longer missing on {name}`,
     repair: mountAgain,
     sequence: [mountAgain, revertAndMount],
     manual: mountByHand,
-  }),
-  'node.read-only': failure('File system of a node read-only', readOnly, FACT, {
-    recovery: (detail) => `${detail} on {name} is no longer read-only`,
-    manual: findDiskError,
   }),
 })
