@@ -16,9 +16,7 @@ const OBSTACLES: Record<string, string> = {
   'no-record': 'had settings of which Jarvis has no record',
   tied: 'belonged to Docker Swarm, to the network of another container, or was started with --rm',
   'no-data':
-    'had a volume or a folder that is now missing, empty or replaced, so it could start without its data',
-  'unknown-data':
-    'had a volume or a folder that has changed, and Jarvis cannot tell whether it is still the same one, because the guest does not show when it was created',
+    'had a volume or a folder in which Jarvis no longer finds most of the data, so it could start empty',
 }
 
 /** An updater deletes containers one by one, so several looks may pass between the first and the last. */
@@ -65,7 +63,7 @@ export const deletedKind: TrialKind<string> = {
       part,
       title: `Create ${someOf(names)} again`,
       button: 'Create',
-      summary: `Jarvis creates ${someOf(names)} with the image, volumes, networks and settings that last worked. Any data outside volumes and mounted folders was lost with the deletion, and does not come back. Jarvis uses the volumes as they are now, and cannot tell whether single files in them were deleted or replaced.`,
+      summary: `Jarvis creates ${someOf(names)} with the image, volumes, networks and settings that last worked. Any data outside volumes and mounted folders was lost with the deletion, and does not come back. The volumes have passed a rough comparison with their last daily record, which does not show the loss of single files or of newer data.`,
       calls: names.map((name) => `create ${name}`),
       starts: names.map((name): Start => ({ kind: 'container', name, how: 'none' })),
       goes: 'If a newer version has migrated the data, the former version may not be able to read it. Jarvis takes no snapshot first',

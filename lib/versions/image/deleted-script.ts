@@ -2,28 +2,24 @@
 import { guestScript } from '../../cluster/machine.ts'
 import { UNCHANGED } from '../../updates/detached.ts'
 import { defineDockerRun, PRELUDE } from '../../updates/images/scripts.ts'
-import { LOCATE_IMAGE, READ_MOUNT } from './keeper.ts'
+import { HAS_DATA } from './data-script.ts'
+import { LOCATE_IMAGE } from './keeper.ts'
 import { REPLACE } from './record-script.ts'
 import { OBTAIN } from './return-script.ts'
 
 /**
  * Takes lines of `CONTAINER NAME ID IMAGE SOURCE`, and prints `obstacle WORD NAME`. The record of an earlier container
- * could name other data, and Docker would put an empty folder in the place of a missing volume. A note may be a day old,
- * so a place that has changed since then must prove by its birth time that it is the same, and must not be empty.
+ * could name other data, and Docker would put an empty folder in the place of a missing volume.
  */
-const LIST_OBSTACLES = `${READ_MOUNT}
+const LIST_OBSTACLES = `${HAS_DATA}
 list_obstacles() {
   echo "$1" | while read -r container name id _; do
     note=$(locate_image "$id")/.jarvis-$name.note
     if docker container inspect "$name" >/dev/null; then echo "obstacle exists $name"
     elif ! grep -qxF "Id $container" "$note"; then echo "obstacle no-record $name"
     elif grep -qE '^Host "(AutoRemove":true|NetworkMode":"container:)|^Labels "com.docker.swarm' "$note"; then echo "obstacle tied $name"
-    else grep '^Data ' "$note" | while read -r _ birth stamp path; do
-      if [ ! -e "$path" ] || [ "$birth" != "$(print_birth "$path")" ]; then echo "obstacle no-data $name"
-      elif [ "$stamp" = "$(print_stamp "$path")" ]; then :
-      elif is_empty "$path"; then echo "obstacle no-data $name"
-      elif [ "$birth" = unknown ]; then echo "obstacle unknown-data $name"
-      fi
+    else grep '^Data ' "$note" | while read -r _ weights path; do
+      has_data "$note" "$weights" "$path" || echo "obstacle no-data $name"
     done
     fi
   done 2>/dev/null

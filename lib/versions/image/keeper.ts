@@ -3,6 +3,7 @@ import type { Survey } from '../../changes/services/types.ts'
 import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import { VERSION_LABEL } from '../../updates/images/scripts.ts'
 import { type InstalledVersion, type Keeper, locateVersion } from '../types.ts'
+import { PRINT_WEIGHTS } from './data-script.ts'
 import { PRINT_RECORD } from './record-script.ts'
 
 export const toVersionId = (imageId: string): string => imageId.replace('sha256:', 'image-')
@@ -37,30 +38,10 @@ const list = ({ services }: Survey): InstalledVersion[] => {
 }
 
 /**
- * All take the source of a mount. A clean-up may leave folders, hidden files and empty files, so these are no data.
- * A birth time tells a folder from a new one with its name. Editors replace files, and each boot makes the system's
- * folders anew, so these may have `any` birth time.
- * A stamp changes when a file comes or goes: anywhere in an empty folder, and at the top of any other. It is blank if unreadable.
- */
-export const READ_MOUNT = `is_empty() {
-  [ -d "$1" ] || { [ -f "$1" ] && [ ! -s "$1" ]; return; }
-  [ -z "$(timeout 5 find "$1/" -mindepth 1 -name '.*' -prune -o ! -type d ! -empty -print | head -n 1)" ]
-}
-print_birth() {
-  case $1/ in /run/media/*) ;; /dev/*|/proc/*|/run/*|/sys/*|/var/run/*) echo any; return; esac
-  [ -d "$1" ] || { echo any; return; }
-  timeout 5 stat -c %.9W "$1/" 2>/dev/null | tr -cd 0-9 | grep '[1-9]' || echo unknown
-}
-print_stamp() (
-  depth=0; ! is_empty "$1" || depth=99
-  times=$(timeout 5 find -H "$1" -maxdepth "$depth" -exec stat -Lc '%i %.9Y' {} +) && echo "$depth $times" | md5sum | cut -c 1-32
-)`
-
-/**
  * Notes what it takes to create the containers of an image again. Settings and data change without a new image, so each
  * run renews the notes. A note is one file, so it is whole or absent. Its name keeps it out of the checksums.
  */
-const NOTE_CONTAINERS = `${READ_MOUNT}
+const NOTE_CONTAINERS = `${PRINT_WEIGHTS}
 print_note() {
   record=$(print_record "$1") && printf '%s\\n' "$record" || return
   for network in $(printf '%s\\n' "$record" | awk '$1 == "Network" { print $2 }'); do
@@ -68,7 +49,7 @@ print_note() {
   done
   sources=$(docker container inspect --format '{{range .Mounts}}{{println .Source}}{{end}}' "$1") || return
   printf '%s\\n' "$sources" | grep . | while read -r path; do
-    printf 'Data %s %s %s\\n' "$(print_birth "$path")" "$(print_stamp "$path" || echo -)" "$path" || exit
+    weights=$(print_weights "$path") && printf 'Data %s %s\\n' "$weights" "$path" || exit
   done
 }
 note_containers() {

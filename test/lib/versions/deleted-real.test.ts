@@ -1,4 +1,5 @@
 /** Creates a container again that its updater has deleted, with real Docker. */
+import { createRequire } from 'node:module'
 import * as assert from 'uvu/assert'
 import type { Survey } from '../../../lib/changes/services/types.ts'
 import { deletedKind } from '../../../lib/trials/deleted.ts'
@@ -119,17 +120,62 @@ real('folders, hidden files and empty files are not the data', async () => {
   assert.is(await create(filled), 'done')
 })
 
-real('without birth times, only a folder that has not changed counts as the data', async () => {
+const LIBSQL = createRequire(import.meta.url).resolve('libsql')
+/** Runs SQL with the real SQLite, in WAL mode. */
+const sqlite = (path: string, sql: string): string =>
+  `${process.execPath} -e 'new (require("${LIBSQL}"))("${path}")
+.exec("PRAGMA journal_mode = WAL; CREATE TABLE IF NOT EXISTS pages (text); ${sql}; PRAGMA wal_checkpoint")'`
+const WRITE = 'INSERT INTO pages VALUES (1)'
+const fill = (path: string, bytes: number): string => `head -c ${bytes} /dev/urandom >${path}`
+
+/** `before` and `after` run in the mounted folder, around the note. */
+const createAfter = async (name: string, before: string, after: string, disk = 'data') => {
+  const enter = `mkdir -p ${disk}/${name}; cd ${disk}/${name}`
+  await docker.sh(`${enter}\n${before}`)
+  const survey = await start(name, `-v "$HOME/${disk}/${name}:/wiki"`)
+  await keepImages(docker, survey)
+  await docker.sh(`docker rm -f ${name}; ${enter}\n${after}`)
+  return create(survey)
+}
+
+const LOSSES = {
+  'a fresh database of the same size': [sqlite('wiki.db', WRITE), `rm *; ${sqlite('wiki.db', '')}`],
+  'a deleted database beside larger pictures': [
+    `${sqlite('wiki.db', WRITE)}; ${fill('cover.jpg', 900_001)}`,
+    'rm wiki.db',
+  ],
+  'a data file that has shrunk beside a larger log': [
+    `${fill('pages.json', 5001)}; ${fill('wiki.log', 900_001)}`,
+    'echo [] >pages.json',
+  ],
+  'a folder that was emptied and filled again': [
+    `mkdir pages; ${fill('pages/home', 5001)}`,
+    `rm -r *; mkdir pages; ${fill('pages/home', 5001)}`,
+  ],
+}
+for (const [index, [loss, [before, after]]] of Object.entries(LOSSES).entries())
+  real(`${loss} does not count as the data`, async () => {
+    assert.is(await createAfter(`loss${index}`, before, after), 'no-data')
+  })
+
+real('rotated logs, saved files and an emptied inbox are normal use', async () => {
+  const before = `${sqlite('wiki.db', WRITE)}; mkdir pg_wal inbox
+${fill('wiki.db-wal', 409_600)}; ${fill('pg_wal/01', 819_200)}; ${fill('wiki.log', 900_001)}
+${fill('dump.rdb', 5001)}; ${fill('01.sst', 7001)}; ${fill('inbox/scan.pdf', 3001)}`
+  const after = `rm wiki.db-wal pg_wal/01 wiki.log inbox/*; ${sqlite('wiki.db', `${WRITE}; VACUUM`)}
+${fill('new', 4901)}; mv new dump.rdb; ${fill('02.sst', 6001)}; rm 01.sst`
+  assert.is(await createAfter('busy', before, after), 'done')
+})
+
+real('without birth times, the sizes still tell a loss from normal use', async () => {
   // An inode of 128 bytes has no room for a birth time.
-  await docker.sh(`truncate -s 8M small; mkfs.ext4 -qI 128 small; mkdir old; mount -o loop small old
-for name in kept swapped; do mkdir old/$name; echo Quince >old/$name/home; touch -d yesterday old/$name; done`)
-  assert.is(await docker.sh('stat -c %W old/kept'), '0')
-  const kept = await start('kept', '-v "$HOME/old/kept:/pages"')
-  const swapped = await start('swapped', '-v "$HOME/old/swapped:/pages"')
-  await keepImages(docker, kept)
-  await docker.sh(`docker rm -f kept swapped
-rm -r old/swapped; mkdir old/swapped; echo Welcome >old/swapped/home`)
-  assert.equal([await create(swapped), await create(kept)], ['unknown-data', 'done'])
+  await docker.sh(
+    'truncate -s 8M small; mkfs.ext4 -qI 128 small; mkdir old; mount -o loop small old',
+  )
+  assert.is(await docker.sh('stat -c %W old'), '0')
+  const before = fill('home', 5001)
+  assert.is(await createAfter('swapped', before, 'rm home; echo Welcome >home', 'old'), 'no-data')
+  assert.is(await createAfter('kept', before, 'echo Medlar >new', 'old'), 'done')
 })
 
 for (const [name, question] of [
