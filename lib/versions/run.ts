@@ -74,7 +74,12 @@ export const runKeeping = async (
   versions.requestInspection(key)
   await ask(buildStart(KEEPERS), listArguments(site, guest, plan))
   if (plan.dropsSetAside)
-    versions.saveInspection(key, { at: 0, setAsideBytes: 0, clearedAt: clock.now() })
+    versions.saveInspection(key, {
+      ...versions.inspectionOf(key),
+      at: 0,
+      setAsideBytes: 0,
+      clearedAt: clock.now(),
+    })
   for (let pauseMs = 500; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
     await sleep(clock, pauseMs, signal)
     const isLate = clock.monotonic() - began > LONGEST_MS
@@ -121,7 +126,6 @@ export const makeRoomForUpdate = async (
   const names = plan.drop.map(({ subject, label = '' }) => harmless(`${subject} ${label}`.trim()))
   if (names.length > 0)
     log(`The update lacks room, so Jarvis deletes what it has kept of ${someOf(names, 10)}.`)
-  if (setAside > 0)
-    log('The update lacks room, so Jarvis deletes the files that going back has set aside.')
+  log('To make room, Jarvis deletes any files that going back has set aside.')
   await runKeeping(site, guest, plan, { signal, mustEnd: () => false })
 }

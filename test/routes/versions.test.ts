@@ -67,10 +67,6 @@ test('freed copies are no way back, and stay away until the owner wants them', a
     /homeassistant 1.0: Installed. Kept, 900\sKiB/,
   )
   assert.equal((await listWays()).slice(0, 2), ['file-copies null', 'kept-version 1.0'])
-  stage.sites.home.changes.versions.saveInspection('guest/303', {
-    at: stage.world.now(),
-    setAsideBytes: 1e6,
-  })
   await alice.post(paths.versionAction('free'), { guest: '303' })
   assert.match(JSON.stringify(stage.safety.approvals.waiting()), 'can no longer be undone')
   assert.not.match(JSON.stringify(stage.safety.approvals.waiting()), 'way back to')
@@ -207,6 +203,7 @@ test('copies give way to an update that would lack room', async () => {
   }
   assert.equal([await prepare(0), await prepare(1e9)], [true, false])
   assert.match(said.join(), /^The update lacks room, so Jarvis deletes .* homeassistant 1.0/)
+  assert.match(said.join(), 'set aside', 'such files go even if no run has counted them')
 })
 
 test('copies go before the next look is due if a disk fills fast', async () => {

@@ -44,15 +44,13 @@ export const findDuePlan = (
   })
 }
 
-const describeLoss = (
-  { drop, dropsSetAside }: KeepingPlan,
-  setAsideBytes = 0,
-): string | undefined => {
+/** A run deletes the files that were set aside even if no inspection has counted them yet. */
+const describeLoss = ({ drop, dropsSetAside }: KeepingPlan): string | undefined => {
   const losses =
     drop.length > 0 ? ['Going back to these versions then needs a backup or a download.'] : []
-  if (dropsSetAside && setAsideBytes > 0)
+  if (dropsSetAside)
     losses.push(
-      'The files that going back has set aside are deleted too, so it can no longer be undone.',
+      'If you have gone back to a former program, the newer one is deleted too, so that step can no longer be undone.',
     )
   return losses.join(' ') || undefined
 }
@@ -118,7 +116,7 @@ const prepareRun = (
         `copy ${count(keep.length, 'version')} to ${VERSIONS_IN}, and delete ${drop.length} there`,
       ],
       expected: 'The installed programs and their data stay as they are.',
-      goes: plan && describeLoss(plan, versions.inspectionOf(key)?.setAsideBytes),
+      goes: plan && describeLoss(plan),
       warnings: warnOfOutage(site, key, drop),
       undo: 'a version can be kept again while it is installed',
     },
