@@ -11,6 +11,8 @@ export type Inspection = {
   setAsideBytes: number
   /** When Jarvis last began to delete all of those programs (ms). */
   clearedAt?: number | undefined
+  /** The last job whose Undo has found its newer image to be gone everywhere. */
+  jobWithoutImage?: number | undefined
 }
 
 /** A `machine` is a key without its site. */
@@ -48,7 +50,6 @@ export const createVersionStore = (db: Db, site: SiteId): VersionStore => ({
       db.run(WRITE_MARK, [nameMark(site, machine), JSON.stringify(inspection ?? null)])
   },
   requestInspection(machine) {
-    const { setAsideBytes = 0, clearedAt } = this.inspectionOf(machine) ?? {}
-    this.saveInspection(machine, { at: 0, setAsideBytes, clearedAt })
+    this.saveInspection(machine, { setAsideBytes: 0, ...this.inspectionOf(machine), at: 0 })
   },
 })

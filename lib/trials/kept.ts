@@ -46,11 +46,14 @@ const isInPlace = (jobs: History, job: Job): boolean =>
   hasStayed(jobs, job) &&
   !listStayed(jobs, job).some((one) => findPart<{ job: number }>(one, 'undo')?.job === job.id)
 
-const hasLostProgram = (job: Job, siteOf: SiteOf): boolean => {
-  if (!findPart<{ program?: unknown }>(job, 'versions')?.program) return false
+const whyNewerIsLost = (job: Job, siteOf: SiteOf): string | undefined => {
+  const versions = findPart<{ program?: unknown }>(job, 'versions')
+  if (!versions) return undefined
   const { site, key } = splitKey(job.target)
-  const { clearedAt = 0 } = siteOf(site)?.changes.versions.inspectionOf(key) ?? {}
-  return clearedAt > job.endedAt!
+  const { clearedAt = 0, jobWithoutImage } = siteOf(site)?.changes.versions.inspectionOf(key) ?? {}
+  if (jobWithoutImage === job.id) return 'the newer image is neither in the guest nor in a registry'
+  const isCleared = versions.program && clearedAt > job.endedAt!
+  return isCleared ? 'the newer program has been deleted to free space' : undefined
 }
 
 export const whyNoUndo = (
@@ -67,8 +70,8 @@ export const whyNoUndo = (
     return 'Only a revert or an edit of files, permissions or versions can be undone in this way.'
   if (findPart<FileWrite[]>(job, 'files')?.every(({ to }) => to?.type === 'folder'))
     return `Job ${job.id} has only created folders, which may hold files by now.`
-  if (hasLostProgram(job, siteOf))
-    return `Job ${job.id} cannot be undone, because the newer program has been deleted to free space.`
+  const loss = whyNewerIsLost(job, siteOf)
+  if (loss) return `Job ${job.id} cannot be undone, because ${loss}.`
   return now - job.endedAt > UNDO_MS ? `Job ${job.id} ended more than a day ago.` : undefined
 }
 

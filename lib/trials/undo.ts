@@ -1,5 +1,6 @@
 /** The kind for the button Undo. It takes the way back of an earlier trial, and stays even if the application then fails. */
 
+import { toAppError } from '../base/errors.ts'
 import { someOf } from '../base/format.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { Difference } from '../changes/types.ts'
@@ -21,6 +22,7 @@ import {
   type FileWrite,
   type InGuest,
   KEEP,
+  type Place,
   type TrialInput,
   type TrialKind,
 } from './types.ts'
@@ -66,6 +68,23 @@ const requireSetAside = async (at: InGuest, { folder }: Part): Promise<void> => 
     throw refuse('no-copy', `The newer program is no longer in ${folder}.`)
 }
 
+/** No look lists the images of a guest, so only this answer can take the button away. */
+const requireImages = async (
+  { site, guest }: Place,
+  job: number,
+  args: readonly string[],
+): Promise<void> => {
+  try {
+    await requireNewerImages({ ...guest, site }, args)
+  } catch (thrown) {
+    const [{ versions }, key] = [site.changes, machineKey(guest.ref)]
+    const known = versions.inspectionOf(key) ?? { at: 0, setAsideBytes: 0 }
+    if (toAppError(thrown).details?.rule === 'gone')
+      versions.saveInspection(key, { ...known, jobWithoutImage: job })
+    throw thrown
+  }
+}
+
 const describeReturn = ({ updates }: Versions): string | undefined => {
   const returning = updates.flatMap(({ name, from }) => {
     if (!from) return []
@@ -77,7 +96,7 @@ const describeReturn = ({ updates }: Versions): string | undefined => {
 /** Returns the versions that have gone back. Throws if a later update has replaced any version, or if a newer one is gone. */
 const findGoneBack = async (
   { site, guest }: InGuest,
-  { input, endedAt = 0 }: Job,
+  { id, input, endedAt = 0 }: Job,
 ): Promise<Versions | undefined> => {
   const { parts, starts } = input as TrialInput
   const versions = parts.find(({ kind }) => kind === 'versions')?.part as Versions | undefined
@@ -93,7 +112,7 @@ const findGoneBack = async (
       'The application has been updated again, and Undo would drop that update.',
     )
   if (versions.apt) await requireUndoable(askIn({ site, guest }), versions.apt)
-  if (versions.composeUndo) await requireNewerImages({ ...guest, site }, versions.composeUndo)
+  if (versions.composeUndo) await requireImages({ site, guest }, id, versions.composeUndo)
   return versions
 }
 

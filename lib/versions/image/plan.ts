@@ -40,6 +40,7 @@ echo "present $(print_version "$1")"
 kept=$(locate_image "$2")
 if version=$(print_version "$2"); then echo "former $version"
 elif [ -f "$kept/${ARCHIVE}" ]; then echo "former $(cat "$kept/version")"
+elif within 20 docker ps -q >/dev/null; then echo 'docker answers'
 fi
 shift 2
 for volume; do
@@ -106,10 +107,8 @@ const requireInRegistry = async (
   const [answer = ''] = linesAfter(stdout, source)
   if (isDigest(answer)) return
   const { reason, text } = refusalOf(tag, answer.replace(/^error /, ''))
-  throw refuse(
-    'gone',
-    `${gone} ${reason === 'not-found' ? 'Its registry does not have it either.' : text}`,
-  )
+  if (reason === 'not-found') throw refuse('gone', `${gone} Its registry does not have it either.`)
+  throw refuse('state', `${gone} ${text}`)
 }
 
 /** Takes the `undoArgs` of a plan, and throws if one of their images is neither in the guest nor in its registry. */
@@ -121,6 +120,8 @@ export const requireNewerImages = async (
     const [name, , id = '', tag = '', source] = line.split(' ')
     const { stdout } = await runOn(target.site.ssh, target.ref, { script: COMPARE, args: [id, id] })
     if (linesAfter(stdout, 'former').length > 0) continue
+    if (linesAfter(stdout, 'docker').length === 0)
+      throw refuse('state', `Docker does not answer in ${target.label}.`)
     const subject = `The newer image of ${name}`
     await requireInRegistry(target, subject, tag, source === '-' ? undefined : source)
   }

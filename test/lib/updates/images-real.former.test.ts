@@ -1,6 +1,7 @@
 /** The way back to a former image after the clean-up of its updater, with real Docker. */
 import { existsSync, rmdirSync } from 'node:fs'
 import * as assert from 'uvu/assert'
+import { whyNoUndo } from '../../../lib/trials/kept.ts'
 import { startServices } from '../../../lib/trials/services.ts'
 import { CHANGE } from '../../../lib/trials/types.ts'
 import { createUndoKind } from '../../../lib/trials/undo.ts'
@@ -186,17 +187,24 @@ docker rm -fv wiki; ! ${run} wiki:2`)
   assert.equal(results, ['done', 'wiki:2', refused, 'wiki:3', refused, 'wiki:1'])
 })
 
-const planUndo = (composeUndo: string[]): Promise<string> => {
+/** Returns what the plan of an Undo says, and whether its button is offered afterwards. */
+const planUndo = async (composeUndo: string[]): Promise<string> => {
   const at = Date.now()
   const parts = [{ kind: 'versions', part: { updates: [], composeUndo } }]
   const input = { at, parts, starts: [] }
   const job = { id: 1, kind: 'change-revert', target: 'guest/100', endedAt: at, input }
   const saved = (_id, step) => (step === CHANGE ? { fault: '' } : undefined)
   const jobs = { find: () => job, list: () => [job], saved }
-  const site = { ...docker.site, lookAgain: async () => {}, changes: { of: () => [] } }
-  return createUndoKind({})
+  const inspections = new Map()
+  const versions = {
+    inspectionOf: (key) => inspections.get(key),
+    saveInspection: (key, one) => inspections.set(key, one),
+  }
+  const site = { ...docker.site, lookAgain: async () => {}, changes: { of: () => [], versions } }
+  const said = await createUndoKind({})
     .plan({ site, guest: { label: 'it', ref: docker.ref }, jobs, undo: 1 })
     .then(() => 'planned', String)
+  return `${said}, ${whyNoUndo(jobs, job, at, () => site) ? 'no button' : 'button'}`
 }
 
 real('an undo is refused beforehand if its image is gone everywhere', async () => {
@@ -209,12 +217,16 @@ real('an undo is refused beforehand if its image is gone everywhere', async () =
     await sh(`build wiki:2 2; docker rm -f wiki; ${run} ${newer}`)
     const { args, undoArgs } = await plan(before)
     assert.is(await returnImages(docker, args), 'done')
-    assert.is(await planUndo(undoArgs), 'planned')
+    assert.is(await planUndo(undoArgs), 'planned, button')
+    await sh('mv /run/docker.sock /run/away')
+    const withoutDocker = await planUndo(undoArgs)
+    await sh('mv /run/away /run/docker.sock')
+    assert.match(withoutDocker, /Docker does not answer.*, button$/)
     await sh('docker image prune -af')
     answers.push(await planUndo(undoArgs))
   }
-  assert.match(answers[0], 'The newer image of wiki has been deleted from the guest')
-  assert.is(answers[1], 'planned')
+  assert.match(answers[0], /The newer image of wiki has been deleted from the guest.*no button$/)
+  assert.is(answers[1], 'planned, button')
 })
 
 const update = async (site) => {

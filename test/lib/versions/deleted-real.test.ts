@@ -140,7 +140,7 @@ const createAfter = async (name: string, before: string, after: string, disk = '
 
 const LOSSES = {
   'a fresh database of the same size': [sqlite('wiki.db', WRITE), `rm *; ${sqlite('wiki.db', '')}`],
-  'a deleted database beside larger pictures': [
+  'a deleted database beside larger media': [
     `${sqlite('wiki.db', WRITE)}; ${fill('cover.jpg', 900_001)}`,
     'rm wiki.db',
   ],
