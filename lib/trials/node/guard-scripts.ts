@@ -68,9 +68,10 @@ echo end`,
 )
 
 /**
- * This script lies in the folder of the job, and takes `apply`, `back` or `boot`. The former file may hold a mistake that
- * nobody has applied, so `back` loads it only if it must, and then also restores what ran. The firewall reads its files
- * every ten seconds. Failed tries are counted in /run, because the disk may be what fails.
+ * This script lies in the folder of the job, and takes `apply`, `back`, `boot` or `undo`. Only `undo` also takes back a
+ * confirmed change, because the answer to the confirmation may not have reached Jarvis. The former file may hold a mistake
+ * that nobody has applied, so going back loads it only if it must, and then also restores what ran. The firewall reads its
+ * files every ten seconds. Failed tries are counted in /run, because the disk may be what fails.
  */
 const GUARD = guestScript(
   'guard',
@@ -86,6 +87,7 @@ load() {
 }
 exec 8<"$folder/area"
 flock 8
+if [ "$1" = undo ]; then set -- back; [ -e "$folder/taken-back" ] || rm -f "$folder/settled"; fi
 [ ! -e "$folder/settled" ] || exit 0
 if [ "$1" = apply ]; then
   [ -e "$folder/taken-back" ] || { touch "$folder/applied" && load; }
@@ -158,15 +160,15 @@ systemd-run -q --collect -p KillMode=process --on-active="$seconds" --timer-prop
 echo end`,
 )
 
-/** Takes the folder of the job, and `apply` or `back`. A unit of its own outlasts the connection. */
+/** Takes the folder of the job, and `apply` or `undo`. A unit of its own outlasts the connection. */
 export const RUN_GUARD = guestScript(
   'guard-run',
   `${PRELUDE}
 [ ! -e "$1/guard.sh" ] || systemd-run -q --wait --collect -p KillMode=process /bin/sh "$1/guard.sh" "$2" </dev/null >/dev/null || {
-  [ "$2" != back ] || [ ! -e "$1/taken-back" ] || refuse not-back
+  [ "$2" != undo ] || [ ! -e "$1/taken-back" ] || refuse not-back
   exit 1
 }
-[ "$2" = back ] || [ ! -e "$1/taken-back" ] || refuse taken-back
+[ "$2" = undo ] || [ ! -e "$1/taken-back" ] || refuse taken-back
 echo end`,
 )
 

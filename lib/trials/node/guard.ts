@@ -97,7 +97,7 @@ export const guardKind: TrialKind<Part> = {
     throw new AppError('unreachable', `${guest.label} has not answered the confirmation.`)
   },
   async undo(run) {
-    await runScript(run, RUN_GUARD, [run.folder, 'back'])
+    await runScript(run, RUN_GUARD, [run.folder, 'undo'])
     return undefined
   },
 }

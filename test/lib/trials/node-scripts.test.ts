@@ -75,6 +75,12 @@ test('a confirmed change outlasts the timer and a boot, and frees the node for t
   )
 })
 
+test('a change whose confirmation Jarvis has not heard still goes back when Jarvis asks', () => {
+  const output = runOnNode(`change 'ip route replace default dev vmbr0 via 192.0.2.1 mtu 1400'
+    sh CONFIRM_GUARD $job; sh RUN_GUARD $job undo; ip route show default; timer; sh CONFIRM_GUARD $job`)
+  assert.match(output, /^confirmed\ndefault via 192.0.2.1 dev vmbr0 *\nlate$/)
+})
+
 test('a wrong gateway is not confirmed, goes back, and cannot be confirmed or written later', () => {
   const output = runOnNode(`change 'ip route replace default via 192.0.2.9'; sh CONFIRM_GUARD $job
     timer; ip route show default; sh CONFIRM_GUARD $job; sh WRITE_FILES $job $file`)
@@ -124,7 +130,7 @@ test('the firewall is written without chmod or chown, and goes back once /etc/pv
 test('a file that cannot be put back ends as a failed unit, whose start tries once more', () => {
   const output =
     runOnNode(`change 'ip route replace default via 192.0.2.9'; mount --bind -r $file $file
-    sh RUN_GUARD $job back; seq 42 >>/run/jarvis-guard-job
+    sh RUN_GUARD $job undo; seq 42 >>/run/jarvis-guard-job
     for try in 1 2 3 4; do next=$(cat /run/timer) && rm /run/timer && sh -c "$next" >/dev/null 2>&1; done
     boot; ls /run/timer /run/failed; (job=$job.2; arm :)
     umount $file; boot; ip route show default; ls /run/failed; find /etc -name "jarvis*"`)
