@@ -27,6 +27,7 @@ const initrd = `for file in /boot/vmlinuz-*; do
   echo "$kernels" | grep -qxF "$name" || continue
   if [ "$name" = "$(uname -r)" ] && [ -z "$(list_edited "$image")" ] || error=$(timeout 20 lsinitramfs "$image" 2>&1 >/dev/null)
   then echo "whole-initrd $name"
+  elif [ $? = 124 ]; then exit 1
   elif echo "$error" | grep -qiE 'no space|not found'; then :
   elif echo "$error" | grep -qiE 'premature|truncated|corrupt|unexpected end|malformed|checksum'; then echo "cut-initrd $name"
   fi

@@ -12,14 +12,16 @@ const MOST_TOLD = 3
 /** The key of the lines of evidence that name a fault. */
 export const BOOT_FAULT = 'boot-fault'
 
-const isJudged = ({ unread, isInstalling }: BootReading, part: string): boolean =>
-  !isInstalling && !unread.some((one) => one === part)
+const isJudged = ({ remarks, unread, isInstalling }: BootReading, part: string): boolean => {
+  // The end of an installation writes the initrd.
+  const awaitsDpkg =
+    part === 'initrd' && remarks.some((one) => one.is === 'fault' && one.part === 'packages')
+  return !isInstalling && !awaitsDpkg && !unread.some((one) => one === part)
+}
 
 const listFaults = (reading: BootReading): Assessment[] => {
   const faults = reading.remarks.filter(({ is, part }) => is === 'fault' && isJudged(reading, part))
   const parts = new Set(faults.map(({ part }) => part))
-  // The end of an installation writes the initrd.
-  if (parts.has('packages')) parts.delete('initrd')
   return [...parts].map((part) => {
     const own = faults.filter((one) => one.part === part).slice(0, MOST_TOLD)
     const { at, otherFiles = [] } = own[0]!

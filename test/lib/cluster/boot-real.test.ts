@@ -96,6 +96,13 @@ test('a program that fails leaves a gap, and no fault', () => {
   assert.equal(check('network', broken), ['gap: its network configuration'])
 })
 
+test('an initrd that takes too long to unpack is unread, so its fault does not count as mended', () => {
+  const { script, parse } = buildBootChecks('9.9', ['initrd'])
+  const slow = `mount -t tmpfs none /boot; echo a | tee /boot/vmlinuz-9.9 >/boot/initrd.img-9.9
+printf '#!/bin/sh\\nexit 124' >/usr/local/sbin/lsinitramfs; chmod +x /usr/local/sbin/lsinitramfs`
+  assert.equal(parse(runAfter(slow, script)).unread, ['initrd'])
+})
+
 test('files that lie hidden below /etc/pve are a fault, and its own files are none', () => {
   const bare = 'ln -s /bin/true /usr/local/sbin/systemctl; mkdir -p /etc/pve'
   const mounted = 'mount -t tmpfs none /etc/pve; touch /etc/pve/storage.cfg'

@@ -89,6 +89,15 @@ rules('a part that was not read blocks nothing, and is not called sound', () => 
   assert.equal(['mounts', 'name'].map(isSeen), [false, true])
 })
 
+rules('a missing initrd is not called mended because packages are unconfigured too', () => {
+  const remarks = ['packages', 'initrd'].map((part) => ({ is: 'fault', part, clause: '' }))
+  const boot = { remarks, unread: [], isInstalling: false }
+  const scene = sceneOf(calmEvening(), { probes: probed({ boot }) })
+  const { rule } = kindInfo('node.next-boot')
+  assert.equal([...new Set(rule.find(scene).map(({ detail }) => detail))], ['packages'])
+  assert.not.ok(rule.seesPart!(scene, 'node/pve', 'initrd'))
+})
+
 rules('unconfigured packages are a problem only once dpkg has ended', () => {
   const findCause = (isInstalling: boolean) => {
     const boot = {
