@@ -5,7 +5,8 @@ import { refuse } from '../run.ts'
 import type { Place } from '../types.ts'
 
 /** Of these, Jarvis writes only the files that have an area, which corosync.conf and those of HA lack. */
-const DELICATE = /^\/etc\/(?:pve|corosync|ceph|network|iptables)(?:\/|$)|^\/etc\/nftables/
+const DELICATE =
+  /^\/etc\/(?:pve|corosync|ceph|network|iptables)(?:\/|$)|^\/etc\/(?:nftables|hosts\.(?:allow|deny))/
 
 export const requireWritable = ({ guest }: Place, path: string): void => {
   if (guest.ref.kind !== 'node') return

@@ -91,6 +91,54 @@ test('an edit of the firewall goes back if the check of a guest then fails, and 
   assert.is(read(FIREWALL), RULE)
 })
 
+test('only a new connection confirms a change of the firewall, which then has no Undo', async () => {
+  const { stage, read, call, run } = await openNode()
+  const { ssh } = stage
+  const { exec } = ssh
+  const edit = { path: FIREWALL, passage: '80', replacement: '81' }
+  ssh.exec = (host, command, options) =>
+    options?.isFresh ? Promise.reject(new Error('timed out')) : exec(host, command, options)
+  assert.match((await run('guest_file_edit', edit)).text, 'accepts no new SSH connection')
+  assert.is(read(FIREWALL), RULE)
+  ssh.exec = exec
+  const { id, state } = await run('guest_file_edit', edit)
+  assert.is(state, 'done')
+  assert.match((await call('change_revert', { undo: id })).text, 'could cut the node off')
+})
+
+test('the firewall is not edited together with another file, nor in a cluster', async () => {
+  const { stage, call } = await openNode()
+  const edit = { path: FIREWALL, passage: '80', replacement: '81' }
+  const more = [{ path: '/etc/resolv.conf', passage: '0.1', replacement: '0.2' }]
+  assert.match((await call('guest_file_edit', { ...edit, more })).text, 'made by itself')
+  const { ssh } = stage
+  const { exec } = ssh
+  ssh.exec = async (host, command, options) =>
+    `${command}${options?.input}`.includes('jarvis guard-inspect')
+      ? { code: 0, stdout: 'clustered\nend\n', stderr: '' }
+      : exec(host, command, options)
+  assert.match((await call('guest_file_edit', edit)).text, 'only reverts this file')
+})
+
+test('no revert removes an essential file, writes a locked container or installs corosync', async () => {
+  const { stage, node, system, write, look, listChanges, call } = await openNode()
+  const revertLast = async (wanted: string): Promise<string> => {
+    await look()
+    const { id } = listChanges().find(({ kind }) => kind === wanted)
+    return (await call('change_revert', { changes: [id] })).text
+  }
+  write('/etc/pve/storage.cfg', 'dir: local\n')
+  assert.match(await revertLast('files'), 'does not remove it')
+  const path = `/etc/pve/nodes/${node}/lxc/302.conf`
+  write(path, 'memory: 8\n')
+  await look()
+  await stage.pass(minutes(5))
+  write(path, 'lock: backup\nmemory: 8\nlxc.idmap: typo\n')
+  assert.match(await revertLast('files'), 'The container is locked')
+  system.data.upgrades = [{ name: 'corosync', from: '0.9', to: '1.0', at: stage.clock.now() }]
+  assert.match(await revertLast('packages'), 'restarts a cluster service')
+})
+
 test('an edit of the node is recorded although its applications cannot be surveyed', async () => {
   const { stage, write, look, listChanges } = await openNode()
   const { ssh } = stage
@@ -225,6 +273,7 @@ test('the tools serve the applications of a node, and refuse the units and secre
     ['guest_file_read', { path: '/etc/pve/lxc/../priv/token.cfg' }, 'Invalid arguments'],
     ['guest_file_read', { path: '/var/lib/pve-cluster/config.db' }, 'secrets of Proxmox'],
     ['guest_file_edit', { path: '/etc/pve/corosync.conf', ...edit }, 'never writes'],
+    ['guest_file_edit', { path: '/etc/hosts.deny', ...edit, passage: '' }, 'never writes'],
     [
       'guest_file_edit',
       { path: '/etc/network/interfaces.new', ...edit, passage: '' },
