@@ -4,12 +4,6 @@ import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
-import {
-  type FileText,
-  listPasswords,
-  maskPasswords,
-  removeFileLines,
-} from '../../base/mask/repeated.ts'
 import { isBelow } from '../../base/sanitize.ts'
 import { keyIn, type SiteId } from '../../base/sites.ts'
 import type { Inside } from '../../cluster/inside/types.ts'
@@ -20,6 +14,7 @@ import { isRoutine } from '../node-files.ts'
 import type { ChangeStore } from '../store.ts'
 import type { Change, FileVersion, Span } from '../types.ts'
 import { compareSurveys, isFileOf } from './compare.ts'
+import { createMasker, type Masker } from './masker.ts'
 import { findLostData } from './moved-data.ts'
 import { listMentions } from './named-files.ts'
 import {
@@ -42,7 +37,7 @@ export type Remade = { name: string; folders: { path: string; version: FileVersi
 export type Sighting = { survey: Survey; inside: Inside; sameAt: number }
 
 /** Each `key` is that of a machine. */
-export type Surveyor = {
+export type Surveyor = Masker & {
   listRejecting(key: string): readonly Rejecting[]
   listRemade(key: string): readonly Remade[]
   /** Tells whether a service that rejected a file has started again, and is too young to be judged at `at`, or a survey is to be repeated. */
@@ -53,14 +48,8 @@ export type Surveyor = {
   follow(machine: Machine, inside: Inside, uptime?: number): Promise<void>
   /** Surveys the kernel and the files of a node, also without looks. `bootedAt` is in ms. Never rejects. */
   followNode(node: string, kernel: string, bootedAt: number): Promise<void>
-  /** Masks the passwords of the copied files in the logs of a look. */
-  maskLogs(key: string, inside: Inside): void
-  mask(key: string, text: string): string
-  /** Takes the lines of the copied files out of a quote from a log. */
-  removeFileLines(key: string, quote: string): string
   /** The listener hears of a guest after its first look, and after each survey or proof. */
   onSighting(listener: (key: string, sighting: Sighting) => void): void
-  forget(key: string): void
 }
 
 /** Judges the last start of a service that runs. `now` is in ms. */
@@ -112,7 +101,6 @@ type Followed = Pick<Survey, 'digest' | 'runs'> & {
   restsSince?: number
   hasFailed?: boolean
   isAnnounced?: boolean
-  passwords?: string[]
 }
 
 /** Tells whether the last start still has to be judged. Its time varies by seconds between surveys. */
@@ -169,6 +157,7 @@ const hasComeIntoView = (path: string, before: Survey, now: Survey): boolean => 
 
 export const createSurveyor = (options: SurveyorOptions): Surveyor => {
   const { clock, ssh, store, copies, findRejection } = options
+  const masker = createMasker(options)
   const followed = new Map<string, Followed>()
   /** Since when the surveys of a machine have failed or been partial (ms). */
   const behindSince = new Map<string, number>()
@@ -182,6 +171,7 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
   const remember = (key: string, survey: Survey | undefined): Followed => {
     const { digest = '', runs = '', at = 0, services = [] } = survey ?? {}
     const roots = survey ? toArguments(key, services, survey.own) : []
+    masker.forget(key)
     followed.set(key, {
       digest,
       runs,
@@ -339,28 +329,10 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
     announce(machineKey(machine), inside, sameAt)
   }
 
-  /** A typo may have hit the name of a password, so former versions count too. */
-  const readFiles = (key: string): FileText[] => {
-    const present = Object.entries(store.surveyOf(toObject(key))?.files ?? {})
-    const former = store.of(toObject(key)).flatMap((one) => (one.kind === 'files' ? one.items : []))
-    const paths = new Map(present.map(([path, { id }]) => [id, path]))
-    for (const { path, before } of former) paths.set(before?.id, path)
-    return [...paths].map(([id, path]) => ({ path, content: copies.read(id)?.toString() ?? '' }))
-  }
-
-  const mask = (key: string, text: string): string => {
-    const state = recall(key)
-    state.passwords ??= [...new Set(readFiles(key).flatMap(listPasswords))]
-    return maskPasswords(text, state.passwords)
-  }
-
   return {
-    mask,
-    removeFileLines: (key, quote) => removeFileLines(quote, readFiles(key)),
-    maskLogs(key, { examined }) {
-      for (const line of examined?.services.flatMap(({ log }) => log) ?? [])
-        line.text = mask(key, line.text)
-    },
+    mask: masker.mask,
+    maskLogs: masker.maskLogs,
+    removeFileLines: masker.removeFileLines,
     listRemade: (key) => recall(key).remade,
     listRejecting: (key) => recall(key).rejecting,
     awaitsProof: (key, at) =>
@@ -372,6 +344,9 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
     followNode: (node, kernel, bootedAt) =>
       enqueue(keyOf('node', node), () => surveyNode(node, kernel, bootedAt)),
     onSighting: (listener) => void listeners.push(listener),
-    forget: (key) => void followed.delete(key),
+    forget(key) {
+      followed.delete(key)
+      masker.forget(key)
+    },
   }
 }
