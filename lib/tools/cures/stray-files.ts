@@ -7,7 +7,7 @@ import { guestScript } from '../../cluster/machine.ts'
  */
 export const FIND_STRAY = guestScript(
   'find-stray',
-  `if awk '{ print $5 }' /proc/self/mountinfo | cut -c "1-$((\${#1} + 1))" | grep -qxF "$1/"; then echo busy; exit; fi
+  `if BELOW=$1/ awk '{ gsub(/[\\\\]040/, " ", $5) } index($5, ENVIRON["BELOW"]) == 1' /proc/self/mountinfo | grep -q .; then echo busy; exit; fi
 [ -n "$(find "$1" -xdev -mindepth 1 ! -type d -print -quit 2>/dev/null)" ] || { echo empty; exit; }
 own=$(readlink /proc/self/ns/pid)
 if find /proc/[0-9]*/fd -maxdepth 1 -perm -200 -lname "$1/*" -printf '%h/../ns/pid\\n' 2>/dev/null |

@@ -44,6 +44,13 @@ test('nothing is mounted over a backup that is being written', async () => {
   await sh('systemctl stop writer')
 })
 
+test('nothing is mounted over another disk', async () => {
+  await sh(`mount -t tmpfs none '${path}/dump'`)
+  const { whyNot } = await prepare(mountStart, { path })
+  await sh(`umount '${path}/dump'`)
+  assert.match(whyNot, 'something is mounted below it')
+})
+
 test('stray files move aside, and never over those of an earlier time', async () => {
   for (const text of ['one', 'two']) {
     await sh(`echo ${text} >'${path}/.hidden'`)
