@@ -97,6 +97,15 @@ test('a mount is critical only for a bind mount at or below it', () => {
     assert.equal(mountsOf(['mnt-nas.mount'], mp0), [['mount.failed', '/mnt/nas', 'warn', []]])
 })
 
+test('what somebody may have unmounted is not mounted unasked', () => {
+  const findRight = (failedUnits: string[]) =>
+    problemsIn(calmEvening(), {
+      probes: probed({ failedUnits, fstabMounts: [{ path: '/mnt/nas', state: 'unmounted' }] }),
+      hardwareOf: () => hardwareOf('lxc', { mp0: '/mnt/nas,mp=/a' }),
+    }).find(({ kind }) => kind === 'mount.failed')!.mayRepair
+  assert.equal([findRight([]), findRight(['mnt-nas.mount'])], [false, undefined])
+})
+
 test('the path of a mount is read as systemd escapes it', () => {
   assert.equal(mountsOf(['mnt-my\\x2dnas-B\\xc3\\xbccher.mount'], '/mnt/my-nas/Bücher,mp=/a'), [
     ['mount.failed', '/mnt/my-nas/Bücher', 'crit', [303]],

@@ -65,6 +65,16 @@ test('an API that returns some seconds after pve-cluster causes no second alert'
   assert.equal(listSubjects().slice(1), [`Resolved: Proxmox works again on ${node.name}`])
 })
 
+test('SSH does not stand in for a token that the owner has revoked', async () => {
+  const { stage } = await openWith(1)
+  const standsIn = async (kind) => {
+    stage.proxmox.cluster.resources = () => Promise.reject(new AppError(kind, 'No.'))
+    await stage.pass(minutes(3))
+    return stage.cluster.snapshot().nodes[0].answersSsh
+  }
+  assert.equal([await standsIn('unreachable'), await standsIn('unauthorized')], [true, undefined])
+})
+
 test('a frozen pvedaemon of a single node is one incident, and no restart of the node', async () => {
   const { stage, node, listSubjects } = await openWith(1, { probes: ['checkup', 'thinPools'] })
   const daemon = node.services.find(({ name }) => name === 'pvedaemon')
