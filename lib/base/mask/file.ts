@@ -97,15 +97,8 @@ const findByPatterns = (content: string): Span[] =>
     },
   )
 
-/**
- * Without a path, the text is the output of a program, whose ids and sentences must stay readable. A value that fits
- * `spared` is not hidden for its shape alone.
- */
-export const findSecrets = (
-  path: string | undefined,
-  content: string,
-  spared?: RegExp,
-): MaskedLine[] => {
+/** Returns 1 for each character that is hidden. */
+const markSecrets = (path: string | undefined, content: string, spared?: RegExp): Uint8Array => {
   const isHidden = new Uint8Array(content.length)
   const hide = (spans: Span[]): void => {
     for (const span of spans) isHidden.fill(1, ...span)
@@ -119,6 +112,36 @@ export const findSecrets = (
     // A small number by itself may be one byte of a key.
     hide(/^\d+,?$/.test(line.text) ? spans : spans.filter(isValue))
   }
+  return isHidden
+}
+
+/** Proxmox writes each colon in the notes of a guest or node like this (PVE::Tools::encode_text). */
+const ENCODED_COLON = '%3A'
+
+const markInNotes = (isHidden: Uint8Array, content: string, path: string | undefined): void => {
+  for (const { 0: line, index } of content.matchAll(/^[-+ ]?#.*/gm)) {
+    if (!line.includes(ENCODED_COLON)) continue
+    const marks = markSecrets(path, line.replaceAll(ENCODED_COLON, ':'))
+    let at = index
+    for (const mark of marks) {
+      const length = content.startsWith(ENCODED_COLON, at) ? ENCODED_COLON.length : 1
+      if (mark) isHidden.fill(1, at, at + length)
+      at += length
+    }
+  }
+}
+
+/**
+ * Without a path, the text is the output of a program, whose ids and sentences must stay readable. A value that fits
+ * `spared` is not hidden for its shape alone.
+ */
+export const findSecrets = (
+  path: string | undefined,
+  content: string,
+  spared?: RegExp,
+): MaskedLine[] => {
+  const isHidden = markSecrets(path, content, spared)
+  markInNotes(isHidden, content, path)
   let start = 0
   return content.split('\n').map((text) => {
     const hidden: Span[] = []
