@@ -64,13 +64,15 @@ on_node() {
 # authorize_spare [LINE]: replaces the line of this installation in the file that each node reads without pve-cluster.
 # The line that Jarvis writes there itself lacks the id, so it is known by the key in $former.
 authorize_spare() {
-  local keys=.ssh/authorized_keys2 edit name at
+  local keys=.ssh/authorized_keys2 edit nodes name at
   edit="cd && umask 077 && { [ ! -e $keys ] || sed -i --follow-symlinks -e '/ jarvis-$id\$/d' -e '\| ${former:-none} spare jarvis\$|d' -e '\$a\\' $keys; }"
   [[ $# == 0 ]] || edit+=" && echo '$1 jarvis-$id' >>$keys"
+  nodes=$(rows /cluster/status type name ip | awk '$1 == "node" { print $2, $3 }') || true
+  [[ -n $nodes ]] || say "  Proxmox does not list its nodes, so /root/$keys changes only on $node."
   while read -r name at; do
     if [[ $name == "$node" ]]; then sh -c "$edit"; else on_node "$name" "$at" "$edit"; fi ||
       say "  /root/$keys on $name could not be changed. Delete any line there that ends in jarvis-$id or in \"spare jarvis\"."
-  done < <(rows /cluster/status type name ip | awk '$1 == "node" { print $2, $3 }')
+  done <<<"${nodes:-$node}"
 }
 # authorize [LINE]: does the same in the file that all nodes share, too.
 authorize() {

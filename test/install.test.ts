@@ -67,6 +67,7 @@ script('the spare line of the key is replaced and removed, and other keys stay',
       'ssh-rsa OTHER jarvis-xy\nssh-rsa NEW jarvis-x\n',
     )
     assert.is(keysAfter('authorize_spare'), 'ssh-rsa OTHER jarvis-xy\n')
+    assert.match(keysAfter('rows() { false; }; authorize_spare "ssh-rsa NEW"'), 'NEW jarvis-x')
     writeFileSync(keys, 'ssh-rsa AAAA/own spare jarvis\nssh-rsa AAAA/other spare jarvis\n')
     assert.is(keysAfter('former=AAAA/own; authorize_spare'), 'ssh-rsa AAAA/other spare jarvis\n')
   }),
