@@ -33,14 +33,16 @@ const parseBoot = (
   parts: readonly BootPart[],
 ): BootReading => {
   const { next } = kernel.parse(`${matches(output, /^kernel (.*)$/gm).join('\n')}\n`)
-  const unread = parts.filter((part) => listRows(output, 'unread').flat().includes(part))
+  const listParts = (label: string): BootPart[] =>
+    parts.filter((part) => listRows(output, label).flat().includes(part))
+  const [unread, late] = [listParts('unread'), listParts('late')]
   const remarks = parts.flatMap((part) => {
     const found: Remark[] = unread.includes(part)
       ? [{ is: 'gap', clause: `its ${BOOT_PARTS[part]}` }]
       : [...JUDGES[part](output, chosenKernel ?? next)]
     return found.map((remark) => ({ ...remark, part }))
   })
-  return { remarks, unread, isInstalling: listRows(output, 'installing').length > 0 }
+  return { remarks, unread, late, isInstalling: listRows(output, 'installing').length > 0 }
 }
 
 export const buildBootChecks = (

@@ -57,11 +57,11 @@ main=/etc/network/interfaces; [ ! -f $main.new ] || main=$main.new
 shown=$(show $main 0); printf '%s\\n' "$shown"
 files=$(echo "$shown" | sed -n 's/^file //p')
 [ -n "$(list_edited /etc/network $files)" ] || echo booted network
-links=$($limit ip -j -d address) || exit
+links=$(limit ip -j -d address) || exit
 echo "links $links"
 ip route show default | sed 's/^/route /'
 echo "connection $SSH_CONNECTION"
-for unit in systemd-networkd NetworkManager; do ! $limit systemctl -q is-active $unit || echo "foreign $unit"; done
+for unit in systemd-networkd NetworkManager; do ! limit systemctl -q is-active $unit || echo "foreign $unit"; done
 error=$(timeout 10 ifquery -a -l -i $main 2>&1 >/dev/null)
 case $?:$error in 1:*'main exception'*) echo ifquery rejects ;; 1:*Traceback*|12[67]:*) echo ifquery broken; esac
 for file in /etc/systemd/network/*.link /usr/local/lib/systemd/network/*.link; do
@@ -106,7 +106,7 @@ judge_options() {
   tried=$(printf %s "$options" | tr , '\\n' | grep -vE '${UNTRIED}' | paste -sd,)
   [ -n "$tried" ] || return
   grep -qw "$type" /proc/filesystems || { echo untested; return; }
-  case $($limit unshare -m mount -n -i -t "$type" -o "$tried" /dev/jarvis-boot-check /sys 2>&1) in
+  case $(limit unshare -m mount -n -i -t "$type" -o "$tried" /dev/jarvis-boot-check /sys 2>&1) in
     *'Unknown parameter'*|*'Bad value'*|*'Unexpected value'*|*'bad option'*) echo bad-option ;;
     ''|*'does not exist'*|*'lookup blockdev'*) ;;
     *) echo untested
@@ -125,14 +125,14 @@ judge_source() {
     *) path=
   esac
   [ -n "$path" ] || { [ -n "$mounted" ] || echo untested; return; }
-  $limit test -e "$path"
+  limit test -e "$path"
   case $?:$path in
     0:*) ;;
     1:/dev/disk/*) if [ -d /dev/disk ] || [ -z "$mounted" ]; then echo no-source; else echo untested; fi ;;
     1:*) echo no-source ;;
     *) echo untested; return
   esac
-  found=$($limit udevadm info -q property -n "$path" | sed -n 's/^ID_FS_TYPE=//p')
+  found=$(limit udevadm info -q property -n "$path" | sed -n 's/^ID_FS_TYPE=//p')
   case $type:\${found:-$mounted} in
     *:) echo untested ;;
     "$type:$type"|auto:*|:*|*,*|ext4:ext?|ext2:ext3|*ntfs*:ntfs*|exfat*:exfat|msdos:vfat|iso9660:udf|*:fuseblk|*:autofs) ;;
@@ -155,30 +155,30 @@ done`
 /** pmxcfs cuts the name at its first dot. getent exits with 2 for a name that it does not find. */
 const name = `next=$(awk '/^[^#]/ { sub(/[.\\r].*/, ""); print $1; exit }' /etc/hostname) && [ -n "$next" ] || exit
 now=$(uname -n | cut -d. -f1)
-found=$($limit getent ahosts -- "$next"); case $? in 0|2) ;; *) exit 1; esac
+found=$(limit getent ahosts -- "$next"); case $? in 0|2) ;; *) exit 1; esac
 echo "$found" | awk '$2 == "STREAM" { print "resolves", $1 }'
 echo "hostname $next $now $(awk -v name="$next" '{ sub(/#.*/, ""); for (i = 2; i <= NF; i++) if ($i == name) { print NR; exit } }' /etc/hosts)"
-[ "$next" = "$now" ] || ! $limit test -d "/etc/pve/nodes/$now" -a ! -d "/etc/pve/nodes/$next" || echo stranded guests`
+[ "$next" = "$now" ] || ! limit test -d "/etc/pve/nodes/$now" -a ! -d "/etc/pve/nodes/$next" || echo stranded guests`
 
 /** The folder of sshd is missing while its service is stopped. Its warnings name lines too. */
-const login = `error=$($limit sshd -t 2>&1)
+const login = `error=$(limit sshd -t 2>&1)
 case $?:$error in
   0:*) ;;
   12[4-7]:*|137:*|*'privilege separation directory'*) exit 1 ;;
   *) echo "sshd-rejects at $(echo "$error" | grep -vE 'Deprecated|Unsupported option' | sed -nE 's,^(/[^ :]+):? line ([0-9]+).*,\\1 \\2,p' | head -n 1)"; exit 0
 esac
 set -- \${SSH_CONNECTION:-127.0.0.1 0 127.0.0.1 22}
-all=$($limit sshd -T -C "user=root,host=$1,addr=$1,laddr=$3,lport=$4") || exit
+all=$(limit sshd -T -C "user=root,host=$1,addr=$1,laddr=$3,lport=$4") || exit
 keys='listenaddress|port|permitrootlogin|pubkeyauthentication|allowusers|denyusers'
 echo "$all" | sed -nE "s/^($keys) /sshd &/p"
 grep -HnioE "^[[:space:]]*($keys)\\>" /etc/ssh/sshd_config.d/*.conf /etc/ssh/sshd_config | awk -F: '{ print "sshd-line", tolower($3), $1, $2 }'`
 
 /** A bind mount of /etc, which only this check sees, shows the bare folder below pmxcfs without asking pmxcfs. */
-const units = `target=$($limit systemctl get-default) || exit
+const units = `target=$(limit systemctl get-default) || exit
 echo "target $target"
-for unit in networking ssh ssh.socket pve-cluster pvedaemon pveproxy; do echo "unit $unit $($limit systemctl is-enabled $unit)"; done
+for unit in networking ssh ssh.socket pve-cluster pvedaemon pveproxy; do echo "unit $unit $(limit systemctl is-enabled $unit)"; done
 [ ! -e /etc/default/grub ] || sh -n /etc/default/grub || echo grub-syntax wrong
-hidden=$($limit unshare -m sh -c 'mount -n --bind /etc /sys && { [ ! -d /sys/pve ] || ls -A /sys/pve; }') || echo below-pve untested
+hidden=$(limit unshare -m sh -c 'mount -n --bind /etc /sys && { [ ! -d /sys/pve ] || ls -A /sys/pve; }') || echo below-pve untested
 [ -z "$hidden" ] || echo below-pve files`
 
 const PARTS: Record<BootPart, string> = { packages, initrd, network, mounts, name, login, units }
@@ -187,9 +187,10 @@ const PARTS: Record<BootPart, string> = { packages, initrd, network, mounts, nam
 export const buildScript = (parts: readonly BootPart[]): string => `# jarvis boot-checks
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 exec 2>/dev/null
-limit='timeout -s KILL 5'
+exec 3>&1
+limit() { timeout -s KILL 5 "$@" 3>&-; ended=$?; [ $ended != 137 ] || echo "late $part" >&3; return $ended; }
 list_edited() { find "$@" -newerct "@$(sed -n 's/^btime //p' /proc/stat)"; }
 about=$(${kernel.script})
 echo "$about" | sed 's/^/kernel /'
 kernels=\${1:-$(echo "$about" | sed -n 's/^pinned //p'; echo "$about" | sed -n 's/^installed //p' | sort -V | tail -n 1)}
-${parts.map((part) => `(\n${PARTS[part]}\ntrue) || echo unread ${part}`).join('\n')}`
+${parts.map((part) => `part=${part}; (\n${PARTS[part]}\ntrue) || echo unread ${part}`).join('\n')}`

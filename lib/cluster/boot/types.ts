@@ -32,6 +32,8 @@ export type BootReading = {
   remarks: (Remark & { part: BootPart })[]
   /** These parts have not run to their end. */
   unread: BootPart[]
+  /** A program of these parts has not answered in time, so they may have missed a fault. */
+  late: BootPart[]
   /** dpkg is at work, so packages and initrd are expected to be unfinished. */
   isInstalling: boolean
 }

@@ -19,6 +19,9 @@ const isJudged = ({ remarks, unread, isInstalling }: BootReading, part: string):
   return !isInstalling && !awaitsDpkg && !unread.some((one) => one === part)
 }
 
+const canEndFault = (reading: BootReading, part: string): boolean =>
+  isJudged(reading, part) && !reading.late.some((one) => one === part)
+
 const listFaults = (reading: BootReading): Assessment[] => {
   const faults = reading.remarks.filter(({ is, part }) => is === 'fault' && isJudged(reading, part))
   const parts = new Set(faults.map(({ part }) => part))
@@ -58,11 +61,16 @@ const examine: ManualFor = ({ detail }) => ({
 })
 
 export const nextBootProblems = subject({
-  'node.next-boot': failure('Next boot would fail', partRule('boot', listFaults, isJudged), FACT, {
-    recovery: (part) =>
-      `The boot checks no longer find a fault in the ${BOOT_PARTS[part as BootPart] ?? 'files'} of {name}`,
-    repair: finishInstallation,
-    sequence: [finishInstallation, revertNodeChange],
-    manual: examine,
-  }),
+  'node.next-boot': failure(
+    'Next boot would fail',
+    partRule('boot', listFaults, canEndFault),
+    FACT,
+    {
+      recovery: (part) =>
+        `The boot checks no longer find a fault in the ${BOOT_PARTS[part as BootPart] ?? 'files'} of {name}`,
+      repair: finishInstallation,
+      sequence: [finishInstallation, revertNodeChange],
+      manual: examine,
+    },
+  ),
 })

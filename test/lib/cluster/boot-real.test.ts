@@ -103,6 +103,14 @@ printf '#!/bin/sh\\nexit 124' >/usr/local/sbin/lsinitramfs; chmod +x /usr/local/
   assert.equal(parse(runAfter(slow, script)).unread, ['initrd'])
 })
 
+test('a disk that does not answer makes its part late, so its fault does not count as mended', () => {
+  const { script, parse } = buildBootChecks(undefined, ['mounts'])
+  const fstab = 'echo /dev/null /mnt/e ext4 defaults 0 0 >/etc/fstab'
+  assert.equal(parse(runAfter(fstab, script)).late, [])
+  const killed = `printf '#!/bin/sh\\nkill -9 $$' | install /dev/stdin /usr/local/sbin/udevadm`
+  assert.equal(parse(runAfter(`${fstab}\n${killed}`, script)).late, ['mounts'])
+})
+
 test('files that lie hidden below /etc/pve are a fault, and its own files are none', () => {
   const bare = 'ln -s /bin/true /usr/local/sbin/systemctl; mkdir -p /etc/pve'
   const mounted = 'mount -t tmpfs none /etc/pve; touch /etc/pve/storage.cfg'

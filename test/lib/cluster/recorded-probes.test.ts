@@ -104,6 +104,7 @@ const cases: Record<keyof typeof commands, Record<string, unknown>> = {
     'boot/sound': {
       remarks: [{ is: 'gap', clause: 'the contents of its next initrd', part: 'initrd' }],
       unread: [],
+      late: [],
       isInstalling: false,
     },
   },

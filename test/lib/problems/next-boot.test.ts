@@ -38,6 +38,7 @@ const rules = suite('readings of the next boot')
 const UNREAD: BootReading = {
   remarks: [{ is: 'gap', part: 'mounts', clause: 'its fstab' }],
   unread: ['mounts'],
+  late: [],
   isInstalling: false,
 }
 
@@ -91,11 +92,19 @@ rules('a part that was not read blocks nothing, and is not called sound', () => 
 
 rules('a missing initrd is not called mended because packages are unconfigured too', () => {
   const remarks = ['packages', 'initrd'].map((part) => ({ is: 'fault', part, clause: '' }))
-  const boot = { remarks, unread: [], isInstalling: false }
+  const boot = { remarks, unread: [], late: [], isInstalling: false }
   const scene = sceneOf(calmEvening(), { probes: probed({ boot }) })
   const { rule } = kindInfo('node.next-boot')
   assert.equal([...new Set(rule.find(scene).map(({ detail }) => detail))], ['packages'])
   assert.not.ok(rule.seesPart!(scene, 'node/pve', 'initrd'))
+})
+
+rules('a part that was late ends no fault', () => {
+  const boot = { remarks: [], unread: [], late: ['mounts'], isInstalling: false }
+  const scene = sceneOf(calmEvening(), { probes: probed({ boot }) })
+  const isSeen = (part: string) =>
+    kindInfo('node.next-boot').rule.seesPart!(scene, 'node/pve', part)
+  assert.equal(['mounts', 'name'].map(isSeen), [false, true])
 })
 
 rules('unconfigured packages are a problem only once dpkg has ended', () => {
