@@ -119,7 +119,7 @@ const markSecrets = (path: string | undefined, content: string, spared?: RegExp)
 const ENCODED_COLON = '%3A'
 
 const markInNotes = (isHidden: Uint8Array, content: string, path: string | undefined): void => {
-  for (const { 0: line, index } of content.matchAll(/^[-+ ]?#.*/gm)) {
+  for (const { 0: line, index } of content.matchAll(/(?<=^description: ).*|^[-+ ]?#.*/gm)) {
     if (!line.includes(ENCODED_COLON)) continue
     const marks = markSecrets(path, line.replaceAll(ENCODED_COLON, ':'))
     let at = index

@@ -100,4 +100,10 @@ test('the words of a comment are not masked in logs', () => {
   assert.equal(listPasswords({ path: '', content: '# requirepass configuration' }), [])
 })
 
+test('a password in the notes of a guest is hidden, although Proxmox encodes its colon', () => {
+  const notes = '#password%3A sunflower\n#postgres%3A//wiki%3Asunflower@db/wiki\narch: amd64'
+  assert.not.match(maskOutput(notes, '/etc/pve/lxc/101.conf'), 'sunflower')
+  assert.not.match(maskOutput('description: password%3A sunflower%0A'), 'sunflower')
+})
+
 test.run()
