@@ -169,7 +169,8 @@ const sick: Rule = {
     if (!node || !seesNode(scene, object)) return seesNode(scene, object)
     // Only the uptime tells whether the node has booted meanwhile.
     const lacksUptime = node.permitted && !node.uptime
-    return !lacksUptime && listFaults(scene, node.name) !== undefined
+    const read = scene.probes.node('checkup', node.name)
+    return !lacksUptime && read.isKnown && !read.failure && !read.value.isChanging
   },
 }
 

@@ -45,6 +45,16 @@ until [ "$(systemctl show -P NRestarts pveproxy)" -gt 2 ]; do :; done`)
   )
 })
 
+test('a daemon whose start takes long is neither faulty nor well', async () => {
+  await sh(`cd /etc/systemd/system; mkdir pveproxy.service.d
+printf '[Service]\\nExecStartPre=sleep 600\\n' >pveproxy.service.d/slow.conf
+systemctl daemon-reload; systemctl restart --no-block pveproxy`)
+  assert.ok(parseCheckup(await readOutput('routine')).isChanging)
+  await sh(`systemctl stop pveproxy; rm -r /etc/systemd/system/pveproxy.service.d
+systemctl daemon-reload; systemctl start pveproxy`)
+  assert.not.ok(parseCheckup(await readOutput('routine')).isChanging)
+})
+
 test('pve-cluster is started on a single node only', async () => {
   const args = { service: 'pve-cluster' }
   await sh('systemctl stop pve-cluster; touch /etc/corosync/corosync.conf')
@@ -175,6 +185,9 @@ echo '${program}' >/usr/share/pve-manager/js/pvemanagerlib.js`)
   assert.is(await countFaults('throw new Error("it has run")'), 0)
   assert.is(await countFaults('if (false {}'), 1)
   assert.is(await countFaults(''), 1)
+  await sh('mkdir /root/away; mv /usr/bin/cat /root/away')
+  assert.is(await countFaults('var well'), 1)
+  await sh('mv /root/away/cat /usr/bin')
 })
 
 const SPARE = `from="192.0.2.9",restrict,pty ${OWN_KEY.replace('jarvis', 'spare jarvis')}`

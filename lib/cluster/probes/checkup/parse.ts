@@ -22,6 +22,8 @@ export type Checkup = {
   isStandalone: boolean
   /** pveproxy answers on the node itself. A routine check-up does not ask it. */
   servesApi: boolean
+  /** A unit is starting or stopping, so its fault may only be hidden. */
+  isChanging: boolean
   /** The node has run for this many seconds. */
   uptime: number
   /** The guests that run and have no lock. A routine check-up lists none. */
@@ -109,5 +111,13 @@ export const parseCheckup = (output: string, standsStill: StandsStill = () => fa
   const locked = matches(output, /^locked .*\/(\d+)\.conf$/gm)
   const running = matches(output, /^running (\d+) *$/gm).filter((id) => !locked.includes(id))
   const servesApi = /^answers pveproxy$/m.test(output)
-  return { faults, isStandalone, servesApi, uptime: Number(uptime), running: running.map(Number) }
+  const isChanging = /^unit \S+ (?:changing|activating|deactivating) /m.test(output)
+  return {
+    faults,
+    isStandalone,
+    servesApi,
+    isChanging,
+    uptime: Number(uptime),
+    running: running.map(Number),
+  }
 }

@@ -64,6 +64,10 @@ export const checkupProbe = (options: Options): Probe => {
     const last = results.node('checkup', node)
     return last.isKnown ? last.value.faults.length : 0
   }
+  const isChanging = (node: string): boolean => {
+    const last = results.node('checkup', node)
+    return last.isKnown && last.value.isChanging
+  }
   const standsStill = (node: string, unit: string, beat: string): boolean => {
     if (!LOOPING.includes(unit) || beat.endsWith('-')) return false
     const key = `${node} ${unit}`
@@ -106,7 +110,7 @@ export const checkupProbe = (options: Options): Probe => {
       if (isPlannedOff(node)) return PLANNED_MS
       if (chooseDepth(node) !== 'routine') return wasRoutine ? 1 : IN_DOUBT_MS
       if (!wasRoutine) return IN_DOUBT_MS
-      return countFaults(node) > 0 ? WITH_FAULT_MS : undefined
+      return countFaults(node) > 0 || isChanging(node) ? WITH_FAULT_MS : undefined
     },
     read: (node) =>
       options.store('checkup', node, ROUTINE_MS, examine(node)).catch((error: unknown) => {

@@ -37,8 +37,13 @@ export const createWebFileJudge = (ssh: SshAccess) => {
     for (const path of Object.keys(WEB_FILES)) {
       const stamp = output.split('\n').find((line) => line.startsWith(`web ${path} `))
       const before = known.get(`${node} ${path}`)
-      const error = before && before.stamp === stamp ? before.error : await readError(node, path)
-      known.set(`${node} ${path}`, { stamp, error })
+      // A file that cannot be read keeps its last verdict, and must not hide a deeper fault.
+      if (!before || before.stamp !== stamp)
+        await readError(node, path).then(
+          (error) => known.set(`${node} ${path}`, { stamp, error }),
+          () => undefined,
+        )
+      const { error } = known.get(`${node} ${path}`) ?? {}
       if (error) faults.push({ cause: 'web', subject: path, package: WEB_FILES[path], line: error })
     }
     return faults
