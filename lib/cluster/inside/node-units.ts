@@ -3,7 +3,7 @@ import type { Inside, ListeningPort, Owner } from './types.ts'
 
 /** Guests, the cluster or Jarvis itself depend on these, so the rules about nodes judge them. */
 const OF_PROXMOX = [
-  'pve.*|proxmox-(?!backup|datacenter).*|spiceproxy|qmeventd|rrdcached|ksm.*|lxc.*',
+  'pve.*|proxmox-(?!backup|datacenter).*|spiceproxy|qmeventd|rrdcached|ksm(?:tuned)?|lxc.*',
   'corosync.*|watchdog.*|ceph.*|rbdmap|drbd.*|linstor.*|gluster.*|dlm|o2cb|ocfs2',
   'zfs.*|zed|lvm.*|dm-event|blk-availability|md(?:adm|monitor|check).*|(?:open-)?iscsid?|multipath.*|nvme?f.*',
   'networking|ifup.*|NetworkManager.*|openvswitch.*|ovs.*|frr|dnsmasq@.*|nftables|netfilter-persistent|ufw|firewalld',

@@ -67,7 +67,7 @@ const inGuest = (
       tag: `${doing} a container`,
       noun: `${button} of a Docker container`,
       doing: `${doing} a Docker container`,
-      afterFailure: 'Read its log on the page of the guest.',
+      afterFailure: 'Read its log on the page of its guest or node.',
     },
     tasks: [],
     input: (): z.ZodType<Arguments> => {
