@@ -153,7 +153,8 @@ const failed: Rule = {
   seesPart(scene, object, path) {
     const node = parseKey(object).ref
     if (scene.probes.node('fstabMounts', node).failure) return false
-    return findMount(path, node, scene)?.state !== 'unknown' && !awaitsService(path, node, scene)
+    const { state } = findMount(path, node, scene) ?? {}
+    return state !== 'unknown' && state !== 'idle' && !awaitsService(path, node, scene)
   },
 }
 

@@ -3,11 +3,13 @@ import { guestScript } from '../../cluster/machine.ts'
 
 /**
  * Prints `busy`, `stray` or `empty`. Proxmox makes empty folders there, which do not count. A container that
- * writes there is rebooted afterwards, so only the processes of the node make the folder busy.
+ * writes there is rebooted afterwards, so only the processes of the node make the folder busy. A container whose
+ * own disk image lies there holds it through a loop device, and could not start again after the move.
  */
 export const FIND_STRAY = guestScript(
   'find-stray',
   `if BELOW=$1/ awk '{ gsub(/[\\\\]040/, " ", $5) } index($5, ENVIRON["BELOW"]) == 1' /proc/self/mountinfo | grep -q .; then echo busy; exit; fi
+if cat /sys/block/loop*/loop/backing_file 2>/dev/null | BELOW=$1/ awk 'index($0, ENVIRON["BELOW"]) == 1' | grep -q .; then echo busy; exit; fi
 [ -n "$(find "$1" -xdev -mindepth 1 ! -type d -print -quit 2>/dev/null)" ] || { echo empty; exit; }
 own=$(readlink /proc/self/ns/pid)
 if find /proc/[0-9]*/fd -maxdepth 1 -perm -200 -lname "$1/*" -printf '%h/../ns/pid\\n' 2>/dev/null |

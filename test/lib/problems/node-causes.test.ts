@@ -174,9 +174,11 @@ const isOverWith = (kind: 'mount.failed' | 'service.failed', detail: string, fac
     detail,
   })
 
-test('a mount whose folder hangs is not over', () => {
-  const fstabMounts = [{ path: '/mnt/nas/usb', state: 'unknown' } as const]
-  assert.not.ok(isOverWith('mount.failed', '/mnt/nas/usb', { failedUnits: [], fstabMounts }))
+test('a mount that hangs, or has only stopped trying, is not over', () => {
+  for (const state of ['unknown', 'idle'] as const) {
+    const fstabMounts = [{ path: '/mnt/nas/usb', state }]
+    assert.not.ok(isOverWith('mount.failed', '/mnt/nas/usb', { failedUnits: [], fstabMounts }))
+  }
 })
 
 test('without SSH, the API ends only the failures of the services that it lists', () => {

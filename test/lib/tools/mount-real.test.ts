@@ -27,7 +27,7 @@ test('only what fstab mounts at boot counts, and a disk that is gone is refused'
   const { stdout } = await ssh.exec('pve', fstabMounts.script)
   assert.equal(
     fstabMounts.parse(stdout).map(({ state }) => state),
-    ['unmounted', 'absent'],
+    ['idle', 'unmounted', 'absent'],
   )
   assert.match((await prepare(mountStart, { path: '/media/gone' })).whyNot, 'not connected')
   assert.ok((await prepare(mountStart, { path: '/media/rare' })).whyNot)
@@ -49,6 +49,14 @@ test('nothing is mounted over another disk', async () => {
   const { whyNot } = await prepare(mountStart, { path })
   await sh(`umount '${path}/dump'`)
   assert.match(whyNot, 'something is mounted below it')
+})
+
+test('nothing is mounted over the disk image of a running container', async () => {
+  await sh(`mount -t tmpfs none /sys/block; mkdir -p /sys/block/loop0/loop
+    echo '${path}/images/101/vm-101-disk-0.raw' >/sys/block/loop0/loop/backing_file`)
+  const { whyNot } = await prepare(mountStart, { path })
+  await sh('umount /sys/block')
+  assert.ok(whyNot)
 })
 
 test('stray files move aside, and never over those of an earlier time', async () => {

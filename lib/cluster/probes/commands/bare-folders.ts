@@ -73,7 +73,7 @@ const LIST_WORKERS = String.raw`list_workers() {
   printf '%s\n' "$FOLDERS" | while read -r at; do
     find /proc/[0-9]*/cwd -maxdepth 0 \( -lname "$at" -o -lname "$at/*" -o -lname "$at.stray-*" \) 2>/dev/null |
       while read -r link; do
-        [ "$(stat -L --cached=always -c %d "$link" "$(dirname "$at")" 2>/dev/null | uniq -d)" ] || continue
+        [ "$(timeout -s KILL 3 stat -L --cached=always -c %d "$link" "$(dirname "$at")" 2>/dev/null | uniq -d)" ] || continue
         printf '%s %s\n' "$(echo "$link" | cut -d / -f 3)" "$at"
       done
   done

@@ -6,15 +6,17 @@ export type FstabMount = {
   path: string
   /**
    * The disk of an `absent` one is not connected, and the folder of an `unknown` one hangs. One `of-unit` has a
-   * mount unit that may stay off, and is listed only for its keepers.
+   * mount unit that may stay off, and is listed only for its keepers. An `idle` one is mounted only on demand.
    */
-  state: 'mounted' | 'unmounted' | 'absent' | 'unknown' | 'of-unit'
+  state: 'mounted' | 'unmounted' | 'absent' | 'unknown' | 'of-unit' | 'idle'
   /** These see the bare folder until they are restarted. */
   keepers?: Keeper[]
 }
 
 export const isMissing = ({ state }: FstabMount): boolean =>
   state === 'unmounted' || state === 'absent'
+
+const ON_DEMAND = '(^|,)(noauto|x-systemd.automount)(,|$)'
 
 /** Prints each enabled mount unit like a line of fstab. Proxmox writes such a unit for a new directory storage. */
 const LIST_UNITS = String.raw`list_units() {
@@ -29,12 +31,12 @@ const LIST_UNITS = String.raw`list_units() {
 /** A mount point may be a link, so what the kernel does not list is asked for once more. */
 export const fstabMounts = probeCommand<FstabMount[]>({
   program: 'mountpoint',
-  lines: /^(?:mounted|unmounted|absent|unknown|bare \w+ \S+) \//,
+  lines: /^(?:mounted|unmounted|absent|unknown|idle|bare \w+ \S+) \//,
   script: String.raw`[ "$(systemctl is-system-running)" != stopping ] || exit 3
 ${LIST_UNITS}
 list_mounts() {
 list_units | awk 'FILENAME == "/proc/self/mountinfo" { mounted[$5] = 1; next }
-  $1 !~ /^#/ && $2 ~ /^\/./ && $3 != "swap" && $4 !~ /(^|,)(noauto|x-systemd.automount)(,|$)/ {
+  $1 !~ /^#/ && $2 ~ /^\/./ && $3 != "swap" && $4 !~ /${ON_DEMAND}/ {
     sub(/\/+$/, "", $2); gsub(/"/, "", $1); print ($2 in mounted ? "mounted" : "unmounted"), $1, $2 }' /proc/self/mountinfo /etc/fstab - |
   while read -r state from at; do
     at=$(printf %s "$at" | sed 's/\\040/ /g')
@@ -47,6 +49,9 @@ list_units | awk 'FILENAME == "/proc/self/mountinfo" { mounted[$5] = 1; next }
     printf '%s %s\n' "$state" "$at"
   done
 }
+awk 'FILENAME == "/proc/self/mountinfo" { if ($0 !~ / - autofs /) mounted[$5] = 1; next }
+  $1 !~ /^#/ && $2 ~ /^\/./ && $4 ~ /${ON_DEMAND}/ {
+    sub(/\/+$/, "", $2); if (!($2 in mounted)) { gsub(/[\\]040/, " ", $2); print "idle", $2 } }' /proc/self/mountinfo /etc/fstab
 mounts=$(list_mounts)
 printf '%s\n' "$mounts"
 FOLDERS=$(printf '%s\n' "$mounts" | cut -s -d ' ' -f 2- | grep -vE '^/(proc|sys|dev|boot|tmp)(/|$)'
@@ -54,7 +59,7 @@ FOLDERS=$(printf '%s\n' "$mounts" | cut -s -d ' ' -f 2- | grep -vE '^/(proc|sys|
 [ -n "$FOLDERS" ] || exit 0
 ${LIST_KEEPERS}`,
   parse(output) {
-    const rows = output.matchAll(/^(mounted|unmounted|absent|unknown) (\/.{1,254})$/gm)
+    const rows = output.matchAll(/^(mounted|unmounted|absent|unknown|idle) (\/.{1,254})$/gm)
     const mounts = new Map<string, FstabMount>()
     for (const [, state, path = ''] of rows)
       mounts.set(path, { path, state: state as FstabMount['state'] })
