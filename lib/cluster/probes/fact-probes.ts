@@ -5,8 +5,8 @@ import type { DiskHealth, Health } from '../../proxmox/health.ts'
 import { type OwnProbe, runProbe, type SshAccess } from './command.ts'
 import { connectedBridges } from './commands/bridges.ts'
 import { findNameInApi } from './commands/failed-units.ts'
-import { isMissing } from './commands/fstab-mounts.ts'
 import { smart } from './commands/smart.ts'
+import { FOLLOWED_MS, followMounts, hasFailedMount, isMountUnit } from './follow-mounts.ts'
 import type { createProbeResults, ProbeResults } from './results.ts'
 import type { Probe } from './scheduler.ts'
 import { clusterTopics, nodeTopics, sharedCommands, type Timing } from './topics.ts'
@@ -35,8 +35,6 @@ export type FactProbesOptions = {
 
 /** A pool that has been resumed is read more often for this long, because its disks may fail again. */
 const AFTER_SUSPENSION_MS = minutes(5)
-
-const isMountUnit = (unit: string): boolean => unit.endsWith('.mount')
 
 export const factProbes = (options: FactProbesOptions): Probe[] => {
   const { health, ssh, clock, ownProbes = [], store, results, online, uptimeOf } = options
@@ -111,12 +109,6 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
       return pools
     })
   }
-  /** Outages of services are put down to a failed mount, so its return must be seen soon. */
-  const whileMountFails = (node: string): number | undefined => {
-    const units = results?.node('failedUnits', node)
-    const hasFailed = units?.isKnown && units.value.some(isMountUnit)
-    return hasFailed ? minutes(1) : undefined
-  }
   /** A fault of the next boot also ends without an edit, as when a disk is plugged in or dpkg finishes. */
   const whileBootFails = (node: string): number | undefined => {
     const boot = results?.node('boot', node)
@@ -126,7 +118,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
     return isInstalling || remarks.some(({ is }) => is === 'fault') ? minutes(2) : undefined
   }
   const soonerOf: Record<string, Probe['sooner']> = {
-    failedUnits: whileMountFails,
+    failedUnits: (node) => (hasFailedMount(results, node) ? FOLLOWED_MS : undefined),
     boot: whileBootFails,
   }
   /** The API describes the file, so it also lacks a card after an edit that nobody has applied. */
@@ -144,7 +136,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
     })
   /** The rule about a failed mount also needs to know who keeps its bare folder, so the two are read together. */
   const readMountsWith = async (units: string[], node: string): Promise<void> => {
-    if (!units.some(isMountUnit) && !whileMountFails(node)) return
+    if (!units.some(isMountUnit) && !hasFailedMount(results, node)) return
     const mounts = byCommand.find(({ name }) => name === 'fstabMounts')
     await mounts?.read(node).catch(() => undefined)
   }
@@ -158,27 +150,9 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
         return value
       },
     )
-  const listMissing = (node: string): string | undefined => {
-    const mounts = results?.node('fstabMounts', node)
-    if (!mounts?.isKnown) return undefined
-    return mounts.value.flatMap((one) => (isMissing(one) ? one.path : [])).join()
-  }
-  const hasKeepers = (node: string): boolean => {
-    const mounts = results?.node('fstabMounts', node)
-    return mounts?.isKnown === true && mounts.value.some(({ keepers }) => keepers)
-  }
-  const followMounts = (plain: Probe): Probe => ({
-    ...plain,
-    sooner: (node) => (listMissing(node) || hasKeepers(node) ? minutes(1) : undefined),
-    async read(node) {
-      const before = listMissing(node)
-      await plain.read(node)
-      if (before !== undefined && before !== listMissing(node)) options.onMountsChanged?.()
-    },
-  })
   const byCommand: Probe[] = (ssh ? commands : [])
     .map(command)
-    .map((one) => (one.name === 'fstabMounts' ? followMounts(one) : one))
+    .map((one) => (one.name === 'fstabMounts' ? followMounts(one, options) : one))
   return [
     ...entriesOf(clusterTopics).map(([name, timing]) =>
       probe([name, timing], byApi, () => health.cluster[name]({ timeout: timing.limit })),
