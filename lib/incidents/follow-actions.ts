@@ -44,7 +44,14 @@ export const followActions = ({
   ): void => {
     const { id, tool, target, label, by, service } = action
     const { site, key } = splitKey(target)
+    const repaired = [...recorder.active().values()].filter(
+      (one) => one.object === target && runningToolsOf(one).includes(tool),
+    )
+    const isOfOtherRepair = ({ id: incident }: Incident): boolean =>
+      repaired.length > 0 && !repaired.some((one) => one.id === incident)
     const isOfOtherService = (incident: Incident): boolean => {
+      // The faults of a node, such as those of Proxmox and of an application, seldom share their repair.
+      if (isKeyOf('node', key) && isOfOtherRepair(incident)) return true
       const applications = watchOf(target)?.diagnosis?.applicationsOf?.(key) ?? []
       const fault = {
         ...identityOf({ ...incident, id: incident.problem }),
@@ -55,9 +62,6 @@ export const followActions = ({
       const own = service && serviceOf(incident)
       return Boolean(own) && own !== service && own !== `${service}.service`
     }
-    const repaired = [...recorder.active().values()].filter(
-      (one) => one.object === target && runningToolsOf(one).includes(tool),
-    )
     const phrase: Phrase = repeatsCommand(tool)
       ? [['run', 'a command']]
       : actionPhrase({ tool, label, target, args: { unit: service } })
@@ -77,7 +81,7 @@ export const followActions = ({
         return isRelated({ tool, target: key }, { problem, kind: incident.kind, object }, scene)
       },
       isOfOtherService,
-      ({ id: incident }) => repaired.length > 0 && !repaired.some((one) => one.id === incident),
+      isOfOtherRepair,
     )
   }
 

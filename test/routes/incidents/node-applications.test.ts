@@ -26,8 +26,8 @@ const createUnit = (name, port) => ({
   runs: 1,
 })
 
-const openNode = async () => {
-  const checked = await openChecked(open, [], { probes: ['failedUnits'] })
+const openNode = async (probes = []) => {
+  const checked = await openChecked(open, [], { probes: ['failedUnits', ...probes] })
   const { stage, alice } = checked
   const node = stage.world.nodes.find(({ name }) => name === 'pve')
   const [llama, proxy] = [createUnit('llama-server', 8080), createUnit('spiceproxy', 3128)]
@@ -196,6 +196,17 @@ test('an override for the node also holds for its applications', async () => {
   await stage.pass(minutes(7))
   assert.is(llama.state, 'failed')
   assert.match(JSON.stringify(stage.incidents.problems()), 'leave it alone')
+})
+
+test('the repair of an application is no repair of a sick Proxmox', async () => {
+  const { stage, node, llama, look, actions } = await openNode(['checkup'])
+  stage.world.setService(node, 'pvescheduler', false)
+  const findSick = () => stage.incidents.active().find(({ kind }) => kind === 'node.sick')
+  await stage.pass(minutes(13), findSick)
+  llama.state = 'failed'
+  await look()
+  await stage.pass(minutes(3), () => llama.state === 'active')
+  assert.equal([actions(), findSick().stage], [['guest_unit_restart'], 'open'])
 })
 
 test.run()
