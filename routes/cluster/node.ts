@@ -98,6 +98,7 @@ const whyNotDown = (c: Ctx, { stop, cluster }: AppContext, node: NodeState): str
   if (!caller || caller.kind === 'wall' || caller.scope === 'view')
     return 'You have read-only access.'
   if (stop.state().pressed) return 'STOP is pressed.'
+  if (node.answersSsh) return `The API of ${shown(node.name)} does not answer.`
   if (node.reach !== 'online') return `${shown(node.name)} is not on.`
   return clusterOf(cluster.snapshot(), node.site).quorate === false
     ? 'The cluster has no quorum.'

@@ -47,7 +47,7 @@ const editInput = () =>
 
 export const guestFileEdit = defineActionTool({
   name: 'guest_file_edit',
-  title: 'Edit a file in a guest',
+  title: 'Edit a file of a guest or node',
   description:
     'Replaces a passage that occurs once in a file, as guest_file_read shows it; an empty passage creates a file. Restarts and checks the service, and undoes the edit if it still fails: see job_status. Needs approval.',
   topic: 'guests',

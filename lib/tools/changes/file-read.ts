@@ -117,7 +117,7 @@ const showLog = async (context: ToolContext, at: Place, path: string): Promise<R
 
 export const guestFileRead = defineActionTool({
   name: 'guest_file_read',
-  title: 'Read a file in a guest',
+  title: 'Read a file of a guest or node',
   description:
     'Reads a configuration or log file, masked. Without path: lists the files that need no approval.',
   topic: 'guests',

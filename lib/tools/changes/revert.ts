@@ -16,7 +16,7 @@ const INSTALLS: TierRule = { tier: 'RED', reason: 'an installation cannot be und
 
 export const changeRevert = defineActionTool({
   name: 'change_revert',
-  title: 'Revert a change in a guest',
+  title: 'Revert a change',
   description:
     'Reverts changes of files, versions or settings, or sets a stale lock file aside. Undoes that if the service still fails. Needs approval.',
   topic: 'guests',

@@ -38,7 +38,7 @@ export const mountStart = nodeCure<{ node: string; path: string }, Reading & { h
     }),
   part: ({ path }) => harmless(path),
   expected: 'The file system is mounted.',
-  undo: 'umount PATH',
+  undo: 'unmount it with umount',
   stays: 'All files; those in the bare folder move to a new folder beside it',
   async look(read, { node, path }, _hasRun, before) {
     const words = ['systemctl', 'show', '--property=ActiveState', path]
@@ -61,7 +61,7 @@ export const mountStart = nodeCure<{ node: string; path: string }, Reading & { h
       return {
         ...missing,
         hasStray: true,
-        whyRed: 'a program may still use the files in the bare folder',
+        whyRed: `the files in the bare folder move to ${aside}, and a program may still use them`,
         says: `${missing.says} Its stray files move to ${aside}.`,
       }
     if (folder !== 'busy') throw unreadable('find')

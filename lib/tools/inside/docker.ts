@@ -54,7 +54,7 @@ const inGuest = (
   const { button } = tool.words
   return defineActionTool({
     name: `guest_docker_${verb}`,
-    title: `${button} a Docker container in a guest`,
+    title: `${button} a Docker container`,
     description: `${button}s a Docker container in a guest or node.`,
     topic: 'guests',
     proof: tool.proof,
@@ -115,7 +115,7 @@ export const guestDockerRestart = inGuest(dockerRestart, 'restart', 'restarting'
 
 export const guestDockerLogs = defineReadOnlyTool({
   name: 'guest_docker_logs',
-  title: 'Log of a Docker container in a guest',
+  title: 'Log of a Docker container',
   description: 'Reads the newest log lines of a Docker container in a guest or node.',
   topic: 'guests',
   // Logs of applications can hold passwords, and no owner has listed this guest as a container host.

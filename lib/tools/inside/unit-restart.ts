@@ -117,7 +117,7 @@ const commandsFor = ({ Init }: Unit, name: string): string[] =>
 
 export const guestUnitRestart = defineActionTool({
   name: 'guest_unit_restart',
-  title: 'Restart a service in a guest',
+  title: 'Restart the service of an application',
   description:
     'Restarts a service in a guest or node, or starts it if it has failed or is off. Refuses a masked one.',
   topic: 'guests',

@@ -69,7 +69,7 @@ export const planGuard = async (
   return {
     part: { area, paths },
     title: '',
-    summary: `${guest.label} takes this back by itself after ${GOES_BACK_S / 60} minutes or at its next boot, unless a new SSH connection, its gateway and the checks of its guests all work.`,
+    summary: `${guest.label} returns to its present settings by itself after ${GOES_BACK_S / 60} minutes or at its next boot, unless a new SSH connection, its gateway and the checks of its guests all work.`,
     calls: [LOADS[area]!],
     starts: [],
     checks: listGuestChecks(request, area),
