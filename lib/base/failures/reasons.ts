@@ -62,6 +62,11 @@ const reasons = {
     'device NAME is missing on the node',
     'Connect the device or load its driver, or remove it from the resources of the guest.',
   ],
+  'no-folder': [
+    /\bdirectory '(\/[\w./-]+)' does not exist$/,
+    'the folder NAME is missing on the node',
+    'Mount its disk or create the folder, or remove that mount point from the resources of the guest.',
+  ],
   'read-only': [
     /Read-only file system/i,
     'the disk is read-only and may be failing',

@@ -55,6 +55,7 @@ for (const [logOf, line, code] of [
   [verdict, 'Check of pool pve/data failed (status:1). Manual repair required!', 'thin-metadata'],
   [verdict, `could not activate storage 'pbs': pbs: ${PIN}`, 'fingerprint'],
   [verdict, 'pbs: error fetching datastores - 401 Unauthorized', 'login-refused'],
+  [debug, "directory '/run/ctshare/' does not exist", 'no-folder'],
   [debug, "unsupported debian version '14.1'", 'unknown-system'],
   [backup, NO_ACL, 'no-acl'],
   [backup, 'tar: ./srv/a: Cannot open: Permission denied', 'file-denied'],
