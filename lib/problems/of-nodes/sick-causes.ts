@@ -75,7 +75,9 @@ const addCheckup = (problem: Problem, scene: Scene): Problem => {
     if (!fault) continue
     const { says, nextStep } = describeFault(fault)
     const cause = essentialLine('Cause', `${nameOf(name)} ${says}`)
-    return { ...problem, nextStep, evidence: [cause, ...quoteFault(fault), ...problem.evidence] }
+    // An alert quotes a log only in place of a reason, and the error of the connection says less.
+    const rest = problem.evidence.filter(({ key }) => key !== 'reason' || !fault.line)
+    return { ...problem, nextStep, evidence: [cause, ...quoteFault(fault), ...rest] }
   }
   if (problem.cause !== 'unreachable' || nodes.length === 0) return problem
   const readCheckup = ({ name }: NodeState) => scene.probes.node('checkup', name)

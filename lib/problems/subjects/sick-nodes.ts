@@ -38,6 +38,13 @@ const STATES = { stopped: 'has stopped', failed: 'has failed', frozen: 'is froze
 /** The poll shows their failure sooner, and `node.api`, `node.silent` or `cluster.unreachable` restarts them. */
 const POLLED = ['pvedaemon', 'pveproxy', 'pvestatd']
 
+const adviseOnUnit = ({ subject, line }: ProxmoxFault): string => {
+  // systemd refuses to start pve-guests by hand.
+  if (subject === 'pve-guests') return 'Shut the guests down yourself before the next reboot.'
+  const run = `run "systemctl restart ${subject}".`
+  return line ? `Remove the cause that its log names, then ${run}` : capitalised(run)
+}
+
 export const describeFault = (fault: ProxmoxFault): Omit<Assessment, 'evidence'> => {
   const { cause, subject } = fault
   switch (cause) {
@@ -74,15 +81,11 @@ export const describeFault = (fault: ProxmoxFault): Omit<Assessment, 'evidence'>
         says: `cannot start a service of Proxmox, because ${subject} is missing or damaged`,
         nextStep: `Reinstall the package ${fault.package}.`,
       }
-    default:
-      return {
-        says: `is running, but its service ${subject} ${STATES[cause]}`,
-        // systemd refuses to start pve-guests by hand.
-        nextStep:
-          subject === 'pve-guests'
-            ? 'Shut the guests down yourself before the next reboot.'
-            : `Restart it: systemctl restart ${subject}`,
-      }
+    default: {
+      // A service that goes on logging errors is not frozen.
+      const is = cause === 'frozen' && fault.line ? 'does not answer' : STATES[cause]
+      return { says: `is running, but its service ${subject} ${is}`, nextStep: adviseOnUnit(fault) }
+    }
   }
 }
 
