@@ -30,7 +30,7 @@ import { mountProblems } from './subjects/mounts.ts'
 import { networkProblems } from './subjects/network.ts'
 import { nextBootProblems } from './subjects/next-boot.ts'
 import { nodeApplicationProblems } from './subjects/node-applications.ts'
-import { nodeReadOnlyProblems } from './subjects/node-read-only.ts'
+import { nodeFileSystemProblems } from './subjects/node-file-systems.ts'
 import { nodeProblems } from './subjects/nodes.ts'
 import { ownProblems } from './subjects/own.ts'
 import { poolProblems } from './subjects/pools.ts'
@@ -64,7 +64,7 @@ export const subjects = [
   storageDiskProblems,
   storageProblems,
   mountProblems,
-  nodeReadOnlyProblems,
+  nodeFileSystemProblems,
   bridgeProblems,
   nextBootProblems,
   networkProblems,

@@ -200,13 +200,13 @@ const READ_ONLY = `readOnly() {
 
 /**
  * Asks only local file systems, which answer statfs from memory and wake no disk; once per device,
- * and none at or below a network or FUSE mount, whose path may block.
+ * and none at or below a network or FUSE mount, whose path may block. log2ram keeps /var/log in a small tmpfs.
  */
 const FILE_SYSTEMS = `fileSystems() {
   mounts=$(awk -v wanted=" $(readOnly | tr '\\n' ' ')" '
     $3 ~ /^(nfs4?|cifs|smb3|ceph|9p|virtiofs|fuse|fuseblk|fuse[.].*)$/ { remote[$2 "/"] = 1 }
     ($4 !~ /^rw/ && !index(wanted, " " $2 " ")) || $2 ~ /^.var.lib.(docker|containers|kubelet).(zfs|btrfs|storage|pods)|(sub|base)vol-[0-9]+-disk-[0-9]+$/ { next }
-    ($3 ~ /^(${LOCAL_TYPES})$/ || $2 $3 == "/overlay") && !seen[$1]++ { all[++n] = $2 }
+    ($3 ~ /^(${LOCAL_TYPES})$/ || $2 $3 == "/overlay" || $2 $3 == "/var/logtmpfs") && !seen[$1]++ { all[++n] = $2 }
     END {
       for (i = 1; i <= n; i++) {
         mount = all[i]

@@ -13,7 +13,7 @@ import type { DiskFault } from './types.ts'
 /** Below this share of its space, a full root disk has run out of inodes. */
 const FULL_FOR_PROXMOX = 0.9
 
-/** A full disk of a node has the problem of its root disk or of a storage. */
+/** A full disk of a node has the problem of its root disk, of a storage, or of its own. */
 const MOUNT_FAULTS: Record<MountFault['is'], { inGuest: string; onNode?: string; says: string }> = {
   'read-only': {
     inGuest: 'guest.read-only',
@@ -43,7 +43,9 @@ const findFullOnNode = (
       (shareOf(use) ?? 0) >= FULL_FOR_PROXMOX &&
       Math.abs(use!.total - size) <= size * (1 - FULL_FOR_PROXMOX),
   )
-  return storage && `storage.full ${keyOf('storage', storage.id)}`
+  return storage
+    ? `storage.full ${keyOf('storage', storage.id)}`
+    : `node.filesystem ${machineKey(machine)} ${path}`
 }
 
 export const listDiskFaults = (

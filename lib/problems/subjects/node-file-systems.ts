@@ -1,8 +1,18 @@
-/** File systems of a node that have turned read-only. */
-import { FACT, failure, subject } from '../define.ts'
+/** File systems of a node that are full or have turned read-only. */
+import { minutes } from '../../base/clock.ts'
+import { percent } from '../../base/format.ts'
+import { keyOf } from '../../base/keys.ts'
+import { isBelow } from '../../base/sanitize.ts'
+import { type FileSystem, FULL } from '../../cluster/inside/types.ts'
+import { machineKey } from '../../cluster/machine.ts'
+import { shareOf } from '../../outages/scene.ts'
+import { advice, FACT, failure, lasting, subject } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
+import { insideRule, type Judge } from '../inside-rules.ts'
 import { type Reasoned, sh } from '../manual.ts'
-import { pageLine } from '../words.ts'
+import { usage } from '../scene.ts'
+import type { Scene } from '../types.ts'
+import { describeFill, nameDisk, pageLine, usedLine } from '../words.ts'
 import { networkMounts } from './network.ts'
 
 const readOnly = nodeFactRule(networkMounts, ({ readOnly: paths }) =>
@@ -26,7 +36,54 @@ const findDiskError: Reasoned = ({ detail }) => ({
   tab: 'node/jsconsole',
 })
 
-export const nodeReadOnlyProblems = subject({
+/** Two readings of one disk differ by less than this share of its size, also with the reserve of ext4. */
+const SAME_DISK = 0.06
+
+/** The root disk, ZFS pools and storages have their own problems. Datasets of one pool share only their free space. */
+const hasOtherProblem = ({ mount, bytes }: FileSystem, node: string, scene: Scene): boolean => {
+  const pools = scene.probes.node('zfsPools', node)
+  if (pools.isKnown && pools.value.some(({ name }) => isBelow(mount, `/${name}`))) return true
+  const { nodes, storages } = scene.snapshot
+  const others = [
+    nodes.find(({ name }) => name === node)?.root,
+    ...storages.filter((storage) => storage.nodes.includes(node)).map(({ use }) => use),
+  ]
+  const free = bytes.total - bytes.used
+  const isSame = (use: FileSystem['bytes'] | undefined): boolean =>
+    use !== undefined && Math.abs(use.total - use.used - free) < bytes.total * SAME_DISK
+  const { diskWarn } = scene.thresholds(keyOf('node', node))
+  return mount === '/' || others.some((use) => isSame(use) && (shareOf(use) ?? 0) >= diskWarn)
+}
+
+const judgeFill: Judge = ({ fileSystems = [] }, machine, scene) =>
+  fileSystems
+    .filter(({ bytes }) => (shareOf(bytes) ?? 0) >= scene.thresholds(machineKey(machine)).diskWarn)
+    .filter((fileSystem) => !hasOtherProblem(fileSystem, machine.node, scene))
+    .map(({ mount, bytes }) => {
+      const share = shareOf(bytes)!
+      return {
+        says: `has a file system that is ${percent(share)} full (${mount})`,
+        words: { headline: describeFill(nameDisk(mount), share >= FULL) },
+        severity: share >= FULL ? 'crit' : 'warn',
+        evidence: [pageLine('Mount point', mount), usedLine(usage('Space', bytes))],
+        nextStep: 'See what takes the space and free it, or make the disk larger.',
+        detail: mount,
+      }
+    })
+
+const findLarge: Reasoned = ({ detail }) => ({
+  why: 'Only you know which files can go.',
+  commands: [['See what is large', sh`du -xh -d 3 ${detail} | sort -h | tail`]],
+  tab: 'node/jsconsole',
+})
+
+export const nodeFileSystemProblems = subject({
+  'node.filesystem': advice(
+    'File system of a node full',
+    insideRule(['fileSystems'], judgeFill).onNodes,
+    lasting(0, minutes(1)),
+    { recovery: (detail) => `${nameDisk(detail)} has room again`, manual: findLarge },
+  ),
   'node.read-only': failure('File system of a node read-only', readOnly, FACT, {
     recovery: (detail) => `${detail} on {name} is no longer read-only`,
     manual: findDiskError,

@@ -1,15 +1,18 @@
 /** A failed mount or a bridge without a port is one incident, with the guests that it affects. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { recoveryMessage } from '../../../lib/alerts/incident-messages.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { hardwareOf } from '../../../lib/cluster/guest-inventory.ts'
 import { END } from '../../../lib/cluster/probes/command.ts'
 import { failedUnits } from '../../../lib/cluster/probes/commands/failed-units.ts'
+import { withSickCauses } from '../../../lib/problems/of-nodes/sick-causes.ts'
 import { lookForProblems } from '../../../lib/problems/problems.ts'
+import { reasonLine } from '../../../lib/problems/words.ts'
 import { bridgePorts } from '../../../lib/proxmox/network/bridge-ports.ts'
 import { type CheckedDemo, openCheckedDemo } from '../../support/checked-demo.ts'
-import { type Facts, probed, problemsIn, sceneOf } from '../../support/incidents.ts'
+import { type Facts, incidentOf, probed, problemsIn, sceneOf } from '../../support/incidents.ts'
 import { calmEvening } from '../../support/snapshots.ts'
 
 const test = suite<{ demo?: CheckedDemo }>('mounts and bridges of nodes')
@@ -165,6 +168,27 @@ test('without a reading, neither is over', () => {
   assert.not.ok(isOver('bridge.no-port', {}))
   assert.not.ok(isOver('mount.failed', { failedUnits: [] }))
   assert.ok(isOver('mount.failed', { failedUnits: [], fstabMounts: [] }))
+})
+
+test('the alert about a pveproxy whose workers die quotes its log', () => {
+  const line = "unable to open log file '/var/log/pveproxy/access.log' - Permission denied"
+  const checkup = { faults: [{ cause: 'frozen', subject: 'pveproxy', line }] }
+  const silent = { kind: 'node.api', object: 'node/pve', evidence: [reasonLine('no connection')] }
+  const [told] = withSickCauses([silent], sceneOf(calmEvening(), { probes: probed({ checkup }) }))
+  assert.match(recoveryMessage({ ...incidentOf('pve'), evidence: told.evidence }, []).text, line)
+})
+
+test('a full disk of a node is a problem, unless it is the root disk or a storage', () => {
+  const snapshot = calmEvening()
+  const full = { used: 99e9, total: 100e9 }
+  const fileSystems = ['/', '/mnt/films'].map((mount) => ({ mount, bytes: full }))
+  const listFull = () =>
+    lookForProblems(sceneOf(snapshot, { inside: () => ({ fileSystems, ports: [] }) }))
+      .found.filter(({ kind, object }) => kind === 'node.filesystem' && object === 'node/pve')
+      .map(({ detail, severity }) => `${detail} ${severity}`)
+  assert.equal(listFull(), ['/mnt/films crit'])
+  snapshot.storages.find(({ nodes }) => nodes.includes('pve')).use = full
+  assert.equal(listFull(), [])
 })
 
 const isOverWith = (kind: 'mount.failed' | 'service.failed', detail: string, facts: Facts) =>
