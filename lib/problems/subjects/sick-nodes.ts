@@ -76,6 +76,11 @@ export const describeFault = (fault: ProxmoxFault): Omit<Assessment, 'evidence'>
         says: `has a blank web interface, because ${subject} is damaged`,
         nextStep: `Reinstall the package ${fault.package}.`,
       }
+    case 'removed':
+      return {
+        says: `has lost Proxmox, because the package ${subject} was removed`,
+        nextStep: 'Do not reboot it. On the node, run "apt install proxmox-ve".',
+      }
     case 'damaged':
       return {
         says: `cannot start a service of Proxmox, because ${subject} is missing or damaged`,
@@ -251,6 +256,8 @@ const examineByHand: ManualFor = ({ problem }) => {
     'Jarvis never touches the services that carry a cluster, and guesses no configuration.'
   if (cause === 'config')
     return { why, commands: [['See the faulty lines', 'pvesm status']], tab: undefined }
+  if (cause === 'removed')
+    return { why, commands: [['Install Proxmox again', 'apt install proxmox-ve']], tab: undefined }
   const damaged = findDamaged(problem)
   if (damaged) {
     const reinstall = sh`apt-get install --reinstall ${damaged}`

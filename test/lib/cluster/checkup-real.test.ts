@@ -124,6 +124,13 @@ systemctl start end`)
   await sh('test -e /root/stopped; systemctl disable pve-guests')
 })
 
+test('a node whose packages are gone is sick, although its daemons still run', async () => {
+  await sh('install -D /dev/null /var/lib/pve-cluster/config.db')
+  assert.equal(await listFaults('routine'), ['removed pve-manager'])
+  await sh('touch /usr/bin/pveproxy')
+  assert.equal(await listFaults('routine'), [])
+})
+
 test('a pmxcfs that never answers does not hold up the check-up', async () => {
   await sh('echo exec sleep infinity | install /dev/stdin /usr/local/bin/readlink')
   assert.equal(await listFaults(), ['frozen pve-cluster'])

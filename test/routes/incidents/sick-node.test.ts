@@ -299,6 +299,20 @@ test('a node that is off gets no button that needs SSH, and is resolved with its
   assert.is(stage.cluster.guest(303).condition, 'running')
 })
 
+test('a node that comes back with another certificate is no longer down as requested', async () => {
+  const { stage, node, listSubjects } = await openWith(1)
+  await stage.pass(minutes(3))
+  await stage.proxmox.nodes.power(node.name, 'shutdown')
+  await stage.pass(minutes(3))
+  assert.equal(listSubjects(), [])
+  for (const call of ['resources', 'status', 'tasks'])
+    stage.proxmox.cluster[call] = () => Promise.reject(new AppError('untrusted', 'Another one.'))
+  stage.world.boot(node)
+  stage.world.mute(node, false)
+  await stage.pass(minutes(4))
+  assert.match(listSubjects().join(), 'not responding')
+})
+
 test('each outage that lasts gets an alert, however often its incident reopens', async () => {
   const { stage, listSubjects, set } = await openWith(1)
   for (let outage = 0; outage < 10; outage++) {

@@ -7,9 +7,19 @@ import { hasEnded } from '../../machine.ts'
 import { matches, plainName, unreadable } from '../command.ts'
 import { NODE_UNITS } from './script.ts'
 
-/** `subject` is a unit, a file or a host name. A `stopped` unit has ended without an error. */
+/** `subject` is a unit, a file, a package or a host name. A `stopped` unit has ended without an error. */
 export type ProxmoxFault = {
-  cause: 'disk' | 'name' | 'config' | 'key' | 'stopped' | 'failed' | 'frozen' | 'web' | 'damaged'
+  cause:
+    | 'disk'
+    | 'name'
+    | 'config'
+    | 'key'
+    | 'stopped'
+    | 'failed'
+    | 'frozen'
+    | 'web'
+    | 'damaged'
+    | 'removed'
   subject: string
   /** The package that installs the damaged file. */
   package?: string | undefined
@@ -107,6 +117,8 @@ export const parseCheckup = (output: string, standsStill: StandsStill = () => fa
   if (first?.cause === 'failed' && isDiskFull(output)) faults.unshift({ ...first, cause: 'disk' })
   else if (first && ['failed', 'frozen'].includes(first.cause) && file)
     faults.unshift({ cause: 'damaged', subject: file, package: owner, line: first.line })
+  // The daemons of a removed package run on, and answer until the next boot.
+  if (/^removed$/m.test(output)) faults.unshift({ cause: 'removed', subject: 'pve-manager' })
 
   const locked = matches(output, /^locked .*\/(\d+)\.conf$/gm)
   const running = matches(output, /^running (\d+) *$/gm).filter((id) => !locked.includes(id))

@@ -32,9 +32,13 @@ const WITH_FAULT_MS = seconds(40)
 const LOOPING = ['pvescheduler', 'pve-firewall']
 const STILL_MS = minutes(5)
 
+/** The API answers again, but with another certificate, or without accepting the token. */
+const REFUSALS = ['untrusted', 'unauthorized', 'forbidden']
+
 /** With such a fault, the API cannot tell that a node has booted. */
 const hidesNode = ({ cause, subject }: ProxmoxFault): boolean =>
-  ['key', 'config'].includes(cause) || ['pve-cluster', 'corosync', 'pveproxy'].includes(subject)
+  ['key', 'config', 'removed'].includes(cause) ||
+  ['pve-cluster', 'corosync', 'pveproxy'].includes(subject)
 
 /** The scheduler asks ever more rarely after time-outs, but a login that has timed out leaves no command behind. */
 const rethrowAsOff = (error: unknown): never => {
@@ -87,7 +91,9 @@ export const checkupProbe = (options: Options): Probe => {
     const checkup = parseCheckup(ran.stdout, (unit, beat) => standsStill(node, unit, beat))
     checkup.faults.push(...(await judgeWebFiles(node, ran.stdout)))
     // A node that still shuts down or boots gives no check-up, so this one is back.
-    if (wasPlannedOff && checkup.faults.some(hidesNode)) endPlannedDown(readings.memory, node)
+    const isRefused = REFUSALS.includes(readings.resources.failure?.kind ?? '')
+    if (wasPlannedOff && (isRefused || checkup.faults.some(hidesNode)))
+      endPlannedDown(readings.memory, node)
     if (depth === 'routine') readings.checkups.delete(node)
     else readings.checkups.set(node, { ...checkup, at: clock.now() })
     if (readings.resources.failure && checkup.faults.length < countFaults(node))

@@ -89,6 +89,7 @@ systemctl show -p Id,LoadState,ActiveState,UnitFileState,MainPID,Job,NRestarts p
     [ "$active" != failed ] || list_damaged "$unit"
   done
 ${PMXCFS}
+[ -e /usr/bin/pveproxy ] || [ ! -e /var/lib/pve-cluster/config.db ] || echo removed
 stat -f -c 'free %a %S %d %c' /var/lib
 stat -L -c 'web %n %s:%Z' ${Object.keys(WEB_FILES).join(' ')} 2>/dev/null
 if [ $pmxcfs = dead ]; then
