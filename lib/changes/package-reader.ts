@@ -45,7 +45,7 @@ export const createPackageReader = (options: Options): PackageReader => {
     // A backup may have frozen the file systems of a locked guest.
     if (guest?.condition === 'running' && !guest.lock) return guest
     const node = snapshot().nodes.find(({ name }) => keyOf('node', name) === key)
-    if (node?.reach === 'online') return nodeMachine(node.name)
+    if (node?.reach === 'online' || node?.answersSsh) return nodeMachine(node.name)
     throw new Error('it is not running, or locked')
   }
   const read = async (object: string): Promise<PackageRun[] | undefined> => {

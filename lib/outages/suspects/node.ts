@@ -103,7 +103,10 @@ export const listNodeSuspects = (
     // Jarvis installs the newer version again if the former one has not helped.
     const change = open.findLast((one) => hasStep(one, item))!
     const onNode = { node, changes: [change.id], packages: [name] }
-    suspects.push(suspect(change, name, { before, after, onNode, canRevert: true }))
+    const what: Partial<Suspect> = { before, after, onNode, canRevert: true }
+    // The services of Proxmox load their Perl modules only when they start.
+    if (problem.proxmoxFaults?.some(({ cannotLoad }) => cannotLoad)) what.evidence = 'first-start'
+    suspects.push(suspect(change, name, what))
   }
   return suspects
 }

@@ -13,6 +13,7 @@ export type Failure = WithOutage & {
   faultyLine?: number | undefined
   cause?: string | undefined
   failedStart?: ({ at: number } & Pick<Reason, 'code' | 'subject'>) | undefined
+  proxmoxFaults?: readonly { cannotLoad?: boolean | undefined }[] | undefined
   partOf?: string | undefined
   keepsWords?: boolean | undefined
 }

@@ -9,6 +9,7 @@ import { isKeyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { isInside, isStrong, listSuspects, type Suspect } from '../../outages/record.ts'
 import { describePastCause, nameWayBack } from '../../outages/suspects/words.ts'
+import { isApiService } from '../../safety/tiers.ts'
 import { nodeOf, type Repair, type RepairScene, type Step, vmidOf } from '../repair.ts'
 import type { Finding } from '../types.ts'
 
@@ -113,9 +114,12 @@ export const revertNodeChange: Repair = {
     const past = hasFailed ? describePastCause(suspect, problem.words?.isPlural) : undefined
     return { action: capitalised(conjugate(phrase, 'plain')), phrase, past }
   },
-  // The services of Proxmox that have ended with a faulty file need a start of their own.
-  outcome: ({ proxmoxFaults, files }, [step]) =>
-    proxmoxFaults && !files && step?.args.path ? 'other-cause' : undefined,
+  // The services of Proxmox that have ended with a faulty file or package need a start of their own.
+  outcome({ proxmoxFaults, files, cause }, [step]) {
+    if (cause === 'guests') return 'other-cause'
+    const hasApi = !proxmoxFaults?.some(({ subject }) => isApiService(subject))
+    return proxmoxFaults && !files && (step?.args.path || hasApi) ? 'other-cause' : undefined
+  },
   needsClick: true,
   leads: true,
   isTriedOnce: true,

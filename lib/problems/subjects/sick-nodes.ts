@@ -5,7 +5,7 @@ import { minutes, seconds } from '../../base/clock.ts'
 import { capitalised, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { ProxmoxFault } from '../../cluster/probes/checkup/parse.ts'
-import { DAEMONS, NODE_UNITS } from '../../cluster/probes/checkup/script.ts'
+import { DAEMONS, GUEST_UNIT, NODE_UNITS } from '../../cluster/probes/checkup/script.ts'
 import { guestName } from '../../cluster/state/find-guest.ts'
 import type { GuestState, NodeState } from '../../cluster/state/types.ts'
 import { isOpen } from '../../outages/scene.ts'
@@ -40,7 +40,7 @@ const POLLED = ['pvedaemon', 'pveproxy', 'pvestatd']
 
 const adviseOnUnit = ({ subject, line }: ProxmoxFault): string => {
   // systemd refuses to start pve-guests by hand.
-  if (subject === 'pve-guests') return 'Shut the guests down yourself before the next reboot.'
+  if (subject === GUEST_UNIT) return 'Shut the guests down yourself before the next reboot.'
   const run = `run "systemctl restart ${subject}".`
   return line ? `Remove the cause that its log names, then ${run}` : capitalised(run)
 }
@@ -79,7 +79,7 @@ export const describeFault = (fault: ProxmoxFault): Omit<Assessment, 'evidence'>
     case 'removed':
       return {
         says: `has lost Proxmox, because the package ${subject} was removed`,
-        nextStep: 'Do not reboot it. On the node, run "apt install proxmox-ve".',
+        nextStep: 'On the node, run "apt install proxmox-ve" before its next reboot.',
       }
     case 'damaged':
       return {
@@ -140,7 +140,9 @@ const judge = (node: NodeState, scene: Scene): Assessment | undefined => {
   const all = listFaults(scene, node.name) ?? []
   // An open incident goes on to the daemons that have ended with its cause.
   const goesOn = isOpen(scene, 'node.sick', nodeKey(node))
-  const fault = goesOn ? all[0] : all.find((one) => !hasOwnProblem(one))
+  // A boot that has failed in pve-guests is one incident, with all that has failed before it.
+  const isWhole = goesOn || all.some(({ subject }) => subject === GUEST_UNIT)
+  const fault = isWhole ? all[0] : all.find((one) => !hasOwnProblem(one))
   if (!fault && node.answersSsh && node.reach === 'offline') return CUT_OFF
   if (!fault) return goesOn ? judgeUnstarted(listUnstarted(node, scene)) : undefined
   const effect = EFFECTS[fault.subject]

@@ -75,6 +75,18 @@ test('only the packages that run a guest are suspects, until it has started with
   assert.equal(list(days(3)), [])
 })
 
+test('an update is the likely cause if a service of Proxmox cannot load its modules', () => {
+  const items = [{ name: 'libpve-common-perl', before: '1', after: '2' }]
+  const changes = [{ id: 1, kind: 'packages', earliest: days(2), latest: days(2), items }]
+  const weigh = (cannotLoad) =>
+    listNodeSuspects(
+      { node: 'pve', changes },
+      { proxmoxFaults: [{ cannotLoad }] },
+      { workedAt: days(2.4), failedAt: days(2.5) },
+    )[0].evidence
+  assert.equal([true, undefined].map(weigh), ['first-start', 'nearby'])
+})
+
 test('a revert is no suspect, also of a part of a change, and its undo leaves the first change', () => {
   const listSuspects = (kind, ...runs) => {
     const changes = runs.map((items, id) => ({ id, kind, earliest: id, latest: id + 1, items }))

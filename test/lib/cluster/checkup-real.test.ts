@@ -74,7 +74,8 @@ dpkg-deb -b . /tmp/server.deb; dpkg -i /tmp/server.deb
 echo '# temperatures' >>/usr/share/perl5/PVE/Patched.pm; echo 'sub run {' >/usr/share/perl5/PVE/Server.pm
 echo 'ExecStartPre=sh -c "perl -MPVE::Patched -e1 || { journalctl --sync; exit 1; }"' >>/etc/systemd/system/pveproxy.service
 systemctl daemon-reload; ! systemctl restart pveproxy`)
-  const [first] = await readFaults('routine')
+  const [first, unit] = await readFaults('routine')
+  assert.ok(unit.cannotLoad)
   assert.equal(
     [first.cause, first.subject, first.package],
     ['damaged', '/usr/share/perl5/PVE/Server.pm', 'libpve-server-perl'],

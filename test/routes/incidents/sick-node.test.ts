@@ -313,6 +313,17 @@ test('a node that comes back with another certificate is no longer down as reque
   assert.match(listSubjects().join(), 'not responding')
 })
 
+test('an update that has ended Proxmox is found without its API', async () => {
+  const { stage, node, findSick, set } = await openWith(1)
+  await stage.pass(minutes(3))
+  const system = systemOf(node)
+  const upgrades = [{ name: 'libpve-common-perl', from: '1', to: '2', at: stage.clock.now() }]
+  system.data = { ...system.data, upgrades }
+  set('pve-cluster', false)
+  await stage.pass(minutes(3))
+  assert.match(findSick().outage.suspects[0].subject, 'libpve-common-perl')
+})
+
 test('each outage that lasts gets an alert, however often its incident reopens', async () => {
   const { stage, listSubjects, set } = await openWith(1)
   for (let outage = 0; outage < 10; outage++) {

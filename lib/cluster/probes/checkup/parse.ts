@@ -24,6 +24,8 @@ export type ProxmoxFault = {
   /** The package that installs the damaged file. */
   package?: string | undefined
   line?: string | undefined
+  /** Perl cannot compile the program of this unit, so another start will not help. */
+  cannotLoad?: boolean | undefined
 }
 
 export type Checkup = {
@@ -61,8 +63,10 @@ const findLogLine = (output: string, unit: string): string | undefined => {
 const judgeUnit = (output: string, unit: string, standsStill: StandsStill): ProxmoxFault[] => {
   const row = new RegExp(`^unit ${unit} (\\S+) (\\S+) (\\S+) (\\S*)$`, 'm').exec(output)
   const [, state, process, beat = '', enabled] = row ?? []
-  if (state === 'failed')
-    return [{ cause: 'failed', subject: unit, line: findLogLine(output, unit) }]
+  if (state === 'failed') {
+    const cannotLoad = new RegExp(`^log ${unit} BEGIN failed`, 'm').test(output) || undefined
+    return [{ cause: 'failed', subject: unit, line: findLogLine(output, unit), cannotLoad }]
+  }
   if (state === 'inactive' && enabled === 'enabled') return [{ cause: 'stopped', subject: unit }]
   if (state !== 'active') return []
   const hangs = standsStill(unit, beat) || process === 'T' || output.includes(`\nhangs ${unit}\n`)
