@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert'
 import { LOGS } from '../../../lib/cluster/inside/log-script.ts'
 import { parseServices } from '../../../lib/cluster/inside/parse-services.ts'
 import { findError } from '../../../lib/outages/errors/decisive-line.ts'
+import { findSubject } from '../../../lib/outages/errors/log-text.ts'
 import { recorded } from '../../support/recordings.ts'
 
 const test = suite('the decisive line')
@@ -111,6 +112,12 @@ test('JSON, colours and passwords do not reach the quote', () => {
 
 test('the login of a check is no error of the database', () => {
   assert.is(read(toJournal(9000, ["[Warning] Access denied for user ''@'pve'"])), undefined)
+})
+
+test('the module that Perl lacks is the subject, and not the first folder that it has searched', () => {
+  const line =
+    "Can't locate PVE/API2Client.pm in @INC (you may need to install the PVE::API2Client module) (@INC entries checked: /etc/perl /usr/share/perl5) at /usr/local/bin/proxmox line 3."
+  assert.is(findSubject(line, 'missing-program'), 'PVE/API2Client.pm')
 })
 
 test.run()
