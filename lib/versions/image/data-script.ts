@@ -2,7 +2,7 @@
 
 /** These names come and go in normal use, and a large log would hide the loss of a small database. */
 const PASSING =
-  '[/._-](logs?|binlog|wal|shm|journal|aof|caches?|te?mp|pid|lock|gitignore|gitkeep)([/._0-9-]|$)'
+  '[/._-](logs?|binlog|wal|shm|journal|caches?|te?mp|pid|lock|gitignore|gitkeep)([/._0-9-]|$)'
 /** A disk with this many KiB in use probably holds media and may sleep, so only the top of its folders is listed. */
 const LARGE_DISK = 256 * 1024 ** 2
 /** SQLite, PostgreSQL, MariaDB and MongoDB write whole pages in place, so such a file keeps its identity. */
@@ -41,7 +41,8 @@ print_weights() {
 
 /**
  * `has_data NOTE WEIGHTS PATH` fails if a class has lost more than half of its weight. A note without any files proves
- * nothing, so a mount that has changed since must then have some.
+ * nothing, so a mount that has changed since must then have some. A mounted single file, such as /etc/localtime,
+ * has no folder and does not count for this.
  */
 export const HAS_DATA = `${WEIGH_DATA}
 has_data() {
@@ -53,6 +54,6 @@ has_data() {
     }
     for (class in balance) if (balance[class] < 0) exit 1
   }' || return
-  [ "$2" = - ] || { grep '^Data ' "$1"; echo "$present"; } | grep -qE '(database|other):' ||
+  [ "$2" = - ] || [ ! -d "$3" ] || { grep '^Data ' "$1"; echo "$present"; } | grep -qE '(database|other):[0-9]' ||
     [ -z "$(timeout 5 find -H "$3" -maxdepth 2 -newer "$1")" ]
 }`

@@ -96,7 +96,7 @@ echo Welcome >"$HOME/data/volumes/anew/_data/home"`)
 })
 
 real('a volume whose data came and went since its note does not count as the data', async () => {
-  const survey = await start('brief', '-v brief:/pages')
+  const survey = await start('brief', '-v brief:/pages -v /etc/passwd:/users:ro')
   await keepImages(docker, survey)
   await docker.sh(`docker exec brief sh -c 'echo Quince >/pages/home'; docker rm -f brief
 rm "$HOME/data/volumes/brief/_data/home"`)
@@ -147,6 +147,10 @@ const LOSSES = {
   'a data file that has shrunk beside a larger log': [
     `${fill('pages.json', 5001)}; ${fill('wiki.log', 900_001)}`,
     'echo [] >pages.json',
+  ],
+  'a deleted append-only file of Redis': [
+    `${fill('appendonly.aof', 50_001)}; echo port 1 >redis.conf`,
+    'rm appendonly.aof',
   ],
   'a folder that was emptied and filled again': [
     `mkdir pages; ${fill('pages/home', 5001)}`,
