@@ -5,7 +5,7 @@ import { keyOf } from '../../base/keys.ts'
 import { isBelow } from '../../base/sanitize.ts'
 import { type FileSystem, FULL } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
-import { shareOf } from '../../outages/scene.ts'
+import { isOpen, shareOf } from '../../outages/scene.ts'
 import { advice, FACT, failure, lasting, subject } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
 import { insideRule, type Judge } from '../inside-rules.ts'
@@ -39,20 +39,22 @@ const findDiskError: Reasoned = ({ detail }) => ({
 /** Two readings of one disk differ by less than this share of its size, also with the reserve of ext4. */
 const SAME_DISK = 0.06
 
-/** The root disk, ZFS pools and storages have their own problems. Datasets of one pool share only their free space. */
+/** The root disk, ZFS pools and storages have their own problems. Proxmox tells only the size of a storage. */
 const hasOtherProblem = ({ mount, bytes }: FileSystem, node: string, scene: Scene): boolean => {
   const pools = scene.probes.node('zfsPools', node)
   if (pools.isKnown && pools.value.some(({ name }) => isBelow(mount, `/${name}`))) return true
-  const { nodes, storages } = scene.snapshot
-  const others = [
-    nodes.find(({ name }) => name === node)?.root,
-    ...storages.filter((storage) => storage.nodes.includes(node)).map(({ use }) => use),
-  ]
-  const free = bytes.total - bytes.used
-  const isSame = (use: FileSystem['bytes'] | undefined): boolean =>
-    use !== undefined && Math.abs(use.total - use.used - free) < bytes.total * SAME_DISK
-  const { diskWarn } = scene.thresholds(keyOf('node', node))
-  return mount === '/' || others.some((use) => isSame(use) && (shareOf(use) ?? 0) >= diskWarn)
+  const tolerance = bytes.total * SAME_DISK
+  const isStorage = scene.snapshot.storages.some(
+    ({ nodes, use }) =>
+      nodes.includes(node) &&
+      use !== undefined &&
+      Math.abs(use.total - bytes.total) < tolerance &&
+      Math.abs(use.used - bytes.used) < tolerance,
+  )
+  // Another disk of the same size may fill up too, which must not resolve the incident of this one.
+  return (
+    mount === '/' || (isStorage && !isOpen(scene, 'node.filesystem', keyOf('node', node), mount))
+  )
 }
 
 const judgeFill: Judge = ({ fileSystems = [] }, machine, scene) =>

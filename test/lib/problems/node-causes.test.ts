@@ -187,7 +187,10 @@ test('a full disk of a node is a problem, unless it is the root disk or a storag
       .found.filter(({ kind, object }) => kind === 'node.filesystem' && object === 'node/pve')
       .map(({ detail, severity }) => `${detail} ${severity}`)
   assert.equal(listFull(), ['/mnt/films crit'])
-  snapshot.storages.find(({ nodes }) => nodes.includes('pve')).use = full
+  const storage = snapshot.storages.find(({ nodes }) => nodes.includes('pve'))
+  storage.use = { used: 9e9, total: 10e9 }
+  assert.equal(listFull(), ['/mnt/films crit'])
+  storage.use = full
   assert.equal(listFull(), [])
 })
 
