@@ -11,6 +11,7 @@ const FSTAB = String.raw`# none /media/comment tmpfs defaults
 none /media/my\040disk/ tmpfs nofail 0 0
 /dev/disk/by-id/gone /media/gone ext4 nofail 0 0
 none /media/rare tmpfs noauto 0 0
+none /media/later tmpfs noauto,x-systemd.automount 0 0
 /dev/pve/swap none swap sw 0 0`
 
 const readMount = async (at: string) =>

@@ -6,7 +6,7 @@ export type FstabMount = {
   path: string
   /**
    * The disk of an `absent` one is not connected, and the folder of an `unknown` one hangs. One `of-unit` has a
-   * mount unit that may stay off, and is listed only for its keepers. An `idle` one is mounted only on demand.
+   * mount unit that may stay off, and is listed only for its keepers. An `idle` one is mounted at its next use.
    */
   state: 'mounted' | 'unmounted' | 'absent' | 'unknown' | 'of-unit' | 'idle'
   /** These see the bare folder until they are restarted. */
@@ -15,8 +15,6 @@ export type FstabMount = {
 
 export const isMissing = ({ state }: FstabMount): boolean =>
   state === 'unmounted' || state === 'absent'
-
-const ON_DEMAND = '(^|,)(noauto|x-systemd.automount)(,|$)'
 
 /** Prints each enabled mount unit like a line of fstab. Proxmox writes such a unit for a new directory storage. */
 const LIST_UNITS = String.raw`list_units() {
@@ -36,7 +34,7 @@ export const fstabMounts = probeCommand<FstabMount[]>({
 ${LIST_UNITS}
 list_mounts() {
 list_units | awk 'FILENAME == "/proc/self/mountinfo" { mounted[$5] = 1; next }
-  $1 !~ /^#/ && $2 ~ /^\/./ && $3 != "swap" && $4 !~ /${ON_DEMAND}/ {
+  $1 !~ /^#/ && $2 ~ /^\/./ && $3 != "swap" && $4 !~ /(^|,)(noauto|x-systemd.automount)(,|$)/ {
     sub(/\/+$/, "", $2); gsub(/"/, "", $1); print ($2 in mounted ? "mounted" : "unmounted"), $1, $2 }' /proc/self/mountinfo /etc/fstab - |
   while read -r state from at; do
     at=$(printf %s "$at" | sed 's/\\040/ /g')
@@ -50,7 +48,7 @@ list_units | awk 'FILENAME == "/proc/self/mountinfo" { mounted[$5] = 1; next }
   done
 }
 awk 'FILENAME == "/proc/self/mountinfo" { if ($0 !~ / - autofs /) mounted[$5] = 1; next }
-  $1 !~ /^#/ && $2 ~ /^\/./ && $4 ~ /${ON_DEMAND}/ {
+  $1 !~ /^#/ && $2 ~ /^\/./ && $4 ~ /(^|,)x-systemd.automount(,|$)/ {
     sub(/\/+$/, "", $2); if (!($2 in mounted)) { gsub(/[\\]040/, " ", $2); print "idle", $2 } }' /proc/self/mountinfo /etc/fstab
 mounts=$(list_mounts)
 printf '%s\n' "$mounts"
