@@ -65,6 +65,7 @@ export type Reading = {
   says: string
   /** What the commands delete, if that depends on the reading. */
   goes?: string | undefined
+  undo?: string | undefined
   /** Why the commands cannot help now. */
   whyNot?: string | undefined
   /** Why a person must approve the commands in this state. */
@@ -154,7 +155,7 @@ export const nodeCure = <
             ({ words, shown }) => `ssh ${clean(node)} ${shown ?? words.join(' ')}`,
           ),
           expected: typeof expected === 'string' ? expected : expected(args),
-          undo,
+          undo: now.undo ?? undo,
           permanent,
           goes: now.goes ?? goes,
           isHarmless: isHarmless?.(args),

@@ -126,8 +126,11 @@ export const serviceStart = nodeCure<{ node: string; service: string }, UnitRead
       const whyNot = `${unit} starts only when ${node} boots.`
       return { isWell, says: `${unit} on ${node} ${is}.`, whyNot }
     }
+    const isOfGuests = unit === GUEST_UNIT
     return {
       isWell,
+      goes: isOfGuests ? 'Nothing is restarted, and no guest starts or stops' : undefined,
+      undo: isOfGuests ? 'none; it stays active until the node shuts down' : undefined,
       says: `${unit} on ${node} ${is}${hangs ? ', but does not answer' : ''}${load === 'masked' ? ' and masked' : ''}.`,
       whyNot:
         load === 'not-found'

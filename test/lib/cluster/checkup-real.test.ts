@@ -92,8 +92,9 @@ test('a missing module is found by its name', async () => {
 
 test('a pveproxy whose workers die is quoted, and its missing folder is named', async () => {
   await sh(`journalctl --rotate --vacuum-time=1s; cd /tmp/deb; mkdir -p var/log/pveproxy; dpkg-deb -b . /tmp/server.deb; dpkg -i /tmp/server.deb
+echo '# sensors' >>/usr/share/perl5/PVE/Patched.pm
 printf '#!/bin/sh\\ncase "$*" in *:8006*) exit 28 ;; esac\\n' | install /dev/stdin /usr/local/bin/curl
-echo "ExecStartPre=sh -c \\"echo unable to open log file '/var/log/pveproxy/access.log' - No such file or directory; journalctl --sync\\"" >>/etc/systemd/system/pveproxy.service
+echo "ExecStartPre=sh -c \\"echo unable to open log file '/var/log/pveproxy/access.log' - No such file or directory at /usr/share/perl5/PVE/Patched.pm; journalctl --sync\\"" >>/etc/systemd/system/pveproxy.service
 systemctl daemon-reload; systemctl restart pveproxy`)
   const [frozen, ...others] = await readFaults()
   assert.equal([frozen.cause, others], ['frozen', []])

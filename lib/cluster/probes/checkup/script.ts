@@ -44,15 +44,16 @@ echo "pmxcfs $pmxcfs"`
 /**
  * Prints `damaged PATH PACKAGE` for each path that the errors of a unit name, if its package has it or its folder and
  * it is missing or differs. Many owners patch modules without harm, so those that have only loaded the faulty one do not count.
+ * A unit that hangs has loaded its modules, so for such a unit only missing paths count.
  */
 const LIST_DAMAGED = String.raw`list_damaged() {
-  read_log "$@" -n 60 | grep -vE 'Compilation failed|BEGIN failed' | sed "s|Can't locate |&/usr/share/perl5/|" |
+  read_log "$@" -n 60 | grep -vE 'Compilation failed|BEGIN failed|uninitialized value| redefined at ' | sed "s|Can't locate |&/usr/share/perl5/|" |
     grep -oE '/(usr|var)/[A-Za-z0-9/_.-]*[A-Za-z0-9]' | sort -u | head -n 12 | while read -r path; do
       [ -e "$(dirname "$path")" ] || path=$(dirname "$path")
       list=$(grep -lsxF "$path" /var/lib/dpkg/info/*.list | head -n 1)
       [ -n "$list" ] && [ ! -d "$path" ] || continue
       package=$(basename "$list" .list)
-      [ -e "$path" ] && { [ -L "$path" ] || grep -qsxF "$(cd / && md5sum ".$path" | sed 's| \./| |')" "/var/lib/dpkg/info/$package.md5sums"; } ||
+      [ -e "$path" ] && { [ -n "$only_missing" ] || [ -L "$path" ] || grep -qsxF "$(cd / && md5sum ".$path" | sed 's| \./| |')" "/var/lib/dpkg/info/$package.md5sums"; } ||
         echo "damaged $path $package"
     done
 }`
@@ -100,7 +101,7 @@ ask() {
   curl -sk --noproxy '*' -m 8 -o /dev/null "$2"
   case $? in
     0) echo "answers $1" ;;
-    28) echo "hangs $1"; log "$1" --since=-1min; list_damaged "$1" --since=-1min; return 1 ;;
+    28) echo "hangs $1"; log "$1" --since=-1min; only_missing=1 list_damaged "$1" --since=-1min; return 1 ;;
   esac
 }
 if [ $pmxcfs = works ] && [ "$1" != routine ]; then
