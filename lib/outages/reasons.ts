@@ -458,7 +458,8 @@ const meanings = {
     blame: 'elsewhere',
     says: 'In the guest, {detail}',
     past: 'A file system of the guest could not be used',
-    advice: 'Repair that first. Until then, a restart may not help, or start the application without its data.',
+    advice:
+      'Repair that first. Until then, a restart may not help, or start the application without its data.',
     step: RESTART_ANYWAY,
     lies: 'guest',
   },

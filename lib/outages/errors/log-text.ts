@@ -40,7 +40,8 @@ const PATH = new RegExp(
   'gu',
 )
 const FILE = new RegExp(`(?<![${LETTER}/.=-])(?:[.]/)?[${LETTER}-]+${ENDING}`, 'u')
-const MODULE = /(?:module named|find module|find package|can't locate|shared libraries:) '?([\w@./-]+)/i
+const MODULE =
+  /(?:module named|find module|find package|can't locate|shared libraries:) '?([\w@./-]+)/i
 const PORT = /(?:[\d\]:* ]:|port:? |', )(\d{2,5})\b/i
 const ADDRESS = /\b(?:\d{1,3}(?:\.\d{1,3}){3}|localhost):\d{2,5}\b/
 
