@@ -2,10 +2,9 @@
 import { seconds } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import { GUEST_UNIT, NODE_UNITS } from '../../cluster/probes/checkup/script.ts'
+import { API_URLS, GUEST_UNIT, NODE_UNITS } from '../../cluster/probes/checkup/script.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
 import { isOpen } from '../../outages/scene.ts'
-import { isApiService } from '../../safety/tiers.ts'
 import { lostNodes } from '../lost-votes.ts'
 import { asPartOf } from '../part-of.ts'
 import type { Problem } from '../problems.ts'
@@ -35,7 +34,7 @@ const explains = (sick: Problem, problem: Problem, scene: Scene): boolean => {
   if (kind === 'node.next-boot') return sick.cause === 'name' && detail === 'name'
   if (kind === 'node.silent' && units.includes('pvestatd')) return true
   if (kind === 'quorum.lost') return units.includes('corosync') && lostNodes(scene).length === 0
-  const isOfBoot = units.includes(GUEST_UNIT) && units.some(isApiService)
+  const isOfBoot = units.includes(GUEST_UNIT) && units.some((unit) => unit in API_URLS)
   const isDeep =
     isOfBoot || sick.cause === 'disk' || (sick.cause !== 'web' && !NODE_UNITS.includes(units[0]!))
   return isDeep && [...OF_API, 'cluster.hidden'].includes(kind)

@@ -7,9 +7,9 @@ import { minutes } from '../../base/clock.ts'
 import { capitalised } from '../../base/format.ts'
 import { isKeyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import { API_URLS } from '../../cluster/probes/checkup/script.ts'
 import { isInside, isStrong, listSuspects, type Suspect } from '../../outages/record.ts'
 import { describePastCause, nameWayBack } from '../../outages/suspects/words.ts'
-import { isApiService } from '../../safety/tiers.ts'
 import { nodeOf, type Repair, type RepairScene, type Step, vmidOf } from '../repair.ts'
 import type { Finding } from '../types.ts'
 
@@ -117,7 +117,7 @@ export const revertNodeChange: Repair = {
   // The services of Proxmox that have ended with a faulty file or package need a start of their own.
   outcome({ proxmoxFaults, files, cause }, [step]) {
     if (cause === 'guests') return 'other-cause'
-    const hasApi = !proxmoxFaults?.some(({ subject }) => isApiService(subject))
+    const hasApi = !proxmoxFaults?.some(({ subject }) => subject in API_URLS)
     return proxmoxFaults && !files && (step?.args.path || hasApi) ? 'other-cause' : undefined
   },
   needsClick: true,
