@@ -14,4 +14,10 @@ export const formerToolTitles: ReadonlyMap<string, string> = new Map([
   ['share_release', 'Release a share that does not answer'],
   ['crash_evidence', 'Switch crash evidence on or off'],
   ['claude_dispatch', 'Let Claude Code work'],
+  ['change_revert', 'Revert a change in a guest'],
+  ['guest_file_edit', 'Edit a file in a guest'],
+  ['guest_unit_restart', 'Restart a service in a guest'],
+  ['guest_docker_start', 'Start a Docker container in a guest'],
+  ['guest_docker_stop', 'Stop a Docker container in a guest'],
+  ['guest_docker_restart', 'Restart a Docker container in a guest'],
 ])
