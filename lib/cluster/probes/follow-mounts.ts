@@ -1,4 +1,4 @@
-/** Reads the mounts of a node more often while one of them is in trouble. */
+/** Reads the mounts of a node more often while one of them has a fault. */
 import { minutes } from '../../base/clock.ts'
 import { type FstabMount, isMissing } from './commands/fstab-mounts.ts'
 import type { ProbeResults } from './results.ts'
