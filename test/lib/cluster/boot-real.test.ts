@@ -96,14 +96,14 @@ test('a program that fails leaves a gap, and no fault', () => {
   assert.equal(check('network', broken), ['gap: its network configuration'])
 })
 
-test('an initrd that takes too long to unpack is unread, so its fault does not count as mended', () => {
+test('an initrd that takes too long to unpack is unread, so its fault does not count as fixed', () => {
   const { script, parse } = buildBootChecks('9.9', ['initrd'])
   const slow = `mount -t tmpfs none /boot; echo a | tee /boot/vmlinuz-9.9 >/boot/initrd.img-9.9
 printf '#!/bin/sh\\nexit 124' >/usr/local/sbin/lsinitramfs; chmod +x /usr/local/sbin/lsinitramfs`
   assert.equal(parse(runAfter(slow, script)).unread, ['initrd'])
 })
 
-test('a disk that does not answer makes its part late, so its fault does not count as mended', () => {
+test('a disk that does not answer makes its part late, so its fault does not count as fixed', () => {
   const { script, parse } = buildBootChecks(undefined, ['mounts'])
   const fstab = 'echo /dev/null /mnt/e ext4 defaults 0 0 >/etc/fstab'
   assert.equal(parse(runAfter(fstab, script)).late, [])

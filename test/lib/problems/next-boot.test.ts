@@ -90,7 +90,7 @@ rules('a part that was not read blocks nothing, and is not called sound', () => 
   assert.equal(['mounts', 'name'].map(isSeen), [false, true])
 })
 
-rules('a missing initrd is not called mended because packages are unconfigured too', () => {
+rules('a missing initrd is not called fixed because packages are unconfigured too', () => {
   const remarks = ['packages', 'initrd'].map((part) => ({ is: 'fault', part, clause: '' }))
   const boot = { remarks, unread: [], late: [], isInstalling: false }
   const scene = sceneOf(calmEvening(), { probes: probed({ boot }) })
