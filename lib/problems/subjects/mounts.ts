@@ -154,6 +154,9 @@ const failed: Rule = {
     const node = parseKey(object).ref
     if (scene.probes.node('fstabMounts', node).failure) return false
     const { state } = findMount(path, node, scene) ?? {}
+    // The option noauto retires a disk only if nothing uses it any more.
+    const users = [...listGuestsOn(path, node, scene), ...listStoragesOn(path, node, scene)]
+    if (state === 'off' && users.length > 0) return false
     return state !== 'unknown' && state !== 'idle' && !awaitsService(path, node, scene)
   },
 }

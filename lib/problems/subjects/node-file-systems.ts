@@ -48,6 +48,7 @@ const hasOtherProblem = ({ mount, bytes }: FileSystem, node: string, scene: Scen
     ({ nodes, use }) =>
       nodes.includes(node) &&
       use !== undefined &&
+      (shareOf(use) ?? 0) >= scene.thresholds(keyOf('node', node)).diskWarn &&
       Math.abs(use.total - bytes.total) < tolerance &&
       Math.abs(use.used - bytes.used) < tolerance,
   )

@@ -208,6 +208,16 @@ test('a mount that hangs, or has only stopped trying, is not over', () => {
   }
 })
 
+test('noauto ends the incident of a mount only if no guest uses it', () => {
+  const probes = probed({ failedUnits: [], fstabMounts: [{ path: '/mnt/usb', state: 'off' }] })
+  const isOverFor = (bindMounts) => {
+    const hardwareOf = () => ({ bindMounts, storages: [], disks: [] })
+    const look = lookForProblems(sceneOf(calmEvening(), { probes, hardwareOf }))
+    return look.isOver({ kind: 'mount.failed', object: 'node/pve', detail: '/mnt/usb' })
+  }
+  assert.equal([['/mnt/usb/films'], []].map(isOverFor), [false, true])
+})
+
 test('without SSH, the API ends only the failures of the services that it lists', () => {
   assert.ok(isOverWith('service.failed', 'postfix', { failedServices: [] }))
   assert.ok(isOverWith('service.failed', 'postfix.service', { failedServices: [] }))

@@ -28,7 +28,7 @@ test('only what fstab mounts at boot counts, and a disk that is gone is refused'
   const { stdout } = await ssh.exec('pve', fstabMounts.script)
   assert.equal(
     fstabMounts.parse(stdout).map(({ state }) => state),
-    ['idle', 'unmounted', 'absent'],
+    ['off', 'idle', 'unmounted', 'absent'],
   )
   assert.match((await prepare(mountStart, { path: '/media/gone' })).whyNot, 'not connected')
   assert.ok((await prepare(mountStart, { path: '/media/rare' })).whyNot)

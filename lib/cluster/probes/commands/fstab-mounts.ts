@@ -6,9 +6,10 @@ export type FstabMount = {
   path: string
   /**
    * The disk of an `absent` one is not connected, and the folder of an `unknown` one hangs. One `of-unit` has a
-   * mount unit that may stay off, and is listed only for its keepers. An `idle` one is mounted at its next use.
+   * mount unit that may stay off, and is listed only for its keepers. An `idle` one is mounted at its next use, and
+   * an `off` one only by hand.
    */
-  state: 'mounted' | 'unmounted' | 'absent' | 'unknown' | 'of-unit' | 'idle'
+  state: 'mounted' | 'unmounted' | 'absent' | 'unknown' | 'of-unit' | 'idle' | 'off'
   /** These see the bare folder until they are restarted. */
   keepers?: Keeper[]
 }
@@ -29,7 +30,7 @@ const LIST_UNITS = String.raw`list_units() {
 /** A mount point may be a link, so what the kernel does not list is asked for once more. */
 export const fstabMounts = probeCommand<FstabMount[]>({
   program: 'mountpoint',
-  lines: /^(?:mounted|unmounted|absent|unknown|idle|bare \w+ \S+) \//,
+  lines: /^(?:mounted|unmounted|absent|unknown|idle|off|bare \w+ \S+) \//,
   script: String.raw`[ "$(systemctl is-system-running)" != stopping ] || exit 3
 ${LIST_UNITS}
 list_mounts() {
@@ -48,8 +49,8 @@ list_units | awk 'FILENAME == "/proc/self/mountinfo" { mounted[$5] = 1; next }
   done
 }
 awk 'FILENAME == "/proc/self/mountinfo" { if ($0 !~ / - autofs /) mounted[$5] = 1; next }
-  $1 !~ /^#/ && $2 ~ /^\/./ && $4 ~ /(^|,)x-systemd.automount(,|$)/ {
-    sub(/\/+$/, "", $2); if (!($2 in mounted)) { gsub(/[\\]040/, " ", $2); print "idle", $2 } }' /proc/self/mountinfo /etc/fstab
+  $1 !~ /^#/ && $2 ~ /^\/./ && $4 ~ /(^|,)(noauto|x-systemd.automount)(,|$)/ {
+    sub(/\/+$/, "", $2); if (!($2 in mounted)) { gsub(/[\\]040/, " ", $2); print ($4 ~ /automount/ ? "idle" : "off"), $2 } }' /proc/self/mountinfo /etc/fstab
 mounts=$(list_mounts)
 printf '%s\n' "$mounts"
 FOLDERS=$(printf '%s\n' "$mounts" | cut -s -d ' ' -f 2- | grep -vE '^/(proc|sys|dev|boot|tmp)(/|$)'
@@ -57,7 +58,7 @@ FOLDERS=$(printf '%s\n' "$mounts" | cut -s -d ' ' -f 2- | grep -vE '^/(proc|sys|
 [ -n "$FOLDERS" ] || exit 0
 ${LIST_KEEPERS}`,
   parse(output) {
-    const rows = output.matchAll(/^(mounted|unmounted|absent|unknown|idle) (\/.{1,254})$/gm)
+    const rows = output.matchAll(/^(mounted|unmounted|absent|unknown|idle|off) (\/.{1,254})$/gm)
     const mounts = new Map<string, FstabMount>()
     for (const [, state, path = ''] of rows)
       mounts.set(path, { path, state: state as FstabMount['state'] })
