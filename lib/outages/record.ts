@@ -87,6 +87,8 @@ export type Suspect = {
   /** Of a run of the package manager, the packages that are meant. */
   packages?: readonly string[] | undefined
   evidence: 'named' | 'first-start' | 'needed' | 'nearby'
+  /** Of `first-start`: the start or reload with which the service has failed. */
+  failedLoadAt?: number | undefined
   /** No other change has as much against it. */
   isCause?: boolean | undefined
   kind: Change['kind'] | 'update'

@@ -13,7 +13,7 @@ import { isListedIn } from '../evidence/groups.ts'
 import { listNeedStates } from '../evidence/need-states.ts'
 import { examinedIn, isSameService, serviceOf } from '../evidence/target.ts'
 import { meaningOf } from '../reasons.ts'
-import type { Diagnosis, Suspect } from '../record.ts'
+import { type Diagnosis, listDiagnoses, listSuspects, type Suspect } from '../record.ts'
 import type { OutageScene } from '../scene.ts'
 import { type OpenChange, ROUNDING_MS } from './inquiry.ts'
 import { isNewKernel } from './node.ts'
@@ -55,6 +55,8 @@ export const weighChanges = (changes: readonly Involved[], onset: Onset): Candid
   changes.flatMap((change) => {
     const { earliest, isOfNeed, ...suspect } = change
     const evidence = weigh(change, onset)
+    if (evidence === 'first-start')
+      return { ...suspect, evidence, failedLoadAt: onset.failedLoadAt }
     return evidence ? { ...suspect, evidence } : []
   })
 
@@ -81,17 +83,31 @@ const wasKilled = ({ name }: Owner, { units = [], containers = [] }: Inside): bo
   ) ||
   containers.some((one) => one.name === name && one.exitCode === 128 + SIGKILL && !one.isLooping)
 
-/** A start that is merely slow has not failed, and a start during an outage has not begun that outage. */
-const hasFailedToLoad = (
+/**
+ * Returns the start with which the service has failed (ms). A start that is merely slow has not failed. A start during
+ * an outage has not begun that outage, and so leaves the verdict on the former start as it is.
+ */
+const findFailedLoad = (
   diagnosis: Diagnosis,
   inside: Inside,
-  loadedAt: number,
-  since: number,
-): boolean => {
+  times: { loadedAt: number; since: number; formerFailedLoadAt: number | undefined },
+): number | undefined => {
   const { cause, service, flaw, reason } = diagnosis
-  if (cause === 'stopped' || reason === 'ended' || wasKilled(service!, inside)) return false
-  if (cause === 'crashed' || flaw) return true
-  return cause !== 'starting' && loadedAt <= since + ROUNDING_MS
+  const { loadedAt, since, formerFailedLoadAt } = times
+  if (cause === 'stopped' || reason === 'ended' || wasKilled(service!, inside)) return undefined
+  if (cause === 'crashed' || flaw) return loadedAt
+  return cause !== 'starting' && loadedAt <= since + ROUNDING_MS ? loadedAt : formerFailedLoadAt
+}
+
+/** The open incident keeps the failed start, also across a restart of Jarvis. */
+const recallFailedLoad = (
+  { kind, object }: Failure,
+  service: Owner,
+  scene: OutageScene,
+): number | undefined => {
+  const open = scene.openOn?.(kind, object) ?? []
+  const incident = open.find((one) => isSameService(listDiagnoses(one)[0]?.service, service))
+  return listSuspects(incident ?? {}).find((one) => one.failedLoadAt)?.failedLoadAt
 }
 
 /** A unit without a port of its own, such as Docker's, can still fail by a file or package of the whole guest. */
@@ -179,9 +195,9 @@ export const listInsideSuspects = (problem: Failure, scene: OutageScene): Candid
     diagnosis.reason === 'no-such-unit' &&
     candidates.find((one) => one.kind === 'packages' && one.isOwn && !one.isOfNeed && !one.after)
   if (removal) removal.naming = 2
-  const hasFailed =
-    loadedAt > passedAt - ROUNDING_MS && hasFailedToLoad(diagnosis, inside, loadedAt, since)
-  const failedLoadAt = hasFailed ? loadedAt : undefined
+  const formerFailedLoadAt = recallFailedLoad(problem, service, scene)
+  const failedAt = findFailedLoad(diagnosis, inside, { loadedAt, since, formerFailedLoadAt })
+  const failedLoadAt = (failedAt ?? 0) > passedAt - ROUNDING_MS ? failedAt : undefined
   return weighChanges(candidates, { since, flaw, failedLoadAt }).map((one) =>
     isKeyOf('node', one.machine) ? { ...one, isOfService: true } : one,
   )

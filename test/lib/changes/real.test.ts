@@ -12,7 +12,7 @@ import { readDifference } from '../../../lib/changes/difference.ts'
 import { createInsides } from '../../../lib/cluster/inside/insides.ts'
 import { dataFilesIn } from '../../../lib/db/backup-files.ts'
 import { diagnoseState } from '../../../lib/outages/diagnosis/state.ts'
-import { weighChanges } from '../../../lib/outages/suspects/inside.ts'
+import { listInsideSuspects, weighChanges } from '../../../lib/outages/suspects/inside.ts'
 import { listOpenChanges } from '../../../lib/outages/suspects/open-changes.ts'
 import { rankSuspects } from '../../../lib/outages/suspects/rank.ts'
 import { findRejection } from '../../../lib/outages/suspects/rejection.ts'
@@ -143,6 +143,32 @@ test('without such an error none is, also when the start comes weeks later', (t)
     '/etc/shop/shop.conf first-start',
     '/etc/shop/theme.conf first-start',
   ])
+})
+
+test('a restart during the outage does not clear the edits with which the service has failed', (t) => {
+  const since = t.now
+  const weigh = (cause, startedAt, { open = [], passedAt = since - hours(1) } = {}) => {
+    const service = { kind: 'unit', name: 'shop.service' }
+    const outage = { since, passedAt, diagnoses: [{ reason: 'idle-since-start', cause, service }] }
+    const inside = {
+      ...t.insides.of('guest/100'),
+      examined: { services: [{ ...service, startedAt, crashes: [], log: [] }] },
+    }
+    const suspects = listInsideSuspects(
+      { kind: 'check.down', object: 'guest/100', outage },
+      { changes: t.changes, inside: () => inside, openOn: () => open },
+    )
+    return { outage: { ...outage, suspects } }
+  }
+  const evidenceOf = ({ outage }) => [...new Set(outage.suspects.map((one) => one.evidence))]
+  const open = [weigh('hangs', since)]
+  assert.equal(evidenceOf(open[0]), ['first-start'])
+  const later = since + hours(1)
+  assert.equal(evidenceOf(weigh('hangs', later)), ['nearby'])
+  assert.equal(evidenceOf(weigh('starting', later, { open })), ['first-start'])
+  assert.equal(evidenceOf(weigh('hangs', later, { open })), ['first-start'])
+  const hasWorkedSince = weigh('hangs', later, { open, passedAt: later - 1 })
+  assert.not.ok(evidenceOf(hasWorkedSince).includes('first-start'))
 })
 
 test('a crash without a start only has edits that came shortly before', (t) => {
