@@ -1,4 +1,5 @@
 # Start or update Jarvis with `docker compose up -d`. `docker compose logs` then shows its link.
+# That command builds the image, so add `--no-build` while the internet is away.
 # Put your settings into .env or compose.override.yaml, so that `git pull` can replace this file.
 name: jarvis
 services:

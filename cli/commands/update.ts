@@ -22,7 +22,7 @@ export const command: Command = {
         'conflict',
         'Jarvis runs in a container, so it is updated with a new image.',
         {
-          next: 'Make a backup, then run this in the checkout on the host: git pull && docker compose up -d --build. Add -f FILE if you started it with another Compose file. Without Compose, build the image again and replace the container.',
+          next: 'Make a backup, put the compose.yaml of the new release in place of yours, and run on the host: docker compose up -d. In a checkout, run instead: git pull && docker compose up -d --build. Add -f FILE if you started it with another Compose file. Without Compose, replace the container.',
         },
       )
     if (!source && !values.finish)

@@ -207,9 +207,47 @@ const loseConfiguration = async (t: Scene): Promise<void> => {
 const updateAfterPull = async (t: Scene): Promise<void> => {
   await t.sh(`echo pulled >static/new.txt; git add static
 git -c user.name=test -c user.email=test@example.com commit -qm newer; git push -q; git reset -q --hard HEAD~`)
-  await t.sh(readManual('install.md', 'Update the container'))
+  await t.sh(readManual('reference/deployment.md', 'Compose in a checkout'))
   assert.is(await t.sh('docker compose exec jarvis cat static/new.txt'), 'pulled')
   await expectWatching(t, 'after-pull')
+}
+
+/** An image with one empty file stands in for the one that an arm64 machine builds. */
+const PUBLISH = `mkdir -p ~/release ~/owner; touch ~/owner/empty
+tar -C ~/owner -c empty | docker import --platform linux/arm64 - jarvis:9.9.9
+docker save jarvis:9.9.9 | gzip >~/release/jarvis-image-9.9.9-arm64.tar.gz
+docker tag jarvis-jarvis jarvis:9.9.9
+docker save jarvis:9.9.9 | gzip -1 >~/release/jarvis-image-9.9.9.tar.gz
+SSL_CERT_FILE=~/registry.pem .github/push-images.sh 127.0.0.1:5000/Owner/Jarvis 9.9.9 ~/release`
+
+const startRegistry = async ({ sh, home }: Scene): Promise<string> => {
+  const http = { addr: '127.0.0.1:5000', tls: { certificate: 'registry.pem', key: 'registry.key' } }
+  const settings = { version: '0.1', storage: { filesystem: { rootdirectory: 'registry' } }, http }
+  writeFileSync(join(home, 'registry.yml'), JSON.stringify(settings))
+  const pid = await sh(`cd
+openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=registry -addext subjectAltName=IP:127.0.0.1 -keyout registry.key -out registry.pem
+docker-registry serve registry.yml >registry.log 2>&1 & echo $!`)
+  await untilPrinted(() => sh('curl -sS --cacert ~/registry.pem https://127.0.0.1:5000/v2/'), /{}/)
+  return pid
+}
+
+const pullRelease = async (t: Scene): Promise<void> => {
+  const image = '127.0.0.1:5000/owner/jarvis:9.9.9'
+  const asOwner = (commands: string): Promise<string> => t.sh(`cd ~/owner\n${commands}`)
+  const registry = await startRegistry(t)
+  await t.sh(PUBLISH)
+  const list = await t.sh(`SSL_CERT_FILE=~/registry.pem docker manifest inspect ${image}`)
+  assert.equal(list.match(/(?<="architecture": ")\w+/g)?.sort(), ['amd64', 'arm64'])
+  await t.sh(`docker compose down --rmi local; docker rmi jarvis:9.9.9 ${image}-amd64
+cp ~/release/compose.yaml ~/owner`)
+  await asOwner(readManual('install.md', 'With Docker Compose'))
+  assert.is(await asOwner('docker compose ps --format "{{.Image}}"'), image)
+  await expectWatching(t, 'from-registry')
+
+  await asOwner(`kill ${registry}; docker compose down; docker compose up -d`)
+  await expectWatching(t, 'without-registry')
+  await asOwner(readManual('install.md', 'Restore the container'))
+  await expectWatching(t, 'restored-offline')
 }
 
 const updateOldRelease = async (t: Scene): Promise<void> => {
@@ -247,6 +285,7 @@ const STEPS = [
   backUpAndRestore,
   loseConfiguration,
   updateAfterPull,
+  pullRelease,
   updateOldRelease,
 ]
 

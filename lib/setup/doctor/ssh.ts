@@ -14,6 +14,9 @@ import { createSsh, type Ssh } from '../../ssh/ssh.ts'
 import { bad, checked, type Finding, ok, warn } from './finding.ts'
 import { checkCommandProbes } from './probes.ts'
 
+const NEEDS_SSH =
+  'Jarvis needs SSH to find out why a service is down, for most repairs, and for updates, temperatures and terminals.'
+
 export const checkSsh = async (config: Config, clock: Clock): Promise<Finding[]> => {
   const { hosts, identity } = config.ssh
   if (hosts.length === 0) return []
@@ -21,7 +24,7 @@ export const checkSsh = async (config: Config, clock: Clock): Promise<Finding[]>
     return [
       warn(
         'ssh',
-        'There is no SSH key, so temperatures, commands and terminals do not work.',
+        `There is no SSH key. ${NEEDS_SSH}`,
         'Create one at /settings/ssh. Or run ssh-keygen -t ed25519 -f secrets/ssh_key and add this to jarvis.yaml: ssh: { keyFile: secrets/ssh_key }',
       ),
     ]
@@ -50,7 +53,7 @@ const checkHost = async (name: string, ssh: Ssh, config: Config): Promise<Findin
   } catch (error) {
     const { kind, message, next, details } = toAppError(error)
     const isNewKey = details?.shown !== undefined && details.accepted === undefined
-    const text = `${message} Temperatures and commands do not work.`
+    const text = `${message} ${NEEDS_SSH}`
     // A host that is off is only a warning; a changed host key is an error.
     return kind === 'unreachable' || kind === 'timeout' || isNewKey
       ? warn(`${name} ssh`, text, next)
