@@ -71,7 +71,7 @@
   of:
     log sentences:
       [starting first sync, starting final sync, command 'set -o pipefail && … …' failed,
-      guest-fsfreeze-…' failed, qmp command '…' failed, got signal 13]
+      guest-fsfreeze-…' failed, qmp command '…' failed, got signal 13, directory '/…' does not exist]
 - why: Another alternative of the same pattern has the present wording.
   verdict: gone
   of:
@@ -116,3 +116,21 @@
   of:
     install, paths: [/var/lib/plexmediaserver/Library/Application Support/Plex Media Server/Preferences.xml]
     install, programs: ['\/(?:plex|pms-docker)\b']
+- why: The token policy came with Proxmox VE 9.3.
+  verdict: gone
+  since: { repository: pve-manager, version: '9.3' }
+  of:
+    keys by name only: [token-policy, require-privilege-separation, max-lifetime, require-expiry]
+- why: The identity of a guest came with Proxmox VE 9.3.
+  verdict: not understood
+  since: { repository: pve-manager, version: '9.3' }
+  of:
+    GET /nodes/{node}/lxc/{vmid}/config answers: [meta, meta.uid]
+    GET /nodes/{node}/lxc/{vmid}/snapshot/{snapname}/config answers: [meta, meta.uid]
+    GET /nodes/{node}/qemu/{vmid}/config answers: [meta.uid]
+    GET /nodes/{node}/qemu/{vmid}/snapshot/{snapname}/config answers: [meta.uid]
+- why: These forms of an updater came between the end of August and this day.
+  verdict: gone
+  since: { repository: core, version: '2026-12-31' }
+  of:
+    core, names: [update_deb_based, update_alpine, UPDATE_SCRIPT_NAME, /misc/update.sh]

@@ -1,4 +1,5 @@
 /** npm run test:upstream: lists what Jarvis uses, and Proxmox VE or the community scripts have dropped or changed. */
+import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -6,7 +7,7 @@ import { parse } from 'yaml'
 import { compareApi, parseSchema } from './api.ts'
 import { findApiUses } from './api-uses.ts'
 import { compareNames } from './names.ts'
-import { type Result, report } from './results.ts'
+import { type Result, report, selectExcuses } from './results.ts'
 import { compareScripts } from './scripts.ts'
 import { readTexts } from './texts.ts'
 
@@ -31,6 +32,14 @@ const checkProxmox = async (folder: string): Promise<Result[]> => {
   return [...compareApi(uses, files, schema), ...compareNames(uses, files.join('\n'))]
 }
 
+/** Returns the version of a Debian package, or the date of the last commit for a repository without versions. */
+const readVersion = (checkout: string): string | undefined => {
+  const changelog = join(checkout, 'debian/changelog')
+  if (existsSync(changelog)) return /\((.+?)\)/.exec(readFileSync(changelog, 'utf8'))?.[1]
+  const args = ['--git-dir', join(checkout, '.git'), 'log', '-1', '--format=%cs']
+  return spawnSync('git', args, { encoding: 'utf8' }).stdout?.trim() || undefined
+}
+
 try {
   const { pve, scripts } = parseArgs({
     options: { pve: { type: 'string' }, scripts: { type: 'string' } },
@@ -43,7 +52,11 @@ try {
     ...(pve ? await checkProxmox(locate(pve)) : []),
   ]
   const excuses = parse(readFileSync(join(import.meta.dirname, 'excused.yaml'), 'utf8'))
-  const { listed, totals } = report(results, excuses)
+  const versions = {
+    'pve-manager': pve && readVersion(join(locate(pve), 'pve-manager')),
+    core: scripts && readVersion(join(locate(scripts), 'core')),
+  }
+  const { listed, totals } = report(results, selectExcuses(excuses, versions))
   console.log(
     [
       ...listed,

@@ -6,7 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { compareApi, parseSchema } from './api.ts'
 import { findSentences } from './names.ts'
-import { report } from './results.ts'
+import { report, selectExcuses } from './results.ts'
 import { compareScripts } from './scripts.ts'
 
 const upstream = suite('upstream')
@@ -65,6 +65,19 @@ upstream('an excuse holds only for its verdict', () => {
   assert.equal(report([result], [{ ...excuse, verdict: 'not understood' }]).listed, [
     'gone: lamp: watts',
   ])
+})
+
+upstream('a name that is newer than the checkout is excused', () => {
+  const isExcused = (first, version) =>
+    selectExcuses([{ since: { repository: 'lamps', version: first } }], { lamps: version }).length >
+    0
+  const versions = ['9.2.11', '9.3', '9.3.1', '9.10', '10.0', undefined]
+  assert.equal(
+    versions.filter((version) => isExcused('9.3', version)),
+    ['9.2.11'],
+  )
+  assert.ok(isExcused('2026-12-31', '2026-08-22'))
+  assert.not.ok(isExcused('2026-12-31', '2027-01-02'))
 })
 
 upstream('each alternative of a pattern is a sentence', () => {
