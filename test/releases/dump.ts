@@ -1,5 +1,7 @@
 /** Turns the rows of a release into SQL, and that SQL into a database again. */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { brotliDecompressSync } from 'node:zlib'
 import { type Db, openDb, removeDb } from '../../lib/db/db.ts'
 import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 
@@ -18,4 +20,19 @@ export const writeRelease = async (file: string, schema: number, rows: string[])
   db.exec(`pragma foreign_keys = off; begin; ${rows.join(';')}; commit`)
   db.exec('pragma wal_checkpoint(truncate)')
   db.close()
+}
+
+/** The tracker of a new scene does not know the numbered writes of the recorded one. */
+const dropWrites = (key: string, value: unknown): unknown => (key === 'records' ? {} : value)
+
+export const readPacked = (release: string, file: string) =>
+  JSON.parse(
+    `${brotliDecompressSync(readFileSync(join(import.meta.dirname, release, file)))}`,
+    dropWrites,
+  )
+
+/** `copies` has the path and the content in Base64 of each copy of a guest's file. */
+export const writeCopies = (data: string, copies: [string, string][]): void => {
+  mkdirSync(join(data, 'secrets.file-copies'))
+  for (const [path, content] of copies) writeFileSync(join(data, path), content, 'base64')
 }

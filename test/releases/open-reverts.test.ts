@@ -1,7 +1,5 @@
 /** The open incidents and running reverts of 824afcc0, as `record-reverts.ts` has recorded them. */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { brotliDecompressSync } from 'node:zlib'
 import * as assert from 'uvu/assert'
 import { locateConfig } from '../../lab/world/files.ts'
 import { digestOf, publishImage } from '../../lab/world/images.ts'
@@ -10,13 +8,10 @@ import { minutes, seconds } from '../../lib/base/clock.ts'
 import { kindInfo } from '../../lib/problems/registry.ts'
 import { createPerson } from '../simulate/outages/person.ts'
 import { updateSuite } from '../support/update-scene.ts'
-import { writeRelease } from './dump.ts'
+import { readPacked, writeCopies, writeRelease } from './dump.ts'
 
 const { test, open } = updateSuite('the reverts of 824afcc0')
-const packed = readFileSync(join(import.meta.dirname, '824afcc0/open-reverts.json.br'))
-/** The tracker of a new scene does not know the numbered writes of the recorded one. */
-const dropWrites = (key, value) => (key === 'records' ? {} : value)
-const CASES = JSON.parse(`${brotliDecompressSync(packed)}`, dropWrites)
+const CASES = readPacked('824afcc0', 'open-reverts.json.br')
 const SCHEMA = 62
 
 const IS_REVERTED = {
@@ -32,8 +27,7 @@ const upgrade = async ({ at, guest, unit, copies, rows }, playOn = async (_t) =>
   const t = await open()
   const { data } = t.scene.machine
   await t.away(at - t.scene.clock.now() + seconds(20), async () => {
-    mkdirSync(join(data, 'secrets.file-copies'))
-    for (const [path, content] of copies) writeFileSync(join(data, path), content, 'base64')
+    writeCopies(data, copies)
     if (guest.data.images) publishImage(t.world, 302, 'wiki:1')
     Object.assign(t.world.guest(302), guest)
     Object.assign(t.unit(), unit)

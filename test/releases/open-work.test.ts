@@ -1,25 +1,22 @@
-/**
- * The code of f76933e6 wrote these rows in this scene, and was killed. It left two outages, one of them acknowledged,
- * an update of 302 on probation, a second update in its last check, and a request to stop that guest.
- */
+/** The work that a release has left open when it was killed goes on after an interrupted update. */
 
 import { spawnSync } from 'node:child_process'
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { approve } from '../../cli/drills/owner.ts'
+import { insideOf, restartUnit } from '../../lab/world/insides.ts'
 import { hours, minutes } from '../../lib/base/clock.ts'
 import { restore } from '../../lib/db/backup.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { schemaVersion } from '../../lib/db/migrate.ts'
+import { listHolds } from '../../lib/updates/former/holds.ts'
 import { ROOT } from '../simulate/server.ts'
 import { updateSuite } from '../support/update-scene.ts'
-import { writeRelease } from './dump.ts'
+import { readPacked, writeCopies, writeRelease } from './dump.ts'
 import { recorded } from './upgraded.ts'
 
 const { test, open } = updateSuite('the open work of a release')
-const { at, wiki, rows } = JSON.parse(recorded('f76933e6', 'open-work.json'))
-const SCHEMA = 55
 
 /** The tiny cache forces the unfinished changes onto the disk. */
 const DIES_WHILE_MIGRATING = `
@@ -41,19 +38,35 @@ const readAll = async (file: string): Promise<string> => {
   return JSON.stringify(all)
 }
 
-test('all of it ends properly after an interrupted update, and the copy leads back', async () => {
+/** Writes the database of a release, and kills its migration. Returns its content, which must be unchanged. */
+const interruptUpdate = async (file: string, schema: number, rows: string[]): Promise<string> => {
+  await writeRelease(file, schema, rows)
+  const before = await readAll(file)
+  const args = ['--import', 'tsx', '--input-type=module', '-e', DIES_WHILE_MIGRATING, file]
+  const { signal, stderr } = spawnSync(process.execPath, args, { cwd: ROOT })
+  assert.is(signal, 'SIGKILL', String(stderr))
+  assert.ok(statSync(`${file}-wal`).size > 0)
+  assert.is(await readAll(file), before)
+  return before
+}
+
+const goBack = async (file: string, schema: number): Promise<string> => {
+  await restore(`${file}.before-${schema + 1}`, file, schema)
+  return readAll(file)
+}
+
+/**
+ * The code of f76933e6 wrote these rows in this scene. It left two outages, one of them acknowledged, an update of 302
+ * on probation, a second update in its last check, and a request to stop that guest.
+ */
+test('the work of f76933e6 ends properly, and the copy leads back', async () => {
+  const { at, wiki, rows } = JSON.parse(recorded('f76933e6', 'open-work.json'))
   const t = await open()
   const { scene, world } = t
   const file = join(scene.machine.data, 'jarvis.db')
   let before = ''
   await t.away(at - scene.clock.now() + minutes(1), async () => {
-    await writeRelease(file, SCHEMA, rows)
-    before = await readAll(file)
-    const args = ['--import', 'tsx', '--input-type=module', '-e', DIES_WHILE_MIGRATING, file]
-    const { signal, stderr } = spawnSync(process.execPath, args, { cwd: ROOT })
-    assert.is(signal, 'SIGKILL', String(stderr))
-    assert.ok(statSync(`${file}-wal`).size > 0)
-    assert.is(await readAll(file), before)
+    before = await interruptUpdate(file, 55, rows)
     Object.assign(world.guest(302), wiki)
     for (const vmid of [101, 303]) t.unit(vmid).conduct = { answers: 500 }
   })
@@ -82,8 +95,73 @@ test('all of it ends properly after an interrupted update, and the copy leads ba
   assert.equal(t.snapshots(), [])
 
   await t.kill()
-  await restore(`${file}.before-${SCHEMA + 1}`, file, SCHEMA)
-  assert.is(await readAll(file), before)
+  assert.is(await goBack(file, 55), before)
+})
+
+/** `record-work.ts` says what that release has left. */
+test('the work of 824afcc0 ends properly, and the copy leads back', async () => {
+  const { at, guests, copies, rows } = readPacked('824afcc0', 'open-work.json.br')
+  const t = await open({ probes: 'all' })
+  const { scene, world } = t
+  const file = join(scene.machine.data, 'jarvis.db')
+  let before = ''
+  await t.away(at - scene.clock.now() + minutes(1), async () => {
+    before = await interruptUpdate(file, 62, rows)
+    writeCopies(scene.machine.data, copies)
+    for (const { guest, units } of guests) {
+      Object.assign(world.guest(guest.vmid), guest)
+      insideOf(world.guest(guest.vmid)).units = units
+    }
+  })
+  const { incidents, jobs, safety, clusterJobs } = scene.jarvis
+  const listOpen = (vmid) =>
+    incidents.active().filter(({ object, outage }) => outage && object === `guest/${vmid}`)
+  const stored = [...listOpen(303), ...incidents.ended()]
+    .filter(({ object, outage }) => outage && object === 'guest/303')
+    .map(({ id }) => id)
+  assert.is(stored.length, 2)
+
+  const revert = await t.ended(jobs.open().find(({ kind }) => kind === 'change-revert').id)
+  assert.is(revert.state, 'done', revert.text)
+  await t.until(() => listOpen(302).length === 0 && listOpen(303).length === 1, minutes(10))
+  const [{ id: joined }] = listOpen(303)
+  const merged = incidents.find(stored.find((id) => id !== joined))
+  assert.equal([stored.includes(joined), merged.end.cause], [true, { is: 'merged', into: joined }])
+
+  const [edit] = safety.approvals.waiting()
+  const approved = await scene.during(approve(scene.jarvis, edit.id))
+  await t.until(() => t.unit(303).state === 'active' && jobs.open().length === 0, minutes(20))
+  assert.match(world.guest(303).data.files[edit.args.path].text, 'quincejelly', approved.text)
+  await scene.pass(minutes(6))
+  assert.is(incidents.find(joined).endedAt, undefined, 'The worker of the application still fails.')
+  const worker = insideOf(world.guest(303)).units.at(-1)
+  worker.isBroken = false
+  restartUnit(worker, scene.clock.now())
+  await t.until(() => incidents.find(joined).state === 'resolved', minutes(20))
+
+  assert.equal(
+    incidents.mutes
+      .list()
+      .map(({ object, kind }) => [object, kind])
+      .sort(),
+    [
+      ['guest/101', undefined],
+      ['guest/302', 'guest.disk'],
+    ],
+  )
+  assert.equal(
+    scene.alerts.filter(({ object }) => object === 'guest/101'),
+    [],
+  )
+  assert.is(t.unit(101).runs, 1, 'A muted guest is not repaired.')
+  const held = listHolds(clusterJobs.looks, { vmid: 302 })
+  assert.equal(
+    held.map(({ name, version }) => `${name} ${version}`),
+    ['nginx 1.1'],
+  )
+
+  await t.kill()
+  assert.is(await goBack(file, 62), before)
 })
 
 test.run()

@@ -5,23 +5,16 @@
  *     node --import tsx test/releases/record-reverts.ts CHECKOUT
  */
 
-import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { brotliCompressSync } from 'node:zlib'
 import { minutes, seconds } from '../../lib/base/clock.ts'
-import { openDb } from '../../lib/db/db.ts'
-import { KILLED } from '../simulate/database.ts'
-import { listRows } from './dump.ts'
+import { load, passInput, readCopies, readRows } from './former-scene.ts'
 
-const [checkout] = process.argv.slice(2)
-if (!checkout) throw new Error('Usage: record-reverts.ts CHECKOUT')
-const load = (path: string) => import(resolve(checkout, path))
 const { updateSuite } = await load('test/support/update-scene.ts')
 const { createPerson } = await load('test/simulate/outages/person.ts')
 const { giveFiles, locateState, writeFile } = await load('lab/world/files.ts')
 const { publishImage } = await load('lab/world/images.ts')
-const { answerToAll } = await load('lab/ssh/commands.ts')
-const { onNode } = await load('lab/world/place.ts')
 const { open } = updateSuite('recording')
 
 const play = (t, name: string) => t.scene.cluster.switches.on(name, '302')
@@ -69,16 +62,6 @@ const CASES = [
   ['setting', (t) => play(t, 'wrong-bridge'), OPEN],
 ] as const
 
-/** The simulated SSH of that release drops the input of a command, which the revert of a file needs. */
-const passInput = ({ jarvis: { ssh }, world }): void => {
-  const { exec } = ssh
-  ssh.exec = async (host, words, options) => {
-    if (!options?.input) return exec(host, words, options)
-    const { out, code = 0 } = answerToAll([words], onNode(world.node(host)), world, options.input)
-    return { stdout: out, stderr: '', code }
-  }
-}
-
 const playUntil = async (t, moment: string): Promise<void> => {
   const { scene } = t
   const { jobs, incidents, safety } = scene.jarvis
@@ -99,27 +82,6 @@ const playUntil = async (t, moment: string): Promise<void> => {
   person.pressAll('guest/302')
   await t.until(() => !scene.jarvis, minutes(10))
 }
-
-/** These tables are large, and no repair reads them. */
-const LEFT_OUT = /^sqlite|sample|^events|^audit/
-
-const readRows = async (data: string): Promise<string[]> => {
-  const db = await openDb(join(data, 'jarvis.db'))
-  const rows = db
-    .all<{ name: string }>("select name from pragma_table_list where type = 'table' order by name")
-    .flatMap(({ name }) => (LEFT_OUT.test(name) ? [] : listRows(db, name)))
-  db.close()
-  return rows
-}
-
-const readCopies = (data: string): string[][] =>
-  readdirSync(data, { recursive: true, encoding: 'utf8' })
-    .filter((path) => path.startsWith('secrets.file-copies') && statSync(join(data, path)).isFile())
-    .map((path) => [path, readFileSync(join(data, path), 'base64')])
-
-process.on('unhandledRejection', (error) => {
-  if (error?.message !== KILLED) throw error
-})
 
 const cases = {}
 for (const [name, breakIt, moments] of CASES)
