@@ -59,7 +59,12 @@ import { describeAbilities, topicOf } from './intents/suggestions.ts'
 import { answerOf, choose, fitsOf, strangerIn } from './intents/topics.ts'
 import { translate } from './intents/translate.ts'
 import { foldCase } from './intents/vocabulary.ts'
-import { endWithOutage, leadWithIncident, offerTopic } from './intents/with-incident.ts'
+import {
+  endWithLeftAlone,
+  endWithOutage,
+  leadWithIncident,
+  offerTopic,
+} from './intents/with-incident.ts'
 import { snapshotLookups } from './lookups/index.ts'
 import type { Lookup } from './lookups/lookup.ts'
 import { type IntentContext, plainText } from './lookups/saying.ts'
@@ -274,7 +279,11 @@ export const createIntents = (
         answerMore(message, world) ??
         acknowledge(message, world) ??
         answerAll(message, world)
-      if (answer) return withIncident(answer, message, world)
+      if (answer) {
+        const told = withIncident(answer, message, world)
+        const isAboutState = answer.tellsState || OUTAGE.test(plainOf(message))
+        return isAboutState ? endWithLeftAlone(told, world) : told
+      }
       if (findMeant(message, world).length + listNewOutages(world).length === 0) return undefined
       const suggestion = intents.suggest(message, world)
       const isUnknown = suggestion.intent === 'unknown name'

@@ -1,6 +1,7 @@
 /** Answers without a model: slash commands, orders, and questions by topic and object. */
 
 import type { Scope } from '../../lib/auth/auth.ts'
+import { isOutage } from '../../lib/base/account/problem.ts'
 import { minutes } from '../../lib/base/clock.ts'
 import { lazy } from '../../lib/base/lazy.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -66,6 +67,11 @@ export const createRules = (app: RulesContext): Rules => {
     snapshot: withoutCopies(app),
     thresholds: app.incidents.thresholds.of,
     problems: app.incidents.problems(),
+    listLeftAlone: () =>
+      app.incidents
+        .active()
+        .filter((one) => isOutage(one) && app.incidents.isOnHold({ ...one, id: one.problem }))
+        .map(({ id, name, says }) => ({ incident: id, name, says })),
     stepsOf(id) {
       const incident = app.incidents.find(id)
       return incident && orderedBy.scope !== 'view' ? listOffer(app, incident).steps : []

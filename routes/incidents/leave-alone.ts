@@ -5,19 +5,15 @@ import { AppError } from '../../lib/base/errors.ts'
 import { keyOf, parseKey } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Mute } from '../../lib/incidents/mutes.ts'
 import { isoOr } from '../../views/components/panel-frame.ts'
-import { describeSpan } from '../../views/incidents/leave-alone.ts'
 import type { AppContext } from '../context.ts'
 import { maybe, maybeWhole, maybeWholeIn, next, text, whole } from '../http/fields.ts'
 import { guestIn, nodeIn, storageIn } from '../http/find-or-404.ts'
 import { backTo } from '../http/request.ts'
-import type { Ctx } from '../http/respond.ts'
 import { route } from '../http/route.ts'
-import { changed } from '../safety/record-change.ts'
 import { find } from './incidents.ts'
 import { findScope, type Scope } from './left-alone.ts'
-import { storedKey } from './mute.ts'
+import { recordLeaveAlone, storedKey } from './mute.ts'
 import { parseWindow } from './objects.ts'
 
 const EXAMPLES = 'incident/12, application/ID, guest/303, node/pve, storage/pve/local or check/NAME'
@@ -34,15 +30,6 @@ const parseScope = (app: AppContext, object: string): Scope => {
   if (kind !== 'application') throw new AppError('invalid', `Give an object such as ${EXAMPLES}.`)
   if (app.applications.list().some(({ id }) => id === ref)) return { object }
   throw new AppError('not-found', 'There is no such application.')
-}
-
-const recordChange = (c: Ctx, app: AppContext, object: string, before?: Mute, after?: Mute) => {
-  const moment = { now: app.clock.now(), timeZone: app.config.timeZone }
-  const describe = (mute?: Mute): string => (mute ? describeSpan(mute, moment) : 'none')
-  const key = `leave ${object} alone`
-  changed(c, app, { key, before: describe(before), after: describe(after), target: object })
-  app.incidents.check()
-  app.live.tell('incidents')
 }
 
 const common = {
@@ -95,7 +82,7 @@ export const setLeaveAlone = route(
       madeBy: caller.name,
     })
     for (const { id } of replaced) mutes.remove(id)
-    recordChange(c, app, mute.object, replaced[0], mute)
+    recordLeaveAlone(app, c.get('caller')!, mute.object, { before: replaced[0], after: mute })
     return done(backTo(c, body.next), {
       json: () => ({ id: mute.id, object: mute.object, until: isoOr(mute.until) }),
     })
@@ -117,7 +104,7 @@ export const endLeaveAlone = route(
     const mute = mutes.list().find(({ id, object }) => id === body.id && object === body.object)
     if (mute) {
       mutes.remove(mute.id)
-      recordChange(c, app, mute.object, mute)
+      recordLeaveAlone(app, c.get('caller')!, mute.object, { before: mute })
     }
     return done(backTo(c, body.next), { json: () => ({ ended: mute !== undefined }) })
   },

@@ -8,6 +8,7 @@ import { AppError } from '../../lib/base/errors.ts'
 import { withStop } from '../../lib/base/format.ts'
 import { keyOf, parseKey } from '../../lib/base/keys.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
+import type { Mute } from '../../lib/incidents/mutes.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
 import { riskOf } from '../../lib/safety/risk.ts'
 import type { Requester } from '../../lib/tools/action-store.ts'
@@ -15,14 +16,13 @@ import type { Plan, ToolCall } from '../../lib/tools/define-tool.ts'
 import { requireNotStopped } from '../../lib/tools/preconditions.ts'
 import type { DryRun } from '../../lib/tools/types.ts'
 import { whyNoUndo } from '../../lib/trials/kept.ts'
-import { describeSpan } from '../../views/incidents/leave-alone.ts'
 import { machineArgs } from '../cluster/machines.ts'
 import type { AppContext } from '../context.ts'
 import { approvalOf } from '../incidents/awaited-approval.ts'
 import { findScope } from '../incidents/left-alone.ts'
+import { recordLeaveAlone } from '../incidents/mute.ts'
 import { startOffered } from '../incidents/repair.ts'
 import { USUAL_RULES } from '../incidents/shown-plan.ts'
-import { recordSafetyChange } from '../safety/record-change.ts'
 
 /** `warnings` are those of its plan, which have to be read before the press. */
 export type Offer = { effect: Effect; warnings: readonly string[] }
@@ -138,7 +138,9 @@ export const offerApproval = (approval: Approval): Offer | undefined =>
 
 /** Only an admin confirms with a tap. */
 export const roleFor = (effect: Effect): 'operate' | 'admin' =>
-  effect.is === 'mute' || (effect.is === 'step' && !effect.plan) ? 'operate' : 'admin'
+  effect.is === 'mute' || effect.is === 'unmute' || (effect.is === 'step' && !effect.plan)
+    ? 'operate'
+    : 'admin'
 
 const outdated = (): AppError =>
   new AppError('conflict', 'The plan has changed since this button was made, so nothing was done.')
@@ -174,18 +176,24 @@ const makeCall = async (
 const mute = (app: AppContext, id: number, by: Caller): void => {
   const incident = findProblem(app, id) && app.incidents.find(id)
   if (!incident) throw new AppError('conflict', 'The problem is over or muted.')
-  const now = app.clock.now()
   const added = app.incidents.mutes.add({
     ...findScope(app, incident),
-    until: now + MUTE_MS,
+    until: app.clock.now() + MUTE_MS,
     reason: 'left alone',
     madeBy: by.name,
   })
-  const after = describeSpan(added, { now, timeZone: app.config.timeZone })
-  const key = `leave ${added.object} alone`
-  recordSafetyChange(app, by, { key, before: 'none', after, target: added.object })
-  app.incidents.check()
-  app.live.tell('incidents')
+  recordLeaveAlone(app, by, added.object, { after: added })
+}
+
+/** Returns the mute that was set for this incident itself. A maintenance window stays. */
+export const findOwnMute = (app: AppContext, id: number): Mute | undefined =>
+  app.incidents.mutes.list().find(({ incident, repeats }) => incident === id && !repeats)
+
+const unmute = (app: AppContext, id: number, by: Caller): void => {
+  const own = findOwnMute(app, id)
+  if (!own) throw new AppError('conflict', 'Jarvis no longer leaves this alone.')
+  app.incidents.mutes.remove(own.id)
+  recordLeaveAlone(app, by, own.object, { before: own })
 }
 
 /** Makes the card follow the work that it starts. Throws if the effect is refused or no longer the same. */
@@ -196,6 +204,7 @@ export const perform = async (
   by: Caller,
 ): Promise<void> => {
   if (effect.is === 'mute') return mute(app, effect.incident, by)
+  if (effect.is === 'unmute') return unmute(app, effect.incident, by)
   requireNotStopped(app.stop)
   if (effect.is === 'approve') return confirm(app, effect.approval, by)
   const present = await (effect.is === 'undo'

@@ -14,6 +14,7 @@ import { readCourse, readStanding } from '../jobs/repair-of.ts'
 import { judgeJob } from '../jobs/verdict.ts'
 import {
   canUndo,
+  findOwnMute,
   findProblem,
   type Offer,
   offerApproval,
@@ -60,6 +61,11 @@ const chooseStep = async (app: AppContext, problem: PresentProblem): Promise<Cho
   return choices
 }
 
+const chooseUnmute = (incident: number): Choices => ({
+  lines: [],
+  buttons: [{ text: 'Stop leaving it alone', effect: { is: 'unmute', incident } }],
+})
+
 /** A repair counts no matter who has started it, unless it was over before the message. */
 const findJob = (app: AppContext, card: Card, actionJob: number | undefined): Job | undefined => {
   if (card.action ?? card.approval) return app.jobs.find(actionJob ?? 0)
@@ -95,12 +101,21 @@ export const readCardStanding = (app: AppContext, card: Card): CardStanding => {
     return isPresent ? undefined : 'This incident is no longer open.'
   }
   const { button, fixesAt, besideButton } = problem?.step ?? {}
+  const isLeftAlone =
+    isPresent && incident !== undefined && findOwnMute(app, incident.id) !== undefined
   const isStopped = app.stop.state().pressed
   return {
     status: withoutPaths(tell() ?? '') || undefined,
     isWorking: isWorking && !awaited,
     isOver: !isWorking && !awaited && !isPresent,
-    phase: JSON.stringify([awaited?.id, undoable, button?.path, fixesAt !== undefined, isStopped]),
+    phase: JSON.stringify([
+      awaited?.id,
+      undoable,
+      button?.path,
+      fixesAt !== undefined,
+      isStopped,
+      isLeftAlone,
+    ]),
     async listChoices() {
       if (awaited) return chooseApproval(app, awaited)
       if (isStopped) return { lines: ['STOP is pressed, so Jarvis changes nothing.'], buttons: [] }
@@ -108,6 +123,7 @@ export const readCardStanding = (app: AppContext, card: Card): CardStanding => {
       // The text of the alert has described only the first step.
       if (card.phase !== undefined && button && besideButton)
         all.push({ lines: [withoutPaths(besideButton)], buttons: [] })
+      if (isLeftAlone) all.push(chooseUnmute(incident.id))
       if (problem) all.push(await chooseStep(app, problem))
       if (undoable)
         all.push(choose(app, 'Undo', await offerUndo(app, undoable), paths.job(undoable)))

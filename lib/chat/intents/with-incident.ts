@@ -4,7 +4,7 @@ import { isOutage } from '../../base/account/problem.ts'
 import { paths } from '../../base/urls.ts'
 import type { PresentProblem } from '../../incidents/incidents.ts'
 import { together } from '../lookups/lookup.ts'
-import type { IntentContext } from '../lookups/saying.ts'
+import { type IntentContext, plainText } from '../lookups/saying.ts'
 import type { IntentAnswer, ShownIncident } from './answer.ts'
 import { chooseParts, isAskedFor } from './incident-focus.ts'
 import { headlineOf, listNewOutages, listSteps, MOST_INCIDENTS } from './incidents.ts'
@@ -78,6 +78,16 @@ export const endWithOutage = (
   world: IntentContext,
 ): IntentAnswer =>
   withButtons(surround(answer, '', headlineOf(outage)), show([outage], world, '', true))
+
+/** A mute silences alerts, but an answer on how things stand must not pass over its outage. */
+export const endWithLeftAlone = (answer: IntentAnswer, world: IntentContext): IntentAnswer => {
+  const outages = (world.listLeftAlone?.() ?? []).map(
+    ({ incident, name, says }) => `Incident ${incident}: ${plainText(name)} ${plainText(says)}.`,
+  )
+  if (outages.length === 0) return answer
+  const text = `Jarvis was told to leave this alone: ${outages.slice(0, MOST_INCIDENTS).join(' ')}`
+  return { ...surround(answer, '', text), tainted: true }
+}
 
 /** A guess about the whole cluster, such as the journals of all nodes, would bury the incident. So it becomes a button. */
 export const offerTopic = (answer: IntentAnswer): IntentAnswer => ({

@@ -76,6 +76,8 @@ export type IntentContext = {
   thresholds: ThresholdsOf
   /** What is wrong now, the most urgent first. */
   problems?: readonly PresentProblem[] | undefined
+  /** The outages that a mute keeps out of `problems`. */
+  listLeftAlone?(): readonly Pick<PresentProblem, 'incident' | 'name' | 'says'>[]
   /** The buttons of an incident that the reader may press. `name` is the argument of `incident_repair`. */
   stepsOf?(incident: number): readonly { name: string; text: string }[]
   cardOf?(problem: PresentProblem): IncidentCard | undefined

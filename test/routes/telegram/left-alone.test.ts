@@ -1,0 +1,40 @@
+/** An outage that was left alone in Telegram is neither hidden nor stuck there. */
+import * as assert from 'uvu/assert'
+import { minutes } from '../../../lib/base/clock.ts'
+import { paths } from '../../../lib/base/urls.ts'
+import { openPaired, setRole } from '../../support/paired-bot.ts'
+import { stageSuite } from '../../support/stage.ts'
+
+const { test, open } = stageSuite('an outage that is left alone', { hasFiles: true })
+
+test('the chat still names it, and one tap ends its mute', async () => {
+  const t = await openPaired(open)
+  const { stage, owner, until } = t
+  await t.bob.post(paths.machinesAction('away'), { fixesWhenAway: 'on' })
+  const alert = await t.breakConfig()
+  const labels = () => t.reread(alert).buttons.map(({ text }) => text)
+  await t.press(owner, alert, 1)
+  await until(() => labels()[0] === 'Stop leaving it alone')
+  for (const question of ['what is down?', 'how is the cluster?', 'fix homeassistant'])
+    assert.match(await t.ask(question), /leave this alone: Incident \d+: .* is down/, question)
+  assert.not.match(await t.ask('how hot is pve?'), 'leave this alone')
+
+  setRole(stage, 'view')
+  assert.match(await t.press(owner, t.reread(alert)), 'This needs the role operate')
+  setRole(stage, 'admin')
+  await t.press(owner, t.reread(alert))
+  await until(() => labels()[0] === 'Do it now')
+  assert.equal(stage.incidents.mutes.list(), [])
+  await until(() => t.reverts() === 1, minutes(20))
+})
+
+test('the choice says what it lacks', async () => {
+  const { stage, bob } = await openPaired(open)
+  const read = () => bob.read(paths.machines())
+  await bob.post(paths.machinesAction('away'), { fixesWhenAway: 'on' })
+  assert.not.match(await read(), 'It covers no edit')
+  stage.sites.home.changes.copies.setOn(false)
+  assert.match(await read(), 'It covers no edit')
+})
+
+test.run()
