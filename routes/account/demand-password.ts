@@ -1,5 +1,6 @@
 /** Asks people for their password again before what a stolen session must not do. */
 import { unconfirmedLogin } from '../../lib/auth/login.ts'
+import { AppError } from '../../lib/base/errors.ts'
 import type { AppContext } from '../context.ts'
 import { recordRefusal } from '../http/audit-log.ts'
 import { maybe } from '../http/fields.ts'
@@ -19,6 +20,7 @@ export const ownPassword = () => ({
 /** Checks it like a login. Throws `unauthorized`, `busy`, or `forbidden` for tokens. */
 export const demandPassword = async (c: Ctx, app: AppContext, password = ''): Promise<void> => {
   const { name, from } = personIn(c)
+  if (password === '') throw new AppError('unauthorized', 'Enter your password to confirm this.')
   const proven = await known(app.auth.logins.prove({ name, password, from }))
   if (proven.error) {
     recordRefusal(c, app, 'password.check', proven.error)

@@ -84,7 +84,7 @@ ${
   m.account === undefined || m.sessions.length < 2
     ? ''
     : html`<div class="fields">${ownPasswordField('session-password', m.account)}</div><div class="steps">${button({ text: 'Log out all other sessions' })}<span
-  class="reason">Ending another session needs your password.</span></div>`
+  class="reason">Enter your password here before you end another session.</span></div>`
 }
 </form>`,
   )
