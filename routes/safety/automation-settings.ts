@@ -362,6 +362,8 @@ const modelOf = (c: Ctx, app: AppContext, more: Partial<MachinesPage> = {}) => {
     breaker: safety.limits.breaker(),
     readOnly,
     fixesWhenAway,
+    hasSsh: app.sites.home.hasSsh,
+    keepsCopies: app.sites.home.changes.copies.isOn(),
     night,
     limits,
     usage: safety.limits.usage(),

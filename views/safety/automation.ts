@@ -52,6 +52,8 @@ export type MachinesPage = Omit<Repairs, 'fault'> & {
   breaker?: { at: number; reason: string } | undefined
   readOnly: boolean
   fixesWhenAway: boolean
+  hasSsh: boolean
+  keepsCopies: boolean
   night?: readonly [from: number, until: number] | undefined
   limits: Limits
   /** The highest count of the last hour for each limit. */

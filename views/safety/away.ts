@@ -9,15 +9,28 @@ import type { Html } from '../layout.ts'
 export const AWAY_CHOICE = `If I do not answer within ${ANSWER_MINUTES} minutes, fix what can be undone`
 
 export const AWAY_SCOPE =
-  "Jarvis then reverts the change that is proved to have caused an outage, and keeps what it replaces. It always waits for you if data could be lost, and for a password, a key, a rule of access, a removal or a node's own files."
+  "Jarvis then reverts the change that is proved to have caused an outage, and you can undo that. It always waits for you if data could be lost, and for a password, a key, a firewall, a removal or a node's own files."
 
-type Away = { may: boolean; level: number; fixesWhenAway: boolean }
+type Away = {
+  may: boolean
+  level: number
+  fixesWhenAway: boolean
+  hasSsh: boolean
+  keepsCopies: boolean
+}
 
-export const awayBlock = ({ may, level, fixesWhenAway: isOn }: Away): Html => {
+const describeLimit = ({ level, hasSsh, keepsCopies }: Away): string => {
+  if (level < 3) return ' It has no effect below the level Repair.'
+  if (!hasSsh) return ' Without SSH, it covers only the settings of guests.'
+  return keepsCopies ? '' : ' It covers no edit until you press Keep copies on the page of a guest.'
+}
+
+export const awayBlock = (away: Away): Html => {
+  const { may, fixesWhenAway: isOn } = away
   const form = html`<form method="post" action="${paths.machinesAction('away')}"><input type="hidden" name="fixesWhenAway" value="${isOn ? 'off' : 'on'}"><div class="steps">${button({ text: isOn ? 'Always wait for me' : 'Turn this on' })}</div></form>`
   return block(
     'away',
     'While you are away',
-    html`<p>${AWAY_CHOICE}: <strong>${isOn ? 'on' : 'off'}</strong>.${isOn && level < 3 ? ' It has no effect below the level Repair.' : ''}</p><p class="note">${AWAY_SCOPE}</p>${may ? form : ''}`,
+    html`<p>${AWAY_CHOICE}: <strong>${isOn ? 'on' : 'off'}</strong>.${isOn ? describeLimit(away) : ''}</p><p class="note">${AWAY_SCOPE}</p>${may ? form : ''}`,
   )
 }

@@ -135,7 +135,11 @@ ${
           'Keep the versions that work',
           'Jarvis can then go back after a bad update without losing data. The copies take space in each guest, and go before its disk gets full.',
         ),
-        consent('fixesWhenAway', AWAY_CHOICE, AWAY_SCOPE),
+        consent(
+          'fixesWhenAway',
+          AWAY_CHOICE,
+          `${AWAY_SCOPE} For edits and updates, this needs SSH and the copies above.`,
+        ),
       ]
     : ''
 }`
