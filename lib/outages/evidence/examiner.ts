@@ -220,8 +220,10 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     // A guest that runs commands would answer a ping.
     if (state.check.type === 'ping') return { ...sample, answer: { is: 'passes' } }
     if (state.last?.code === 'certificate') return sample
-    // No process is left that could answer, and each question would delay the restart.
-    if (isFrozen(sample)) return { ...sample, port: state.check.port }
+    // A frozen service cannot answer, and each question would delay its restart. One that cpulimit stops works in between.
+    const last = records.get(state.check.name)?.samples.at(-1)?.service ?? examined
+    const hasRun = last?.processes?.cpuMs !== examined?.processes?.cpuMs
+    if (isFrozen(sample) && !hasRun) return { ...sample, port: state.check.port }
     const limitS = examined?.processes?.frozen
       ? FROZEN_PATIENCE_S
       : Math.max(PATIENCE_S, state.check.timeoutSeconds)

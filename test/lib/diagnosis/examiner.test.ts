@@ -22,13 +22,19 @@ const looksAt = async (status, lookMs, processes) => {
   const clock = fakeClock()
   const start = clock.now()
   const times = []
+  let questions = 0
   const check = { name: 'web', type: 'http', port: 80, guest: '100' }
   const examiner = createExaminer({
     clock,
     log: { debug() {} },
-    ssh: { exec: () => assert.unreachable('nothing is asked') },
+    ssh: {
+      async exec() {
+        questions += 1
+        return { code: 0, stdout: '', stderr: '' }
+      },
+    },
     insides: {
-      of: () => processes && insideWith(processes, clock.now()),
+      of: () => processes && insideWith(processes(times.length), clock.now()),
       connectionsOf: () => undefined,
       examine() {},
       async look() {
@@ -45,11 +51,11 @@ const looksAt = async (status, lookMs, processes) => {
   await clock.advance(minutes(3))
   const timers = clock.waiting()
   examiner.close()
-  return { times, timers }
+  return { questions, times, timers }
 }
 
 test('while every check passes, it looks into no guest and keeps no timer', async () => {
-  assert.equal(await looksAt('up', seconds(1)), { times: [], timers: 0 })
+  assert.equal(await looksAt('up', seconds(1)), { questions: 0, times: [], timers: 0 })
 })
 
 test('on a slow node, its looks take a third of the time at most', async () => {
@@ -58,10 +64,15 @@ test('on a slow node, its looks take a third of the time at most', async () => {
 })
 
 test('a frozen service is not asked, and gets its second look after five seconds', async () => {
-  const firstLooks = async (frozen) =>
-    (await looksAt('down', seconds(1), { count: 2, frozen })).times.slice(0, 3)
-  assert.equal(await firstLooks(2), [0, 5, 20])
-  assert.equal(await firstLooks(0), [0, 15, 30])
+  const lookAt = (frozen) => looksAt('down', seconds(1), () => ({ count: 2, frozen, cpuMs: 900 }))
+  const frozen = await lookAt(2)
+  assert.equal([frozen.times.slice(0, 3), frozen.questions], [[0, 5, 20], 0])
+  assert.equal((await lookAt(0)).times.slice(0, 3), [0, 15, 30])
+})
+
+test('a service that works between its stops, as under cpulimit, is asked', async () => {
+  const throttled = (looks) => ({ count: 1, frozen: 1, cpuMs: looks * 500 })
+  assert.ok((await looksAt('down', seconds(1), throttled)).questions > 0)
 })
 
 test.run()
