@@ -1,5 +1,5 @@
 /** Telegram can read what a bot sends, so the chat there reads as a viewer and gets no log. */
-import { canUse, toolNamed } from '../tools/registry.ts'
+import { toolNamed } from '../tools/registry.ts'
 import type { Result, ToolExecutor, ToolRequest } from '../tools/types.ts'
 
 /** The `from` of a paired person, and of the chat that answers that person. */
@@ -8,8 +8,15 @@ export const TELEGRAM = 'Telegram'
 export const TELEGRAM_RULE =
   'This conversation is in Telegram, where you can change nothing and read no log or file. For a change, name the short order that the person can type, such as "restart Jellyfin".'
 
-/** A viewer may read these logs at home, but any log can quote a file. */
-const LOGS_OF_VIEWERS: readonly string[] = ['read_log', 'task_log', 'docker_logs', 'job_status']
+/**
+ * A viewer may also read logs and the scripts of environments at home, and any log can quote a file. No rule of a tool
+ * tells whether it shows either, so a new tool needs the login until it is added here.
+ */
+export const TOOLS_IN_TELEGRAM: readonly string[] = `application_list backup_jobs backup_list
+  backup_server_status backup_status change_list check_list cluster_status compose_ps daily_report docker_list
+  environment_list find_tools guest_config guest_inside guest_list guest_status incident_list incident_status
+  load_history network_status node_health node_status query_events recent_tasks storage_status temperatures
+  update_status`.split(/\s+/)
 
 const NEEDS_LOGIN: Result = {
   state: 'refused',
@@ -24,6 +31,6 @@ export const callForChat = async (
 ): Promise<Result> => {
   const { caller } = request
   const tool = caller.from === TELEGRAM && caller.kind === 'machine' && toolNamed(request.tool)
-  const needsLogin = tool && (!canUse(tool, caller) || LOGS_OF_VIEWERS.includes(tool.name))
+  const needsLogin = tool && !TOOLS_IN_TELEGRAM.includes(tool.name)
   return needsLogin ? NEEDS_LOGIN : executor.call(request)
 }

@@ -1,7 +1,9 @@
 /** "Can I get it back?", with the answer of `/backups`. */
+
 import { bytes, count } from '../../../lib/base/format.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import { callForChat } from '../../../lib/chat/in-telegram.ts'
 import { siteArgument } from '../../../lib/chat/intents/site-names.ts'
 import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
 import type { Asked, Lookup } from '../../../lib/chat/lookups/lookup.ts'
@@ -30,7 +32,7 @@ export const backupLookups = (app: JudgeContext & Pick<RouteServices, 'tools'>):
   }
   const describeBackups = async (asked: Asked, guest: GuestState): Promise<string> => {
     const args = { vmid: guest.vmid, ...siteArgument(asked.snapshot, guest.site) }
-    const { state, text, data } = await app.tools.call({
+    const { state, text, data } = await callForChat(app.tools, {
       ...asked.reader!,
       tool: 'backup_list',
       args,

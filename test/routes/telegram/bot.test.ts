@@ -4,6 +4,8 @@ import { FILE_PASSWORD, writeFile } from '../../../lab/world/files.ts'
 import { days, minutes, seconds } from '../../../lib/base/clock.ts'
 import { messageOf } from '../../../lib/base/errors.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import { TOOLS_IN_TELEGRAM } from '../../../lib/chat/in-telegram.ts'
+import { canUse, toolNamed } from '../../../lib/tools/registry.ts'
 import { alice as account } from '../../support/cast.ts'
 import { CONFIG, OWNER, openBot, openPaired, setRole } from '../../support/paired-bot.ts'
 import { browserOf } from '../../support/people-on-stage.ts'
@@ -226,6 +228,13 @@ test('the rules tell no log there, but offer the button of an incident', async (
   await until(() => t.config() === good)
 })
 
+test('each tool that answers there only reads, and is open to a viewer', () => {
+  for (const name of TOOLS_IN_TELEGRAM) {
+    const tool = toolNamed(name)
+    assert.ok(tool?.kind === 'read' && canUse(tool, { kind: 'machine', scope: 'view' }), name)
+  }
+})
+
 test('a model reads no log, file or output of a command there', async () => {
   const calls = [
     { name: 'guest_log', args: { vmid: 303 } },
@@ -235,6 +244,7 @@ test('a model reads no log, file or output of a command there', async () => {
     { name: 'docker_logs', args: { container: 'web' } },
     { name: 'guest_file_read', args: { vmid: 303, path: CONFIG } },
     { name: 'guest_command', args: { vmid: 303, command: 'df -h' } },
+    { name: 'environment_plan', args: { file: 'debian' } },
     { name: 'guest_status', args: { vmid: 303 } },
   ]
   const t = await openPaired(open, { model: [{ calls }, { text: 'All is well.' }] })
