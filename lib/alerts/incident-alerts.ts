@@ -24,6 +24,7 @@ import {
   reminderMessage,
   victimMessage,
   withApproval,
+  withNews,
 } from './incident-messages.ts'
 import { maskedMessage } from './masked-message.ts'
 import type { NewAlert, Outbox } from './outbox.ts'
@@ -97,7 +98,14 @@ const findRepairDelay = ({ times }: Incident): number => (times > FLAPS_FROM ? F
 
 type Change = Pick<
   Events['incident.changed'],
-  'isWorse' | 'victims' | 'faults' | 'ofModel' | 'isNewPart' | 'isAnnounced'
+  | 'text'
+  | 'isWorse'
+  | 'victims'
+  | 'faults'
+  | 'ofModel'
+  | 'isNewPart'
+  | 'isAnnounced'
+  | 'isRetracted'
 >
 type Send = { to: readonly Channel[]; delay?: number; url?: string | undefined }
 
@@ -177,7 +185,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     }
   }
 
-  const alarm = (incident: Incident, isWorse = false) => {
+  const alarm = (incident: Incident, isWorse = false, news?: string) => {
     const { id } = incident
     if (incident.severity === 'info' || isInStory(incident)) return
     const { recovery } = withdraw(id)
@@ -187,9 +195,10 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       !isWorse && recovery.has(channel.id) && (last.get(channel.id) ?? 'over') !== 'over'
     const status = statusOf(id)
     heldFailures.delete(id)
-    const delay = isWorthWaiting(status) ? findRepairWait(incident) : 0
+    // An alarm that waits is worded anew when it leaves, which would drop the news.
+    const delay = !news && isWorthWaiting(status) ? findRepairWait(incident) : 0
     const to = wanting(topicsOf(incident)).filter((channel) => !knows(channel))
-    send(incident, alarmOf(incident, status), { to, delay })
+    send(incident, withNews(alarmOf(incident, status), news), { to, delay })
     // Its owner may have seen the node work in between, and takes the outage for over.
     const informed = wanting(topicsOf(incident)).filter(knows)
     if (OF_PROXMOX.includes(incident.kind) && informed.length > 0)
@@ -341,7 +350,16 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     },
     changed(
       incident: Incident,
-      { isWorse, victims = [], faults = [], ofModel, isNewPart, isAnnounced }: Change,
+      {
+        text,
+        isWorse,
+        victims = [],
+        faults = [],
+        ofModel,
+        isNewPart,
+        isAnnounced,
+        isRetracted,
+      }: Change,
     ) {
       const { id, phase, severity, state } = incident
       const last = outbox.lastTopic(id)
@@ -358,6 +376,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       if (last === 'over' && repairs.delete(id)) alarm(incident)
       else if (faults.length > 0 || isNewPart) alarm(incident, true)
       else if (isAnnounced && !held.has(id)) alarm(incident, true)
+      else if (isRetracted) alarm(incident, true, text)
       // The failed repair of a warning has the topic of a critical alarm too.
       else if (severity === 'crit' && isWorse && !outbox.hasCritical(id)) alarm(incident, true)
       else if (severity === 'crit' ? last !== 'critical' : isWorse && !last) alarm(incident, true)

@@ -55,6 +55,12 @@ export const reminderMessage = (alarm: Message): Message => ({
   subject: `Ongoing: ${alarm.subject}`,
 })
 
+/** The news comes first, because the rest repeats an earlier alarm. */
+export const withNews = (alarm: Message, news: string | undefined): Message => ({
+  ...alarm,
+  text: linesOf(news, alarm.text),
+})
+
 export const victimMessage = (alarm: Message, victims: readonly string[]): Message => ({
   ...alarm,
   subject: downToo(victims),

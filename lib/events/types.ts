@@ -117,6 +117,8 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     isNewPart?: boolean
     /** Jarvis will now take the next step by itself, unless somebody answers. */
     isAnnounced?: boolean
+    /** Jarvis will not take the announced step after all, and `text` says so. */
+    isRetracted?: boolean
     /** A model has just proposed a fix. */
     hasProposal?: boolean
     /** What a model has come to, if that is worth an alert. */

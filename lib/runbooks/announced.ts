@@ -10,7 +10,9 @@ export type Announced = {
   dueAt(incident: number, steps: readonly AnyStep[]): number | undefined
   /** Is called as long as the announcement holds. Returns false if the steps were announced already. Other steps get the whole time again. */
   add(incident: number, steps: readonly AnyStep[]): boolean
-  withdraw(incident: number): void
+  hasLapsed(incident: number): boolean
+  /** Returns whether it has withdrawn steps that are not among those that were `tried`. */
+  withdraw(incident: number, tried?: readonly (readonly AnyStep[])[]): boolean
 }
 
 type Row = { incident: number; change: string; dueAt: number }
@@ -30,10 +32,11 @@ export const createAnnounced = ({ db, clock }: { db: Db; clock: Clock }): Announ
   const remember = ({ incident, change, dueAt }: Row): void => {
     all.set(incident, { change, deadline: createDeadline(clock, dueAt), heldAt: clock.monotonic() })
   }
+  const hasLapsed: Announced['hasLapsed'] = (incident) =>
+    clock.monotonic() - (all.get(incident)?.heldAt ?? Number.POSITIVE_INFINITY) >= LAPSES_MS
   const find = (incident: number, steps: readonly AnyStep[]) => {
     const one = all.get(incident)
-    const holds = one?.change === identify(steps) && clock.monotonic() - one.heldAt < LAPSES_MS
-    return holds ? one : undefined
+    return one?.change === identify(steps) && !hasLapsed(incident) ? one : undefined
   }
   const now = clock.now()
   for (const row of db.all<Row>(
@@ -56,9 +59,13 @@ export const createAnnounced = ({ db, clock }: { db: Db; clock: Clock }): Announ
       remember({ incident, change, dueAt })
       return true
     },
-    withdraw(incident) {
-      if (all.delete(incident))
-        db.run('delete from announced_repairs where incident = ?', [incident])
+    hasLapsed,
+    withdraw(incident, tried = []) {
+      const one = all.get(incident)
+      if (!one) return false
+      all.delete(incident)
+      db.run('delete from announced_repairs where incident = ?', [incident])
+      return tried.every((steps) => identify(steps) !== one.change)
     },
   }
 }

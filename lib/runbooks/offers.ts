@@ -26,7 +26,8 @@ export type Offers = {
   /** Starts the dry runs that are due, and tells whether a button still waits for its first one. */
   check(incident: number, course: Course): boolean
   listRefusals(incident: number | undefined): Refusal[]
-  mayRunUnanswered(incident: number, steps: readonly AnyStep[]): boolean
+  /** Undefined until the policy has been asked. */
+  mayRunUnanswered(incident: number, steps: readonly AnyStep[]): boolean | undefined
   /** The results may be outdated. They count until the next dry run has ended. */
   hurry(incident: number): void
   forget(incident: number): void
@@ -127,7 +128,7 @@ export const createOffers = ({ tools, clock, onChecked, mayFixUnanswered }: Opti
     listRefusals: (incident) =>
       listOffers(incident).flatMap(({ plan, obstacle }) => (obstacle ? { ...obstacle, plan } : [])),
     mayRunUnanswered: (incident, steps) =>
-      all.get(incident)?.get(identify({ steps }))?.mayRunUnanswered === true,
+      all.get(incident)?.get(identify({ steps }))?.mayRunUnanswered,
     hurry(incident) {
       for (const offer of listOffers(incident)) {
         offer.dueAt = 0

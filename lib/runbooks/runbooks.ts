@@ -125,6 +125,7 @@ const NEXT_POLL_MS = seconds(1)
 const SOON_MS = minutes(10)
 
 const NO_TOKEN = 'Jarvis has no operate token, so it cannot repair this. Run: jarvis setup'
+const RETRACTION = 'Jarvis will not take the step that it has announced.'
 const TRIPPED = 'Its repairs are off until you reset the circuit breaker.'
 
 const hasStepsLeft = (job: Job): boolean =>
@@ -252,23 +253,42 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     return course && offers.check(id, course) ? { is: 'checking' } : undefined
   }
 
-  /** After STOP or a mute, the owner gets a new alert and the whole time again. Returns whether the course has changed. */
-  const announce = (problem: Problem, incident: Incident, { next, job }: Course): boolean => {
-    if (!next?.mayBeAnnounced) return false
-    const { id, object: target, state } = incident
-    const isAnswered = state === 'dismissed' || options.choiceOf(next.runbook.name) === 'ask'
-    if (isAnswered || !mayFixUnanswered() || !isLeftToJarvis(problem, incident, next)) {
-      announced.withdraw(id)
-      return next.isAnnounced === true
-    }
-    if (job || !offers.mayRunUnanswered(id, next.steps) || !announced.add(id, next.steps))
-      return false
-    const text = `Unless somebody answers within ${ANSWER_MINUTES} minutes, Jarvis takes the next step.`
-    // The alert quotes the next step, which is stored only after this function has returned.
+  /** The alert quotes the next step, which is stored only after `describeStep` has returned. */
+  const emitLater = (change: Events['incident.changed']): void =>
     queueMicrotask(() => {
-      if (!isClosed) bus.emit('incident.changed', { incident: id, target, text, isAnnounced: true })
+      if (!isClosed) bus.emit('incident.changed', change)
     })
-    return true
+
+  /** An owner who has not answered still counts on the step, unless it has been tried. */
+  const retract = (problem: Problem, incident: Incident, course: Course): void => {
+    const { id, object: target, state } = incident
+    const tried = course.attempts.map(({ job }) => inputOf(job).steps)
+    if (!announced.withdraw(id, tried)) return
+    if (state === 'dismissed' || incidents.isOnHold(problem) || incidents.repairsMuted(problem))
+      return
+    emitLater({ incident: id, target, text: RETRACTION, isRetracted: true })
+  }
+
+  /** After STOP or a mute, the owner gets a new alert and the whole time again. Returns whether the course has changed. */
+  const announce = (problem: Problem, incident: Incident, course: Course): boolean => {
+    const { id, object: target, state } = incident
+    const { next, job } = course
+    if (next?.mayBeAnnounced) {
+      const mayRun = offers.mayRunUnanswered(id, next.steps)
+      const isAnswered = state === 'dismissed' || options.choiceOf(next.runbook.name) === 'ask'
+      const isRefused = mayRun === false || !mayFixUnanswered()
+      if (isAnswered || isRefused || !isLeftToJarvis(problem, incident, next)) {
+        retract(problem, incident, course)
+        return next.isAnnounced === true
+      }
+      if (!job && mayRun && announced.add(id, next.steps)) {
+        const text = `Unless somebody answers within ${ANSWER_MINUTES} minutes, Jarvis takes the next step.`
+        emitLater({ incident: id, target, text, isAnnounced: true })
+        return true
+      }
+    }
+    if (!job && announced.hasLapsed(id)) retract(problem, incident, course)
+    return false
   }
 
   const describeStep = (
@@ -473,6 +493,11 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
       offers.forget(incident)
       announced.withdraw(incident)
       checkedAt.delete(incident)
+    }),
+    // A new rule may forbid a step that is announced.
+    bus.on('safety.changed', () => {
+      for (const { incident, step } of incidents.problems())
+        if (step?.fixesAt) offers.hurry(incident)
     }),
     // The action may have removed what a repair waits for, such as a lock.
     bus.on('action.finished', ({ target }) => {

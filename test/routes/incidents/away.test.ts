@@ -28,6 +28,7 @@ const openHome = async (choice = 'on') => {
     guest,
     hasTypo: () => guest.data.files[CONFIG].text.includes('timeuot'),
     promises: () => alerts().filter(({ text }) => text.includes('Unless you answer')),
+    retractions: () => alerts().filter(({ text }) => text.includes('that it has announced')),
     async makeTypo() {
       stage.scenarios.on('config-typo', '303')
       await until(() => step()?.button?.runbook === 'take-back-change')
@@ -93,13 +94,14 @@ test('without the choice, Jarvis waits, and a later choice sends a new alert', a
 })
 
 test('a mute is an answer, and its end gives the whole time again', async () => {
-  const { stage, step, makeTypo, hasTypo } = await openHome()
+  const { stage, step, makeTypo, hasTypo, retractions } = await openHome()
   await makeTypo()
   const until = stage.clock.now() + minutes(16)
   stage.incidents.mutes.add({ object: 'guest/303', until, reason: '', madeBy: 'alice' })
   await stage.pass(minutes(18))
   assert.ok(hasTypo())
   assert.ok(step().fixesAt >= until + minutes(15))
+  assert.equal(retractions(), [])
 })
 
 test('an owner who has acknowledged the incident has answered', async () => {
@@ -245,6 +247,42 @@ test('a stricter rule keeps Jarvis from promising anything', async () => {
   assert.equal(promises(), [])
 })
 
+const RETRACTIONS = {
+  'the choice is switched off': ({ alice }) =>
+    alice.post(paths.machinesAction('away'), { fixesWhenAway: 'off' }),
+  'the repair is set to ask': ({ alice }) =>
+    alice.post(paths.machinesAction('repairs'), { repair: 'take-back-change', choice: 'ask' }),
+  'a stricter rule applies': ({ stage }) => {
+    const overrides = [{ tool: 'change_revert', tier: 'RED', why: 'mine' }]
+    stage.safety.settings.set({ overrides }, 'alice')
+    stage.bus.emit('safety.changed', { key: 'overrides', by: 'alice' })
+  },
+}
+for (const [name, retract] of Object.entries(RETRACTIONS))
+  test(`one alert takes the announcement back if ${name}`, async () => {
+    const home = await openHome()
+    const { stage, makeTypo, hasTypo, retractions } = home
+    await makeTypo()
+    await retract(home)
+    await stage.pass(minutes(2))
+    assert.is(retractions().length, 1)
+    assert.match(retractions()[0].text, 'press "Revert the edit of configuration.yaml"')
+    await stage.pass(minutes(30))
+    assert.is(retractions().length, 1)
+    assert.ok(hasTypo())
+  })
+
+test('a revert that has not helped is not reported as called off', async () => {
+  const { stage, alice, unit, until, makeTypo, actions, retractions } = await openHome()
+  await makeTypo()
+  unit().isBroken = true
+  await until(() => actions().includes('change_revert'), minutes(20))
+  await stage.pass(minutes(30))
+  await alice.post(paths.machinesAction('away'), { fixesWhenAway: 'off' })
+  await stage.pass(minutes(2))
+  assert.equal(retractions(), [])
+})
+
 const openRejected = async () => {
   const home = await openHome()
   const { stage, guest, unit, until } = home
@@ -278,10 +316,11 @@ test('a rejected file that its owner has corrected stays, also before the next s
 })
 
 test('a service that runs in a protected guest is not restarted for a rejected file', async () => {
-  const { stage, readTimeout } = await openRejected()
+  const { stage, readTimeout, retractions } = await openRejected()
   stage.safety.settings.set({ marked: { 'guest/303': 'the heating' } }, 'alice')
   await stage.pass(minutes(20))
   assert.is(readTimeout(), 'soon')
+  assert.is(retractions().length, 1)
 })
 
 test('a broken version goes back behind a snapshot', async () => {
