@@ -73,6 +73,21 @@ test('an edit stays before its start when a busy guest begins one script late', 
   assert.is(services[0].loadedAt - listed.get('/etc/a.conf').changedAt, 1000)
 })
 
+test('a survey takes the time of the boot from the guest, if the guest can tell it', async () => {
+  const findBoot = async (up) => {
+    const survey = await takeSurvey([{ kind: 'container', name: 'a' }], [], {
+      key: 'guest/100',
+      run: async () => `now 1800000000\n${up}\nservice container:a\n`,
+      now: () => 1_800_000_000_000,
+      copies: { isOn: () => false },
+      own: { added: [], excluded: [] },
+    })
+    return survey.bootedAt
+  }
+  assert.is(await findBoot('up 12'), 1_799_999_988_000)
+  assert.is(await findBoot('up '), undefined)
+})
+
 test('an address that a boot has lost is missed until the guest has worked without it', () => {
   const memory = createInsideMemory()
   const look = (address, uptime) => {

@@ -25,6 +25,19 @@ test('neither a jump of the clock nor a restart takes the time to answer away', 
   options.db.close()
 })
 
+test('an announcement lapses ten minutes after it has last held', async () => {
+  const options = { db: await openTestDb(), clock: fakeClock() }
+  const announced = createAnnounced(options)
+  announced.add(1, STEPS)
+  await options.clock.advance(minutes(9))
+  assert.not.ok(announced.add(1, STEPS))
+  await options.clock.advance(minutes(9))
+  assert.not.ok(announced.hasLapsed(1))
+  await options.clock.advance(minutes(1))
+  assert.is(announced.dueAt(1, STEPS), undefined)
+  options.db.close()
+})
+
 test('a revert is plain unless it concerns a password, a key or a rule of access', () => {
   const isPlain = (path, former, present) => listPlainPassages(path, former, present) !== undefined
   assert.ok(isPlain('/etc/a.conf', 'password x7!k\nport 1\n', 'password x7!k\nprot 1\n'))
