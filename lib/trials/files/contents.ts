@@ -89,7 +89,7 @@ const plan: TrialKind<FileWrite[]>['plan'] = async (request) => {
     subjects.map(({ path }) => path),
     'content',
   )
-  const warnings = warnOfManagers(output)
+  const losses: string[] = []
   const writes: FileWrite[] = []
   const differences: Difference[] = []
   const extents: string[] = []
@@ -111,9 +111,9 @@ const plan: TrialKind<FileWrite[]>['plan'] = async (request) => {
       write.to = narrowed.to
       extents.push(narrowed.summary)
     } else {
-      warnings.push(...warnOfOtherChanges(request, write))
+      losses.push(...warnOfOtherChanges(request, write))
       if (!faulty && subject.after?.id && from?.id !== subject.after.id)
-        warnings.push(`${path} has changed again since then, and that is reverted too.`)
+        losses.push(`${path} has changed again since then, and that is reverted too.`)
     }
     requireSameDatabases(request, subject, write)
     await requireDataInPlace(request, subject, write)
@@ -134,7 +134,7 @@ const plan: TrialKind<FileWrite[]>['plan'] = async (request) => {
   const fetched = writes.filter(({ backup }) => backup)
   if (fetched.length > 0) {
     const source = await requireProvedBackup(request, request.backup!)
-    warnings.push(
+    losses.push(
       `Jarvis takes ${nameWrites(fetched)} from ${source}, which undoes every edit since then.`,
     )
   }
@@ -155,9 +155,9 @@ const plan: TrialKind<FileWrite[]>['plan'] = async (request) => {
       to ? `write ${path}` : `move ${path} to ${locateKept(request)}`,
     ),
     starts: listStarts(request, subjects),
-    warnings,
+    warnings: [...warnOfManagers(output), ...losses],
     differences,
-    takesBack: warnings.length === 0 ? listTakenBack(request, writes) : undefined,
+    takesBack: losses.length === 0 ? listTakenBack(request, writes) : undefined,
   }
 }
 

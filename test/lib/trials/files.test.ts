@@ -227,9 +227,11 @@ test('a full disk leaves the file whole', async (t) => {
 })
 
 test('the card warns of git and Ansible', async (t) => {
-  const changes = t.record("echo '# Ansible managed' >shop.conf")
+  const changes = t.record("sed -i '1i # Ansible managed' shop.conf")
   t.sh('git init -q; git add shop.conf')
-  assert.match((await t.plan('files', { changes })).warnings.join(), /git.*Ansible/)
+  const { warnings, takesBack } = await t.plan('files', { changes })
+  assert.match(warnings.join(), /git.*Ansible/)
+  assert.ok(takesBack, 'The revert loses nothing, so it may run unanswered.')
 })
 
 test('without a copy, a file comes only from a backup that has passed its test', async (t) => {
