@@ -116,7 +116,11 @@ export const createOffers = ({ tools, clock, onChecked, mayFixUnanswered }: Opti
         offer.plan = plan
         // What the policy has said before STOP or at another level no longer counts.
         if (!mayFixUnanswered()) offer.mayRunUnanswered = undefined
-        if (wantsToRun(offer) && offer.mayRunUnanswered === undefined) offer.dueAt = 0
+        // A change may become the proved cause later, and its alert must then wait for the policy too.
+        if (wantsToRun(offer) && offer.mayRunUnanswered === undefined && offer.dueAt > 0) {
+          offer.dueAt = 0
+          offer.awaitedUntil = now + AWAITED_MS
+        }
         all.set(incident, known.set(identify(plan), offer))
         offers.unshift(offer)
       }
