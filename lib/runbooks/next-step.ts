@@ -40,6 +40,8 @@ export type Occasion = Setting & {
   checkedAt: number
   isSomebodyAtWork: boolean
   refusals?: readonly Refusal[]
+  /** The last Undo in its machine. */
+  undo?: Job | undefined
 }
 
 const nameStep = ({ runbook, words }: RunbookPlan): string => words?.action ?? runbook.title
@@ -108,6 +110,12 @@ const describeRefusal = ({ plans }: Course, { refusals = [] }: Occasion): string
   return first && `Jarvis cannot ${sayStep(first.plan)}. ${first.why}`
 }
 
+/** The service has not worked since that Undo, so no repair has failed. */
+const describeUndo = ({ undo, problem, now }: Occasion): string | undefined =>
+  undo && (undo.endedAt ?? now) >= (problem.outage?.passedAt ?? now)
+    ? `The problem is back since ${harmless(undo.by.name)} pressed Undo.`
+    : undefined
+
 const describeAttempts = (course: Course, occasion: Occasion): string => {
   const { problem } = occasion
   const { didNotHold, relapsed } = course
@@ -129,7 +137,8 @@ const describeAttempts = (course: Course, occasion: Occasion): string => {
     !inputOf(didNotHold).isPreparation &&
     inputOf(didNotHold).fault?.cause === findFault(problem)?.cause
   return sentences(
-    isBack ? `The problem is back after ${sayJob(didNotHold, 'progressive')}.` : undefined,
+    describeUndo(occasion) ??
+      (isBack ? `The problem is back after ${sayJob(didNotHold, 'progressive')}.` : undefined),
     relapsed && 'Restarts do not last: it has failed again after each of them.',
     describe('failed', 'failed'),
     describe('persists', 'did not help'),

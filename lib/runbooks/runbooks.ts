@@ -31,6 +31,7 @@ import { inputOf, isAttemptOf, isRequested } from '../problems/steps/plan.ts'
 import type { Level } from '../safety/levels.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import { findHarmful } from '../trials/script/record.ts'
+import { findLastUndo } from '../trials/taken-back.ts'
 import { createAnnounced } from './announced.ts'
 import { createAttempts } from './attempts.ts'
 import { INVESTIGATION, mandateOf } from './investigations/kind.ts'
@@ -305,6 +306,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const course = hasChanged ? findCourse(problem, incident, written)! : found
     const step = describeCourse(course, {
       refusals: offers.listRefusals(incident?.id),
+      undo: isServiceOutage(problem) ? findLastUndo(jobs, problem.object) : undefined,
       problem,
       incident: incident?.id,
       now: clock.now(),

@@ -5,10 +5,13 @@ import { days } from '../base/clock.ts'
 import { keyIn } from '../base/sites.ts'
 import { machineKey } from '../cluster/machine.ts'
 import type { Jobs } from '../jobs/jobs.ts'
+import type { Job } from '../jobs/types.ts'
 import type { InGuest, TrialInput } from './types.ts'
 
 /** A person who has pressed Undo has chosen the present state of the machine, whatever he has undone. */
 const UNDO_MS = days(1)
+
+const isUndo = ({ input }: Job): boolean => (input as TrialInput).parts?.[0]?.kind === 'undo'
 
 /** The names quote lines of files, which a stored job must not reveal. */
 export const identifyChanges = ({ site }: Pick<InGuest, 'site'>, names: string[]): string[] =>
@@ -22,8 +25,12 @@ export const isContested = (
 ): boolean =>
   jobs
     .list({ kind: 'change-revert', target: keyIn(site.id, machineKey(guest.ref)), limit: 1000 })
-    .some(({ input, startedAt, code }) => {
-      const { parts, takesBack = [] } = input as TrialInput
-      if (parts?.[0]?.kind === 'undo') return site.clock.now() - startedAt < UNDO_MS
-      return code !== 'nothing-to-mend' && takesBack.some((id) => ids.includes(id))
+    .some((job) => {
+      if (isUndo(job)) return site.clock.now() - job.startedAt < UNDO_MS
+      const { takesBack = [] } = job.input as TrialInput
+      return job.code !== 'nothing-to-mend' && takesBack.some((id) => ids.includes(id))
     })
+
+/** Returns the Undo that a person has pressed in the machine with this key, unless another trial has followed it. */
+export const findLastUndo = (jobs: Pick<Jobs, 'list'>, target: string): Job | undefined =>
+  jobs.list({ kind: 'change-revert', target, limit: 1 }).find(isUndo)

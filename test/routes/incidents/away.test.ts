@@ -61,7 +61,7 @@ test('the first alert says when Jarvis reverts a typo, and the same typo then st
 })
 
 test('Undo is the last word', async () => {
-  const { stage, alice, guest, unit, until, makeTypo, hasTypo, promises } = await openHome()
+  const { stage, alice, guest, unit, alerts, until, makeTypo, hasTypo, promises } = await openHome()
   const good = guest.data.files[CONFIG].text
   await makeTypo()
   await until(() => !hasTypo() && stage.jobs.open().length === 0, minutes(20))
@@ -73,6 +73,8 @@ test('Undo is the last word', async () => {
   await until(hasTypo)
   await stage.pass(minutes(30))
   assert.ok(hasTypo())
+  const said = alerts().map(({ text }) => text)
+  assert.match(said.join('\n'), /The problem is back since \w+ pressed Undo\./)
 
   writeFile(guest, CONFIG, good.replace('timeout: 30', 'timeuot: 90'), stage.world.now())
   restartUnit(unit(), stage.world.now())
