@@ -14,7 +14,7 @@ export const TELEGRAM_RULE =
  */
 export const TOOLS_IN_TELEGRAM: readonly string[] = `application_list backup_jobs backup_list
   backup_server_status backup_status change_list check_list cluster_status compose_ps daily_report docker_list
-  environment_list find_tools guest_config guest_inside guest_list guest_status incident_list incident_status
+  environment_list find_tools guest_config guest_inside guest_list guest_status incident_status
   load_history network_status node_health node_status query_events recent_tasks storage_status temperatures
   update_status`.split(/\s+/)
 

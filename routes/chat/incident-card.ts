@@ -23,6 +23,7 @@ import { closerLookAt } from '../incidents/closer-look.ts'
 import { placeOf } from '../incidents/space.ts'
 import { listOffer } from '../incidents/steps.ts'
 import { linkEditor } from '../incidents/watched-files.ts'
+import { hideLogsFrom } from './hide-logs.ts'
 
 const MOST_LINES = 3
 
@@ -83,7 +84,9 @@ export const buildCard = (
   const { id, nextStep, seenSince } = incident
   const mayAct = reader.scope !== 'view'
   const moment = { now: app.clock.now(), timeZone: app.config.timeZone }
-  const { headline, why } = describeProblem({ ...incident, evidence: problem.evidence })
+  const { headline, why } = describeProblem(
+    hideLogsFrom(reader, { ...incident, evidence: problem.evidence }),
+  )
   const error = mayAct && quoteError(readServiceError(app.sites, problem), incident)
   if (error) why.splice(1, 0, error)
   const list = mayAct && changesBefore(app, incident, true)

@@ -18,6 +18,7 @@ import type { ProblemKind } from '../../../lib/problems/registry.ts'
 import { whenOf } from '../../../views/cluster/time-range.ts'
 import { timelineOf } from '../../../views/incidents/story.ts'
 import type { RouteServices } from '../../context.ts'
+import { hideLogsFrom } from '../hide-logs.ts'
 import { byKey, momentOf } from './by-key.ts'
 
 const OUTAGE =
@@ -123,7 +124,7 @@ export const incidentLookups = (
       newest.length > 0 &&
         asLines(
           heading,
-          newest.map((one) => describe(one, now)),
+          newest.map((one) => describe(hideLogsFrom(asked.reader?.caller, one), now)),
           6,
         ),
       recent.length > 0 &&

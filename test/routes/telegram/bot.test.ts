@@ -65,7 +65,7 @@ test('an announced repair can be left alone, or done at once', async () => {
   await t.press(owner, alert, 1)
   await stage.skip(minutes(20))
   assert.is(t.reverts(), 0)
-  assert.equal(labels(), [])
+  assert.equal(labels(), ['Stop leaving it alone'])
   assert.match(t.reread(alert).text, /bob pressed "Leave it alone"\.\n.*until/)
 
   stage.incidents.mutes.remove(stage.incidents.mutes.list()[0].id)
@@ -252,6 +252,23 @@ test('a model reads no log, file or output of a command there', async () => {
   const steps = t.stage.chat.turn(1).steps.filter(({ kind }) => kind === 'call')
   const read = steps.filter(({ text }) => !text.includes('needs your login'))
   assert.equal([...new Set(read.map(({ tool }) => tool))], ['guest_status'])
+})
+
+test('the line that explains a failed task stays out of the chat', async () => {
+  const t = await openPaired(open)
+  const { stage } = t
+  const LINE = "bridge 'vmbr9' does not exist"
+  const findIncident = () =>
+    stage.incidents.active().find(({ evidence }) => evidence.some(({ value }) => value === LINE))
+  stage.scenarios.on('wrong-bridge', '303')
+  await t.until(findIncident)
+  const call = { tool: 'incident_status', args: { incident: findIncident().id } }
+  const read = async (from) => {
+    const caller = { kind: 'machine', name: 'chat', scope: 'view', from }
+    return (await stage.tools.call({ ...call, caller })).text
+  }
+  assert.match(await read('127.0.0.1'), LINE)
+  assert.not.match(await read('Telegram'), LINE)
 })
 
 test('a link pairs once and for ten minutes, and a plain channel never polls', async () => {
