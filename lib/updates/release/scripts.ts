@@ -17,7 +17,7 @@ export const CONTAINER_TOOL = guestScript(
   `dpkg-query -W -f '\${Version}' pve-container`,
 )
 
-/** It changes nothing. Sizes are in KiB. */
+/** It changes nothing. Sizes are in KiB. A pin of Jarvis only keeps out one version, whatever its name is. */
 export const SURVEY = guestScript(
   'release-survey',
   `echo "system $(. /etc/os-release && echo "$ID $VERSION_ID")"
@@ -29,7 +29,7 @@ if command -v apt-get >/dev/null; then
     /^.i/ && $2 ~ /^(postgresql-[0-9.]+|(mariadb|mysql|mysql-community|mongodb|mongodb-org|rabbitmq)-server(-[0-9.]+)?)$/ { print "database", $2 }
     /^.[^nc]/ && $2 ~ /^(${[...APPLIANCES.keys()].join('|')})$/ { print "appliance", $2 }
     END { print "used", used }'
-  grep -lsE '^Pin:.*(bookworm|oldstable)' /etc/apt/preferences /etc/apt/preferences.d/* | sed 's/^/pin /'
+  grep -lsE '^Pin:.*(bookworm|oldstable)' /etc/apt/preferences /etc/apt/preferences.d/* | grep -v '/jarvis-[^/]*[.]pref$' | sed 's/^/pin /'
   grep -lsiE '^[^#/]*Default-Release' /etc/apt/apt.conf /etc/apt/apt.conf.d/* | sed 's/^/pin /'
   apt-get indextargets --no-release-info --format 'source $(SITE) $(RELEASE)' 'Created-By: Packages' | sed 's,://[^/ ]*@,://,' | sort -u
   df -Pk / /var/cache/apt | awk 'NR > 1 { print "free", $4 }'

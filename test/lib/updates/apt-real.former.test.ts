@@ -15,6 +15,7 @@ import {
   toPins,
 } from '../../../lib/updates/former/packages.ts'
 import { parsePlan, pinsOf } from '../../../lib/updates/packages.ts'
+import { SURVEY } from '../../../lib/updates/release/scripts.ts'
 import { RUN } from '../../../lib/updates/scripts.ts'
 import { openAptRoot } from '../../support/apt-root.ts'
 
@@ -98,6 +99,17 @@ real('nothing changes or is held if apt plans something else after the approval'
   apt.install([['plugin 1', 'Depends: app (>= 2)']])
   assert.is(await goBack(planned), UNCHANGED)
   assert.is(apt.sh('ls etc/apt/preferences.d').stdout, '')
+})
+
+real('a held version of Debian 12 does not count as a pin to that release', async () => {
+  apt.install([['app 2~bookworm']])
+  publish('stable', [['app 1~bookworm']])
+  assert.is(await goBack(await plan([upgraded('app', '1~bookworm', '2~bookworm')])), 0)
+  apt.write('etc/apt/preferences.d/own', 'Package: *\nPin: release n=bookworm\n')
+  // The rest of the survey searches the whole disk.
+  const findPins = SURVEY.split('\n').filter((line) => /^# jarvis|\^Pin:/.test(line))
+  assert.match(apt.sh('cat etc/apt/preferences.d/jarvis-*').stdout, 'Pin: version 2~bookworm')
+  assert.is(await ask(findPins.join('\n'), []), `pin ${apt.root}/etc/apt/preferences.d/own\n`)
 })
 
 real('a database keeps its major version', async () => {
