@@ -85,7 +85,7 @@ const wasKilled = ({ name }: Owner, { units = [], containers = [] }: Inside): bo
 
 /**
  * Returns the start with which the service has failed (ms). A start that is merely slow has not failed. A start during
- * an outage has not begun that outage, and so leaves the verdict on the former start as it is.
+ * an outage has not begun that outage, and so does not change the verdict on the former start.
  */
 const findFailedLoad = (
   diagnosis: Diagnosis,
