@@ -8,6 +8,7 @@ import type { WithOutage } from '../outages/record.ts'
 import { findFault, isNewFault, isOfOtherService } from '../outages/same-fault.ts'
 import { type Attempt, type AttemptResult, inputOf, isRequested } from '../problems/steps/plan.ts'
 import type { ToolExecutor } from '../tools/types.ts'
+import { KEEP } from '../trials/types.ts'
 import { RUNBOOK_JOB } from './job.ts'
 import { actionOf, approvalOf, hasActed, noRoomOf, wasHeld } from './tool-step.ts'
 
@@ -27,6 +28,12 @@ export const createAttempts = ({ jobs, tools }: Options) => {
   const readSaved = ({ id, steps }: Job): unknown[] => steps.map(({ name }) => jobs.saved(id, name))
   const hasChangedAnything = (job: Job): boolean => readSaved(job).some(hasActed)
 
+  /** A trial first keeps the present state. If that fails, as a snapshot can, the cure has not been tried. */
+  const hasFailedToPrepare = (saved: unknown): boolean => {
+    const [first] = jobs.find(tools.action(actionOf(saved) ?? 0)?.job ?? 0)?.steps ?? []
+    return first?.name === KEEP && first.state === 'failed'
+  }
+
   /** Returns undefined for a job that gave way to another one, and so has tried nothing. */
   const judge = (job: Job): AttemptResult | undefined => {
     if (job.state === 'running' || job.state === 'done') return job.state
@@ -42,6 +49,7 @@ export const createAttempts = ({ jobs, tools }: Options) => {
     if (saved.some((one) => approvalOf(one) !== undefined && !hasActed(one))) return 'refused'
     // What stands in the way of a preparation is its result.
     if (isPreparation) return 'failed'
+    if (saved.some(hasFailedToPrepare)) return 'refused'
     const states = saved
       .slice(0, steps.length)
       .map((one) => tools.action(actionOf(one) ?? 0)?.state)

@@ -270,6 +270,17 @@ test('an incident leaves out the other packages of an upgrade, and a refusal lea
   assert.match(step().text, 'only with apt')
 })
 
+test('a revert whose snapshot fails says why, and its button returns', async () => {
+  const { stage, step, until, press, approve } = await openHome()
+  stage.scenarios.on('updated-by-hand', '303')
+  const card = await press()
+  stage.scenarios.on('task-fails', 'vzsnapshot')
+  await approve(card)
+  stage.scenarios.off('task-fails')
+  await until(() => /Jarvis could not .*has not changed/.test(step().text), minutes(1))
+  await until(() => step()?.button?.runbook === 'take-back-change', minutes(12))
+})
+
 test('no alert offers a revert that would be refused, and its button comes once it can run', async () => {
   const { stage, guest, alerts, step, until } = await openHome()
   await stage.proxmox.guests.snapshot(guest, { name: 'mine' })
