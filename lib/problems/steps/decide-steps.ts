@@ -59,11 +59,18 @@ export const decideSteps = <Problem extends Finding & { kind: string }>(
     const words = runbook.words?.(problem, scene, decision)
     const plan = { runbook, steps, decision, words, ...tries }
     if (!runbook.isProved?.(problem, scene)) return plan
-    // The rule only holds back a start that would fail again, and the revert removes that obstacle.
-    if (problem.failedStart?.isWanted) own.isLeftByRule = false
+    if (wouldFailAgain(problem)) own.isLeftByRule = false
     return awaitAnswer(plan, own, scene.answerDueAt?.(steps))
   })
 }
+
+/** The rule of such a problem only holds back a start that would fail again, and a revert removes that obstacle. */
+const wouldFailAgain = ({
+  failedStart,
+  outage,
+  partOf,
+}: Finding & { partOf?: string | undefined }): boolean =>
+  failedStart?.isWanted === true || (outage?.diagnoses[0]?.reason === 'crash-loop' && !partOf)
 
 const awaitAnswer = (plan: DecidedPlan, facts: Facts, dueAt: number | undefined): DecidedPlan => {
   const decision = decideStep('choice', { ...facts, answerDueAt: dueAt ?? facts.now })
