@@ -10,6 +10,8 @@ export type Site = {
   storage: string
   canSnapshot: boolean
   isOnZfs?: boolean
+  /** A container takes its snapshots along to another node. */
+  migratesSnapshots?: boolean
   /** The storage is on ZFS, and the node has sanoid and syncoid. */
   hasSanoid?: boolean
   hasKvm: boolean
@@ -94,6 +96,7 @@ export const discover = async (target: Target, wanted: Wanted): Promise<Site> =>
     storage: storage.storage,
     canSnapshot: WITH_SNAPSHOTS.has(storage.type),
     isOnZfs: storage.type === 'zfspool',
+    migratesSnapshots: storage.type === 'zfspool' || storage.type === 'btrfs',
     hasSanoid:
       storage.type === 'zfspool' && (await target.holds('command -v sanoid && command -v syncoid')),
     hasKvm: await target.holds('test -c /dev/kvm && grep -qwE "vmx|svm" /proc/cpuinfo'),

@@ -86,8 +86,8 @@ const rollingUpdate = async (t: Trial): Promise<void> => {
   await t.sh(`qm set ${first.vmid} --onboot 1 --startup order=1,up=30`)
   const staying = await addRunning(t, container('snapshot'))
   await t.target.write('post', `${staying.path}/snapshot`, { snapname: 'kept' })
-  // ZFS takes snapshots along, so there a folder of the node holds the guest back.
-  if (t.site.isOnZfs) {
+  // ZFS and btrfs take snapshots along, so there a folder of the node holds the guest back.
+  if (t.site.migratesSnapshots) {
     const folder = `${folderOf(NAME)}/local`
     await t.sh(`mkdir -p ${folder}; pct stop ${staying.vmid}
       pct set ${staying.vmid} --mp0 ${folder},mp=/mnt/local; pct start ${staying.vmid}`)
