@@ -18,6 +18,7 @@ import { type Host, runOnDockerHost } from './host.ts'
 /** Both addresses exist only in the network namespace of this test. */
 const [HOST_IP, NODE_IP] = ['10.99.0.2', '10.99.0.3']
 const DIRECT = `http://${HOST_IP}:4000`
+const REGISTRY = `${HOST_IP}:5000`
 const PROXIED = 'https://jarvis.example.com'
 const OLD_COMPOSE = 'docker compose -f docs/deploy/compose.yaml'
 const LOGIN = { name: alice.name, password: alice.password }
@@ -214,31 +215,33 @@ git -c user.name=test -c user.email=test@example.com commit -qm newer; git push 
 
 /** An image with one empty file stands in for the one that an arm64 machine builds. */
 const PUBLISH = `mkdir -p ~/release ~/owner; touch ~/owner/empty
-tar -C ~/owner -c empty | docker import --platform linux/arm64 - jarvis:9.9.9
+printf 'FROM scratch\\nCOPY empty /\\n' | DOCKER_BUILDKIT=1 docker build -q --platform linux/arm64 -t jarvis:9.9.9 -f - ~/owner
 docker save jarvis:9.9.9 | gzip >~/release/jarvis-image-9.9.9-arm64.tar.gz
 docker tag jarvis-jarvis jarvis:9.9.9
 docker save jarvis:9.9.9 | gzip -1 >~/release/jarvis-image-9.9.9.tar.gz
-SSL_CERT_FILE=~/registry.pem .github/push-images.sh 127.0.0.1:5000/Owner/Jarvis 9.9.9 ~/release`
+.github/push-images.sh ${REGISTRY}/Owner/Jarvis 9.9.9 ~/release`
 
-const startRegistry = async ({ sh, home }: Scene): Promise<string> => {
-  const http = { addr: '127.0.0.1:5000', tls: { certificate: 'registry.pem', key: 'registry.key' } }
+/** Docker uses TLS for every registry but one on loopback, so the namespace trusts this certificate. Returns its process. */
+const startRegistry = async ({ sh, home }: Host): Promise<string> => {
+  const http = { addr: REGISTRY, tls: { certificate: 'registry.pem', key: 'registry.key' } }
   const settings = { version: '0.1', storage: { filesystem: { rootdirectory: 'registry' } }, http }
   writeFileSync(join(home, 'registry.yml'), JSON.stringify(settings))
   const pid = await sh(`cd
-openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=registry -addext subjectAltName=IP:127.0.0.1 -keyout registry.key -out registry.pem
+openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=registry -addext subjectAltName=IP:${HOST_IP} -keyout registry.key -out registry.pem
+mount -t tmpfs none /etc/ssl/certs; cp registry.pem /etc/ssl/certs/ca-certificates.crt
 docker-registry serve registry.yml >registry.log 2>&1 & echo $!`)
-  await untilPrinted(() => sh('curl -sS --cacert ~/registry.pem https://127.0.0.1:5000/v2/'), /{}/)
+  await untilPrinted(() => sh(`curl -sS https://${REGISTRY}/v2/`), /{}/)
   return pid
 }
 
 const pullRelease = async (t: Scene): Promise<void> => {
-  const image = '127.0.0.1:5000/owner/jarvis:9.9.9'
+  const image = `${REGISTRY}/owner/jarvis:9.9.9`
   const asOwner = (commands: string): Promise<string> => t.sh(`cd ~/owner\n${commands}`)
   const registry = await startRegistry(t)
   await t.sh(PUBLISH)
-  const list = await t.sh(`SSL_CERT_FILE=~/registry.pem docker manifest inspect ${image}`)
+  const list = await t.sh(`docker manifest inspect ${image}`)
   assert.equal(list.match(/(?<="architecture": ")\w+/g)?.sort(), ['amd64', 'arm64'])
-  await t.sh(`docker compose down --rmi local; docker rmi jarvis:9.9.9 ${image}-amd64
+  await t.sh(`docker compose down; docker rmi jarvis-jarvis jarvis:9.9.9 ${image}-amd64
 cp ~/release/compose.yaml ~/owner`)
   await asOwner(readManual('install.md', 'With Docker Compose'))
   assert.is(await asOwner('docker compose ps --format "{{.Image}}"'), image)
