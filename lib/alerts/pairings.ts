@@ -10,7 +10,7 @@ export type Effect =
   | { is: 'undo'; job: number; plan: string }
   | { is: 'approve'; approval: number }
   | { is: 'mute'; incident: number }
-  | { is: 'unmute'; incident: number }
+  | { is: 'unmute'; incident: number; madeAt: number }
 
 /** `handle` is random, and is all that Telegram learns of the effect. */
 export type CardButton = { handle: string; text: string; effect: Effect }

@@ -189,9 +189,9 @@ const mute = (app: AppContext, id: number, by: Caller): void => {
 export const findOwnMute = (app: AppContext, id: number): Mute | undefined =>
   app.incidents.mutes.list().find(({ incident, repeats }) => incident === id && !repeats)
 
-const unmute = (app: AppContext, id: number, by: Caller): void => {
+const unmute = (app: AppContext, id: number, madeAt: number, by: Caller): void => {
   const own = findOwnMute(app, id)
-  if (!own) throw new AppError('conflict', 'Jarvis no longer leaves this alone.')
+  if (own?.madeAt !== madeAt) throw new AppError('conflict', 'That mute has ended or was replaced.')
   app.incidents.mutes.remove(own.id)
   recordLeaveAlone(app, by, own.object, { before: own })
 }
@@ -204,7 +204,7 @@ export const perform = async (
   by: Caller,
 ): Promise<void> => {
   if (effect.is === 'mute') return mute(app, effect.incident, by)
-  if (effect.is === 'unmute') return unmute(app, effect.incident, by)
+  if (effect.is === 'unmute') return unmute(app, effect.incident, effect.madeAt, by)
   requireNotStopped(app.stop)
   if (effect.is === 'approve') return confirm(app, effect.approval, by)
   const present = await (effect.is === 'undo'

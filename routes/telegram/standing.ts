@@ -61,9 +61,9 @@ const chooseStep = async (app: AppContext, problem: PresentProblem): Promise<Cho
   return choices
 }
 
-const chooseUnmute = (incident: number): Choices => ({
+const chooseUnmute = (incident: number, madeAt: number): Choices => ({
   lines: [],
-  buttons: [{ text: 'Stop leaving it alone', effect: { is: 'unmute', incident } }],
+  buttons: [{ text: 'Stop leaving it alone', effect: { is: 'unmute', incident, madeAt } }],
 })
 
 /** A repair counts no matter who has started it, unless it was over before the message. */
@@ -101,8 +101,7 @@ export const readCardStanding = (app: AppContext, card: Card): CardStanding => {
     return isPresent ? undefined : 'This incident is no longer open.'
   }
   const { button, fixesAt, besideButton } = problem?.step ?? {}
-  const isLeftAlone =
-    isPresent && incident !== undefined && findOwnMute(app, incident.id) !== undefined
+  const mute = isPresent && incident ? findOwnMute(app, incident.id) : undefined
   const isStopped = app.stop.state().pressed
   return {
     status: withoutPaths(tell() ?? '') || undefined,
@@ -114,7 +113,7 @@ export const readCardStanding = (app: AppContext, card: Card): CardStanding => {
       button?.path,
       fixesAt !== undefined,
       isStopped,
-      isLeftAlone,
+      mute?.madeAt,
     ]),
     async listChoices() {
       if (awaited) return chooseApproval(app, awaited)
@@ -123,7 +122,7 @@ export const readCardStanding = (app: AppContext, card: Card): CardStanding => {
       // The text of the alert has described only the first step.
       if (card.phase !== undefined && button && besideButton)
         all.push({ lines: [withoutPaths(besideButton)], buttons: [] })
-      if (isLeftAlone) all.push(chooseUnmute(incident.id))
+      if (incident && mute) all.push(chooseUnmute(incident.id, mute.madeAt))
       if (problem) all.push(await chooseStep(app, problem))
       if (undoable)
         all.push(choose(app, 'Undo', await offerUndo(app, undoable), paths.job(undoable)))
