@@ -88,7 +88,9 @@ export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
     if (outage) return asPartOf(problem, outage, scene)
     // A passing check says nothing about Docker's own test, which may ask for more.
     if (problem.cause === 'unhealthy') return [problem]
-    return scene.sinceOf?.(problem.id) === undefined ? [] : [{ ...problem, mayRepair: false }]
+    return scene.sinceOf?.(problem.id) === undefined
+      ? []
+      : [{ ...problem, mayRepair: false, isLeftToCheck: true }]
   }
   // The outage of a guest without memory offers more memory itself.
   const judgeMemory = (problem: Problem): Problem[] => {

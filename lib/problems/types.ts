@@ -65,6 +65,8 @@ export type Finding = {
   isOutOfReach?: boolean | undefined
   /** False: its runbook runs only when a person starts it. */
   mayRepair?: boolean | undefined
+  /** A check watches the service, and has not failed. */
+  isLeftToCheck?: boolean | undefined
   /** systemd does not call its unit failed, so an owner's runbook for `service.failed` is not meant for it. */
   hasNotFailed?: boolean | undefined
   /** It is confirmed, so it counts at once, without the wait of its kind. */

@@ -24,7 +24,13 @@ import { kindInfo } from '../problems/registry.ts'
 import type { Course } from '../problems/steps/course.ts'
 import type { FileToEdit } from '../problems/steps/faulty-file.ts'
 import type { RunbookPlan } from '../problems/steps/plan.ts'
-import { type AttemptResult, inputOf, isAttemptOf, wasInVain } from '../problems/steps/plan.ts'
+import {
+  type AttemptResult,
+  inputOf,
+  isAttemptOf,
+  isRefusedAnnouncement,
+  wasInVain,
+} from '../problems/steps/plan.ts'
 import type { FindingButton } from '../problems/types.ts'
 import { PROOF } from './job.ts'
 import type { Refusal } from './offers.ts'
@@ -129,7 +135,9 @@ const describeAttempts = (course: Course, occasion: Occasion): string => {
   }
   const [last] = attempts
   const isRefusal =
-    last?.result === 'refused' && last.job.by.kind === 'person' && last.job.state === 'failed'
+    last?.result === 'refused' &&
+    last.job.state === 'failed' &&
+    (last.job.by.kind === 'person' || isRefusedAnnouncement(last))
   const isBack =
     didNotHold &&
     !relapsed &&

@@ -118,6 +118,9 @@ export const takeBackChange: Repair = {
   needsClick: true,
   isProved(problem, scene) {
     const { suspect, args } = findWayBack(problem, scene)!
+    // A new start may yet succeed, so the failure of an earlier start does not interrupt it.
+    if (suspect?.evidence === 'first-start' && listDiagnoses(problem)[0]?.cause === 'starting')
+      return false
     return suspect?.isCause === true || args.lock !== undefined
   },
   leads: true,

@@ -8,7 +8,15 @@ import type { Job } from '../../jobs/types.ts'
 import { isUnasked } from '../../outages/decide.ts'
 import type { FileToEdit } from './faulty-file.ts'
 import type { DecidedPlan } from './plan.ts'
-import { type Attempt, doesNotLast, inputOf, isAttemptOf, isRequested, wasInVain } from './plan.ts'
+import {
+  type Attempt,
+  doesNotLast,
+  inputOf,
+  isAttemptOf,
+  isRefusedAnnouncement,
+  isRequested,
+  wasInVain,
+} from './plan.ts'
 
 /** All that the course depends on. Times in ms. */
 export type Situation = {
@@ -133,6 +141,13 @@ const isFutile = (plan: DecidedPlan, situation: Situation): boolean => {
 
 /** A service that comes back by itself now and then would otherwise be interrupted each time. */
 const recallFailure = (plan: DecidedPlan, situation: Situation): DecidedPlan => {
+  const hasMissedTurn = selectAttempts(plan, situation).some(
+    (one) => one.isOfThisOutage && isRefusedAnnouncement(one),
+  )
+  if (plan.mayBeAnnounced && hasMissedTurn) {
+    const decision = { when: 'click', code: 'owners-choice' } as const
+    return { ...plan, decision, mayBeAnnounced: false, isAnnounced: false }
+  }
   if (isUnasked(plan.decision) && hasFailedWithFile(plan, situation))
     return { ...plan, decision: { when: 'click', code: 'same-file' } }
   if (!isUnasked(plan.decision) || plan.losesNothing || !plan.runbook.isTriedOnce) return plan

@@ -69,8 +69,10 @@ const wouldFailAgain = ({
   failedStart,
   outage,
   partOf,
+  isLeftToCheck,
 }: Finding & { partOf?: string | undefined }): boolean =>
-  failedStart?.isWanted === true || (outage?.diagnoses[0]?.reason === 'crash-loop' && !partOf)
+  failedStart?.isWanted === true ||
+  (outage?.diagnoses[0]?.reason === 'crash-loop' && !partOf && !isLeftToCheck)
 
 const awaitAnswer = (plan: DecidedPlan, facts: Facts, dueAt: number | undefined): DecidedPlan => {
   const decision = decideStep('choice', { ...facts, answerDueAt: dueAt ?? facts.now })

@@ -100,6 +100,10 @@ export const doesNotLast = (runbook: string, attempts: readonly Attempt[]): bool
 export const wasInVain = ({ result }: Attempt): boolean =>
   result === 'persists' || result === 'unsure' || result === 'failed'
 
+/** An announced step has had its turn and could not run. STOP only cancels such a step. */
+export const isRefusedAnnouncement = ({ result, job }: Attempt): boolean =>
+  result === 'refused' && job.state === 'failed' && inputOf(job).isAnnounced === true
+
 /** Whether a script or a model has asked for it. */
 export const isRequested = (job: Job): boolean => inputOf(job).requestedIn !== undefined
 

@@ -1,5 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { takeBackChange } from '../../../lib/problems/steps/changes.ts'
 import { decideSteps } from '../../../lib/problems/steps/decide-steps.ts'
 
 const test = suite('a unit without a check in a restart loop')
@@ -20,7 +21,19 @@ test('the revert of its proved cause may be announced, although its start is lef
   }
   assert.ok(mayBeAnnounced('crash-loop'))
   assert.not.ok(mayBeAnnounced('stopped'))
+  assert.not.ok(mayBeAnnounced('crash-loop', { isLeftToCheck: true }))
   assert.not.ok(mayBeAnnounced('crash-loop', { partOf: 'storage.full storage/pve/local' }))
+})
+
+test('a start that is under way keeps the revert of an earlier failed start waiting', () => {
+  const suspect = { machine: 'guest/303', kind: 'files', subject: '/etc/shop.conf', changes: [1] }
+  Object.assign(suspect, { evidence: 'first-start', isCause: true, canRevert: true })
+  const isProved = (cause) =>
+    takeBackChange.isProved(
+      { object: 'guest/303', outage: { checks: [], diagnoses: [{ cause }] } },
+      { toRevert: [suspect] },
+    )
+  assert.equal([isProved('hangs'), isProved('starting')], [true, false])
 })
 
 test.run()

@@ -60,6 +60,20 @@ test('the first alert says when Jarvis reverts a typo, and the same typo then st
   assert.ok(hasTypo())
 })
 
+test('a revert whose snapshot fails is not tried again, and its alert says why', async () => {
+  const { stage, step, alerts, until, promises } = await openHome()
+  stage.scenarios.on('updated-by-hand', '303')
+  await until(() => promises().length > 0)
+  stage.scenarios.on('task-fails', 'vzsnapshot')
+  await stage.pass(minutes(25))
+  assert.equal(
+    [stage.jobs.list({ kind: 'change-revert' }).length, stage.safety.approvals.waiting()],
+    [1, []],
+  )
+  assert.equal([step().button.runbook, step().fixesAt], ['take-back-change', undefined])
+  assert.ok(alerts().some(({ text }) => /Jarvis could not .*has not changed/.test(text)))
+})
+
 test('Undo is the last word', async () => {
   const { stage, alice, guest, unit, alerts, until, makeTypo, hasTypo, promises } = await openHome()
   const good = guest.data.files[CONFIG].text
