@@ -17,13 +17,14 @@ import { BUILT, outputOf, programs } from './support/programs.ts'
 import { CHROMIUM, missing } from './support/requirements.ts'
 import { BROWSES, isLongTest, isSystemTest, testFiles } from './support/sets.ts'
 import { partOf, readTurn, WHOLE_SWEEPS } from './support/sweeps.ts'
+import { SCENARIO_FLAGS } from './support/v8-flags.ts'
 import { createWorkers } from './support/workers.ts'
 
 /** Only against hangs: a busy machine takes three times as long as a quiet one. */
 const LIMIT_MS = 900_000
-/** Most files end before optimised code pays off, and no core is free for V8's threads: 10 % less CPU. */
+/** Most files end before optimised code pays off: 10 % less CPU. */
 const V8_FLAGS = [
-  '--single-threaded-gc',
+  ...SCENARIO_FLAGS,
   // A worker then takes up to 1 GB, and hardly ever marks its whole heap: another 5 to 10 %.
   '--min-semi-space-size=64',
   '--max-semi-space-size=64',

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { buildTests } from '../support/build.ts'
 import { outputOf } from '../support/programs.ts'
+import { SCENARIO_FLAGS } from '../support/v8-flags.ts'
 import { listIdleJudges } from './judges.ts'
 import { summariseDowntime } from './liveness/summary.ts'
 import { nonsense, stepsIn } from './nonsense.ts'
@@ -35,8 +36,7 @@ const HISTORIES_A_PROCESS = 250
 /** A shorter run may by chance have no case for a judge. */
 const FULL_RUN = { histories: 100, weeks: 4 }
 
-/** Every core plays histories, so none is free for the threads of the collector. */
-const V8_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=32']
+const V8_FLAGS = [...SCENARIO_FLAGS, '--min-semi-space-size=32']
 
 const fail = (text: string): never => {
   console.error(`${text}\n${USAGE}`)
