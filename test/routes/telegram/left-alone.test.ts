@@ -28,6 +28,24 @@ test('the chat still names it, and one tap ends its mute', async () => {
   await until(() => t.reverts() === 1, minutes(20))
 })
 
+test('a button does not end a mute that has replaced its own', async () => {
+  const t = await openPaired(open)
+  const { stage, owner, until } = t
+  await t.bob.post(paths.machinesAction('away'), { fixesWhenAway: 'on' })
+  const alert = await t.breakConfig()
+  await t.press(owner, alert, 1)
+  await until(() => t.reread(alert).buttons[0]?.text === 'Stop leaving it alone')
+  await stage.pass(minutes(1))
+  const shown = t.reread(alert)
+  const { mutes } = stage.incidents
+  const [{ id, madeAt: _, ...first }] = mutes.list()
+  mutes.remove(id)
+  const second = mutes.add({ ...first, reason: 'I am at work on it' })
+  await t.press(owner, shown)
+  await until(() => t.reread(alert).text.includes('has ended or was replaced'), minutes(1))
+  assert.equal(mutes.list(), [second])
+})
+
 test('the choice says what it lacks', async () => {
   const { stage, bob } = await openPaired(open)
   const read = () => bob.read(paths.machines())
