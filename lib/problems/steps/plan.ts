@@ -100,12 +100,28 @@ export const doesNotLast = (runbook: string, attempts: readonly Attempt[]): bool
 export const wasInVain = ({ result }: Attempt): boolean =>
   result === 'persists' || result === 'unsure' || result === 'failed'
 
-/** An announced step has had its turn and could not run. STOP only cancels such a step. */
+/** An announced step has had its turn, also through "Do it now", and could not run. STOP only cancels such a step. */
 export const isRefusedAnnouncement = ({ result, job }: Attempt): boolean =>
   result === 'refused' && job.state === 'failed' && inputOf(job).isAnnounced === true
 
 /** Whether a script or a model has asked for it. */
 export const isRequested = (job: Job): boolean => inputOf(job).requestedIn !== undefined
 
-export const isAttemptOf = ({ job }: Attempt, { runbook, steps }: RunbookPlan): boolean =>
-  inputOf(job).runbook === runbook.name && isDeepStrictEqual(inputOf(job).steps, steps)
+/** These arguments say what a revert takes back. */
+const REVERTED = ['changes', 'path', 'lines', 'backup', 'lock', 'recreate']
+
+/** The service that an outage names may change between two tries of the same revert. */
+export const isSameStep = (a: ToolStep, b: ToolStep): boolean => {
+  if (a.tool !== 'change_revert' || b.tool !== 'change_revert') return isDeepStrictEqual(a, b)
+  if (a.args.recreate && a.args.service !== b.args.service) return false
+  return REVERTED.every((name) => isDeepStrictEqual(a.args[name], b.args[name]))
+}
+
+export const isAttemptOf = ({ job }: Attempt, { runbook, steps }: RunbookPlan): boolean => {
+  const tried = inputOf(job)
+  return (
+    tried.runbook === runbook.name &&
+    tried.steps.length === steps.length &&
+    tried.steps.every((step, i) => isSameStep(step, steps[i]!))
+  )
+}

@@ -66,6 +66,21 @@ test('a start runs at once, and again with pauses that add up to an hour', () =>
   assert.is(courseOf([start, reboot], failures(9, { ago: minutes(20) })), 'click reboot - -')
 })
 
+test('an announced revert has one turn, also if the outage then names another service', () => {
+  const revertOf = (args) =>
+    planOf('take-back-change', {
+      steps: [{ tool: 'change_revert', args: { vmid: 303, ...args } }],
+      mayBeAnnounced: true,
+      isAnnounced: true,
+    })
+  const refused = tried(revertOf({ changes: [1], service: 'nginx.service' }), 'refused')
+  refused.job.state = 'failed'
+  refused.job.input.isAnnounced = true
+  const stateOf = (args) => courseOf([revertOf(args)], [refused]).split(' ')[0]
+  assert.is(stateOf({ changes: [1], service: 'php-fpm.service' }), 'click')
+  assert.is(stateOf({ changes: [2], service: 'nginx.service' }), 'due')
+})
+
 test('the clicks of a person use up no tries, and tries before a need came back do not count', () => {
   assert.is(courseOf([start], failures(20, { by: 'person' })), 'due - start -')
   const renewed = { ...start, countsFrom: NOW - minutes(1) }
