@@ -9,7 +9,6 @@ import { minutes, seconds } from '../base/clock.ts'
 import { AppError, messageOf, type OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
-import { ANSWER_MINUTES } from '../base/limits.ts'
 import type { Log } from '../base/log.ts'
 import { refIn, type SiteId, siteOfKey, splitKey } from '../base/sites.ts'
 import type { Db } from '../db/db.ts'
@@ -33,6 +32,7 @@ import type { ToolExecutor } from '../tools/types.ts'
 import { findHarmful } from '../trials/script/record.ts'
 import { findLastUndo } from '../trials/taken-back.ts'
 import { createAnnounced } from './announced.ts'
+import { createAnnouncer } from './announcer.ts'
 import { createAttempts } from './attempts.ts'
 import { INVESTIGATION, mandateOf } from './investigations/kind.ts'
 import { createRunbookJob, RUNBOOK_JOB } from './job.ts'
@@ -126,7 +126,6 @@ const NEXT_POLL_MS = seconds(1)
 const SOON_MS = minutes(10)
 
 const NO_TOKEN = 'Jarvis has no operate token, so it cannot repair this. Run: jarvis setup'
-const RETRACTION = 'Jarvis will not take the step that it has announced.'
 const TRIPPED = 'Its repairs are off until you reset the circuit breaker.'
 
 const hasStepsLeft = (job: Job): boolean =>
@@ -254,43 +253,14 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     return course && offers.check(id, course) ? { is: 'checking' } : undefined
   }
 
-  /** The alert quotes the next step, which is stored only after `describeStep` has returned. */
-  const emitLater = (change: Events['incident.changed']): void =>
-    queueMicrotask(() => {
-      if (!isClosed) bus.emit('incident.changed', change)
-    })
-
-  /** An owner who has not answered still counts on the step, unless it has been tried. */
-  const retract = (problem: Problem, incident: Incident, course: Course): void => {
-    const { id, object: target, state } = incident
-    const tried = course.attempts.map(({ job }) => inputOf(job).steps)
-    if (!announced.withdraw(id, tried)) return
-    if (state === 'dismissed' || incidents.isOnHold(problem) || incidents.repairsMuted(problem))
-      return
-    emitLater({ incident: id, target, text: RETRACTION, isRetracted: true })
-  }
-
-  /** After STOP or a mute, the owner gets a new alert and the whole time again. Returns whether the course has changed. */
-  const announce = (problem: Problem, incident: Incident, course: Course): boolean => {
-    const { id, object: target, state } = incident
-    const { next, job } = course
-    if (next?.mayBeAnnounced) {
-      const mayRun = offers.mayRunUnanswered(id, next.steps)
-      const isAnswered = state === 'dismissed' || options.choiceOf(next.runbook.name) === 'ask'
-      const isRefused = mayRun === false || !mayFixUnanswered()
-      if (isAnswered || isRefused || !isLeftToJarvis(problem, incident, next)) {
-        retract(problem, incident, course)
-        return next.isAnnounced === true
-      }
-      if (!job && mayRun && announced.add(id, next.steps)) {
-        const text = `Unless somebody answers within ${ANSWER_MINUTES} minutes, Jarvis takes the next step.`
-        emitLater({ incident: id, target, text, isAnnounced: true })
-        return true
-      }
-    }
-    if (!job && announced.hasLapsed(id)) retract(problem, incident, course)
-    return false
-  }
+  const announce = createAnnouncer({
+    ...options,
+    announced,
+    offers,
+    mayFixUnanswered,
+    isLeftToJarvis,
+    isClosed: () => isClosed,
+  })
 
   const describeStep = (
     problem: Problem,
