@@ -428,11 +428,12 @@ const claimApproval = (
   ).changes === 1
 
 const whyRefused = (found: Row, { account }: Person, now: number): string => {
-  if (found.nonce_hash === null) return 'This card was not opened.'
-  if (found.opened_by !== account) return 'Someone else has opened this card.'
+  if (found.nonce_hash === null) return 'This confirmation was not opened.'
+  if (found.opened_by !== account) return 'Someone else has opened this confirmation.'
   const left = (found.nonce_expires_at ?? 0) - now
-  if (left <= 0 || left > CONFIRM_TIMEOUT_MS) return 'The two minutes for this card have passed.'
-  return 'This card was opened again elsewhere.'
+  if (left <= 0 || left > CONFIRM_TIMEOUT_MS)
+    return 'The two minutes for this confirmation have passed.'
+  return 'This confirmation was opened again elsewhere.'
 }
 
 const conflict = (message: string, next = 'Review the approval again.') =>
@@ -444,7 +445,7 @@ const conflict = (message: string, next = 'Review the approval again.') =>
 const planChanged = ({ id, label }: Row) =>
   new AppError(
     'conflict',
-    `The plan for ${clean(label)} has changed since the card was opened. Nothing was done.`,
+    `The plan for ${clean(label)} has changed since the confirmation was opened. Nothing was done.`,
     {
       next: `Review the new plan in request ${id}.`,
       code: 'plan-changed',

@@ -177,7 +177,7 @@ const verify = async (
   if (spared.length > 0)
     return `${describeGain(input, after)} It has left ${someOf(spared)} alone, because that has come into use or is gone.`
   if (!isShort(after)) return describeGain(input, after)
-  const shortfall = `The card expected ${bytes(promised)}. A snapshot may hold the rest, or something keeps writing.`
+  const shortfall = `The confirmation expected ${bytes(promised)}. A snapshot may hold the rest, or something keeps writing.`
   if (after.used >= before.used) throw new AppError('failed', shortfall)
   return `${describeGain(input, after)} ${shortfall}`
 }

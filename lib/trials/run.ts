@@ -7,7 +7,7 @@ import type { Step } from '../job-steps/types.ts'
 import type { InGuest, MarkedGuest, Place } from './types.ts'
 
 const REFUSALS = {
-  changed: '{subject} is no longer as the card showed it.',
+  changed: '{subject} is no longer as the confirmation showed it.',
   link: 'A link has taken the place of {subject} or of a folder above it, and Jarvis does not write through it.',
   special: '{subject} is no longer the kind of file that Jarvis has recorded.',
   'no-room':

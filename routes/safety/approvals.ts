@@ -181,7 +181,7 @@ export const open = route(
     scope: 'operate',
     person,
     summary:
-      'Checks the request again and returns its card. For the risky request of somebody else, its form is valid for two minutes in this session.',
+      'Checks the request again and returns its confirmation. For the risky request of somebody else, its form is valid for two minutes in this session.',
     params: id,
     // The button of an action is redirected here with 307, so its fields are included.
     body: () =>
@@ -356,7 +356,7 @@ const optionFields = () => ({
   option: z
     .string()
     .optional()
-    .meta({ description: 'Present if the checkbox of the card is ticked' }),
+    .meta({ description: 'Present if the checkbox of the confirmation is ticked' }),
   optionWas: z.enum(['on', 'off']).optional().meta({ description: 'From the form' }),
 })
 
@@ -504,7 +504,7 @@ const demandPage = (c: Ctx, id: number) => {
   if (formOf(c) === 'html') return
   throw new AppError(
     'invalid',
-    'A card is opened in a browser, to be read before it is confirmed.',
+    'A request is opened in a browser, to be read before it is confirmed.',
     {
       next: `As JSON it can be read at ${paths.approval(id)}.`,
     },

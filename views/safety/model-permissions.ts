@@ -37,7 +37,7 @@ ${ownPasswordField('permission-password', account)}
 
 const drawLocal = ({ name, isChosen }: NonNullable<ShownPermissions['local']>): Html =>
   html`<form class="stack" method="post" action="${paths.modelPermissions('local')}"><input type="hidden" name="model" value="${isChosen ? '' : name}">
-<p class="note">${isChosen ? `You have chosen ${shown(name)} to run scripts.` : 'Small models rarely find a cure, so a local model runs scripts only if you choose it.'}</p>
+<p class="note">${isChosen ? `You have chosen ${shown(name)} to run scripts.` : 'Small models rarely find a repair, so a local model runs scripts only if you choose it.'}</p>
 <div class="steps">${button({ text: `${isChosen ? 'Stop using' : 'Choose'} ${shown(name)}` })}</div></form>`
 
 export const permissionsBlock = (m: ShownPermissions, account: string): Html | '' => {

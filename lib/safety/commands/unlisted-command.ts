@@ -58,7 +58,7 @@ const riskOf = (name: string, words: readonly string[]): string | undefined => {
   if (Object.hasOwn(RISKS, name)) return RISKS[name]
   if (name === 'docker' || name === 'podman') return riskOfEngine(words)
   if (name === 'sed' && words.some((word) => IN_PLACE.test(word)))
-    return 'it rewrites the file without showing you the difference'
+    return 'it rewrites the file without showing you the diff'
   return READERS.test(name) && words.some((word) => word.startsWith('/') && !isReadable(word))
     ? 'the file may contain passwords or keys'
     : undefined

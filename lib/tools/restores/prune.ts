@@ -44,7 +44,7 @@ export const backupPrune = defineActionTool({
   description:
     'Deletes old backups of a guest on one storage, never its last good one. Without keep, the retention of the storage counts. Needs approval.',
   topic: 'storage',
-  proof: 'the storage lists none of the backups on the card',
+  proof: 'the storage lists none of the confirmed backups',
   rules: {
     ...LEAVES_GUEST_ALONE,
     tier: { lowest: 'RED', highest: 'RED', reason: 'a deleted backup is gone for good' },

@@ -104,11 +104,11 @@ export const guestUpdateDue = defineActionTool({
     if (tag !== undefined && !hasTag(settings.tags, tag))
       throw refuse(`${guest.label} no longer has the tag ${harmless(tag)}.`)
     const lack = await whyNoWayBack(site, ref, settings)
-    if (lack) throw refuse(`${guest.label} has no complete way back: ${lack}.`)
+    if (lack) throw refuse(`${guest.label} cannot be rolled back completely: ${lack}.`)
     const way = await planWayBack(context, guest)
     if (way.leftOut.length > 0)
       throw refuse(
-        `${guest.label} has no complete way back: its backup leaves out ${way.leftOut.join(', ')}.`,
+        `${guest.label} cannot be rolled back completely: its backup leaves out ${way.leftOut.join(', ')}.`,
       )
     const { coversZfs, probationHours = USUAL_HOURS } = run.bounds
     if (!coversZfs && foreignOf(way.zfs, Object.keys(guest.mark.snapshots)).length > 0)

@@ -15,7 +15,7 @@ export const guestPackagesRefresh = defineActionTool({
   name: 'guest_packages_refresh',
   title: 'Refresh the package lists of a guest',
   description:
-    'Refreshes the package lists of a guest and installs nothing, so that the card of its update names what will change.',
+    'Refreshes the package lists of a guest and installs nothing, so that the confirmation of its update names what will change.',
   topic: 'guests',
   proof: 'the guest has listed the packages that wait',
   idempotent: true,

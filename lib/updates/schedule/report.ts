@@ -22,8 +22,7 @@ const textOf = ({ job, result }: Attempt): string =>
 
 const withTitle = (one: Attempt): string => `${one.job.title}: ${textOf(one)}`
 
-const PROBATION =
-  'During a probation, Jarvis keeps the way back and offers a rollback if something fails.'
+const PROBATION = 'During a probation, Jarvis offers a rollback if something fails.'
 
 const isUpdated = (attempt: Attempt): boolean => attempt.result?.outcome === 'updated'
 

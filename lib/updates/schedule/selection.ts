@@ -106,7 +106,7 @@ export const selectionOf = (
       held.push(`${namesOf([update])} would go back to ${update.to}, which only you can ask for`)
     else if (risk) held.push(risk)
     else if (outside.length > 0)
-      held.push(`${namesOf([update])} has no complete way back. ${outside.join(' ')}`)
+      held.push(`${namesOf([update])} cannot be rolled back completely. ${outside.join(' ')}`)
     else if (triedIn !== null) tried.push(update)
     else if (holder) suspects.set(holder, [...(suspects.get(holder) ?? []), update])
     else if (bounds.waitDays > 0 && clock.now() - seenAt < days(bounds.waitDays) - LATE_MS)

@@ -219,7 +219,7 @@ requester('a confirmation fails if the target changed since the card was opened'
   assert.equal([next.state, next.replaces, next.plan], ['open', id, { undo: 'restore it' }])
   const withOldNonce = () =>
     t.approvals.confirm(next.id, alice, { nonce, hash, typed: '303' }, moved)
-  assert.match(await kindOf(withOldNonce), 'This card was not opened')
+  assert.match(await kindOf(withOldNonce), 'This confirmation was not opened')
 })
 
 requester('a raised tier ends the request; a temporary refusal only delays it', async (t) => {
