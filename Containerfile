@@ -24,7 +24,7 @@ COPY --from=build /src/dist ./dist
 COPY --from=build /src/static ./static
 COPY --from=build /src/migrations ./migrations
 COPY --from=build /src/docs ./docs
-COPY --from=build /src/package.json /src/jarvis /src/jarvis.example.yaml /src/CHANGELOG.md /src/cli/health.pl ./
+COPY --from=build /src/package.json /src/jarvis /src/jarvis.example.yaml /src/CHANGELOG.md /src/SECURITY.md /src/cli/health.pl ./
 ENV NODE_ENV=production JARVIS_CONTAINER=1 JARVIS_DATA=/data JARVIS_CONFIG=/data/jarvis.yaml
 RUN mkdir -p /data && chown 1000:1000 /data && chmod 700 /data && ln -s /app/jarvis /usr/local/bin/jarvis
 USER 1000:1000

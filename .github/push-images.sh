@@ -15,6 +15,7 @@ push arm64 "jarvis-image-$version-arm64.tar.gz"
 docker manifest create --amend "$image" "$image-amd64" "$image-arm64"
 docker manifest push --purge "$image"
 
-# The comments on Git and on building apply only to a checkout.
-sed -E -e '/git pull|pull_policy|--no-build/d' -e "s|build: .*|image: $image|" \
+# The comments on Git, on building and on other files apply only to a checkout.
+sed -E -e '/git pull|pull_policy|--no-build|docs\/deploy/d' -e 's/Start or update/Start/' \
+  -e "s|build: .*|image: $image|" \
   "$(dirname "$0")/../compose.yaml" >"$folder/compose.yaml"
