@@ -103,7 +103,7 @@ const mountFolderOfRoot = async (t: Scene): Promise<void> => {
 }
 
 const start = async (t: Scene): Promise<void> => {
-  await t.sh(readManual('install.md', 'With Docker Compose'))
+  await t.sh(readManual('in-docker.md', 'Run Jarvis with Docker Compose'))
   const link = await untilLogged(t, /http:\S+welcome\S+/)
   await browse(t, link)
   await browse(t, link.replace('localhost', HOST_IP))
@@ -187,8 +187,8 @@ docker run -d --name prometheus --network jarvis_default -p 9090:9090 -u 0 -v ${
 }
 
 const backUpAndRestore = async (t: Scene): Promise<void> => {
-  const restore = readManual('install.md', 'Restore the container')
-  await t.sh(readManual('install.md', 'Back up the container'))
+  const restore = readManual('in-docker.md', 'Restore the container')
+  await t.sh(readManual('in-docker.md', 'Back up the container'))
   assert.is(await t.sh('stat -c %a ~/jarvis-backup.db'), '600')
   await t.sh(
     `docker compose exec jarvis jarvis token create --name too-late --scope view\n${restore}`,
@@ -243,13 +243,13 @@ const pullRelease = async (t: Scene): Promise<void> => {
   assert.equal(list.match(/(?<="architecture": ")\w+/g)?.sort(), ['amd64', 'arm64'])
   await t.sh(`docker compose down; docker rmi jarvis-jarvis jarvis:9.9.9 ${image}-amd64
 cp ~/release/compose.yaml ~/owner`)
-  await asOwner(readManual('install.md', 'With Docker Compose'))
+  await asOwner(readManual('in-docker.md', 'Run Jarvis with Docker Compose'))
   assert.is(await asOwner('docker compose ps --format "{{.Image}}"'), image)
   await expectWatching(t, 'from-registry')
 
   await asOwner(`kill ${registry}; docker compose down; docker compose up -d`)
   await expectWatching(t, 'without-registry')
-  await asOwner(readManual('install.md', 'Restore the container'))
+  await asOwner(readManual('in-docker.md', 'Restore the container'))
   await expectWatching(t, 'restored-offline')
 }
 

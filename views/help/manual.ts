@@ -14,6 +14,7 @@ export const CONTENTS: Record<string, Record<string, string>> = {
   Begin: {
     'first-hour': 'your first hour',
     install: 'install, update, remove',
+    'in-docker': 'with Docker Compose',
     upgrading: 'upgrade notes',
     changelog: 'changelog',
   },
