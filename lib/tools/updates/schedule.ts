@@ -115,7 +115,7 @@ const planOf = async (
         : `The first run begins on ${dayAndTime(next.from, timeZone)} (${timeZone})`,
       ROLLBACK_LIMITS,
       ...(bounds.images ? [OLD_IMAGES_FIRST] : []),
-      'A guest takes part only with a passing check and a complete way back',
+      'A guest takes part only if it has a passing check and can be rolled back completely',
       'A guest that meets these bounds later takes part from then on',
       describePauses('admin'),
     ],

@@ -99,7 +99,7 @@ const plan: TrialKind<Part>['plan'] = async (request) => {
   return {
     part,
     title: `Edit ${someOf(paths)}`,
-    summary: `Jarvis keeps the present version in ${locateKept(request)}, and writes the lines that this card shows.`,
+    summary: `Jarvis keeps the present version in ${locateKept(request)}, and writes the lines that this confirmation shows.`,
     calls: paths.map((path) => `write ${path}`),
     starts,
     warnings,
