@@ -4,6 +4,7 @@ import { type Clock, createDeadline, type Deadline, minutes } from '../base/cloc
 import { ANSWER_MINUTES } from '../base/limits.ts'
 import type { Db } from '../db/db.ts'
 import type { AnyStep } from '../problems/repair.ts'
+import { identifyStep } from '../problems/steps/plan.ts'
 
 export type Announced = {
   /** In ms by the present clock. Undefined unless these steps are announced. */
@@ -23,9 +24,7 @@ const AFTER_RESTART_MS = minutes(2)
 /** A revert that has not been in question for this long, as in a guest that was off, would come as a surprise. */
 const LAPSES_MS = minutes(10)
 
-/** The service that an outage names may change while the revert stays the same. */
-const identify = (steps: readonly AnyStep[]): string =>
-  JSON.stringify(steps.map(({ tool, args: { service, ...args } }) => [tool, args]))
+const identify = (steps: readonly AnyStep[]): string => JSON.stringify(steps.map(identifyStep))
 
 export const createAnnounced = ({ db, clock }: { db: Db; clock: Clock }): Announced => {
   const all = new Map<number, { change: string; deadline: Deadline; heldAt: number }>()

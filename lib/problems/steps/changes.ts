@@ -1,6 +1,7 @@
 /** The smallest ways back: one change after the other, and a stale lock file. */
 
 import { basename } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { conjugate, type Phrase } from '../../base/action-names.ts'
 import { minutes } from '../../base/clock.ts'
 import { capitalised } from '../../base/format.ts'
@@ -8,7 +9,6 @@ import { isInside, listDiagnoses, type Suspect } from '../../outages/record.ts'
 import { describePastCause, nameSmallestRevert, nameWayBack } from '../../outages/suspects/words.ts'
 import { type Repair, type RepairScene, toMachineArgs } from '../repair.ts'
 import type { Finding } from '../types.ts'
-import { isSameStep } from './plan.ts'
 
 type WayBack = { args: Record<string, unknown>; phrase: Phrase; suspect?: Suspect }
 
@@ -83,10 +83,19 @@ const listWaysBack = (problem: Finding, scene: RepairScene): WayBack[] => {
   return ways
 }
 
+/** The service that an outage names may change between two tries of the same revert. */
 export const isSpent = (
   args: WayBack['args'],
   { spentSteps = [] }: Pick<RepairScene, 'spentSteps'>,
-): boolean => spentSteps.some((step) => isSameStep(step, { tool: 'change_revert', args }))
+): boolean =>
+  spentSteps.some(
+    (step) =>
+      step.tool === 'change_revert' &&
+      (!args.recreate || step.args.service === args.service) &&
+      ['changes', 'path', 'lines', 'backup', 'lock', 'recreate'].every((name) =>
+        isDeepStrictEqual(step.args[name], args[name]),
+      ),
+  )
 
 export const findWayBack = (problem: Finding, scene: RepairScene): WayBack | undefined =>
   listWaysBack(problem, scene).find(({ args }) => !isSpent(args, scene))

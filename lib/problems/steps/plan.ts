@@ -107,21 +107,12 @@ export const isRefusedAnnouncement = ({ result, job }: Attempt): boolean =>
 /** Whether a script or a model has asked for it. */
 export const isRequested = (job: Job): boolean => inputOf(job).requestedIn !== undefined
 
-/** These arguments say what a revert takes back. */
-const REVERTED = ['changes', 'path', 'lines', 'backup', 'lock', 'recreate']
-
-/** The service that an outage names may change between two tries of the same revert. */
-export const isSameStep = (a: ToolStep, b: ToolStep): boolean => {
-  if (a.tool !== 'change_revert' || b.tool !== 'change_revert') return isDeepStrictEqual(a, b)
-  if (a.args.recreate && a.args.service !== b.args.service) return false
-  return REVERTED.every((name) => isDeepStrictEqual(a.args[name], b.args[name]))
+/** Returns what tells a step from others. The service that an outage names may change while its revert stays the same. */
+export const identifyStep = ({ tool, args }: ToolStep): [string, ToolStep['args']] => {
+  const { service, ...others } = args
+  return [tool, tool === 'change_revert' && !args.recreate ? others : args]
 }
 
-export const isAttemptOf = ({ job }: Attempt, { runbook, steps }: RunbookPlan): boolean => {
-  const tried = inputOf(job)
-  return (
-    tried.runbook === runbook.name &&
-    tried.steps.length === steps.length &&
-    tried.steps.every((step, i) => isSameStep(step, steps[i]!))
-  )
-}
+export const isAttemptOf = ({ job }: Attempt, { runbook, steps }: RunbookPlan): boolean =>
+  inputOf(job).runbook === runbook.name &&
+  isDeepStrictEqual(inputOf(job).steps.map(identifyStep), steps.map(identifyStep))

@@ -81,6 +81,18 @@ test('an announced revert has one turn, also if the outage then names another se
   assert.is(stateOf({ changes: [2], service: 'nginx.service' }), 'due')
 })
 
+test('a package that has not helped leaves the button for the next package', () => {
+  for (const args of [{ changes: [1] }, { reinstall: true }]) {
+    const [first, second] = ['lxc-pve', 'pve-container'].map((name) =>
+      planOf('revert', {
+        steps: [{ tool: 'change_revert', args: { node: 'pve', packages: [name], ...args } }],
+        decision: { when: 'click' },
+      }),
+    )
+    assert.is(courseOf([second], [tried(first, 'persists')]), 'click revert - -')
+  }
+})
+
 test('the clicks of a person use up no tries, and tries before a need came back do not count', () => {
   assert.is(courseOf([start], failures(20, { by: 'person' })), 'due - start -')
   const renewed = { ...start, countsFrom: NOW - minutes(1) }
