@@ -10,6 +10,7 @@ import type { Evidence, Found, NeedState } from '../evidence/types.ts'
 import { meaningOf } from '../reasons.ts'
 import type { Diagnosis } from '../record.ts'
 import { isFinishedJob, isStore } from './needs.ts'
+import { seemsFiltered } from './running.ts'
 import { diagnoseHang, diagnoseState } from './state.ts'
 
 /** A client may go on for this long after its server has gone, until it needs that server again. */
@@ -77,6 +78,9 @@ const mayBeVictim = (found: Found, evidence: Evidence): boolean => {
       isOfNeed(readOwnError(found, evidence)?.flaw) &&
       (step?.does !== 'start' || (own?.crashes.length ?? 0) > 1)
     )
+  // The firewall that cuts a service off makes the checks of its neighbours fail too.
+  const newest = evidence.examination?.samples.at(-1)
+  if (newest && seemsFiltered(newest, evidence, own)) return false
   return ['hangs', 'starting', 'busy', 'dependency', 'unknown'].includes(cause)
 }
 

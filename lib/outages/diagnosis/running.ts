@@ -65,16 +65,15 @@ const worksOnlyInside = (samples: readonly Sample[], { state }: Evidence): boole
 }
 
 /** Docker holds the port of a container also before that listens, but drops no packets. */
-const isFiltered = (
-  samples: readonly Sample[],
+export const seemsFiltered = (
+  sample: Sample,
   { state }: Evidence,
   service: Owner | undefined,
 ): boolean =>
   (service?.kind !== 'container' || state.last?.code === 'timeout') &&
-  isSeenTwice(
-    samples,
-    (one) => one.isListening === true && one.answer?.is === 'closed' && !isQueued(one),
-  )
+  sample.isListening === true &&
+  sample.answer?.is === 'closed' &&
+  !isQueued(sample)
 
 /** A service that starts before its network may miss an address. Only its first run after the boot is excused by that. */
 const hasMissedAddress = (
@@ -99,7 +98,8 @@ export const diagnoseRunning = (
   const { answer, port } = samples.at(-1) ?? {}
   const listener = inside.ports.find((one) => one.port === port)
 
-  const isOutOfReach = worksOnlyInside(samples, evidence) || isFiltered(samples, evidence, service)
+  const isFiltered = isSeenTwice(samples, (one) => seemsFiltered(one, evidence, service))
+  const isOutOfReach = worksOnlyInside(samples, evidence) || isFiltered
   if (service && isOutOfReach && hasMissedAddress(evidence, inside, port))
     return { reason: 'missed-address' }
   if (state.check.protocol && state.last?.code === 'status')
@@ -118,7 +118,7 @@ export const diagnoseRunning = (
   const lack =
     diagnoseUnmetNeed(inside, service, 'lacks-need') ?? diagnoseLostNetwork(inside, service)
   if (lack) return lack
-  if (isFiltered(samples, evidence, service)) return { reason: 'filtered' }
+  if (isFiltered) return { reason: 'filtered' }
   if (answer || !service || samples.length > 0) {
     const disk = diskFaults.find(({ isNew }) => isNew)
     // One that takes no connections, or is at work, does not fail for want of another.

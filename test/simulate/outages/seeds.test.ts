@@ -6,7 +6,9 @@ import { FAULTS } from './faults.ts'
 import { outageHistoryOf } from './history.ts'
 import { playOutages } from './play.ts'
 
-const SEEDS = [35, 84, 110, 111, 112, 145, 161, 170, 171, 353, 645, 743, 744, 798, 866, 932]
+const SEEDS = [
+  21, 35, 84, 110, 111, 112, 145, 161, 170, 171, 294, 353, 645, 743, 744, 798, 866, 932,
+]
 
 const seeds = suite('simulated outages')
 const covered = new Set<string>()
