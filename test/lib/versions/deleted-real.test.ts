@@ -171,6 +171,14 @@ ${fill('new', 4901)}; mv new dump.rdb; ${fill('02.sst', 6001)}; rm 01.sst`
   assert.is(await createAfter('busy', before, after), 'done')
 })
 
+// These are the sizes in the volume of PostgreSQL 17 on the test bed, before and after its first autovacuum.
+real('PostgreSQL deletes the cache of its catalogue in normal use', async () => {
+  const before = `mkdir -p base/5 global; ${fill('base/5/1255', 811_008)}; ${fill('postgresql.conf', 31_062)}
+${fill('base/5/pg_internal.init', 160_932)}; ${fill('global/pg_internal.init', 28_724)}`
+  const after = 'rm base/5/pg_internal.init global/pg_internal.init'
+  assert.is(await createAfter('vacuumed', before, after), 'done')
+})
+
 real('without birth times, the sizes still tell a loss from normal use', async () => {
   // An inode of 128 bytes has no room for a birth time.
   await docker.sh(
