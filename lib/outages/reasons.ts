@@ -633,6 +633,7 @@ const meanings = {
     past: '{it} did not answer properly',
     advice: 'Read its log before you restart it.',
     step: RESTART_ANYWAY,
+    isPassing: true,
   },
   recovering: {
     cause: 'unknown',

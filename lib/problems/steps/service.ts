@@ -59,10 +59,10 @@ export const outcomeOf = (problem: Finding, steps: readonly AnyStep[]): Outcome 
       (!isOnlyStart && meaningOf(reason).step?.runs === 'when-stalled'),
   )
   // What was stopped may only look so because the next look into the guest is still to come.
-  if (left.length === 0)
-    return diagnoses.length > 0 && !own.some(({ cause }) => cause === 'stopped')
-      ? 'other-cause'
-      : undefined
+  const mayLookStopped = own.some(({ cause }) => cause === 'stopped')
+  // Until it is examined, a web server stands in for the application behind it.
+  const isDecided = diagnoses.some(({ reason }) => !meaningOf(reason).isPassing)
+  if (left.length === 0) return isDecided && !mayLookStopped ? 'other-cause' : undefined
   // Without a sign of work, a service that hung may just as well hang again.
   const wasStart = isOnlyStart || left.every(({ reason }) => reason !== 'just-started')
   return left.every(({ cause }) => cause === 'starting') && wasStart ? 'starting' : undefined
