@@ -2,8 +2,8 @@
 import { approve, owner } from '../../../cli/drills/owner.ts'
 
 export const createPerson = (scene) => {
-  /** By each job that was started or approved by a click: its object, and the guests of its steps. */
-  const asked = new Map<number, string[]>()
+  /** The objects of the jobs that were started or approved by a click. */
+  const asked = new Map<number, string>()
 
   const press = async (jarvis, problem) => {
     const { text, path = '' } = problem.step?.button ?? {}
@@ -16,7 +16,7 @@ export const createPerson = (scene) => {
       ? runbooks.jobOf(problem.incident)
       : runbooks.start(problem.incident, owner, runbooks.planFor(problem, name))
     scene.count(`pressed: ${job.input.runbook}`)
-    asked.set(job.id, [problem.object, ...job.input.steps.map(({ args }) => `guest/${args.vmid}`)])
+    asked.set(job.id, problem.object)
     if (approval) await approve(jarvis, Number(approval))
   }
 
@@ -36,10 +36,19 @@ export const createPerson = (scene) => {
         scene.count('acknowledged')
       }
     },
+    /** The button of an incident may restart a service that lies in another guest. */
+    hasAskedToRestart({ vmid, unit, container }): boolean {
+      const jobs = scene.jarvis ? [...asked.keys()].map((id) => scene.jarvis.jobs.find(id)) : []
+      const names = [`${unit}.service`, container ?? '']
+      return jobs
+        .filter(({ state }) => state === 'running')
+        .flatMap(({ input }) => input.steps)
+        .some(({ args }) => args.vmid === vmid && names.includes(args.unit ?? args.container))
+    },
     hasAskedFor(vmid: number): boolean {
       const objects = [`guest/${vmid}`, `node/${scene.world.guest(vmid)?.node}`]
       const isOpen = (id: number) => !scene.jarvis || scene.jarvis.jobs.find(id).state === 'running'
-      return [...asked].some(([id, all]) => all.some((one) => objects.includes(one)) && isOpen(id))
+      return [...asked].some(([id, object]) => objects.includes(object) && isOpen(id))
     },
   }
 }

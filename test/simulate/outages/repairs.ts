@@ -42,7 +42,7 @@ export const createRepairJudge = (scene, history: OutageHistory, truth: Truth, p
 
   const judgeInterruption = (service, fault, { wasOff, isOff }) => {
     if (wasOff) return
-    const isAsked = person.hasAskedFor(service.vmid)
+    const isAsked = person.hasAskedFor(service.vmid) || person.hasAskedToRestart(service)
     const text = `Jarvis ${isOff ? 'shuts down the guest of' : 'starts or restarts'} ${service.name}`
     scene.note(`  ${text}${isAsked ? ', as it was asked' : ''}`)
     actions.push({ service, isReboot: isOff, at: clock.now() })

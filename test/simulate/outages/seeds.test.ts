@@ -7,7 +7,7 @@ import { outageHistoryOf } from './history.ts'
 import { playOutages } from './play.ts'
 
 const SEEDS = [
-  21, 35, 84, 110, 111, 112, 145, 161, 170, 171, 294, 353, 645, 743, 744, 798, 866, 932,
+  21, 35, 84, 110, 111, 112, 145, 161, 170, 171, 182, 294, 353, 645, 743, 744, 798, 866, 932,
 ]
 
 const seeds = suite('simulated outages')
