@@ -78,9 +78,9 @@ const mayBeVictim = (found: Found, evidence: Evidence): boolean => {
       isOfNeed(readOwnError(found, evidence)?.flaw) &&
       (step?.does !== 'start' || (own?.crashes.length ?? 0) > 1)
     )
-  // The firewall that cuts a service off makes the checks of its neighbours fail too.
-  const newest = evidence.examination?.samples.at(-1)
-  if (newest && seemsFiltered(newest, evidence, own)) return false
+  // A firewall makes the checks of the neighbours fail too, and only the second sample can prove it.
+  const [first, second] = evidence.examination?.samples ?? []
+  if (first && !second && seemsFiltered(first, evidence, own)) return false
   return ['hangs', 'starting', 'busy', 'dependency', 'unknown'].includes(cause)
 }
 

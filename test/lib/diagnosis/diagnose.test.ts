@@ -42,6 +42,39 @@ const reasonFor = (
   }).reason
 }
 
+test('one refused connection does not take the blame off a database that is down', () => {
+  const [owner, service, now] = [unit('postgresql@17-main'), container('crashed'), AT + minutes(12)]
+  const findNeed = (answers) =>
+    diagnose({
+      now,
+      state: { check, owner, status: 'down', since: AT, hasPassed: true, passedAt: AT },
+      inside,
+      examination: {
+        restarts: 0,
+        samples: answers.map((answer, i) => ({
+          at: now - (answers.length - 1 - i) * seconds(15),
+          port: 80,
+          isListening: true,
+          service: examinedIn(inside, owner),
+          answer,
+        })),
+      },
+      diskFaults: [],
+      failedServices: [],
+      stalledServices: [],
+      needs: [
+        {
+          need: { machine: 'guest/1', service, name: 'db' },
+          inside: { ...inside, servers: [{ ...service, goneAt: AT }] },
+          checks: [],
+          tie: 'declared',
+        },
+      ],
+    }).failedNeed?.name
+  const [error, closed] = [{ is: 'error', status: 500 }, { is: 'closed' }]
+  assert.equal([findNeed([error, error, closed]), findNeed([closed])], ['db', undefined])
+})
+
 test('the same exit code is a stop, a crash or a lack of memory', () => {
   const names = ['by-hand', 'killed', 'starved', 'crashed', 'done', 'other']
   assert.equal(
