@@ -20,7 +20,7 @@ import type { UpdateServices } from '../updates/services.ts'
 import { FORMER_ERRORS, FOUND, hasKind, judgeTrial, readFound, worksUnchanged } from './check.ts'
 import { locateFolder } from './kept.ts'
 import { TRIAL_KINDS } from './kinds.ts'
-import { identifyErrors } from './new-error.ts'
+import { awaitLogs, identifyErrors } from './new-error.ts'
 import { refuse } from './run.ts'
 import { reverseStarts, startFallen, startServices } from './services.ts'
 import {
@@ -96,7 +96,10 @@ const keep: Work = async (run, input) => {
   const { expected, isNamed, triesStart } = input
   await requireSameGuest(run)
   if (expected && (isNamed || hasKind(input, 'script')))
-    await once(run.step, FORMER_ERRORS, async () => identifyErrors(run, expected))
+    await once(run.step, FORMER_ERRORS, async () => {
+      await awaitLogs(run, expected)
+      return identifyErrors(run, expected)
+    })
   if (
     expected &&
     triesStart &&

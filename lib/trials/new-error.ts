@@ -32,10 +32,29 @@ export const identifyErrors = (run: Place, cure: Pick<Cure, 'services'>, since =
   return [...new Set(text.match(/\b[a-z_]{3,}\b/gi))].map(run.site.changes.copies.identify)
 }
 
+/** A look fails while another runs in the guest, and the look after a failure reads no logs. */
+const MORE_LOOKS = 3
+
+/** Looks until a look since that time (ms) has read the log of a service, or gives up. */
+export const awaitLogs = async (
+  { site, guest }: Place,
+  { services }: Pick<Cure, 'services'>,
+  since = 0,
+): Promise<void> => {
+  const key = machineKey(guest.ref)
+  const hasLogs = (): boolean => {
+    const inside = site.insideOf(key)
+    return (inside?.at ?? 0) >= since && services.some((one) => examinedIn(inside, one))
+  }
+  if (services.length === 0) return
+  for (let left = MORE_LOOKS; left > 0 && !hasLogs(); left--) await site.lookAgain(key)
+}
+
 /** `since`: when the change was made (ms). */
 export const keepNewError = (run: TrialRun, cure: Cure, since: number): Promise<string[]> =>
   once(run.step, NAME, async () => {
     await run.site.lookAgain(machineKey(run.guest.ref))
+    await awaitLogs(run, cure, since)
     return listErrors(run, cure, since).flatMap(({ lines }) => lines)
   })
 
