@@ -1,5 +1,6 @@
 /** What the services of a trial log. After an undo, their logs end with the former error again. */
 
+import { seconds, sleep } from '../base/clock.ts'
 import { machineKey } from '../cluster/machine.ts'
 import { once } from '../job-steps/step.ts'
 import type { Jobs } from '../jobs/jobs.ts'
@@ -34,10 +35,12 @@ export const identifyErrors = (run: Place, cure: Pick<Cure, 'services'>, since =
 
 /** A look fails while another runs in the guest, and the look after a failure reads no logs. */
 const MORE_LOOKS = 3
+/** An undo waits for these looks, so a slow guest gets no further look after this time. */
+const LOOKS_MS = seconds(15)
 
 /** Looks until a look since that time (ms) has read the log of a service, or gives up. */
 export const awaitLogs = async (
-  { site, guest }: Place,
+  { site, step, guest }: TrialRun,
   { services }: Pick<Cure, 'services'>,
   since = 0,
 ): Promise<void> => {
@@ -47,7 +50,11 @@ export const awaitLogs = async (
     return (inside?.at ?? 0) >= since && services.some((one) => examinedIn(inside, one))
   }
   if (services.length === 0) return
-  for (let left = MORE_LOOKS; left > 0 && !hasLogs(); left--) await site.lookAgain(key)
+  const until = site.clock.monotonic() + LOOKS_MS
+  for (let left = MORE_LOOKS; left > 0 && !hasLogs() && site.clock.monotonic() < until; left--) {
+    await sleep(site.clock, seconds(1), step.signal)
+    await site.lookAgain(key)
+  }
 }
 
 /** `since`: when the change was made (ms). */

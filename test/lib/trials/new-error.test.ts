@@ -1,7 +1,7 @@
 /** The error that a service logs after a trial, when a look has left its log out. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { hours } from '../../../lib/base/clock.ts'
+import { hours, seconds } from '../../../lib/base/clock.ts'
 import { parseLook } from '../../../lib/cluster/inside/parse.ts'
 import { keepNewError } from '../../../lib/trials/new-error.ts'
 import { loneStep } from '../../support/job-step.ts'
@@ -20,9 +20,14 @@ const withLog = (at, log) => ({
 })
 
 /** Each look brings the next of `looks`, and the last one stays. */
-const keepAfter = async (looks) => {
+const keepAfter = async (looks, lookMs = 0) => {
   let count = 0
+  const after = (_, work) => {
+    queueMicrotask(work)
+    return () => {}
+  }
   const site = {
+    clock: { monotonic: () => count * lookMs, after },
     lookAgain: async () => void count++,
     insideOf: () => looks[Math.min(count, looks.length) - 1],
   }
@@ -37,6 +42,10 @@ test('Jarvis looks again after a look that has failed or has read no log', async
 
 test('a service that no look examines has no new error', async () => {
   assert.equal(await keepAfter([plain]), { lines: [], count: 4 })
+})
+
+test('a slow guest does not keep the undo waiting for all looks', async () => {
+  assert.is((await keepAfter([plain], seconds(25))).count, 2)
 })
 
 test.run()
