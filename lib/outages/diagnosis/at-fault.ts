@@ -18,6 +18,9 @@ const UNAWARE_MS = minutes(10)
 /** A need that nobody has declared may be a wrong guess, so the service gets its own steps after this time. */
 const GUESS_MS = minutes(30)
 
+/** Later in an outage, a lone sample follows a restart of Jarvis, and a step may be due at once. */
+const SECOND_SAMPLE_MS = minutes(1)
+
 const INTERNAL_ERROR = 500
 
 /** In a slow guest, a look may skip a service or time out on its log. The last log of this outage then counts. */
@@ -80,7 +83,8 @@ const mayBeVictim = (found: Found, evidence: Evidence): boolean => {
     )
   // A firewall makes the checks of the neighbours fail too, and only the second sample can prove it.
   const [first, second] = evidence.examination?.samples ?? []
-  if (first && !second && seemsFiltered(first, evidence, own)) return false
+  const isUnproved = !second && evidence.now - evidence.state.since < SECOND_SAMPLE_MS
+  if (first && isUnproved && seemsFiltered(first, evidence, own)) return false
   return ['hangs', 'starting', 'busy', 'dependency', 'unknown'].includes(cause)
 }
 

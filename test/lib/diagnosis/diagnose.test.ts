@@ -44,7 +44,7 @@ const reasonFor = (
 
 test('one refused connection does not take the blame off a database that is down', () => {
   const [owner, service, now] = [unit('postgresql@17-main'), container('crashed'), AT + minutes(12)]
-  const findNeed = (answers) =>
+  const findNeed = (answers, since = AT) =>
     diagnose({
       now,
       state: { check, owner, status: 'down', since: AT, hasPassed: true, passedAt: AT },
