@@ -47,7 +47,7 @@ test('one refused connection does not take the blame off a database that is down
   const findNeed = (answers, since = AT) =>
     diagnose({
       now,
-      state: { check, owner, status: 'down', since: AT, hasPassed: true, passedAt: AT },
+      state: { check, owner, status: 'down', since, hasPassed: true, passedAt: AT },
       inside,
       examination: {
         restarts: 0,
@@ -65,14 +65,15 @@ test('one refused connection does not take the blame off a database that is down
       needs: [
         {
           need: { machine: 'guest/1', service, name: 'db' },
-          inside: { ...inside, servers: [{ ...service, goneAt: AT }] },
+          inside: { ...inside, servers: [{ ...service, goneAt: since }] },
           checks: [],
           tie: 'declared',
         },
       ],
     }).failedNeed?.name
   const [error, closed] = [{ is: 'error', status: 500 }, { is: 'closed' }]
-  assert.equal([findNeed([error, error, closed]), findNeed([closed])], ['db', undefined])
+  assert.equal([findNeed([error, error, closed]), findNeed([closed])], ['db', 'db'])
+  assert.is(findNeed([closed], now), undefined)
 })
 
 test('the same exit code is a stop, a crash or a lack of memory', () => {
