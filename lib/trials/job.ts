@@ -97,7 +97,7 @@ const keep: Work = async (run, input) => {
   await requireSameGuest(run)
   if (expected && (isNamed || hasKind(input, 'script')))
     await once(run.step, FORMER_ERRORS, async () => {
-      if (expected.isLocal) await awaitLogs(run, expected)
+      if (expected.isLocal || hasKind(input, 'script')) await awaitLogs(run, expected)
       return identifyErrors(run, expected)
     })
   if (
