@@ -69,6 +69,7 @@ export type WhyClick =
   | 'owners-choice'
   | 'left-by-rule'
   | 'last-way' // It loses much, so it is the next step only when no smaller one is left.
+  | 'smaller-first' // It loses data, and a smaller step could not be tried.
   | 'failed-today' // The course gives this code and the next, from the tries.
   | 'same-file'
 

@@ -94,6 +94,8 @@ export const createCauses = (
       ...on(key, ...GUEST_DOWN),
     ]
     if (!isTroubled(state)) return outside
+    // Without Proxmox, Jarvis can neither see whether the guest runs, nor start it.
+    if (guest.condition === 'unknown') outside.push(...on(keyOf('node', guest.node), 'node.sick'))
     outside.push(
       ...depriving
         .filter(

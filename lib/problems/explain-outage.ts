@@ -18,6 +18,7 @@ import {
   isPausedOnPurpose,
   isShutDownOnPurpose,
   outlastsBackupExcuse,
+  staysOff,
 } from '../outages/evidence/excuses.ts'
 import { applicationsIn, namesOf } from '../outages/evidence/failing-checks.ts'
 import type { CheckGroup } from '../outages/evidence/groups.ts'
@@ -245,6 +246,12 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
     return DURING_BACKUP
   if (isExcused && !isOpen) return undefined
   if (guest?.vmid && isShutDownOnPurpose(guest, scene)) return explainShutdown(guest, scene)
+  if (guest?.vmid && staysOff(guest, scene))
+    return {
+      ...explainShutdown(guest, scene),
+      circumstance: ', because its guest is off',
+      severity,
+    }
   if (isExcused && severity && severity !== 'crit')
     return { severity, keepsWords: true, mayRepair: false }
   if (!diagnosis || !meaning) return { keepsWords: isExcused }

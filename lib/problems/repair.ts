@@ -88,6 +88,8 @@ export type Tries = {
   countsFrom?: number | undefined
   /** It stays the next step although it has failed, because the harsher ones cannot help yet. */
   staysNext?: boolean | undefined
+  /** It loses what the guest has written since this time (ms). */
+  losesSince?: number | undefined
   /** What the log of its service proves now, and the id of the faulty file's content. */
   flaw?: Flaw | undefined
   faultyVersion?: string | undefined

@@ -7,12 +7,22 @@ import type { Job } from '../jobs/types.ts'
 import type { WithOutage } from '../outages/record.ts'
 import { findFault, isNewFault, isOfOtherService } from '../outages/same-fault.ts'
 import { type Attempt, type AttemptResult, inputOf, isRequested } from '../problems/steps/plan.ts'
+import type { Action } from '../tools/action-store.ts'
 import type { ToolExecutor } from '../tools/types.ts'
-import { KEEP } from '../trials/types.ts'
+import { CHANGE, CHECK, KEEP, START } from '../trials/types.ts'
 import { RUNBOOK_JOB } from './job.ts'
 import { actionOf, approvalOf, hasActed, noRoomOf, wasHeld } from './tool-step.ts'
 
 type Options = { jobs: Jobs; tools: Pick<ToolExecutor, 'action'> }
+
+/** A trial notes a cure that fails, and goes on to its result. These steps fail only if it could not be tried or judged. */
+const BEFORE_VERDICT: readonly string[] = [KEEP, CHANGE, START, CHECK]
+
+const isCutShort = ({ state, code, steps }: Job): boolean =>
+  state === 'cancelled' ||
+  code === 'lapsed' ||
+  code === 'restored' ||
+  steps.some((step) => step.state === 'failed' && BEFORE_VERDICT.includes(step.name))
 
 export const createAttempts = ({ jobs, tools }: Options) => {
   /** The incident of an application may have had another problem, which is then the target of its earlier jobs. */
@@ -28,11 +38,9 @@ export const createAttempts = ({ jobs, tools }: Options) => {
   const readSaved = ({ id, steps }: Job): unknown[] => steps.map(({ name }) => jobs.saved(id, name))
   const hasChangedAnything = (job: Job): boolean => readSaved(job).some(hasActed)
 
-  /** A trial first keeps the present state. If that fails, as a snapshot can, the cure has not been tried. */
-  const hasFailedToPrepare = (saved: unknown): boolean => {
-    const [first] = jobs.find(tools.action(actionOf(saved) ?? 0)?.job ?? 0)?.steps ?? []
-    return first?.name === KEEP && first.state === 'failed'
-  }
+  const findAction = (saved: unknown): Action | undefined => tools.action(actionOf(saved) ?? 0)
+  const listStarted = (saved: unknown[]): Job[] =>
+    saved.flatMap((one) => jobs.find(findAction(one)?.job ?? 0) ?? [])
 
   /** Returns undefined for a job that gave way to another one, and so has tried nothing. */
   const judge = (job: Job): AttemptResult | undefined => {
@@ -41,18 +49,20 @@ export const createAttempts = ({ jobs, tools }: Options) => {
     if (isRequested(job) && job.code !== 'denied' && !hasChangedAnything(job)) return undefined
     if (job.code === 'cancelled' || job.code === 'denied' || job.code === 'unanswered')
       return 'declined'
-    if (job.state === 'cancelled') return 'refused'
+    if (isCutShort(job)) return 'refused'
     if (job.code === 'unsure') return job.code
     const saved = readSaved(job)
+    const started = listStarted(saved)
+    if (started.some(({ code }) => code === 'cancelled')) return 'declined'
     if (saved.some(wasHeld) && !saved.some(hasActed)) return undefined
     const { steps, isPreparation } = inputOf(job)
     if (saved.some((one) => approvalOf(one) !== undefined && !hasActed(one))) return 'refused'
     // What stands in the way of a preparation is its result.
     if (isPreparation) return 'failed'
-    if (saved.some(hasFailedToPrepare)) return 'refused'
-    const states = saved
-      .slice(0, steps.length)
-      .map((one) => tools.action(actionOf(one) ?? 0)?.state)
+    // An action that never began, or whose job was cut short, says nothing about its cure.
+    if (started.some(isCutShort) || saved.some((one) => findAction(one)?.hasNotBegun))
+      return 'refused'
+    const states = saved.slice(0, steps.length).map((one) => findAction(one)?.state)
     if (states.includes('failed')) return 'failed'
     if (!states.every((state) => state === 'done' || state === 'warnings')) return 'refused'
     return job.code === 'persists' ? 'persists' : 'failed'

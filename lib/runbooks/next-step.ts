@@ -317,6 +317,11 @@ const wordCourse = (course: Course, occasion: Occasion, tried: string): NextStep
   const otherButton = !edit && other === (next ?? again) ? undefined : offer(other)
   const advice = selectAdvice(problem, course)
   const hasAdvice = edit || first?.flaw || (!again && !first?.runbook.isTriedOnce)
+  if (!next && !edit && otherButton && other?.decision.code === 'smaller-first') {
+    const lastResort = `If the obstacle cannot be removed, the last resort is "${otherButton.text}".`
+    const text = sentences(tried, intent, lastResort)
+    return { text, inAlert: text, button, otherButton }
+  }
   if (!next && first && !hasAdvice) {
     const text = sentences(
       tried,

@@ -9,7 +9,8 @@ import type { ToolExecutor } from '../tools/types.ts'
 import { RUNBOOK_CALLER } from './tool-step.ts'
 import { startsJudgedJob } from './wanted.ts'
 
-type Obstacle = { why: string; code?: OutcomeCode | undefined }
+/** `isGone`: what the step would return to no longer exists. */
+type Obstacle = { why: string; code?: OutcomeCode | undefined; isGone?: boolean }
 export type Refusal = Obstacle & { plan: DecidedPlan }
 
 /** Times in monotonic ms. Until `awaitedUntil`, an alert waits for the result. */
@@ -71,8 +72,9 @@ export const createOffers = ({ tools, clock, onChecked, mayFixUnanswered }: Opti
       const error = toAppError(thrown)
       // The click on a restore that lacks room leads to the button that frees it.
       if (error.details?.fullStorage) return undefined
-      const isRefusal = error.kind === 'conflict' || error.kind === 'not-found'
-      return isRefusal ? { why: errorText(error), code: error.code } : 'unknown'
+      const isGone = error.kind === 'not-found'
+      if (!isGone && error.kind !== 'conflict') return 'unknown'
+      return { why: errorText(error), code: error.code, isGone }
     }
   }
 

@@ -13,8 +13,15 @@ import type { Problem } from '../problems/problems.ts'
 import type { GuestFacts } from '../problems/repair.ts'
 import { isFreshRefusal } from '../problems/steps/course.ts'
 import { decideSteps } from '../problems/steps/decide-steps.ts'
+import { holdBackLosses } from '../problems/steps/least-loss.ts'
 import type { DecidedPlan } from '../problems/steps/plan.ts'
-import { type Attempt, doesNotLast, inputOf, wasInVain } from '../problems/steps/plan.ts'
+import {
+  type Attempt,
+  doesNotLast,
+  inputOf,
+  isAttemptOf,
+  wasInVain,
+} from '../problems/steps/plan.ts'
 import { restartService } from '../problems/steps/service.ts'
 import type { RepairChoice } from '../safety/repair-choices.ts'
 import type { ToolExecutor } from '../tools/types.ts'
@@ -113,6 +120,14 @@ export const createPlanner = (
   const hasRunbook = (problem: Problem, written: readonly Runbook[]): boolean =>
     selectOwn(problem, written).length + runbooksFor(problem.kind).length > 0
 
+  /** A later try of the same step has shown that its obstacle is gone. */
+  const listJustRefused = (attempts: readonly Attempt[]): Attempt[] =>
+    attempts.filter((one) => {
+      const { steps } = inputOf(one.job)
+      const newest = attempts.find(({ job }) => isDeepStrictEqual(inputOf(job).steps, steps))
+      return one === newest && isFreshRefusal(one, clock.now())
+    })
+
   /** The mildest first. */
   const listPlans = (
     problem: Problem,
@@ -124,10 +139,14 @@ export const createPlanner = (
     // The owner knows best, so what they wrote takes the place of everything else.
     const [first] = plan(selectOwn(problem, written), problem, scene)
     const plans = first ? [first] : plan(runbooksFor(problem.kind), problem, scene)
-    const refused = offers.listRefusals(incident?.id).map((one) => one.plan.steps)
-    return plans
+    const refusals = offers.listRefusals(incident?.id)
+    const offered = plans
       .filter(({ runbook }) => options.choiceOf(runbook.name) !== 'never')
-      .filter(({ steps }) => !refused.some((one) => isDeepStrictEqual(one, steps)))
+      .filter(({ steps }) => !refusals.some((one) => isDeepStrictEqual(one.plan.steps, steps)))
+    return holdBackLosses(offered, [
+      ...refusals.filter(({ code, isGone }) => !isGone && code !== 'nothing-to-mend').map((one) => one.plan),
+      ...listJustRefused(attempts).map((one) => plans.find((it) => isAttemptOf(one, it)) ?? {}),
+    ])
   }
 
   const hasOwnRunbook = (problem: Problem): boolean => {

@@ -10,6 +10,7 @@ export type Ending = {
   state: Exclude<ActionState, 'running'>
   text: string
   isInDoubt?: boolean
+  hasNotBegun?: boolean
   /** The error of a failure is one that Jarvis knows, such as a storage that is offline. */
   hasKnownCause?: boolean
   error?: AppError | undefined
@@ -101,7 +102,7 @@ export const describeFailedStart = (
   const { rule: _, ...details } = why.details ?? {}
   const next = why.next && { next: why.next }
   const error = new AppError(kind, text, { ...next, details })
-  return { state: 'failed', text, hasKnownCause: isKnown(why.message), error }
+  return { state: 'failed', text, hasNotBegun: true, hasKnownCause: isKnown(why.message), error }
 }
 
 const isKnown = (error: string): boolean => reasonIn([error]).code !== 'unknown'

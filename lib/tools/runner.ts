@@ -89,7 +89,7 @@ export const createRunner = (options: Options) => {
     ending: Ending,
     back: ReadBack | undefined,
   ): Result => {
-    const { state, isInDoubt, error: appError } = ending
+    const { state, isInDoubt, hasNotBegun, error: appError } = ending
     const { job, data, output, effect } = back ?? {}
     if (output) options.outputs.keep(action.id, output)
     const seen = job ? undefined : back?.text
@@ -97,7 +97,7 @@ export const createRunner = (options: Options) => {
     const took = (clock.now() - action.startedAt) / 1000
     if (!closing.signal.aborted) {
       writeWithRetry(action.id, () =>
-        actions.end(action.id, state, text, { job, seen, isInDoubt, effect }),
+        actions.end(action.id, state, text, { job, seen, isInDoubt, hasNotBegun, effect }),
       )
       options.onEnd(action.id, ending)
       const { id, target, label, who: by } = action

@@ -20,6 +20,8 @@ export type ActionFacts = {
   seen?: string | undefined
   /** Its task ended well, but the target is not as expected. */
   isInDoubt?: boolean | undefined
+  /** It failed before its work began: Proxmox refused the request, or never received it. */
+  hasNotBegun?: boolean | undefined
 }
 
 /** An action in the timeline of an incident. Earlier releases stored only its name and outcome. */

@@ -43,12 +43,14 @@ export const isBooting = ({ uptime = BOOT_S }: MachineState): boolean => uptime 
 export const isExcused = (guest: MachineState, scene: OutageScene): boolean =>
   isUnderMaintenance(guest, scene) || isBooting(guest)
 
-export const isShutDownOnPurpose = (guest: MachineState, scene: OutageScene): boolean =>
+export const staysOff = (guest: MachineState, scene: OutageScene): boolean =>
   guest.kind !== 'node' &&
   guest.condition === 'stopped' &&
   scene.now - guest.since >= STAYS_OFF_MS &&
-  scene.ends.get(guest.vmid)?.by !== undefined &&
   !scene.isWorkedOn?.(guest.vmid)
+
+export const isShutDownOnPurpose = (guest: MachineState, scene: OutageScene): boolean =>
+  guest.kind !== 'node' && staysOff(guest, scene) && scene.ends.get(guest.vmid)?.by !== undefined
 
 /** A backup excuses a guest that keeps running for this long. */
 const BACKUP_EXCUSES_MS = minutes(10)

@@ -87,7 +87,7 @@ const MOST_TRIES = 3
 const MOST_FAILURES = 2
 /** Tries that were made this long before a problem returned count for it too. */
 const MEMORY_MS = hours(1)
-/** After a refusal, the harsher step has the main button for this long. The obstacle may be gone by then. */
+/** After a refusal, a harsher step that loses no data has the main button for this long. The obstacle may be gone by then. */
 const REFUSED_MS = minutes(10)
 
 /** An attempt lies in the future after the clock was set back, and must not keep the next one waiting. */
@@ -96,12 +96,13 @@ const selectAttempts = (plan: DecidedPlan, { attempts, now }: Situation): Attemp
     .filter((one) => isAttemptOf(one, plan))
     .filter(({ job }) => job.startedAt >= (plan.countsFrom ?? 0) && job.startedAt <= now)
 
-/** A lack of room is no reason for an older backup, which needs that room too and loses more. */
+/** A step that STOP has ended has met no obstacle. A lack of room would stand in the way of an older backup too. */
 export const isFreshRefusal = (
   { result, job, isOfThisOutage, noRoom }: Attempt,
   now: number,
 ): boolean =>
   result === 'refused' &&
+  job.state !== 'cancelled' &&
   !noRoom &&
   job.by.kind === 'person' &&
   isOfThisOutage &&
@@ -221,6 +222,7 @@ const chooseSteps = (plans: readonly DecidedPlan[], situation: Situation) => {
   const others = plans.filter((plan) => plan !== next)
   const other =
     others.find((plan) => left.includes(plan) && plan.runbook.isAlternative) ??
+    others.find((plan) => !next && left.includes(plan) && plan.decision.code === 'smaller-first') ??
     others.find((plan) => plan === relapsed) ??
     others.find((plan) => wasJustRefused(plan, situation)) ??
     // An owner who has removed the cause by hand needs that step again.

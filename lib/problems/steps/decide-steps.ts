@@ -6,7 +6,7 @@ import { findGuestByKey } from '../../cluster/state/find-guest.ts'
 import { isMachineKey } from '../../cluster/state/machines.ts'
 import { decideStep, type Facts, isUnasked, type StepKind } from '../../outages/decide.ts'
 import { listSuspects } from '../../outages/record.ts'
-import type { RepairScene } from '../repair.ts'
+import type { RepairScene, Tries } from '../repair.ts'
 import type { Finding } from '../types.ts'
 import type { DecidedPlan, RunbookPlan } from './plan.ts'
 
@@ -39,14 +39,18 @@ export const decideSteps = <Problem extends Finding & { kind: string }>(
     (suspect) => decideStep('revert', { ...facts, suspect }).when !== 'never',
   )
   const scene = { ...given, toRevert }
-  const canUseProxmox =
-    !isKeyOf('node', problem.object) && !findGuestByKey(given.snapshot, problem.object)?.isSeenBySsh
+  const guest = findGuestByKey(given.snapshot, problem.object)
+  const canUseProxmox = !isKeyOf('node', problem.object) && !guest?.isSeenBySsh
+  // Its services may lack nothing but a start, which the problem of the guest itself offers.
+  const mayBeOff =
+    facts.outage && (guest?.condition === 'stopped' || guest?.condition === 'unknown')
   return putInOrder(runbooks, problem).flatMap((runbook) => {
     const kind = findKind(runbook, problem)
     // A check may watch a host, in which Jarvis can repair nothing.
     if (runbook.does && facts.outage && !isMachineKey(problem.object)) return []
     if (runbook.needsGuest && !canUseProxmox) return []
-    const tries = runbook.tries?.(problem, scene) ?? { losesNothing: runbook.losesNothing }
+    const tries: Tries = runbook.tries?.(problem, scene) ?? { losesNothing: runbook.losesNothing }
+    if (mayBeOff && (runbook.needsGuest || tries.losesSince !== undefined)) return []
     const own: Facts = {
       ...facts,
       isProtected:

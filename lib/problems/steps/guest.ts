@@ -148,6 +148,7 @@ export const rollBackSnapshot: Repair = {
     const snapshot = chooseSnapshot(problem, scene)?.name
     return snapshot ? [rollbackOf({ vmid: vmidOf(problem), snapshot })] : undefined
   },
+  tries: (problem, scene) => ({ losesSince: chooseSnapshot(problem, scene)?.at }),
   words(problem, scene) {
     const { name, at } = chooseSnapshot(problem, scene)!
     const back = `back to the snapshot ${harmless(name)}`
@@ -171,6 +172,7 @@ export const rollBackUpdate: Repair = {
     const update = updateToUndo(toRevert)
     return update && [rollbackOf(update)]
   },
+  tries: (_, { toRevert }) => ({ losesSince: updateToUndo(toRevert)?.at }),
   words(problem, { snapshot, toRevert }) {
     const { label, vmid, at } = updateToUndo(toRevert)!
     const whose = problem.object === keyOf('guest', vmid) ? '' : ` of ${label}`
@@ -221,6 +223,7 @@ export const restoreBackup: Repair = {
       ? [{ tool: 'guest_restore_over', args: { vmid: vmidOf(problem), backup } }]
       : undefined
   },
+  tries: (problem, scene) => ({ losesSince: chooseBackup(problem, scene)?.at }),
   words(problem, scene) {
     const { now, timeZone, workingBackup } = scene.guest!
     const { at } = chooseBackup(problem, scene)!

@@ -10,6 +10,7 @@ import {
 } from '../../outages/record.ts'
 import { type RepairScene, vmidOf } from '../repair.ts'
 import type { Finding } from '../types.ts'
+import type { DecidedPlan, RunbookPlan } from './plan.ts'
 
 /** A reboot would only load the same change again. It may complete an update, though. */
 export const followsChange = (problem: Finding): boolean =>
@@ -73,3 +74,18 @@ export const chooseBackup = (
 export const canRollBackCause = (problem: Finding, scene: RepairScene): boolean =>
   listSuspects(problem).some(({ isCause, machine }) => isCause && machine === problem.object) &&
   (chooseSnapshot(problem, scene) ?? updateToUndo(listSuspects(problem))) !== undefined
+
+/**
+ * Keeps the main button from each step that loses data while a smaller one could not be tried. A person can still
+ * choose it. `untried` has the steps that were refused, with their loss where that is known.
+ */
+export const holdBackLosses = (
+  plans: readonly DecidedPlan[],
+  untried: readonly Pick<RunbookPlan, 'losesSince'>[],
+): DecidedPlan[] =>
+  plans.map((plan) => {
+    const { losesSince = Infinity } = plan
+    return untried.some((one) => (one.losesSince ?? Infinity) > losesSince)
+      ? { ...plan, decision: { when: 'click', code: 'smaller-first', isDiscouraged: true } }
+      : plan
+  })

@@ -5,6 +5,7 @@ import { insideOf } from '../../../lab/world/insides.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { checkShape } from '../../../lib/config/checks.ts'
+import { browserOf } from '../../support/people-on-stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('patience of runbooks', { probes: 'all' })
@@ -100,6 +101,21 @@ test('no reboot follows once the restart is set to never', async () => {
   Object.defineProperty(unit, 'state', { get: () => 'failed', set() {} })
   stage.safety.settings.set({ repairs: { 'restart-checked-service': 'never' } }, 'alice')
   assert.not.ok(await stage.pass(minutes(4), () => called.includes('guest_reboot')))
+})
+
+test('a reboot that Proxmox has not begun has not failed, and no restore takes the main button', async () => {
+  const { stage } = await breakService(() => undefined)
+  stage.scenarios.on('service-corrupt', '303')
+  const alice = await browserOf(stage, stage.website().site)
+  const step = () => stage.incidents.problemsOf('guest/303').find(({ outage }) => outage)?.step
+  assert.ok(await stage.pass(minutes(20), () => step()?.button?.runbook === 'reboot-guest'))
+  stage.proxmox.guests.reboot = () => Promise.reject(new AppError('failed', 'Connection refused.'))
+  await alice.post(step().button.path)
+  const offered = new Set<string>()
+  await stage.pass(minutes(15), () => void offered.add(step()?.button?.runbook))
+  assert.is(stage.tools.since(0).find(({ tool }) => tool === 'guest_reboot').state, 'failed')
+  assert.not.ok(offered.has('restore-backup') || offered.has('force-restart'), [...offered].join())
+  assert.is(step().button.runbook, 'reboot-guest')
 })
 
 test.run()

@@ -382,11 +382,9 @@ test('without room on the disk, the same backup stays the main button, beside on
   stage.scenarios.on('service-corrupt', '302')
   await rebootInVain(stage, alice)
   await until(stage, () => offers(stage, 'restore-backup'), minutes(20))
-  console.log(stepOf(stage))
   assert.match(stepOf(stage)!.inAlert, /backup of 11:00.*it needs about \d.*Free space on/)
   await alice.post(stepOf(stage)!.button!.path)
   await stage.pass(minutes(1))
-  console.log(stepOf(stage))
   const { button, otherButton, text } = stepOf(stage)!
   assert.match(text, 'no room for the restore')
   assert.match(button!.text, '11:00')

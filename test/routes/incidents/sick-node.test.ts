@@ -16,10 +16,10 @@ const { test, open } = stageSuite('a sick node', {
   off: ['wake-node'],
 })
 
-const openWith = async (nodes: number, more = {}) => {
+const openWith = async (nodes: number, more = {}, guests = 7) => {
   const stage = await open({
     ...more,
-    cast: (now) => createCast({ nodes, guests: 7, now, seed: 1 }),
+    cast: (now) => createCast({ nodes, guests, now, seed: 1 }),
   })
   const browser = await browserOf(stage, stage.website().site)
   const listAlerts = await listenForAlerts(stage)
@@ -340,6 +340,30 @@ test('a blank web interface and a lost SSH connection are alerts', async () => {
   stage.replaceHostKey(node.name)
   await stage.pass(minutes(12))
   assert.match(listSubjects().join('\n'), /^.*blank web interface.*\n.*cannot log in over SSH.*$/)
+})
+
+test('the check of a VM that Proxmox cannot see joins the sick node, and then only a start is offered', async () => {
+  const { stage, findSick, set } = await openWith(1, {}, 12)
+  const vm = stage.world.guest(103)
+  await addChecks(stage, 103, {
+    web: insideOf(vm)
+      .units.flatMap(({ tcp }) => tcp)
+      .at(-1),
+  })
+  const offered = new Set<string>()
+  const watch = (ms: number) =>
+    stage.pass(ms, () => {
+      for (const { step } of stage.incidents.problemsOf('guest/103'))
+        for (const button of [step?.button, step?.otherButton]) if (button) offered.add(button.text)
+      return false
+    })
+  set('pve-cluster', false)
+  stage.world.become(vm, 'stopped')
+  await watch(minutes(8))
+  assert.equal([findSick().affected, [...offered]], [['web'], []])
+  set('pve-cluster', true)
+  await watch(minutes(8))
+  assert.equal([...offered], ['Start'])
 })
 
 test.run()

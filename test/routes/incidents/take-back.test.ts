@@ -252,7 +252,7 @@ test('an admin chooses the watched files, and bad input changes nothing', async 
   assert.equal([saved.keepsCopies, (await read()).keepsCopies], [true, false])
 })
 
-test('an incident leaves out the other packages of an upgrade, and a refusal leads to the snapshot', async () => {
+test('an incident leaves out the other packages of an upgrade, and after a refusal the snapshot is only the second button', async () => {
   const { stage, guest, alice, outages, step, until } = await openHome()
   await stage.proxmox.guests.snapshot(guest, { name: 'mine' })
   await stage.pass(minutes(2))
@@ -266,8 +266,9 @@ test('an incident leaves out the other packages of an upgrade, and a refusal lea
 
   guest.data.lacksApt = true
   await alice.post(step().button.path)
-  await until(() => step()?.button?.runbook === 'roll-back-snapshot', minutes(2))
-  assert.match(step().text, 'only with apt')
+  await until(() => /only with apt/.test(step()?.text), minutes(2))
+  assert.is(step().otherButton.runbook, 'roll-back-snapshot')
+  assert.is.not(step().button?.runbook, 'roll-back-snapshot')
 })
 
 test('a revert whose snapshot fails says why, and its button returns', async () => {
@@ -293,6 +294,8 @@ test('no alert offers a revert that would be refused, and its button comes once 
     alerts().at(-1).text,
     /Jarvis cannot .*only with apt.*"Roll back to the snapshot mine/s,
   )
+
+  assert.is.not(step().button?.runbook, 'roll-back-snapshot')
 
   guest.data.lacksApt = false
   await until(() => step()?.button?.runbook === 'take-back-change', minutes(4))
@@ -340,5 +343,22 @@ test('the button of a revert works while a futile start is being judged', async 
   await approve(stage.safety.approvals.waiting()[0].id)
   assert.not.ok(isEdited())
 })
+
+for (const how of ['STOP', 'Cancel'])
+  test(`a revert that ${how} has interrupted keeps the main button`, async () => {
+    const { stage, guest, alice, step, until, press, approve } = await openHome()
+    await stage.proxmox.guests.snapshot(guest, { name: 'mine' })
+    await stage.pass(minutes(2))
+    stage.scenarios.on('updated-by-hand', '303')
+    const approved = approve(await press())
+    const findTrial = () => stage.jobs.list({ kind: 'change-revert' })[0]
+    await until(findTrial)
+    await alice.post(how === 'STOP' ? paths.stop() : paths.jobAction(findTrial().id, 'cancel'))
+    await approved
+    await until(() => stage.jobs.open().length === 0)
+    await alice.post(paths.stopRelease())
+    await stage.pass(minutes(1))
+    assert.equal([findTrial().state, step().button.runbook], ['cancelled', 'take-back-change'])
+  })
 
 test.run()
