@@ -51,7 +51,7 @@ const labels: Record<GuestAction, Labels> = {
   backup: {
     text: 'Back up',
     icon: 'box',
-    words: 'To the backup storage with the most free space.',
+    words: 'To a storage on another disk if there is one, preferably that of its backup job.',
   },
   migrate: { text: 'Migrate', icon: 'arrows', words: 'To another node.', field: 'target=NODE' },
   rollback: {

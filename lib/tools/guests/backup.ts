@@ -2,11 +2,16 @@ import * as z from 'zod'
 import { bytes } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
+import { reserveOf } from '../../job-steps/room.ts'
+import { includes } from '../../proxmox/backup-jobs.ts'
 import { whyNot } from '../../proxmox/guest-actions.ts'
+import type { GuestConfig } from '../../proxmox/guest-decode.ts'
+import { disksIn } from '../../proxmox/guest-disks.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import { isUnfinished } from '../../proxmox/storage.ts'
 import type { StorageContent, StorageRow, Write } from '../../proxmox/types.ts'
 import { beginBackup, needsProtection } from '../../restores/back-up.ts'
+import { isOnSystemDisk, rankStorages, type Surroundings } from '../../restores/storage-ranking.ts'
 import {
   defineActionTool,
   type PreparedAction,
@@ -29,7 +34,7 @@ export const guestBackup = defineActionTool({
   name: 'guest_backup',
   title: 'Back up a guest',
   description:
-    'Backs up a guest without a shutdown, which can take long. Keeps older backups. The default storage is the first with enough space.',
+    'Backs up a guest without a shutdown, which can take long. Keeps older backups. By default, it goes to another disk than that of the guest or the node, and preferably to the storage of its backup job.',
   topic: 'guests',
   proof: 'the storage lists a new backup of the guest',
   rules: {
@@ -67,8 +72,10 @@ export const guestBackup = defineActionTool({
     const storages = await proxmox.nodes.storages(ref.node)
     const backups = await backupsOf(context, { ...ref, storages }, FEW_READ)
     const size = estimateSize(backups, row.disk)
-    const { store, whyNot: full } = chooseStorage(storages, wanted, size, ref.node)
-    const freezes = await mayFreeze(context, target, storages)
+    const config = await proxmox.guests.config(ref).catch(() => undefined)
+    const around = wanted ? {} : await readSurroundings(context, target, config?.all ?? {})
+    const { store, whyNot: full } = chooseStorage(storages, wanted, size, ref.node, around)
+    const freezes = mayFreeze(target, config, storages)
     let before: Backups | undefined
     return {
       label,
@@ -130,13 +137,12 @@ const whatStays = ({ ref, state }: GuestTarget): string => {
 /** The types of storage that can always take a snapshot of a container (pve-docs, pvesm). */
 const WITH_SNAPSHOTS = ['lvmthin', 'zfspool', 'rbd']
 
-const mayFreeze = async (
-  { proxmox }: ToolContext,
+const mayFreeze = (
   { ref, state }: GuestTarget,
+  config: GuestConfig | undefined,
   storages: readonly StorageRow[],
-): Promise<boolean> => {
+): boolean => {
   if (ref.kind === 'qemu' || state === 'stopped') return false
-  const config = await proxmox.guests.config(ref).catch(() => undefined)
   if (!config) return true
   const able = storages.filter(({ type }) => WITH_SNAPSHOTS.includes(type)).map((s) => s.storage)
   return disksOf(config).volumes.some(({ storage }) => !able.includes(storage))
@@ -146,24 +152,48 @@ const mayFreeze = async (
 const estimateSize = ({ found }: Backups, used: number | undefined): number =>
   found[0]?.size ?? used ?? 0
 
-/** Throws if no storage fits. */
+/** What cannot be read only drops out of the ranking, because any backup is better than none. */
+export const readSurroundings = async (
+  { proxmox, clusterJobs, site }: ToolContext,
+  { ref, row }: GuestTarget,
+  settings: Record<string, string>,
+): Promise<Surroundings> => {
+  const [jobs, configs] = await Promise.all([
+    proxmox.cluster.backupJobs().catch(() => []),
+    proxmox.storages().catch(() => []),
+  ])
+  const address = clusterJobs?.siteOf(site).addressOf(ref.vmid)
+  const served = configs.filter(({ server }) => address && server === address)
+  const disks = disksIn(settings).filter(({ isBackedUp }) => isBackedUp)
+  const enabled = jobs.filter((job) => job.enabled)
+  const own = enabled.filter((job) => includes(job, { ...ref, pool: row.pool }))
+  return {
+    ofGuest: [...disks, ...served].flatMap(({ storage }) => storage ?? []),
+    ofOwnJobs: own.flatMap(({ storage }) => storage ?? []),
+    ofAnyJob: enabled.flatMap(({ storage }) => storage ?? []),
+  }
+}
+
+/** Takes the storage with room on which the backup survives the most. Throws if the node has no backup storage. */
 export const chooseStorage = (
   storages: StorageRow[],
   wanted: string | undefined,
   size: number,
   node: string,
+  surroundings: Surroundings = {},
 ): { store: StorageRow; whyNot?: string } => {
   const usable = storages.filter((s) => s.content.includes('backup') && s.enabled && s.active)
-  const hasRoom = ({ avail }: StorageRow) => avail === undefined || avail > size
+  // A node whose system disk is full cannot save a setting or start a guest.
+  const reserve = (s: StorageRow) => (isOnSystemDisk(s, storages) ? reserveOf(s) : 0)
+  const hasRoom = (s: StorageRow) => s.avail === undefined || s.avail > size + reserve(s)
   const noSpace = (s: StorageRow) =>
-    `${s.storage} has ${bytes(s.avail)} free, but the backup needs about ${bytes(size)}.`
+    `${s.storage} has ${bytes(s.avail)} free, but the backup needs about ${bytes(size)}${(s.avail ?? 0) > size ? `, and the node needs ${bytes(reserve(s))} of that disk` : ''}.`
   if (wanted !== undefined) {
     const store = usable.find((s) => s.storage === wanted)
     if (!store) throw noStorage(`${node} has no available backup storage ${wanted}.`, usable)
     return hasRoom(store) ? { store } : { store, whyNot: noSpace(store) }
   }
-  // Prefer shared storages: they outlive the node.
-  const sorted = [...usable].sort((a, b) => Number(b.shared) - Number(a.shared))
+  const sorted = rankStorages(usable, storages, surroundings)
   const store = sorted.find(hasRoom) ?? sorted[0]
   if (!store) throw noStorage(`${node} has no available backup storage.`, usable)
   return hasRoom(store)

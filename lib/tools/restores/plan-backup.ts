@@ -8,7 +8,7 @@ import type { StorageRow } from '../../proxmox/types.ts'
 import { needsProtection } from '../../restores/back-up.ts'
 import { declaredSize } from '../../restores/plan.ts'
 import type { ToolContext } from '../define-tool.ts'
-import { chooseStorage } from '../guests/backup.ts'
+import { chooseStorage, readSurroundings } from '../guests/backup.ts'
 import { listOnNode } from '../guests/impact.ts'
 import type { GuestTarget } from '../guests/target.ts'
 import { clusterJobsOf } from '../start-job.ts'
@@ -27,10 +27,11 @@ type Wanted = { storages: StorageRow[]; storage: string | undefined; isWayBack: 
 /** Throws if the storage does not exist, or takes no further backup of the guest. */
 export const planBackup = async (
   context: ToolContext,
-  { ref, row }: GuestTarget,
+  target: GuestTarget,
   settings: Settings,
   { storages, storage, isWayBack }: Wanted,
 ): Promise<BackupPlan> => {
+  const { ref, row } = target
   const { found } = await listOnNode(context, { ...ref, storages })
   const { site } = clusterJobsOf(context)
   const guest = identityIn(ref.kind, settings)
@@ -38,7 +39,8 @@ export const planBackup = async (
   const disks = disksIn(settings).filter(({ isBackedUp }) => isBackedUp)
   // Proxmox reports no use of a VM's disks (qemu-server, `vmstatus`), nor of a stopped container's.
   const size = last?.size || row.disk || declaredSize(disks)
-  const { store, whyNot } = chooseStorage(storages, storage, size, ref.node)
+  const around = storage ? {} : await readSurroundings(context, target, settings)
+  const { store, whyNot } = chooseStorage(storages, storage, size, ref.node, around)
   await needsProtection(site, ref, store.storage, { isWayBack })
   return { store, size, room: [{ storage: store.storage, bytes: size }], whyNot }
 }
