@@ -47,7 +47,8 @@ export type ProjectFacts = {
   /** When its newest source file was changed. */
   modifiedAt: number
   git?: GitState | undefined
-  backup: 'yes' | 'no' | 'unknown'
+  /** With `outdated`, the project has changed since the newest backup of its guest. */
+  backup: 'yes' | 'outdated' | 'no' | 'unknown'
 }
 
 /** `identity` is the same from every host that sees the project. */

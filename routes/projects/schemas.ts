@@ -38,7 +38,7 @@ const project = () =>
     files: z.number(),
     modifiedAt: moment(),
     git: git().partial().optional().meta({ description: 'What is not known is left out' }),
-    backup: z.enum(['yes', 'no', 'unknown']),
+    backup: z.enum(['yes', 'outdated', 'no', 'unknown']),
     risks: z.array(z.enum(RISKS)),
     advice: z.string().optional().meta({ description: 'Where it belongs instead, and why' }),
     firstSeen: moment(),

@@ -24,6 +24,7 @@ export const warningsOf = ({ git, backup, goneAt }: Project): string[] => {
     git?.unpushed && count(git.unpushed, 'unpushed commit'),
     git && (git.uncommitted === undefined || git.unpushed === undefined) && 'git state unknown',
     backup === 'no' && changeLabels['no-backup'],
+    backup === 'outdated' && 'changed since its backup',
     backup === 'unknown' && 'backup unknown',
   ].filter((warning) => typeof warning === 'string')
 }

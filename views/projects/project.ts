@@ -21,7 +21,12 @@ export type ProjectPage = {
 
 type Row = [what: string, is: string]
 
-const backupLabels = { yes: 'yes', no: 'none in Proxmox', unknown: 'unknown' }
+const backupLabels = {
+  yes: 'yes',
+  outdated: 'older than its last change',
+  no: 'none in Proxmox',
+  unknown: 'unknown',
+}
 
 export const projectPage = (m: ProjectPage): PageBody => {
   const { name } = m.project

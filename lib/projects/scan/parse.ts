@@ -64,6 +64,9 @@ const projectOf = (fields: Fields, { host, backupOf }: ScanTarget): FoundProject
   const endings = [...textOf(fields.endings).matchAll(/(\w{1,8}):(\d{1,9})/g)]
   const share = fields.share && shareOf(fields.share)
   const readme = proseOf(fields.readme)
+  const modifiedAt = timeOf(fields.modified) ?? 0
+  const git = markers.includes('.git') ? gitOf(fields) : undefined
+  const changedAt = Math.max(modifiedAt, git?.committedAt ?? 0)
   return {
     identity: share ? sharedIdentity(share, fields) : `${host.id}:${fields.path}`,
     host,
@@ -79,9 +82,14 @@ const projectOf = (fields: Fields, { host, backupOf }: ScanTarget): FoundProject
     readme,
     bytes: countOf(fields.bytes) ?? 0,
     files: countOf(fields.files) ?? 0,
-    modifiedAt: timeOf(fields.modified) ?? 0,
-    git: markers.includes('.git') ? gitOf(fields) : undefined,
-    backup: backupOf({ path, isShared: Boolean(share), isOnRootDisk: fields.mount === '/' }),
+    modifiedAt,
+    git,
+    backup: backupOf({
+      path,
+      isShared: Boolean(share),
+      isOnRootDisk: fields.mount === '/',
+      changedAt,
+    }),
   }
 }
 

@@ -6,7 +6,8 @@ import { isInFolder } from '../paths.ts'
 import type { ProjectFacts, ProjectHost } from '../types.ts'
 import type { ScanSettings } from './script.ts'
 
-type Location = { path: string; isShared: boolean; isOnRootDisk: boolean }
+/** `changedAt` is the time of its newest source file or commit. */
+type Location = { path: string; isShared: boolean; isOnRootDisk: boolean; changedAt: number }
 
 export type ScanTarget = {
   host: ProjectHost
@@ -80,7 +81,10 @@ const backupInProxmox = ({ snapshot }: Inventory, host: ProjectHost, location: L
   if (location.isShared) return 'unknown'
   if (host.kind === 'node') return 'no'
   const backups = snapshot.backups.find(({ vmid }) => vmid === host.vmid)
-  if (backups?.last) return location.isOnRootDisk && !backups.isOwnerUnknown ? 'yes' : 'unknown'
+  if (backups?.last) {
+    if (!location.isOnRootDisk || backups.isOwnerUnknown) return 'unknown'
+    return backups.last.at >= location.changedAt ? 'yes' : 'outdated'
+  }
   const isStorageAway = snapshot.storages.some(
     ({ content, condition }) => content.includes('backup') && condition !== 'available',
   )
