@@ -155,7 +155,7 @@ const SERVFAIL = 2
 
 /** Whatever answers has the keyword. The first argument is the VMID. */
 export const askHttp = (
-  [, url = '', , limit, other]: string[],
+  [, url = '', keyword = '', limit, other]: string[],
   guest: Guest,
   world: World,
 ): Answer => {
@@ -173,7 +173,8 @@ export const askHttp = (
   const programs = [...insideOf(guest).units, ...world.docker.containers]
   if (answer === 503 && programs.some(({ conduct }) => conduct?.isInMaintenance))
     return lines('maintenance', 'missing 503 0.000100 0.004000 0')
-  return lines(`${answer < 500 ? 'found' : 'missing'} ${answer} 0.000100 0.004000 0`)
+  const page = `page ${Buffer.from(keyword).toString('base64')}`
+  return lines(page, `${answer < 500 ? 'found' : 'missing'} ${answer} 0.000100 0.004000 0`)
 }
 
 export const askPort = ([, port, query, limit]: string[], guest: Guest, world: World): Answer => {

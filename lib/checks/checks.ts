@@ -2,6 +2,7 @@
 
 import { createHash, randomBytes } from 'node:crypto'
 import { isIP } from 'node:net'
+import { isDeepStrictEqual } from 'node:util'
 import { type Clock, days, hours, isWithin, seconds } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
@@ -10,6 +11,7 @@ import type { Db } from '../db/db.ts'
 import { checkOf, idOf, machineOf } from './define.ts'
 import { type CheckMutes, createMaintenance } from './maintenance.ts'
 import { createCheckStore } from './store.ts'
+import { correctProposed, showsService } from './try-proposal.ts'
 import type {
   Check,
   CheckMemory,
@@ -19,13 +21,19 @@ import type {
   Outage,
   PastResult,
   Report,
+  Result,
   RunCheck,
   StatusTexts,
 } from './types.ts'
 import { createWatch, DAY_HOURS, type Watch } from './watch.ts'
 
-/** `token`: of a push check that keeps its URL. */
-export type NewCheck = { definition: CheckDefinition; token?: string | undefined }
+export type NewCheck = {
+  definition: CheckDefinition
+  /** A push check keeps its URL with this token. */
+  token?: string | undefined
+  /** Jarvis has chosen its question, and may correct it until the owner edits the check. */
+  isProposed?: boolean
+}
 export type ProvidedCheck = { definition: CheckDefinition; run: RunCheck }
 
 export type Checks = {
@@ -92,6 +100,7 @@ export type ChecksOptions = {
   onBack(state: CheckState): void
   /** The check of a guest passes for the first time. */
   onNew(state: CheckState): void
+  onCorrected?(check: Check): void
   onChange(): void
 }
 
@@ -152,8 +161,20 @@ export const createChecks = (options: ChecksOptions): Checks => {
   let isStarted = false
   /** How the checks of environments run. */
   let runs = new Map<string, RunCheck>()
-  const run: RunCheck = (check) =>
-    (check.origin === 'environment' ? runs.get(idOf(check.name))! : options.run)(check)
+  let isClosed = false
+  /** These were proposed, and are corrected once, as soon as their service answers. */
+  const provisional = new WeakSet<Check>()
+  const runProvisional: RunCheck = async (check) => {
+    const result = await options.run(check)
+    const watch = watches.get(idOf(check.name))
+    if (watch?.check === check && showsService(check, result) && provisional.delete(check))
+      void correct(watch, result)
+    return result
+  }
+  const run: RunCheck = (check) => {
+    if (check.origin === 'environment') return runs.get(idOf(check.name))!(check)
+    return provisional.has(check) ? runProvisional(check) : options.run(check)
+  }
 
   const all = (): Watch[] => {
     sorted ??= [...watches].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, watch]) => watch)
@@ -306,10 +327,47 @@ export const createChecks = (options: ChecksOptions): Checks => {
   const taken = (name: string): AppError =>
     new AppError('conflict', `There is a check named "${name}" already.`)
 
+  const change = (name: string, definition: CheckDefinition): void => {
+    const watch = addedWatch(name)
+    if ((watches.get(idOf(definition.name)) ?? watch) !== watch) throw taken(definition.name)
+    const check = checkOf(definition, 'added')
+    // What was learnt holds for the old question only.
+    const isKept = check.type === 'push' && watch.check.type === 'push'
+    if (!isKept) watch.endOutage()
+    saveAtEnd([watch])
+    const { isPaused, results } = watch.memory
+    db.tx(() => {
+      store.change(watch.check.name, definition)
+      if (!isKept) store.remember(check.name, { isPaused, results })
+    })
+    drop(watch)
+    maintenance.rename(watch.check.name, check.name)
+    const changed = open(check, { isListed: definition.statusPage ?? watch.state().isListed })
+    save([changed])
+    begin([changed])
+  }
+
+  /** Never rejects. A check that is not changed gets another try after the next start of Jarvis. */
+  const correct = async (watch: Watch, result: Result): Promise<void> => {
+    const { type, host, port, origin, lacksSecrets, ...before } = watch.check
+    try {
+      const definition = await correctProposed(watch.state(), result, options.run)
+      // The owner may have saved or deleted it while its server was asked.
+      if (isClosed || watches.get(idOf(before.name)) !== watch) return
+      if (isDeepStrictEqual(definition, before)) return
+      change(before.name, definition)
+      options.onCorrected?.(watchOf(before.name).check)
+    } catch (error) {
+      log.warn('checks: a proposed check could not be corrected', { why: messageOf(error) })
+    }
+  }
+
   for (const definition of options.configured) open(checkOf(definition, 'file'))
   // jarvis.yaml wins over an added check of the same name.
   for (const definition of store.definitions())
     if (!watches.has(idOf(definition.name))) open(checkOf(definition, 'added'))
+  for (const { check } of store.listProvisional().map(watchOf))
+    if (check.origin === 'added') provisional.add(check)
 
   return {
     list: () => all().map((watch) => watch.state()),
@@ -340,34 +398,21 @@ export const createChecks = (options: ChecksOptions): Checks => {
         throw new AppError('conflict', `There can be at most ${MOST_CHECKS} checks.`)
       const names = new Set(watches.keys())
       db.tx(() => {
-        for (const { definition } of checks) {
+        for (const { definition, isProposed = false } of checks) {
           if (names.has(idOf(definition.name))) throw taken(definition.name)
           names.add(idOf(definition.name))
           store.remove(definition.name)
-          store.add(definition, by, clock.now())
+          store.add(definition, by, clock.now(), isProposed)
         }
       })
-      begin(checks.map(({ definition, token }) => open(checkOf(definition, 'added'), { token })))
-    },
-    change(name, definition) {
-      const watch = addedWatch(name)
-      if ((watches.get(idOf(definition.name)) ?? watch) !== watch) throw taken(definition.name)
-      const check = checkOf(definition, 'added')
-      // What was learnt holds for the old question only.
-      const isKept = check.type === 'push' && watch.check.type === 'push'
-      if (!isKept) watch.endOutage()
-      saveAtEnd([watch])
-      const { isPaused, results } = watch.memory
-      db.tx(() => {
-        store.change(watch.check.name, definition)
-        if (!isKept) store.remember(check.name, { isPaused, results })
+      const opened = checks.map(({ definition, token, isProposed }) => {
+        const check = checkOf(definition, 'added')
+        if (isProposed) provisional.add(check)
+        return open(check, { token })
       })
-      drop(watch)
-      maintenance.rename(watch.check.name, check.name)
-      const changed = open(check, { isListed: definition.statusPage ?? watch.state().isListed })
-      save([changed])
-      begin([changed])
+      begin(opened)
     },
+    change,
     remove(name) {
       const watch = addedWatch(name)
       db.tx(() => store.remove(watch.check.name))
@@ -440,6 +485,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
       return store.sweep(clock.now() - days(KEEP_DAYS))
     },
     close() {
+      isClosed = true
       maintenance.stop()
       for (const watch of all()) watch.stop()
       cancelSave?.()

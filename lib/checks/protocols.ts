@@ -11,6 +11,7 @@ export type Readiness =
   | 'ready'
   | 'barred'
   | 'out-of-memory'
+  | 'refuses-writes'
   | 'starting'
   | 'full'
   | 'unavailable'
@@ -81,24 +82,31 @@ const postgres: Dialogue = {
   },
 }
 
-/** A Redis that refuses every write still answers PING, so its own figures have to tell. */
-const isOutOfMemory = (info: string): boolean => {
-  const used = Number(/^used_memory:(\d+)/m.exec(info)?.[1])
-  const limit = Number(/^maxmemory:(\d+)/m.exec(info)?.[1])
-  return limit > 0 && used >= limit && info.includes('maxmemory_policy:noeviction')
-}
+/** These answers come from a replica, another shard, an ACL or a server that lacks the command, so they are intended. */
+const INTENDED_REFUSAL = /^-(?:READONLY|MOVED|ASK|NOPERM|NOAUTH|WRONGTYPE|ERR unknown command)/
 
+/**
+ * A Redis that refuses writes may still answer PING. SETRANGE with an empty value passes all tests
+ * for a write, and neither creates nor changes a key (redis, t_string.c, `setrangeCommand`).
+ */
 const redis: Dialogue = {
   opening: '*1\r\n$4\r\nPING\r\n',
-  replies: [[/^\+PONG\r\n/, '*2\r\n$4\r\nINFO\r\n$6\r\nmemory\r\n']],
-  ends: /^(?!\+PONG\r)[^\n]*\n|\n[-+][^\n]*\n|\n\r\n/,
+  replies: [
+    [/^\+PONG\r\n/, '*4\r\n$8\r\nSETRANGE\r\n$12\r\njarvis:check\r\n$1\r\n0\r\n$0\r\n\r\n'],
+  ],
+  ends: /^(?!\+PONG\r)[^\n]*\n|\n[^\n]*\n/,
   judge(received) {
-    if (received.startsWith('-DENIED')) return 'barred'
-    if (isOutOfMemory(received)) return 'out-of-memory'
-    if (received.startsWith('-LOADING')) return 'starting'
-    if (received.startsWith('-ERR max number of clients')) return 'full'
-    if (/^-(?:BUSY|MISCONF|MASTERDOWN)/.test(received)) return 'unavailable'
-    return /^(?:\+PONG|-[A-Z]+ )/.test(received) ? 'ready' : 'foreign'
+    const hasPong = received.startsWith('+PONG')
+    const answer = received.replace(/^\+PONG\r\n/, '')
+    if (answer.startsWith('-DENIED')) return 'barred'
+    if (answer.startsWith('-OOM')) return 'out-of-memory'
+    // A restart would lose all that it could not save.
+    if (answer.startsWith('-MISCONF')) return 'refuses-writes'
+    if (answer.startsWith('-LOADING')) return 'starting'
+    if (answer.startsWith('-ERR max number of clients')) return 'full'
+    if (/^-(?:BUSY|MASTERDOWN|CLUSTERDOWN)/.test(answer)) return 'unavailable'
+    if (!hasPong) return /^-[A-Z]+ /.test(answer) ? 'ready' : 'foreign'
+    return answer.startsWith('-') && !INTENDED_REFUSAL.test(answer) ? 'refuses-writes' : 'ready'
   },
 }
 
@@ -133,8 +141,10 @@ const SERVERS: { protocol: Protocol; ports: number[]; names: RegExp }[] = [
   { protocol: 'postgres', ports: [5432], names: /postgres(?!t)|postgis|pgvector|timescale/i },
   { protocol: 'greeting', ports: [21, 25, 110, 143, 587], names: /postfix|exim|dovecot|ftpd/i },
 ]
-/** These ports begin with TLS, or belong to the replication of Galera and Redis. */
-const OTHER_PORTS = [465, 990, 993, 995, 8883, 4444, 4567, 4568, 16_379]
+/** These ports begin with TLS, and carry mail, files, LDAP, DNS or MQTT. */
+export const TLS_PORTS = [465, 636, 853, 990, 993, 995, 8883]
+/** The others belong to the replication of Galera and Redis. */
+const OTHER_PORTS = [...TLS_PORTS, 4444, 4567, 4568, 16_379]
 const COMPANION = /exporter|admin|commander|insight|explorer/i
 
 export const guessProtocol = (port: number, owner: Owner['name'] = ''): Protocol | undefined => {

@@ -8,18 +8,20 @@ export const createCheckStore = (db: Db) => ({
     db
       .all<{ definition: string }>('select definition from checks')
       .map(({ definition }) => JSON.parse(definition)),
-  add(definition: CheckDefinition, by: string, at: number): void {
-    db.run('insert into checks (name, definition, made_by, made_at) values (?, ?, ?, ?)', [
-      definition.name,
-      JSON.stringify(definition),
-      by,
-      at,
-    ])
+  add(definition: CheckDefinition, by: string, at: number, isProvisional = false): void {
+    db.run(
+      'insert into checks (name, definition, made_by, made_at, is_provisional) values (?, ?, ?, ?, ?)',
+      [definition.name, JSON.stringify(definition), by, at, Number(isProvisional)],
+    )
   },
+  listProvisional: (): string[] =>
+    db
+      .all<{ name: string }>('select name from checks where is_provisional')
+      .map(({ name }) => name),
   /** Under a new name it keeps its history. */
   change(name: string, definition: CheckDefinition): void {
     const json = JSON.stringify(definition)
-    db.run('update checks set name = ?, definition = ? where name = ?', [
+    db.run('update checks set name = ?, definition = ?, is_provisional = 0 where name = ?', [
       definition.name,
       json,
       name,

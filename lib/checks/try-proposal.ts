@@ -1,22 +1,37 @@
-/** Turns an accepted proposal into the most telling check that passes now. */
+/** Turns an accepted proposal into a check that fails where a real client would, even if it fails now. */
 import { isIPv6 } from 'node:net'
 import type { VirtualHost } from '../cluster/inside/virtual-hosts.ts'
 import { type CheckDefinition, checkShape } from '../config/checks.ts'
 import { checkOf } from './define.ts'
 import { isNodeExporter } from './names.ts'
 import { HTTPS_PORTS, mayBeHttp, type Proposal } from './proposals.ts'
-import { guessProtocol } from './protocols.ts'
-import type { Check, Result, RunCheck } from './types.ts'
+import { guessProtocol, TLS_PORTS } from './protocols.ts'
+import { REDIRECTS } from './run/redirects.ts'
+import type { Check, CheckState, Result, ResultCode, RunCheck } from './types.ts'
 
 type Question = Partial<CheckDefinition>
 type Ask = (question: Question) => Promise<Result>
 
 const TRY_S = 3
+/** With these results, the server has answered in the protocol of the question. */
+const SPOKEN: readonly ResultCode[] = ['ok', 'status', 'server-error']
 /** Its zone exists for good (RFC 2606). */
 const OUTSIDE_NAME = 'example.com'
 
+/** A proxy answers 404 for a site whose route or container is gone. On a port, it means only that `/` is no page. */
+const mayAccept = ({ connectTo }: Question, status: number): boolean => !connectTo || status !== 404
+
+/** A page that asks for a login, or refuses Jarvis, shows that its service answers. */
 const acceptStatus = (question: Question, { code, status }: Result): Question =>
-  code === 'status' && status ? { ...question, status: [200, status] } : question
+  code === 'status' && status && mayAccept(question, status)
+    ? { ...question, status: [200, status] }
+    : question
+
+/** Verifies a certificate that is valid now. Any other still has to be renewed in time. */
+const chooseTrust = async (question: Question, ask: Ask): Promise<Question> => {
+  const { code, certificate } = await ask(question)
+  return certificate && code !== 'certificate' ? question : { ...question, anyIssuer: true }
+}
 
 const tryResolver = async (server: string, ask: Ask): Promise<Question | undefined> => {
   const passes = async (question: Question) => (await ask(question)).code === 'ok'
@@ -34,9 +49,9 @@ const tryPage = async (
   port: number,
   ask: Ask,
 ): Promise<[Question, Result] | undefined> => {
-  const secure = { http: `https://${host}:${port}/`, insecure: true }
-  const overTls = await ask(secure)
-  if (overTls.status || overTls.certificate) return [secure, overTls]
+  const secure = { http: `https://${host}:${port}/` }
+  const overTls = await ask({ ...secure, insecure: true })
+  if (overTls.status || overTls.certificate) return [await chooseTrust(secure, ask), overTls]
   if (HTTPS_PORTS.includes(port)) return undefined
   const plain = { http: `http://${host}:${port}/` }
   const result = await ask(plain)
@@ -59,32 +74,50 @@ const trySite = async (
     if (!found) continue
     // Traefik answers 404 on a port where the site has no router, and when its container is gone.
     const isServed = found[1].status !== 404
-    if (!question || (isServed && found[1].status)) question = acceptStatus(...found)
+    if (!question || (isServed && found[1].status))
+      question = acceptStatus({ ...found[0], connectTo }, found[1])
     if (isServed) break
   }
-  question ??= { http: `https://${name}:${port}/`, insecure: true }
+  question ??= { http: `https://${name}:${port}/`, anyIssuer: true }
   return { ...question, http: new URL(question.http!).href, connectTo }
 }
 
-const tryPort = async ({ address, port, owner }: Proposal, ask: Ask): Promise<Question> => {
+type Listener = Pick<Proposal, 'address' | 'port' | 'owner'>
+
+const tryPort = async ({ address, port, owner }: Listener, ask: Ask): Promise<Question> => {
   const host = isIPv6(address) ? `[${address}]` : address
   const open = { tcp: `${host}:${port}` }
   if (port === 53) return (await tryResolver(address, ask)) ?? open
   const protocol = guessProtocol(port, owner)
   if (protocol) {
     const { code } = await ask({ ...open, protocol, timeoutSeconds: 10 })
-    if (code === 'ok' || code === 'server-error') return { ...open, protocol }
+    if (SPOKEN.includes(code)) return { ...open, protocol }
+  }
+  if (TLS_PORTS.includes(port)) {
+    const secure = { certificate: open.tcp, anyIssuer: true }
+    if ((await ask(secure)).certificate) return secure
   }
   // A printer on the exporter's port would print the request.
   if (!mayBeHttp({ port }) && !isNodeExporter(owner)) return open
   const found = await tryPage(host, port, ask)
-  return found && ['ok', 'status'].includes(found[1].code) ? acceptStatus(...found) : open
+  if (!found) return open
+  const [page, result] = found
+  if (SPOKEN.includes(result.code) || result.code === 'redirects') return acceptStatus(page, result)
+  if (result.code === 'timeout') return open
+  // The redirect to a portal, or to a name that Jarvis cannot reach, is itself an answer of the service.
+  const unfollowed = { ...page, status: [200, ...REDIRECTS] }
+  const { code, certificate } = await ask(unfollowed)
+  return code === 'ok' || (code === 'certificate' && certificate) ? unfollowed : open
 }
 
-const findQuestion = (proposal: Proposal, run: RunCheck): Promise<Question> => {
-  const { name, guest, site } = proposal
-  const ask: Ask = (question) =>
+const askAs =
+  ({ name, guest }: Pick<Check, 'name' | 'guest'>, run: RunCheck): Ask =>
+  (question) =>
     run(checkOf({ name, guest, everySeconds: 60, timeoutSeconds: TRY_S, ...question }, 'added'))
+
+const findQuestion = (proposal: Proposal, run: RunCheck): Promise<Question> => {
+  const { site } = proposal
+  const ask = askAs(proposal, run)
   return site ? trySite(proposal, site, ask) : tryPort(proposal, ask)
 }
 
@@ -105,6 +138,9 @@ export const definitionFor = async (
   }
 }
 
+const isTelling = ({ protocol, http, certificate, uncached }: Question): boolean =>
+  Boolean(protocol ?? http ?? certificate ?? uncached)
+
 /** Gives a stored check its node, or replaces only what it asks. Returns undefined if its server does not answer the better question. */
 export const improveCheck = async (
   check: Check,
@@ -115,6 +151,40 @@ export const improveCheck = async (
   if (proposal.node && !check.node) return { ...definition, node: proposal.node }
   const { tcp, http, dns, status, ...settings } = definition
   const question = await findQuestion(proposal, run)
-  const isBetter = question.protocol || question.http || question.uncached || type === 'http'
+  const isBetter = isTelling(question) || type === 'http'
   return isBetter ? checkShape.safeParse({ ...settings, ...question }).data : undefined
+}
+
+/** A 404 of a site, and any 5xx, show nothing about the service in its working state. */
+export const showsService = (check: Check, { code, status }: Result): boolean =>
+  code === 'ok' || (code === 'status' && status !== undefined && mayAccept(check, status))
+
+const correctPage = async (
+  definition: CheckDefinition,
+  result: Result | undefined,
+  ask: Ask,
+): Promise<CheckDefinition> => {
+  const { insecure, anyIssuer, status = [], ...kept } = definition
+  const accepted = status.filter((one) => mayAccept(kept, one))
+  const page: Question = accepted.some((one) => one !== 200) ? { ...kept, status: accepted } : kept
+  const trusted = insecure || anyIssuer ? await chooseTrust(page, ask) : page
+  return { ...kept, ...(result ? acceptStatus(trusted, result) : trusted) }
+}
+
+/**
+ * Chooses the question of a proposed check once more, after `result` has shown that its service answers.
+ * It may have been proposed while the service was down. A check that has passed only gets stricter.
+ */
+export const correctProposed = async (
+  { check, owner, hasPassed }: CheckState,
+  result: Result,
+  run: RunCheck,
+): Promise<CheckDefinition> => {
+  const { type, host = '', port = 0, origin, lacksSecrets, ...definition } = check
+  const ask = askAs(check, run)
+  if (type === 'http') return correctPage(definition, hasPassed ? undefined : result, ask)
+  if (isTelling(definition) || (type === 'dns' && check.dns !== 'localhost')) return definition
+  const { tcp, dns, server, ...settings } = definition
+  const question = await tryPort({ address: host, port, owner: owner?.name }, ask)
+  return isTelling(question) ? { ...settings, ...question } : definition
 }

@@ -155,6 +155,7 @@ const fields = z.strictObject(
       .optional()
       .meta({ example: '[200, 401]' }),
     insecure: yesOrNo().optional().meta({ example: 'true' }),
+    anyIssuer: yesOrNo().optional().meta({ example: 'true' }),
     server: text
       .refine((typed) => isIP(placeOf(typed, 53)?.host ?? '') > 0, 'expected an IP address')
       .overwrite(hostAndPort)
@@ -215,6 +216,7 @@ export const ONLY_FOR: Partial<Record<keyof CheckDefinition, readonly CheckType[
   login: ['http'],
   status: ['http'],
   insecure: ['http', 'certificate'],
+  anyIssuer: ['http', 'certificate'],
   warnDays: ['http', 'certificate'],
   server: ['dns'],
   record: ['dns'],

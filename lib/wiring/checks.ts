@@ -18,7 +18,7 @@ import type { Site } from '../sites/types.ts'
 import type { Needs } from './services.ts'
 
 type ForChecks = Needs<
-  'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'machines' | 'sites'
+  'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'machines' | 'sites' | 'auditLog'
 >
 
 /** Changes are judged together, because hundreds of checks can fail at once. */
@@ -91,6 +91,10 @@ export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
       const { site, key = '' } = locate(needs, check) ?? {}
       void site?.guestAddresses.watch()
       if (!owner) void site?.insides?.look(key)
+    },
+    onCorrected({ name, type }) {
+      const entry = { who: 'jarvis', from: 'local', verdict: 'run', outcome: 'done' }
+      needs.auditLog.write({ ...entry, what: 'check.change', args: { name, type } })
     },
     onChange() {
       cancel ??= clock.after(COLLECT_MS, () => {

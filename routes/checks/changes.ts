@@ -236,7 +236,7 @@ export const accept = route(
     const names = addAll(
       c,
       app,
-      definitions.map((definition) => ({ definition })),
+      definitions.map((definition) => ({ definition, isProposed: true })),
     )
     const stored = chosen.filter((one) => one.improvement)
     const outcomes = await Promise.all(stored.map((one) => improve(c, app, one)))

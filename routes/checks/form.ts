@@ -7,11 +7,12 @@ import { parseJson } from '../../lib/base/input/json.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef, parseRef } from '../../lib/base/sites.ts'
 import { checkOf, machineOf } from '../../lib/checks/define.ts'
+import { guessProtocol } from '../../lib/checks/protocols.ts'
 import { mistakeInQuery } from '../../lib/checks/run/content.ts'
 import type { Check } from '../../lib/checks/types.ts'
 import type { NodeState } from '../../lib/cluster/state/types.ts'
 import { type CheckDefinition, checkShape, checkTypes, placeOf } from '../../lib/config/checks.ts'
-import { ASKED_FOR, type CheckForm } from '../../views/checks/form.ts'
+import { ASKED_FOR, BY_PORT, type CheckForm } from '../../views/checks/form.ts'
 import type { AppContext } from '../context.ts'
 import { maybe } from '../http/fields.ts'
 import { checkBody } from '../http/validate.ts'
@@ -19,7 +20,7 @@ import { checkBody } from '../http/validate.ts'
 const SETTINGS =
   `name keyword invertKeyword json method headers body login status insecure server record
   answer starttls warnDays guest node unit container dependsOn everySeconds timeoutSeconds graceSeconds
-  schedule retries retrySeconds statusPage mayReboot restartAfterMinutes protocol connectTo uncached`.split(
+  schedule retries retrySeconds statusPage mayReboot restartAfterMinutes protocol connectTo uncached anyIssuer`.split(
     /\s+/,
   ) as (keyof CheckDefinition)[]
 
@@ -80,6 +81,10 @@ export const definitionIn = async (app: AppContext, fields: Fields): Promise<Che
   const node = chosen.unit || chosen.container ? findNodeAt(app, host)?.name : undefined
   const guest = guestAt(app, host)
   const settings = { ...chosen, ...asked }
+  if (settings.protocol === BY_PORT.value) {
+    settings.protocol = guessProtocol(placeOf(target.trim())?.port ?? 0)
+    if (!settings.protocol) delete settings.protocol
+  }
   if (guest && !chosen.node) settings.guest ??= guest
   if (node && !settings.guest) settings.node ??= node
   const definition = withNode(app, checkBody(checkShape, settings))

@@ -30,6 +30,7 @@ const needs: Need[] = [
     wantedBy: /test\/lab\/foreign/,
   },
   { path: '/usr/sbin/dnsmasq', pack: 'dnsmasq-base', wantedBy: /test\/lib\/checks\/run/ },
+  { path: '/usr/bin/redis-check-rdb', pack: 'redis-tools', wantedBy: /checks\/real-clients/ },
   // The tests run it by themselves, on loopback: nobody asked for a service on this machine.
   {
     path: '/usr/sbin/sshd',
@@ -53,13 +54,13 @@ const needs: Need[] = [
   {
     path: '/usr/bin/caddy',
     pack: 'caddy',
-    wantedBy: /test\/(browser\/services|lib\/checks\/beside-curl)/,
+    wantedBy: /test\/(browser\/services|lib\/checks\/(beside-curl|real-clients))/,
     after: 'systemctl disable caddy',
   },
   {
     path: '/usr/sbin/nginx',
     pack: 'nginx-light',
-    wantedBy: /test\/(docker\/run|lib\/checks\/beside-curl)/,
+    wantedBy: /test\/(docker\/run|lib\/checks\/(beside-curl|real-clients))/,
     after: 'systemctl disable nginx',
   },
   {

@@ -24,7 +24,7 @@ const SYSTEM_TESTS = [
   // Real daemons, containers and other programs.
   /^test\/sshd\//,
   /^test\/lib\/(ssh|claude|projects)\//,
-  /^test\/lib\/(terminals\/cut|checks\/(run|beside-curl)|certificates\/acme|environments\/real)\./,
+  /^test\/lib\/(terminals\/cut|checks\/(run|beside-curl|real-clients)|certificates\/acme|environments\/real)\./,
   /^test\/lib\/updates\/(images|apt|release)-real\./,
   /^test\/scripts\//,
   /^test\/lib\/(space|diagnosis|outages|changes|trials|wake-on-lan)\/real\./,

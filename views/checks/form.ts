@@ -84,6 +84,12 @@ export const storedPanel = (id: string, title: string, body: Html): Html =>
 const faultLine = (fault: string | undefined): Html | '' =>
   fault ? html`<p class="mistake" role="alert">${glyph('attention')}${fault}</p>` : ''
 
+/** This is the first choice, so a new check has it. */
+export const BY_PORT: Choice = {
+  value: 'by-port',
+  text: 'the usual one of its port, if it has one',
+}
+
 const plain = (value: string): Choice => ({ value, text: value })
 
 export const checkForm = (
@@ -140,7 +146,7 @@ ${input('name')}${select(
   checkTypes.map((value) => ({ value, text: typeWords[value] })),
 )}
 <div data-for="${WITH_ADDRESS.join(' ')}">${input('target', 'A URL, a host with its port, or the name to look up')}</div>
-${onlyFor('protocol', select('protocol', [{ value: '', text: 'none: an open port is enough' }, ...protocols.map((value) => ({ value, text: PROTOCOL_WORDS[value] }))]))}
+${onlyFor('protocol', select('protocol', [BY_PORT, { value: '', text: 'none: an open port is enough' }, ...protocols.map((value) => ({ value, text: PROTOCOL_WORDS[value] }))]))}
 <div data-for="push">${input('period', 'Such as 5 min or 1 day. Empty: every 60 s')}${input('schedule', 'As in Proxmox, such as mon..fri 02:00')}</div>
 <details${isOpen ? html` open` : ''}><summary>Advanced</summary><div class="check-form">
 ${onlyFor('keyword', input('keyword', 'Text that the page must contain'))}
@@ -169,7 +175,8 @@ ${onlyFor('timeoutSeconds', input('timeoutSeconds', 'Empty: 10 s'))}
 ${onlyFor('warnDays', input('warnDays', 'Empty: 14; 0: never'))}
 ${onlyFor('invertKeyword', box('invertKeyword', 'The keyword must be absent'))}
 ${onlyFor('uncached', box('uncached', 'Bypass the cache with a random subdomain'))}
-${onlyFor('insecure', box('insecure', 'Accept any certificate, and old TLS'))}
+${onlyFor('anyIssuer', box('anyIssuer', 'Accept any certificate until it expires, and old TLS'))}
+${onlyFor('insecure', box('insecure', 'Accept any certificate, even an expired one, and old TLS'))}
 ${onlyFor('mayReboot', box('mayReboot', 'Jarvis may reboot its guest without asking'))}
 </div></details>
 <div class="steps">${button({ text, kind: 'primary' })}</div></form>`

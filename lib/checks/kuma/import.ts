@@ -3,7 +3,7 @@ import { harmless } from '../../base/sanitize.ts'
 import { checkShape, LONGEST_S } from '../../config/checks.ts'
 import type { NewCheck } from '../checks.ts'
 import { idOf } from '../define.ts'
-import { answerOf, isHttp, listIn, questionOf, serversOf } from './question.ts'
+import { answerOf, isHttp, listIn, protocolOf, questionOf, serversOf } from './question.ts'
 import type { Monitor } from './read.ts'
 
 /** Why a monitor was skipped, or how its check differs. */
@@ -108,13 +108,17 @@ const differencesOf = (m: Monitor, name: string): string[] => {
     ],
     [stopsAtRedirects, 'it follows a redirect unless its status is accepted'],
     [isHttp(m) && m.cache_bust, 'it adds nothing to the URL to get past a cache'],
+    [
+      protocolOf(m),
+      'it expects an answer in the usual protocol of its port, not only a connection',
+    ],
     [m.ip_family === 'ipv6', 'it uses IPv4 if the host has such an address'],
     [m.type === 'dns' && serversOf(m).length > 1, 'it asks only the first of its DNS servers'],
     [
       m.type === 'port' &&
         m.expiry_notification &&
         /^(?:secure|starttls)$/.test(`${m.smtp_security}`),
-      'it only connects; add a certificate check for the same port',
+      'it ignores the certificate; add a certificate check for the same port',
     ],
     [
       m.type === 'push' && Number(m.maxretries) > 0,

@@ -2,6 +2,8 @@
 
 import { isIPv6 } from 'node:net'
 import { parseJson } from '../../base/input/json.ts'
+import type { Protocol } from '../../config/checks.ts'
+import { guessProtocol } from '../protocols.ts'
 import { REDIRECTS } from '../run/redirects.ts'
 import type { Monitor } from './read.ts'
 
@@ -89,12 +91,16 @@ export const answerOf = (m: Monitor): unknown => {
 export const serversOf = (m: Monitor): string[] =>
   String(m.dns_resolve_server ?? '1.1.1.1').match(/[^\s,]+/g) ?? []
 
+/** The port of a frozen database still accepts connections, which is all that Kuma asks. */
+export const protocolOf = ({ type, port }: Monitor): Protocol | undefined =>
+  type === 'port' ? guessProtocol(Number(port)) : undefined
+
 /** Undefined if Jarvis has no check of its type. Settings without a value are undefined. */
 export const questionOf = (m: Monitor): Settings | undefined => {
   if (isHttp(m)) return httpOf(m)
   switch (m.type) {
     case 'port':
-      return { tcp: withPort(m.hostname, m.port) }
+      return { tcp: withPort(m.hostname, m.port), protocol: protocolOf(m) }
     case 'ping':
       return { ping: m.hostname }
     case 'dns':

@@ -11,10 +11,12 @@ import {
   type SecureContext,
   type TLSSocket,
 } from 'node:tls'
+import type { Clock } from '../../base/clock.ts'
 import type { Check, Result } from '../types.ts'
 
 export type Attempt = {
   check: Check
+  clock: Pick<Clock, 'now'>
   /** Aborted when the run has ended or timed out. */
   signal: AbortSignal
   tunnel: ((signal: AbortSignal) => Promise<Duplex>) | undefined
@@ -62,8 +64,8 @@ export const coded = (code: string): Error => Object.assign(new Error(code), { c
 const contexts: { usual?: SecureContext; lenient?: SecureContext } = {}
 
 /** Old management cards speak only TLS 1.0, with ciphers that OpenSSL 3 allows only at its level 0. */
-export const contextFor = ({ insecure }: Pick<Check, 'insecure'>): SecureContext => {
-  if (!insecure) {
+export const contextFor = (check: Pick<Check, 'insecure' | 'anyIssuer'>): SecureContext => {
+  if (!check.insecure && !check.anyIssuer) {
     contexts.usual ??= createSecureContext()
     return contexts.usual
   }
@@ -89,6 +91,11 @@ const handshake = async (attempt: Attempt, secure: TLSSocket): Promise<TLSSocket
   if (peer?.valid_to)
     attempt.certificate ??= { from: Date.parse(peer.valid_from), until: Date.parse(peer.valid_to) }
   if (secure.authorized || attempt.check.insecure) return secure
+  if (attempt.check.anyIssuer) {
+    // OpenSSL reports only one fault of a certificate, which need not be its date.
+    if (Date.parse(peer?.valid_to ?? '') < attempt.clock.now()) throw coded('CERT_HAS_EXPIRED')
+    return secure
+  }
   const reason = String(secure.authorizationError)
   throw coded(TOLD_APART.test(reason) ? reason : 'UNTRUSTED')
 }

@@ -36,7 +36,7 @@ const typeOf = (body: string): string => {
 }
 
 /** `isOwn`: the request may have what the check sends. */
-const headersFor = (check: Check, url: URL, body: string | undefined, isOwn: boolean) => {
+export const headersFor = (check: Check, url: URL, body: string | undefined, isOwn: boolean) => {
   const headers: Request['headers'] = { Host: url.host, ...USUAL_HEADERS }
   if (check.json) headers.Accept = 'application/json,*/*;q=0.8'
   if (body !== undefined) headers['Content-Type'] = typeOf(body)

@@ -14,7 +14,7 @@ import { askTcp } from './tcp.ts'
 export const runCheck = (check: Check, clock: Clock, tunnel?: Attempt['tunnel']): Promise<Result> =>
   new Promise((resolve) => {
     const ended = new AbortController()
-    const attempt: Attempt = { check, signal: ended.signal, tunnel, address: undefined }
+    const attempt: Attempt = { check, clock, signal: ended.signal, tunnel, address: undefined }
     const needsName = !tunnel && check.host !== undefined && !isIP(check.host)
     const began = clock.monotonic()
     const finish = (result: Result) => {

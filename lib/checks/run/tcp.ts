@@ -9,6 +9,7 @@ const RESULTS: Record<Readiness, Result> = {
   ready: { code: 'ok', text: 'answers' },
   barred: { code: 'ok', text: 'answers', refusal: 'no longer admits the address of Jarvis' },
   'out-of-memory': { code: 'status', text: 'refuses writes at its memory limit' },
+  'refuses-writes': { code: 'status', text: 'refuses writes' },
   starting: { code: 'server-error', text: 'not ready for clients' },
   full: { code: 'server-error', text: 'too many connections' },
   unavailable: { code: 'server-error', text: 'refuses to serve' },

@@ -1,11 +1,21 @@
 /** Asks a service from inside the network of its guest, where no proxy, bridge or firewall of a node is in the way. */
 
 import { isIPv4 } from 'node:net'
+import { Readable } from 'node:stream'
 import { seconds } from '../../base/clock.ts'
 import { pickDnsName } from '../../checks/define.ts'
 import { DIALOGUES, type Dialogue, MOST_BYTES, type Readiness } from '../../checks/protocols.ts'
+import { faultIn } from '../../checks/run/content.ts'
+import { toCurlSettings } from '../../checks/run/curl-settings.ts'
+import { REDIRECTS } from '../../checks/run/redirects.ts'
 import type { Check } from '../../checks/types.ts'
-import { guestScript, type Machine, nodeMachine, runOn } from '../../cluster/machine.ts'
+import {
+  guestScript,
+  type Machine,
+  nodeMachine,
+  runOn,
+  type ScriptCall,
+} from '../../cluster/machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import type { Answer } from './types.ts'
 
@@ -19,25 +29,31 @@ enter=; [ -n "$1" ] && { pid=$(lxc-info -n "$1" -pH) && [ -n "$pid" ] || exit 1;
 shift`
 
 /**
- * Takes the URL, the keyword, the seconds, a port in place of that of the URL, and the addresses to try.
+ * Takes the URL, the keyword, the seconds, a port in place of that of the URL, the most redirects, and the addresses to try.
  * Prints the status, whether the keyword is there, the seconds until it was connected and in all, and the
  * exit code of curl. A line before that tells of a maintenance page. Blanks are ignored, because a keyword may be written for the compact form of JSON.
+ * With `isExact`, it reads further settings of curl from its input, and prints the page in base64 first.
  */
-export const ASK_HTTP = guestScript(
-  'ask-http',
-  `${entering('curl')}
-url=$1 keyword=$2 limit=$3 port=$4; shift 4
+const buildAskHttp = (isExact: boolean): string =>
+  guestScript(
+    'ask-http',
+    `${entering('curl')}
+url=$1 keyword=$2 limit=$3 port=$4 redirects=$5 settings=${isExact ? '$(cat)' : "''"}; shift 5
 for to; do
-  page=$({ $enter curl -q -gskL -b '' --noproxy '*' --max-redirs 20 --proto =http,https -m "$limit" \\
+  page=$({ printf '%s\\n' "$settings" | $enter curl -q -K - -gskL -b '' --noproxy '*' --max-redirs "$redirects" --proto =http,https -m "$limit" \\
     --connect-to "::$to:$port" -w '\\n%{http_code} %{time_connect} %{time_total}' --url "$url"; echo " $?"; } |
     tail -c 1048576 | tr -d '\\000')
   result=$(printf %s "$page" | tail -n 1)
   case $result in '000 '*' 7') ;; *) break ;; esac
 done
+${isExact ? `printf 'page '; printf %s "$page" | sed '$d' | base64 | tr -d '\\n'; echo` : ''}
 case $result in '503 '*) printf %s "$page" | grep -qiE 'maintenance.mode|(under|for|scheduled) maintenance' && echo maintenance; esac
 compact() { printf %s "$1" | tr -d ' \\t\\r\\n'; }
 case $(compact "$page") in *"$(compact "$keyword")"*) echo "found $result" ;; *) echo "missing $result" ;; esac`,
-)
+  )
+
+export const ASK_HTTP = buildAskHttp(false)
+export const ASK_HTTP_EXACTLY = buildAskHttp(true)
 
 /**
  * Takes the port, a DNS query in hex or nothing for TCP, the seconds, and the addresses to try. Docker's
@@ -96,6 +112,8 @@ export type Question = {
   /** Of the guest itself, for a service that does not listen on loopback. */
   address: string | undefined
   limitS: number
+  /** Sends all that an HTTP check sends, and judges the page as the check does. */
+  isExact?: boolean
 }
 
 /** `no-program`: a VM has no curl or Perl. Undefined: the guest could not be entered. */
@@ -108,6 +126,7 @@ const run = async (
   script: string,
   args: string[],
   limitS: number,
+  more: Pick<ScriptCall, 'input' | 'maxBytes'> = {},
 ) => {
   const timeoutMs = seconds(limitS + 15)
   const { code, stdout } = await (guest.kind === 'lxc'
@@ -116,8 +135,9 @@ const run = async (
         args: [`${guest.vmid}`, ...args],
         timeoutMs,
         signal,
+        ...more,
       })
-    : runOn(ssh, guest, { script, args: ['', ...args], timeoutMs, signal }))
+    : runOn(ssh, guest, { script, args: ['', ...args], timeoutMs, signal, ...more }))
   return code === NO_PROGRAM ? undefined : stdout
 }
 
@@ -136,15 +156,32 @@ export const sendsSecrets = ({
 /** man curl, "Exit codes". */
 const CURL = { refused: 7, timedOut: 28 }
 
+/** A page of 1 MiB takes a third more in base64. */
+const MOST_OUTPUT = 1.5 * 2 ** 20
+
+const hasWrongPage = async (output: string, check: Check): Promise<boolean> => {
+  const page = Buffer.from(/^page (.*)$/m.exec(output)?.[1] ?? '', 'base64')
+  return (
+    (await faultIn({ status: 200, headers: {}, body: Readable.from([page]) }, check)) !== undefined
+  )
+}
+
 const askHttp = async (asking: Asking, question: Question): Promise<Reply> => {
-  const { check, port, limitS } = question
-  const isPlain = sendsSecrets(check) || port !== undefined
+  const { check, port, limitS, isExact } = question
+  const isPlain = !isExact && (sendsSecrets(check) || port !== undefined)
   const keyword = isPlain || check.invertKeyword ? '' : (check.keyword ?? '')
   // A proxy usually ends TLS, and speaks plain HTTP with what is behind it.
   const url =
     port === undefined ? (check.http ?? '') : (check.http ?? '').replace(/^https/i, 'http')
-  const args = [url, keyword, `${limitS}`, `${port ?? ''}`, ...addressesFor(question)]
-  const output = await run(asking, ASK_HTTP, args, limitS)
+  const stopsAtRedirect = check.status?.some((one) => REDIRECTS.has(one)) ?? false
+  const args = [url, keyword, `${limitS}`, `${port ?? ''}`, stopsAtRedirect ? '0' : '20']
+  args.push(...addressesFor(question))
+  const output = await (isExact
+    ? run(asking, ASK_HTTP_EXACTLY, args, limitS, {
+        input: toCurlSettings(check),
+        maxBytes: MOST_OUTPUT,
+      })
+    : run(asking, ASK_HTTP, args, limitS))
   if (output === undefined) return 'no-program'
   const [, word, figures] = /^(found|missing) (\d{3} [\d.]+ [\d.]+ \d+)$/m.exec(output) ?? []
   if (!figures) return undefined
@@ -152,11 +189,13 @@ const askHttp = async (asking: Asking, question: Question): Promise<Reply> => {
   if (code === CURL.timedOut && connectedS) return { is: 'silent' }
   if (status === 0)
     return { is: code === CURL.refused || code === CURL.timedOut ? 'closed' : 'broken' }
-  const isAccepted = check.status?.includes(status) ?? status < 400
+  const isAccepted =
+    (stopsAtRedirect && REDIRECTS.has(status)) || (check.status?.includes(status) ?? status < 400)
   if (!isAccepted && /^maintenance$/m.test(output))
     return { is: 'error', status, isInMaintenance: true }
   if (!isAccepted && !(isPlain && status < 500)) return { is: 'error', status }
-  if (word === 'missing') return { is: 'no-keyword', status }
+  if (isExact ? await hasWrongPage(output, check) : word === 'missing')
+    return { is: 'no-keyword', status }
   return { is: tookS > check.timeoutSeconds ? 'slow' : 'passes', status }
 }
 
@@ -199,6 +238,7 @@ const PROTOCOL_ANSWERS: Record<Readiness, Answer> = {
   ready: { is: 'passes' },
   barred: { is: 'passes' },
   'out-of-memory': { is: 'error', status: 507 },
+  'refuses-writes': { is: 'error', status: 507 },
   starting: { is: 'error', status: 503 },
   full: { is: 'error', status: 503 },
   unavailable: { is: 'error', status: 503 },

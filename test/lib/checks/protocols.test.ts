@@ -35,9 +35,6 @@ const serve = async (protocol, answer?) => {
   return { server, check: checkOf({ name: 'a', tcp, protocol, timeoutSeconds: 10 }, 'added') }
 }
 
-const reportMemory = (policy) =>
-  `+PONG\r\n$70\r\nused_memory:3160648\r\nmaxmemory:3145728\r\nmaxmemory_policy:${policy}\r\n\r\n`
-
 test('a server that turns Jarvis away fails only if it has admitted Jarvis before', async () => {
   for (const [protocol, answer] of [
     ['redis', '-DENIED Redis is running in protected mode\r\n'],
@@ -69,8 +66,10 @@ test('the check and the question from inside agree', async () => {
     ['redis', '-NOAUTH Authentication required.\r\n', 'ok passes'],
     ['redis', '-LOADING Redis is loading the dataset in memory\r\n', 'server-error error'],
     ['redis', 'HTTP/1.1 400 Bad Request\r\n', 'broken broken'],
-    ['redis', reportMemory('noeviction'), 'status error'],
-    ['redis', reportMemory('allkeys-lru'), 'ok passes'],
+    ['redis', '+PONG\r\n-OOM command not allowed\r\n', 'status error'],
+    ['redis', '+PONG\r\n-NOREPLICAS Not enough good replicas\r\n', 'status error'],
+    ['redis', '+PONG\r\n-READONLY You cannot write\r\n', 'ok passes'],
+    ['redis', '+PONG\r\n:0\r\n', 'ok passes'],
     ['mqtt', '\x20\x02\0\x05', 'ok passes'],
     ['mqtt', '', 'broken broken'],
     ['mysql', '\x17\0\0\0\xff\x10\x04Too many connections', 'server-error error'],

@@ -5,6 +5,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { applyConfig, configOf } from '../../../lab/proxmox/endpoints/guests.ts'
 import { insideOf } from '../../../lab/world/insides.ts'
+import { paths } from '../../../lib/base/urls.ts'
 import { checkShape } from '../../../lib/config/checks.ts'
 import * as schemas from '../../../routes/checks/schemas.ts'
 import { allow, call } from '../../support/actions.ts'
@@ -70,6 +71,26 @@ routes(
     )
   },
 )
+
+routes('the form chooses the protocol by the port, and keeps a choice of none', async () => {
+  const chosen = (page: string): string => {
+    const [options] = /name="protocol">.*?<\/select>/s.exec(page)
+    return (/value="([^"]*)" selected/.exec(options) ?? /value="([^"]*)"/.exec(options))[1]
+  }
+  const protocol = chosen(await read(paths.newCheck(), 'alice', 'text/html'))
+  const { checks } = jarvis.services
+  const { ip } = jarvis.lab.world.guest('303').net
+  for (const [port, given, wanted] of [
+    [5432, protocol, 'postgres'],
+    [445, protocol, undefined],
+    [5432, '', undefined],
+  ]) {
+    await send('/services', { name: 'db', type: 'tcp', target: `${ip}:${port}`, protocol: given })
+    assert.is(checks.find('db').check.protocol, wanted)
+    assert.is(chosen(await read('/checks/db', 'alice', 'text/html')), wanted ?? '')
+    checks.remove('db')
+  }
+})
 
 routes(
   'Services and the search list checks and containers, and ticks fill the status page',
