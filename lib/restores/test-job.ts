@@ -3,6 +3,7 @@
 import { hours } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { count, dateTime, duration } from '../base/format.ts'
+import { harmless } from '../base/sanitize.ts'
 import { refIn } from '../base/sites.ts'
 import type { RestoreTest } from '../cluster/state/past.ts'
 import { backupsKey, holdsIn } from '../job-steps/holds.ts'
@@ -133,12 +134,20 @@ const phasesOf = (services: JobServices): [name: string, run: Phase][] => {
         const tried = await tryOut(site, step, copy(step, backup), checks, original).catch(
           (thrown) => excuseBackup(site, ref, thrown),
         )
-        const { proof, watchedMs } = tried
+        const { watchedMs } = tried
+        const skipped = insideChecks(site, ref.vmid)
+          .map(({ check }) => check.name)
+          .filter((name) => !checks.some(({ check }) => check.name === name))
+        const isPartial = tried.proof === 'checks' && skipped.length > 0
+        const proof = isPartial ? 'boot' : tried.proof
         const why =
           proof === 'boot' &&
           !tried.isBlind &&
           whyUnchecked(site, step.input.original.vmid, step.input.skip)
-        const found = why ? `${tried.text}, because ${why}` : tried.text
+        const seen = isPartial
+          ? `${tried.text}; left out: ${harmless(skipped.join(', '), 300)}`
+          : tried.text
+        const found = why ? `${seen}, because ${why}` : seen
         const { began, plan } = planned()
         const tookMs = Math.max(0, services.clock.now() - watchedMs - began)
         const recoverS = Math.round(tookMs / 100) / 10

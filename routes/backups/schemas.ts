@@ -18,9 +18,9 @@ const test = () =>
 
 const restorable = () =>
   z.strictObject({
-    text: z
-      .string()
-      .meta({ description: 'Yes, from the backup of 02:00. A newer backup failed its test.' }),
+    text: z.string().meta({
+      description: 'Yes, from the backup of 02:00 on nas. A newer backup failed its test.',
+    }),
     from: moment().nullable().meta({ description: 'The backup that the answer relies on' }),
   })
 

@@ -46,7 +46,8 @@ export const nightsOf = (
   for (const { at, volid, isCorrupt, isOwnerUnknown } of state.points ?? []) {
     if (now - at > days(NIGHTS + 1)) continue
     const test = tests.find(({ backup, outcome }) => backup === volid && outcome !== 'not-run')
-    const good = test ? 'tested' : isOwnerUnknown && isInDoubt ? 'unknown' : 'kept'
+    const kept = !test && isOwnerUnknown && isInDoubt ? 'unknown' : 'kept'
+    const good = test?.proof === 'checks' ? 'tested' : kept
     seen.push({ date: dateOf(at), mark: isCorrupt || test?.outcome === 'failed' ? 'bad' : good })
   }
   seen.sort((a, b) => MARKS.indexOf(a.mark) - MARKS.indexOf(b.mark))

@@ -2,7 +2,8 @@
 
 import type { RestoreTest } from '../../cluster/state/past.ts'
 import type { BackupState, RestorePoint } from '../../cluster/state/types.ts'
-import { capitalised, dateTime, someOf, timeOfDay } from '../format.ts'
+import { days } from '../clock.ts'
+import { age, capitalised, dateTime, someOf, timeOfDay } from '../format.ts'
 import { nameOf } from '../sanitize.ts'
 import { backupCondition, type Standard } from './condition.ts'
 
@@ -27,7 +28,7 @@ export type Evidence = Standard & {
   timeZone: string
   /** The newest first. */
   tests: readonly RestoreTest[]
-  /** Keys of volumes that no backup holds. */
+  /** Keys of volumes that no backup holds. It is undefined until the configuration was read. */
   leftOut?: readonly string[] | undefined
   /** A guest of another site has the same number and the same newest backup. */
   isShared?: boolean
@@ -67,7 +68,7 @@ const describeUnread = ({ disabledStorages = [] }: BackupState): string => {
 export const restorable = (state: BackupState, evidence: Evidence): Restorable => {
   const condition = backupCondition(state, evidence)
   if (evidence.isEnvironment && condition !== 'kept')
-    return { answer: 'exempt', text: 'Yes, from its file.' }
+    return { answer: 'exempt', text: 'Only its set-up, from its file.' }
   const tests = evidence.tests.filter(({ outcome }) => outcome !== 'not-run')
   const { newest, best } = findPoints(state.points ?? [], tests)
   if (!newest || !best) return withoutGoodBackup(state, condition === 'never', newest)
@@ -80,38 +81,64 @@ export const restorable = (state: BackupState, evidence: Evidence): Restorable =
         : `Not known; Jarvis has not read whose the backup of ${when(best.at, evidence)} is.`,
     }
 
-  const lastTest = best.outcome ?? tests.find(({ backupAt = 0 }) => backupAt <= best.at)?.outcome
-  const isTested =
-    best.outcome === 'passed' || (best.volid === newest.volid && lastTest === 'passed')
+  const own = tests.find(({ backup }) => backup === best.volid)
+  const test = own ?? tests.find(({ backupAt = 0 }) => backupAt <= best.at)
+  // After a failure or damage, only a test of this very backup shows that the fault has spared it.
+  const isProven = (own || best.volid === newest.volid) && provesServices(test, best, evidence.now)
+  const isReadable = !isOnDisabledStorage(state, best)
+  const { leftOut } = evidence
   const caveats: [Answer, string][] = []
   if (newest.outcome === 'failed')
-    caveats.push([isTested ? 'older' : 'failed', 'a newer backup failed its test'])
+    caveats.push([own ? 'older' : 'failed', 'a newer backup failed its test'])
   else if (newest.isCorrupt) caveats.push(['corrupt', 'a newer backup is corrupt'])
   if (evidence.isShared) caveats.push(['shared', 'it may belong to a guest of another site'])
   if (condition === 'missed') caveats.push(['old', 'its job missed a run'])
   if (condition === 'old') caveats.push(['old', 'there is no recent backup'])
   const isInDoubt = condition === 'unknown' && state.isIncomplete
   if (isInDoubt) caveats.push(['unknown', describeUnread(state)])
-  if (evidence.leftOut?.length)
-    caveats.push(['partly', `it leaves out ${someOf(evidence.leftOut)}`])
-  if (!best.outcome)
-    caveats.push([isTested ? 'tested' : 'untested', UNTESTED[lastTest ?? 'not-run']])
-  if (!isInDoubt && isOnDisabledStorage(state, best))
-    caveats.push(['tested', describeUnread(state)])
+  if (leftOut?.length) caveats.push(['partly', `it leaves out ${someOf(leftOut)}`])
+  if (!own || !isProven)
+    caveats.push([isProven ? 'tested' : 'untested', describeTest(test, own, evidence.now)])
+  if (!isInDoubt && !isReadable) caveats.push(['untested', describeUnread(state)])
+  if (isProven && !leftOut)
+    caveats.push(['untested', 'Jarvis has not yet read whether it includes all volumes'])
 
-  const start = `${isTested ? 'Yes' : 'Probably'}, from the backup of ${when(best.at, evidence)}`
+  const certainty = isProven && isReadable && leftOut ? 'Yes' : 'Probably'
+  const source = `the backup of ${when(best.at, evidence)} on ${nameOf(best.storage)}`
+  const start = `${leftOut?.length ? 'Partly' : certainty}, from ${source}`
   return {
-    answer: caveats[0]?.[0] ?? 'tested',
+    answer: caveats.find(([answer]) => answer !== 'tested')?.[0] ?? 'tested',
     text: `${[start, ...caveats.map(([, words]) => capitalised(words))].join('. ')}.`,
     from: best.at,
   }
 }
 
-/** By the last test of an earlier backup. */
-const UNTESTED: Record<RestoreTest['outcome'], string> = {
-  passed: 'an earlier backup passed its test',
-  failed: 'an earlier backup failed its test',
-  'not-run': 'that backup has not been tested',
+/** The usual schedule tests every 30 days, and a test that could not run is repeated on the next days. */
+const PROOF_LASTS_MS = days(35)
+
+/** A late test of a much older backup says little about this one. */
+const provesServices = (
+  test: RestoreTest | undefined,
+  { at }: RestorePoint,
+  now: number,
+): boolean =>
+  test?.outcome === 'passed' &&
+  test.proof === 'checks' &&
+  now - test.at <= PROOF_LASTS_MS &&
+  at - (test.backupAt ?? at) <= PROOF_LASTS_MS
+
+/** `own` is the test of the backup itself. Without one, `test` is that of an earlier backup. */
+const describeTest = (
+  test: RestoreTest | undefined,
+  own: RestoreTest | undefined,
+  now: number,
+): string => {
+  if (!test) return 'that backup has not been tested'
+  if (test.outcome === 'failed') return 'an earlier backup failed its test'
+  if (test.proof !== 'checks')
+    return `${own ? 'its copy' : 'the copy of an earlier backup'} started, but the test did not show that all services work`
+  if (own) return `it passed its test ${age(test.at, now)} ago`
+  return `an earlier backup, made ${age(test.backupAt ?? test.at, now)} ago, passed its test`
 }
 
 const withoutGoodBackup = (state: BackupState, isNever: boolean, newest?: Judged): Restorable => {

@@ -5,7 +5,7 @@ import { parseRef } from '../../base/sites.ts'
 import type { Check, CheckState } from '../../checks/types.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
 import type { JobSite } from '../../job-steps/types.ts'
-import { askInside, sendsSecrets } from '../../outages/evidence/ask-inside.ts'
+import { askInside } from '../../outages/evidence/ask-inside.ts'
 import { isSameService, portsToAsk } from '../../outages/evidence/target.ts'
 import type { Copy } from './store.ts'
 
@@ -17,13 +17,16 @@ export type Asking = {
 }
 
 /** `isFinal`: systemd has given up. */
-export type Fault = { text: string; isFinal?: boolean; isStarting?: boolean }
+export type Fault = {
+  text: string
+  isFinal?: boolean
+  isStarting?: boolean
+  isServerError?: boolean
+}
 
-/** With `starts`, the service runs, but Jarvis has found no port on which to ask it. */
+/** With `starts`, the service runs, but Jarvis could not put the question of its check to it. */
 type Verdict = 'passes' | 'starts' | Fault
 
-/** What a proxy answers for an application that is dead. */
-const GATEWAY_ERRORS = [502, 503, 504]
 const CLOSED: Fault = { text: 'its port is closed' }
 
 export const namedOwner = ({ check: { unit, container }, owner }: CheckState): Owner | undefined =>
@@ -32,24 +35,36 @@ export const namedOwner = ({ check: { unit, container }, owner }: CheckState): O
 const stateOf = ({ kind, name }: Owner, { units, containers }: Inside): string | undefined =>
   (kind === 'unit' ? units : containers)?.find((one) => one.name === name)?.state
 
-/** `port` replaces that of the check, and may speak another protocol. In a VM without curl or Perl, an open port must do. */
+const describeWrongPage = ({ json, invertKeyword }: Check): string => {
+  if (json !== undefined) return 'its page is not what the check expects'
+  return invertKeyword ? 'unwanted keyword found' : 'keyword not found'
+}
+
+/** `port` replaces that of the check. It may serve something else, so only a server error fails there. */
 const askService = async (
   { ssh, copy, signal }: Asking,
   check: Check,
   address: string | undefined,
   port?: number,
 ): Promise<Verdict> => {
-  const question = { check, port, address, limitS: Math.min(check.timeoutSeconds, 10) }
+  if (check.lacksSecrets) return 'starts'
+  const question = { check, port, address, limitS: check.timeoutSeconds, isExact: true }
   const answer = await askInside({ ssh, guest: copy, signal }, question)
-  if (answer === 'no-program') return 'passes'
+  if (answer === 'no-program') return 'starts'
   const { is, status = 0 } = answer ?? {}
-  if (is === 'passes' || is === 'slow') return 'passes'
-  if (is === 'no-keyword') return { text: 'keyword not found' }
-  if (is === 'broken' && port) return 'starts'
+  if (is === 'passes') return 'passes'
+  const isServerError = is === 'error' && status >= 500
+  const isOtherAnswer = is === 'broken' || is === 'no-keyword' || is === 'error'
+  if (port && isOtherAnswer && !isServerError) return 'starts'
+  if (is === 'no-keyword') return { text: describeWrongPage(check) }
   if (is !== 'error') return { text: 'no answer' }
-  if (check.protocol) return { text: 'not ready for clients', isStarting: true }
-  if (sendsSecrets(check) && !GATEWAY_ERRORS.includes(status)) return 'passes'
-  return { text: `HTTP ${status}`, isStarting: status === 503 }
+  const isStarting = status === 503
+  if (!check.protocol) return { text: `HTTP ${status}`, isStarting, isServerError }
+  return {
+    text: isStarting ? 'not ready for clients' : 'refuses writes',
+    isStarting,
+    isServerError,
+  }
 }
 
 const listOwnPorts = (state: CheckState, inside: Inside | undefined): number[] =>
@@ -81,8 +96,9 @@ const askOwnPorts = async (
       site.addressOf(vmid),
       port === check.port ? undefined : port,
     )
-    if (answer === 'passes') return answer
-    if (answer !== 'starts') verdict = answer
+    // Its other ports, such as one for metrics, may work although the application does not.
+    if (typeof answer !== 'string' && answer.isServerError) return answer
+    if (answer !== 'starts' && verdict !== 'passes') verdict = answer
   }
   return verdict
 }

@@ -75,7 +75,7 @@ const describeBoot = (checks: number, unasked: readonly string[]): string => {
   if (unasked.length === 0) return 'it boots; no service was checked'
   const passed =
     checks > unasked.length ? `${count(checks - unasked.length, 'check')} passed` : 'it boots'
-  return `${passed}; the service of ${unasked.join(', ')} starts, but Jarvis found no port on which to ask it`
+  return `${passed}; the service of ${unasked.join(', ')} starts, but Jarvis could not ask it`
 }
 
 const tooSlow = (text: string): AppError =>

@@ -39,7 +39,7 @@ restores.before.each(async (t) => {
       'test',
     )
     await services.sites.home.insides.look(`guest/${VMID}`)
-    await services.checks.runNow('web')
+    await services.checks.runNow(definition.name)
   }
 })
 restores.after.each((t) => t.jarvis.close())
@@ -160,6 +160,14 @@ restores('a test that can run none of the checks says why', async (t) => {
   await t.addCheck()
   const job = await runJob(t.jarvis, 'backup_test', { vmid: VMID, skip: ['web'] })
   assert.match(job.text, 'no service was checked, because its checks were left out')
+})
+
+restores('a test that leaves out a check does not show that the services work', async (t) => {
+  await t.addCheck()
+  await t.addCheck({ name: 'api' })
+  const job = await runJob(t.jarvis, 'backup_test', { vmid: VMID, skip: ['API'] })
+  assert.match(job.text, '1 check passed; left out: api')
+  assert.is(t.jarvis.services.records.tests.of(undefined, VMID)[0].proof, 'boot')
 })
 
 restores('a truncated archive is an incident, until a newer backup passes', async (t) => {

@@ -144,7 +144,7 @@ backups('the page answers for each guest, and a job takes a new one', async (t) 
   assert.is(answer, 'older')
   assert.match(
     restorable.text,
-    /^Yes, from the backup of [\d-]+ \d\d:00\. A newer backup failed its test\.$/,
+    /^Probably, from the backup of [\d-]+ \d\d:00 on cluster-backup\. A newer backup failed its test\. Its copy started, but/,
   )
   assert.equal((await (await t.jarvis.get('/backups/302')).json()).restorable, restorable)
 })

@@ -35,9 +35,11 @@ nights('an untested backup does not hide a bad one of the same night', () => {
   ]
   const tests = [
     { backup: '27T03:00', outcome: 'failed' },
-    { backup: '26T02:00', outcome: 'passed' },
+    { backup: '26T02:00', outcome: 'passed', proof: 'checks' },
   ]
   assert.is(lastFour({ points }, { tests }), 'empty bad tested bad')
+  tests[1].proof = 'boot'
+  assert.is(lastFour({ points }, { tests }), 'empty bad kept bad', 'a boot proves no service')
 })
 
 nights('an unread archive is in doubt only if its number was reused', () => {
