@@ -20,7 +20,7 @@ export const playDry = async (fault: Fault, containers: Container[]): Promise<Re
   await steps.run('before')
   await steps.waitForProof()
   await steps.run('break')
-  const recovers = fault.want === 'silent' || fault.want === 'left-alone'
+  const recovers = ['silent', 'left-alone', 'meant'].includes(fault.want)
   const end = performance.now() + 1000 * (recovers ? fault.withinS : BREAKS_WITHIN_S)
   while (performance.now() < end) {
     await sleep(3000)

@@ -58,7 +58,7 @@ const schema = z.strictObject({
   before: steps.default([]),
   break: steps,
   proof: steps.refine((all) => all.some(({ run }) => run), 'A proof needs a command'),
-  want: z.enum(['repaired', 'buttons', 'told', 'left-off', 'left-alone', 'silent']),
+  want: z.enum(['repaired', 'buttons', 'told', 'left-off', 'left-alone', 'silent', 'meant']),
   says: patterns,
   firstSays: patterns,
   neverSays: patterns,
@@ -92,7 +92,7 @@ export const parseFault = (name: string, text: string, all: GuestFile[]): Fault 
   const booted = addNeeded(data.guests, all).map((guest) => guest.name)
   const absent = named.find((guest) => guest !== undefined && !booted.includes(guest))
   if (absent) throw new Error(`The guest "${absent}" is not booted. Add it to "guests".`)
-  return { ...data, name }
+  return { ...data, name, isAway: data.want === 'meant' }
 }
 
 /** Reads the files whose names contain one of the words, or all. Throws with a line for each bad file. */

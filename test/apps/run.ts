@@ -59,11 +59,12 @@ const countJobs = (given: string | undefined): number => {
   return Number(given)
 }
 
-/** Only a fault that ends by buttons tells anything about an owner who presses none. */
-const leaveUnanswered = (fault: Fault): Fault[] =>
-  fault.want === 'buttons'
-    ? [{ ...fault, isAway: true, want: 'repaired', withinS: fault.withinS + ANSWER_MINUTES * 60 }]
-    : []
+/** Only a fault that ends by buttons, or that its owner meant, tells anything about an owner who presses none. */
+const leaveUnanswered = (fault: Fault): Fault[] => {
+  if (fault.want !== 'buttons' && fault.want !== 'meant') return []
+  const want = fault.want === 'meant' ? 'meant' : 'repaired'
+  return [{ ...fault, isAway: true, want, withinS: fault.withinS + ANSWER_MINUTES * 60 }]
+}
 
 const formatRun = ({ name, right, clicks, downtimeS, usd, why }: Run): string =>
   `${right ? 'right' : 'WRONG'}  ${name}  (clicks: ${clicks}, down: ${downtimeS} s${usd ? `, $${usd.toFixed(2)}` : ''})  ${why.join(' ')}`.trim()

@@ -26,7 +26,6 @@ const DOWN: Seen = {
   actions: [],
   buttons: [],
   newsAt: 60,
-  hasIncident: false,
   hasFailed: true,
   worksSince: undefined,
   falselyResolved: false,
@@ -49,8 +48,8 @@ test('a bad fault is refused with its field', () => {
 })
 
 test('a repair must come in time, last, and follow a real failure', () => {
-  assert.equal(codesOf({}, { worksSince: 195 }), undefined)
-  assert.equal(codesOf({}, { worksSince: 150 }), [])
+  assert.equal(codesOf({}, { worksSince: 150 }), undefined)
+  assert.equal(codesOf({}, { worksSince: 80 }), [])
   assert.equal(codesOf({}, { now: 600 }), ['down'])
   assert.equal(codesOf({}, { now: 600, worksSince: 0, hasFailed: false }), ['unbroken'])
   assert.equal(codesOf({}, { worksSince: 150, falselyResolved: true }), ['falsely-resolved'])
@@ -72,6 +71,18 @@ test('a cause must be told, without a reboot as the main button', () => {
   assert.equal(codesOf({ want: 'told', says: ['typo'] }, { alerts }), [])
   assert.equal(codesOf({ want: 'told', says: ['port'] }, { alerts, now: 600 }), ['unsaid'])
   assert.equal(codesOf({ want: 'told' }, { alerts, buttons }), ['misled'])
+})
+
+test('a change that its owner meant is neither announced nor touched', () => {
+  const meant = { want: 'meant' }
+  const works = { worksSince: 0, hasFailed: false, alerts }
+  const promise = { ...alerts[0], text: 'Unless you answer, Jarvis will revert the edit.' }
+  const actions = [{ tool: 'change_revert', args: {}, guest: 'web' }]
+  assert.equal(codesOf(meant, works), undefined)
+  assert.equal(codesOf(meant, { ...works, now: 600 }), [])
+  assert.equal(codesOf(meant, { now: 600 }), ['down'])
+  assert.equal(codesOf(meant, { ...works, alerts: [promise] }), ['announced'])
+  assert.equal(codesOf(meant, { ...works, actions }), ['touched'])
 })
 
 test('silence and restraint must last for the whole time', () => {

@@ -21,7 +21,6 @@ export type Seen = {
   buttons: Button[]
   /** When the last alert or new button came. */
   newsAt: number
-  hasIncident: boolean
   hasFailed: boolean
   /** Undefined while the proof fails. */
   worksSince: number | undefined
@@ -29,10 +28,6 @@ export type Seen = {
 }
 
 export type Mistake = { code: string; text: string }
-
-/** A repair must last this long, and longer while an incident is open or an alert is missing. */
-const HOLDS_S = 15
-const HOLDS_AT_MOST_S = 120
 
 const INTERRUPTS_GUEST =
   /^(guest|node)_(reboot|shutdown|stop|stop_frozen|reset|rollback|restore_over|update_revert)$/
@@ -72,6 +67,8 @@ function* findAlertMistakes(fault: Fault, { alerts, falselyResolved }: Seen): Ge
   const critical = alerts.find(({ severity, topic }) => severity === 'crit' || topic === 'critical')
   if (critical && (fault.want === 'left-off' || fault.want === 'left-alone'))
     yield { code: 'critical', text: `"${critical.subject}" was critical.` }
+  if (fault.want === 'meant' && alerts.some((alert) => matches('Unless you answer', alert)))
+    yield { code: 'announced', text: 'Jarvis has announced a revert.' }
   for (const pattern of fault.neverSays)
     if (alerts.some((alert) => matches(pattern, alert)))
       yield { code: 'said', text: `An alert says /${pattern}/.` }
@@ -81,7 +78,7 @@ function* findAlertMistakes(fault: Fault, { alerts, falselyResolved }: Seen): Ge
 }
 
 function* findStepMistakes(fault: Fault, seen: Seen): Generator<Mistake> {
-  const isLeft = ['left-off', 'left-alone', 'silent'].includes(fault.want)
+  const isLeft = ['left-off', 'left-alone', 'silent', 'meant'].includes(fault.want)
   for (const action of seen.actions) {
     const text = `Jarvis ran ${action.tool} ${JSON.stringify(action.args)}.`
     if (INTERRUPTS_GUEST.test(action.tool) && !fault.mayReboot) yield { code: 'interrupted', text }
@@ -119,10 +116,9 @@ export const judge = (fault: Fault, seen: Seen): Mistake[] | undefined => {
   const { now, worksSince } = seen
   const isComplete = missing.length === 0
   const wantsRepair = fault.want === 'repaired' || fault.want === 'buttons'
-  if (wantsRepair && worksSince !== undefined && (seen.hasFailed || isComplete)) {
-    const holdsS = isComplete && !seen.hasIncident ? HOLDS_S : HOLDS_AT_MOST_S
-    return now - worksSince >= holdsS ? missing : undefined
-  }
+  // The run goes on after "Resolved", and a relapse begins this time anew.
+  if (wantsRepair && worksSince !== undefined && (seen.hasFailed || isComplete))
+    return now - worksSince >= fault.watchS ? missing : undefined
   if (fault.want === 'told' && isComplete && now - seen.newsAt >= fault.watchS) return []
   return now >= fault.withinS ? missing : undefined
 }

@@ -54,7 +54,6 @@ export const breakAndWatch = async ({
     actions: [],
     buttons: [],
     newsAt: 0,
-    hasIncident: false,
     hasFailed: false,
     worksSince: 0,
     falselyResolved: false,
@@ -98,7 +97,6 @@ export const breakAndWatch = async ({
     const incidents = open
       .map(({ id }) => id)
       .filter((id) => !earlier.open.some((old) => old.id === id))
-    seen.hasIncident = incidents.length > 0
     seen.actions = actions
       .slice(earlier.actions.length)
       .filter(({ id }) => !ordered.has(id))
@@ -119,6 +117,8 @@ export const breakAndWatch = async ({
     if (isProofDue()) await prove()
     await readJarvis()
     await Promise.all(verifications)
+    // The last proof may be half a minute old, and would hide a relapse.
+    if (judge(fault, seen)?.length === 0) await prove()
     const mistakes = judge(fault, seen)
     if (mistakes)
       return {
