@@ -25,8 +25,9 @@ Usage, as root on a Proxmox VE node:
   --crash-evidence   let the nodes log whether a guest crashed or was shut down
   --keep-copies      keep copies of configuration files, to show and revert edits
   --keep-versions    keep each version that works, to go back after a bad update
+  --fix-when-away    revert a faulty edit or update if nobody answers its alert within 15 minutes
   --dry-run          only show the plan
-  --yes              ask nothing; crash evidence and copies then need their options
+  --yes              ask nothing; the four options above are then off unless you name them
 END
 }
 say() { printf '%s\n' "$@"; }
@@ -104,7 +105,7 @@ add_login() {
 
 read_options() {
   package='' vmid='' hostname='' storage='' bridge='' vlan='' ip='' gateway='' template='' restore=''
-  ha='' ssh=1 evidence='' copies='' versions='' update='' checkout='' dry='' yes='' remove='' id=''
+  ha='' ssh=1 evidence='' copies='' versions='' away='' update='' checkout='' dry='' yes='' remove='' id=''
   while (($#)); do
     case $1 in
     --*=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" && continue ;;
@@ -117,6 +118,7 @@ read_options() {
     --crash-evidence) evidence=1 ;;
     --keep-copies) copies=1 ;;
     --keep-versions) versions=1 ;;
+    --fix-when-away) away=1 ;;
     --update) update=1 ;;
     --dry-run) dry=1 ;;
     --yes | -y) yes=1 ;;
@@ -132,13 +134,14 @@ read_options() {
     checkout=$(dirname "$(readlink -f "$0")")
     [[ -f $checkout/cli/build.ts ]] || wrong 'Name the package: a file from npm pack, or its URL. Or run the install.sh of a checkout.'
   fi
-  [[ ! $update || ! $remove$hostname$storage$bridge$vlan$ip$template$restore$ha$evidence$copies$versions && $ssh ]] ||
+  [[ ! $update || ! $remove$hostname$storage$bridge$vlan$ip$template$restore$ha$evidence$copies$versions$away && $ssh ]] ||
     wrong '--update changes only the program. It takes only a package, --vmid, --dry-run and --yes.'
-  [[ ! $remove || ! $package$hostname$storage$bridge$vlan$ip$template$restore$ha$evidence$copies$versions && $ssh ]] ||
+  [[ ! $remove || ! $package$hostname$storage$bridge$vlan$ip$template$restore$ha$evidence$copies$versions$away && $ssh ]] ||
     wrong '--remove deletes the whole container. It takes only --vmid, --dry-run and --yes.'
   [[ $ssh || ! $evidence ]] || wrong '--crash-evidence needs the SSH key, so it cannot be used with --no-ssh.'
   [[ $ssh || ! $copies ]] || wrong '--keep-copies needs the SSH key, so it cannot be used with --no-ssh.'
   [[ $ssh || ! $versions ]] || wrong '--keep-versions needs the SSH key, so it cannot be used with --no-ssh.'
+  [[ $ssh || ! $away ]] || wrong '--fix-when-away needs the SSH key, so it cannot be used with --no-ssh.'
   [[ $vmid =~ ^([1-9][0-9]{2,8})?$ ]] || wrong "--vmid is a number from 100 on, not $vmid."
   [[ $hostname =~ ^([[:alnum:]]([[:alnum:].-]*[[:alnum:]])?)?$ ]] || wrong "$hostname is not a host name."
   [[ ! $vlan || $vlan =~ ^[1-9][0-9]{0,3}$ && $vlan -le 4094 ]] || wrong "--vlan is a number from 1 to 4094, not $vlan."
@@ -305,7 +308,7 @@ connect() {
     inside 'jarvis setup --reconnect --ssh-line'
     key=$(grep -Eom1 '^restrict,pty [a-z0-9-]+ [A-Za-z0-9+/=]+' "$log")
     authorize "$key"
-    options=(--ssh-key new ${evidence:+--crash-evidence} ${copies:+--keep-copies} ${versions:+--keep-versions})
+    options=(--ssh-key new ${evidence:+--crash-evidence} ${copies:+--keep-copies} ${versions:+--keep-versions} ${away:+--fix-when-away})
     while read -r name at; do
       if key=$(on_node "$name" "$at" ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub | grep -o 'SHA256:[^ ]*'); then
         options+=(--ssh-fingerprint "$name=$key")
@@ -363,6 +366,9 @@ install_jarvis() {
   if [[ $unfinished && ($versions || $ssh && ! $yes$copies) ]]; then
     say '- Keep a copy of each version that works in its guest, so that Jarvis can go back after a bad update.'
   fi
+  if [[ $unfinished && ($away || $ssh && ! $yes$restore) ]]; then
+    say '- Revert the edit or update by which an application fails, if you do not answer its alert within 15 minutes. You can undo that.'
+  fi
   if [[ $ha ]]; then
     say '- Put the container under HA.'
     [[ -e /etc/pve/corosync.conf ]] || say '  Warning: this node is in no cluster, so no other node can take over.'
@@ -376,6 +382,8 @@ install_jarvis() {
   local kept='configuration files'
   [[ $versions ]] || kept+=' and of the versions that work'
   if [[ $unfinished && $ssh && ! $yes$copies ]] && ask "Keep copies of $kept?" yes; then copies=1 versions=1; fi
+  # A backup brings the choice that its owner has made.
+  if [[ $unfinished && $ssh && ! $yes$away$restore ]] && ask 'Fix what can be undone if you do not answer?' yes; then away=1; fi
   ask 'Go on?' yes || die 'Nothing was changed.'
 
   if [[ ! $id ]]; then create; elif [[ $unfinished && $net_options ]]; then

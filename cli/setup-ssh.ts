@@ -7,6 +7,7 @@ import { CRASH_EVIDENCE_OFFER } from '../lib/base/offers.ts'
 import { refIn, type SiteId } from '../lib/base/sites.ts'
 import { withFormer } from '../lib/compat/former-names.ts'
 import { type Config, loadConfig } from '../lib/config/config.ts'
+import { changeHostKeys } from '../lib/setup/change-database.ts'
 import { type FoundCluster, usableNodes } from '../lib/setup/nodes.ts'
 import { envFor } from '../lib/setup/site-file.ts'
 import {
@@ -19,7 +20,6 @@ import {
   sharedIdentity,
   testLogin,
 } from '../lib/setup/ssh-key.ts'
-import { changeHostKeys } from '../lib/setup/store-host-keys.ts'
 import type { HostKey, HostKeys } from '../lib/ssh/host-keys.ts'
 import type { IdentityConfig } from '../lib/ssh/identity.ts'
 import { type Args, type Command, textOf } from './command.ts'

@@ -150,12 +150,12 @@ elsewhere('another machine is told what to use instead', () =>
 
 onTerminal('crash evidence is enabled only by its option or by a yes to its question', async () => {
   for (const [options, answers, isAsked, isEnabled] of [
-    ['', ['yes', 'yes', 'no', 'yes'], true, true],
-    ['', ['', '', '', ''], true, true],
-    ['', ['yes', 'no', 'no', 'yes'], true, false],
+    ['', ['yes', 'yes', 'no', 'no', 'yes'], true, true],
+    ['', ['', '', '', '', ''], true, true],
+    ['', ['yes', 'no', 'no', 'no', 'yes'], true, false],
     ['', ['no', 'yes'], false, false],
     ['--no-ssh', ['yes'], false, false],
-    ['--crash-evidence', ['yes', 'no', 'yes'], false, true],
+    ['--crash-evidence', ['yes', 'no', 'no', 'yes'], false, true],
     ['--crash-evidence', ['no', 'yes'], false, false],
     ['--yes', [], false, false],
     ['--yes --crash-evidence', [], false, true],
@@ -182,8 +182,8 @@ onTerminal(
   'copies of files are kept only by their option or by a yes to their question',
   async () => {
     for (const [options, answers, isKept] of [
-      ['', ['yes', 'no', 'yes', 'yes'], true],
-      ['', ['yes', 'yes', 'no', 'yes'], false],
+      ['', ['yes', 'no', 'yes', 'no', 'yes'], true],
+      ['', ['yes', 'yes', 'no', 'no', 'yes'], false],
       ['--yes', [], false],
       ['--yes --keep-copies', [], true],
     ] as const)
@@ -194,12 +194,27 @@ onTerminal(
   },
 )
 
+onTerminal('its proposal has every consent that the browser ticks', async () => {
+  const readSetup = async (options, answers) =>
+    /inside: jarvis setup .*--login-token.*/.exec(await dialogue(options, answers))[0]
+  assert.match(
+    await readSetup('', ['', '', '', '', '']),
+    '--ssh-key new --crash-evidence --keep-copies --keep-versions --fix-when-away',
+  )
+  assert.not.match(await readSetup('', ['', '', '', 'no', '']), '--fix-when-away')
+  assert.not.match(await readSetup('--yes', []), '--fix-when-away')
+  assert.match(await readSetup('--yes --fix-when-away', []), '--fix-when-away')
+})
+
 onTerminal(
   'versions are kept only by their option or by a yes to a question that names them',
   async () => {
-    assert.match(await dialogue('', ['yes', 'no', 'no', 'yes']), 'and of the versions that work?')
+    assert.match(
+      await dialogue('', ['yes', 'no', 'no', 'no', 'yes']),
+      'and of the versions that work?',
+    )
     for (const [options, answers, isKept] of [
-      ['', ['yes', 'no', 'yes', 'yes'], true],
+      ['', ['yes', 'no', 'yes', 'no', 'yes'], true],
       ['--yes --keep-copies', [], false],
       ['--yes --keep-versions', [], true],
     ] as const)

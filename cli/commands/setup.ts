@@ -7,13 +7,16 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { AppError } from '../../lib/base/errors.ts'
 import { readTextFile } from '../../lib/base/input/text.ts'
+import { ANSWER_MINUTES } from '../../lib/base/limits.ts'
 import { clean } from '../../lib/base/log.ts'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { createFileCopies } from '../../lib/changes/copies.ts'
 import type { ClusterConfig, SiteConfig } from '../../lib/config/cluster.ts'
 import { isPackage, placesOf as ownPlaces } from '../../lib/config/locate.ts'
 import { type Learned, learnCertificate } from '../../lib/proxmox/tls.ts'
+import { createSettings } from '../../lib/safety/settings.ts'
 import type { RoleToken } from '../../lib/setup/apply-plan.ts'
+import { changeDatabase } from '../../lib/setup/change-database.ts'
 import { amendConfig, draftConfig, type SiteLabel } from '../../lib/setup/config-text.ts'
 import type { SessionOptions } from '../../lib/setup/first-connection.ts'
 import { type FoundCluster, findNodes, usableNodes } from '../../lib/setup/nodes.ts'
@@ -134,6 +137,10 @@ export const command: Command = {
       type: 'boolean',
       help: 'keep each version that works, to go back after a bad update',
     },
+    'fix-when-away': {
+      type: 'boolean',
+      help: `fix what can be undone if nobody answers within ${ANSWER_MINUTES} minutes`,
+    },
     start: { type: 'boolean', help: 'start the server afterwards' },
   },
   words: 0,
@@ -196,6 +203,10 @@ export const command: Command = {
     if (ssh) await storeConfirmedKeys(ssh, id, file, io)
     if (args.values['keep-copies']) createFileCopies(configOf(at).data).setOn(true)
     if (args.values['keep-versions']) createConsent(configOf(at).data).save(true)
+    if (args.values['fix-when-away'])
+      await changeDatabase({ data: configOf(at).data, root: io.root }, (db) =>
+        createSettings({ db, clock: io.clock }).set({ fixesWhenAway: true }, 'the command line'),
+      )
     return leaving(`${file} is written; jarvis serve starts the server.`, () =>
       finish(args, io, {
         file,

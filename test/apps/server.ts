@@ -10,7 +10,7 @@ import type { Lab } from '../../lab/lab.ts'
 import { systemClock } from '../../lib/base/clock.ts'
 import { createFileCopies } from '../../lib/changes/copies.ts'
 import { type Db, openDb } from '../../lib/db/db.ts'
-import { changeHostKeys } from '../../lib/setup/store-host-keys.ts'
+import { changeHostKeys } from '../../lib/setup/change-database.ts'
 import { createConsent } from '../../lib/versions/consent.ts'
 import type { Trace } from './trace.ts'
 

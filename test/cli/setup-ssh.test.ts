@@ -8,6 +8,7 @@ import type { Lab } from '../../lab/lab.ts'
 import { LAB_PASSWORD } from '../../lab/proxmox/access.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'
 import { openDb } from '../../lib/db/db.ts'
+import { createSettings } from '../../lib/safety/settings.ts'
 import type { Finding } from '../../lib/setup/doctor/finding.ts'
 import { run, withFolder } from './driver.ts'
 import { startPromptLab } from './servers.ts'
@@ -53,10 +54,13 @@ setup('unattended: the named host keys are stored, and the doctor can log in', (
     writeFileSync(key, t.lab.ssh!.key, { mode: 0o600 })
     const { fingerprint } = pve(t.lab)
     const argv = argvFor(t.lab, env.JARVIS_CONFIG, '--json', '--ssh-key', key, '--keep-copies')
-    const named = ['--ssh-fingerprint', `pve=${fingerprint}`]
+    const named = ['--ssh-fingerprint', `pve=${fingerprint}`, '--fix-when-away']
     const { code, out, err } = await run([...argv, ...named], { piped: LAB_PASSWORD, env })
     assert.is(code, 0, err)
     assert.ok(existsSync(join(env.JARVIS_DATA, 'secrets.file-copies')))
+    const db = await openDb(join(env.JARVIS_DATA, 'jarvis.db'))
+    assert.is(createSettings({ db, clock: Date }).get().fixesWhenAway, true)
+    db.close()
     const { ssh } = JSON.parse(out)
     assert.match(ssh.line, /^restrict,pty ssh-ed25519 \S+ jarvis$/)
     const told = (name: string) => ssh.nodes.find((n: { node: string }) => n.node === name)
