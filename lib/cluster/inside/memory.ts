@@ -74,6 +74,14 @@ const isWorthFollowing = ({ name }: Owner, { ports, units = [] }: Inside): boole
   ports.some((one) => one.owner?.name === name && isServing(one)) ||
   units.some((one) => one.name === name && one.isOwn)
 
+const listMovedTo = (before: Server | undefined, { ports }: Server): Server['movedTo'] =>
+  before?.ports.some((port) => !ports.includes(port))
+    ? ports.filter((port) => !before.ports.includes(port))
+    : before?.movedTo
+
+const isEnabledIn = ({ kind, name }: Owner, { unwantedUnits, hasOpenRc }: Inside): boolean =>
+  kind === 'unit' && !hasOpenRc && unwantedUnits?.includes(name) === false
+
 const updateServers = (known: readonly Server[], inside: Inside): Server[] => {
   if (inside.isFromAgent || inside.incomplete?.length) return [...known]
   const servers = new Map<string, Server>()
@@ -84,7 +92,9 @@ const updateServers = (known: readonly Server[], inside: Inside): Server[] => {
     const isNews = before
       ? hasFixedAddress(now) && !isExamined(service, inside)
       : hasFixedAddress(now) || isWorthFollowing(service, inside)
-    if (isNews) servers.set(service.name, now)
+    if (isNews) servers.set(service.name, { ...before, ...now, movedTo: listMovedTo(before, now) })
+    const server = servers.get(service.name)
+    if (server && isEnabledIn(service, inside)) server.wasEnabled = true
   }
   return [...servers.values()]
     .filter((one) => !isPlumbing(one, inside))
@@ -162,6 +172,10 @@ export const createInsideMemory = (db?: Db, site?: SiteId): InsideMemory => {
   return {
     learn(key, inside, uptime = 0) {
       const servers = updateServers(read(key).servers, inside)
+      // Only a person disables a unit, and he wants it to stay off.
+      for (const service of inside.examined?.services ?? [])
+        if (servers.some(({ name, wasEnabled }) => wasEnabled && name === service.name))
+          service.wasLeftOut = false
       const lost = listLostBindings(read(key).bindings ?? [], inside)
       const mayBeAtFault = uptime < SETTLES_S || inside.examined || inside.isFromAgent
       const bindings = [...(inside.bindings ?? []), ...(mayBeAtFault ? lost : [])]

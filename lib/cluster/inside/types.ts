@@ -23,6 +23,10 @@ export type UnixSocket = { path: string; owner: Owner | undefined }
 export type Server = Owner & {
   ports: readonly number[]
   sockets: readonly string[]
+  /** It has opened these ports when it last closed one. */
+  movedTo?: readonly number[] | undefined
+  /** This unit has been seen to run while it was enabled. */
+  wasEnabled?: true | undefined
   goneAt?: number | undefined
 }
 
@@ -130,7 +134,7 @@ export type ExaminedService = Owner & {
   stalledSince?: number | undefined
   /** This unit is enabled, but nothing has started it since the boot. */
   hasNeverRun: boolean
-  /** This unit ran until its machine went down, but is not enabled, and has not run since. */
+  /** This unit ran until its machine went down, has never been seen enabled, and has not run since. */
   wasLeftOut?: boolean
   /** systemd has skipped its start, because its `ExecCondition` could not run. */
   wasSkipped?: boolean

@@ -1,14 +1,19 @@
 /** What Jarvis brings back unasked after a boot or a halt, through the whole server. */
 
 import * as assert from 'uvu/assert'
+import { insideOf } from '../../../lab/world/insides.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('after a boot', { hasFiles: true })
 
-const bootWith = async (change) => {
-  const checked = await openChecked(open, ['home'], { level: 3 })
+const prepare = (world) => {
+  insideOf(world.guest(303)).units[0].isDisabled = true
+}
+
+const bootWith = async (change, options = {}) => {
+  const checked = await openChecked(open, ['home'], { level: 3, ...options })
   const { stage, unit, until } = checked
   await stage.pass(minutes(2))
   Object.assign(unit(), change)
@@ -17,8 +22,8 @@ const bootWith = async (change) => {
   return checked
 }
 
-test('a unit that ran but is not enabled is started, and only a person enables it', async () => {
-  const { stage, unit, until, actions } = await bootWith({ isDisabled: true })
+test('a unit that ran but was never enabled is started, and only a person enables it', async () => {
+  const { stage, unit, until, actions } = await bootWith({}, { prepare })
   await until(() => unit().state === 'active')
   await until(
     () => stage.incidents.problems().some(({ step }) => step?.button?.runbook === 'enable-unit'),
@@ -26,6 +31,15 @@ test('a unit that ran but is not enabled is started, and only a person enables i
   )
   await stage.pass(minutes(5))
   assert.equal(actions(), ['guest_unit_restart'])
+})
+
+test('a unit that its owner has disabled stays off after a boot', async () => {
+  const { stage, unit, actions, cause } = await openChecked(open, ['home'], { level: 3 })
+  await stage.pass(minutes(2))
+  unit().isDisabled = true
+  await stage.proxmox.guests.reboot(stage.world.guest(303))
+  await stage.pass(minutes(20))
+  assert.equal([unit().state, cause(), actions()], ['inactive', 'stopped', []])
 })
 
 test('a PID file from before the boot is set aside', async () => {

@@ -485,12 +485,9 @@ const groups: Record<string, Case[]> = {
     runs('guest.folder-not-kept', pause(minutes(6)), 'create-folder-at-boot', ['guest_file_edit']),
   ],
   'services after a boot': [
-    runs(
-      'check.down',
-      all(checked(303, 8123), afterBoot({ isDisabled: true })),
-      'restart-checked-service',
-      ['guest_unit_restart'],
-    ),
+    runs('check.down', all(checked(303, 8123), afterBoot({})), 'restart-checked-service', [
+      'guest_unit_restart',
+    ]),
     runs('guest.unit-not-enabled', pause(minutes(1)), 'enable-unit', ['guest_unit_enable']),
     runs('check.down', afterBoot({ pidFile: '/var/lib/app/server.pid' }), 'clear-old-lock', [
       'change_revert',
@@ -819,6 +816,10 @@ for (const [name, cases] of Object.entries(groups))
     const stage = await open({
       isDemo: true,
       isIdle: true,
+      // A unit that Jarvis has once seen enabled would stay off.
+      prepare(world) {
+        if (name === 'services after a boot') insideOf(world.guest(303)).units[0].isDisabled = true
+      },
       hasFiles:
         name.startsWith('a changed node') ||
         name === 'Home Assistant OS' ||
