@@ -107,7 +107,7 @@ type Change = Pick<
   | 'isAnnounced'
   | 'isRetracted'
 >
-type Send = { to: readonly Channel[]; delay?: number; url?: string | undefined }
+type Send = { to: readonly Channel[]; delay?: number; url?: string | undefined; isUrgent?: boolean }
 
 export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
   const { clock, outbox, channels, queue, link, findIncident } = options
@@ -130,9 +130,12 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
 
   const wanting = (topics: readonly Topic[]) =>
     channels().filter((channel) => topics.some((topic) => channel.topics.includes(topic)))
+  const promiseOf = (incident: Incident) => options.stepOf?.(incident)?.promise
   /** An alarm that has left, as a request for an approval does, is followed to its end as usual. */
   const isInStory = (incident: Incident): boolean =>
-    clock.now() < (options.storyEndOf?.(incident) ?? 0) && outbox.lastSent(incident.id).size === 0
+    clock.now() < (options.storyEndOf?.(incident) ?? 0) &&
+    outbox.lastSent(incident.id).size === 0 &&
+    !promiseOf(incident)
   const toldOf = (incident: Incident): Incident =>
     options.hidesLogs ? withoutLogLines(incident) : incident
   /** With `hasProposal`, the message names no other button than that of the model. */
@@ -142,7 +145,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     if (lines.length > 0 && !(status?.is === 'repairing' && logLines.has(incident.id)))
       logLines.set(incident.id, lines)
     return alarmMessage(toldOf(incident), {
-      step: hasProposal ? '' : options.stepOf?.(incident)?.inAlert,
+      step: hasProposal ? (promiseOf(incident) ?? '') : options.stepOf?.(incident)?.inAlert,
       notes: options.notesAbout?.(incident) ?? [],
       status,
       logLines: logLines.get(incident.id) ?? [],
@@ -158,13 +161,16 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       : alarmOf(incident, status)
 
   /** Queues an alarm and its reminders. */
-  const send = (incident: Incident, message: Message, { to, delay = 0, url }: Send) => {
+  const send = (incident: Incident, message: Message, how: Send) => {
+    const { to, delay = 0, url } = how
+    // The owner must be able to answer before Jarvis acts, also in his quiet hours.
+    const isUrgent = how.isUrgent || promiseOf(incident) !== undefined
     const { id, kind, severity } = incident
     const page = link(paths.incident(id))
     const { isOneOff } = kindInfo(kind)
     // News of a past event is worth sending after its incident has ended, unless it is muted.
     const onlyWhile = isOneOff && !options.isOnHold?.(incident) ? undefined : 'present'
-    queue({ ...message, url: url ?? page }, { incident: id, onlyWhile, delay, to })
+    queue({ ...message, url: url ?? page }, { incident: id, onlyWhile, delay, to, isUrgent })
     if (severity !== 'crit' || isOneOff) return
     const reminder = reminderMessage(alarmOf(incident))
     for (const later of REMINDERS_MS)
@@ -197,8 +203,13 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     heldFailures.delete(id)
     // An alarm that waits is worded anew when it leaves, which would drop the news.
     const delay = !news && isWorthWaiting(status) ? findRepairWait(incident) : 0
-    const to = wanting(topicsOf(incident)).filter((channel) => !knows(channel))
-    send(incident, withNews(alarmOf(incident, status), news), { to, delay })
+    // A channel for critical alerts also hears of what Jarvis is about to revert, and that it no longer will.
+    const isUrgent = Boolean(news ?? promiseOf(incident))
+    const topics: readonly Topic[] = isUrgent
+      ? ['critical', ...topicsOf(incident)]
+      : topicsOf(incident)
+    const to = wanting(topics).filter((channel) => !knows(channel))
+    send(incident, withNews(alarmOf(incident, status), news), { to, delay, isUrgent })
     // Its owner may have seen the node work in between, and takes the outage for over.
     const informed = wanting(topicsOf(incident)).filter(knows)
     if (OF_PROXMOX.includes(incident.kind) && informed.length > 0)
@@ -374,9 +385,9 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       if (isNewPart) repairs.delete(id)
       // It is back although its repair was reported.
       if (last === 'over' && repairs.delete(id)) alarm(incident)
-      else if (faults.length > 0 || isNewPart) alarm(incident, true)
-      else if (isAnnounced && !held.has(id)) alarm(incident, true)
       else if (isRetracted) alarm(incident, true, text)
+      else if (faults.length > 0 || isNewPart) alarm(incident, true)
+      else if (isAnnounced) alarm(incident, true)
       // The failed repair of a warning has the topic of a critical alarm too.
       else if (severity === 'crit' && isWorse && !outbox.hasCritical(id)) alarm(incident, true)
       else if (severity === 'crit' ? last !== 'critical' : isWorse && !last) alarm(incident, true)

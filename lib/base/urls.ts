@@ -173,7 +173,7 @@ export const paths = {
   incidentLook: (id: Id, look: 'log' | 'prune' | 'space') => `/incidents/${id}/${look}`,
   incidentAction: (
     id: Id,
-    action: 'dismiss' | 'note' | 'keep' | 'hold' | 'off' | 'removed' | 'repair' | 'check',
+    action: 'dismiss' | 'note' | 'keep' | 'hold' | 'off' | 'removed' | 'meant' | 'repair' | 'check',
   ) => `/incidents/${id}/${action}`,
   incidentRepair: (id: Id, runbook: string, shown?: string) =>
     asked(`/incidents/${id}/repair`, { runbook, shown }),

@@ -1,4 +1,4 @@
-/** Gives a check the new address of its guest. Pure. */
+/** Gives a check the new address of its guest, or the new port of its service. Pure. */
 import type { CheckDefinition } from '../config/checks.ts'
 import type { Check } from './types.ts'
 
@@ -13,6 +13,16 @@ export const moveCheck = (check: Check, to: string): CheckDefinition => {
   for (const key of PLACES) {
     const place = definition[key]
     if (place) definition[key] = place.replace(host, to)
+  }
+  return definition
+}
+
+export const moveToPort = (check: Check, to: number): CheckDefinition => {
+  const definition = moveCheck(check, check.host ?? '')
+  if (definition.http) definition.http = Object.assign(new URL(definition.http), { port: to }).href
+  for (const key of ['tcp', 'certificate', 'server'] as const) {
+    const place = definition[key]
+    if (place) definition[key] = `${place.replace(/^([^:]*|\[.*\]):\d+$/, '$1')}:${to}`
   }
   return definition
 }

@@ -95,7 +95,7 @@ export type Incidents = {
   /** A person says that the guest of the incident is meant to be off. Returns false for others. */
   acceptOff(id: number, by: string): boolean
   /** A person says that its object was removed on purpose. Returns false while Jarvis still sees that. */
-  acceptRemoval(id: number, by: string): boolean
+  acceptRemoval(id: number, by: string, said?: string): boolean
   /** Adds a line to the timeline. */
   note(id: number, text: string, by: string): void
   setState: IncidentStore['setState']
@@ -489,7 +489,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       checkSite(watch)
       return true
     },
-    acceptRemoval(id, by) {
+    acceptRemoval(id, by, said = 'it was removed on purpose') {
       const incident = store.find(id)
       const watch = incident && watchOf(incident.object)
       if (!incident || !watch || !mayBeRemoved(incident)) return false
@@ -500,7 +500,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       // Nothing has recovered, so nobody is told that it is resolved.
       recorder.endAll((one) => gone.includes(one), {
         is: 'moot',
-        why: `${by} said that it was removed on purpose`,
+        why: `${by} said that ${said}`,
       })
       for (const { problem } of gone) watch.tracked.delete(problem)
       checkSite(watch)

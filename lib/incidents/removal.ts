@@ -6,6 +6,7 @@ import type { Incident } from './store.ts'
 export const mayBeRemoved = ({ kind, phase, endedAt, outage }: Incident): boolean =>
   endedAt === undefined &&
   (outage?.removed !== undefined ||
+    outage?.restraint === 'may-be-meant' ||
     phase === 'uncertain' ||
     kind === 'pool.missing' ||
     kind === 'storage.disk-lost')

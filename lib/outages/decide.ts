@@ -10,7 +10,7 @@ import { mayEndWithBoot, meaningOfFlaw } from './errors/flaws.ts'
 import type { AtWork, WorkSign } from './presence/signs.ts'
 import { meaningOf, rankReason } from './reasons.ts'
 import type { Diagnosis, Outage, Restraint, Signs } from './record.ts'
-import { hasCauseInside, isStrong, type Suspect } from './record.ts'
+import { findQuestioned, hasCauseInside, isStrong, type Suspect } from './record.ts'
 
 /**
  * `service` starts or restarts a unit or container, and `need` one that it uses. `revert` takes one suspect back,
@@ -144,6 +144,8 @@ export const isUnasked = ({ when }: Decision): boolean => when === 'now' || when
 
 export const decideStep = (step: StepKind, facts: Facts): Decision => {
   const { now, outage, isLeftByRule, personActedAt, atWork, isInstalling } = facts
+  // Nothing speaks for a reboot or a restore until the owner has answered, and the revert has not helped.
+  if (findQuestioned(facts) && !facts.hasRepairFailed && ADD_LOAD.includes(step)) return OTHER_CAUSE
   const decision = decideByEvidence(step, facts)
   // The load may be a coincidence, so a restart is tried until it has proved not to last.
   const isFutile = step === 'service' ? facts.keepsRelapsing : ADD_LOAD.includes(step)
@@ -236,7 +238,7 @@ const decideRevert = (suspect: Suspect, facts: Facts): Decision => {
     return !outage || isBrokenInside(outage) || reason === 'vm-frozen' ? offer : NEVER
   if (suspect.settings && flaw?.kind === 'damaged-data') return OTHER_CAUSE
   if (suspect.update && cause === 'starting') return NEVER
-  if (isStrong(suspect)) return offer
+  if (isStrong(suspect) || suspect === findQuestioned(facts)) return offer
   if (suspect.update) return hasRestartFailed(facts) ? offer : RESTART_FIRST
   if (flaw) return suspect.settings || flaw.kind === 'damaged-data' ? OTHER_CAUSE : offer
   if (suspect.settings) return hasRestartFailed(facts) ? offer : RESTART_FIRST

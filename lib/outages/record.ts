@@ -11,6 +11,7 @@ import type {
 import type { Owner } from '../cluster/inside/types.ts'
 import type { RecentUpdate } from '../cluster/state/past.ts'
 import type { Flaw } from './errors/flaws.ts'
+import type { Answer } from './evidence/types.ts'
 import type { Cause, Reason } from './reasons.ts'
 
 /** What the examination has shown of a service that runs and fails. */
@@ -29,6 +30,8 @@ export type Signs = {
   isWatched: boolean
   /** It has failed twice when it was asked from inside its guest. */
   failsInside: boolean
+  /** What it has last answered there. */
+  answer?: Answer | undefined
   /** Another check of the same unit or container passes. */
   servesOthers: boolean
 }
@@ -73,6 +76,7 @@ export type Restraint =
   | 'restart-off' // A check sets `restartAfterMinutes: never`.
   | 'may-be-job' // Nothing shows that the unit or container is meant to keep running.
   | 'lacks-mount' // A start could write to the folder below a missing mount.
+  | 'may-be-meant' // The service runs cleanly after a change, and only its check fails.
   | 'lacks-nesting' // The unit cannot set up its sandbox.
 
 /**
@@ -89,6 +93,15 @@ export type Suspect = {
   evidence: 'named' | 'first-start' | 'needed' | 'nearby'
   /** Of `first-start`: the start or reload with which the service has failed. */
   failedLoadAt?: number | undefined
+  /**
+   * Of a change of the service itself. `fails`: the service fails by its own evidence. `runs-cleanly`: only a check
+   * fails, so the owner may have meant the change.
+   */
+  effect?: 'fails' | 'runs-cleanly' | undefined
+  /** Since this change, the service listens on this port in place of that of its check. */
+  newPort?: number | undefined
+  /** The change consists of several files, of which some may be right. */
+  hasSeveralFiles?: true | undefined
   /** No other change has as much against it. */
   isCause?: boolean | undefined
   kind: Change['kind'] | 'update'
@@ -179,6 +192,10 @@ export const listSuspects = ({ outage }: WithOutage): readonly Suspect[] => outa
 
 export const listUpdates = (suspects: readonly Suspect[] = []): RecentUpdate[] =>
   suspects.flatMap(({ update }) => update ?? [])
+
+/** Returns the change after which only checks fail. Only the owner knows whether he has meant it. */
+export const findQuestioned = ({ outage }: WithOutage): Suspect | undefined =>
+  outage?.restraint === 'may-be-meant' ? outage.suspects?.[0] : undefined
 
 export const hasCauseInside = (problem: WithOutage): boolean =>
   listSuspects(problem).some((one) => one.isCause && isInside(one))

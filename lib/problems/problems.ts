@@ -49,6 +49,8 @@ export type NextStep = {
   activity?: 'repairing' | 'examining' | undefined
   /** Unless somebody answers, Jarvis takes the step of `button` at this time (ms). */
   fixesAt?: number | undefined
+  /** While an announcement holds, the sentence with its time. `text` and `inAlert` have that time too. */
+  promise?: string | undefined
   /** None while a repair runs, and when nothing is left that has not just failed. */
   button?: FindingButton | undefined
   /** A way back, or a repair that Jarvis advises against. */

@@ -1,6 +1,7 @@
 /** Puts the suspects of a failure into its outage, and begins its account with them. Pure. */
+import { minutes } from '../base/clock.ts'
 import { findSuspects } from '../outages/outages.ts'
-import { isInside, listDiagnoses } from '../outages/record.ts'
+import { isInside, listDiagnoses, type Outage } from '../outages/record.ts'
 import { findWorkedAt, UNSEEN_MS } from '../outages/suspects/around.ts'
 import { findPassedAt } from '../outages/suspects/inside.ts'
 import { isRemoval } from '../outages/suspects/rank.ts'
@@ -18,6 +19,41 @@ import { BOOT_FAULT } from './subjects/next-boot.ts'
 import type { Scene } from './types.ts'
 import { essentialLine, pageLine } from './words.ts'
 
+/** A service that has not opened its port may need this long for its start. */
+const OPENS_MS = minutes(5)
+
+/** True if the service runs cleanly after its likeliest change, and has had the time to start. */
+const mayBeMeant = (
+  { suspects, diagnoses, since = 0, ...outage }: Outage,
+  now: number,
+): boolean => {
+  const [{ effect, newPort } = {}] = suspects ?? []
+  if (effect !== 'runs-cleanly' || outage.removed) return false
+  if (outage.restraint && outage.restraint !== 'answers') return false
+  const isStarting = diagnoses.some(
+    ({ reason, cause }) =>
+      reason === 'recovering' || (cause === 'starting' && reason !== 'just-updated'),
+  )
+  return !isStarting || newPort !== undefined || now - since >= OPENS_MS
+}
+
+/** Its diagnosis would speak of a fault or of a start, for which nothing speaks. */
+const askOwner = (problem: Problem, outage: Outage): Problem => {
+  const { newPort } = outage.suspects![0]!
+  const [result] = problem.evidence
+  const why = newPort
+    ? `It runs without an error, but now listens on port ${newPort}.`
+    : `It runs without an error, but its check reports: ${result?.value}.`
+  return {
+    ...problem,
+    outage: { ...outage, restraint: 'may-be-meant' },
+    words: { ...problem.words, why: [why] },
+    says: `is down. ${why.slice(0, -1)}`,
+    mayRepair: false,
+    isWaiting: false,
+  }
+}
+
 const addSuspects = (problem: Problem, scene: Scene): Problem => {
   const suspects = findSuspects(problem, scene)
   const updates = listUpdatesBefore(problem, scene).slice(0, MOST_NAMED)
@@ -26,13 +62,14 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
   const words = { ...problem.words }
   const evidence = [...problem.evidence]
   const [first] = suspects
+  const isInQuestion = mayBeMeant(outage, scene.now)
   if (first) {
     const workedAt = isInside(first)
       ? findPassedAt(problem, scene)
       : findWorkedAt(problem, scene) - UNSEEN_MS
     const hasFailed = problem.kind !== 'node.next-boot'
     words.changed = hasFailed
-      ? describeSuspects(suspects, workedAt, scene)
+      ? describeSuspects(isInQuestion ? [{ ...first, isCause: true }] : suspects, workedAt, scene)
       : describeEdit(first, scene)
     if (first.isCause && hasFailed) words.past = describePastCause(first, words.isPlural)
     evidence.push(pageLine('What changed', words.changed))
@@ -43,6 +80,7 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
     evidence.push(pageLine('Recent update', describeUpdate(one, scene.timeZone)))
 
   const told = { ...problem, outage, words, evidence }
+  if (isInQuestion) return askOwner(told, outage)
   const isUninstalled = suspects.some((one) => isRemoval(one) && one.evidence === 'named')
   if (isUninstalled && listDiagnoses(problem)[0]?.reason === 'no-such-unit')
     return { ...told, button: undefined, nextStep: 'If you meant to remove it, delete its check.' }

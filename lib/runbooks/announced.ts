@@ -4,13 +4,15 @@ import { type Clock, createDeadline, type Deadline, minutes } from '../base/cloc
 import { ANSWER_MINUTES } from '../base/limits.ts'
 import type { Db } from '../db/db.ts'
 import type { AnyStep } from '../problems/repair.ts'
-import { identifyStep } from '../problems/steps/plan.ts'
+import { identifyStep, type ToolStep } from '../problems/steps/plan.ts'
 
 export type Announced = {
   /** In ms by the present clock. Undefined unless these steps are announced. */
   dueAt(incident: number, steps: readonly AnyStep[]): number | undefined
   /** Is called as long as the announcement holds. Returns false if the steps were announced already. Other steps get the whole time again. */
   add(incident: number, steps: readonly AnyStep[]): boolean
+  /** What the owner has been promised, also while other steps are next. */
+  of(incident: number): { steps: ToolStep[]; dueAt: number } | undefined
   hasLapsed(incident: number): boolean
   /** Returns whether it has withdrawn steps that are not among those that were `tried`. */
   withdraw(incident: number, tried?: readonly (readonly AnyStep[])[]): boolean
@@ -23,6 +25,8 @@ const ANSWER_MS = minutes(ANSWER_MINUTES)
 const AFTER_RESTART_MS = minutes(2)
 /** A revert that has not been in question for this long, as in a guest that was off, would come as a surprise. */
 const LAPSES_MS = minutes(10)
+/** Once its time has come, a look may leave it in doubt only for this long. */
+const OVERDUE_MS = minutes(2)
 
 const identify = (steps: readonly AnyStep[]): string => JSON.stringify(steps.map(identifyStep))
 
@@ -31,8 +35,12 @@ export const createAnnounced = ({ db, clock }: { db: Db; clock: Clock }): Announ
   const remember = ({ incident, change, dueAt }: Row): void => {
     all.set(incident, { change, deadline: createDeadline(clock, dueAt), heldAt: clock.monotonic() })
   }
-  const hasLapsed: Announced['hasLapsed'] = (incident) =>
-    clock.monotonic() - (all.get(incident)?.heldAt ?? Number.POSITIVE_INFINITY) >= LAPSES_MS
+  const hasLapsed: Announced['hasLapsed'] = (incident) => {
+    const one = all.get(incident)
+    if (!one) return false
+    const doubtMs = clock.monotonic() - one.heldAt
+    return doubtMs >= LAPSES_MS || Math.min(doubtMs, clock.now() - one.deadline()) >= OVERDUE_MS
+  }
   const find = (incident: number, steps: readonly AnyStep[]) => {
     const one = all.get(incident)
     return one?.change === identify(steps) && !hasLapsed(incident) ? one : undefined
@@ -57,6 +65,12 @@ export const createAnnounced = ({ db, clock }: { db: Db; clock: Clock }): Announ
       db.run('insert or replace into announced_repairs values (?, ?, ?)', [incident, change, dueAt])
       remember({ incident, change, dueAt })
       return true
+    },
+    of(incident) {
+      const one = all.get(incident)
+      if (!one) return undefined
+      const calls: ReturnType<typeof identifyStep>[] = JSON.parse(one.change)
+      return { steps: calls.map(([tool, args]) => ({ tool, args })), dueAt: one.deadline() }
     },
     hasLapsed,
     withdraw(incident, tried = []) {

@@ -9,17 +9,24 @@ import type { Problem } from '../problems/problems.ts'
 import type { Course } from '../problems/steps/course.ts'
 import { inputOf, type RunbookPlan } from '../problems/steps/plan.ts'
 import type { Announced } from './announced.ts'
+import type { Answers } from './answers.ts'
 import type { Offers } from './offers.ts'
 import type { PlanOptions } from './plans.ts'
 
-/** After STOP or a mute, the owner gets a new alert and the whole time again. Returns whether the course has changed. */
-export type Announce = (problem: Problem, incident: Incident, course: Course) => boolean
+export type Announcer = {
+  /** Makes, keeps or takes back the announcement of an incident. Returns whether its course has changed. */
+  review(problem: Problem, incident: Incident, course: Course): boolean
+  /** A person has answered, so Jarvis reverts nothing of this incident unasked. */
+  takeAnswer(incident: Incident): void
+  close(): void
+}
 
 type Options = Pick<PlanOptions, 'choiceOf'> & {
   announced: Announced
-  offers: Pick<Offers, 'mayRunUnanswered'>
-  incidents: Pick<Incidents, 'isOnHold' | 'repairsMuted'>
-  bus: Pick<Bus<Events>, 'emit'>
+  answers: Answers
+  offers: Pick<Offers, 'mayRunUnanswered' | 'whyNotUnanswered'>
+  incidents: Pick<Incidents, 'isOnHold' | 'repairsMuted' | 'active' | 'mutes'>
+  bus: Pick<Bus<Events>, 'emit' | 'on'>
   mayFixUnanswered(): boolean
   isLeftToJarvis(problem: Problem, incident: Incident, plan: RunbookPlan): boolean
   isClosed(): boolean
@@ -27,8 +34,8 @@ type Options = Pick<PlanOptions, 'choiceOf'> & {
 
 const RETRACTION = 'Jarvis will not take the step that it has announced.'
 
-export const createAnnouncer = (options: Options): Announce => {
-  const { announced, offers, incidents, bus, mayFixUnanswered, isLeftToJarvis } = options
+export const createAnnouncer = (options: Options): Announcer => {
+  const { announced, answers, offers, incidents, bus, mayFixUnanswered, isLeftToJarvis } = options
 
   /** The alert quotes the next step, which is stored only after `describeStep` has returned. */
   const emitLater = (change: Events['incident.changed']): void =>
@@ -36,25 +43,54 @@ export const createAnnouncer = (options: Options): Announce => {
       if (!options.isClosed()) bus.emit('incident.changed', change)
     })
 
-  /** An owner who has not answered still counts on the step, unless it has been tried. */
-  const retract = (problem: Problem, incident: Incident, course: Course): void => {
-    const { id, object: target, state } = incident
-    const tried = course.attempts.map(({ job }) => inputOf(job).steps)
-    if (!announced.withdraw(id, tried)) return
-    if (state === 'dismissed' || incidents.isOnHold(problem) || incidents.repairsMuted(problem))
-      return
-    emitLater({ incident: id, target, text: RETRACTION, isRetracted: true })
+  const isMuted = (incident: Incident): boolean => {
+    const problem = { ...incident, id: incident.problem }
+    return incidents.isOnHold(problem) || incidents.repairsMuted(problem)
   }
 
-  return (problem, incident, course) => {
+  /** An owner who has not answered still counts on the step, unless it has been tried. */
+  const retract = (incident: Incident, course: Course, why?: string): void => {
+    const { id, object: target } = incident
+    const tried = course.attempts.map(({ job }) => inputOf(job).steps)
+    if (!announced.withdraw(id, tried) || isMuted(incident)) return
+    const text = why ? `${RETRACTION} ${why}` : RETRACTION
+    emitLater({ incident: id, target, text, isRetracted: true })
+  }
+
+  const takeAnswer: Announcer['takeAnswer'] = (incident) => {
+    answers.add(incident, announced.of(incident.id)?.steps)
+    announced.withdraw(incident.id)
+  }
+
+  let knownMutes = new Set(incidents.mutes.list().map(({ id }) => id))
+  // A maintenance window, or a mute from before the incident, is no answer to it.
+  incidents.mutes.onChange(() => {
+    const mutes = incidents.mutes.list()
+    const isAnswer = mutes.some(({ id, repeats }) => !repeats && !knownMutes.has(id))
+    knownMutes = new Set(mutes.map(({ id }) => id))
+    if (isAnswer && !options.isClosed()) incidents.active().filter(isMuted).forEach(takeAnswer)
+  })
+  // STOP may be meant for something else, so the announcement is still taken back by an alert.
+  const close = bus.on('stop.pressed', () => {
+    for (const incident of incidents.active()) {
+      const { steps } = announced.of(incident.id) ?? {}
+      if (steps) answers.add(incident, steps)
+    }
+  })
+
+  const review: Announcer['review'] = (problem, incident, course) => {
     const { id, object: target, state } = incident
-    const { next, job } = course
+    const { next, job, attempts } = course
+    if (!next?.mayBeAnnounced && !announced.of(id)) return false
+    if (state === 'dismissed' || attempts.some((one) => one.job.by.kind === 'person'))
+      takeAnswer(incident)
     if (next?.mayBeAnnounced) {
       const mayRun = offers.mayRunUnanswered(id, next.steps)
-      const isAnswered = state === 'dismissed' || options.choiceOf(next.runbook.name) === 'ask'
+      const isAnswered =
+        answers.cover(incident, next.steps) || options.choiceOf(next.runbook.name) === 'ask'
       const isRefused = mayRun === false || !mayFixUnanswered()
       if (isAnswered || isRefused || !isLeftToJarvis(problem, incident, next)) {
-        retract(problem, incident, course)
+        retract(incident, course, offers.whyNotUnanswered(id, next.steps))
         return next.isAnnounced === true
       }
       if (!job && mayRun && announced.add(id, next.steps)) {
@@ -63,7 +99,9 @@ export const createAnnouncer = (options: Options): Announce => {
         return true
       }
     }
-    if (!job && announced.hasLapsed(id)) retract(problem, incident, course)
+    if (!job && announced.hasLapsed(id)) retract(incident, course)
     return false
   }
+
+  return { review, takeAnswer, close }
 }

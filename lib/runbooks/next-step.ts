@@ -1,6 +1,7 @@
 /** Puts the course of a repair into a sentence and buttons. Pure. */
 
 import { basename } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { isServiceOutage } from '../base/account/problem.ts'
 import { conjugate, type Phrase, type Tense } from '../base/action-names.ts'
 import { minutes } from '../base/clock.ts'
@@ -17,7 +18,7 @@ import {
   type Setting,
 } from '../outages/decision-words.ts'
 import { rewordForNode } from '../outages/node-words.ts'
-import { listDiagnoses } from '../outages/record.ts'
+import { findQuestioned, listDiagnoses } from '../outages/record.ts'
 import { findFault, isOfOtherService } from '../outages/same-fault.ts'
 import type { NextStep, Problem } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
@@ -26,12 +27,14 @@ import type { FileToEdit } from '../problems/steps/faulty-file.ts'
 import type { RunbookPlan } from '../problems/steps/plan.ts'
 import {
   type AttemptResult,
+  identifyStep,
   inputOf,
   isAttemptOf,
   isRefusedAnnouncement,
   wasInVain,
 } from '../problems/steps/plan.ts'
 import type { FindingButton } from '../problems/types.ts'
+import type { Announced } from './announced.ts'
 import { PROOF } from './job.ts'
 import type { Refusal } from './offers.ts'
 
@@ -48,6 +51,8 @@ export type Occasion = Setting & {
   refusals?: readonly Refusal[]
   /** The last Undo in its machine. */
   undo?: Job | undefined
+  /** The announcement that has not been taken back. */
+  promised?: ReturnType<Announced['of']>
 }
 
 const nameStep = ({ runbook, words }: RunbookPlan): string => words?.action ?? runbook.title
@@ -252,7 +257,7 @@ const selectAdvice = (problem: Problem, { automatic, attempts }: Course): string
 /** Says in an alert which buttons there are, and whether Jarvis waits for them. */
 const describeChoice = (
   course: Course,
-  problem: Problem,
+  { problem, promised }: Occasion,
   { button, otherButton }: NextStep,
 ): string | undefined => {
   const { state, automatic, next, other } = course
@@ -268,6 +273,7 @@ const describeChoice = (
   // What made a start fail may go by itself, and a check may allow a reboot after a while.
   const mayStillAct =
     !next ||
+    promised !== undefined ||
     course.futile.some(({ decision }) => decision.code === 'same-file') ||
     mayPass(next.decision) ||
     problem.outage?.mayReboot ||
@@ -300,6 +306,8 @@ const wordCourse = (course: Course, occasion: Occasion, tried: string): NextStep
       inAlert: sentences(tried, `Jarvis is now trying to ${sayStep(automatic!)}.`),
     }
   if (problem.outage?.removed && incident) return wordRemoval(course, occasion, tried)
+  if (findQuestioned(problem) && incident && !course.attempts.some(wasInVain))
+    return wordQuestion(course, occasion, tried)
   const hasNothing = plans.length === 0 && !edit && !describeRefusal(course, occasion)
   if (problem.button || hasNothing) return describeWithoutRepair(problem)
 
@@ -340,7 +348,7 @@ const wordCourse = (course: Course, occasion: Occasion, tried: string): NextStep
     words ? words.why : advice,
     next && isWorthAnAlert(next.decision) ? whyClick : undefined,
     retries && !course.fixesAt ? undefined : intent,
-    describeChoice(course, problem, { button, otherButton }),
+    describeChoice(course, occasion, { button, otherButton }),
   )
   const or =
     otherButton && other?.runbook.isAlternative
@@ -399,6 +407,37 @@ const wordRemoval = (
   }
 }
 
+/** The service runs cleanly after a change, so either that change or its check is wrong. */
+const wordQuestion = (
+  { next, edit }: Course,
+  { problem, incident = 0 }: Occasion,
+  tried: string,
+): NextStep => {
+  const { newPort } = findQuestioned(problem)!
+  const checks = problem.outage!.checks.length > 1 ? 'the checks' : 'the check'
+  const yes: FindingButton = {
+    text: newPort ? `Move ${checks} to port ${newPort}` : `Delete ${checks}`,
+    path: paths.incidentAction(incident, 'meant'),
+    needsPerson: true,
+  }
+  const runbook = next?.runbook.leads ? next.runbook.name : undefined
+  const no = runbook
+    ? { text: nameStep(next!), path: paths.incidentRepair(incident, runbook), runbook }
+    : edit && buildEditButton(edit, problem)
+  const ask = (press: string): string =>
+    sentences(
+      tried,
+      `Did you mean this? If so, ${press}.`,
+      no ? `If not, press "${no.text}".` : 'If not, take that change back.',
+    )
+  return {
+    text: ask(`press "${yes.text}"`),
+    inAlert: ask(sayPress(yes)),
+    button: no ?? yes,
+    otherButton: no && yes,
+  }
+}
+
 /** The restore keeps the main button, because only its next request can tell whether there is room by now. */
 const offerRoom = (
   step: NextStep,
@@ -428,6 +467,20 @@ const offerRoom = (
     step[part] = sentences(step[part], advice)
 }
 
+/** An announcement also holds while another step runs, or while a look leaves its cause in doubt. */
+const recallPromise = (
+  { fixesAt, automatic, attempts }: Course,
+  { promised, timeZone, now }: Occasion,
+): string | undefined => {
+  if (!promised) return undefined
+  const hasHadTurn = attempts.some(({ job }) =>
+    isDeepStrictEqual(inputOf(job).steps.map(identifyStep), promised.steps.map(identifyStep)),
+  )
+  if (hasHadTurn || (automatic?.isAnnounced && !fixesAt)) return undefined
+  const time = timeOfDay(fixesAt ?? Math.max(promised.dueAt, now), timeZone)
+  return `Unless you answer, Jarvis will revert the change at ${time}.`
+}
+
 export const describeCourse = (course: Course, occasion: Occasion): NextStep => {
   const tried = describeAttempts(course, occasion)
   const step = wordCourse(course, occasion, tried)
@@ -435,6 +488,12 @@ export const describeCourse = (course: Course, occasion: Occasion): NextStep => 
   if (isKeyOf('node', occasion.problem.object) && isServiceOutage(occasion.problem))
     for (const part of ['text', 'besideButton', 'inAlert'] as const)
       step[part] &&= rewordForNode(step[part])
+  step.promise = recallPromise(course, occasion)
+  if (step.promise && !course.fixesAt) {
+    step.inAlert = sentences(step.inAlert ?? step.text ?? occasion.problem.nextStep, step.promise)
+    step.text = sentences(step.text ?? occasion.problem.nextStep, step.promise)
+    step.besideButton &&= sentences(step.besideButton, step.promise)
+  }
   step.tried = tried
   if (step.button?.runbook === course.next?.runbook.name) step.fixesAt = course.fixesAt
   step.activity = findActivity(course)

@@ -5,7 +5,7 @@ import type { AnyStep } from '../problems/repair.ts'
 import type { Course } from '../problems/steps/course.ts'
 import type { DecidedPlan } from '../problems/steps/plan.ts'
 import type { Requester } from '../tools/action-store.ts'
-import type { ToolExecutor } from '../tools/types.ts'
+import type { DryRun, ToolExecutor } from '../tools/types.ts'
 import { RUNBOOK_CALLER } from './tool-step.ts'
 import { startsJudgedJob } from './wanted.ts'
 
@@ -19,6 +19,8 @@ type Offer = {
   obstacle?: Obstacle | undefined
   /** The policy would run it without an answer. Undefined until that has been asked. */
   mayRunUnanswered?: boolean | undefined
+  /** The hourly limit that stands against that, as a sentence. */
+  limit?: string | undefined
   dueAt: number
   awaitedUntil: number
 }
@@ -29,6 +31,7 @@ export type Offers = {
   listRefusals(incident: number | undefined): Refusal[]
   /** Undefined until the policy has been asked. */
   mayRunUnanswered(incident: number, steps: readonly AnyStep[]): boolean | undefined
+  whyNotUnanswered(incident: number, steps: readonly AnyStep[]): string | undefined
   /** The results may be outdated. They count until the next dry run has ended. */
   hurry(incident: number): void
   forget(incident: number): void
@@ -80,10 +83,10 @@ export const createOffers = ({ tools, clock, onChecked, mayFixUnanswered }: Opti
 
   const wantsToRun = ({ plan }: Offer): boolean =>
     plan.mayBeAnnounced === true && mayFixUnanswered()
-  const askPolicy = (incident: number, { plan }: Offer): Promise<boolean | undefined> => {
+  const askPolicy = (incident: number, { plan }: Offer): Promise<DryRun['verdict'] | undefined> => {
     const caller = { ...RUNBOOK_CALLER, isUnanswered: true }
     return tools.dryRun({ ...plan.steps[0]!, caller, context: `incident/${incident}` }).then(
-      ({ verdict }) => verdict.verdict === 'run',
+      ({ verdict }) => verdict,
       () => undefined,
     )
   }
@@ -94,7 +97,9 @@ export const createOffers = ({ tools, clock, onChecked, mayFixUnanswered }: Opti
     if (found !== 'unknown') offer.obstacle = found
     if (wantsToRun(offer)) {
       const answer = found ? undefined : await askPolicy(incident, offer)
-      offer.mayRunUnanswered = answer ?? offer.mayRunUnanswered ?? false
+      offer.mayRunUnanswered = answer ? answer.verdict === 'run' : (offer.mayRunUnanswered ?? false)
+      offer.limit =
+        answer?.rule === 'rate' ? `An hourly limit is reached. ${answer.reason}` : undefined
     }
     running.delete(offer)
     offer.awaitedUntil = 0
@@ -135,6 +140,7 @@ export const createOffers = ({ tools, clock, onChecked, mayFixUnanswered }: Opti
       listOffers(incident).flatMap(({ plan, obstacle }) => (obstacle ? { ...obstacle, plan } : [])),
     mayRunUnanswered: (incident, steps) =>
       all.get(incident)?.get(identify({ steps }))?.mayRunUnanswered,
+    whyNotUnanswered: (incident, steps) => all.get(incident)?.get(identify({ steps }))?.limit,
     hurry(incident) {
       for (const offer of listOffers(incident)) {
         offer.dueAt = 0

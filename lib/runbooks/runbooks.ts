@@ -33,6 +33,7 @@ import { findHarmful } from '../trials/script/record.ts'
 import { findLastUndo } from '../trials/taken-back.ts'
 import { createAnnounced } from './announced.ts'
 import { createAnnouncer } from './announcer.ts'
+import { createAnswers } from './answers.ts'
 import { createAttempts } from './attempts.ts'
 import { INVESTIGATION, mandateOf } from './investigations/kind.ts'
 import { createRunbookJob, RUNBOOK_JOB } from './job.ts'
@@ -82,6 +83,8 @@ export type Runbooks = {
   approvalOf(incident: number): number | undefined
   /** A person has had it checked again: what has failed is offered again, and what waits is tried. */
   reconsider(incident: number): void
+  /** A person has answered the incident, which ends its unasked revert. */
+  takeAnswer(incident: Incident): void
   close(): void
 }
 
@@ -95,6 +98,7 @@ export type RunbooksOptions = ToolStepOptions &
       | 'active'
       | 'isOnHold'
       | 'repairsMuted'
+      | 'mutes'
       | 'setSteps'
       | 'setStep'
       | 'watchOwnRunbooks'
@@ -253,9 +257,10 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     return course && offers.check(id, course) ? { is: 'checking' } : undefined
   }
 
-  const announce = createAnnouncer({
+  const announcer = createAnnouncer({
     ...options,
     announced,
+    answers: createAnswers(options),
     offers,
     mayFixUnanswered,
     isLeftToJarvis,
@@ -272,13 +277,14 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const found = findCourse(problem, incident, written)
     if (!found) return describeWithoutRepair(problem)
     if (incident && !isClosed) offers.check(incident.id, found)
-    const hasChanged = incident && !isClosed && announce(problem, incident, found)
+    const hasChanged = incident && !isClosed && announcer.review(problem, incident, found)
     const course = hasChanged ? findCourse(problem, incident, written)! : found
     const step = describeCourse(course, {
       refusals: offers.listRefusals(incident?.id),
       undo: isServiceOutage(problem) ? findLastUndo(jobs, problem.object) : undefined,
       problem,
       incident: incident?.id,
+      promised: incident && announced.of(incident.id),
       now: clock.now(),
       checkedAt: checkedAt.get(incident?.id ?? 0) ?? 0,
       isSomebodyAtWork: options.presence.of(problem.object) !== undefined,
@@ -307,6 +313,9 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     // The rules are blind while a job works in a guest, so the report would describe the state before that job.
     if (inputOf(job).startsJob && job.state === 'failed') incidents.check()
     if (inputOf(job).startsJob) offers.hurry(inputOf(job).incident)
+    // The policy is asked anew, or an announced step that it has just refused would be due again at once.
+    if (inputOf(job).isAnnounced && !attempts.hasChangedAnything(job))
+      offers.forget(inputOf(job).incident)
     reports.onEnd(job, code)
   }
   const problemOf = ({ object, problem }: RunbookInput): PresentProblem | undefined =>
@@ -455,6 +464,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   }
 
   const stopListening = [
+    announcer.close,
     bus.on('problems.found', ({ site }) => incidents.setSteps(site, createStepOf())),
     // A button needs the number of its incident.
     bus.on('incident.opened', ({ incident }) => reviewStep(incident)),
@@ -520,6 +530,10 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
       checkedAt.set(incident, clock.now())
       offers.hurry(incident)
       preconditions.hurry(incident)
+    },
+    takeAnswer(incident) {
+      announcer.takeAnswer(incident)
+      reviewStep(incident.id)
     },
     close() {
       isClosed = true

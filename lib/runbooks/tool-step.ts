@@ -181,7 +181,9 @@ export const createToolSteps = (
       reason: describeReason(context.input),
     })
     const { state, text, error = new AppError('failed', text) } = result
-    if (error.code === 'held') context.save({ since, wasHeld: true } satisfies Begun)
+    // A step that meets a limit has not had its turn, and is announced again once the limit has passed.
+    const meetsLimit = isUnanswered && error.details?.rule === 'rate'
+    if (error.code === 'held' || meetsLimit) context.save({ since, wasHeld: true } satisfies Begun)
     const { node, fullStorage: storage } = error.details ?? {}
     if (node && storage)
       context.save({ since, noRoom: { node, storage, text: error.message } } satisfies Begun)

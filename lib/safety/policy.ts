@@ -294,8 +294,8 @@ const decideForMachine = (
     return exception && exception.allows !== 'reversible'
       ? refuse(tier, 'exception', `Not allowed by ${exceptionText(exception)}.`)
       : run(tier, 'schedule', 'A person has approved the schedule.')
-  // A repair that stops silently is worse than one more question.
-  if (limit?.rule === 'rate' && (caller.runbook || caller.isSchedule))
+  // A repair that stops silently is worse than one more question, unless nobody is there to answer.
+  if (limit?.rule === 'rate' && (caller.runbook || caller.isSchedule) && !caller.isUnanswered)
     return ask(tier, limit.rule, `an hourly limit is reached (${limit.reason.replace(/\.$/, '')})`)
   if (limit?.rule === 'blast-radius')
     return refuse(tier, limit.rule, limit.reason, 'Call it for each, or ask a person to do it.')

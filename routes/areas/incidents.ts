@@ -5,6 +5,7 @@ import * as closerLook from '../incidents/closer-look.ts'
 import * as incidents from '../incidents/incidents.ts'
 import * as investigations from '../incidents/investigations.ts'
 import { endLeaveAlone, setLeaveAlone } from '../incidents/leave-alone.ts'
+import { acceptChange } from '../incidents/meant-change.ts'
 import { openNextStep } from '../incidents/next-step.ts'
 import * as objects from '../incidents/objects.ts'
 import { persistFix } from '../incidents/persist-fix.ts'
@@ -22,6 +23,7 @@ export const routes = (): Route[] => [
   incidents.acceptNoticed,
   incidents.acceptOff,
   incidents.acceptRemoval,
+  acceptChange,
   setLeaveAlone,
   endLeaveAlone,
   objects.quiet,

@@ -12,6 +12,7 @@ import { mayBeRemoved } from '../../lib/incidents/removal.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { readFileConsent } from '../../lib/llm/file-consent.ts'
 import { orderCause } from '../../lib/outages/errors/order-cause.ts'
+import { findQuestioned } from '../../lib/outages/record.ts'
 import { kindInfo } from '../../lib/problems/registry.ts'
 import type { Requester } from '../../lib/tools/action-store.ts'
 import {
@@ -128,7 +129,7 @@ export const buildPage = (
   return {
     ...lead,
     readings: readingsFor(app, incident),
-    mayBeRemoved: mayBeRemoved(incident) && !incident.outage?.removed,
+    mayBeRemoved: mayBeRemoved(incident) && !incident.outage?.removed && !findQuestioned(incident),
     log: incidents.entries(incident.id),
     notes: mayAct ? incidents.keptNotes.about(incident) : [],
     earlier: incidents
@@ -231,7 +232,7 @@ export const acceptRemoval = route(
   ({ c, params, done }, app) => {
     const incident = find(app, params.id)
     forgetRemovedApplications(c, app, incident)
-    if (!app.incidents.acceptRemoval(incident.id, nameOf(c)))
+    if (findQuestioned(incident) || !app.incidents.acceptRemoval(incident.id, nameOf(c)))
       throw new AppError(
         'conflict',
         'Jarvis still sees what this incident is about, or it is already resolved.',
@@ -278,7 +279,9 @@ export const note = route(
     body: noteBody,
   },
   ({ c, params, body, done }, app) => {
-    app.incidents.note(find(app, params.id).id, body.text, nameOf(c))
+    const incident = find(app, params.id)
+    app.incidents.note(incident.id, body.text, nameOf(c))
+    app.runbooks.takeAnswer(incident)
     return done(...changed(c, app, params.id))
   },
 )

@@ -3,6 +3,7 @@ import type { Application } from '../../lib/applications/types.ts'
 import { covers } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { splitKey } from '../../lib/base/sites.ts'
+import type { Check } from '../../lib/checks/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { auditDetailsOf } from '../checks/audit-details.ts'
 import type { AppContext } from '../context.ts'
@@ -13,6 +14,14 @@ import type { Ctx } from '../http/respond.ts'
 const listRemoved = (app: AppContext, { object, outage }: Incident): Application[] => {
   const { site, key } = splitKey(object)
   return app.applications.of(site, key).filter(({ id }) => outage?.removed?.includes(id))
+}
+
+/** Jarvis does not write to jarvis.yaml, so it can only pause a check from there. */
+export const retireCheck = (c: Ctx, app: AppContext, check: Check): void => {
+  const isAdded = check.origin === 'added'
+  record(c, app, isAdded ? 'check.remove' : 'check.pause', 'done', auditDetailsOf(check))
+  if (isAdded) app.checks.remove(check.name)
+  else app.checks.setPaused(check.name, true)
 }
 
 /** Throws `forbidden` for anybody but an admin, and `conflict` if an application is back. */
@@ -27,12 +36,7 @@ export const forgetRemovedApplications = (c: Ctx, app: AppContext, incident: Inc
     for (const name of application.checks) {
       const { check, status, last } = app.checks.find(name)
       // A check with a long interval may have failed without counting as down yet.
-      if (status !== 'down' && (!last || last.code === 'ok')) continue
-      // Jarvis does not write to jarvis.yaml, so it can only pause a check from there.
-      const isAdded = check.origin === 'added'
-      record(c, app, isAdded ? 'check.remove' : 'check.pause', 'done', auditDetailsOf(check))
-      if (isAdded) app.checks.remove(name)
-      else app.checks.setPaused(name, true)
+      if (status === 'down' || (last && last.code !== 'ok')) retireCheck(c, app, check)
     }
     app.applications.forget(splitKey(incident.object).site, application)
   }

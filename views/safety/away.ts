@@ -9,7 +9,7 @@ import type { Html } from '../layout.ts'
 export const AWAY_CHOICE = `If I do not answer within ${ANSWER_MINUTES} minutes, fix what can be undone`
 
 export const AWAY_SCOPE =
-  "Jarvis then reverts the change that is proved to have caused an outage, and keeps what was there before. It always waits for you if data could be lost, and for a password, a key, a firewall, a removal or a node's own files."
+  "Jarvis then reverts the change by which an application has crashed, hangs or reports an error, and keeps what was there before. It always waits for you if only a check fails, if data could be lost, and for a password, a key, a firewall, a removal or a node's own files."
 
 type Away = {
   may: boolean

@@ -48,6 +48,7 @@ export const readSigns = (evidence: Evidence): Signs => {
     firstSampleAt: samples[0]?.at,
     isWatched: isWatched(evidence),
     failsInside: isSeenTwice(samples, failsInside),
+    answer: samples.at(-1)?.answer,
     // A resolver without its upstream still answers from its cache, which a restart would empty.
     servesOthers:
       servesOthers || (state.check.uncached === true && !samples.slice(-1).some(isQueued)),

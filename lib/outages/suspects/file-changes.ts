@@ -190,6 +190,7 @@ const judgeSeries = (saves: readonly Save[], inquiry: Inquiry): FileSuspect[] =>
       movedData:
         lost && items.some((one) => recallChange(one, inquiry)?.moves.whole) ? lost : undefined,
       isLostFolder: items.every(isLostFolder) || undefined,
+      hasSeveralFiles: (items.length > 1 && how !== 'permissions') || undefined,
       kind: 'files',
       at: how === 'added' ? first.latest : save.latest,
       earliest: first.earliest,

@@ -5,6 +5,7 @@ import { isKeyOf } from '../../base/keys.ts'
 import { findArea } from '../../changes/node-files.ts'
 import type { ServiceState } from '../../changes/services/types.ts'
 import type { Change, Span } from '../../changes/types.ts'
+import { machineOf } from '../../checks/define.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
 import { isMachineKey } from '../../cluster/state/machines.ts'
 import { findError } from '../errors/decisive-line.ts'
@@ -15,6 +16,7 @@ import { examinedIn, isSameService, serviceOf } from '../evidence/target.ts'
 import { meaningOf } from '../reasons.ts'
 import { type Diagnosis, listDiagnoses, listSuspects, type Suspect } from '../record.ts'
 import type { OutageScene } from '../scene.ts'
+import { findNewPort, judgeEffect } from './effect.ts'
 import { type OpenChange, ROUNDING_MS } from './inquiry.ts'
 import { isNewKernel } from './node.ts'
 import { listOpenChanges } from './open-changes.ts'
@@ -51,13 +53,19 @@ const weigh = (
   return change.isOfNeed ? 'needed' : 'nearby'
 }
 
-export const weighChanges = (changes: readonly Involved[], onset: Onset): Candidate[] =>
+export const weighChanges = (
+  changes: readonly Involved[],
+  onset: Onset,
+  observe?: (suspect: Candidate) => Pick<Suspect, 'effect' | 'newPort'>,
+): Candidate[] =>
   changes.flatMap((change) => {
-    const { earliest, isOfNeed, ...suspect } = change
+    const { earliest, isOfNeed, ...rest } = change
     const evidence = weigh(change, onset)
-    if (evidence === 'first-start')
-      return { ...suspect, evidence, failedLoadAt: onset.failedLoadAt }
-    return evidence ? { ...suspect, evidence } : []
+    if (!evidence) return []
+    const suspect: Candidate = { ...rest, evidence }
+    if (evidence === 'first-start') suspect.failedLoadAt = onset.failedLoadAt
+    // The failure of its client says nothing about a service that is needed.
+    return isOfNeed ? suspect : { ...suspect, ...observe?.(suspect) }
   })
 
 /** With these findings, no file or version of the service is at fault. */
@@ -157,6 +165,8 @@ export const listInsideSuspects = (problem: Failure, scene: OutageScene): Candid
     .flat()
     .filter((port) => !inside.ports.some((one) => one.port === port && !one.isLocal))
 
+  // A look may catch a service between two crashes, where its diagnosis has no flaw.
+  const loggedFlaw = diagnosis.cause === 'starting' ? (flaw ?? error?.flaw) : flaw
   const candidates: Involved[] = []
   // An invalid unit has failed to load without a start.
   let loadedAt = examined?.isInvalid ? inside.at : (examined?.startedAt ?? 0)
@@ -178,8 +188,7 @@ export const listInsideSuspects = (problem: Failure, scene: OutageScene): Candid
       passedAt,
       error: error?.lines.join(' ') ?? '',
       around: error?.around?.join(' '),
-      // A look may catch a service between two crashes, where its diagnosis has no flaw.
-      flaw: diagnosis.cause === 'starting' ? (flaw ?? error?.flaw) : flaw,
+      flaw: loggedFlaw,
       closedPorts: isOfNeed ? [] : closedPorts,
       isOwnRepair: (change: Span) => scene.isOwnRepair?.(machine, change) === true,
     }
@@ -198,7 +207,16 @@ export const listInsideSuspects = (problem: Failure, scene: OutageScene): Candid
   const formerFailedLoadAt = recallFailedLoad(problem, service, scene)
   const failedAt = findFailedLoad(diagnosis, inside, { loadedAt, since, formerFailedLoadAt })
   const failedLoadAt = (failedAt ?? 0) > passedAt - ROUNDING_MS ? failedAt : undefined
-  return weighChanges(candidates, { since, flaw, failedLoadAt }).map((one) =>
+  const checks = (scene.checks ?? []).filter(({ check }) => machineOf(check) === problem.object)
+  const newPort = state && findNewPort(diagnosis, state, checks, inside)
+  const observe = (suspect: Candidate): Pick<Suspect, 'effect' | 'newPort'> => {
+    const effect = judgeEffect(suspect, diagnosis, { flaw: loggedFlaw, newPort })
+    if (effect !== 'runs-cleanly') return { effect }
+    // A check that has passed with a change in effect does not fail by that change.
+    const isInEffect = Math.max(suspect.at, loadedAt) > passedAt - ROUNDING_MS
+    return isInEffect && suspect.isOwn ? { effect, newPort } : {}
+  }
+  return weighChanges(candidates, { since, flaw, failedLoadAt }, observe).map((one) =>
     isKeyOf('node', one.machine) ? { ...one, isOfService: true } : one,
   )
 }

@@ -97,6 +97,12 @@ export const isSpent = (
       ),
   )
 
+/** The failure proves only one mistake, and the owner may have meant each other passage or file of that save. */
+export const isOneEdit = (
+  { path, lines }: WayBack['args'],
+  { hasSeveralFiles }: Pick<Suspect, 'hasSeveralFiles'> = {},
+): boolean => (Array.isArray(lines) ? lines.length === 1 : path !== undefined || !hasSeveralFiles)
+
 export const findWayBack = (problem: Finding, scene: RepairScene): WayBack | undefined =>
   listWaysBack(problem, scene).find(({ args }) => !isSpent(args, scene))
 
@@ -118,10 +124,11 @@ export const takeBackChange: Repair = {
   needsClick: true,
   isProved(problem, scene) {
     const { suspect, args } = findWayBack(problem, scene)!
+    if (!suspect) return args.lock !== undefined
     // A new start may yet succeed, so the failure of an earlier start does not interrupt it.
-    if (suspect?.evidence === 'first-start' && listDiagnoses(problem)[0]?.cause === 'starting')
+    if (suspect.evidence === 'first-start' && listDiagnoses(problem)[0]?.cause === 'starting')
       return false
-    return suspect?.isCause === true || args.lock !== undefined
+    return suspect.isCause === true && suspect.effect === 'fails' && isOneEdit(args, suspect)
   },
   leads: true,
   isTriedOnce: true,

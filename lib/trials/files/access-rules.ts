@@ -1,4 +1,7 @@
-/** Tells whether a revert could open what somebody has closed. Only a person who is logged in may do that. Pure. */
+/**
+ * Adds caution to the revert of lines that look like a rule of access, which only a person who is logged in may take
+ * back. That a line passes here proves nothing: lib/outages/suspects/effect.ts decides whether it may be meant. Pure.
+ */
 
 import { linesOf, listHunks } from '../../base/line-diff.ts'
 import { findSecrets } from '../../base/mask/file.ts'

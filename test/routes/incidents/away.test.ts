@@ -9,33 +9,13 @@ import { minutes } from '../../../lib/base/clock.ts'
 import { timeOfDay } from '../../../lib/base/format.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { person } from '../../support/actions.ts'
-import { openChecked } from '../../support/checked-stage.ts'
+import { CONFIG, openAway } from '../../support/away-stage.ts'
 import { approveIn } from '../../support/people-on-stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('when nobody answers', { hasFiles: true })
 
-const CONFIG = '/etc/homeassistant/configuration.yaml'
-
-const openHome = async (choice = 'on') => {
-  const checked = await openChecked(open, ['home'])
-  const { stage, alice, step, until, alerts } = checked
-  stage.safety.settings.set({ level: 3 }, 'alice')
-  await alice.post(paths.machinesAction('away'), { fixesWhenAway: choice })
-  const guest = stage.world.guest(303)
-  return {
-    ...checked,
-    guest,
-    hasTypo: () => guest.data.files[CONFIG].text.includes('timeuot'),
-    promises: () => alerts().filter(({ text }) => text.includes('Unless you answer')),
-    retractions: () => alerts().filter(({ text }) => text.includes('that it has announced')),
-    async makeTypo() {
-      stage.scenarios.on('config-typo', '303')
-      await until(() => step()?.button?.runbook === 'take-back-change')
-      await stage.pass(minutes(1))
-    },
-  }
-}
+const openHome = (choice = 'on') => openAway(open, choice)
 
 test('the first alert says when Jarvis reverts a typo, and the same typo then stays', async () => {
   const { stage, alice, step, alerts, outages, until, makeTypo, hasTypo, promises } =
@@ -109,25 +89,6 @@ test('without the choice, Jarvis waits, and a later choice sends a new alert', a
   assert.ok(hasTypo())
 })
 
-test('a mute is an answer, and its end gives the whole time again', async () => {
-  const { stage, step, makeTypo, hasTypo, retractions } = await openHome()
-  await makeTypo()
-  const until = stage.clock.now() + minutes(16)
-  stage.incidents.mutes.add({ object: 'guest/303', until, reason: '', madeBy: 'alice' })
-  await stage.pass(minutes(18))
-  assert.ok(hasTypo())
-  assert.ok(step().fixesAt >= until + minutes(15))
-  assert.equal(retractions(), [])
-})
-
-test('an owner who has acknowledged the incident has answered', async () => {
-  const { stage, alice, outages, makeTypo, hasTypo } = await openHome()
-  await makeTypo()
-  await alice.post(paths.incidentAction(outages()[0].incident, 'dismiss'))
-  await stage.pass(minutes(20))
-  assert.ok(hasTypo())
-})
-
 test('one of two equally likely edits waits for a person', async () => {
   const { stage, guest, unit, step, until, promises } = await openHome()
   for (const path of [CONFIG, '/etc/homeassistant/logging.yaml']) {
@@ -139,21 +100,6 @@ test('one of two equally likely edits waits for a person', async () => {
   await until(() => step()?.button?.runbook === 'take-back-change')
   await stage.pass(minutes(3))
   assert.equal(promises(), [])
-})
-
-test('the end of STOP gives a new alert and the whole time at once', async () => {
-  const { stage, step, makeTypo, promises } = await openHome()
-  const presser = { by: 'alice', from: 'a test', kind: 'person' }
-  await makeTypo()
-  await stage.pass(minutes(5))
-  await stage.stop.press(presser)
-  await stage.pass(minutes(12))
-  assert.is(step().fixesAt, undefined)
-  await stage.stop.release(presser)
-  const releasedAt = stage.clock.now()
-  await stage.pass(minutes(2))
-  assert.ok(step().fixesAt >= releasedAt + minutes(15))
-  assert.is(promises().length, 2)
 })
 
 test('a time that has passed while its guest was off does not count', async () => {

@@ -55,7 +55,7 @@ test('one tap repairs, the same message shows the result, and one more tap undoe
   assert.not.ok(stage.logged.join().includes(TOKEN))
 })
 
-test('an announced repair can be left alone, or done at once', async () => {
+test('an announced repair can be left alone, and then waits for a tap', async () => {
   const t = await openPaired(open)
   const { stage, owner, until } = t
   await t.bob.post(paths.machinesAction('away'), { fixesWhenAway: 'on' })
@@ -69,7 +69,7 @@ test('an announced repair can be left alone, or done at once', async () => {
   assert.match(t.reread(alert).text, /bob pressed "Leave it alone"\.\n.*until/)
 
   stage.incidents.mutes.remove(stage.incidents.mutes.list()[0].id)
-  await until(() => labels()[0] === 'Do it now')
+  await until(() => labels()[0] === 'Revert the edit of configuration.yaml')
   await t.press(owner, t.reread(alert))
   await until(() => t.reverts() === 1, minutes(1))
 })

@@ -23,9 +23,10 @@ test('the chat still names it, and one tap ends its mute', async () => {
   assert.match(await t.press(owner, t.reread(alert)), 'This needs the role operate')
   setRole(stage, 'admin')
   await t.press(owner, t.reread(alert))
-  await until(() => labels()[0] === 'Do it now')
+  await until(() => labels()[0] === 'Revert the edit of configuration.yaml')
   assert.equal(stage.incidents.mutes.list(), [])
-  await until(() => t.reverts() === 1, minutes(20))
+  await stage.pass(minutes(20))
+  assert.is(t.reverts(), 0)
 })
 
 test('a button does not end a mute that has replaced its own', async () => {
