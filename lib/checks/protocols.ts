@@ -5,11 +5,12 @@ import type { Protocol } from '../config/checks.ts'
 
 /**
  * A refused login counts as `ready`. A server that is `barred` turns the address away before any login.
- * With `foreign`, the answer is not of this protocol.
+ * A Redis that is `locked` tells nothing more without its password. With `foreign`, the answer is not of this protocol.
  */
 export type Readiness =
   | 'ready'
   | 'barred'
+  | 'locked'
   | 'out-of-memory'
   | 'refuses-writes'
   | 'starting'
@@ -83,22 +84,26 @@ const postgres: Dialogue = {
 }
 
 /** These answers come from a replica, another shard, an ACL or a server that lacks the command, so they are intended. */
-const INTENDED_REFUSAL = /^-(?:READONLY|MOVED|ASK|NOPERM|NOAUTH|WRONGTYPE|ERR unknown command)/
+const INTENDED_REFUSAL = /^-(?:READONLY|MOVED|ASK|NOPERM|WRONGTYPE|ERR unknown command)/
 
 /**
  * A Redis that refuses writes may still answer PING. SETRANGE with an empty value passes all tests
  * for a write, and neither creates nor changes a key (redis, t_string.c, `setrangeCommand`).
  */
+export const REDIS_WRITE = ['SETRANGE', 'jarvis:check', '0', '']
+
+const encodeRedis = (words: string[]): string =>
+  `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`
+
 const redis: Dialogue = {
-  opening: '*1\r\n$4\r\nPING\r\n',
-  replies: [
-    [/^\+PONG\r\n/, '*4\r\n$8\r\nSETRANGE\r\n$12\r\njarvis:check\r\n$1\r\n0\r\n$0\r\n\r\n'],
-  ],
+  opening: encodeRedis(['PING']),
+  replies: [[/^\+PONG\r\n/, encodeRedis(REDIS_WRITE)]],
   ends: /^(?!\+PONG\r)[^\n]*\n|\n[^\n]*\n/,
   judge(received) {
     const hasPong = received.startsWith('+PONG')
     const answer = received.replace(/^\+PONG\r\n/, '')
     if (answer.startsWith('-DENIED')) return 'barred'
+    if (answer.startsWith('-NOAUTH')) return 'locked'
     if (answer.startsWith('-OOM')) return 'out-of-memory'
     // A restart would lose all that it could not save.
     if (answer.startsWith('-MISCONF')) return 'refuses-writes'

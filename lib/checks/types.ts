@@ -37,6 +37,8 @@ export type Result = {
   text: string
   /** The server turns Jarvis away. That is a failure, with this text, only if it has admitted Jarvis before. */
   refusal?: string | undefined
+  /** A Redis has asked for its password, so it may still refuse writes. */
+  isLocked?: true
   /** Response time. */
   ms?: number | undefined
   /** The HTTP status. */

@@ -3,10 +3,12 @@ import { parseKey } from '../base/keys.ts'
 import { splitKey } from '../base/sites.ts'
 import { type Checks, createChecks } from '../checks/checks.ts'
 import { machineOf } from '../checks/define.ts'
+import { createLockedRedis, type RedisPlace } from '../checks/locked-redis.ts'
 import { runCheck } from '../checks/run/run.ts'
 import type { Check, CheckState, GuestSighting } from '../checks/types.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'
 import { machineKey } from '../cluster/machine.ts'
+import { findMachine } from '../cluster/state/machines.ts'
 import {
   ailingIn,
   isSameService,
@@ -14,11 +16,12 @@ import {
   ownerOfPort,
   serviceOf,
 } from '../outages/evidence/target.ts'
+import { sshOfSite } from '../sites/site-ssh.ts'
 import type { Site } from '../sites/types.ts'
 import type { Needs } from './services.ts'
 
 type ForChecks = Needs<
-  'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'machines' | 'sites' | 'auditLog'
+  'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'machines' | 'sites' | 'auditLog' | 'ssh'
 >
 
 /** Changes are judged together, because hundreds of checks can fail at once. */
@@ -55,6 +58,16 @@ const sightingOf = (needs: Needs<'sites'>, check: Check, checks: Checks): GuestS
   }
 }
 
+const locateRedis = (needs: Needs<'sites' | 'ssh'>, check: Check): RedisPlace | undefined => {
+  const { site, key = '', vmid = 0 } = locate(needs, check) ?? {}
+  const inside = site?.insides?.of(key)
+  const owner = inside && ownerOfPort(check, inside)
+  const machine = site && findMachine(site.cluster.snapshot(), key)
+  if (!site || !machine || owner?.kind !== 'unit') return undefined
+  const address = site.guestAddresses.of(vmid) ?? '127.0.0.1'
+  return { ssh: sshOfSite(needs.ssh, site.id), machine, unit: owner.name, address }
+}
+
 /** The checks run after `checks.start()`. */
 export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
   const { config, db, clock, log, bus, schedule, machines, sites } = needs
@@ -80,10 +93,12 @@ export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
     for (const topic of ['dockerBlocksGuests', 'bridgePorts'])
       void site.cluster.readNow(topic, node)
   }
+  const judgeLocked = createLockedRedis(clock, (check) => locateRedis(needs, check))
   const checks: Checks = createChecks({
     ...{ db, clock, log, configured: config.checks },
     timeZone: config.timeZone,
-    run: async (check) => machines.simulateCheck?.(check) ?? runCheck(check, clock),
+    run: async (check) =>
+      machines.simulateCheck?.(check) ?? judgeLocked(check, await runCheck(check, clock)),
     guestOf: (check) => sightingOf(needs, check, checks),
     onDown: lookInside,
     onBack: lookInside,

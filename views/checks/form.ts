@@ -175,8 +175,8 @@ ${onlyFor('timeoutSeconds', input('timeoutSeconds', 'Empty: 10 s'))}
 ${onlyFor('warnDays', input('warnDays', 'Empty: 14; 0: never'))}
 ${onlyFor('invertKeyword', box('invertKeyword', 'The keyword must be absent'))}
 ${onlyFor('uncached', box('uncached', 'Bypass the cache with a random subdomain'))}
-${onlyFor('anyIssuer', box('anyIssuer', 'Accept any certificate until it expires, and old TLS'))}
-${onlyFor('insecure', box('insecure', 'Accept any certificate, even an expired one, and old TLS'))}
+${onlyFor('anyIssuer', box('anyIssuer', 'Accept any certificate until it expires'))}
+${onlyFor('insecure', box('insecure', 'Accept any certificate, even if expired'))}
 ${onlyFor('mayReboot', box('mayReboot', 'Jarvis may reboot its guest without asking'))}
 </div></details>
 <div class="steps">${button({ text, kind: 'primary' })}</div></form>`

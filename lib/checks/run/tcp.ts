@@ -5,8 +5,9 @@ import { type Attempt, coded, connect, type Destination } from './connection.ts'
 import { converse } from './converse.ts'
 import { greetMysql } from './mysql.ts'
 
-const RESULTS: Record<Readiness, Result> = {
+export const RESULTS: Record<Readiness, Result> = {
   ready: { code: 'ok', text: 'answers' },
+  locked: { code: 'ok', text: 'answers', isLocked: true },
   barred: { code: 'ok', text: 'answers', refusal: 'no longer admits the address of Jarvis' },
   'out-of-memory': { code: 'status', text: 'refuses writes at its memory limit' },
   'refuses-writes': { code: 'status', text: 'refuses writes' },

@@ -236,6 +236,7 @@ const askPort = async (asking: Asking, question: Question): Promise<Reply> => {
 /** A server that asks for patience is judged like a page with the status 503. */
 const PROTOCOL_ANSWERS: Record<Readiness, Answer> = {
   ready: { is: 'passes' },
+  locked: { is: 'passes' },
   barred: { is: 'passes' },
   'out-of-memory': { is: 'error', status: 507 },
   'refuses-writes': { is: 'error', status: 507 },

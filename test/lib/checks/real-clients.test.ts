@@ -9,6 +9,7 @@ import * as assert from 'uvu/assert'
 import { createCertificates } from '../../../lab/proxmox/certificates.ts'
 import { systemClock } from '../../../lib/base/clock.ts'
 import { checkOf } from '../../../lib/checks/define.ts'
+import { createLockedRedis } from '../../../lib/checks/locked-redis.ts'
 import { runCheck } from '../../../lib/checks/run/run.ts'
 import { definitionFor } from '../../../lib/checks/try-proposal.ts'
 import type { Check } from '../../../lib/checks/types.ts'
@@ -191,6 +192,50 @@ test('Redis fails whenever it refuses writes, unless it is a replica, and keeps 
       await until(async () => (await send('set a b')).startsWith('MISCONF'))
       const { code, text } = await run(check)
       assert.equal([code, text], ['status', 'refuses writes'], 'a restart would lose its data')
+    })
+  }))
+
+test('a Redis with a password is asked inside its machine, where the password stays', () =>
+  withFolder(async (folder) => {
+    const [port] = await findPorts(1)
+    const file = join(folder, 'redis.conf')
+    writeFileSync(
+      file,
+      `bind ${address}\nport ${port}\nsave ""\n# requirepass old\nrequirepass "plum jam"\n`,
+    )
+    const redis = spawn(REDIS, [file], { argv0: 'redis-server', cwd: folder, stdio: 'ignore' })
+    const env = { ...process.env, REDISCLI_AUTH: 'plum jam' }
+    const limit = (bytes: string) =>
+      promisify(execFile)('redis-cli', ['-p', `${port}`, 'config', 'set', 'maxmemory', bytes], {
+        env,
+      })
+    const systemctl = `systemctl() { echo '{ path=/usr/bin/redis-server ; argv[]=/usr/bin/redis-server ${file} --daemonize no ; }'; }\n`
+    const seen: string[] = []
+    let isReachable = true
+    const exec = async (_: string, [shell, flag, script, ...args]: string[]) => {
+      if (!isReachable) throw new Error('SSH is down.')
+      const { stdout } = await promisify(execFile)(shell, [flag, systemctl + script, ...args])
+      seen.push([script, ...args, stdout].join())
+      return { code: 0, stdout }
+    }
+    let now = 0
+    const place = { ssh: { exec }, machine: { kind: 'node', node: 'pve' }, unit: 'redis', address }
+    const judgeLocked = createLockedRedis({ monotonic: () => now }, () => place)
+    await whileRunning(redis, [port], async () => {
+      const check = await propose(port, { owner: 'redis-server.service' })
+      const after = async (s: number): Promise<string> => {
+        now += 1000 * s
+        return (await judgeLocked(check, await run(check))).code
+      }
+      assert.equal([await after(0), await after(40), seen.length], ['ok', 'ok', 1])
+      await limit('100kb')
+      assert.is(await after(80), 'status')
+      await limit('0')
+      isReachable = false
+      assert.is(await after(15), 'status')
+      isReachable = true
+      assert.is(await after(15), 'ok')
+      assert.not.match(seen.join(), 'plum')
     })
   }))
 
