@@ -44,7 +44,7 @@ const tokenIdOf = (args: Args, before?: BackupServerConfig): string => {
   throw new AppError('invalid', `${clean(id)} is not a token id, which is USER@REALM!NAME.`)
 }
 
-/** No password is sent before the certificate is confirmed, or is the one in the file. */
+/** No password is sent before the certificate is verified or confirmed, or is the one in the file. */
 const confirmServer = async (args: Args, io: Io, name: string, before?: BackupServerConfig) => {
   const typed = textOf(args, 'address')
   const place =
@@ -58,10 +58,14 @@ const confirmServer = async (args: Args, io: Io, name: string, before?: BackupSe
     })
   const named = textOf(args, 'fingerprint')
   if (before && !before.fingerprint && !named && !typed) return before
-  const { leaf } = await learnCertificate(formatPlace(place)).catch((cause: AppError) => {
-    throw new AppError(cause.kind, cause.message, { next: 'Check the address and port (8007).' })
-  })
+  const { leaf, isVerified } = await learnCertificate(formatPlace(place)).catch(
+    (cause: AppError) => {
+      throw new AppError(cause.kind, cause.message, { next: 'Check the address and port (8007).' })
+    },
+  )
   io.err(`Certificate of ${clean(leaf.subject)}\nSHA-256 ${leaf.fingerprint}`)
+  // A fingerprint would end the connection at the next renewal.
+  if (isVerified && !named) return { name, place }
   if (named || leaf.fingerprint !== before?.fingerprint)
     await confirmFingerprint(leaf.fingerprint, named, io, `${SHOW_FINGERPRINT} on the server`)
   return { name, place, fingerprint: leaf.fingerprint }

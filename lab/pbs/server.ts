@@ -58,7 +58,7 @@ export const startPbs = async ({ clock, size, taskMs = 1500 }: Options) => {
     throw new Refusal(404, `Path '${url.pathname}' not found.`)
   }
 
-  const { nodes } = createCertificates([{ name: 'pbs', ip: HOST }], clock.now())
+  const { ca, nodes } = createCertificates([{ name: 'pbs', ip: HOST }], clock.now())
   const { key, cert, fingerprint } = nodes.get('pbs')!
   const server = createServer({ key, cert }, (request, response) => {
     if (world.isOff) return void request.socket.destroy()
@@ -76,7 +76,7 @@ export const startPbs = async ({ clock, size, taskMs = 1500 }: Options) => {
   const place = { host: HOST, port: (server.address() as AddressInfo).port }
   const config: BackupServerConfig = { name: 'pbs', place, fingerprint, token, sleeps: false }
   return {
-    ...{ world, config, password },
+    ...{ world, config, password, ca },
     scenarios: createSwitchboard(pbsFaults(world)).switches,
     /** Hears each request, such as `GET /version`. */
     onCall: (listener: (call: string) => void): void => void listeners.push(listener),

@@ -51,6 +51,8 @@ export type Learned = {
   chain: Certificate[]
   /** The self-signed CA at the end of the chain, if the node sent it. */
   ca?: string | undefined
+  /** An authority that this machine trusts has issued it for this host. */
+  isVerified: boolean
 }
 
 const describe = (raw: Buffer): Certificate => {
@@ -203,7 +205,7 @@ export const learnCertificate = (
       const leaf = chain[0]
       if (!leaf) return fail('unreachable', 'shows a certificate that cannot be read')
       const ca = chain.find((c) => c.isCa && c.issuer === c.subject)?.pem
-      end(() => resolve({ place, leaf, chain, ca }))
+      end(() => resolve({ place, leaf, chain, ca, isVerified: socket.authorized }))
     })
   })
 }

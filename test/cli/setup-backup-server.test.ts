@@ -7,7 +7,7 @@ import { loadConfig } from '../../lib/config/config.ts'
 import { configFilesOf } from '../../lib/db/backup-config.ts'
 import { checkBackupServer } from '../../lib/setup/doctor/backup-servers.ts'
 import { suite } from '../support/uvu.ts'
-import { root, run, withFolder } from './driver.ts'
+import { launch, root, run, withFolder } from './driver.ts'
 
 const test = suite('jarvis setup --add backup-server')
 const OTHER = Array(32).fill('AB').join(':')
@@ -52,6 +52,29 @@ test('confirms the certificate, creates a token that only reads, and changes its
       )
       assert.match(readFileSync(file, 'utf8'), /^# mine/)
       assert.not.match(readFileSync(file, 'utf8'), pbs.password)
+    } finally {
+      await pbs.stop()
+    }
+  }))
+
+test('a certificate of a trusted authority is not pinned, because it will be renewed', () =>
+  withFolder(async (folder) => {
+    const pbs = await startPbs({ clock })
+    const [file, ca, secret] = ['jarvis.yaml', 'ca.pem', 'token'].map((name) => join(folder, name))
+    const { place, token } = pbs.config
+    writeFileSync(file, CLUSTER)
+    writeFileSync(ca, pbs.ca)
+    writeFileSync(secret, token.secret)
+    const env = { JARVIS_CONFIG: file, JARVIS_DATA: folder }
+    const words = ['setup', '--add', 'backup-server', '--address', `127.0.0.1:${place.port}`]
+    words.push('--token-id', token.id, '--token-file', secret)
+    try {
+      assert.is.not((await run(words, { env })).code, 0, 'an unknown authority needs a fingerprint')
+      // Node reads this variable only at its start.
+      const child = launch(words, { ...env, NODE_EXTRA_CA_CERTS: ca })
+      assert.is((await child.ended).code, 0, child.err())
+      const [{ name, fingerprint }] = loadConfig({ root, env }).backupServers
+      assert.equal([name, fingerprint], ['pbs', undefined])
     } finally {
       await pbs.stop()
     }
