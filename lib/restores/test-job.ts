@@ -178,7 +178,7 @@ const resultOf = (services: JobServices, { job, input }: InJob, backup: Backup) 
     .find((t) => t.job === job && t.backup === backup.volid)
 
 const works = (services: JobServices, { at }: Backup, test: RestoreTest | undefined): string =>
-  `The backup of ${dateTime(at, services.timeZone)} works: ${test?.text}. Time to recover: ${duration(test?.recoverS)}.`
+  `The backup of ${dateTime(at, services.timeZone)} ${test?.proof === 'checks' ? 'works' : 'restores'}: ${test?.text}. Time to recover: ${duration(test?.recoverS)}.`
 
 /** A cancellation is no result. */
 const windUp = async (

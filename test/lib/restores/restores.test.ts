@@ -149,7 +149,7 @@ restores('a backup on the local storage of another node is found and used there'
   for (const store of t.world.storages) store.volumes = store.volumes.filter((v) => v.vmid !== VMID)
   const volid = newest.volid.replace(/^[^:]+/, 'local')
   t.world.storage('local').volumes.push({ ...newest, volid, node })
-  assert.match((await runJob(t.jarvis, 'backup_test', { vmid: VMID })).text, 'works')
+  assert.match((await runJob(t.jarvis, 'backup_test', { vmid: VMID })).text, 'restores')
   assert.match((await runJob(t.jarvis, 'guest_restore', { vmid: VMID })).state, 'done')
   assert.is(t.world.guests.at(-1).node, node)
   const over = await approveCall(t.jarvis, 'guest_restore_over', { vmid: VMID })
@@ -345,7 +345,7 @@ restores('a VM whose agent runs no commands boots, and the test says so', async 
   await approveCall(t.jarvis, 'guest_backup', { vmid: 103 })
   assert.match(
     (await runJob(t.jarvis, 'backup_test', { vmid: 103 })).text,
-    'works: it boots; nothing inside was checked, because its guest agent does not allow commands.',
+    'restores: it boots; nothing inside was checked, because its guest agent does not allow commands.',
   )
 })
 
