@@ -432,9 +432,10 @@
     const answer = await fetch(location.href, { headers: { Accept: 'text/html' } })
     if (!answer.ok) return
     const page = new DOMParser().parseFromString(await answer.text(), 'text/html')
-    for (const part of ['.bar .stop', '#warnings']) {
+    for (const part of ['.bar .right > .stop', '#warnings']) {
       const [mine, theirs] = [document, page].map((d) => d.querySelector(part))
-      if (mine && theirs) mine.replaceWith(document.adoptNode(theirs))
+      // A button that is replaced under the finger loses its click.
+      if (mine && theirs && !mine.isEqualNode(theirs)) mine.replaceWith(document.adoptNode(theirs))
     }
   }
   feed.addEventListener('frame', renewFrame)

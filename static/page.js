@@ -69,6 +69,16 @@
       if (!menu.contains(clicked)) menu.open = false
   }
 
+  /** A modal dialog makes the bar deaf, so each open dialog has a STOP of its own in the same place. */
+  const offerStop = () => {
+    const stop = document.querySelector('.bar .right > form.stop')
+    for (const dialog of document.querySelectorAll('dialog')) {
+      const own = dialog.querySelector(':scope > .stop')
+      if (!dialog.open || !stop) own?.remove()
+      else if (!own) dialog.append(stop.cloneNode(true))
+    }
+  }
+
   /** Asking throws where the browser forbids workers. */
   const hasWorker = () => {
     try {
@@ -86,13 +96,17 @@
   updateAges()
   setInterval(updateAges, 3000)
   setInterval(turnSigns, 500)
+  const stopWatcher = new MutationObserver(offerStop)
+  stopWatcher.observe(root, { subtree: true, attributeFilter: ['open'] })
+  for (const part of document.querySelectorAll('.bar .right'))
+    stopWatcher.observe(part, { childList: true })
   document.addEventListener('visibilitychange', updateAges)
   document.addEventListener('htmx:after:swap', updateAges)
   document.addEventListener('click', ({ target }) => closeMenus(target))
   document.addEventListener('submit', (event) => {
     const { target, submitter } = event
     if (event.defaultPrevented || !submitter?.closest('[data-asks]')) return
-    if (!window.HTMLDialogElement || target.method !== 'post') return
+    if (!window.HTMLDialogElement || target.method !== 'post' || target.matches('.stop')) return
     event.preventDefault()
     import('/static/question.js').then(({ ask }) => ask(target, submitter))
   })

@@ -34,7 +34,7 @@ export const connect = (dialog) => {
     const url = `${dialog.dataset.url}?${new URLSearchParams({ q: field.value })}`
     const { summary, rows } = await fetchResults(url, signal).catch(unreachable)
     if (signal.aborted) return false
-    field.focus()
+    if (!document.activeElement?.closest('.stop')) field.focus()
     dialog.querySelector('[role="status"]').textContent = summary
     dialog.querySelector('.results').replaceChildren(...rows)
     return true
@@ -48,7 +48,7 @@ export const connect = (dialog) => {
   const press = async (event) => {
     const { key, target } = event
     const step = { ArrowDown: 1, ArrowUp: -1 }[key]
-    if (event.isComposing) return
+    if (event.isComposing || target.closest('.stop')) return
     if (step) {
       event.preventDefault()
       const stops = [field, ...items()]

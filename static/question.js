@@ -9,7 +9,6 @@ const headers = { accept: 'text/html', 'x-in-place': '1' }
 const dialog = document.createElement('dialog')
 dialog.className = 'asked'
 dialog.toggleAttribute('data-asks')
-// A click beside it closes it, so STOP is never more than two clicks away.
 dialog.setAttribute('closedby', 'any')
 
 // The second half of a double click would press whatever has taken the place of its button.
@@ -67,7 +66,7 @@ const update = (card, newer) => {
     if (!card.children[i].isEqualNode(part)) card.children[i].replaceChildren(...part.childNodes)
   card.dataset.is = newer.dataset.is
   card.dataset.next = newer.dataset.next ?? ''
-  if (!card.contains(document.activeElement)) moveFocus(card)
+  if (!document.activeElement?.matches('.asked *')) moveFocus(card)
 }
 
 /** @param {HTMLElement} card */
@@ -90,12 +89,14 @@ const follow = async (card) => {
 
 /** @param {HTMLElement} card */
 const show = (card) => {
-  dialog.replaceChildren(card)
+  // STOP stays, because a press may be under way.
+  dialog.querySelector(':scope > :not(.stop)')?.remove()
+  dialog.prepend(card)
   dialog.ariaLabel = card.querySelector('h2, .name')?.textContent ?? 'Answer from Jarvis'
   // A live region is silent about the text with which it arrives.
   dialog.ariaDescription = card.querySelector('[role="status"]:not(form *), p')?.textContent ?? null
   if (!dialog.open) document.body.appendChild(dialog).showModal()
-  moveFocus(card)
+  if (!document.activeElement?.matches('.asked > .stop *')) moveFocus(card)
   dialog.scrollTop = 0
   follow(card)
 }

@@ -281,8 +281,9 @@ const start = (block) => {
       if (windows.length > 1)
         row.append(
           small('×', `Close ${w.name}`, () => {
-            if (isShell(w.command) || confirm(`${w.command} runs in it. Close it all the same?`))
-              control({ do: 'close', id: w.id })
+            const close = () => control({ do: 'close', id: w.id })
+            if (isShell(w.command)) close()
+            else ask(`${w.command} runs in it. Close it all the same?`, 'Close', close)
           }),
         )
     }
@@ -297,14 +298,44 @@ const start = (block) => {
     button.title = label
     button.setAttribute('aria-label', label)
     button.onclick = () => {
-      work()
       term.focus()
+      work()
     }
     return button
   }
   const rename = (w) => {
-    const name = mode === 'work' && prompt('Name of this window', w.name)
-    if (name) control({ do: 'rename', id: w.id, name })
+    const send = (name) => name && control({ do: 'rename', id: w.id, name })
+    if (mode === 'work') ask('Name of this window', 'Rename', send, w.name)
+  }
+
+  /**
+   * The dialogs of the browser would block STOP.
+   * @param {string} question
+   * @param {string} verb
+   * @param {(answer: string) => void} work
+   * @param {string} [value] The question has a text field with this value.
+   */
+  const ask = (question, verb, work, value) => {
+    const create = (tag, fields) => Object.assign(document.createElement(tag), fields)
+    const dialog = create('dialog', { className: 'confirm', ariaLabel: question })
+    const form = create('form', { method: 'dialog' })
+    const field = create('input', { className: 'input', value, ariaLabel: question })
+    const cancel = create('button', { className: 'btn', type: 'button', textContent: 'Cancel' })
+    cancel.onclick = () => dialog.close()
+    form.onsubmit = () => work(field.value)
+    form.append(
+      create('p', { textContent: question }),
+      value === undefined ? '' : field,
+      create('button', { className: 'btn primary', textContent: verb }),
+      cancel,
+    )
+    dialog.onclose = () => {
+      dialog.remove()
+      term.focus()
+    }
+    dialog.append(form)
+    document.body.appendChild(dialog).showModal()
+    if (value === undefined) cancel.focus()
   }
 
   const meta = (m) => {

@@ -28,7 +28,8 @@ pressed('the state and the release fit', async () => {
     }
     assert.equal(tooWide, [])
     await page.setViewportSize({ width: 360, height: 740 })
-    await page.click('text=Release STOP')
+    await page.click('button:text-is("Release STOP")')
+    await page.click('#release-stop .primary')
     await page.locator('.bar .stop:not(.pressed)').waitFor()
     assert.not.ok(stop.state().pressed)
   } finally {

@@ -73,7 +73,7 @@ export type Stop = {
   pressed?: { by: string; at: number; now: number } | undefined
 }
 
-/** The kill switch: same place and same word on every page, without a confirmation. */
+/** The kill switch: same place and same word on every page. Only its release asks. */
 export const stopSwitch = ({ action, may = true, proof, next, pressed }: Stop): Html => {
   const word = html`${glyph('failed')}STOP`
   if (!pressed && !may)
@@ -81,11 +81,11 @@ export const stopSwitch = ({ action, may = true, proof, next, pressed }: Stop): 
   if (!pressed)
     return html`<form class="stop" method="post" action="${action}"${proof ? html` data-proof="${proof}"` : ''}><button class="btn danger">${word}</button></form>`
   const { by, at, now } = pressed
-  return html`<form class="stop pressed" method="post" action="${action}">${next ? html`<input type="hidden" name="next" value="${next}">` : ''}<p class="halted" role="status"
-  title="by ${by}">${icon('pause')}STOPPED <span class="fig" data-since="${at}">${age(at, now)}</span></p>${
-    may
-      ? html`<button
-  class="btn">Release STOP</button>`
-      : ''
-  }</form>`
+  const back = next ? html`<input type="hidden" name="next" value="${next}">` : ''
+  // A popover opens without JavaScript, and the second half of a double click on STOP can only open it.
+  const release = html`<button class="btn" type="button" popovertarget="release-stop">Release STOP</button><form
+  id="release-stop" class="confirm" popover method="post" action="${action}">${back}<p><strong>Release STOP?</strong> Jarvis may then make changes again, including the repairs that are due.</p><button
+  class="btn primary">Release</button><button class="btn" type="button" popovertarget="release-stop">Cancel</button></form>`
+  return html`<div class="stop pressed"><p class="halted" role="status"
+  title="by ${by}">${icon('pause')}STOPPED <span class="fig" data-since="${at}">${age(at, now)}</span></p>${may ? release : ''}</div>`
 }

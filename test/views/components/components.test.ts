@@ -130,11 +130,11 @@ parts('a disabled button refers to its reason', () => {
   assert.match(b, /id="start-why">It is running already\./)
 })
 
-parts('STOP needs no confirmation; afterwards one button releases it', () => {
+parts('STOP needs no confirmation, but its release does', () => {
   assert.match(text(stopSwitch({ action: '/x' })), /<button class="btn danger">.*STOP<\/button>/s)
   assert.match(
     text(stopSwitch({ action: '/x', pressed: { by: 'alice', at: NOW - 42_000, now: NOW } })),
-    /STOPPED.*42.s.*Release STOP/s,
+    /STOPPED.*42.s.*Release STOP.*<form[^>]* popover .*Release STOP\?/s,
   )
 })
 
