@@ -5,6 +5,7 @@
  */
 
 import { clean } from '../base/log.ts'
+import { WAS_CUT } from '../llm/answer.ts'
 import type { Llm } from '../llm/llm.ts'
 import type { LlmRequest, Part, Stop, ToolCall } from '../llm/types.ts'
 import { noteFor } from './answer-notes.ts'
@@ -57,6 +58,8 @@ export const runTurn = async (
     if (answer.failed) return { state: 'failed', why: answer.failed, isUnanswered: true }
     if (isLast && answer.calls.length > 0) return { state: 'failed', why: NO_ANSWER }
     store.said(turn, round, answer.text, answer.calls)
+    if (answer.endsInCall)
+      store.step(store.steps(turn.id).at(-1)!.id, { state: 'refused', text: WAS_CUT })
     options.show(turn, { type: 'step', stop: answer.stop })
     if (answer.calls.length === 0)
       return { state: 'done', why: noteFor(answer.stop, turn.question, isLast) }
@@ -72,6 +75,8 @@ type ModelAnswer = {
   text: string
   calls: NewCall[]
   stop?: Stop
+  /** The length limit has cut its last call off. */
+  endsInCall?: boolean
   failed?: string
   /** The local model has said nothing, or has kept repeating itself. */
   isStuck?: boolean
@@ -94,6 +99,7 @@ const askModel = async (
   for await (const part of options.llm.stream(request)) {
     if (part.type === 'text') answer.text = (answer.text + part.text).slice(0, MAX_ANSWER)
     if (part.type === 'tool') answer.calls.push(callOf(part))
+    if (part.type === 'tool' && part.isCut) answer.endsInCall = true
     if (part.type === 'again') answer = { text: '', calls: [] }
     if (part.type === 'usage') usd = part.usd === null || usd === null ? null : usd + part.usd
     if (part.type === 'chosen') {

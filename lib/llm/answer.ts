@@ -1,13 +1,13 @@
 /**
  * Reads one answer of one model. Every error, time-out or empty answer becomes exactly one `failed`
- * part, after the usage. Removes control characters.
+ * part, after the usage. Removes control characters, and the tool calls of a refused answer.
  */
 
 import type { Clock } from '../base/clock.ts'
 import { withoutInvisible } from '../base/invisible.ts'
 import { failureOf, ModelError } from './failures.ts'
 import { createWatch, type SilenceLimits, type Watch } from './local-health.ts'
-import type { Prompt, RawPart, Stop, Usage } from './types.ts'
+import type { Prompt, RawPart, Stop, ToolCall, Usage } from './types.ts'
 
 export type StreamOptions = {
   clock: Clock
@@ -31,7 +31,7 @@ const CHARACTERS_PER_TOKEN = 3.5
 export async function* readAnswer(options: StreamOptions): AsyncGenerator<RawPart> {
   const { clock, signal, limits, modelName, secret, ask } = options
   const watch = createWatch(clock, signal, limits)
-  const progress: Progress = { chars: 0, said: false, calls: 0 }
+  const progress: Progress = { chars: 0, said: false, calls: [] }
   let thrown: unknown
   try {
     if (!watch.abortReason())
@@ -46,10 +46,12 @@ export async function* readAnswer(options: StreamOptions): AsyncGenerator<RawPar
   } finally {
     watch.end()
   }
+  const why = watch.abortReason()
+  const hasEnded = !why && !thrown
+  if (hasEnded) for (const call of selectCalls(progress)) yield { type: 'tool', ...call }
   const usage = estimateUsage(progress)
   if (usage) yield { type: 'usage', usage }
-  const why = watch.abortReason()
-  if (progress.stop && !why && !thrown) {
+  if (progress.stop && hasEnded) {
     if (isEmpty(progress)) thrown = new ModelError('garbled', emptyAnswerText(progress.stop))
     else return yield { type: 'done', stop: progress.stop }
   }
@@ -76,9 +78,21 @@ export async function* readAnswer(options: StreamOptions): AsyncGenerator<RawPar
 type Progress = {
   chars: number
   said: boolean
-  calls: number
+  calls: ToolCall[]
   usage?: Usage
   stop?: Stop
+}
+
+/** What the model is told about an answer that has reached its length limit. */
+export const WAS_CUT =
+  'Your answer reached its length limit and was cut off, so its unfinished call was not run. Write a shorter one.'
+
+/** A refusal can follow a complete call. A call that is cut before its first argument would pass for one that has none. */
+const selectCalls = ({ calls, stop }: Progress): ToolCall[] => {
+  if (!stop || stop === 'declined') return []
+  const last = calls.at(-1)
+  if (stop !== 'length' || !last || (last.args && last.raw.trim())) return calls
+  return calls.with(-1, { id: last.id, name: last.name, raw: last.raw.trim() || '{', isCut: true })
 }
 
 const handlePart = (part: RawPart, progress: Progress): RawPart | undefined => {
@@ -91,10 +105,10 @@ const handlePart = (part: RawPart, progress: Progress): RawPart | undefined => {
     return undefined
   }
   if (part.type === 'tool') {
-    progress.calls += 1
-    return part
+    progress.calls.push(part)
+    return undefined
   }
-  if (part.type === 'again') Object.assign(progress, { said: false, calls: 0 })
+  if (part.type === 'again') Object.assign(progress, { said: false, calls: [] })
   if (part.type !== 'text') return part
   const text = removeControlCharacters(part.text)
   if (!text) return undefined
@@ -116,7 +130,8 @@ export const limitLength = (raw: string): string => {
 const removeControlCharacters = (text: string): string =>
   withoutInvisible(text.replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u2028\u2029]/g, ''))
 
-const isEmpty = ({ said, calls, stop }: Progress) => !said && calls === 0 && stop !== 'declined'
+const isEmpty = ({ said, calls, stop }: Progress) =>
+  !said && calls.length === 0 && stop !== 'declined'
 
 const EMPTY_ANSWERS: Partial<Record<Stop, string>> = {
   length: 'used all its tokens without an answer.',

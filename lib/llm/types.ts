@@ -15,6 +15,8 @@ export type ToolCall = {
   name: string
   raw: string
   args?: Record<string, unknown> | undefined
+  /** The answer reached its length limit within this call. */
+  isCut?: true
 }
 
 export type ToolResult = { id: string; text: string; failed?: boolean | undefined }
@@ -112,7 +114,7 @@ export type Part =
   /** A longer wait, such as while the model is loading. */
   | { type: 'waiting'; message: string }
   | { type: 'text'; text: string }
-  /** A complete tool call. It must not run before `done`. */
+  /** A tool call. It comes only with an answer that has ended, and that the model has not refused. */
   | ({ type: 'tool' } & ToolCall)
   /** The answer starts over: discard all text and tool calls so far. */
   | { type: 'again'; reason: string }

@@ -46,6 +46,7 @@ export async function* readChunks(
   const calls: Call[] = []
   const details: Detail[] = []
   let reason: string | undefined
+  let isRefused = false
   for await (const chunk of chunks) {
     const pick = chunk.choices?.[0]
     const delta: Delta = pick?.delta ?? {}
@@ -61,6 +62,7 @@ export async function* readChunks(
     for (const piece of delta.tool_calls ?? []) addCallPiece(calls, piece)
     for (const piece of delta.reasoning_details ?? []) addDetail(details, piece)
     reason = pick?.finish_reason ?? reason
+    if (delta.refusal) isRefused = true
   }
   if (reason === undefined) return
   const { text, calls: inText } = content.finish()
@@ -72,7 +74,7 @@ export async function* readChunks(
     const schema = prompt.tools.find((tool) => tool.name === name)?.schema
     yield { type: 'tool', id, name, raw, args: parseArguments(raw, schema) }
   }
-  yield { type: 'done', stop: stopOf(reason, all.length > 0) }
+  yield { type: 'done', stop: isRefused ? 'declined' : stopOf(reason, all.length > 0) }
 }
 
 /** Separates the answer from the thoughts before it and the calls after it. */
@@ -160,9 +162,13 @@ const addDetail = (details: Detail[], piece: Detail): void => {
   else Object.assign(last, piece, { [field]: (last[field] ?? '') + (piece[field] ?? '') })
 }
 
+const NORMAL_END =
+  /^(?:stop|tool_calls|function_call|tool_use|end_turn|stop_sequence|eos(?:_token)?)?$/i
+
+/** Servers pass on the words of their own filters, such as Gemini's SAFETY, so only a known end counts as normal. */
 const stopOf = (reason: string, hasCalls: boolean): Stop => {
-  if (reason === 'length') return 'length'
-  if (reason === 'content_filter') return 'declined'
+  if (/^(?:length|max_tokens)$/i.test(reason)) return 'length'
+  if (!NORMAL_END.test(reason)) return 'declined'
   return hasCalls ? 'tools' : 'end'
 }
 

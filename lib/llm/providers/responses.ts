@@ -110,7 +110,7 @@ export async function* askResponses(
     if (event.type === 'response.output_item.done' && event.item.type === 'function_call') {
       const { call_id: id, name, arguments: raw } = event.item
       const schema = prompt.tools.find((tool) => tool.name === name)?.schema
-      stop = 'tools'
+      if (stop === 'end') stop = 'tools'
       yield { type: 'tool', id, name, raw, args: parseArguments(limitLength(raw), schema) }
     }
     if (event.type === 'error' || event.type === 'response.failed')
@@ -120,7 +120,7 @@ export async function* askResponses(
     if (event.type === 'response.completed' || event.type === 'response.incomplete') {
       const { usage, incomplete_details: cut } = event.response
       if (usage) yield { type: 'usage', usage: toUsage(usage) }
-      if (cut) stop = cut.reason === 'content_filter' ? 'declined' : 'length'
+      if (cut && stop !== 'declined') stop = cut.reason === 'content_filter' ? 'declined' : 'length'
       yield { type: 'done', stop }
     }
   }

@@ -1,9 +1,10 @@
 /** Lets one model read the cluster until it reports a diagnosis. Only under a mandate can it change anything. */
 import * as z from 'zod'
 import { AppError, toAppError } from '../../base/errors.ts'
+import { WAS_CUT } from '../../llm/answer.ts'
 import type { Llm } from '../../llm/llm.ts'
 import type { RoutingRequest } from '../../llm/router.ts'
-import type { Failure, LlmRequest, ToolCall } from '../../llm/types.ts'
+import type { Failure, LlmRequest, Stop, ToolCall } from '../../llm/types.ts'
 import { scriptShape } from '../../tools/changes/script.ts'
 import {
   type Diagnosis,
@@ -28,7 +29,7 @@ export type Inquiry = {
   onFinding(diagnosis: Diagnosis): void
 }
 
-type Answer = { text: string; calls: ToolCall[]; model: string; failure?: Failure }
+type Answer = { text: string; calls: ToolCall[]; model: string; stop?: Stop; failure?: Failure }
 
 const MAX_ROUNDS = 10
 const MAX_ROUNDS_UNDER_MANDATE = 30
@@ -44,19 +45,20 @@ const ask = async ({ llm }: Inquiry, request: LlmRequest): Promise<Answer> => {
     if (part.type === 'again') answer = { ...answer, text: '', calls: [] }
     if (part.type === 'text') answer.text += part.text
     if (part.type === 'tool') answer.calls.push(part)
+    if (part.type === 'done') answer.stop = part.stop
     if (part.type === 'failed') answer.failure = part
   }
   return answer
 }
 
 /** A server that ignores the schema may put words around the JSON. */
-const toReportCall = (text: string, { all }: Readings): ToolCall => {
+const toReportCall = ({ text, isCut }: Round, { all }: Readings): ToolCall => {
   const raw = text.slice(text.indexOf('{'), text.lastIndexOf('}') + 1)
   const call = { id: REPORT, name: REPORT, raw }
   try {
     return { ...call, args: { ...JSON.parse(raw), evidence: all.map(({ number }) => number) } }
   } catch {
-    return call
+    return isCut ? { ...call, isCut } : call
   }
 }
 
@@ -106,11 +108,12 @@ const tryScript = async (
 
 /** Returns the diagnosis that ends the inquiry, or the number of a reading. Throws what the model is to be told. */
 const answerCall = async (
-  { name, args = {} }: ToolCall,
+  { name, args = {}, isCut }: ToolCall,
   model: string,
   { inquiry, readings, context }: { inquiry: Inquiry; readings: Readings; context: Context },
 ): Promise<Diagnosis | number> => {
   const { work } = context
+  if (isCut) throw new AppError('invalid', WAS_CUT)
   if (name === RUN_SCRIPT && work)
     return tryScript(parseScript(args, context), model, readings, context)
   if (name !== REPORT) return (await readings.add({ tool: name, args })).number
@@ -124,7 +127,7 @@ const answerCall = async (
   return { ...finding, ...proposal }
 }
 
-/** Throws `failed` if the model does not answer, or gives no valid report in time, and `halted` if its mandate ends. */
+/** Throws `failed` if the model does not answer, declines, or gives no valid report in time, and `halted` if its mandate ends. */
 export const inquire = async (inquiry: Inquiry, context: Context): Promise<Diagnosis> => {
   const { work, job } = context
   const mostRounds = work ? MAX_ROUNDS_UNDER_MANDATE : MAX_ROUNDS
@@ -136,7 +139,7 @@ export const inquire = async (inquiry: Inquiry, context: Context): Promise<Diagn
       throw new AppError('failed', 'The paid model may no longer read files.')
     await work?.requireBounds()
     const prompt = buildPrompt(progress, window, count === mostRounds)
-    const { text, calls, model, failure } = await ask(inquiry, {
+    const { text, calls, model, stop, failure } = await ask(inquiry, {
       ...prompt,
       ...inquiry.routing,
       purpose: 'incident',
@@ -149,8 +152,10 @@ export const inquire = async (inquiry: Inquiry, context: Context): Promise<Diagn
       continue
     }
     if (failure) throw new AppError('failed', failure.message)
-    const round: Round = { text, calls, results: [] }
-    if (prompt.answerSchema) round.calls = [toReportCall(text, readings)]
+    // A request that holds the refused answer would be refused again.
+    if (stop === 'declined') throw new AppError('failed', 'The model has declined to answer.')
+    const round: Round = { text, calls, results: [], isCut: stop === 'length' }
+    if (prompt.answerSchema) round.calls = [toReportCall(round, readings)]
     for (const call of round.calls) {
       const { id, name } = call
       context.signal.throwIfAborted()

@@ -1,5 +1,6 @@
 /** The requests of an investigation. Where tools would leave no room for the facts, a JSON schema takes their place. */
 import * as z from 'zod'
+import { WAS_CUT } from '../../llm/answer.ts'
 import type { LlmRequest, Message, Prompt, ToolCall, ToolSpec } from '../../llm/types.ts'
 import { scriptShape } from '../../tools/changes/script.ts'
 import { schemaForModels } from '../../tools/find-tools.ts'
@@ -14,6 +15,8 @@ export const REPORT = 'report'
 export type Round = {
   text: string
   calls: ToolCall[]
+  /** It has reached its length limit. */
+  isCut: boolean
   results: ({ id: string; reading: number } | { id: string; error: string })[]
 }
 
@@ -22,7 +25,9 @@ export type Progress = { readings: Readings; rounds: Round[]; refusals: string[]
 
 type Fitted = Prompt & Pick<LlmRequest, 'maxTokens'>
 
-const ANSWER_TOKENS = { withTools: 2000, withSchema: 700 }
+/** The longest script, of 6,000 characters, needs `inLargeWindow`. */
+const ANSWER_TOKENS = { inLargeWindow: 4000, withTools: 2000, withSchema: 700 }
+const LARGE_WINDOW = 30_000
 /** The chat template of a model adds its own words. */
 const TEMPLATE_TOKENS = 200
 const LEAST_ROOM_BESIDE_TOOLS = 1500
@@ -74,9 +79,13 @@ const listTools = ({ tools, scripts }: Readings): ToolSpec[] => {
 const joinFirst = (count: number, texts: Map<number, string>): string =>
   Array.from({ length: count }, (_, index) => texts.get(index + 1)).join('\n\n')
 
-const toMessages = ({ text, calls, results }: Round, texts: Map<number, string>): Message[] => {
+const toMessages = (
+  { text, calls, isCut, results }: Round,
+  texts: Map<number, string>,
+): Message[] => {
   const answer: Message = { role: 'assistant', text, calls }
-  if (calls.length === 0) return [answer, { role: 'user', text: `Call ${REPORT}.` }]
+  if (calls.length === 0)
+    return [answer, { role: 'user', text: isCut ? WAS_CUT : `Call ${REPORT}.` }]
   const told = results.map((one) =>
     'error' in one
       ? { id: one.id, text: one.error, failed: true }
@@ -95,7 +104,7 @@ const buildWithTools = (
       ? `${BEGINNING}\n${UNDER_MANDATE}\n${RULES_OF_SCRIPTS}`
       : `${describeTask(readings)}\n${describeTools(readings)}`
   const tools = listTools(readings)
-  const maxTokens = ANSWER_TOKENS.withTools
+  const maxTokens = ANSWER_TOKENS[tokens < LARGE_WINDOW ? 'withTools' : 'inLargeWindow']
   const ofTools = JSON.stringify(tools).length / CHARACTERS_PER_TOKEN_OF_TOOLS
   const room = tokens - maxTokens - ofTools - countTokens(stable + JSON.stringify(rounds))
   if (room < LEAST_ROOM_BESIDE_TOOLS) return undefined

@@ -54,4 +54,23 @@ honesty('two conversations of one token that begin alike are never mixed', async
   assert.not.match(lastBody(jarvis), 'Deleting the old machine')
 })
 
+honesty('the calls of a refused answer never run', async ({ jarvis }) => {
+  const calls = [{ name: 'guest_status', args: { vmid: 303 } }]
+  jarvis.llm.play({ claude: [{ text: 'I shall look.', calls, stop: 'refusal' }] })
+  const asked = jarvis.llm.asked.length
+  const turn = await converse(jarvis, 'please tell me about the cause')
+  assert.match(turn.why ?? '', 'declined')
+  assert.is(jarvis.llm.asked.length, asked + 1)
+})
+
+honesty('a call that was cut off does not run, and the model hears why', async ({ jarvis }) => {
+  for (const args of ['{"vmid":30', '']) {
+    const cut = { calls: [{ name: 'guest_list', args }], stop: 'max_tokens' }
+    jarvis.llm.play({ claude: [cut, { text: 'I see.' }] })
+    await converse(jarvis, 'please tell me about the cause')
+    const { messages } = JSON.parse(lastBody(jarvis))
+    assert.match(JSON.stringify(messages.at(-1)), 'reached its length limit')
+  }
+})
+
 honesty.run()

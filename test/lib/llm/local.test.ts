@@ -494,4 +494,12 @@ local('an error inside the stream is quoted', async (t) => {
   assert.match((await ask(t, { raw })).failed!.message, 'The model has crashed')
 })
 
+local('calls are dropped unless the answer has ended in a known way', async (t) => {
+  const calls = [{ name: 'guest_status', args: { vmid: 303 } }]
+  for (const stop of ['content_filter', 'SAFETY', 'error']) {
+    const got = await ask(t, { calls, stop })
+    assert.equal([got.stop, got.tools], ['declined', []])
+  }
+})
+
 local.run()

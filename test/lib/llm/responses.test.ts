@@ -131,4 +131,17 @@ test("cached input is booked at OpenAI's discount, but only at its own address",
   )
 })
 
+test('a call that follows a refusal is dropped', async () => {
+  const item = { type: 'function_call', call_id: call.id, name: call.name, arguments: call.raw }
+  const { parts } = await ask([
+    { type: 'response.refusal.done', refusal: 'No.' },
+    { type: 'response.output_item.done', item },
+    { type: 'response.completed', response: {} },
+  ])
+  assert.equal(
+    parts.filter(({ type }) => type !== 'usage'),
+    [{ type: 'done', stop: 'declined' }],
+  )
+})
+
 test.run()
