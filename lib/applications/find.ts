@@ -25,7 +25,7 @@ export const listByName = <One extends Application>(
   said: string,
 ): One[] => {
   const exact = applications.filter(({ id, name }) =>
-    [id, name.toLowerCase()].includes(said.toLowerCase()),
+    [id.toLowerCase(), name.toLowerCase()].includes(said.toLowerCase()),
   )
   return exact.length > 0
     ? exact

@@ -34,6 +34,7 @@ type Options = Partial<StageOptions> & {
   ssh?: 'real'
   isDemo?: boolean
   hasFiles?: boolean
+  hasApplications?: boolean
   /** The page Demo exists, and pages show its hints. */
   hasFaultPage?: boolean
   /** The context window of the local model. */
@@ -64,6 +65,7 @@ export const openStage = async (options: Options = {}) => {
     cast: isDemo ? undefined : (options.cast ?? ((now) => drawCast(random, now))),
     isDemo,
     hasFiles: options.hasFiles,
+    hasApplications: options.hasApplications,
     network: inMemory(options.ssh),
   })
   options.prepare?.(machines.world)
