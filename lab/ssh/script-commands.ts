@@ -84,4 +84,6 @@ export const scriptScripts: Record<string, GuestScript> = {
   'script-copies': () => lines('end'),
   'script-end': () => lines('end'),
   'writable-shares': () => lines('end'),
+  'fresh-package-lists': (_, guest) => (guest.data?.hasStaleLists ? { code: 1 } : lines('fresh')),
+  'remote-servers': (_, guest) => lines(...(guest.data?.connections ?? []), 'end'),
 }

@@ -134,6 +134,9 @@ export type GuestData = {
   keptFiles?: Record<string, { found: string; wanted: string }>
   /** It finds no apt when it is asked for former packages, like Alpine. */
   lacksApt?: boolean
+  hasStaleLists?: boolean
+  /** Rows such as `to 0500580A 0CEA`, with the address and port of a server as the kernel prints them. */
+  connections?: string[]
   /** What dpkg has logged. `at` in ms. */
   upgrades?: { name: string; from: string; to: string; at: number }[]
   /** The versions that apt does not install, as `NAME=VERSION`. */

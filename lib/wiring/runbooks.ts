@@ -8,6 +8,7 @@ import { readFileConsent } from '../llm/file-consent.ts'
 import { addCrashEvidence } from '../problems/subjects/nodes.ts'
 import { createInvestigations } from '../runbooks/investigations/investigations.ts'
 import { createKnownFixes } from '../runbooks/investigations/known-fixes.ts'
+import { createRemoteServers } from '../runbooks/investigations/remote-servers.ts'
 import { switchedOff } from '../runbooks/names.ts'
 import { createOwnRunbooks } from '../runbooks/own-runbooks.ts'
 import { createRunbooks } from '../runbooks/runbooks.ts'
@@ -77,6 +78,7 @@ export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
     siteOf: services.clusterJobs.siteOf,
     presence: services.presence,
     knownFixes: createKnownFixes(services.db),
+    remoteServers: createRemoteServers(services.db),
     runbooks,
     perDay,
     fileConsent: () => readFileConsent(services),

@@ -33,7 +33,7 @@ const drawGrant = (model: string, others: readonly Guest[], account: string): Ht
 <div class="field"><label for="permitted-guest">Guest</label><select id="permitted-guest" name="guest">${others.map(({ ref, label }) => html`<option value="${ref}">${shown(label)}</option>`)}</select></div>
 ${ownPasswordField('permission-password', account)}
 <div class="steps">${button({ text: `Allow ${model} in this guest` })}</div>
-<p class="note">Protected guests, Jarvis' own guest, privileged containers, and guests with a writable bind mount or share are excluded.</p></form>`
+<p class="note">Protected guests, Jarvis' own guest, privileged containers, and guests that can keep data elsewhere, as on a share or in the database of another machine, are excluded.</p></form>`
 
 const drawLocal = ({ name, isChosen }: NonNullable<ShownPermissions['local']>): Html =>
   html`<form class="stack" method="post" action="${paths.modelPermissions('local')}"><input type="hidden" name="model" value="${isChosen ? '' : name}">

@@ -3,7 +3,8 @@
 import { isOutage } from '../../base/account/problem.ts'
 import { isWithin, minutes, seconds } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
-import type { SiteId } from '../../base/sites.ts'
+import { parseKey } from '../../base/keys.ts'
+import { type SiteId, splitKey } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
 import type { PresentProblem } from '../../incidents/incidents.ts'
 import { guestKey } from '../../job-steps/holds.ts'
@@ -22,6 +23,7 @@ import { defineInvestigation, noteFix } from './job.ts'
 import { INVESTIGATION } from './kind.ts'
 import { findOpenMandate, findProblem, toCaller, whyNoMandate } from './mandate.ts'
 import { checkFitness, type Fitness } from './permission.ts'
+import { measureReach } from './reach.ts'
 import { noteScript } from './recall.ts'
 import { type Input, type Investigation, inputOf, type Options } from './types.ts'
 
@@ -54,6 +56,7 @@ export type Investigations = {
 const LOOK_EVERY_MS = seconds(15)
 /** After a refusal, the permission of a guest is tried again this much later. */
 const REFUSED_MS = minutes(5)
+const MEASURE_EVERY_MS = minutes(5)
 
 export const createInvestigations = (options: Options): Investigations => {
   const { jobs, incidents, runbooks, clock, perDay } = options
@@ -170,7 +173,20 @@ export const createInvestigations = (options: Options): Investigations => {
     if (problem) start(problem.incident, RUNBOOK_CALLER)
   }
 
+  let measuredAt = 0
+  /** A guest that cannot be read keeps what was measured before, and the next round tries again. */
+  const measurePermitted = async (): Promise<void> => {
+    if (isWithin(measuredAt, MEASURE_EVERY_MS, clock.now())) return
+    measuredAt = clock.now()
+    for (const guest of Object.keys(options.safety.settings.get().modelPermissions)) {
+      const { site, key } = splitKey(guest)
+      if (!findOpenMandate(jobs, guest))
+        await measureReach(options, site, Number(parseKey(key).ref)).catch(() => undefined)
+    }
+  }
+
   const listeners = [
+    options.bus.on('cluster.polled', () => void measurePermitted()),
     options.bus.on('cluster.polled', look),
     options.bus.on('incident.ended', ({ incident }) => void tried.delete(incident)),
     options.bus.on('job.ended', ({ id }) => {
@@ -184,7 +200,10 @@ export const createInvestigations = (options: Options): Investigations => {
     of,
     start,
     fixes,
-    checkFitness: (site, vmid) => checkFitness(options, site, vmid),
+    async checkFitness(site, vmid) {
+      await measureReach(options, site, vmid)
+      return checkFitness(options, site, vmid)
+    },
     listScripts: (incident) =>
       listJobs(options, incident)
         .toReversed()

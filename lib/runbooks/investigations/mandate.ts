@@ -49,7 +49,13 @@ const whyNotUnasked = async (
   const problem = findProblem(options, incident)
   if (problem && (incidents.isOnHold(problem) || incidents.repairsMuted(problem)))
     return 'Somebody has asked Jarvis to leave it alone.'
-  const refusal = await whyNotPermitted(options, site, vmid)
+  const service = problem && findFailedService(options.sites, problem)
+  const refusal = await whyNotPermitted(
+    options,
+    site,
+    vmid,
+    service?.vmid === vmid ? service.name : undefined,
+  )
   if (refusal) return refusal
   await presence.read(guest)
   return presence.of(guest) ? 'Somebody is working in the guest.' : undefined

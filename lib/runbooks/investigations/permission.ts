@@ -11,9 +11,10 @@ import type { JobSite } from '../../job-steps/types.ts'
 import { chooseFixer } from '../../llm/fixer.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
+import { type ReachSources, whyOutOfReach } from './reach.ts'
 import type { Options } from './types.ts'
 
-type Sources = Pick<Options, 'siteOf' | 'safety' | 'llm'>
+type Sources = ReachSources & Pick<Options, 'safety' | 'llm'>
 
 /**
  * Reads only tables, because a share that does not answer would make any access hang. LXCFS is no share.
@@ -62,6 +63,7 @@ export const checkFitness = async (
   sources: Sources,
   id: SiteId,
   vmid: number,
+  service?: string,
 ): Promise<Fitness> => {
   const site = sources.siteOf(id)
   const guest = site.cluster.guest(vmid)
@@ -79,7 +81,7 @@ export const checkFitness = async (
     return {
       whyNot: `It can write to ${harmless(someOf(outside))} of its node, which no snapshot covers.`,
     }
-  const whyNot = await whyShared(site, ref)
+  const whyNot = (await whyShared(site, ref)) ?? whyOutOfReach(sources, id, vmid, service)
   return whyNot ? { whyNot } : { identity: identityIn(ref.kind, settings) }
 }
 
@@ -92,10 +94,11 @@ export const whyNotPermitted = async (
   sources: Sources,
   id: SiteId,
   vmid: number,
+  service: string | undefined,
 ): Promise<string | undefined> => {
   if (!hasPermission(sources, id, vmid)) return 'No admin has allowed this model to fix this guest.'
   const { identity: of } = sources.safety.settings.get().modelPermissions[guestKey(id, vmid)]!
-  const fitness = await checkFitness(sources, id, vmid)
+  const fitness = await checkFitness(sources, id, vmid, service)
   if (fitness.whyNot !== undefined)
     return `The permission does not hold for this guest. ${fitness.whyNot}`
   // A guest that is built anew under the same name has other data, so the rule for backups applies.

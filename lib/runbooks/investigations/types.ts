@@ -20,6 +20,7 @@ import type { FailedService } from './briefing.ts'
 import type { Diagnosis } from './diagnosis.ts'
 import type { InvestigateOptions } from './investigate.ts'
 import type { KnownFixes } from './known-fixes.ts'
+import type { RemoteServers } from './remote-servers.ts'
 
 export const STEP = 'Look for the cause'
 
@@ -59,6 +60,7 @@ export type Options = InvestigateOptions & {
   runbooks: Pick<Runbooks, 'planFor' | 'start' | 'jobOf' | 'isRepairAhead'>
   presence: Pick<Presence, 'read' | 'of'>
   knownFixes: KnownFixes
+  remoteServers: RemoteServers
   bus: Pick<Bus<Events>, 'on' | 'emit'>
   clock: Clock
   level(): Level

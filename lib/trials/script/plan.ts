@@ -21,7 +21,7 @@ const OF_THE_SYSTEM =
 
 /** The files of a database keep their size when its rows go, so no comparison would show this loss. */
 const EMPTIES_DATABASE =
-  /\bflush(?:all|db)\b|\bdrop\s+(?:database|schema)\b|\bdrop(?:db\b|Database\()|\btruncate\s+(?:table\b|["`]?[a-z_])|\bdelete\s+from\s+(?![^;]*\bwhere\b)/i
+  /\bflush(?:all|db)\b|\bdrop\s+(?:database|schema|table)\b|\bdrop(?:db\b|Database\()|\btruncate\s+(?:table\b|["`]?[a-z_])|\bdelete\s+from\s+(?![^;]*\bwhere\b)/i
 
 /** Root in a privileged container is root on its node. */
 export const requireIsolated = async (at: InGuest): Promise<void> => {

@@ -253,4 +253,52 @@ test('a local model works under a mandate only once it is chosen by its name', a
   assert.is(stage.investigations.offerFix(t.incident).fixer.side, 'local')
 })
 
+test('the script of a refused answer never runs, and the model is not asked again', async () => {
+  const t = await openPermitted([{ ...runs(CURE), stop: 'refusal' }, runs(CURE)])
+  await t.breakIt()
+  await t.awaitModel()
+  assert.equal([t.scripts(), t.asked.length], [[], 1])
+  assert.match(t.stage.investigations.of(t.incident).job.text, 'declined to answer')
+})
+
+test('the model is told that its script was cut off', async () => {
+  const cut = { calls: [{ name: 'guest_script', args: '{"script":"rm' }], stop: 'max_tokens' }
+  const t = await openPermitted([cut, runs(CURE)])
+  await t.breakIt()
+  await t.until(() => t.outages().length === 0)
+  assert.match(toldOf(t.asked[1]), 'reached its length limit')
+  assert.is(t.scripts().length, 1)
+})
+
+const TO_DATABASE = ['to 0500580A 0CEA']
+
+test('a guest with a database elsewhere gets no permission', async () => {
+  const t = await openFixing(open)
+  t.stage.world.guest(303).data.connections = TO_DATABASE
+  assert.match(await (await t.permit()).text(), 'It connects to 10.88.0.5 (port 3306)')
+})
+
+test('a database that came after the permission needs an approval, also once its connection is gone', async () => {
+  const t = await openPermitted([reports({ cure: CURE })])
+  const { data } = t.stage.world.guest(303)
+  data.connections = TO_DATABASE
+  await t.stage.pass(minutes(6))
+  data.connections = []
+  await t.stage.pass(minutes(6))
+  await t.breakIt()
+  await t.awaitModel()
+  assert.match(listNotes(t), /No model runs scripts.*10\.88\.0\.5 \(port 3306\)/)
+  assert.equal([t.scripts(), t.newest().diagnosis.cure.script], [[], CURE.script])
+})
+
+test('no script runs unasked for a service whose connections are unknown', async () => {
+  const t = await openPermitted([reports({ cure: CURE })])
+  await t.breakIt()
+  t.stage.db.run(`delete from cluster_marks where name like 'remote-servers%'`)
+  assert.match(await (await t.permit()).text(), 'has not yet measured')
+  await t.awaitModel()
+  assert.match(listNotes(t), 'has not yet measured which servers homeassistant.service uses')
+  assert.equal(t.scripts(), [])
+})
+
 test.run()
