@@ -1,10 +1,12 @@
 /** A script that a model proposes, from the alert to its Undo, and again without a model. */
 import * as assert from 'uvu/assert'
+import { routers } from '../../../lab/proxmox/as-root.ts'
 import { defaultsOf } from '../../../lab/proxmox/endpoints/guests.ts'
 import { FILE_PASSWORD, SOUND_STATE } from '../../../lab/world/files.ts'
-import { hours, minutes } from '../../../lib/base/clock.ts'
+import { hours, minutes, seconds, sleep } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { watchProbations } from '../../../lib/tools/updates/probation-watch.ts'
+import { person } from '../../support/actions.ts'
 import { CONFIG, CURE, openFixing, reports, STATE } from '../../support/fixing-stage.ts'
 import { approveIn, browserOf } from '../../support/people-on-stage.ts'
 import { stageSuite } from '../../support/stage.ts'
@@ -247,6 +249,46 @@ test('the snapshot of a script stays for a day, and then goes', async () => {
     return listSnapshots(t).length
   }
   assert.equal([await countAfter(hours(23)), await countAfter(hours(1))], [1, 0])
+})
+
+test('data that goes between the script and the verdict fails the script, and is put back', async () => {
+  const t = await openFixing(open)
+  await t.breakIt()
+  const keep = ['/etc/homeassistant', '/var/lib/homeassistant']
+  await approveIn(t.stage, t.alice, (await call(t, { ...CURE, keep })).approval.id)
+  await t.until(() => t.unit().state === 'active')
+  t.stage.world.guest(303).data.files[STATE].text = 'end\n'
+  await t.until(() => t.scripts()[0].endedAt)
+  assert.match(t.scripts()[0].text, /most of the data in \/var\/lib\/homeassistant.*has undone/)
+  assert.is(t.textOf(STATE), SOUND_STATE)
+})
+
+test('a trial changes nothing in a guest that was rolled back while Jarvis kept its state', async () => {
+  const t = await openFixing(open)
+  const { stage } = t
+  await t.breakIt()
+  const { ssh } = stage
+  const { exec } = ssh
+  const task = {
+    node: stage.world.guest(303).node,
+    type: 'vzrollback',
+    id: '303',
+    authid: 'root@pam',
+  }
+  ssh.exec = async (...given) => {
+    if (t.scripts()[0]?.steps[0].state === 'running') {
+      ssh.exec = exec
+      routers.get(stage.world).tasks.start({ ...task, run: async () => {} })
+      await sleep(stage.clock, seconds(10))
+    }
+    return exec(...given)
+  }
+  const args = { vmid: 303, path: CONFIG, passage: 'timeuot', replacement: 'timeout' }
+  const { approval } = await stage.tools.call({ tool: 'guest_file_edit', args, caller: person })
+  await approveIn(stage, t.alice, approval.id)
+  await t.until(() => t.scripts()[0].endedAt)
+  assert.match(t.textOf(CONFIG), 'timeuot')
+  assert.match(t.scripts()[0].text, /was restored, rolled back or moved.*has not changed/)
 })
 
 test.run()
