@@ -34,7 +34,12 @@ const EFFECTS: Record<string, string> = {
   spiceproxy: 'Without it, SPICE consoles do not open.',
   'pve-guests': 'Without it, the next shutdown of the node does not shut its guests down first.',
 }
-const STATES = { stopped: 'has stopped', failed: 'has failed', frozen: 'is frozen' }
+const STATES = {
+  stopped: 'has stopped',
+  failed: 'has failed',
+  frozen: 'is frozen',
+  unwritable: 'cannot save any setting',
+}
 /** The poll shows their failure sooner, and `node.api`, `node.silent` or `cluster.unreachable` restarts them. */
 const POLLED = ['pvedaemon', 'pveproxy', 'pvestatd']
 
@@ -200,7 +205,11 @@ const startProxmox: Repair = {
     )
     if (problem.cause === 'guests') return starts
     if (units.length === 0 || units[0]!.cause !== problem.cause) return undefined
-    const isAlone = snapshot.nodes.some((one) => one.name === node && one.isProvedAlone)
+    // While pve-cluster only refuses to save, the API still tells whether the node is in a cluster.
+    const isAlone =
+      problem.cause === 'unwritable'
+        ? snapshot.cluster.standalone
+        : snapshot.nodes.some((one) => one.name === node && one.isProvedAlone)
     if (!isAlone && units.some(({ subject }) => !NODE_UNITS.includes(subject))) return undefined
     const services = units.map(({ cause, subject: service }): Step => {
       // Only for these can `service_start` see that they hang.
@@ -216,7 +225,7 @@ const startProxmox: Repair = {
     const phrase: Phrase[number][] = []
     if (first) {
       const what = `${first.subject}${others.length > 0 ? ' and the other services' : ''}`
-      phrase.push([first.cause === 'frozen' ? 'restart' : 'start', what])
+      phrase.push([['frozen', 'unwritable'].includes(first.cause) ? 'restart' : 'start', what])
     }
     if (waiting.length > 0) phrase.push(['start', nameGuests(waiting)])
     return { action: capitalised(conjugate(phrase, 'plain')), phrase }

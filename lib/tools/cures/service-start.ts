@@ -63,7 +63,8 @@ type UnitReading = Reading & { isAlone?: boolean }
 /** A pmxcfs that an admin has started by hand works too, whatever systemd says of its unit. */
 const lookAtPmxcfs = async (read: ReadOnNode, node: string): Promise<UnitReading> => {
   const { stdout } = await read(['sh', '-c', ASK_PMXCFS, 'sh'])
-  const [, alone, state] = /^(standalone\n)?pmxcfs (works|frozen|dead)\nend\n$/.exec(stdout) ?? []
+  const [, alone, state] =
+    /^(standalone\n)?pmxcfs (works|frozen|unwritable|dead)\nend\n$/.exec(stdout) ?? []
   if (!state) return { isWell: false, says: UNREAD, whyNot: UNREAD }
   return {
     isWell: state === 'works',

@@ -66,6 +66,17 @@ test('pve-cluster is started on a single node only', async () => {
   assert.equal(await listFaults(), [])
 })
 
+test('pve-cluster that refuses every change is a fault, which its restart ends', async () => {
+  await sh('mkdir -p /etc/pve/nodes/pve')
+  assert.equal(await listFaults('routine'), [])
+  await sh(`test -d /etc/pve/nodes/pve
+printf '#!/bin/sh\\necho "rmdir: failed to remove $1: Input/output error" >&2; exit 1\\n' >/usr/local/bin/rmdir
+chmod 755 /usr/local/bin/rmdir; echo 'rm -f /usr/local/bin/rmdir' >>/root/pmxcfs`)
+  assert.equal(await listFaults('routine'), ['unwritable pve-cluster'])
+  await cure(serviceStart, { service: 'pve-cluster' })
+  assert.equal(await listFaults('routine'), [])
+})
+
 test('a module is damaged if a service fails in it and it differs from its package', async () => {
   await sh(`mkdir -p /tmp/deb/DEBIAN /tmp/deb/usr/share/perl5/PVE; cd /tmp/deb
 echo 'use PVE::Server; 1;' >usr/share/perl5/PVE/Patched.pm; echo 'sub run { } 1;' >usr/share/perl5/PVE/Server.pm

@@ -366,4 +366,18 @@ test('the check of a VM that Proxmox cannot see joins the sick node, and then on
   assert.equal([...offered], ['Start'])
 })
 
+test('Proxmox does not work again while it cannot save, and one button restarts pve-cluster', async () => {
+  const { stage, node, findSick, listSubjects, press, set } = await openWith(1)
+  set('pvescheduler', false)
+  await stage.pass(minutes(15), () => listSubjects().length > 0)
+  setAilment(node, 'pmxcfs-unwritable', true)
+  set('pvescheduler', true)
+  await stage.pass(minutes(5))
+  assert.not.match(listSubjects().join(), 'Resolved')
+  assert.match(findSick().says, 'pve-cluster cannot save any setting')
+  assert.is(findSick().step.button.text, 'Restart pve-cluster')
+  await press()
+  assert.is(listSubjects().at(-1), `Resolved: Proxmox works again on ${node.name}`)
+})
+
 test.run()

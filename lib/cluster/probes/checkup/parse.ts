@@ -17,6 +17,7 @@ export type ProxmoxFault = {
     | 'stopped'
     | 'failed'
     | 'frozen'
+    | 'unwritable'
     | 'web'
     | 'damaged'
     | 'removed'
@@ -78,6 +79,7 @@ const judgePmxcfs = (output: string): ProxmoxFault[] => {
   const subject = 'pve-cluster'
   const [state] = matches(output, /^unit pve-cluster (\S+)/gm)
   if (!state || /^pmxcfs works$/m.test(output)) return []
+  if (/^pmxcfs unwritable$/m.test(output)) return [{ cause: 'unwritable', subject }]
   if (state === 'active') return [{ cause: 'frozen', subject }]
   const line = state === 'inactive' ? undefined : findLogLine(output, subject)
   const dead: ProxmoxFault = { cause: state === 'inactive' ? 'stopped' : 'failed', subject, line }
@@ -118,7 +120,8 @@ export const parseCheckup = (output: string, standsStill: StandsStill = () => fa
   const [first] = faults
   const [, file, owner] =
     /^damaged (\/[\w/.-]{1,200}) ([a-z0-9][a-z0-9+.-]{1,80})$/m.exec(output) ?? []
-  if (first?.cause === 'failed' && isDiskFull(output)) faults.unshift({ ...first, cause: 'disk' })
+  if (first && ['failed', 'unwritable'].includes(first.cause) && isDiskFull(output))
+    faults.unshift({ ...first, cause: 'disk' })
   else if (first && ['failed', 'frozen'].includes(first.cause) && file)
     faults.unshift({ cause: 'damaged', subject: file, package: owner, line: first.line })
   // The daemons of a removed package run on, and answer until the next boot.

@@ -35,10 +35,15 @@ export const WEB_FILES: Record<string, string> = {
  * pmxcfs copies the configuration of a cluster to /etc/corosync at each start (pve-cluster, pmxcfs.c).
  * Proxmox itself takes the link `local` for the sign that pmxcfs is mounted (check_cfs_is_mounted).
  * A reader of a frozen pmxcfs may be unable to end, so it must not hold the output of the script.
+ * After one failed write to its database, as on a full disk, pmxcfs refuses every change with EIO until its restart
+ * (memdb.c). A real write could cause that state. The folder of the nodes is never empty, so its removal changes nothing.
  */
 const PMXCFS = `[ -e /etc/corosync/corosync.conf ] || { pgrep -x corosync >/dev/null; [ $? != 1 ]; } || echo standalone
 timeout -k 1 5 readlink /etc/pve/local >/dev/null 2>&1 </dev/null
 case $? in 0) pmxcfs=works ;; 124 | 137) pmxcfs=frozen ;; *) pmxcfs=dead ;; esac
+if [ $pmxcfs = works ]; then
+  { LC_ALL=C timeout -k 1 5 rmdir /etc/pve/nodes 2>&1 </dev/null & } | timeout 6 grep -q 'Input/output error' && pmxcfs=unwritable
+fi
 echo "pmxcfs $pmxcfs"`
 
 /**
