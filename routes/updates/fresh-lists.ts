@@ -1,4 +1,4 @@
-/** Refreshes the package lists of VMs before their update is planned, so that its card names the packages. */
+/** Refreshes the package lists of VMs, and stale ones of containers, so that the card of an update names its packages. */
 import { hours, isWithin, seconds } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import type { Requester } from '../../lib/tools/action-store.ts'
@@ -12,7 +12,7 @@ const MOST_REFRESHED = 3
 
 type Request = { caller: Requester; vmids: readonly number[]; cluster: string | undefined }
 
-export const refreshListsOfVms = async (
+export const refreshStaleLists = async (
   app: Pick<AppContext, 'sites' | 'clusterJobs' | 'clock' | 'tools'>,
   { caller, vmids, cluster }: Request,
 ): Promise<void> => {
@@ -23,7 +23,8 @@ export const refreshListsOfVms = async (
     const { at = 0 } = app.clusterJobs.looks.of({ site: site.id, vmid }, 'packages') ?? {}
     const isSeen = site.insides?.of(keyOf('guest', vmid))?.isFromAgent !== true
     return (
-      site.cluster.guest(vmid)?.kind === 'qemu' &&
+      (site.cluster.guest(vmid)?.kind === 'qemu' ||
+        site.guestUpdates?.hasStaleLists(vmid) === true) &&
       isSeen &&
       !isWithin(at, FRESH_MS, app.clock.now())
     )

@@ -30,7 +30,7 @@ import { siteIn } from '../http/request.ts'
 import { formOf, sendPage } from '../http/respond.ts'
 import { type Mistake, pageTypes, route } from '../http/route.ts'
 import { readBody } from '../http/validate.ts'
-import { refreshListsOfVms } from './fresh-lists.ts'
+import { refreshStaleLists } from './fresh-lists.ts'
 import { holdSchema } from './holds.ts'
 import { probationSchema } from './probations.ts'
 import { scheduleSchema } from './schedule.ts'
@@ -263,7 +263,7 @@ export const updateGuests = route(
   async ({ c, caller, body }, app) => {
     const { verb, vmid: vmids, keepSnapshot, leaveOut, image, tag, cluster } = body
     const isUpdate = verb !== 'rehearse'
-    if (verb === 'update') await refreshListsOfVms(app, { caller, vmids, cluster })
+    if (verb === 'update') await refreshStaleLists(app, { caller, vmids, cluster })
     const kind = verb === 'images' || verb === 'application' ? verb : 'packages'
     const args: Record<string, unknown> = { vmids, ...flagsOf(kind) }
     if (verb === 'release') args.release = true

@@ -89,12 +89,13 @@ export const updatesIn = (app: UpdatesContext, only?: GuestState): SiteUpdates[]
       const kept = all.filter(({ name }) => !guestUpdates?.isCurrent(guest.vmid, name, at))
       return leftOutOf({ at, kept, broken: found.broken ?? [] })
     }
-    /** A guest with apk is asked only by a schedule or an update. */
-    const packagesOf = (vmid: number): readonly Package[] | undefined => {
+    const listRefreshed = (vmid: number): readonly Package[] | undefined => {
       const { at = 0, found } = looks.of({ site, vmid }, 'packages') ?? {}
-      const looked = isWithin(at, days(1), app.clock.now()) ? found?.packages : undefined
-      return guestUpdates?.packagesOf(vmid) ?? looked
+      return isWithin(at, days(1), app.clock.now()) ? found?.packages : undefined
     }
+    /** A guest with apk is asked only by a schedule or an update. */
+    const packagesOf = (vmid: number): readonly Package[] | undefined =>
+      guestUpdates?.packagesOf(vmid) ?? listRefreshed(vmid)
     const listVersions = (vmid: number, since: number): Package[] => {
       const installed = changes
         .of(keyOf('guest', vmid))
@@ -144,6 +145,7 @@ export const updatesIn = (app: UpdatesContext, only?: GuestState): SiteUpdates[]
             name,
             waiting: guestUpdates?.of(vmid),
             packages: packagesOf(vmid),
+            hasStaleLists: guestUpdates?.hasStaleLists(vmid) && !listRefreshed(vmid),
             last: lastOf(vmid),
             isContainer: kind === 'lxc',
             isOci: inventory.of(vmid)?.isOci === true,
@@ -165,11 +167,14 @@ export const updatesIn = (app: UpdatesContext, only?: GuestState): SiteUpdates[]
         .map((node) => {
           const kernel = kernelOn(cluster.probes, node, app.clock.now())
           const [waiting, left] = [known('updates', node.name), runs.leftOnNodes.get(node.name)]
+          const hasStaleLists = guestUpdates?.hasStaleLists(node.name)
+          const security = known(securityUpdates, node.name)
           return {
             name: node.name,
-            waiting,
+            waiting: hasStaleLists && !waiting ? undefined : waiting,
+            hasStaleLists,
             left: waiting !== 0 && left ? leftOutOf(left) : undefined,
-            security: known(securityUpdates, node.name),
+            security: hasStaleLists && !security ? undefined : security,
             kernel: kernel && { ...kernel, needsReboot: needsReboot(kernel) },
             last: runs.nodes.get(node.name),
           }

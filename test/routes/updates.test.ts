@@ -1,5 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { systemOf } from '../../lab/world/insides.ts'
 import { kernelOf } from '../../lab/world/kernels.ts'
 import { installPackages, publishPackage } from '../../lab/world/packages.ts'
 import { addHolds } from '../../lib/updates/former/holds.ts'
@@ -262,6 +263,23 @@ page('an update on probation is listed, and both of its buttons lead to a card',
   } finally {
     await jarvis.close()
   }
+})
+
+page('stale package lists never count as up to date, in a guest or on a node', async () => {
+  const jarvis = await openTestJarvis({ ssh: true, inside: true })
+  const { world } = jarvis.lab
+  for (const system of [world.guest(302), systemOf(world.node('agent'))])
+    Object.assign(system, { data: { ...system.data, hasStaleLists: true } })
+  await jarvis.guestUpdates!.readDue(Infinity)
+  const html = await (await jarvis.get('/updates', 'alice', 'text/html')).text()
+  await jarvis.close()
+  const stale = html
+    .match(/<li data-is.*?<\/li>/gs)
+    .filter((row) => row.includes('of the last week'))
+  assert.equal(stale.map((row) => /<p class="name"><a [^>]*>([^<]*)/.exec(row)[1]).sort(), [
+    '302 adguard',
+    'Node agent',
+  ])
 })
 
 page.run()

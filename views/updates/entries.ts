@@ -127,6 +127,15 @@ const imagesOf = (guest: GuestRow): Entry[] => {
   return [pulled, ...tagged, ...outdated.map((one) => manual(changeOf(one), one.text))]
 }
 
+const describeDoubt = (of: GuestRow | NodeRow, isCounted: boolean): string | false => {
+  if (!of.hasStaleLists) return !isCounted && 'Jarvis has not counted them.'
+  const cure =
+    'vmid' in of
+      ? 'An update refreshes them first.'
+      : 'Refresh them in Proxmox, under Updates of the node.'
+  return `Jarvis has found no package lists of the last week there, so updates may be hidden. ${cure}`
+}
+
 const packagesOf = (of: GuestRow | NodeRow): Entry => {
   const { packages = [], left } = of
   const waiting = of.packages?.length ?? of.waiting
@@ -135,7 +144,7 @@ const packagesOf = (of: GuestRow | NodeRow): Entry => {
     title: waiting ? count(waiting, 'package') : 'Packages',
     state: waiting ? 'waits' : waiting === undefined ? 'unknown' : left ? 'manual' : 'current',
     changes: packages.toSorted((a, b) => Number(!a.isSecurity) - Number(!b.isSecurity)),
-    notes: [waiting === undefined && 'Jarvis has not counted them.', ...(left?.lines ?? [])],
+    notes: [describeDoubt(of, waiting !== undefined), ...(left?.lines ?? [])],
     verb: 'update',
     hasSecurity: packages.some(({ isSecurity }) => isSecurity),
   }

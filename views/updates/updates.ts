@@ -50,6 +50,8 @@ type Row = {
   name: string
   waiting: number | undefined
   packages?: readonly Package[] | undefined
+  /** More may wait than its lists know. */
+  hasStaleLists?: boolean | undefined
   last: LastRun | undefined
   left: LeftOut | undefined
 }

@@ -17,13 +17,20 @@ const open = (changes: Partial<GuestState> = {}) => {
     memory: { used: 0, total: GiB },
     ...changes,
   } as GuestState
-  const world = { now: days(1), code: 0, stdout }
+  const world = { now: days(1), code: 0, stdout, lists: 'fresh\n' }
   const updates = createGuestUpdates({
     canEnter: () => false,
     clock: { now: () => world.now },
     log: { debug() {} },
-    snapshot: () => ({ guests: [guest] }),
-    ssh: { exec: async () => ({ ...world, lost: false, timedOut: false }) },
+    snapshot: () => ({ guests: [guest], nodes: [] }),
+    ssh: {
+      exec: async (_, words) => ({
+        ...world,
+        stdout: `${words}`.includes('-mtime') ? world.lists : world.stdout,
+        lost: false,
+        timedOut: false,
+      }),
+    },
   })
   const after = async (passed: number) => {
     world.now += minutes(passed)
@@ -48,6 +55,14 @@ waiting('are unknown, and not none, if apt answers in another form', async () =>
     world.stdout = other
     assert.is(await after(0), undefined)
   }
+})
+
+waiting('are unknown, and not none, by stale lists', async () => {
+  const { world, after, updates } = open()
+  world.stdout = 'Listing...\n'
+  assert.is(await after(0), 0)
+  world.lists = ''
+  assert.equal([await after(61), updates.hasStaleLists(303)], [undefined, true])
 })
 
 waiting('are not counted where running apt could fail or harm', async () => {
