@@ -144,7 +144,9 @@ export const createPlanner = (
       .filter(({ runbook }) => options.choiceOf(runbook.name) !== 'never')
       .filter(({ steps }) => !refusals.some((one) => isDeepStrictEqual(one.plan.steps, steps)))
     return holdBackLosses(offered, [
-      ...refusals.filter(({ code, isGone }) => !isGone && code !== 'nothing-to-mend').map((one) => one.plan),
+      ...refusals
+        .filter(({ code, isGone }) => !isGone && code !== 'nothing-to-mend')
+        .map((one) => one.plan),
       ...listJustRefused(attempts).map((one) => plans.find((it) => isAttemptOf(one, it)) ?? {}),
     ])
   }
