@@ -8,6 +8,7 @@ import type { CheckState } from '../checks/types.ts'
 import type { BackupOwners } from '../cluster/backup-owners.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Connection, FileSystem, Inside } from '../cluster/inside/types.ts'
+import type { VirtualHost } from '../cluster/inside/virtual-hosts.ts'
 import type { StepContext } from '../jobs/types.ts'
 import type { Diagnosis } from '../outages/record.ts'
 import type { Proxmox } from '../proxmox/client.ts'
@@ -45,6 +46,8 @@ export type JobSite = {
   lookAgain(key: string): Promise<void>
   /** The last look into it, unless that is too old. */
   insideOf(key: string): Inside | undefined
+  /** Returns the sites of its web servers. Never rejects. */
+  readVirtualHosts(vmid: Vmid): Promise<readonly VirtualHost[]>
   /** By the last look into it; undefined without one. */
   hasDocker(vmid: Vmid): boolean | undefined
   /** Proxmox has made the container from an OCI image. */

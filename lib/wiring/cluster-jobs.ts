@@ -73,6 +73,12 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
     imageHours: place.poll?.imageHours ?? config.poll.imageHours,
     lookAgain: async (key) => insides?.look(key),
     insideOf: (key) => insides?.of(key),
+    async readVirtualHosts(vmid) {
+      const { cluster, virtualHosts } = sites.of(id)
+      const guest = cluster.guest(vmid)
+      if (guest) await virtualHosts?.read(guest)
+      return virtualHosts?.of(keyOf('guest', vmid)) ?? []
+    },
     isOci: (vmid) => inventory.of(vmid)?.isOci === true,
     hasDocker(vmid) {
       const inside = insides?.of(keyOf('guest', vmid))

@@ -7,6 +7,7 @@ import type { Inside, Owner } from '../../cluster/inside/types.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import { askInside } from '../../outages/evidence/ask-inside.ts'
 import { isSameService, portsToAsk } from '../../outages/evidence/target.ts'
+import { isRemoteSite } from './remote-sites.ts'
 import type { Copy } from './store.ts'
 
 export type Asking = {
@@ -21,12 +22,14 @@ export type Fault = {
   text: string
   isFinal?: boolean
   isStarting?: boolean
-  isServerError?: boolean
+  status?: number
 }
 
 /** With `starts`, the service runs, but Jarvis could not put the question of its check to it. */
 type Verdict = 'passes' | 'starts' | Fault
 
+/** A proxy answers with these if it cannot reach the application. */
+const GATEWAY_ERRORS = [502, 503, 504]
 const CLOSED: Fault = { text: 'its port is closed' }
 
 export const namedOwner = ({ check: { unit, container }, owner }: CheckState): Owner | undefined =>
@@ -53,17 +56,16 @@ const askService = async (
   if (answer === 'no-program') return 'starts'
   const { is, status = 0 } = answer ?? {}
   if (is === 'passes') return 'passes'
-  const isServerError = is === 'error' && status >= 500
   const isOtherAnswer = is === 'broken' || is === 'no-keyword' || is === 'error'
-  if (port && isOtherAnswer && !isServerError) return 'starts'
+  if (port && isOtherAnswer && status < 500) return 'starts'
   if (is === 'no-keyword') return { text: describeWrongPage(check) }
   if (is !== 'error') return { text: 'no answer' }
   const isStarting = status === 503
-  if (!check.protocol) return { text: `HTTP ${status}`, isStarting, isServerError }
+  if (!check.protocol) return { text: `HTTP ${status}`, isStarting, status }
   return {
     text: isStarting ? 'not ready for clients' : 'refuses writes',
     isStarting,
-    isServerError,
+    status,
   }
 }
 
@@ -97,7 +99,7 @@ const askOwnPorts = async (
       port === check.port ? undefined : port,
     )
     // Its other ports, such as one for metrics, may work although the application does not.
-    if (typeof answer !== 'string' && answer.isServerError) return answer
+    if (typeof answer !== 'string' && (answer.status ?? 0) >= 500) return answer
     if (answer !== 'starts' && verdict !== 'passes') verdict = answer
   }
   return verdict
@@ -125,5 +127,8 @@ export const judgeCheck = async (
   const isDirect = check.host === (asking.site.addressOf(vmid) ?? guestAddress)
   if (named && !isDirect) return askOwnPorts(asking, state, inside, vmid)
   if (!isOpen) return CLOSED
-  return check.type === 'http' || check.protocol ? askService(asking, check, check.host) : 'passes'
+  if (check.type !== 'http' && !check.protocol) return 'passes'
+  const verdict = await askService(asking, check, check.host)
+  const isCutOff = typeof verdict !== 'string' && GATEWAY_ERRORS.includes(verdict.status ?? 0)
+  return isCutOff && (await isRemoteSite(asking.site, vmid, check)) ? 'starts' : verdict
 }

@@ -81,4 +81,30 @@ test('a question that cannot be asked proves nothing', async () => {
   assert.is((await judge(port, '/', { lacksSecrets: true })).inside, 'starts')
 })
 
+test('a proxy that cannot reach another machine has not failed, but one that lacks its own application has', async () => {
+  const addresses = { 1: '192.0.2.1', 2: '192.0.2.2' }
+  const ports = [{ port: 80, protocol: 'tcp' }]
+  const http = 'http://wiki.test/'
+  const check = checkOf({ name: 'a', guest: '1', http, timeoutSeconds: 10 }, 'added')
+  for (const [host, hasDocker, status, wanted] of [
+    ['192.0.2.2', true, 502, 'starts'],
+    ['nas', false, 502, 'starts'],
+    ['nas', false, 500, 'HTTP 500'],
+    ['wiki', true, 502, 'HTTP 502'],
+    ['127.0.0.1', false, 502, 'HTTP 502'],
+    ['192.0.2.1', false, 502, 'HTTP 502'],
+  ]) {
+    const site = {
+      addressOf: (vmid: number) => addresses[vmid],
+      cluster: { snapshot: () => ({ guests: [{ vmid: 1 }, { vmid: 2 }] }) },
+      readVirtualHosts: async () => [{ name: 'wiki.test', upstream: { host, port: 3000 } }],
+      insideOf: () => ({ ports }),
+      hasDocker: () => hasDocker,
+    }
+    const ssh = { exec: async () => ({ code: 0, stdout: `page \nfound ${status} 0.1 0.1 0\n` }) }
+    const verdict = await judgeCheck({ ssh, site, copy: { kind: 'lxc' } }, { check }, { ports })
+    assert.is(verdict.text ?? verdict, wanted, host)
+  }
+})
+
 test.run()

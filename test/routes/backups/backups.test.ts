@@ -320,7 +320,7 @@ backups('the approval of a schedule shows that schedule', async (t) => {
 backups('the job of a test begins with its result, and leads to the backups', async (t) => {
   const { id } = await runJob(t.jarvis, 'backup_test', { vmid: 302 })
   const page = await pageAt(t, `/jobs/${id}`)
-  assert.match(/class="job-end".*?<\/p>/s.exec(page)[0], 'works: it boots')
+  assert.match(/class="job-end".*?<\/p>/s.exec(page)[0], 'restores: it boots')
   assert.match(page, 'href="/backups/302"')
   assert.not.match(page, 'Try again', 'its copy is gone, so it cannot continue')
 })

@@ -50,7 +50,7 @@ test('only root disks of guests with a backup, and listed folders, count as back
   const backupOf = (id: string, path: string, snapshot = jarvis.cluster.snapshot()) =>
     targetsOf({ snapshot, sshHosts: [], environments: [] }, settings)
       .find(({ host }) => host.id === id)
-      ?.backupOf({ path, isShared: false, isOnRootDisk: path !== '/data' })
+      ?.backupOf({ path, isShared: false, isOnRootDisk: path !== '/data', changedAt: 0 })
   assert.equal([backupOf('node/pve', '/opt/a'), backupOf('node/pve', '/optics')], ['yes', 'no'])
   assert.equal([backupOf('guest/302', '/opt'), backupOf('guest/302', '/data')], ['yes', 'unknown'])
   assert.is(backupOf('guest/300', '/opt'), undefined, 'a host without roots is not scanned')
