@@ -9,10 +9,13 @@ const TOOLKIT = '/usr/share/javascript/proxmox-widget-toolkit/proxmoxlib.js'
 /** After this many seconds, systemd has started all units. */
 const BOOTED_S = 20
 
-const describePmxcfs = (node: Node, world: World): string[] => {
-  const { services } = node
-  const whileRunning = hasAilment(node, 'pmxcfs-unwritable') ? 'unwritable' : 'works'
-  const { running = true, isHanging } = services.find(({ name }) => name === 'pve-cluster') ?? {}
+const describePmxcfs = ({ services }: Node, world: World): string[] => {
+  const {
+    running = true,
+    isHanging,
+    isUnwritable,
+  } = services.find(({ name }) => name === 'pve-cluster') ?? {}
+  const whileRunning = isUnwritable ? 'unwritable' : 'works'
   const state = `pmxcfs ${isHanging ? 'frozen' : running ? whileRunning : 'dead'}`
   return world.isStandalone() ? ['standalone', state] : [state]
 }

@@ -23,7 +23,6 @@ export const ailments = {
   'out-of-memory': 'has ended a process because its memory was full',
   'key-unreadable': 'cannot read the key of its certificate',
   'key-in-pmxcfs': 'has the SSH key of Jarvis only in /etc/pve',
-  'pmxcfs-unwritable': 'cannot save any setting, because its root disk was full',
   'web-blank': 'has a blank web interface',
   'share-silent': 'mounts an NFS share of its own that does not answer',
   'nfs-stuck': 'has an NFS server that is stuck',
@@ -43,7 +42,6 @@ export type Ailment = keyof typeof ailments
 /** What a restart of the node ends. */
 export const endedByBoot: readonly Ailment[] = [
   'service-failed',
-  'pmxcfs-unwritable',
   'clock-wrong',
   'card-stuck',
   'nfs-stuck',

@@ -21,6 +21,8 @@ export type Service = {
   hasCrashed?: boolean
   /** pvedaemon runs, but answers no call until it is restarted. */
   isHanging?: boolean
+  /** pve-cluster refuses every change until it is restarted. */
+  isUnwritable?: boolean
 }
 export type LogLine = { at: number; tag: string; text: string }
 

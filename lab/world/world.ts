@@ -174,7 +174,7 @@ export const createWorld = (options: WorldOptions) => {
     if (!service) return
     service.running = running
     delete service.isHanging
-    if (name === 'pve-cluster') setAilment(n, 'pmxcfs-unwritable', false)
+    delete service.isUnwritable
     if (name === 'pvestatd' && running && n.reports.at(-1)!.to !== undefined)
       n.reports.push({ from: clock.now() })
     if (name === 'pvestatd' && !running) endReports(n, clock.now())

@@ -26,7 +26,7 @@ import { restartService } from '../problems/steps/service.ts'
 import type { RepairChoice } from '../safety/repair-choices.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import type { Announced } from './announced.ts'
-import type { Offers } from './offers.ts'
+import type { Offers, Refusal } from './offers.ts'
 import type { OwnRunbooks } from './own-runbooks.ts'
 import { runbooksFor } from './registry.ts'
 import { stepIn } from './step-in-site.ts'
@@ -120,12 +120,13 @@ export const createPlanner = (
   const hasRunbook = (problem: Problem, written: readonly Runbook[]): boolean =>
     selectOwn(problem, written).length + runbooksFor(problem.kind).length > 0
 
-  /** A later try of the same step has shown that its obstacle is gone. */
-  const listJustRefused = (attempts: readonly Attempt[]): Attempt[] =>
+  /** A later try of the same step, or its dry run, knows better what stands in its way. */
+  const listJustRefused = (attempts: readonly Attempt[], refusals: readonly Refusal[]): Attempt[] =>
     attempts.filter((one) => {
       const { steps } = inputOf(one.job)
       const newest = attempts.find(({ job }) => isDeepStrictEqual(inputOf(job).steps, steps))
-      return one === newest && isFreshRefusal(one, clock.now())
+      const isDryRun = refusals.some(({ plan }) => isAttemptOf(one, plan))
+      return one === newest && !isDryRun && isFreshRefusal(one, clock.now())
     })
 
   /** The mildest first. */
@@ -147,7 +148,9 @@ export const createPlanner = (
       ...refusals
         .filter(({ code, isGone }) => !isGone && code !== 'nothing-to-mend')
         .map((one) => one.plan),
-      ...listJustRefused(attempts).map((one) => plans.find((it) => isAttemptOf(one, it)) ?? {}),
+      ...listJustRefused(attempts, refusals).map(
+        (one) => plans.find((it) => isAttemptOf(one, it)) ?? {},
+      ),
     ])
   }
 

@@ -247,7 +247,8 @@ updates('STOP pressed by somebody else appears on every page', async ({ browser,
   )
   await other.page.locator('.bar .stop', { hasText: 'STOPPED' }).waitFor()
   await isLive(other.page)
-  await send(page, '.bar form.stop button')
+  await page.click('.bar .stop.pressed > button')
+  await send(page, '#release-stop .primary')
   await showsWithin(
     jarvis,
     AT_ONCE,
@@ -265,7 +266,8 @@ updates('STOP pressed while a page has no stream appears with it', async ({ brow
   await other.page.click('.bar form.stop button')
   await other.page.locator('.bar .stop.pressed').waitFor()
   await page.unrouteAll()
-  await page.click('.bar .stop.pressed button')
+  await page.click('.bar .stop.pressed > button')
+  await page.click('#release-stop .primary')
   await page.locator('.bar .stop:not(.pressed)').waitFor()
 })
 

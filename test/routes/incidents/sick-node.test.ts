@@ -370,7 +370,7 @@ test('Proxmox does not work again while it cannot save, and one button restarts 
   const { stage, node, findSick, listSubjects, press, set } = await openWith(1)
   set('pvescheduler', false)
   await stage.pass(minutes(15), () => listSubjects().length > 0)
-  setAilment(node, 'pmxcfs-unwritable', true)
+  node.services.find(({ name }) => name === 'pve-cluster').isUnwritable = true
   set('pvescheduler', true)
   await stage.pass(minutes(5))
   assert.not.match(listSubjects().join(), 'Resolved')
