@@ -82,7 +82,11 @@ release('what people stored is shown and in force', async (name, jarvis) => {
   assert.match(await text('alice GET /chat/1'), 'how is the cluster?')
   assert.match(await text('alice GET /memory?q=attic'), 'The NAS stands in the attic.')
   assert.match(await text('alice GET /settings/protection'), 'heats the flat')
-  assert.match(await text('token GET /api/actions/2'), 'before-update')
+  // A release may have taken actions of its own before the recorded ones.
+  const [, id] = /into (?:actions|deeds) values \((\d+),'guest_snapshot'/.exec(
+    recorded(name, 'jarvis.sql'),
+  )
+  assert.match(await text(`token GET /api/actions/${id}`), 'before-update')
   assert.match(await text('alice GET /audit.csv?what=guest_snapshot'), 'before-update')
   assert.is((await json('alice GET /approvals/1')).state, 'open')
   assert.is((await json('alice POST /audit/check')).ok, true)
