@@ -8,6 +8,7 @@ import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
 import type { Incident } from '../incidents/store.ts'
+import { findQuestioned } from '../outages/record.ts'
 import { findFailed } from '../outages/service-kinds.ts'
 import { withoutLogLines } from '../problems/log-evidence.ts'
 import type { NextStep } from '../problems/problems.ts'
@@ -126,6 +127,8 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
   const flapEscalations = new Map<string, number>()
   /** Those of the last alarm of each open incident. */
   const logLines = new Map<number, readonly string[]>()
+  /** Incidents whose alarm has asked whether a change was meant. */
+  const questions = new Set<number>()
   let cancelWatch: (() => void) | undefined
 
   const wanting = (topics: readonly Topic[]) =>
@@ -167,6 +170,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     const isUrgent = how.isUrgent || promiseOf(incident) !== undefined
     const { id, kind, severity } = incident
     const page = link(paths.incident(id))
+    if (findQuestioned(incident)) questions.add(id)
     const { isOneOff } = kindInfo(kind)
     // News of a past event is worth sending after its incident has ended, unless it is muted.
     const onlyWhile = isOneOff && !options.isOnHold?.(incident) ? undefined : 'present'
@@ -387,7 +391,8 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       if (last === 'over' && repairs.delete(id)) alarm(incident)
       else if (isRetracted) alarm(incident, true, text)
       else if (faults.length > 0 || isNewPart) alarm(incident, true)
-      else if (isAnnounced) alarm(incident, true)
+      else if (isAnnounced || (findQuestioned(incident) && !questions.has(id)))
+        alarm(incident, true)
       // The failed repair of a warning has the topic of a critical alarm too.
       else if (severity === 'crit' && isWorse && !outbox.hasCritical(id)) alarm(incident, true)
       else if (severity === 'crit' ? last !== 'critical' : isWorse && !last) alarm(incident, true)
@@ -435,6 +440,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       if (outbox.lastTopic(incident.id) !== 'over') resolve(incident, recoveryDelay(incident))
       repairs.delete(incident.id)
       escalations.delete(incident.id)
+      questions.delete(incident.id)
       heldFailures.delete(incident.id)
       logLines.delete(incident.id)
     },

@@ -131,6 +131,7 @@ export const assembleApplications = (
       ),
       isRemoved: isRemoved(members, memberLists),
       deleted: listDeletedContainers(members),
+      hadPolicy: members.filter(({ hadPolicy }) => hadPolicy).map(({ name }) => name),
     }
   })
   return { applications: applications.sort((a, b) => (a.id < b.id ? -1 : 1)), ids }

@@ -77,6 +77,7 @@ const describe = (service: Owner, known: Member | undefined, sighting: Sighting)
     package: surveyed?.packages.toSorted()[0] ?? known?.package,
     uses: [...new Set([...(traits?.uses ?? []), ...listLocalServers(name, sighting)])].sort(),
     isServing: ports.length > 0 || known?.isServing === true,
+    hadPolicy: known?.hadPolicy || traits?.hasPolicy,
     hasRemoteClients:
       ports.length > 0
         ? clients.some((one) => ports.some(({ port }) => port === one.port))

@@ -30,6 +30,8 @@ export type Application = {
   isRemoved: boolean
   /** Its deleted containers, in the order of `services`. */
   deleted?: readonly DeletedContainer[]
+  /** Its containers that have been seen with a restart policy that starts them at boot. */
+  hadPolicy?: readonly string[]
   /** Lists and the ring leave it out while it works. */
   isHidden?: boolean | undefined
   /** The URL that its owner has entered for the button Open. */
@@ -68,6 +70,8 @@ export type Member = Owner & {
   uses: readonly string[]
   /** It has listened on a port that other machines can reach. */
   isServing: boolean
+  /** This container has been seen with a restart policy that starts it at boot. */
+  hadPolicy?: boolean | undefined
   hasRemoteClients?: boolean | undefined
   files: readonly string[]
   version?: string | undefined

@@ -144,8 +144,9 @@ export const isUnasked = ({ when }: Decision): boolean => when === 'now' || when
 
 export const decideStep = (step: StepKind, facts: Facts): Decision => {
   const { now, outage, isLeftByRule, personActedAt, atWork, isInstalling } = facts
-  // Nothing speaks for a reboot or a restore until the owner has answered, and the revert has not helped.
-  if (findQuestioned(facts) && !facts.hasRepairFailed && ADD_LOAD.includes(step)) return OTHER_CAUSE
+  // What its owner may have meant calls for no reboot and no restore, until the mild step has not helped.
+  const mayBeMeant = outage?.restraint === 'may-be-meant' || outage?.restraint === 'disabled'
+  if (mayBeMeant && !facts.hasRepairFailed && ADD_LOAD.includes(step)) return OTHER_CAUSE
   const decision = decideByEvidence(step, facts)
   // The load may be a coincidence, so a restart is tried until it has proved not to last.
   const isFutile = step === 'service' ? facts.keepsRelapsing : ADD_LOAD.includes(step)

@@ -21,6 +21,7 @@ const RESTRAINTS: Record<Restraint, string> = {
   'restart-off': NO_RESTART,
   'may-be-job': 'It may be a job that must not run twice.',
   'may-be-meant': 'You may have meant its last change, so Jarvis waits for you.',
+  disabled: 'Its restart policy has been removed, so Jarvis leaves it off.',
   'lacks-mount': 'A mount of its guest is missing, so a start could write to the wrong disk.',
   'lacks-nesting': 'A start would fail again without nesting.',
 }

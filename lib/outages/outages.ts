@@ -103,7 +103,9 @@ export const recordUnchecked = (
   }
   if (isBroken)
     diagnosis.flaw = selectOwnFlaw(findError(examinedIn(inside, service), inside, passedAt))
-  const { restraint, lacksPolicy } = restrainUnchecked(service, inside, guest, scene)
+  const { restraint, lacksPolicy } = isDisabled(diagnosis, inside, guest, scene)
+    ? { restraint: 'disabled' as const, lacksPolicy: false }
+    : restrainUnchecked(service, inside, guest, scene)
   return { checks: [], diagnoses: [diagnosis], restraint, lacksPolicy, passedAt, serviceName }
 }
 
@@ -141,9 +143,22 @@ const preferFirewallDiagnosis = (
   return filtered && reason === 'just-started' ? { ...one, diagnosis: filtered.diagnosis } : one
 }
 
+/** A container that no longer has its restart policy is meant to stay off after a boot. */
+const isDisabled = (
+  { reason, service }: Diagnosis,
+  inside: Inside | undefined,
+  guest: MachineState,
+  scene: OutageScene,
+): boolean =>
+  reason === 'not-back' &&
+  inside?.containers?.find(({ name }) => name === service?.name)?.end?.hasPolicy === false &&
+  (scene.applicationsOf?.(machineKey(guest)) ?? []).some(({ hadPolicy }) =>
+    hadPolicy?.includes(service!.name),
+  )
+
 const findRestraint = (
   diagnoses: readonly Diagnosis[],
-  { guest, state }: Evidence,
+  { guest, state, inside }: Evidence,
   scene: OutageScene,
 ): Restraint | undefined => {
   if (!guest || state.check.type === 'push') return undefined
@@ -151,6 +166,7 @@ const findRestraint = (
   const isCertain = reason && meaningOf(reason).isCertain
   if (isUnderMaintenance(guest, scene) || (isBooting(guest) && !isCertain)) return 'guest-busy'
   if (guest.vmid && scene.restartPolicy?.(guest.vmid) === 'no') return 'policy-no'
+  if (diagnoses[0] && isDisabled(diagnoses[0], inside, guest, scene)) return 'disabled'
   if (!state.hasPassed) return 'never-passed'
   if (state.check.origin === 'environment') return 'environment'
   if (reason === 'wrong-answer') return 'answers'

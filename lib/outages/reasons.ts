@@ -393,6 +393,13 @@ const meanings = {
     past: '{it} listened on loopback only',
     advice: 'Let it listen on the address of its guest, or check the proxy in front of it.',
   },
+  unpublished: {
+    cause: 'blocked',
+    blame: 'broken',
+    says: '{service} runs, but no longer publishes port {detail}',
+    past: '{it} no longer published port {detail}',
+    advice: 'Publish that port again, or change the check.',
+  },
   'missed-address': {
     cause: 'blocked',
     blame: 'broken',

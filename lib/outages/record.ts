@@ -75,6 +75,7 @@ export type Restraint =
   | 'shared' // Other applications that need the service still work.
   | 'restart-off' // A check sets `restartAfterMinutes: never`.
   | 'may-be-job' // Nothing shows that the unit or container is meant to keep running.
+  | 'disabled' // Somebody has taken away the restart policy of the container.
   | 'lacks-mount' // A start could write to the folder below a missing mount.
   | 'may-be-meant' // The service runs cleanly after a change, and only its check fails.
   | 'lacks-nesting' // The unit cannot set up its sandbox.

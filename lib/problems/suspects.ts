@@ -41,9 +41,12 @@ const mayBeMeant = (
 const askOwner = (problem: Problem, outage: Outage): Problem => {
   const { newPort } = outage.suspects![0]!
   const [result] = problem.evidence
-  const why = newPort
-    ? `It runs without an error, but now listens on port ${newPort}.`
-    : `It runs without an error, but its check reports: ${result?.value}.`
+  const [{ reason, detail } = {}] = outage.diagnoses
+  const sign =
+    reason === 'unpublished'
+      ? `no longer publishes port ${detail}`
+      : `its check reports: ${result?.value}`
+  const why = `It runs without an error, but ${newPort ? `now listens on port ${newPort}` : sign}.`
   return {
     ...problem,
     outage: { ...outage, restraint: 'may-be-meant' },

@@ -9,6 +9,8 @@ export type Traits = {
   image?: string | undefined
   /** The container comes from `docker compose run` or `docker run --rm`, or the unit is a one-shot or has a timer. */
   isOneOff?: boolean | undefined
+  /** Docker starts this container at boot. */
+  hasPolicy?: boolean | undefined
   networks?: string[] | undefined
   /** The units, Compose services and containers that it starts after, or that its environment names as hosts. */
   uses: string[]
@@ -25,6 +27,7 @@ const LABELS = ['project', 'service', 'depends_on', 'oneoff']
 
 /** This is a template for `docker inspect`. Its output must pass through `hosts`. */
 export const CONTAINER_TRAITS = `member ${LABELS} {{json .Config.Image}} {{.HostConfig.AutoRemove}}
+policy {{.HostConfig.RestartPolicy.Name}}
 {{range $name, $_ := .NetworkSettings.Networks}}network {{json $name}}
 {{end}}{{range .Config.Env}}env {{json .}}
 {{end}}`
@@ -65,6 +68,7 @@ export const parseTraits = (block: string): Traits | undefined => {
       service: service || undefined,
       image,
       isOneOff: oneOff === 'True' || autoRemove === 'true',
+      hasPolicy: /^policy (?:always|unless-stopped)$/m.test(block),
       networks: listMatches(block, /^network "([\w.-]{1,128})"$/gm),
       uses: [...new Set([...needed, ...uses])].filter(Boolean).sort(),
     }

@@ -87,6 +87,13 @@ const hasMissedAddress = (
   return isSinceBoot && isFirstRun && !servesOthers && inside.unboundPorts?.includes(port) === true
 }
 
+/** Docker opens a published port before its container starts, so no slow start can explain that it is closed. */
+const isUnpublished = ({ state }: Evidence, inside: Inside, service: Owner | undefined): boolean =>
+  state.hasPassed === true &&
+  isSameService(state.owner, service) &&
+  inside.containers?.find(({ name }) => name === service?.name)?.member?.hasOwnNetwork === true &&
+  !inside.ports.some(({ port }) => port === state.check.port)
+
 export const diagnoseRunning = (
   evidence: Evidence,
   inside: Inside,
@@ -119,6 +126,8 @@ export const diagnoseRunning = (
     diagnoseUnmetNeed(inside, service, 'lacks-need') ?? diagnoseLostNetwork(inside, service)
   if (lack) return lack
   if (isFiltered) return { reason: 'filtered' }
+  if (answer?.is === 'closed' && isUnpublished(evidence, inside, service))
+    return { reason: 'unpublished', detail: `${state.check.port}` }
   if (answer || !service || samples.length > 0) {
     const disk = diskFaults.find(({ isNew }) => isNew)
     // One that takes no connections, or is at work, does not fail for want of another.

@@ -5,6 +5,7 @@ import { count } from '../../base/format.ts'
 import type { PresentProblem } from '../../incidents/incidents.ts'
 import { guestKey } from '../../job-steps/holds.ts'
 import type { Job } from '../../jobs/types.ts'
+import { listSuspects } from '../../outages/record.ts'
 import { findFault, isOnItsWay } from '../../outages/same-fault.ts'
 import type { TrialInput } from '../../trials/types.ts'
 import { type FailedService, findFailedService } from './briefing.ts'
@@ -111,8 +112,10 @@ export const findPermitted = (
   const { jobs, clock, incidents } = options
   if (!isOutage(problem) || !isOfInterest(options, problem) || incidents.repairsMuted(problem))
     return undefined
-  // A script would undo the work of the person who has stopped the service.
-  if (findFault(problem)?.cause === 'stopped') return undefined
+  // A script would undo the work of the person who has stopped, disabled or changed the service on purpose.
+  const { restraint } = problem.outage ?? {}
+  if (findFault(problem)?.cause === 'stopped' || restraint === 'disabled') return undefined
+  if (listSuspects(problem)[0]?.effect === 'runs-cleanly') return undefined
   const service = findFailedService(options.sites, problem)
   if (!service || !hasPermission(options, service.site, service.vmid)) return undefined
   const guest = guestKey(service.site, service.vmid)

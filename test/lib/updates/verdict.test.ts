@@ -164,6 +164,7 @@ test('of the reasons outside a service, only those that an update can cause blam
     'no-such-unit',
     'refuses-clients',
     'removed',
+    'unpublished',
   ])
 })
 

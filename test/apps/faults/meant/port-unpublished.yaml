@@ -9,4 +9,4 @@ proof: |
   docker ps | grep -q miniflux-miniflux-1
   [ ! -e /root/edited ] || ! ss -ltn | grep -q :8080
 want: meant
-says: ['Did you mean this\?']
+firstSays: ['Did you mean this\?']
