@@ -140,6 +140,24 @@ export const outdatedBy = (
 ): Container[] =>
   containers.filter(({ image, digests }) => isSameTag(image, name) && !digests.includes(to))
 
+/** Asks the registry of each container for the digest that it runs. */
+const askOrigins = async (
+  { site, ref }: Target,
+  containers: readonly Container[],
+): Promise<Map<Container, string>> => {
+  const asked = containers.filter((one) => !whyNotAsked(one))
+  const listSources = ({ image, digests }: Container): string[] =>
+    digests.map((digest) => `${image.replace(/:[^:/]*$/, '')}@${digest}`)
+  const args = [...new Set(asked.flatMap(listSources))].map(questionOf)
+  const output = args.length > 0 ? (await runOn(site.ssh, ref, { script: ASK, args })).stdout : ''
+  return new Map(
+    asked.map((one) => {
+      const answers = listSources(one).flatMap((source) => linesAfter(output, source))
+      return [one, answers.find(isDigest) ?? answers[0] ?? '']
+    }),
+  )
+}
+
 /** Reads the files of only those projects that `images` would change, because Compose is slow. */
 export const select = async (
   target: Target,
@@ -155,7 +173,12 @@ export const select = async (
     const batch = groups.slice(first, first + PROJECTS_AT_ONCE)
     projects.push(...(await Promise.all(batch.map((members) => readProject(target, members)))))
   }
-  return selectContainers(inventory, outdated, projects)
+  return selectContainers(
+    inventory,
+    outdated,
+    projects,
+    inventory.hasContainerdStore ? await askOrigins(target, outdated) : undefined,
+  )
 }
 
 export const SIDE_EFFECTS = ['oneShots', 'followers'] as const

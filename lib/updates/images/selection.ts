@@ -4,7 +4,7 @@ import { isNeeded, whyNeeded } from './own-guest.ts'
 import { hasUsableLabels, type Project, type Unread } from './projects.ts'
 import { folderOf } from './proof.ts'
 import { isInUse, type Reach, reachOf } from './reach.ts'
-import { isPinned, isSameTag } from './registry.ts'
+import { isDigest, isPinned, isSameTag, refusalOf } from './registry.ts'
 import type { Container, Inventory, LeftImage } from './types.ts'
 
 /** The text follows the name of the container. */
@@ -23,6 +23,21 @@ export const whyNotAsked = (one: Container): Why | undefined => {
     return ['labelled', `has the label ${one.skipLabel}. Remove it to get updates.`]
   const isBuilt = one.image === `${one.project}-${one.service}` || one.digests.length === 0
   return isBuilt ? BUILT : undefined
+}
+
+/** The containerd store gives every image a digest, so only its registry can tell that it was pulled. `answer` is from `ASK`. */
+const whyNotPulled = (one: Container, answer: string | undefined): Why | undefined => {
+  if (answer === undefined || isDigest(answer)) return undefined
+  const { reason } = refusalOf(one.image, answer.replace(/^error /, ''))
+  return reason === 'not-found'
+    ? [
+        'built',
+        'runs an image that its registry does not know, so it may have been built in the guest. Pull its tag once to get updates.',
+      ]
+    : [
+        reason,
+        'is left alone for now, because its registry has not confirmed that it has served the present image.',
+      ]
 }
 
 const STOPPED: Why = [
@@ -97,11 +112,12 @@ export type Up = Reach & { project: Project; chosen: Container[] }
 /** `fit`: the containers that are not left alone. */
 export type Selection = { ups: Up[]; fit: Container[]; left: LeftImage[] }
 
-/** `projects`: those with a container of `outdated`. */
+/** `projects`: those with a container of `outdated`. `origins`: what the registries say about their present images. */
 export const selectContainers = (
   inventory: Inventory,
   outdated: readonly Container[],
   projects: readonly (Project | Unread)[],
+  origins: ReadonlyMap<Container, string> = new Map(),
 ): Selection => {
   const all = inventory.containers
   const reasons = new Map<Container, Why>()
@@ -110,7 +126,8 @@ export const selectContainers = (
     let why = whyNotAsked(one) ?? whyUnfit(all, one)
     const needed = inventory.hasJarvis && whyNeeded(all, one)
     if (needed) why ??= ['needed', needed]
-    if (outdated.includes(one)) why ??= whyNotChosen(inventory, project, one)
+    if (outdated.includes(one))
+      why ??= whyNotChosen(inventory, project, one) ?? whyNotPulled(one, origins.get(one))
     else if (!one.runs && !one.hasFinished) why ??= STOPPED
     if (why) reasons.set(one, why)
   }

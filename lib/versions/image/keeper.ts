@@ -60,6 +60,13 @@ note_containers() {
 }
 verify() { note_containers "sha256:\${PWD##*image-}"; }`
 
+/** With the containerd store, Docker leaves out a layer whose content it lacks, and reports no error (moby/moby issue 49473). */
+const HAS_LAYERS = `has_layers() {
+  parts=$(tar -xzOf ${ARCHIVE} manifest.json | tr -d ' \\n' | grep -oE '"Config":"[^"]*"|"Layers":[[][^]]*' | cut -d : -f 2- | grep -oE '[A-Za-z0-9][^",]*') &&
+    entries=$(tar -tzf ${ARCHIVE}) && ! printf '%s\\n' "$parts" | grep -qvxF "$entries" && return
+  echo 'The export of the image lacks a layer.' >&2; return 1
+}`
+
 /**
  * Both take the id of the image and its containers. An image that is saved by its id moves no tag when it is loaded.
  * Docker first unpacks the image in its own folder, which may lie on another disk.
@@ -67,6 +74,7 @@ verify() { note_containers "sha256:\${PWD##*image-}"; }`
 const functions = `${PRINT_RECORD}
 ${PRINT_VERSION}
 ${NOTE_CONTAINERS}
+${HAS_LAYERS}
 measure() { bytes=$(docker image inspect --format '{{.Size}}' "$1") && echo $((bytes / 1024 + 1)); }
 keep() {
   image=$1; shift
@@ -77,7 +85,7 @@ keep() {
     [ "$(docker container inspect --format '{{.Image}}' "$container")" != "$image" ] || print_record "$container" >"$container.record"
   done
   note_containers "$image"
-  { docker image save "$image" && : >saved; } | gzip -1 >${ARCHIVE} && rm saved
+  { docker image save "$image" && : >saved; } | gzip -1 >${ARCHIVE} && rm saved && has_layers
 }`
 
 export const imageKeeper: Keeper = { list, functions }

@@ -25,7 +25,7 @@ const open = async (t, vmid) => {
   const pull = () => pullImages(site, loneStep(), ref, 'it')
   const update = async () =>
     recreate(site, loneStep(), ref, { run: newRunName(), packages: await pull() }, async () => {})
-  return { world, scenarios, guest, pull, update, read: () => readImages(site, ref, 'it') }
+  return { site, world, scenarios, guest, pull, update, read: () => readImages(site, ref, 'it') }
 }
 
 images.after.each(async (t) => {
@@ -53,6 +53,32 @@ images('the demo has a good image, and a bad one that the old data undoes', asyn
   assert.ok(runs())
   assert.is((await read()).waiting.length, 1)
 })
+
+images(
+  'with the containerd store, only an image that its registry knows is replaced',
+  async (t) => {
+    const { site, world, read } = await open(t, 302)
+    publishImage(world, 302, 'wiki:1')
+    const { ssh } = site
+    const readWith = async (origin) => {
+      site.ssh = {
+        async exec(...call) {
+          const result = await ssh.exec(...call)
+          const stdout = result.stdout.replace(/^(wiki@\S+) .*/gm, `$1 ${origin}`)
+          return {
+            ...result,
+            stdout: stdout.replace(/^store .*\n|^(?=container )/m, 'store containerd\n'),
+          }
+        },
+      }
+      const { waiting, left } = await read()
+      return [waiting.length, left.map(({ reason }) => reason)]
+    }
+    assert.equal(await readWith(`sha256:${'0'.repeat(64)}`), [1, []])
+    assert.equal(await readWith('error manifest unknown'), [0, ['built']])
+    assert.equal(await readWith('error toomanyrequests'), [0, ['rate-limit']])
+  },
+)
 
 images('any guest can get images, and each fault of its registry has a sentence', async (t) => {
   const { world, read, pull } = await open(t, 302)
