@@ -6,6 +6,7 @@ import { parseArgs } from 'node:util'
 import { keyOf } from '../lib/base/keys.ts'
 import { READ_FILES } from '../lib/changes/services/scripts.ts'
 import { createSurveyor } from '../lib/changes/services/surveyor.ts'
+import { createVersionStore } from '../lib/changes/version-store.ts'
 import { createInsideMemory } from '../lib/cluster/inside/memory.ts'
 import { parseLook } from '../lib/cluster/inside/parse.ts'
 import { LOOK } from '../lib/cluster/inside/script.ts'
@@ -71,6 +72,7 @@ const follow = (guest: BedGuest, index: number): Followed => {
     log: { debug },
     ssh: { exec },
     store,
+    versions: createVersionStore(db, undefined),
     copies,
     readPackages: async () => [],
   })

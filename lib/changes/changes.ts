@@ -110,6 +110,7 @@ export const createChanges = (options: ChangesOptions): Changes => {
     surveyor?.forget(object)
     tryToStore(() => versions.save(object, []))
     tryToStore(() => versions.saveInspection(object, undefined))
+    tryToStore(() => versions.saveData(object, {}))
     tryToStore(() => store.forget(keyIn(site, object)))
   }
   /** A guest that is deleted and created between two polls never vanishes from the list. */
@@ -169,6 +170,7 @@ export const createChanges = (options: ChangesOptions): Changes => {
       ...options,
       ssh,
       store,
+      versions,
       readPackages: packages.readNow,
       onRecorded: checkBoot,
     })

@@ -4,6 +4,7 @@ import { keyIn, refIn, type SiteId } from '../base/sites.ts'
 import { readMark, WRITE_MARK } from '../cluster/state/last-known.ts'
 import type { Db } from '../db/db.ts'
 import type { WorkingVersion } from '../versions/types.ts'
+import type { DataRecords } from './data/types.ts'
 
 /** The last whole run in a machine. `at` is in ms, or 0 if a run is due. `setAsideBytes`: the programs that going back has replaced. */
 export type Inspection = {
@@ -22,9 +23,12 @@ export type VersionStore = {
   inspectionOf(machine: string): Inspection | undefined
   saveInspection(machine: string, inspection: Inspection | undefined): void
   requestInspection(machine: string): void
+  dataOf(machine: string): DataRecords
+  saveData(machine: string, records: DataRecords): void
 }
 
 const nameMark = (site: SiteId, machine: string): string => refIn(site, `versions-${machine}`)
+const nameDataMark = (site: SiteId, machine: string): string => refIn(site, `data-${machine}`)
 
 export const createVersionStore = (db: Db, site: SiteId): VersionStore => ({
   of(machine) {
@@ -48,6 +52,12 @@ export const createVersionStore = (db: Db, site: SiteId): VersionStore => ({
   saveInspection(machine, inspection) {
     if (inspection || this.inspectionOf(machine))
       db.run(WRITE_MARK, [nameMark(site, machine), JSON.stringify(inspection ?? null)])
+  },
+  dataOf: (machine) => readMark<DataRecords>(db, nameDataMark(site, machine)) ?? {},
+  saveData(machine, records) {
+    const text = JSON.stringify(records)
+    if (text !== JSON.stringify(this.dataOf(machine)))
+      db.run(WRITE_MARK, [nameDataMark(site, machine), text])
   },
   requestInspection(machine) {
     this.saveInspection(machine, { setAsideBytes: 0, ...this.inspectionOf(machine), at: 0 })

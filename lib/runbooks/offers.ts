@@ -51,6 +51,8 @@ const REFUSED_MS = minutes(2)
 const PASSED_MS = minutes(15)
 const MOST_AT_ONCE = 4
 const MOST_REFUSALS = 8
+/** The data that a former version needs comes back only with a snapshot or backup. */
+const OF_DATA: readonly (string | undefined)[] = ['moved-data', 'database']
 
 const isWayBack = (plan: DecidedPlan): boolean =>
   (plan.decision.when === 'click' || plan.isAnnounced === true) &&
@@ -75,7 +77,7 @@ export const createOffers = ({ tools, clock, onChecked, mayFixUnanswered }: Opti
       const error = toAppError(thrown)
       // The click on a restore that lacks room leads to the button that frees it.
       if (error.details?.fullStorage) return undefined
-      const isGone = error.kind === 'not-found'
+      const isGone = error.kind === 'not-found' || OF_DATA.includes(error.details?.rule)
       if (!isGone && error.kind !== 'conflict') return 'unknown'
       return { why: errorText(error), code: error.code, isGone }
     }

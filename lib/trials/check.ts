@@ -9,6 +9,7 @@ import { identifyErrors, keepNewError } from './new-error.ts'
 import { CONFIRMS_WITHIN_MS } from './node/guard.ts'
 import { startFallen, toOwner } from './services.ts'
 import { KEEP, START, type TrialInput, type TrialRun } from './types.ts'
+import { judgeData } from './versions/data.ts'
 
 export const FORMER_ERRORS = 'former errors'
 export const FOUND = 'what worked'
@@ -80,5 +81,5 @@ export const judgeTrial = async (
     hasNewDocker: starts.some(({ name }) => name === 'docker.service'),
   })
   if (verdict.is !== 'works') await keepNewError(run, cure, at)
-  return verdict
+  return judgeData(run, verdict)
 }

@@ -1,4 +1,5 @@
 /** Tells the files of a program from the data that lies between them. A file of unknown kind never counts as code. */
+import { basename } from 'node:path'
 
 const DATA_FOLDERS =
   '[^/]*[-_]data|(app|user)?data|conf|configs?|uploads?|media|storage|files|library|attachments|consume|export|downloads|certs|custom|[.]?cache|logs?|te?mp|backups?'
@@ -7,6 +8,18 @@ const SOURCE_FOLDERS = 'src|lib|dist|build|app|server|node_modules'
 
 /** These files look like code, but hold the settings of an owner. */
 const OWN_SETTINGS = String.raw`\/(config([.]inc)?[.]php|sites\/[^\/]+\/settings[.]php|local[._-](settings|config)[.][a-z]+|(settings|config)[._-]local[.][a-z]+|(settings|conf|config)\/local[.][a-z]+)$`
+
+/** Only a file with such a name can be code. Whether it is data all the same depends on who has written it. */
+const CODE =
+  '[.]([cm]?js|[jt]sx|d[.]ts|vue|py|php|rb|lua|sh|css|map|wasm|node|dll|pdb|[jw]ar|so([.][0-9.]+)?|appimage)$'
+const MANIFEST =
+  '^(package(-lock)?[.]json|pnpm-.*[.]yaml|(yarn|uv|composer|gemfile)[.]lock|pyproject[.]toml|pyvenv[.]cfg|requirements[.]txt|version)$|[.](deps|runtimeconfig)[.]json$'
+const CODE_NAME = new RegExp(`${CODE}|${MANIFEST}`, 'i')
+export const isCodeName = (path: string): boolean => CODE_NAME.test(basename(path))
+
+/** A release keeps its icons and texts in these subfolders, which have no code. */
+export const SHIPPED_FOLDERS = '^(public|static|assets|templates|views|locales?|Localization)$'
+export const isShippedFolder = (name: string): boolean => new RegExp(SHIPPED_FOLDERS).test(name)
 
 /** Package managers and bundlers own all files below these folders. */
 export const TREE = String.raw`\/(node_modules|(site|dist)-packages|[.]next|[.]output|uv\/python)\/`
@@ -29,8 +42,8 @@ BEGIN { FS = OFS = "\t"; place = ENVIRON["place"] }
   else if (name ~ /[.](log|pid)$|-(wal|shm|journal)$/) next
   else if (depth == 1 && name ~ /^[.]env$|^((wp|local)[-_]?)?(config|configuration|settings)[.]/) class = in_tree ? "asset" : "data"
   else if ("/" $6 ~ /${OWN_SETTINGS}/ && depth <= 3 && !in_tree) class = "asset"
-  else if (name ~ /[.]([cm]?js|[jt]sx|d[.]ts|vue|py|php|rb|lua|sh|css|map|wasm|node|dll|pdb|[jw]ar|so([.][0-9.]+)?|appimage)$/) class = "code"
-  else if (name ~ /^(package(-lock)?[.]json|pnpm-.*[.]yaml|(yarn|uv|composer|gemfile)[.]lock|pyproject[.]toml|pyvenv[.]cfg|requirements[.]txt|version)$|[.](deps|runtimeconfig)[.]json$/) class = "code"
+  else if (name ~ /${CODE}/) class = "code"
+  else if (name ~ /${MANIFEST}/) class = "code"
   else if ($5 ~ /^[0-7]?[57]..$/ && $5 != 777 && name !~ /[.][a-z][a-z0-9]*$/ && (path ~ /\/s?bin\// || (depth <= 2 && is_executable(path)))) class = "code"
   else if (path ~ /\/(data|uploads?)\//) class = "asset"
   else if (in_tree || (depth > 1 && name ~ /^index[.]html$|manifest[.]json$/) || "/" $6 ~ /^\/(src|lib|server)\/.*[.]ts$|\/migrations\/|\/(dist|templates)\/.*[.](html|hash)$/) class = "part"

@@ -5,7 +5,7 @@ import { LOCAL_TYPES } from '../../cluster/inside/script.ts'
 import { KEPT_IN } from '../types.ts'
 
 /** Passes on the paths of its input that are no secrets and lie on no share, because a dead share would hold up the whole survey. */
-const ON_DISKS = `${OPEN_PATHS}
+export const ON_DISKS = `${OPEN_PATHS}
 on_disks() {
   awk 'NR == FNR { if ($2 != "/" && $3 !~ /^(${LOCAL_TYPES}|tmpfs|overlay)$/) shares[$2 "/"]; next }
     { for (share in shares) if (index($0 "/", share) == 1) next; if (!seen[$0]++ && n++ < 600) print }' /proc/mounts - | (

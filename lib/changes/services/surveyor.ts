@@ -10,9 +10,11 @@ import type { Inside } from '../../cluster/inside/types.ts'
 import { hasEnded, type Machine, machineKey, nodeMachine, runOn } from '../../cluster/machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import type { FileCopies } from '../copies.ts'
+import { RENEWS_MS, recordData } from '../data/recorder.ts'
 import { isRoutine } from '../node-files.ts'
 import type { ChangeStore } from '../store.ts'
 import type { Change, FileVersion, Span } from '../types.ts'
+import type { VersionStore } from '../version-store.ts'
 import { compareSurveys, isFileOf } from './compare.ts'
 import { createMasker, type Masker } from './masker.ts'
 import { findLostData } from './moved-data.ts'
@@ -69,6 +71,7 @@ export type SurveyorOptions = {
   log: Pick<Log, 'debug'>
   ssh: Pick<Ssh, 'exec'>
   store: ChangeStore
+  versions: VersionStore
   copies: FileCopies
   /** It hears of each stored survey, with or without changes. */
   onRecorded?(key: string): void
@@ -91,6 +94,9 @@ const REST_MS = minutes(2)
 /** After a survey has failed, the looks come sooner for this long. */
 const CATCHES_UP_MS = minutes(5)
 
+/** Data that could not be noted is listed again after this time. */
+const RETRIES_MS = minutes(10)
+
 /** The files of a guest would take too much memory, so only this part of its survey stays there. */
 type Followed = Pick<Survey, 'digest' | 'runs'> & {
   roots: string[]
@@ -101,6 +107,7 @@ type Followed = Pick<Survey, 'digest' | 'runs'> & {
   restsSince?: number
   hasFailed?: boolean
   isAnnounced?: boolean
+  dataNotedAt?: number
 }
 
 /** Tells whether the last start still has to be judged. Its time varies by seconds between surveys. */
@@ -310,6 +317,25 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
     for (const listener of listeners) listener(key, { survey, inside, sameAt })
   }
 
+  /** No look waits for this work, so it has a queue of its own. */
+  const noteData = (machine: Machine, inside: Inside): void => {
+    const key = machineKey(machine)
+    const state = recall(key)
+    if (state.isAnnounced && isWithin(state.dataNotedAt ?? 0, RENEWS_MS, inside.at)) return
+    state.dataNotedAt = inside.at
+    const known = store.surveyOf(toObject(key))
+    if (!known) return
+    const working = known.services
+      .filter((one) => isWorking(one, inside))
+      .map((service) => ({ service, isProved: !isUnproved(service) }))
+    void enqueue(`data of ${key}`, () =>
+      recordData({ ssh, machine }, options.versions, known, working, inside.at).catch((error) => {
+        state.dataNotedAt = inside.at - RENEWS_MS + RETRIES_MS
+        options.log.debug('changes: the data was not noted', { key, reason: messageOf(error) })
+      }),
+    )
+  }
+
   const follow = async (machine: Machine, inside: Inside): Promise<void> => {
     const state = recall(machineKey(machine))
     const { sameAt } = state
@@ -325,6 +351,7 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
     if (recall(machineKey(machine)).hasUnproved) await prove(machine, inside)
     if (recall(machineKey(machine)).runs === 'partial') noteBehind(machineKey(machine))
     else behindSince.delete(machineKey(machine))
+    noteData(machine, inside)
     announce(machineKey(machine), inside, sameAt)
   }
 

@@ -2,6 +2,7 @@
 
 import { count, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { type GoingBack, inspectData } from '../../changes/data/inspect.ts'
 import { machineKey, runOn } from '../../cluster/machine.ts'
 import type { HeldVersion } from '../../updates/former/holds.ts'
 import { type Ask, type FormerPackages, planFormerPackages } from '../../updates/former/packages.ts'
@@ -11,6 +12,7 @@ import { listUpdatedTogether } from '../../versions/image/together.ts'
 import { isSupervised } from '../home-assistant/supervisor.ts'
 import { requireReplaceable } from '../node/access.ts'
 import type { Place, PlannedPart, Start, TrialRequest, WayOfReturn } from '../types.ts'
+import { refuseLoss } from './data.ts'
 import { describeProgram, type FormerProgram, planProgram } from './program.ts'
 
 /** `compose` has the arguments of that run. `updates` names packages and containers with their versions. */
@@ -22,10 +24,12 @@ export type Versions = Omit<WayOfReturn, 'losses'> & {
   undoWarnings?: string[] | undefined
   updates: Package[]
   held: HeldVersion[]
+  /** Jobs of earlier releases compare no data. */
+  going?: GoingBack
 }
 
 const MIGRATED =
-  'Data that the newer version has migrated does not go back, and the older version may not be able to read it'
+  'Jarvis has found the data files in place, but cannot see what the newer version has migrated in a database server'
 
 export const askIn =
   ({ site, guest }: Place): Ask =>
@@ -97,6 +101,26 @@ const listWarnings = (apt?: FormerPackages, images?: FormerImages): string[] => 
   return warnings
 }
 
+/** Parked data and the files that are reverted come back in the same job. */
+const describeGoingBack = (
+  { changes }: TrialRequest,
+  starts: readonly Start[],
+  program: FormerProgram | undefined,
+): GoingBack => {
+  const first = changes.find(({ kind }) => kind !== 'files')!
+  const files = changes.flatMap((one) => (one.kind === 'files' ? one.items : []))
+  return {
+    earliest: first.earliest,
+    latest: first.latest,
+    services: [...new Set(starts.map(({ name }) => name))],
+    own: program?.own ?? [],
+    returning: [
+      ...files.map(({ path }) => path),
+      ...(program?.parked ?? []).map((path) => path.replace(/^.*?\.backup\/files/, '')),
+    ],
+  }
+}
+
 export const planVersions = async (
   request: TrialRequest,
 ): Promise<PlannedPart<Versions> | undefined> => {
@@ -106,7 +130,6 @@ export const planVersions = async (
     planProgram(request),
   ])
   if (!apt && !images && !program) return undefined
-  const { losses, ...way } = await request.planReturn(images?.data ?? [])
   const { packages = [] } = apt ?? {}
   requireReplaceable(request, packages)
   const { changes = [], containers = [] } = images ?? {}
@@ -121,6 +144,14 @@ export const planVersions = async (
     ...(program?.units ?? []).map((name): Start => ({ kind: 'unit', name, how: 'restart' })),
     ...containers.map((name): Start => ({ kind: 'container', name, how: 'none' })),
   ]
+  const going = describeGoingBack(request, starts, program)
+  const { loss, unrecorded } = await inspectData(request.site, request.guest.ref, going)
+  if (loss) throw refuseLoss(loss)
+  const { losses, ...way } = await request.planReturn(images?.data ?? [])
+  if (unrecorded.length > 0)
+    losses.push(
+      `Jarvis has not seen the data of ${someOf(unrecorded)} before the update, so it cannot tell whether the former version will find and understand it`,
+    )
   const removes = (request.site.changes.surveyOf(machineKey(request.guest.ref))?.services ?? [])
     .filter((one) => packages.some(({ name, to }) => !to && one.packages.includes(name)))
     .map(({ name }) => name)
@@ -142,6 +173,7 @@ export const planVersions = async (
       undoWarnings: images?.undoWarnings,
       updates,
       held,
+      going,
     },
     title: harmless(
       program ? `Go back to ${program.update.to} of ${program.update.name}` : nameAction(updates),

@@ -23,6 +23,8 @@ export type FormerProgram = {
   since: number
   /** An updater that has died has left the data in these paths. */
   parked: string[]
+  /** The application has written these files among its code, so they stay. Jobs of earlier releases lack them. */
+  own?: string[]
   held: HeldVersion[]
   backup: ProgramBackup | undefined
 }
@@ -46,7 +48,9 @@ export const planProgram = async (request: TrialRequest): Promise<FormerProgram 
   const present = survey?.services.find((one) => change.services?.includes(one.name))?.program
   if (present && identifyProgram(present) === from) return undefined
 
-  const output = await runScript(request, INSPECT, [locateVersion(former.id), former.subject])
+  const since = Math.floor((change.earliest - (survey?.lagMs ?? 0) - UNSEEN_MS) / 1000)
+  const args = [locateVersion(former.id), former.subject, `${since}`, former.services[0] ?? '']
+  const output = await runScript(request, INSPECT, args)
   if (linesAfter(output, 'updater').length > 0)
     throw refuse('state', `The updater of ${name} is still running.`)
   const [lost] = linesAfter(output, 'lost')
@@ -66,16 +70,22 @@ export const planProgram = async (request: TrialRequest): Promise<FormerProgram 
     id: former.id,
     update: { name, from: version ?? UNNAMED_VERSION, to: before ?? 'the former version' },
     units: [...new Set([...former.services, ...workers])],
-    since: Math.floor((change.earliest - (survey?.lagMs ?? 0) - UNSEEN_MS) / 1000),
+    since,
+    own: linesAfter(output, 'own').sort(),
     parked,
     held: listed && version && version !== before ? [{ name: listed, version }] : [],
     backup: isKept ? undefined : await findProgramBackup(request, former, change.latest),
   }
 }
 
-export const describeProgram = ({ backup, parked }: FormerProgram, timeZone: string): string => {
+export const describeProgram = (
+  { backup, parked, own = [] }: FormerProgram,
+  timeZone: string,
+): string => {
   const source = backup ? `the backup of ${dateTime(backup.at, timeZone)}` : 'its kept copy'
-  const text = `Jarvis puts the program back from ${source}, and leaves the data alone. The newer program files stay in ${KEPT_IN} for a week.`
+  const names = own.map((path) => harmless(path, 200))
+  const data = names.length > 0 ? `the data alone, including ${someOf(names)}` : 'the data alone'
+  const text = `Jarvis puts the program back from ${source}, and leaves ${data}. The newer program files stay in ${KEPT_IN} for a week.`
   return parked.length > 0
     ? `${text} The updater has left data in ${someOf(parked)}, which Jarvis copies back.`
     : text

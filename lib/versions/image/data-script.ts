@@ -1,10 +1,9 @@
 /** Weighs the data in a container's mount without reading any of it, so that its loss shows later. */
+import { LARGE_DISK } from '../../changes/data/scripts.ts'
 
 /** These names come and go in normal use, and a large log would hide the loss of a small database. */
 export const PASSING =
   '[/._-](logs?|logfile|redo|binlog|wal|shm|journal|caches?|pg_internal[.]init|te?mp|ibtmp|pid|lock|gitignore|gitkeep)([/._0-9-]|$)'
-/** A disk with this many KiB in use probably holds media and may sleep, so only the top of its folders is listed. */
-const LARGE_DISK = 256 * 1024 ** 2
 /** SQLite, PostgreSQL, MariaDB and MongoDB write whole pages in place, so such a file keeps its identity. */
 export const PAGE = 4096
 const HEAVIEST = 20

@@ -1,5 +1,5 @@
 /** Keeps a program as an archive, without the data that lies in its folders. */
-import { LIST_PLACE } from '../../changes/programs/listing.ts'
+import { LIST_PLACE, SHIPPED_FOLDERS } from '../../changes/programs/listing.ts'
 import { identifyProgram, listStamps, toPlace } from '../../changes/programs/program.ts'
 import type { InstalledVersion, Keeper } from '../types.ts'
 
@@ -11,13 +11,12 @@ export const PACK = `pack() {
 /** A subfolder without any code holds data, unless it has one of the usual names for the assets of a release. */
 const SELECT = String.raw`BEGIN { FS = "\t" }
 { rows[NR] = $0; depth[NR] = split(substr($5, length(place) + 2), names, "/"); top[NR] = names[1] }
-$1 == "code" || $1 == "part" || names[1] ~ /^(public|static|assets|templates|views|locales?|Localization)$/ { shipped[names[1]] }
+$1 == "code" || $1 == "part" || names[1] ~ /${SHIPPED_FOLDERS}/ { shipped[names[1]] }
 END { for (i = 1; i <= NR; i++) if (depth[i] < 2 || top[i] in shipped || rows[i] ~ /^data/) print rows[i] }`
 
 /**
  * Both functions take `STAMP:PATH` for each place. `manifest` lists the archive in its order. `data` has the
- * databases, settings and filled folders without which the program must not start. `.jarvis-weights` has the
- * sizes of those databases, which each run renews while this version is installed.
+ * databases, settings and filled folders without which the program must not start.
  */
 const FUNCTIONS = `${LIST_PLACE}
 ${PACK}
@@ -28,14 +27,11 @@ sum_code() { grep '^code' | sort | md5sum; }
 list_data() {
   grep '^data' manifest | cut -f 5 | grep -viE '/([.]?cache|logs?|te?mp|backups?|consume|export|downloads)$' | while read -r path; do
     [ -z "$(find -H "$path" -type f -size +0 -print -quit)" ] || echo "$path"
-    find "$path" -mindepth 1 -maxdepth 1 -regextype posix-extended -regex '.*/[A-Za-z_-]*[.](db|sqlite3?)' -size +0 | head -n 5
   done
 }
-weigh_data() { grep -E '[.](db|sqlite3?|rdb)$' data | xargs -r -d '\\n' stat -c '%s %n' >.jarvis-weights; return 0; }
-verify() { while read -r stamp; do is_installed "$stamp" || return 0; done <stamps; weigh_data; }
 measure() { list_program "$@" | awk '$1 != "data" { sum += $2 + 2048 } END { printf "%d\\n", sum / 1024 }'; }
 keep() {
-  is_installed "$@" && list_program "$@" >manifest && list_data >data && weigh_data || return
+  is_installed "$@" && list_program "$@" >manifest && list_data >data || return
   { grep -v '^data' manifest | cut -f 5; grep '^data' manifest | cut -f 5 | while read -r path; do [ ! -d "$path" ] || echo "$path"; done; } >members
   pack "$PWD/program.tar.gz" <members
   [ $? -le 1 ] && stat -c %s program.tar.gz >size && printf '%s\\n' "$@" | tee stamps | cut -d : -f 2 >places &&

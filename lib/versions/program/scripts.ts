@@ -3,11 +3,12 @@ import { LIST_PLACE, TREE } from '../../changes/programs/listing.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import { detachedScript, UNCHANGED } from '../../updates/detached.ts'
 import { PACK } from './keeper.ts'
+import { LIST_OWN } from './own-files.ts'
 
 /**
  * An updater of the community scripts parks the data in /opt/NAME.backup before it empties the folder (`create_backup`
  * in misc/tools.func), and may die before it has put that data back. Prints `parked SOURCE` or `lost PATH`.
- * A file that was created anew after its parking does not hold that data, and neither does a new, smaller database.
+ * A file that was created anew after its parking does not hold that data.
  */
 const FIND_DATA = `has_files() { [ -n "$(find -H "$1" -type f -size +0 -print -quit 2>/dev/null)" ]; }
 is_begun_anew() { [ -f "$2" ] && stat -c %.9W "$1" "$2" 2>/dev/null | awk '{ born[NR] = $1 } END { exit NR < 2 || born[1] <= born[2] }' && ! cmp -s "$1" "$2"; }
@@ -18,22 +19,24 @@ find_data() {
   echo "$parked" | sed -n 's,^/,parked /,p'
   while read -r path; do
     copy=\${parked:+\${parked%%/files/*}/files$path}
-    { has_files "$path" || has_files "$copy"; } && ! is_begun_anew "$path" "$copy" || echo "lost $path"
+    has_files "$path" || has_files "$copy" || echo "lost $path"
   done <"$kept/data"
-  cat "$kept/.jarvis-weights" 2>/dev/null | while read -r size path; do
-    stat -c '%.9W %s' "$path" 2>/dev/null | awk -v noted="$(stat -c %.9Y "$kept/.jarvis-weights")" -v size="$size" '
-      $1 > noted && $2 < size * 0.9 { exit 1 }' || echo "lost $path"
+  echo "$parked" | grep . | while read -r source; do find "$source" -type f | head -n 500; done | while read -r copy; do
+    ! is_begun_anew "/\${copy#*.backup/files/}" "$copy" || echo "lost /\${copy#*.backup/files/}"
   done
 }
 is_updating() { pgrep -f '^(/[a-z/]*)?bash /(usr/)?bin/update$' >/dev/null; }`
 
-/** Takes the folder of the copy and the main place, and changes nothing. Workers have no port, so only their unit files tell of them. */
+/** Takes the folder of the copy, the main place, the time of the update and the unit, and changes nothing. Workers have no port, so only their unit files tell of them. */
 export const INSPECT = guestScript(
   'program-inspect',
   `exec 2>/dev/null
-${FIND_DATA}
-kept=$1
-if [ -s "$kept/size" ] && [ "$(stat -c %s "$kept/program.tar.gz")" = "$(cat "$kept/size")" ]; then echo 'copy whole'; find_data; fi
+${[LIST_PLACE, FIND_DATA, LIST_OWN].join('\n')}
+kept=$1 since=$3 limit=
+if [ -s "$kept/size" ] && [ "$(stat -c %s "$kept/program.tar.gz")" = "$(cat "$kept/size")" ]; then
+  echo 'copy whole'; find_data
+  while read -r place; do list_place "$place" '.*/node_modules/.*/.*'; done <"$kept/places" | list_own "$4" | head -n 200 | sed 's/^/own /'
+fi
 ! is_updating || echo 'updater running'
 grep -lE "^(ExecStart|WorkingDirectory)=(.* )?$2(/| |$)" /etc/systemd/system/*.service | while read -r file; do
   [ -L "$file" ] || grep -q '^Type=oneshot' "$file" || echo "unit \${file##*/}"
@@ -50,17 +53,18 @@ echo end`,
 
 /**
  * Reads the manifest and the present listing, and writes the paths that go and those that come. What was written
- * before `since` is the owner's work. A new file goes only from a subfolder in which the update has replaced code.
+ * before `since` or is listed in `own` stays. A new file goes only from a subfolder in which the update has replaced code.
  * A missing asset comes back only beside code or into an empty folder, because the application may have deleted it.
  */
 const COMPARE = String.raw`function parent(path) { sub(/\/[^\/]*$/, "", path); return path }
 function top(path) { while (path != "" && !(parent(path) in places)) path = parent(path); return path }
 function area(path) { return top(path) == path ? parent(path) : top(path) }
 function is_shipped(class) { return class == "code" || class == "part" }
-function is_updated(path) { return changed[path] >= since || path in places || (path ~ /${TREE}/ && is[path] == "code") || path ~ /[.]dist-info\// }
+function is_updated(path) { return (changed[path] >= since && !(path in own)) || path in places || (path ~ /${TREE}/ && is[path] == "code") || path ~ /[.]dist-info\// }
 function bring(path) { coming[path]; while ((path = parent(path)) in was && !(path in is && is[path] == "folder")) coming[path] }
 BEGIN { FS = "\t" }
 FILENAME ~ /places$/ { places[$0]; next }
+FILENAME == "own" { own[$0]; next }
 FILENAME ~ /manifest$/ { was[$5] = $1; stamp[$5] = $2 " " $3; written[$5] = $4; size[$5] = $2; owner[$5] = $6; if (is_shipped($1)) has_code[parent($5)]; next }
 {
   is[$5] = $1; changed[$5] = $4; present_size[$5] = $2; if ($1 != "folder") is_filled[parent($5)]
@@ -114,7 +118,7 @@ const WORK = guestScript(
   `dir=$1 verb=$2 aside=$3 kept=$4 since=$5 limit=; shift 5
 mkdir "$dir" || exit; echo $$ >"$dir/pid"
 set -f
-${[LIST_PLACE, PACK, FIND_DATA, SWAP].join('\n')}
+${[LIST_PLACE, PACK, FIND_DATA, LIST_OWN, SWAP].join('\n')}
 refuse() { echo "E: $1"; exit ${UNCHANGED}; }
 list_active() { systemctl list-units --type=service --state=active,activating --plain --no-legend | cut -d ' ' -f 1; }
 stop_units() {
@@ -131,7 +135,8 @@ back() {
   find_data >data; ! grep -q '^lost' data || refuse "The data in $(sed -n 's/^lost //p' data | head -n 1) is gone."
   stop_units "$@"
   cp "$kept/places" . && sed 's,$,/,' places >within
-  list_present >present && needed=$(awk -v since="$since" '${COMPARE}' "$kept/places" "$kept/manifest" present) || refuse 'The disk is full.'
+  list_present >present && list_own "$1" <present >own &&
+    needed=$(awk -v since="$since" '${COMPARE}' "$kept/places" own "$kept/manifest" present) || refuse 'The disk is full.'
   awk 'FILENAME == "wanted" { wanted[$0]; next } $0 in wanted' wanted "$kept/members" >coming
   [ -s going ] || [ -s coming ] || refuse 'The program is already as it was kept.'
   ! list_links coming | grep -vxFf going >links || refuse "$(head -n 1 links) has become a link."

@@ -66,6 +66,17 @@ test('the former version comes back through kills, and is held until its release
   assert.equal(t.read(), { ...AS_FOUND, version: '1.0' })
 })
 
+test('a former version that fails 20 seconds after its start has not helped', async () => {
+  const t = await open('app')
+  const id = await t.runUntil('Check the services', 'change_revert', t.args)
+  await t.scene.pass(seconds(20))
+  const guest = t.world.guest(302)
+  guest.data = { ...guest.data, isServiceBroken: true }
+  Object.assign(insideOf(guest).units[0], { state: 'failed', isBroken: true })
+  const { state, text } = await t.ended(id)
+  assert.equal([state, t.read()], ['failed', AS_FOUND], text)
+})
+
 test('Undo brings the newer version back, and releases it', async () => {
   const t = await open('app')
   const { id } = await t.ended(await t.runUntil('Keep', 'change_revert', t.args))

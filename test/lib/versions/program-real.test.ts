@@ -120,14 +120,18 @@ test('the program goes back, the data in its folder stays, and the undo is exact
   assert.fixture(await describe(), newer)
 })
 
-test('a database that the newer version has begun anew counts as lost', async () => {
+test('a post among the code stays, whether it was saved before the update or after it', async () => {
+  await sh('put old content/pages.php content/tags.php; systemctl restart shop')
   const kept = await keep()
-  await sh(`seq 1000 >data/shop.db; cd ${kept}\n${programKeeper.functions}\nverify`)
-  await sh(': >data/shop.db; echo 1 >>data/shop.db')
-  assert.not.match((await run(INSPECT, kept, '/opt/shop')).out, 'lost')
-  await sh('rm -r data; release 2.10; put empty data/shop.db')
-  await sh(`cd ${kept}\n${programKeeper.functions}\nverify`)
-  assert.match(await go('back', kept, UNCHANGED), 'data/shop.db is gone')
+  await sh(`put post content/pages.php content/new.php; systemctl stop shop
+put 2.10 index.js server/main.js; systemctl start shop; put later content/tags.php`)
+  const own = (await run(INSPECT, kept, '/opt/shop', '0', 'shop.service')).out.match(/^own .*/gm)
+  assert.equal(
+    own.sort(),
+    ['new', 'pages', 'tags'].map((name) => `own /opt/shop/content/${name}.php`),
+  )
+  await go('back', kept)
+  assert.is(await sh('systemctl stop shop; cat index.js content/*'), '1.0\npost\npost\nlater')
 })
 
 test('a later undo needs the newer files, and drops no edit', async () => {

@@ -1,0 +1,41 @@
+/** A former version that finds no data begins anew and passes its checks, so a trial compares the data before and after it. */
+import type { AppError } from '../../base/errors.ts'
+import { capitalised } from '../../base/format.ts'
+import {
+  describeLoss,
+  type FoundData,
+  findEmptyStart,
+  type GoingBack,
+  inspectData,
+} from '../../changes/data/inspect.ts'
+import type { Loss } from '../../changes/data/types.ts'
+import { defineRecord } from '../../job-steps/record.ts'
+import type { Verdict } from '../../judge/verdict.ts'
+import { refuse } from '../run.ts'
+import { KEEP, type TrialRun } from '../types.ts'
+
+const record = defineRecord<{ 'found data': FoundData }>()
+
+export const refuseLoss = (loss: Loss): AppError =>
+  refuse('moved-data', `${capitalised(describeLoss(loss))}.`)
+
+/** It belongs to the step that keeps, and notes the data for `judgeData`. */
+export const requireUsableData = async (
+  { site, guest, step }: TrialRun,
+  going: GoingBack,
+): Promise<void> => {
+  await record.once(step, 'found data', async () => {
+    const { loss, found } = await inspectData(site, guest.ref, going, { readsAll: true })
+    if (loss) throw refuseLoss(loss)
+    return found
+  })
+}
+
+export const judgeData = async (
+  { site, guest, step }: TrialRun,
+  verdict: Verdict,
+): Promise<Verdict> => {
+  const found = record.of(step, KEEP)['found data']
+  const loss = found && verdict.is !== 'broken' && (await findEmptyStart(site, guest.ref, found))
+  return loss ? { is: 'broken', text: describeLoss(loss) } : verdict
+}

@@ -1,0 +1,167 @@
+/** Notes the data of a service, plays an update, and compares, with the real systemd, journal and shell. */
+import { execFile } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import * as assert from 'uvu/assert'
+import { findEmptyStart, inspectData } from '../../../lib/changes/data/inspect.ts'
+import { hasRunSince } from '../../../lib/changes/data/listing.ts'
+import { takeRecord } from '../../../lib/changes/data/recorder.ts'
+import { guestScript, nodeMachine } from '../../../lib/cluster/machine.ts'
+import { suiteNeeding } from '../../support/requirements.ts'
+import { bootSystem, noSystemd } from '../../support/systemd.ts'
+
+const test = suiteNeeding('the data of a real service', noSystemd())
+
+let [system, folder] = []
+const exec = (_, words, { input = '' } = {}) =>
+  new Promise((done) => {
+    const command = typeof words === 'string' ? ['sh', '-c', words] : words
+    execFile('nsenter', ['--all', `--target=${system.pid}`, ...command], (error, stdout, stderr) =>
+      done({ code: error?.code ?? 0, stdout, stderr }),
+    ).stdin.end(input)
+  })
+
+/** `header COOKIE VERSION PAGES` prints the beginning of a SQLite database. `settle` waits for the next tick of the files' clock. */
+const HELPERS = `header() { printf 'SQLite format 3\\0'; head -c 27 /dev/zero; printf "\\\\$1"; head -c 19 /dev/zero; printf "\\\\$2"; head -c $(($3 * 4096 - 64)) /dev/zero; }
+settle() { touch /run/a /run/b; until [ /run/b -nt /run/a ]; do touch /run/b; done; }
+stop() { systemctl stop shop; journalctl --sync; settle; }
+start() { settle; systemctl start shop; journalctl --sync; settle; }`
+const sh = async (line) => {
+  const script = guestScript('test', `set -e\n${HELPERS}\ncd /var/lib/shop; ${line}`)
+  const { code, stderr } = await exec('', script)
+  assert.is(code, 0, stderr)
+}
+
+const SEED = `rm -rf /var/lib/shop/* /srv/* /opt/shop; mkdir -p pages /opt/shop/book /opt/shop/docs /srv/till
+seq -f 'Plum jam %g' 200 >journal; echo '{"schema":1,"notes":["Quince"]}' >notes.json; header 1 1 4 >shop.db
+echo Damson | tee pages/a.txt pages/b.txt segment-1 /opt/shop/book/a /opt/shop/docs/a.md /srv/till/orders shop.log
+echo '{"started":1700000000,"version":"1.0.0"}' >state; echo 'open("/srv/till/orders")' >/opt/shop/main.py`
+
+const machine = nodeMachine('pve')
+const service = {
+  kind: 'unit',
+  name: 'shop.service',
+  roots: [],
+  program: { places: { '/opt/shop': 'none' } },
+}
+
+/** Plays what happens before the stop, while the service is off, and after its start. */
+const play = async ({ before = ':', off = ':', after = ':', hasWorked = false }) => {
+  await sh(`stop; ${SEED}; start`)
+  const at = Date.now()
+  const record = await takeRecord({ ssh: { exec }, machine }, service, undefined, { at })
+  await sh(`${before}; stop; ${off}; start; ${after}`)
+  const site = {
+    ssh: { exec },
+    changes: {
+      versions: { dataOf: () => ({ [service.name]: [record] }) },
+      surveyOf: () => ({ services: [service] }),
+    },
+    insideOf: () => ({ servers: hasWorked ? [service] : [] }),
+  }
+  const going = { earliest: at, latest: Date.now(), services: [service.name] }
+  return { site, inspect: (options) => inspectData(site, machine, going, options) }
+}
+const describe = (loss) => loss && `${loss.how} ${loss.path.replace('/var/lib/shop/', '')}`
+
+test.before(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'jarvis-data-'))
+  system = await bootSystem(folder)
+  await exec(
+    '',
+    `printf '[Service]\\nExecStart=tail -f /dev/null\\nStateDirectory=shop\\n[Unit]\\nStartLimitIntervalSec=0\\n' >/etc/systemd/system/shop.service
+systemctl daemon-reload; systemctl start shop`,
+  )
+})
+test.after(async () => {
+  await system?.close()
+  rmSync(folder, { recursive: true })
+})
+
+const RELEASE = 'for n in $(seq 10); do echo >/opt/shop/$n.py; done'
+const UPDATES = [
+  ['renames a file', { after: 'mv journal journal.old' }, 'moved journal'],
+  ['numbers a file anew', { after: 'mv segment-1 segment-2' }, 'moved segment-1'],
+  ['moves a small folder', { off: 'mv pages /srv/pages' }, 'moved pages/a.txt'],
+  [
+    'moves a file that only the code names',
+    { off: 'rm /srv/till/orders' },
+    'moved /srv/till/orders',
+  ],
+  [
+    'splits a file',
+    { after: 'head -n 50 journal >old; sed -i 1,50d journal' },
+    'converted journal',
+  ],
+  ['raises a number', { after: 'sed -i s/:1,/:2,/ notes.json' }, 'converted notes.json'],
+  ['changes a schema', { after: 'header 2 1 4 >shop.db', hasWorked: true }, 'converted shop.db'],
+  ['writes only the log of a database', { after: 'seq 9 >shop.db-wal' }, 'converted shop.db'],
+  ['begins a database anew', { off: 'rm shop.db; header 1 1 1 >shop.db' }, 'moved shop.db'],
+  [
+    'converts data beside the code',
+    { off: 'sed -i s/D/d/ /opt/shop/book/a' },
+    'converted /opt/shop/book/a',
+  ],
+  [
+    'converts a post of seconds ago',
+    { before: 'echo Pear >new', after: 'echo 2 >new' },
+    'converted new',
+  ],
+  [
+    'moves a post of seconds ago',
+    { before: 'echo Pear >new', after: 'mv new pages' },
+    'moved pages/new',
+  ],
+  [
+    'follows a post',
+    { before: 'sed -i s/Quince/Pear/ notes.json; echo Fig >new', after: 'touch mark' },
+  ],
+  [
+    'follows a compaction',
+    {
+      before: 'sed -i 1,190d journal; header 2 1 2 >shop.db; echo >segment-2; rm segment-1',
+      after: 'touch mark',
+    },
+  ],
+  [
+    'appends, logs and notes its start',
+    {
+      after: `echo Fig >>journal; echo Oops >shop.log; echo '{"started":1800000000,"version":"2.0.0"}' >state`,
+    },
+  ],
+  ['brings its own documents', { off: `${RELEASE}; echo new >/opt/shop/docs/a.md` }],
+  [
+    'works, saves and compacts',
+    {
+      after: 'sed -i s/Quince/Pear/ notes.json; header 2 1 2 >shop.db; rm pages/a.txt',
+      hasWorked: true,
+    },
+  ],
+]
+
+for (const [what, update, wanted] of UPDATES)
+  test(`an update that ${what} ${wanted ? 'bars' : 'allows'} the former version`, async () => {
+    const { inspect } = await play(update)
+    assert.is(describe((await inspect()).loss), wanted)
+  })
+
+test('a compaction at the start of the former version is no empty start, but a new store is', async () => {
+  const { site, inspect } = await play({})
+  const { found } = await inspect({ readsAll: true })
+  await sh('sed -i 1,199d journal; header 2 1 1 >shop.db')
+  assert.is(await findEmptyStart(site, machine, found), undefined)
+  await sh('mv shop.db unknown; header 1 1 1 >shop.db')
+  assert.is(describe(await findEmptyStart(site, machine, found)), 'emptied shop.db')
+})
+
+test('a service that has stopped or started again since a look gets no record from it', async () => {
+  const hasRun = (seconds) =>
+    hasRunSince({ ssh: { exec }, machine }, service, Date.now() / 1000 - seconds)
+  await sh('stop; start')
+  assert.equal([await hasRun(0), await hasRun(3600)], [true, false])
+  await sh('stop')
+  assert.not.ok(await hasRun(0))
+})
+
+test.run()
