@@ -166,15 +166,15 @@ export const whyNotStarted = (settings: Settings): string | undefined =>
     ? 'Some of its disks may be rolled back, so roll it back again before you start it.'
     : undefined
 
-/** `start`: Proxmox starts the guest, as Jarvis may have gone down with it. `mayBegin` throws to prevent the rollback. */
-type Rollback = { snapshot: string; start: boolean; mayBegin?: () => Promise<void> }
+/** `start`: Proxmox starts the guest, as Jarvis may have gone down with it. */
+type Rollback = { snapshot: string; start: boolean }
 
 /** On ZFS, it first deletes the newer snapshots of other tools. They hold only what the rollback discards. */
 export const rollBack = async (
   site: JobSite,
   step: Step,
   claim: Claim,
-  { snapshot, start, mayBegin }: Rollback,
+  { snapshot, start }: Rollback,
 ): Promise<void> => {
   const { ref } = claim.guest
   const approve = (): void => {
@@ -183,7 +183,6 @@ export const rollBack = async (
   }
   const prove = async (): Promise<void> => {
     await guard(site, step, claim)
-    if (!memoryOf(step, REFUSALS).get()) await mayBegin?.()
     const { newer, foreign } = await findInTheWay(site, claim.guest, snapshot)
     if (newer.length === 0) return
     memoryOf(step, HAD_NEWER).set(true)

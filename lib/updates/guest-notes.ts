@@ -1,8 +1,9 @@
 /** What the steps of a guest's update store for each other. Stored jobs go by these names. */
 import { count } from '../base/format.ts'
+import type { FoundData } from '../changes/data/inspect.ts'
 import { HAD_NEWER, type REFUSALS } from '../job-steps/destroy.ts'
 import type { Room } from '../job-steps/guard.ts'
-import type { ApprovedGuest } from '../job-steps/guest-mark.ts'
+import type { ApprovedGuest, GuestMark } from '../job-steps/guest-mark.ts'
 import { defineRecord } from '../job-steps/record.ts'
 import type { InSite, Step } from '../job-steps/types.ts'
 import type { Health } from '../judge/health.ts'
@@ -14,6 +15,9 @@ import { downloadedBy, type LeftByDownload, leftBy } from './manager.ts'
 import type { Package } from './packages.ts'
 import type { WayBack } from './way-back.ts'
 
+/** Where a guest is saved before its rollback, or a sentence that says why not. With `staysOn`, its shutdown could cut Jarvis off. */
+export type StateBackup = { storage: string; room: Room[]; staysOn: boolean } | { whyNot: string }
+
 export type GuestUpdate = ApprovedGuest & {
   /** Names its snapshot and its installation. */
   run: string
@@ -21,6 +25,8 @@ export type GuestUpdate = ApprovedGuest & {
   saveTo?: string | undefined
   /** For its backup, or else for what it writes after its snapshot. */
   room?: Room[] | undefined
+  /** Jobs of earlier releases lack it. */
+  stateBackup?: StateBackup | undefined
   /** The files that a rollback from its backup loses, as the card names them. */
   leftOut?: string[] | undefined
   /** Sentences about data that a rollback does not reach. */
@@ -103,6 +109,8 @@ export type Notes = {
   /** Its old images have helped, so the guest is not rolled back. */
   isOnOldImages: boolean
   stillBroken: string | undefined
+  /** The backup that has what its rollback has discarded. */
+  savedState: string | undefined
   /** Its rollback has deleted newer ZFS snapshots, so a replication may now build on that of the update. */
   hadNewer: boolean
   hasRebooted: boolean
@@ -125,6 +133,11 @@ type Fields = {
   'is done': boolean
   /** Of the return to the old images. */
   'has helped': boolean
+  /** Of the backup before the rollback: the tasks that the guest had once it was off, and the volume. */
+  'tasks until off': GuestMark['tasks']
+  'saved state': string
+  /** Of the old images: the data that they have found. */
+  'found data': FoundData
   /** Of the rollback: the guest was shut down, is in its state from before, and was started. */
   off: boolean
   back: boolean
@@ -156,6 +169,7 @@ export const notesOf = (step: Pick<Step, 'savedBy'>, guest: GuestUpdate): Notes 
     needsUndo: fault !== undefined && !failure?.isUnchanged,
     isOnOldImages: kept(OLD_IMAGES)['has helped'] === true,
     stillBroken: kept(BACK).stillBroken,
+    savedState: kept(BACK)['saved state'],
     hadNewer: kept(BACK)[HAD_NEWER] === true,
     hasRebooted,
     needsReboot: hasRebooted ? undefined : kept(RESTART).needsReboot,

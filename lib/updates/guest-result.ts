@@ -2,6 +2,7 @@
 
 import type { JobResult } from '../base/account/facts.ts'
 import { dateTime } from '../base/format.ts'
+import { harmless } from '../base/sanitize.ts'
 import { refIn } from '../base/sites.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import { requireNotReplaced } from '../restores/overwrite.ts'
@@ -97,7 +98,13 @@ export const conclude = async (
           `The ZFS snapshots that were taken during the update are deleted, and ${nameOfWay(way)} stays until the next update, because a replication may need it.`,
         ]
       : []
-    return { outcome: 'rolled-back', text: withRest(back, now, ...edits, ...outside, ...newer) }
+    const saved = notes.savedState
+      ? [`What it had written since then is in the backup ${harmless(notes.savedState, 200)}.`]
+      : []
+    return {
+      outcome: 'rolled-back',
+      text: withRest(back, now, ...saved, ...edits, ...outside, ...newer),
+    }
   }
   if (!input.images) looks.set(where, 'reboot', { at: clock.now(), found: needsReboot })
   const reboot = needsReboot ? ` It needs a reboot, because ${needsReboot}.` : ''

@@ -1,6 +1,7 @@
 /** The steps that undo a bad update within its job: the old images, and the rollback of the whole guest. */
 import { AppError } from '../base/errors.ts'
 import { someOf } from '../base/format.ts'
+import { describeLoss, findEmptyStart, inspectData } from '../changes/data/inspect.ts'
 import { guard } from '../job-steps/guard.ts'
 import type { Step } from '../job-steps/types.ts'
 import { awaitVerdict, PROVES_MS } from '../judge/verdict.ts'
@@ -14,10 +15,11 @@ import {
 } from './guest-notes.ts'
 import { listServices } from './guest-services.ts'
 import { recreationBy } from './images/images.ts'
-import { recreateOld } from './images/old-images.ts'
+import { describeGoingBack, recreateOld } from './images/old-images.ts'
 import { ON_OLD_IMAGES } from './probation/store.ts'
+import { saveState } from './save-state.ts'
 import type { UpdateServices } from './services.ts'
-import { claimOf, goBack } from './way-back.ts'
+import { claimOf, goBack, hasBegunGoingBack } from './way-back.ts'
 
 type Undo = Record<'tryOldImages' | 'rollBack', (step: Step) => Promise<string>>
 
@@ -47,12 +49,27 @@ export const createUndo = (
   }
 
   /** Returns a clause if that fails. */
-  const restoreImages = (step: Step): Promise<string | undefined> => {
+  const restoreImages = async (step: Step): Promise<string | undefined> => {
     const { packages, way } = notesOf(step, guest)
     const { args = [], expected = [] } = findRecreation(step) ?? {}
+    if (!record.get(step, 'found data')) {
+      const going = {
+        ...describeGoingBack({ site: site(), ref }, expected, way?.at),
+        isBroken: true,
+      }
+      const { loss, found } = await inspectData(site(), ref, going, { readsAll: true })
+      if (loss) return describeLoss(loss)
+      record.set(step, 'found data', found)
+    }
     return recreateOld(site(), step, ref, { run, packages, args, expected }, () =>
       guard(site(), step, claimOf(guest, way!)),
     )
+  }
+
+  /** Returns a clause if the old images have begun anew. */
+  const describeEmptyStart = async (step: Step): Promise<string | undefined> => {
+    const loss = await findEmptyStart(site(), ref, record.get(step, 'found data') ?? {})
+    return loss && describeLoss(loss)
   }
 
   const tryOldImages = async (step: Step): Promise<string> => {
@@ -67,8 +84,9 @@ export const createUndo = (
     const verdict = await awaitVerdict(site(), step, ref, health!, { holdsMs: PROVES_MS })
     if (verdict.is === 'unsure')
       throw failedWith(`With its old images, ${verdict.text}. ${verdict.doubt}`)
-    record.set(step, 'has helped', verdict.is === 'works')
-    return verdict.text ?? 'its services work again'
+    const fault = verdict.text ?? (await describeEmptyStart(step))
+    record.set(step, 'has helped', fault === undefined)
+    return fault ?? 'its services work again'
   }
 
   const requireOthersCovered = (step: Step): void => {
@@ -89,12 +107,16 @@ export const createUndo = (
       record.set(step, 'back', true)
     } else {
       requireOthersCovered(step)
-      await goBack(site(), step, guest, way!)
+      // An earlier release may have begun the rollback without a backup, and the guest may be off until its end.
+      const isUnsaved = !guest.stateBackup && hasBegunGoingBack(step, ref)
+      const claim = isUnsaved ? undefined : await saveState(services, site(), step, guest, way!)
+      await goBack(site(), step, guest, way!, claim)
     }
     probations.change(run, { isRolledBack: true, isHeld: false, awaited: health })
     const verdict = await awaitVerdict(site(), step, ref, health!, { hasBooted: !guest.hasJarvis })
-    record.set(step, 'stillBroken', verdict.text)
-    return verdict.text ?? 'its services work again'
+    const fault = verdict.text ?? (await describeEmptyStart(step))
+    record.set(step, 'stillBroken', fault)
+    return fault ?? 'its services work again'
   }
 
   return { tryOldImages, rollBack }

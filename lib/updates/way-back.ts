@@ -5,6 +5,7 @@ import { AppError, toAppError } from '../base/errors.ts'
 import { duration } from '../base/format.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { SiteId } from '../base/sites.ts'
+import type { Machine } from '../cluster/machine.ts'
 import { deleteUpdateSnapshot, deletionOf, rollBack, shutDown } from '../job-steps/destroy.ts'
 import type { Claim, Room } from '../job-steps/guard.ts'
 import { type ApprovedGuest, awaitIdle } from '../job-steps/guest-mark.ts'
@@ -118,7 +119,11 @@ export const ageOnNode = async (site: JobSite, node: string, at: number): Promis
 /** Up to this age of its way back, an update is rolled back without a click. */
 export const UNATTENDED_MINUTES = 10
 
-const requireLittleLoss = async (site: JobSite, { label, ref }: ApprovedGuest, way: WayBack) => {
+export const requireLittleLoss = async (
+  site: JobSite,
+  { label, ref }: ApprovedGuest,
+  way: WayBack,
+) => {
   const ageMs = await ageOnNode(site, ref.node, way.at)
   if (ageMs <= minutes(UNATTENDED_MINUTES)) return
   throw new AppError(
@@ -127,21 +132,23 @@ const requireLittleLoss = async (site: JobSite, { label, ref }: ApprovedGuest, w
   )
 }
 
-/** Leaves the guest running. */
+/** Tells whether the step has stored the first task of `goBack`, which is a shutdown if the way back is a backup. */
+export const hasBegunGoingBack = (step: Step, { vmid }: Pick<Machine, 'vmid'>): boolean =>
+  ['rollback', `shutdown ${vmid}`].some((task) => memoryOf(step, task).get())
+
+/** Leaves the guest running. `claim` names the backup of its present state. */
 export const goBack = async (
   site: JobSite,
   step: Step,
   guest: ApprovedGuest,
   way: WayBack,
+  claim: Claim = claimOf(guest, way),
 ): Promise<void> => {
-  const claim = claimOf(guest, way)
   const isBack = record.get(step, 'back')
-  const mayBegin = () => requireLittleLoss(site, guest, way)
   if (!isBack && 'snapshot' in way)
-    await rollBack(site, step, claim, { snapshot: way.snapshot, start: true, mayBegin })
+    await rollBack(site, step, claim, { snapshot: way.snapshot, start: true })
   if (!isBack && 'restore' in way) {
     await record.once(step, 'off', async () => {
-      if (!step.saved) await mayBegin()
       await requireDeletable(site, guest)
       await shutDown(site, step, claim)
       return true

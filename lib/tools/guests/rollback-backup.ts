@@ -1,6 +1,7 @@
 /** Plans the backup that saves the present state of a guest before its rollback. */
 import { AppError } from '../../base/errors.ts'
 import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
+import { disksIn } from '../../proxmox/guest-disks.ts'
 import { filesLeftOut } from '../../restores/overwrite.ts'
 import type { RollbackInput } from '../../restores/rollback-job.ts'
 import type { ToolContext } from '../define-tool.ts'
@@ -32,6 +33,8 @@ export const planSave = async (
   if (backup.whyNot) return { whyNot: backup.whyNot }
   const saveTo = backup.store.storage
   const leftOut = await filesLeftOut(site, target.ref, saveTo)
+  for (const { key, storage, isCdrom, isBackedUp } of disksIn(seen.settings))
+    if (storage && !isCdrom && !isBackedUp) leftOut.push(`all that is on ${key}`)
   return {
     input: { mark: seen.mark, saveTo, saveRoom: backup.room },
     leftOut,

@@ -81,10 +81,14 @@ export const guestRollback = defineActionTool({
     z.strictObject({
       vmid: vmidInput,
       snapshot: snapshotName,
-      backUp: z.boolean().optional().meta({ description: 'Back it up first; returns a job.' }),
+      backUp: z.boolean().optional().meta({ description: 'Default: true, as a job.' }),
     }),
   key: ({ vmid }) => keyOf('guest', vmid),
-  async prepare(context, { vmid, snapshot: name, backUp }, onBehalfOf): Promise<PreparedAction> {
+  async prepare(
+    context,
+    { vmid, snapshot: name, backUp = true },
+    onBehalfOf,
+  ): Promise<PreparedAction> {
     requireOperateRole(context)
     const { proxmox, clock } = context
     const target = await guestTarget(context, vmid)
@@ -150,7 +154,7 @@ export const guestRollback = defineActionTool({
         summary: update && describeUndone(update),
         listings,
         warnings: settings.warnings,
-        option: { argument: 'backUp', text: 'Back it up first', isOn: backUp === true },
+        option: { argument: 'backUp', text: 'Back it up first', isOn: backUp },
         // On ZFS, a newer snapshot would prevent the rollback.
         undo: `none; ${isOnZfs(zfs) ? 'back it up' : 'take a snapshot of the current state'} first`,
         goes: [

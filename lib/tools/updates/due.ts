@@ -28,6 +28,7 @@ import {
   requireNoMajor,
   updateOf,
 } from './guest-plan.ts'
+import { planStateBackup } from './state-backup.ts'
 
 export const LISTS_KEY = keyOf('updates', 'lists')
 
@@ -122,8 +123,9 @@ export const guestUpdateDue = defineActionTool({
     const skip = clusterJobs.tests.planOf(site.id)?.skip ?? []
     const copy = saveTo && { label, ref, saveTo, run: newRunName(), wanted: item.due }
     const wanted = item.rehearsed ?? item.due
+    const stateBackup = await planStateBackup(context, guest, way)
     const update = {
-      ...updateOf({ ...guest, ...way }, wanted, run.bounds),
+      ...updateOf({ ...guest, ...way, stateBackup }, wanted, run.bounds),
       isSubset: !item.rehearsed,
     }
     const options = {
@@ -149,7 +151,7 @@ export const guestUpdateDue = defineActionTool({
           ? `It is known whether the update breaks ${label}.`
           : `${label}: updated and working, or rolled back.`,
         undo: 'none',
-        goes: 'A rollback loses what the guest has written since the snapshot or backup',
+        goes: 'A rollback takes back what the guest has written since the snapshot or backup, after Jarvis has saved that in a backup',
         listings: [{ title: label, lines, isDetail: true }],
       },
     }

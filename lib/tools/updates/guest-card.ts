@@ -4,7 +4,7 @@ import { UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
 import { describeUnseen, foreignOf, isOnZfs, lossesOfVolumes } from '../../job-steps/zfs-losses.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
 import { isHeld } from '../../updates/former/holds.ts'
-import { countUpdates, flagsOf } from '../../updates/guest-notes.ts'
+import { countUpdates, flagsOf, type StateBackup } from '../../updates/guest-notes.ts'
 import { howToRollBack } from '../../updates/images/own-guest.ts'
 import type { Image } from '../../updates/images/types.ts'
 import type { UpdateKind } from '../../updates/looks.ts'
@@ -71,7 +71,7 @@ export const KINDS = {
 
 type Kind = keyof typeof KINDS
 
-export type Planned = Found & WayPlan
+export type Planned = Found & WayPlan & { stateBackup: StateBackup }
 
 const keepsItsTags = ({ packages }: Planned): boolean =>
   packages.every(({ replaces }: Image) => !replaces)
@@ -154,6 +154,10 @@ const warningsOf = (context: ToolContext, guest: Planned): string[] => {
   const { clusterJobs, site } = clusterJobsOf(context)
   const warnings = [...(guest.warnings ?? [])]
   if (rehearsal?.outcome === 'broke') warnings.push(`The rehearsal failed: ${rehearsal.text}`)
+  if ('whyNot' in guest.stateBackup && !guest.hasJarvis)
+    warnings.push(
+      `Jarvis could not back ${label} up before a rollback, so it would ask you first. ${guest.stateBackup.whyNot.replace(/\.$/, '')}`,
+    )
   const needs = describeNeeds(site, ref.vmid)
   if (needs) warnings.push(`${label} ${needs}`)
   for (const one of packages)

@@ -129,7 +129,7 @@ export const describeBinds = ({ settings }: Guest): string[] => {
 
 /** Its part of the input of the job. The last argument holds what the approved card has named. */
 export const updateOf = (
-  planned: Guest & WayPlan & Special & { outside?: string[] },
+  planned: Guest & WayPlan & Special & { outside?: string[] } & Pick<GuestUpdate, 'stateBackup'>,
   wanted: Package[] | undefined,
   {
     coversZfs,
@@ -145,6 +145,7 @@ export const updateOf = (
     mark,
     saveTo,
     room,
+    stateBackup: planned.stateBackup,
     leftOut,
     outside,
     coversZfs,

@@ -20,6 +20,7 @@ import { cardOf, foreignIn, KINDS, labelOf, lossesIn, type Planned } from './gue
 import { describeImage, findNewTag } from './guest-images.ts'
 import { inBatches, planWayBack, updateOf } from './guest-plan.ts'
 import { probationInput } from './probation-card.ts'
+import { planStateBackup } from './state-backup.ts'
 
 export const vmidsInput = z
   .array(vmidInput.meta({ description: undefined }))
@@ -116,7 +117,8 @@ export const guestUpdate = defineActionTool({
       const found = newTag
         ? await findNewTag(context, vmid, newTag)
         : await KINDS[kind].find(context, vmid, results.get(vmid))
-      return { ...found, ...(await planWayBack(context, found, saveTo)) }
+      const way = await planWayBack(context, found, saveTo)
+      return { ...found, ...way, stateBackup: await planStateBackup(context, found, way) }
     })
     const label = labelFor(kindIn({ images, application }), labelOf(planned))
     const named = { coversZfs: true, coversOthers: true, coversBackups: true }

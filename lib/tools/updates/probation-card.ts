@@ -20,7 +20,7 @@ export const AND_ON_ZFS = ', and ZFS snapshots that other tools take meanwhile'
 export const OLD_IMAGES_FIRST =
   'In a guest with other services, Jarvis first tries the old images, which stay through the probation'
 
-export const ROLLBACK_LIMITS = `A rollback waits for you if it would lose more than ${UNATTENDED_MINUTES} minutes, and undoes nothing in a database in another guest`
+export const ROLLBACK_LIMITS = `Jarvis backs the guest up before a rollback. A rollback waits for you if it would lose more than ${UNATTENDED_MINUTES} minutes, and undoes nothing in a database in another guest`
 
 export const describeProbation = (hours: number): string =>
   hours === 0

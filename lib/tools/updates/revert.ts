@@ -5,11 +5,13 @@ import { age, someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { textIn } from '../../base/sites.ts'
+import { inspectData } from '../../changes/data/inspect.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
 import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
 import { planCure } from '../../judge/cure.ts'
 import { whyNot } from '../../proxmox/guest-actions.ts'
-import { whyNotOldImages } from '../../updates/images/old-images.ts'
+import { refuseLoss } from '../../trials/versions/data.ts'
+import { describeGoingBack, whyNotOldImages } from '../../updates/images/old-images.ts'
 import type { Image } from '../../updates/images/types.ts'
 import { keepsOldImages } from '../../updates/probation/store.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
@@ -90,6 +92,11 @@ export const guestUpdateRevert = defineActionTool({
     const job = startsJob(context, 'updateRevert', trial, onBehalfOf, { goesFirst: true })
     const busy = job.whyNot ?? whyNot('shutdown', target.guest)
     const obstacle = busy ? undefined : await whyNotOldImages({ site, ref, label }, update)
+    if (!busy && !obstacle) {
+      const going = describeGoingBack({ site, ref }, expected, at)
+      const { loss } = await inspectData(site, ref, going)
+      if (loss) throw refuseLoss(loss)
+    }
     const hasSnapshot = snapshot !== undefined && snapshot in seen.mark.snapshots
     const containers = expected.map(({ name }) => name)
     return {
@@ -107,7 +114,7 @@ export const guestUpdateRevert = defineActionTool({
         keepsData: true,
         goes: [
           `This can restart ${someOf(containers, Infinity)}`,
-          'It does not undo what the new version has migrated or written, and the old version may not be able to read that',
+          'It does not undo what the new version has written, or has migrated in a database server',
           hasSnapshot
             ? 'The snapshot from before the update stays, so you can still roll back the whole guest'
             : 'There is no snapshot from before the update',

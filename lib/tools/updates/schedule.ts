@@ -97,7 +97,7 @@ const planOf = async (
       'send one message with the result',
     ],
     undo: 'end the schedule on the page Updates',
-    goes: `${bounds.applications ? `Containers from the community scripts run their updaters, which are scripts from the internet, as root. ${UPDATERS_REACH}. ` : ''}${bounds.reboot ? 'Guests may reboot' : 'Services restart'}. Jarvis takes a snapshot before each update, and goes back to it if something breaks. A rollback loses what any service of the guest wrote after the snapshot${AND_ON_ZFS}. Jarvis deletes the snapshots and backups that it has made for earlier updates`,
+    goes: `${bounds.applications ? `Containers from the community scripts run their updaters, which are scripts from the internet, as root. ${UPDATERS_REACH}. ` : ''}${bounds.reboot ? 'Guests may reboot' : 'Services restart'}. Jarvis takes a snapshot before each update, and goes back to it if something breaks, after it has backed the guest up. A rollback loses what any service of the guest wrote after the snapshot${AND_ON_ZFS}. Jarvis deletes the snapshots and backups that it has made for earlier updates`,
     title: `Update ${names.length > 0 ? someOf(names) : 'guests'} ${describeStart(bounds)}`,
     button: 'Save',
     summary: `The schedule installs ${describeKinds(bounds)}.${lacking.length > 0 && taking.length > 0 ? ` ${count(lacking.length, 'other guest')} cannot take part yet. The details say why.` : ''}`,

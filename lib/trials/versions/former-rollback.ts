@@ -1,16 +1,15 @@
 /** Release 0.5.0 undid a revert by a rollback. One that it has begun is finished, because the guest may be off until then. */
 
 import { AppError } from '../../base/errors.ts'
-import { memoryOf, recall } from '../../job-steps/step.ts'
+import { recall } from '../../job-steps/step.ts'
 import type { Health } from '../../judge/health.ts'
 import { awaitVerdict } from '../../judge/verdict.ts'
-import { goBack, type WayBack } from '../../updates/way-back.ts'
+import { goBack, hasBegunGoingBack, type WayBack } from '../../updates/way-back.ts'
 import { requireGuest } from '../run.ts'
 import { KEEP, type TrialRun } from '../types.ts'
 
-/** The step has stored the first task of `goBack`, which is a shutdown if the way back is a backup. */
 export const hasBegunRollback = ({ step, guest }: TrialRun): boolean =>
-  ['rollback', `shutdown ${guest.ref.vmid}`].some((task) => memoryOf(step, task).get())
+  hasBegunGoingBack(step, guest.ref)
 
 export const finishRollback = async (run: TrialRun, way: WayBack): Promise<string> => {
   const { site, step } = run

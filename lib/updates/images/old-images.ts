@@ -1,7 +1,8 @@
 /** Gives the Compose projects of an update their old images again, and keeps their data. */
 
 import { harmless } from '../../base/sanitize.ts'
-import { runOn } from '../../cluster/machine.ts'
+import type { GoingBack } from '../../changes/data/inspect.ts'
+import { machineKey, runOn } from '../../cluster/machine.ts'
 import { defineRecord } from '../../job-steps/record.ts'
 import type { JobSite, Step } from '../../job-steps/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
@@ -25,6 +26,21 @@ const argsOf = ({ run, packages, args: [, , ...projects] }: ImageUpdate): string
   packages.map(({ name, from }) => `${sourceOf(name, from)} ${name}`).join('\n'),
   ...projects,
 ]
+
+/** `at` is the time of the update's snapshot (ms). Within the job of the update, no look may have recorded its change yet. */
+export const describeGoingBack = (
+  { site, ref }: Pick<Target, 'site' | 'ref'>,
+  expected: ImageUpdate['expected'],
+  at = 0,
+): GoingBack => {
+  const services = expected.map(({ name }) => name)
+  const { latest = site.clock.now() } =
+    site.changes
+      .of(machineKey(ref))
+      .filter((one) => one.kind === 'image' && one.latest >= at)
+      .findLast((one) => one.services?.some((name) => services.includes(name))) ?? {}
+  return { earliest: at, latest, services }
+}
 
 /** Says in a sentence why the guest is no longer as the update has left it. It changes nothing. */
 export const whyNotOldImages = async (

@@ -32,7 +32,7 @@ test('with each way back, a container without a restart policy runs again', asyn
   world.docker.find('uptime-kuma').restart = 'no'
   await run('guest_snapshot', { vmid: 103, name: 'good' })
   for (const [tool, args] of [
-    ['guest_rollback', { vmid: 103, snapshot: 'good' }],
+    ['guest_rollback', { vmid: 103, snapshot: 'good', backUp: false }],
     ['guest_rollback', { vmid: 103, snapshot: 'good', backUp: true }],
     ['guest_restore_over', { vmid: 103 }],
   ]) {

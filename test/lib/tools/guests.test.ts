@@ -56,7 +56,11 @@ actions('invalid snapshot names are refused', async (t) => {
 actions('a rollback waits for approval, shows what is lost, and then runs', async (t) => {
   const jarvis = await open(t)
   await call(jarvis, 'guest_snapshot', { vmid: 303, name: 'good' })
-  const plan = await planOf(jarvis, 'guest_rollback', { vmid: 303, snapshot: 'good' })
+  const plan = await planOf(jarvis, 'guest_rollback', {
+    vmid: 303,
+    snapshot: 'good',
+    backUp: false,
+  })
   assert.match(
     plan.goes!,
     /303 homeassistant loses all that it has written since 20.* UTC, \d+.s ago/,
@@ -65,9 +69,13 @@ actions('a rollback waits for approval, shows what is lost, and then runs', asyn
     'ZFS snapshots that Proxmox does not list cannot be seen (Jarvis has no SSH), and a newer one prevents the rollback',
     'never backed up',
   ])
-  const asked = await call(jarvis, 'guest_rollback', { vmid: 303, snapshot: 'good' })
+  const asked = await call(jarvis, 'guest_rollback', { vmid: 303, snapshot: 'good', backUp: false })
   assert.is(asked.state, 'needs-approval')
-  const done = await callAllowed(jarvis, 'guest_rollback', { vmid: 303, snapshot: 'good' })
+  const done = await callAllowed(jarvis, 'guest_rollback', {
+    vmid: 303,
+    snapshot: 'good',
+    backUp: false,
+  })
   assert.is(done.state, 'done', done.text)
   assert.match(done.text, /is back at the snapshot good and is running/)
   assert.is(stateIn(jarvis.lab, 303), 'running')

@@ -39,7 +39,7 @@ test('a snapshot that is taken while Proxmox stops the guest leaves it neither l
   const s = await open('zfs')
   s.breakUpdate()
   const id = await s.runUntil('Roll back', 'guest_update', UPDATE)
-  await s.scene.pass(minutes(1), () => s.statusOf() === 'stopped')
+  await s.untilTask('vzrollback', 302)
   take(s, 'autosnap_late')
   assert.match((await s.ended(id)).text, 'It works again')
   assert.equal([s.statusOf(), s.world.guest(302).lock, isBroken(s)], ['running', undefined, false])
@@ -67,7 +67,7 @@ test('nothing is updated, rolled back or restored on a suspended pool', async ()
   const s = await open('zfs', { probes: 'all' })
   publishGood(s)
   await snapshot(s, 'first')
-  const rollback = { vmid: 302, snapshot: 'first' }
+  const rollback = { vmid: 302, snapshot: 'first', backUp: false }
   assert.match((await s.plan('guest_rollback', rollback)).plan.undo, 'back it up first')
   poolFaultsOf(s.world.node('pve')).add('suspended')
   const calls = {
@@ -129,7 +129,7 @@ test('the card of a rollback names the newer foreign snapshots, which then go', 
   const s = await open('zfs', 'sanoid')
   await snapshot(s, 'before')
   take(s, 'autosnap_hourly')
-  const args = { vmid: 302, snapshot: 'before' }
+  const args = { vmid: 302, snapshot: 'before', backUp: false }
   const { plan } = await s.plan('guest_rollback', args)
   assert.match(plan.goes, /1 ZFS snapshot that Proxmox does not list, from .* \(autosnap_hourly\)/)
   assert.not.ok(plan.checked.includes('It is the newest snapshot'))
@@ -151,7 +151,11 @@ test('a snapshot that the owner takes in Proxmox while the card is made is not t
       return held
     },
   })
-  const { whyNot } = await s.plan('guest_rollback', { vmid: 302, snapshot: 'before' })
+  const { whyNot } = await s.plan('guest_rollback', {
+    vmid: 302,
+    snapshot: 'before',
+    backUp: false,
+  })
   assert.match(whyNot, 'in Proxmox: late.')
 })
 
@@ -168,7 +172,7 @@ test('what ZFS would refuse gets no approval', async () => {
 test('a rollback that fails does not say that the guest is back', async () => {
   const s = await open('zfs')
   await snapshot(s, 'before')
-  const called = s.call('guest_rollback', { vmid: 302, snapshot: 'before' })
+  const called = s.call('guest_rollback', { vmid: 302, snapshot: 'before', backUp: false })
   const { start } = s.scene.cluster.tasks
   s.scene.cluster.tasks.start = (request) => {
     take(s, 'autosnap_late')
@@ -180,7 +184,7 @@ test('a rollback that fails does not say that the guest is back', async () => {
   assert.not.match(text, 'is back at')
 })
 
-const ROLLBACK = ['guest_rollback', { vmid: 302, snapshot: 'before' }]
+const ROLLBACK = ['guest_rollback', { vmid: 302, snapshot: 'before', backUp: false }]
 const stateOf = (s) => [s.statusOf(), s.world.guest(302).lock]
 /** Another tool takes a snapshot while Proxmox stops the guest, for so many rollbacks. */
 const interfere = (s, times, then = () => {}) => {
@@ -294,7 +298,7 @@ test('an update that can only be undone from a backup names them too, and what i
   const schedule = await s.plan('guest_update_schedule', { day: 'daily' })
   assert.match(JSON.stringify(schedule.plan.listings), '302 wiki: it can take no snapshot')
   const job = await s.ended((await s.call('guest_update', UPDATE)).data.job)
-  assert.match(job.text, 'It works again. A rollback does not reach /srv/wiki of its node.')
+  assert.match(job.text, /It works again\..* A rollback does not reach \/srv\/wiki of its node\./)
 })
 
 test.run()

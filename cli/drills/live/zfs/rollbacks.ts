@@ -21,7 +21,7 @@ const LATER = '/srv/later'
 
 /** Returns what Jarvis says of its outcome. */
 const rollBack = async (t: Trial, snapshot: string, said = /./): Promise<string> => {
-  const id = await demandCard(t, 'guest_rollback', { vmid: t.vmid, snapshot }, said)
+  const id = await demandCard(t, 'guest_rollback', { vmid: t.vmid, snapshot, backUp: false }, said)
   await t.child.approve(id, String(t.vmid))
   return t.until('the rollback ends', async () => {
     await t.pause(1500)

@@ -1,0 +1,31 @@
+/** Plans the backup that saves a guest before the automatic rollback of its update. */
+import { toAppError } from '../../base/errors.ts'
+import { disksIn } from '../../proxmox/guest-disks.ts'
+import type { StateBackup } from '../../updates/guest-notes.ts'
+import type { ToolContext } from '../define-tool.ts'
+import { planBackup } from '../restores/plan-backup.ts'
+import { clusterJobsOf } from '../start-job.ts'
+import type { Guest, WayPlan } from './guest-plan.ts'
+
+/** Never throws, because the update itself does not need that backup. */
+export const planStateBackup = async (
+  context: ToolContext,
+  guest: Guest,
+  { saveTo }: Pick<WayPlan, 'saveTo'>,
+): Promise<StateBackup> => {
+  const { clusterJobs, site } = clusterJobsOf(context)
+  const { ref, settings } = guest
+  // A snapshot takes these volumes back too, while a restore leaves them as they are.
+  const unsaved = disksIn(settings).filter((one) => one.storage && !one.isCdrom && !one.isBackedUp)
+  if (unsaved.length > 0 && !saveTo)
+    return { whyNot: `Its backups leave out ${unsaved.map(({ key }) => key).join(', ')}.` }
+  try {
+    const storages = await context.proxmox.nodes.storages(ref.node)
+    const wanted = { storages, storage: saveTo, isWayBack: true }
+    const { store, room, whyNot } = await planBackup(context, guest, settings, wanted)
+    const staysOn = site.mayRunIn(ref.vmid) || clusterJobs.isVital(site.id, ref.vmid)
+    return whyNot ? { whyNot } : { storage: store.storage, room, staysOn }
+  } catch (thrown) {
+    return { whyNot: toAppError(thrown).message }
+  }
+}
