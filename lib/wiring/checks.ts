@@ -3,12 +3,12 @@ import { parseKey } from '../base/keys.ts'
 import { splitKey } from '../base/sites.ts'
 import { type Checks, createChecks } from '../checks/checks.ts'
 import { machineOf } from '../checks/define.ts'
-import { createLockedRedis, type RedisPlace } from '../checks/locked-redis.ts'
 import { runCheck } from '../checks/run/run.ts'
 import type { Check, CheckState, GuestSighting } from '../checks/types.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'
 import { machineKey } from '../cluster/machine.ts'
 import { findMachine } from '../cluster/state/machines.ts'
+import { createLockedRedis, type RedisPlace } from '../outages/evidence/locked-redis.ts'
 import {
   ailingIn,
   isSameService,

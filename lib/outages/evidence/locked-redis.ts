@@ -1,10 +1,10 @@
 /** Tries a write in a Redis that wants a password. That happens inside its machine, which the password never leaves. */
-import { type Clock, minutes, seconds } from '../base/clock.ts'
-import { guestScript, type Machine, runOn } from '../cluster/machine.ts'
-import type { Ssh } from '../ssh/ssh.ts'
-import { DIALOGUES, REDIS_WRITE, type Readiness } from './protocols.ts'
-import { RESULTS } from './run/tcp.ts'
-import type { Check, Result } from './types.ts'
+import { type Clock, minutes, seconds } from '../../base/clock.ts'
+import { DIALOGUES, REDIS_WRITE, type Readiness } from '../../checks/protocols.ts'
+import { RESULTS } from '../../checks/run/tcp.ts'
+import type { Check, Result } from '../../checks/types.ts'
+import { guestScript, type Machine, runOn } from '../../cluster/machine.ts'
+import type { Ssh } from '../../ssh/ssh.ts'
 
 /** Takes the unit, the address, the port and the command. Prints the first words of the answer, or nothing without a password or a client. */
 export const WRITE_TO_REDIS = guestScript(
