@@ -125,7 +125,7 @@ export const createPlanner = (
     attempts.filter((one) => {
       const { steps } = inputOf(one.job)
       const newest = attempts.find(({ job }) => isDeepStrictEqual(inputOf(job).steps, steps))
-      const isDryRun = refusals.some(({ plan }) => isAttemptOf(one, plan))
+      const isDryRun = refusals.some(({ plan }) => isDeepStrictEqual(plan.steps, steps))
       return one === newest && !isDryRun && isFreshRefusal(one, clock.now())
     })
 
