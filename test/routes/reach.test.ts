@@ -157,7 +157,7 @@ const EXCEPTIONS = [
     'People control models by approvals, STOP and the audit log. A call reports its own approval.',
   ],
   [
-    /^post \/incidents\/(noticed|quiet|leave-alone|limits|maintenance|notes\/|:id\/(off|removed|dismiss|note|keep|hold))/,
+    /^post \/incidents\/(noticed|quiet|leave-alone|limits|maintenance|notes\/|:id\/(off|removed|meant|dismiss|note|keep|hold))/,
     'Muting, dismissing and notes are the word of the owner: text of others must not silence an alert.',
   ],
   [
