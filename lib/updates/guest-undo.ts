@@ -53,10 +53,8 @@ export const createUndo = (
     const { packages, way } = notesOf(step, guest)
     const { args = [], expected = [] } = findRecreation(step) ?? {}
     if (!record.get(step, 'found data')) {
-      const going = {
-        ...describeGoingBack({ site: site(), ref }, expected, way?.at),
-        isBroken: true,
-      }
+      const going = describeGoingBack({ site: site(), ref }, expected, way?.at)
+      going.failing = going.services
       const { loss, found } = await inspectData(site(), ref, going, { readsAll: true })
       if (loss) return describeLoss(loss)
       record.set(step, 'found data', found)

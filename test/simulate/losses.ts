@@ -27,9 +27,9 @@ export const isSavedState = ({ notes = '' }: Volume): boolean => /before a resto
 const namesException = (order: Order, { path, disk }: Written): boolean =>
   path ? goesOf(order).includes(path) : new RegExp(`\\b${disk}\\b`).test(goesOf(order))
 
-/** When Jarvis last began a snapshot or backup of the guest for this order. */
+/** When Jarvis began the way back of this order. A later backup only saves what its rollback discards. */
 const savedAt = (scene: Scene, order: Order): number =>
-  scene.tracker.tasks.findLast(
+  scene.tracker.tasks.find(
     ({ isOwners, vmid, type, start, status }) =>
       !isOwners &&
       vmid === order.vmid &&

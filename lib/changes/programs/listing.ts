@@ -48,11 +48,11 @@ BEGIN { FS = OFS = "\t"; place = ENVIRON["place"] }
   else if (path ~ /\/(data|uploads?)\//) class = "asset"
   else if (in_tree || (depth > 1 && name ~ /^index[.]html$|manifest[.]json$/) || "/" $6 ~ /^\/(src|lib|server)\/.*[.]ts$|\/migrations\/|\/(dist|templates)\/.*[.](html|hash)$/) class = "part"
   else class = "asset"
-  print class, $2, int($3), $4, path, $8 ":" $5
+  print class, $2, int($3), $4, path, $8 ":" $5, $3
 }`
 
 /**
- * `list_place PATH [SKIPPED]` prints `CLASS SIZE MTIME CTIME PATH OWNER:MODE` with tabs, and enters no folder that matches SKIPPED.
+ * `list_place PATH [SKIPPED]` prints `CLASS SIZE MTIME CTIME PATH OWNER:MODE EXACT_MTIME` with tabs, and enters no folder that matches SKIPPED.
  * `code` and `part` belong to a release. An `asset` may also be data. A folder of `data` is not entered.
  * `stamp_place PATH` prints the last change of the code, and `COUNT-CHECKSUM` of its files. It leaves out the inner folders of
  * dependencies, because a survey has only seconds. It prints nothing if the listing was cut.

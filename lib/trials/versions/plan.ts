@@ -103,7 +103,7 @@ const listWarnings = (apt?: FormerPackages, images?: FormerImages): string[] => 
 
 /** Parked data and the files that are reverted come back in the same job. */
 const describeGoingBack = (
-  { changes }: TrialRequest,
+  { changes, service }: TrialRequest,
   starts: readonly Start[],
   program: FormerProgram | undefined,
 ): GoingBack => {
@@ -113,6 +113,7 @@ const describeGoingBack = (
     earliest: first.earliest,
     latest: first.latest,
     services: [...new Set(starts.map(({ name }) => name))],
+    failing: service ? [service.name] : [],
     own: program?.own ?? [],
     returning: [
       ...files.map(({ path }) => path),

@@ -105,6 +105,7 @@ const stateOf = (
   site: JobSite,
   run: Run,
   { guest, kind }: Pick<Item, 'guest' | 'kind'>,
+  hasFailed: boolean,
 ): State => {
   const { looks, clock } = services
   const where = { site: site.id, vmid: guest.vmid }
@@ -126,7 +127,8 @@ const stateOf = (
   if (refusal && refusal.tries >= TRIES) return { is: 'settled', reasons: [refusal.text] }
   if (refusal && isWithin(refusal.at, RETRY_MS, clock.now())) return waits(refusal.text)
   // The backup would lock the guest when it comes to it, and a rollback would have to wait.
-  return isBackingUp(site, guest.node)
+  // After a failure, nothing waits any more, and the backup may be that of the rollback.
+  return !hasFailed && isBackingUp(site, guest.node)
     ? waits('a backup was running on its node')
     : { is: 'ready', due, reasons }
 }
@@ -151,7 +153,7 @@ export const progressOf = (services: ScheduleServices, site: JobSite, run: Run):
           : undefined
       const state: State = isDone
         ? { is: 'settled', reasons: rest?.held ?? [], needsPerson: rest?.needsPerson }
-        : stateOf(services, site, run, { guest, kind })
+        : stateOf(services, site, run, { guest, kind }, attempts.some(isFailure))
       items.push({ ...state, guest, kind, rehearsal, rehearsed })
     }
   return { attempts, items, whyOver: whyOver(services, site, run, attempts) }

@@ -11,9 +11,9 @@ const LIST_WRITES = String.raw`BEGIN { FS = OFS = "\t" }
 FILENAME ~ /places$/ { places[$0]; next }
 FILENAME ~ /manifest$/ { stamp[$5] = $2 " " $3; changed[$5] = $4; next }
 ($1 == "code" || $1 == "part") && $4 >= since && changed[$5] "" != $4 "" {
-  if ($4 - $3 >= 2 && stamp[$5] == $2 " " $3) next
+  if ($4 - $7 >= 1 && stamp[$5] == $2 " " $3) next
   role = $5 ~ /${TREE}/ || ($5 in places && $2 > ${VERSION_BYTES}) ? "program" : $5 in places ? "version" : "file"
-  print ($4 - $3 < 2 ? $4 : $3 ".5"), role, $5
+  print $7, role, $5
 }`
 
 /**

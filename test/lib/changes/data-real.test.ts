@@ -47,7 +47,7 @@ const service = {
 }
 
 /** Plays what happens before the stop, while the service is off, and after its start. */
-const play = async ({ before = ':', off = ':', after = ':', hasWorked = false }) => {
+const play = async ({ before = ':', off = ':', after = ':', hasWorked = false, failing = [] }) => {
   await sh(`stop; ${SEED}; start`)
   const at = Date.now()
   const record = await takeRecord({ ssh: { exec }, machine }, service, undefined, { at })
@@ -60,7 +60,7 @@ const play = async ({ before = ':', off = ':', after = ':', hasWorked = false })
     },
     insideOf: () => ({ servers: hasWorked ? [service] : [] }),
   }
-  const going = { earliest: at, latest: Date.now(), services: [service.name] }
+  const going = { earliest: at, latest: Date.now(), services: [service.name], failing }
   return { site, inspect: (options) => inspectData(site, machine, going, options) }
 }
 const describe = (loss) => loss && `${loss.how} ${loss.path.replace('/var/lib/shop/', '')}`
@@ -145,6 +145,12 @@ for (const [what, update, wanted] of UPDATES)
     const { inspect } = await play(update)
     assert.is(describe((await inspect()).loss), wanted)
   })
+
+test('a service that fails counts as never having worked, even if a look has seen it running', async () => {
+  const after = 'sed -i s/Quince/Pear/ notes.json'
+  const { inspect } = await play({ after, hasWorked: true, failing: [service.name] })
+  assert.is(describe((await inspect()).loss), 'converted notes.json')
+})
 
 test('a compaction at the start of the former version is no empty start, but a new store is', async () => {
   const { site, inspect } = await play({})

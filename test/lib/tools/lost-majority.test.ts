@@ -73,7 +73,11 @@ lost('an approved deletion is refused, also if its card was open before', async 
 lost('so are a rollback and a command that destroys a guest', async (t) => {
   const jarvis = await open(t, { ssh: true })
   await call(jarvis, 'guest_snapshot', { vmid: 302, name: 'good' }, { as: person })
-  const rollback = await call(jarvis, 'guest_rollback', { vmid: 302, snapshot: 'good' })
+  const rollback = await call(jarvis, 'guest_rollback', {
+    vmid: 302,
+    snapshot: 'good',
+    backUp: false,
+  })
   const command = await call(jarvis, 'run_command', {
     node: 'pve',
     command: 'uptime && pct destroy 302',

@@ -124,7 +124,7 @@ test('a post among the code stays, whether it was saved before the update or aft
   await sh('put old content/pages.php content/tags.php; systemctl restart shop')
   const kept = await keep()
   await sh(`put post content/pages.php content/new.php; systemctl stop shop
-put 2.10 index.js server/main.js; systemctl start shop; put later content/tags.php`)
+put 2.10 index.js server/main.js; chown -R 5 .; systemctl start shop; put later content/tags.php`)
   const own = (await run(INSPECT, kept, '/opt/shop', '0', 'shop.service')).out.match(/^own .*/gm)
   assert.equal(
     own.sort(),
