@@ -36,7 +36,8 @@ const sh = async (line) => {
 const SEED = `rm -rf /var/lib/shop/* /srv/* /opt/shop; mkdir -p pages /opt/shop/book /opt/shop/docs /srv/till
 seq -f 'Plum jam %g' 200 >journal; echo '{"schema":1,"notes":["Quince"]}' >notes.json; header 1 1 4 >shop.db
 echo Damson | tee pages/a.txt pages/b.txt segment-1 /opt/shop/book/a /opt/shop/docs/a.md /srv/till/orders shop.log
-echo '{"started":1700000000,"version":"1.0.0"}' >state; echo 'open("/srv/till/orders")' >/opt/shop/main.py`
+echo '{"started":1700000000,"version":"1.0.0"}' >state; echo 'open("/srv/till/orders"); open("stock.csv")' >/opt/shop/main.py
+echo Damson | tee /opt/shop/stock.csv /opt/shop/README`
 
 const machine = nodeMachine('pve')
 const service = {
@@ -81,6 +82,12 @@ test.after(async () => {
 
 const RELEASE = 'for n in $(seq 10); do echo >/opt/shop/$n.py; done'
 const UPDATES = [
+  [
+    'converts a file that its code names',
+    { off: 'sed -i s/D/d/ /opt/shop/stock.csv' },
+    'converted /opt/shop/stock.csv',
+  ],
+  ['rewrites a file that no code names', { off: 'sed -i s/D/d/ /opt/shop/README' }],
   ['renames a file', { after: 'mv journal journal.old' }, 'moved journal'],
   ['numbers a file anew', { after: 'mv segment-1 segment-2' }, 'moved segment-1'],
   ['moves a small folder', { off: 'mv pages /srv/pages' }, 'moved pages/a.txt'],

@@ -1,0 +1,140 @@
+/** Compares the data of services with their records, before and after a former version meets it. */
+import { seconds } from '../../base/clock.ts'
+import { harmless } from '../../base/sanitize.ts'
+import type { Inside } from '../../cluster/inside/types.ts'
+import { type Machine, machineKey } from '../../cluster/machine.ts'
+import { isWorking } from '../services/surveyor.ts'
+import type { ServiceState, Survey } from '../services/types.ts'
+import type { Span } from '../types.ts'
+import type { VersionStore } from '../version-store.ts'
+import {
+  findEmptied,
+  findLoss,
+  listRewritten,
+  listShrunk,
+  pickData,
+  type Update,
+} from './compare.ts'
+import { listData, type Reach, readContents } from './listing.ts'
+import type { DataRecord, Listing, Loss } from './types.ts'
+
+type Site = Pick<Reach, 'ssh'> & {
+  changes: { versions: VersionStore; surveyOf(machine: string): Survey | undefined }
+  insideOf(machine: string): Inside | undefined
+}
+
+/** The span is that of the update (ms). */
+export type GoingBack = Span &
+  Partial<Pick<Update, 'own' | 'returning'>> & {
+    services: readonly string[]
+    /** These services are known to fail, although a look may catch one between its crashes. */
+    failing?: readonly string[]
+  }
+
+/** The data of each service, as a former version is about to find it. */
+export type FoundData = Record<string, Pick<DataRecord, 'now' | 'places' | 'files'>>
+
+/** `unrecorded` names the services that Jarvis has not seen working before the update. */
+export type Inspected = { loss: Loss | undefined; unrecorded: string[]; found: FoundData }
+
+const addContents = async (
+  reach: Reach,
+  { files }: Pick<Listing, 'files'>,
+  wanted: Parameters<typeof readContents>[1],
+): Promise<void> => {
+  for (const [path, content] of await readContents(reach, wanted))
+    if (files[path]) files[path].content = content
+}
+
+/** An image replaces nothing while its former container runs. */
+const findInstallation = (service: ServiceState, { earliest }: Span): number | undefined => {
+  if (service.kind === 'container') return undefined
+  const times = [
+    service.program?.changedAt,
+    ...(service.usedPackages ?? []).map((one) => one.installedAt),
+  ]
+  const recent = times.flatMap((at) => (at && at >= earliest - seconds(5) ? at : []))
+  return recent.length > 0 ? Math.min(...recent) : undefined
+}
+
+/** With `readsAll`, `found` has the checksums for `findEmptyStart`. Throws `unreachable` if the data cannot be listed. */
+export const inspectData = async (
+  site: Site,
+  machine: Machine,
+  going: GoingBack,
+  { readsAll = false } = {},
+): Promise<Inspected> => {
+  const [key, reach] = [machineKey(machine), { ssh: site.ssh, machine }]
+  const { services = [], lagMs = 0 } = site.changes.surveyOf(key) ?? {}
+  const [all, inside] = [site.changes.versions.dataOf(key), site.insideOf(key)]
+  const toGuestTime = (at: number): number => (at - lagMs) / 1000
+  const result: Inspected = { loss: undefined, unrecorded: [], found: {} }
+  for (const service of services.filter(({ name }) => going.services.includes(name))) {
+    const records = all[service.name] ?? []
+    const known = records.find(({ at }) => at < going.latest)
+    if (!known) result.unrecorded.push(service.name)
+    const earliest = toGuestTime(going.earliest)
+    const record = known ?? { now: earliest, places: [], files: {}, loadedAt: 0 }
+    const present = await listData(reach, service, record)
+    const installedAt = findInstallation(service, going)
+    const isProved = records.some(
+      ({ at, loadedAt }) => at >= going.latest && loadedAt > record.loadedAt + seconds(5),
+    )
+    const works = !!inside && isWorking(service, inside) && !going.failing?.includes(service.name)
+    const update: Update = {
+      record,
+      present,
+      earliest,
+      installedAt: installedAt && toGuestTime(installedAt),
+      hasWorked: isProved || works,
+      program: Object.keys(service.program?.places ?? {}),
+      own: going.own ?? [],
+      returning: going.returning ?? [],
+    }
+    await addContents(reach, present, listRewritten(update))
+    result.loss ??= findLoss(update)
+    if (!readsAll) continue
+    const files = pickData(update)
+    const unread = Object.entries(files).filter(([, { bytes, content }]) => bytes > 0 && !content)
+    await addContents(
+      reach,
+      { files },
+      unread.map(([path]) => [path, 0]),
+    )
+    result.found[service.name] = { now: present.now, places: present.places, files }
+  }
+  return result
+}
+
+/** Tells whether a service has begun anew without the data that it has found. */
+export const findEmptyStart = async (
+  site: Site,
+  machine: Machine,
+  found: FoundData,
+): Promise<Loss | undefined> => {
+  const reach = { ssh: site.ssh, machine }
+  for (const service of site.changes.surveyOf(machineKey(machine))?.services ?? []) {
+    const before = found[service.name]
+    if (!before || Object.keys(before.files).length === 0) continue
+    const present = await listData(reach, service, before)
+    await addContents(
+      reach,
+      present,
+      listShrunk(before, present).map((path) => [path, 0]),
+    )
+    const loss = findEmptied(before, present)
+    if (loss) return loss
+  }
+  return undefined
+}
+
+const CLAUSES: Record<Loss['how'], (path: string) => string> = {
+  moved: (path) =>
+    `the update has moved or removed ${path}, so the former version would start without that data`,
+  converted: (path) =>
+    `the update has rewritten ${path}, so the former version may misread or damage that data`,
+  emptied: (path) => `the former version has started without the data in ${path}`,
+}
+
+/** Returns a clause. */
+export const describeLoss = ({ how, path }: Loss): string => CLAUSES[how](harmless(path, 200))

@@ -1,0 +1,59 @@
+/** What Jarvis notes about the data of a service. Times are in seconds by the clock of its machine, unless they say ms. */
+
+export type DataFile = {
+  /** Its inode and birth time, which a rename keeps. */
+  identity: string
+  bytes: number
+  /** It is 0 where `stat` shows no birth time. */
+  bornAt: number
+  writtenAt: number
+  /** Its ctime, which a rename or a new owner changes too. */
+  changedAt: number
+  content?: Content | undefined
+  /** It lies in the folder of a program, but was written after the installation. */
+  isWrittenAtWork?: true | undefined
+  /** The top of the program has its name in its code. */
+  isNamed?: boolean | undefined
+}
+
+/** Checksums of the beginning of a file. None of its text leaves the machine. */
+export type Content = {
+  /** The checksum of as many bytes as were asked for, by which an append is told from a rewrite. */
+  sum: string
+  /** This checksum ignores times, process numbers and dotted versions. */
+  shape: string
+  /** The checksums of the first and of the last line. */
+  ends: [string, string]
+  /** The kind of format, such as `sqlite`, `text` or `binary`. */
+  form: string
+  /** The schema cookie and the user version of a SQLite database. */
+  schema?: [number, number] | undefined
+}
+
+export type Listing = {
+  now: number
+  /** The folders and files in which the data was sought. */
+  places: string[]
+  files: Record<string, DataFile>
+  /** When an entry last came to each folder, or left it. */
+  folders: Record<string, number>
+  /** The id of the container. */
+  container?: string | undefined
+  /** The first run to end since the record was asked to stop, and ended. Then the next run began. */
+  stoppingAt?: number | undefined
+  endedAt?: number | undefined
+  restartedAt?: number | undefined
+}
+
+/** The data of a service while one version of it worked. `at` is in ms by the clock of Jarvis. */
+export type DataRecord = Pick<Listing, 'now' | 'places' | 'files' | 'container'> & {
+  at: number
+  version: string
+  /** The start of the run in which it was taken (ms). */
+  loadedAt: number
+}
+
+/** The records of a machine by the name of their service, the newest first. */
+export type DataRecords = Record<string, DataRecord[]>
+
+export type Loss = { how: 'moved' | 'converted' | 'emptied'; path: string }
