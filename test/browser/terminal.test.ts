@@ -68,6 +68,16 @@ terminal(
     await page.close()
   },
 )
+terminal('the question for the name of a window leaves STOP within reach', async (t) => {
+  const { page } = await sitDown(t.browser, t.jarvis, paths.terminal(await open(t.jarvis)))
+  await isOpen(page)
+  await page.getByRole('button', { name: /^Rename / }).click()
+  await page.locator('dialog > .stop button').click({ trial: true })
+  await page.fill('dialog.confirm input', 'logs')
+  await page.keyboard.press('Enter')
+  await page.locator('.window:text-is("logs")').waitFor()
+  await page.close()
+})
 terminal('tabs for windows, the wheel for the scrollback, a key to leave', async (t) => {
   const { browser, jarvis } = t
   const { page, said } = await sitDown(browser, jarvis, paths.terminal(await open(jarvis)))
