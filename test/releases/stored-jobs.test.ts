@@ -18,7 +18,7 @@ const ENDINGS = {
   'guest_restore_over: Restore over': `is gone or damaged.*is not restored`,
   'guest_update: Snapshot': `${UNPROVEN}.*Nothing was installed`,
   'guest_update: Install': `${UNPROVEN}.*may be updated`,
-  'guest_update: Roll back': `${UNPROVEN}.*is not rolled back`,
+  'guest_update: Roll back': 'its rollback waits for you.*is not rolled back',
   'guest_restore: Restore it': 'is restored and stopped',
   'backup_test: Restore a copy': 'works: ',
   'node_update: Install': 'pve is updated',
@@ -39,7 +39,7 @@ for (const [name, ending] of Object.entries(ENDINGS))
 const UPDATES = JSON.parse(recorded('169498de', 'open-jobs.json'))
 
 for (const [name, { rows, snapshot, data }] of Object.entries(UPDATES))
-  test(`an update of 169498de ends as its card said, without a probation (${name})`, async () => {
+  test(`an update of 169498de ends without a probation, and without a rollback that saves nothing (${name})`, async () => {
     const s = await open()
     const isBad = data?.isServiceBroken
     await s.away(0, async () => {
@@ -50,7 +50,13 @@ for (const [name, { rows, snapshot, data }] of Object.entries(UPDATES))
       db.exec(rows.join(';'))
       db.close()
     })
-    assert.match((await s.ended(1)).text, isBad ? 'It works again' : /is updated: 2 packages\.$/)
+    const { text, left } = await s.ended(1)
+    if (isBad) {
+      assert.match(text, 'its rollback waits for you')
+      assert.equal(left.followUp.args, { vmid: 302, snapshot, backUp: true })
+      return
+    }
+    assert.match(text, /is updated: 2 packages\.$/)
     assert.equal([s.world.guest(302).snapshots, s.scene.jarvis.probations.all()], [[], []])
   })
 
