@@ -60,7 +60,7 @@ test('a late failure offers the old images first, and the rollback beside them',
   await t.until(() => step()?.button?.text === 'Revert to the old images of app')
   assert.match(step().otherButton.text, 'Roll back the update')
   const { goes } = (await t.plan(...REVERT)).plan
-  assert.match(goes, /does not undo what the new version has migrated.*snapshot .* stays/)
+  assert.match(goes, /does not undo what the new version has written.*snapshot .* stays/)
 
   const job = await t.run(...REVERT)
   assert.match(job.steps.at(-1).text, /works\. .* runs its old images again/)
