@@ -1,7 +1,7 @@
 /** Puts the suspects of a failure into its outage, and begins its account with them. Pure. */
 import { minutes } from '../base/clock.ts'
 import { findSuspects } from '../outages/outages.ts'
-import { isInside, listDiagnoses, type Outage } from '../outages/record.ts'
+import { isInside, listDiagnoses, type Outage, type Restraint } from '../outages/record.ts'
 import { findWorkedAt, UNSEEN_MS } from '../outages/suspects/around.ts'
 import { findPassedAt } from '../outages/suspects/inside.ts'
 import { isRemoval } from '../outages/suspects/rank.ts'
@@ -22,6 +22,9 @@ import { essentialLine, pageLine } from './words.ts'
 /** A service that has not opened its port may need this long for its start. */
 const OPENS_MS = minutes(5)
 
+/** These explain the failing check in another way, or leave nothing to answer. */
+const EXPLAINED: readonly Restraint[] = ['guest-busy', 'never-passed', 'environment', 'flapping']
+
 /** True if the service runs cleanly after its likeliest change, and has had the time to start. */
 const mayBeMeant = (
   { suspects, diagnoses, since = 0, ...outage }: Outage,
@@ -29,7 +32,7 @@ const mayBeMeant = (
 ): boolean => {
   const [{ effect, newPort } = {}] = suspects ?? []
   if (effect !== 'runs-cleanly' || outage.removed) return false
-  if (outage.restraint && outage.restraint !== 'answers') return false
+  if (outage.restraint && EXPLAINED.includes(outage.restraint)) return false
   const isStarting = diagnoses.some(
     ({ reason, cause }) =>
       reason === 'recovering' || (cause === 'starting' && reason !== 'just-updated'),
@@ -46,7 +49,7 @@ const askOwner = (problem: Problem, outage: Outage): Problem => {
     reason === 'unpublished'
       ? `no longer publishes port ${detail}`
       : `its check reports: ${result?.value}`
-  const why = `It runs without an error, but ${newPort ? `now listens on port ${newPort}` : sign}.`
+  const why = `It runs, but ${newPort ? `now listens on port ${newPort}` : sign}.`
   return {
     ...problem,
     outage: { ...outage, restraint: 'may-be-meant' },

@@ -11,7 +11,7 @@ import type { Binding, Connection, Inside, Owner, Server } from './types.ts'
 const KEPT_MS = days(7)
 const MOST_KEPT = 200
 /** Ports from here on are chosen anew at each start. */
-const EPHEMERAL_FROM = 32_768
+export const EPHEMERAL_FROM = 32_768
 const MOST_SOCKETS = 5
 /** These listen in many guests, and no application waits for them. */
 const OF_THE_SYSTEM =

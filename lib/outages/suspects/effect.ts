@@ -4,6 +4,7 @@
  */
 
 import type { CheckState } from '../../checks/types.ts'
+import { EPHEMERAL_FROM } from '../../cluster/inside/memory.ts'
 import type { Inside } from '../../cluster/inside/types.ts'
 import { type Flaw, meaningOfFlaw } from '../errors/flaws.ts'
 import { isSameService } from '../evidence/target.ts'
@@ -67,7 +68,7 @@ export const findNewPort = (
   const open = ports.filter((one) => one.protocol === 'tcp' && isSameService(one.owner, service))
   if (!server || open.some(({ port }) => port === check.port)) return undefined
   const opened = open
-    .filter(({ isLocal }) => !isLocal)
+    .filter(({ isLocal, port }) => !isLocal && port < EPHEMERAL_FROM)
     .map(({ port }) => port)
     .filter((port) => !server.ports.includes(port) || server.movedTo?.includes(port))
     .filter((port) => !checks.some((one) => one.check.port === port))

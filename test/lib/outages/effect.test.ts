@@ -60,6 +60,7 @@ test('only a port that is new and unwatched takes the place of that of the check
       },
     )
   assert.is(find({ ports: [80, 22000] }, [81, 22000]), 81)
+  assert.is(find({ ports: [80] }, [81, 51413]), 81)
   assert.is(find({ ports: [81, 22000], movedTo: [81] }, [81, 22000]), 81)
   assert.is(find({ ports: [80, 22000] }, [22000]), undefined)
   assert.is(find({ ports: [80] }, [80, 81]), undefined)

@@ -32,7 +32,7 @@ const openLocked = (answers) =>
 test('a moved port is asked about, and its check follows it', async () => {
   const { stage, alice, alerts, outages, actions, until, isKept } = await openMoved()
   await stage.pass(minutes(40))
-  assert.match(alerts()[0].text, 'It runs without an error, but now listens on port 8124.')
+  assert.match(alerts()[0].text, 'It runs, but now listens on port 8124.')
   assert.match(
     alerts()[0].text,
     'Did you mean this? If so, open the incident and press "Move the check to port 8124". If not, press "Revert the edit of configuration.yaml".',
