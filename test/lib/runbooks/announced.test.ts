@@ -29,12 +29,25 @@ test('an announcement lapses ten minutes after it has last held', async () => {
   const options = { db: await openTestDb(), clock: fakeClock() }
   const announced = createAnnounced(options)
   announced.add(1, STEPS)
-  await options.clock.advance(minutes(9))
+  await options.clock.advance(minutes(2))
   assert.not.ok(announced.add(1, STEPS))
   await options.clock.advance(minutes(9))
   assert.not.ok(announced.hasLapsed(1))
   await options.clock.advance(minutes(1))
   assert.is(announced.dueAt(1, STEPS), undefined)
+  options.db.close()
+})
+
+test('an announcement in doubt lapses two minutes after its time', async () => {
+  const options = { db: await openTestDb(), clock: fakeClock() }
+  const announced = createAnnounced(options)
+  announced.add(1, STEPS)
+  await options.clock.advance(minutes(9))
+  assert.not.ok(announced.add(1, STEPS))
+  await options.clock.advance(minutes(7))
+  assert.not.ok(announced.hasLapsed(1))
+  await options.clock.advance(minutes(1))
+  assert.ok(announced.hasLapsed(1))
   options.db.close()
 })
 
