@@ -12,6 +12,7 @@ export type Readiness =
   | 'barred'
   | 'locked'
   | 'out-of-memory'
+  | 'cannot-save'
   | 'refuses-writes'
   | 'starting'
   | 'full'
@@ -105,8 +106,7 @@ const redis: Dialogue = {
     if (answer.startsWith('-DENIED')) return 'barred'
     if (answer.startsWith('-NOAUTH')) return 'locked'
     if (answer.startsWith('-OOM')) return 'out-of-memory'
-    // A restart would lose all that it could not save.
-    if (answer.startsWith('-MISCONF')) return 'refuses-writes'
+    if (answer.startsWith('-MISCONF')) return 'cannot-save'
     if (answer.startsWith('-LOADING')) return 'starting'
     if (answer.startsWith('-ERR max number of clients')) return 'full'
     if (/^-(?:BUSY|MASTERDOWN|CLUSTERDOWN)/.test(answer)) return 'unavailable'

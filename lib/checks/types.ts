@@ -39,6 +39,8 @@ export type Result = {
   refusal?: string | undefined
   /** A Redis has asked for its password, so it may still refuse writes. */
   isLocked?: true
+  /** A Redis cannot write to its disk, so a restart would lose what it holds. */
+  cannotSave?: true
   /** Response time. */
   ms?: number | undefined
   /** The HTTP status. */

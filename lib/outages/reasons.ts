@@ -386,6 +386,15 @@ const meanings = {
     past: '{it} refused its clients',
     advice: 'Its applications may be refused too. Check its access rules and limits.',
   },
+  'cannot-save': {
+    cause: 'blocked',
+    blame: 'broken',
+    says: '{service} runs, but refuses writes because it cannot save its data',
+    past: '{it} could not save its data',
+    causeWords: 'It cannot save its data',
+    advice:
+      'Its log says why; usually its disk is full, or it may not write to its folder. It recovers by itself once it can save. A restart before that loses what it has not saved.',
+  },
   'local-only': {
     cause: 'blocked',
     blame: 'broken',

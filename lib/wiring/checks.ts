@@ -63,9 +63,9 @@ const locateRedis = (needs: Needs<'sites' | 'ssh'>, check: Check): RedisPlace | 
   const inside = site?.insides?.of(key)
   const owner = inside && ownerOfPort(check, inside)
   const machine = site && findMachine(site.cluster.snapshot(), key)
-  if (!site || !machine || owner?.kind !== 'unit') return undefined
+  if (!site || !machine || !owner) return undefined
   const address = site.guestAddresses.of(vmid) ?? '127.0.0.1'
-  return { ssh: sshOfSite(needs.ssh, site.id), machine, unit: owner.name, address }
+  return { ssh: sshOfSite(needs.ssh, site.id), machine, service: owner, address }
 }
 
 /** The checks run after `checks.start()`. */

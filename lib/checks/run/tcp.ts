@@ -10,6 +10,11 @@ export const RESULTS: Record<Readiness, Result> = {
   locked: { code: 'ok', text: 'answers', isLocked: true },
   barred: { code: 'ok', text: 'answers', refusal: 'no longer admits the address of Jarvis' },
   'out-of-memory': { code: 'status', text: 'refuses writes at its memory limit' },
+  'cannot-save': {
+    code: 'status',
+    text: 'refuses writes, because it cannot save',
+    cannotSave: true,
+  },
   'refuses-writes': { code: 'status', text: 'refuses writes' },
   starting: { code: 'server-error', text: 'not ready for clients' },
   full: { code: 'server-error', text: 'too many connections' },

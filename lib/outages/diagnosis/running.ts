@@ -109,6 +109,7 @@ export const diagnoseRunning = (
   const isOutOfReach = worksOnlyInside(samples, evidence) || isFiltered
   if (service && isOutOfReach && hasMissedAddress(evidence, inside, port))
     return { reason: 'missed-address' }
+  if (state.last?.cannotSave) return { reason: 'cannot-save' }
   if (state.check.protocol && state.last?.code === 'status')
     return { reason: 'refuses-clients', detail: state.last.text }
   if (worksOnlyInside(samples, evidence))

@@ -239,6 +239,7 @@ const PROTOCOL_ANSWERS: Record<Readiness, Answer> = {
   locked: { is: 'passes' },
   barred: { is: 'passes' },
   'out-of-memory': { is: 'error', status: 507 },
+  'cannot-save': { is: 'error', status: 507 },
   'refuses-writes': { is: 'error', status: 507 },
   starting: { is: 'error', status: 503 },
   full: { is: 'error', status: 503 },

@@ -3,32 +3,75 @@ import { type Clock, minutes, seconds } from '../../base/clock.ts'
 import { DIALOGUES, REDIS_WRITE, type Readiness } from '../../checks/protocols.ts'
 import { RESULTS } from '../../checks/run/tcp.ts'
 import type { Check, Result } from '../../checks/types.ts'
+import type { Owner } from '../../cluster/inside/types.ts'
 import { guestScript, type Machine, runOn } from '../../cluster/machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 
-/** Takes the unit, the address, the port and the command. Prints the first words of the answer, or nothing without a password or a client. */
-export const WRITE_TO_REDIS = guestScript(
-  'write-to-redis',
-  String.raw`unit=$1 address=$2 port=$3; shift 3
-client=$(command -v redis-cli || command -v valkey-cli) || exit 0
+const READ_PASSWORD = String.raw`unquote() { sed -e 's/[[:space:]]*$//' -e 's/^"\(.*\)"$/\1/' -e "s/^'\(.*\)'\$/\1/"; }
+read_password() { sed -n 's/^[[:space:]]*requirepass[[:space:]]\{1,\}//p' | tail -n 1 | unquote; }`
+
+/** Takes the address, the port and the command, and finds the password in its environment. */
+const SEND = `client=$(command -v redis-cli || command -v valkey-cli) || exit 0
+address=$1 port=$2; shift 2
+timeout 5 "$client" -h "$address" -p "$port" "$@"`
+
+const FIRST_WORDS = "2>/dev/null | head -n 1 | cut -d ' ' -f 1-5"
+
+/**
+ * Both scripts take the service, the address, the port and the command. They print the first words of the answer,
+ * or nothing without a password or a client. An address that the machine no longer has never gets the password.
+ */
+const WRITE_TO_REDIS: Record<Owner['kind'], string> = {
+  unit: guestScript(
+    'write-to-redis',
+    String.raw`unit=$1 address=$2; shift 2
+${READ_PASSWORD}
 file=$(systemctl show -p ExecStart --value -- "$unit" | grep -o '/[^ ]*\.conf' | head -n 1)
 [ -f "$file" ] || exit 0
-REDISCLI_AUTH=$(sed -n 's/^[[:space:]]*requirepass[[:space:]]\{1,\}//p' "$file" | tail -n 1 |
-  sed -e 's/[[:space:]]*$//' -e 's/^"\(.*\)"$/\1/' -e "s/^'\(.*\)'\$/\1/")
+REDISCLI_AUTH=$(read_password < "$file")
 [ -n "$REDISCLI_AUTH" ] || exit 0
 export REDISCLI_AUTH
-timeout 5 "$client" -h "$address" -p "$port" "$@" 2>/dev/null | head -n 1 | cut -d ' ' -f 1-5`,
-)
+ip -o address 2>/dev/null | grep -qF " $address/" || address=127.0.0.1
+sh -c '${SEND}' sh "$address" "$@" ${FIRST_WORDS}`,
+  ),
+  // Redis overwrites its own command line, so only Docker still knows the arguments.
+  container: guestScript(
+    'write-to-redis-container',
+    String.raw`name=$1 port=$3; shift 3
+${READ_PASSWORD}
+arguments=$(timeout 5 docker inspect -f '{{range .Args}}{{println .}}{{end}}' -- "$name") || exit 1
+variables=$(timeout 5 docker inspect -f '{{range .Config.Env}}{{println .}}{{end}}' -- "$name") || exit 1
+value_of() { printf '%s\n' "$variables" | grep -E "^$1=." | tail -n 1 | cut -d = -f 2-; }
+show() { [ -n "$1" ] && timeout 5 docker exec -- "$name" cat "$1" 2>/dev/null; }
+word=$(printf '%s\n' "$variables" "$arguments" | grep -oE -e "--requirepass +(\"[^\"]*\"|'[^']*'|[^ ;]+)" | tail -n 1 |
+  sed 's/^--requirepass *//' | unquote)
+variable=$(printf %s "$word" | sed -nE 's/^[$][{]?([A-Za-z_][A-Za-z0-9_]*)[}]?$/\1/p')
+password=$(printf '%s\n' "$arguments" | sed -n '/^--requirepass$/{n;p;}' | tail -n 1)
+[ -n "$password" ] || if [ -n "$variable" ]; then password=$(value_of "$variable"); else password=$word; fi
+[ -n "$password" ] || password=$(show "$(printf %s "$arguments" | grep -o '/[^ ]*\.conf' | head -n 1)" | read_password)
+[ -n "$password" ] || password=$(value_of '(REDIS|VALKEY)_PASSWORD')
+[ -n "$password" ] || password=$(show "$(value_of '(REDIS|VALKEY)_PASSWORD_FILE')")
+[ -n "$password" ] || exit 0
+inner=$(timeout 5 docker port -- "$name" | sed -n "s|^\([0-9]*\)/tcp -> .*:$port\$|\1|p" | head -n 1)
+[ -n "$inner" ] || inner=$port
+REDISCLI_AUTH=$password timeout 6 docker exec -e REDISCLI_AUTH -- "$name" sh -c '${SEND}' sh 127.0.0.1 "$inner" "$@" ${FIRST_WORDS}`,
+  ),
+}
 
-/** `address` must be that of the machine itself, because the password is sent to it. */
-export type RedisPlace = { ssh: Pick<Ssh, 'exec'>; machine: Machine; unit: string; address: string }
+export type RedisPlace = {
+  ssh: Pick<Ssh, 'exec'>
+  machine: Machine
+  service: Owner
+  /** A unit may listen only on this address of its machine. */
+  address: string
+}
 
 /** Entering a guest costs its node far more than a check does. A refusal is asked about sooner, to see its end. */
 const VALID_MS = { accepted: minutes(2), refused: seconds(15) }
 
 const tryWrite = async (check: Check, place: RedisPlace): Promise<Readiness> => {
-  const args = [place.unit, place.address, `${check.port}`, ...REDIS_WRITE]
-  const call = { script: WRITE_TO_REDIS, args, timeoutMs: seconds(8) }
+  const args = [place.service.name, place.address, `${check.port}`, ...REDIS_WRITE]
+  const call = { script: WRITE_TO_REDIS[place.service.kind], args, timeoutMs: seconds(8) }
   const { code, stdout } = await runOn(place.ssh, place.machine, call)
   if (code !== 0) throw new Error('The script has not run.')
   // The client leaves out the sign with which Redis marks an error.
@@ -52,7 +95,7 @@ export const createLockedRedis = (
       readiness = await tryWrite(check, place).catch(() => readiness)
       known.set(check, { readiness, at: clock.monotonic() })
     }
-    const { code, text } = RESULTS[readiness]
-    return code === 'ok' ? outside : { code, text, address: outside.address }
+    const result = RESULTS[readiness]
+    return result.code === 'ok' ? outside : { ...result, address: outside.address }
   }
 }

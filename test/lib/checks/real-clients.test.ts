@@ -1,7 +1,7 @@
 /** A proposed check fails where a real client does, and only there. It asks the real Redis, nginx and Caddy on loopback. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createConnection, createServer } from 'node:net'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -190,8 +190,8 @@ test('Redis fails whenever it refuses writes, unless it is a replica, and keeps 
       await promisify(execFile)('redis-cli', ['-p', `${port}`, 'config', 'set', 'save', '3600 1'])
       await send('bgsave')
       await until(async () => (await send('set a b')).startsWith('MISCONF'))
-      const { code, text } = await run(check)
-      assert.equal([code, text], ['status', 'refuses writes'], 'a restart would lose its data')
+      const { code, cannotSave } = await run(check)
+      assert.equal([code, cannotSave], ['status', true], 'a restart would lose its data')
     })
   }))
 
@@ -219,7 +219,8 @@ test('a Redis with a password is asked inside its machine, where the password st
       return { code: 0, stdout }
     }
     let now = 0
-    const place = { ssh: { exec }, machine: { kind: 'node', node: 'pve' }, unit: 'redis', address }
+    const service = { kind: 'unit', name: 'redis' }
+    const place = { ssh: { exec }, machine: { kind: 'node', node: 'pve' }, service, address }
     const judgeLocked = createLockedRedis({ monotonic: () => now }, () => place)
     await whileRunning(redis, [port], async () => {
       const check = await propose(port, { owner: 'redis-server.service' })
@@ -236,6 +237,57 @@ test('a Redis with a password is asked inside its machine, where the password st
       isReachable = true
       assert.is(await after(15), 'ok')
       assert.not.match(seen.join(), 'plum')
+    })
+  }))
+
+/** It prints what `docker inspect` and `docker port` would, and runs the command of `docker exec` in place. */
+const DOCKER = `#!/bin/sh
+cd "$(dirname "$0")"; echo "$@" >> calls
+case "$*" in
+  inspect*.Args*) cat args ;;
+  inspect*.Env*) cat env ;;
+  port*) cat ports ;;
+  exec*) while [ "$1" != cache ]; do shift; done; shift; exec "$@" ;;
+esac`
+
+test('a Redis in Docker is asked with the password of its command line, file or environment', () =>
+  withFolder(async (folder) => {
+    const [port] = await findPorts(1)
+    const file = join(folder, 'redis.conf')
+    writeFileSync(file, `bind ${address}\nport ${port}\nrequirepass "plum jam"\nmaxmemory 100kb\n`)
+    writeFileSync(join(folder, 'secret'), 'plum jam\n')
+    writeFileSync(join(folder, 'docker'), DOCKER, { mode: 0o755 })
+    writeFileSync(join(folder, 'ports'), `1/tcp -> 0.0.0.0:11\n${port}/tcp -> 0.0.0.0:1\n`)
+    const redis = spawn(REDIS, [file], { argv0: 'redis-server', cwd: folder, stdio: 'ignore' })
+    const exec = async (_: string, [shell, flag, script, ...args]: string[]) => {
+      // The script sets its own PATH, and must never find the Docker of this machine.
+      const confined = script.replace(' PATH=', ` PATH=${folder}:`)
+      assert.is.not(confined, script)
+      const { stdout } = await promisify(execFile)(shell, [flag, confined, ...args])
+      assert.not.match(stdout, 'plum')
+      return { code: 0, stdout }
+    }
+    const service = { kind: 'container', name: 'cache' }
+    const place = { ssh: { exec }, machine: { kind: 'node', node: 'pve' }, service, address }
+    await whileRunning(redis, [port], async () => {
+      for (const [args, variables, wanted = 'status'] of [
+        [['redis-server', '--requirepass', 'plum jam', '--save', ''], ['REDIS_PASSWORD=old']],
+        [['-c', 'redis-server --requirepass "plum jam" --save ""'], []],
+        [['-c', 'exec redis-server --requirepass "$SECRET"'], ['SECRET=plum jam']],
+        [[], ["REDIS_ARGS=--requirepass 'plum jam'"]],
+        [['redis-server', file], []],
+        [['/run.sh'], ['DB_PASSWORD=other', 'REDIS_PASSWORD=plum jam']],
+        [['/run.sh'], [`VALKEY_PASSWORD_FILE=${folder}/secret`]],
+        [['redis-server', '--requirepass', 'changed since'], [], 'ok'],
+        [['redis-server'], [], 'ok'],
+      ]) {
+        writeFileSync(join(folder, 'args'), `${args.join('\n')}\n`)
+        writeFileSync(join(folder, 'env'), `${variables.join('\n')}\n`)
+        const judgeLocked = createLockedRedis(systemClock, () => place)
+        const { code } = await judgeLocked({ port: 1 }, { code: 'ok', isLocked: true })
+        assert.is(code, wanted, [...args, ...variables].join(' '))
+      }
+      assert.not.match(readFileSync(join(folder, 'calls'), 'utf8'), 'plum')
     })
   }))
 

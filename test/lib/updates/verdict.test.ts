@@ -156,6 +156,7 @@ test('of the reasons outside a service, only those that an update can cause blam
         faultsOfChecks([state], { checks: ['a'] }, () => ({ reason }))[0].kind === 'broken',
     )
   assert.equal(blaming.sort(), [
+    'cannot-save',
     'local-only',
     'missed-address',
     'needs-failed',
