@@ -140,6 +140,7 @@ export const backupJobs = (data: unknown): BackupJob[] =>
     rows(data).flatMap((r) => {
       const id = filled(r.id)
       if (!id) return []
+      const paths = [r['exclude-path']].flat().flatMap((one) => filled(one) ?? [])
       return [
         {
           id,
@@ -153,6 +154,7 @@ export const backupJobs = (data: unknown): BackupJob[] =>
             .sort((a, b) => a - b),
           all: flag(r.all),
           ...(filled(r.exclude) && { exclude: commas(r.exclude).map(Number) }),
+          ...(paths.length > 0 && { excludedPaths: paths }),
           ...(filled(r.pool) && { pool: String(r.pool) }),
           ...(filled(r.node) && { node: String(r.node) }),
           nextRun: number(r['next-run']),

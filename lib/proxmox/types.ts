@@ -250,6 +250,8 @@ export type BackupJob = {
   all: boolean
   /** With `all`. */
   exclude?: Vmid[]
+  /** Its backups of containers leave out these paths. */
+  excludedPaths?: string[]
   pool?: string
   /** It runs only there. */
   node?: string

@@ -3,13 +3,14 @@
 import * as z from 'zod'
 import { covers, type Scope } from '../../lib/auth/auth.ts'
 import { areBackupsListed } from '../../lib/base/backups/condition.ts'
+import { listLeftOut } from '../../lib/base/backups/restorable.ts'
 import { days } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { partsOf } from '../../lib/base/site-rows.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { GuestState } from '../../lib/cluster/state/types.ts'
+import type { BackupState, GuestState } from '../../lib/cluster/state/types.ts'
 import { canTake } from '../../lib/proxmox/backup-jobs.ts'
 import { isUnfinished } from '../../lib/proxmox/storage.ts'
 import type { BackupJob } from '../../lib/proxmox/types.ts'
@@ -65,10 +66,14 @@ const scheduledOf = (
   running: Set<string>,
   site: Site,
   guest: GuestState | undefined,
-): Scheduled => ({
-  isRunning: guest !== undefined && running.has(keyOf('guest', guestRef(guest))),
-  leftOut: guest && site.inventory.of(guest.vmid)?.leftOut,
-})
+  state: BackupState | undefined,
+): Scheduled => {
+  const volumes = guest && site.inventory.of(guest.vmid)?.leftOut
+  return {
+    isRunning: guest !== undefined && running.has(keyOf('guest', guestRef(guest))),
+    leftOut: state ? listLeftOut(state, volumes, state.points?.[0]?.storage) : volumes,
+  }
+}
 
 const diskStoragesIn = ({ cluster }: Site): string[] => [
   ...new Set(
@@ -126,7 +131,7 @@ export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<Bac
         const isDown =
           failing.some((one) => one.guest === guest) || (problem && guest?.condition !== 'running')
         return {
-          ...scheduledOf(running, sites.of(state.site), guest),
+          ...scheduledOf(running, sites.of(state.site), guest, state),
           state,
           isSure: areBackupsListed(partsOf(snapshot, state.site).backups),
           test,
@@ -229,7 +234,7 @@ export const buildGuestBackups = async (
   const state = app.cluster.snapshot().backups.find((one) => one.site === id && one.vmid === vmid)
   return {
     ...{ now: app.clock.now(), timeZone: app.config.timeZone, ref, name: guest?.name, backups },
-    ...scheduledOf(runningIn(app), site, guest),
+    ...scheduledOf(runningIn(app), site, guest, state),
     state,
     restorable: state && createJudge(app)(state),
     tests: app.records.tests.of(id, vmid),

@@ -9,7 +9,7 @@ import { isoOr } from '../components/panel-frame.ts'
 export type Scheduled = {
   /** Somebody has asked Jarvis for a backup, which has not ended. */
   isRunning: boolean
-  /** Keys of volumes that no backup holds. Undefined until its configuration was read. */
+  /** The volumes and paths that its newest backup lacks. Undefined until they were read. */
   leftOut: readonly string[] | undefined
 }
 

@@ -4,7 +4,7 @@ import type { RestoreTest } from '../../cluster/state/past.ts'
 import type { BackupState, RestorePoint } from '../../cluster/state/types.ts'
 import { days } from '../clock.ts'
 import { age, capitalised, dateTime, someOf, timeOfDay } from '../format.ts'
-import { nameOf } from '../sanitize.ts'
+import { harmless, nameOf } from '../sanitize.ts'
 import { backupCondition, type Standard } from './condition.ts'
 
 /** Released as `answer` in the JSON of `/backups`. */
@@ -86,7 +86,7 @@ export const restorable = (state: BackupState, evidence: Evidence): Restorable =
   // After a failure or damage, only a test of this very backup shows that the fault has spared it.
   const isProven = (own || best.volid === newest.volid) && provesServices(test, best, evidence.now)
   const isReadable = !isOnDisabledStorage(state, best)
-  const { leftOut } = evidence
+  const leftOut = listLeftOut(state, evidence.leftOut, best.storage)
   const caveats: [Answer, string][] = []
   if (newest.outcome === 'failed')
     caveats.push([own ? 'older' : 'failed', 'a newer backup failed its test'])
@@ -101,7 +101,7 @@ export const restorable = (state: BackupState, evidence: Evidence): Restorable =
     caveats.push([isProven ? 'tested' : 'untested', describeTest(test, own, evidence.now)])
   if (!isInDoubt && !isReadable) caveats.push(['untested', describeUnread(state)])
   if (isProven && !leftOut)
-    caveats.push(['untested', 'Jarvis has not yet read whether it includes all volumes'])
+    caveats.push(['untested', 'Jarvis has not yet read whether it leaves anything out'])
 
   const certainty = isProven && isReadable && leftOut ? 'Yes' : 'Probably'
   const source = `the backup of ${when(best.at, evidence)} on ${nameOf(best.storage)}`
@@ -111,6 +111,19 @@ export const restorable = (state: BackupState, evidence: Evidence): Restorable =
     text: `${[start, ...caveats.map(([, words]) => capitalised(words))].join('. ')}.`,
     from: best.at,
   }
+}
+
+/** Returns undefined while nothing is known to be left out, but something was not read. */
+export const listLeftOut = (
+  { exclusions = [], hasUnreadExclusions }: BackupState,
+  volumes: readonly string[] | undefined,
+  onStorage: string | undefined,
+): string[] | undefined => {
+  const paths = exclusions
+    .filter(({ storage = onStorage }) => storage === onStorage)
+    .map(({ path }) => harmless(path, 100))
+  const all = [...(volumes ?? []), ...new Set(paths)]
+  return all.length > 0 || (volumes && !hasUnreadExclusions) ? all : undefined
 }
 
 /** The usual schedule tests every 30 days, and a test that could not run is repeated on the next days. */

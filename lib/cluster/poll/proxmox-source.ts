@@ -31,6 +31,7 @@ export type ProxmoxSource = {
   nodes: {
     rrd(node: string, timeframe: Timeframe): Promise<Sample[]>
     timeZone(node: string): Promise<string | undefined>
+    backupDefaults(node: string, storage: string): Promise<{ excluded?: string | undefined }>
     storages(node: string): Promise<StorageRow[]>
     storageRrd(node: string, storage: string, timeframe: Timeframe): Promise<Sample[]>
     storageContent(

@@ -45,6 +45,8 @@ export type BackupReading = {
   jobs?: BackupJob[] | undefined
   /** By node. Schedules are in its local time. */
   timeZones?: Map<string, string>
+  /** By node: the paths that its vzdump.conf leaves out of the backups of containers. */
+  excludedPaths?: Map<string, string[]>
   /** Guests without a backup job; undefined = not readable. */
   uncovered?: NotBackedUp[] | undefined
   /** The guests that existed at the reading. */

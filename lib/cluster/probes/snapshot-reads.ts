@@ -113,6 +113,21 @@ const createReaders = (options: SnapshotReadsOptions) => {
     return zones
   }
 
+  /** Proxmox tells the defaults of a node only together with one of its storages. */
+  const readExcludedPaths = async (): Promise<Map<string, string[]>> => {
+    const paths = new Map(readings.backups.value?.excludedPaths)
+    const storages = readings.resources.value?.storages ?? []
+    await Promise.all(
+      online().map(async (node) => {
+        const row = storages.find((one) => one.node === node && one.content.includes('backup'))
+        const found =
+          row && (await source.nodes.backupDefaults(node, row.storage).catch(() => undefined))
+        if (found) paths.set(node, found.excluded ? [found.excluded] : [])
+      }),
+    )
+    return paths
+  }
+
   return {
     isSampled: (): boolean => isSampled,
 
@@ -201,7 +216,7 @@ const createReaders = (options: SnapshotReadsOptions) => {
         unlisted = undefined
         return [readings.backups.value?.jobs, readings.backups.value?.uncovered, undefined] as const
       })
-      const timeZones = await readTimeZones()
+      const [timeZones, excludedPaths] = await Promise.all([readTimeZones(), readExcludedPaths()])
       const nodes = readings.resources.value?.nodes.map(({ node }) => node)
       const configured = configs && nodes && listConfigured(configs, nodes)
       if (configured) removeDeleted(files, configured, readings)
@@ -210,7 +225,7 @@ const createReaders = (options: SnapshotReadsOptions) => {
       isSampled = (await readings.owners?.readSamples(archives, backupRole ?? 'audit')) ?? true
       readings.owners?.keep([...files.values()].flat())
       const now = clock.now()
-      const value = { files, listedAt, disabled, jobs, timeZones, uncovered, vmids }
+      const value = { files, listedAt, disabled, jobs, timeZones, excludedPaths, uncovered, vmids }
       if (failure === undefined) readings.backups = succeeded(readings.backups, value, now)
       else if (read === 0) readings.backups = failed(readings.backups, failure, now)
       else {

@@ -105,6 +105,25 @@ const jobsOf = (guest: GuestState, reading: BackupReading): BackupJob[] | undefi
   return ofPools.length === 1 ? ofPools : undefined
 }
 
+/** A job that is switched off counts too, because the newest backup may be its work. */
+export const findExclusions = (
+  guest: GuestState,
+  reading: BackupReading,
+): Pick<BackupState, 'exclusions' | 'hasUnreadExclusions'> => {
+  if (guest.kind !== 'lxc') return {}
+  const ofNode = reading.excludedPaths?.get(guest.node)
+  const exclusions = [
+    ...(ofNode ?? []).map((path) => ({ path })),
+    ...(jobsOf(guest, reading) ?? []).flatMap(({ storage, excludedPaths = [] }) =>
+      excludedPaths.map((path) => ({ storage, path })),
+    ),
+  ]
+  return {
+    ...(exclusions.length > 0 && { exclusions }),
+    ...(!ofNode && { hasUnreadExclusions: true }),
+  }
+}
+
 type Calendar = { event: CalendarEvent | undefined; runs: Map<string, number | undefined> }
 /** Each poll asks the same again, until the jobs are read anew. */
 const calendars = new WeakMap<BackupJob, Calendar>()

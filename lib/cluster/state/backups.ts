@@ -5,7 +5,7 @@ import { FOR_REHEARSAL, isSavedState, isUnfinished } from '../../proxmox/storage
 import type { StorageContent, Vmid } from '../../proxmox/types.ts'
 import type { BackupOwners } from '../backup-owners.ts'
 import type { Readings } from '../poll/readings.ts'
-import { type JobScene, jobState } from './backup-jobs.ts'
+import { findExclusions, type JobScene, jobState } from './backup-jobs.ts'
 import { judgeDisabled } from './disabled-storages.ts'
 import { storageId } from './storages.ts'
 import type {
@@ -68,7 +68,11 @@ export const backupStates = (
     else if (!state.uncovered && vmids && (reading.jobs || !vmids.has(vmid)))
       state.isJobUnknown = true
     if (unreadNodes.has(node)) state.isIncomplete = true
-    return Object.assign(state, judgeDisabled(reading, guest, state))
+    return Object.assign(
+      state,
+      judgeDisabled(reading, guest, state),
+      findExclusions(guest, reading),
+    )
   }
   return guests.filter(({ vmid, template }) => !template || found.has(vmid)).map(stateOf)
 }

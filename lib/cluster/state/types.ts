@@ -291,6 +291,10 @@ export type BackupState = InSite & {
   isIncomplete?: true
   /** The names of the disabled storages that hold backups of it, or may hold some. */
   disabledStorages?: string[]
+  /** The backups of a container leave out these paths, on one storage or on all. */
+  exclusions?: { path: string; storage?: string | undefined }[]
+  /** The vzdump.conf of a container's node was not read, so its backups may leave out more. */
+  hasUnreadExclusions?: true
   /** `last` may be of another guest with this VMID. */
   isOwnerUnknown?: true
   /** How many backups with its VMID are of another guest. No other field counts them. */

@@ -162,6 +162,7 @@ export const fakeSource = (w: World): ProxmoxSource => {
       notBackedUp: () => asked('notBackedUp', '', () => [{ vmid: 303, type: 'lxc' as const }]),
     },
     nodes: {
+      backupDefaults: async () => ({}),
       timeZone: (node) => asked('timeZone', node, () => 'UTC'),
       rrd: (node, timeframe) =>
         asked('rrd', `node/${node} ${timeframe}`, () => w.rrd(`node/${node}`, timeframe)),

@@ -6,6 +6,7 @@ import { days } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { backupStates } from '../../../lib/cluster/state/backups.ts'
 import { emptyLastKnown } from '../../../lib/cluster/state/last-known.ts'
+import { backupJobs } from '../../../lib/proxmox/cluster.ts'
 import { contentRows, SAVED_STATE_NOTE } from '../../../lib/proxmox/storage.ts'
 import { person } from '../../support/actions.ts'
 import { approveCall, runJob } from '../../support/run-job.ts'
@@ -52,6 +53,25 @@ backups('the bar marks each night in which the job failed before an overdue gues
   const page = await (await t.jarvis.get('/backups', 'alice', 'text/html')).text()
   assert.match(page, '3 nights: failure reported')
   assert.is(incidents.backupFailures.since(0).length, 3)
+})
+
+backups('a path that the job or vzdump.conf excludes is named for a container', async (t) => {
+  const { lab, cluster } = t.jarvis
+  for (const node of lab.world.nodes) node.excludePaths = ['/srv/photos']
+  await cluster.readNow('backupLists')
+  await until(async () => (await t.rows())[302].leftOut.includes('/srv/photos'))
+  const rows = await t.rows()
+  assert.match(rows[302].restorable.text, /^Partly.* leaves out \/srv\/photos/)
+  assert.not.match(rows[103].restorable.text, 'photos')
+
+  const readings = readingsWith('nas', [])
+  readings.backups.value.excludedPaths = new Map([['pve', []]])
+  readings.backups.value.jobs = backupJobs([
+    { id: 'a', vmid: '1', storage: 'nas', 'exclude-path': ['/data'] },
+    { id: 'b', vmid: '2', storage: 'nas', 'exclude-path': ['/other'] },
+  ])
+  const [state] = backupStates({}, readings, [{ vmid: 1, kind: 'lxc', node: 'pve' }])
+  assert.equal(state.exclusions, [{ storage: 'nas', path: '/data' }])
 })
 
 backups('Test of a backup opens its dialog on the same page', async (t) => {
