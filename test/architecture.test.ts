@@ -108,6 +108,7 @@ const arrows: Record<string, string[]> = {
     'db',
     'proxmox',
     'cluster',
+    'checks',
     'outages',
     'problems',
     'jobs',

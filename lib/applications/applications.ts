@@ -16,7 +16,7 @@ import { assembleApplications, isOfApplication } from './assemble.ts'
 import { applyChoice, type Choice, type Choices, type Pause } from './choices.ts'
 import { findByService } from './find.ts'
 import { updateMembers } from './members.ts'
-import { judgeApplication, judgeCheck, judgeService } from './state.ts'
+import { judgeApplication, judgeCheck, judgeService, showsOnlyProxy } from './state.ts'
 import type { ApplicationStore, MachineRecord } from './store.ts'
 import type { Application, JudgedApplication } from './types.ts'
 
@@ -92,7 +92,11 @@ export const createApplications = (options: ApplicationsOptions): Applications =
       members: store.read(toObject(site, machine)).members,
     }
     const applications = of(site, machine)
-    const inputs = [facts.guest?.condition, facts.checks.map(judgeCheck)].join()
+    const inputs = [
+      facts.guest?.condition,
+      facts.checks.map(judgeCheck),
+      facts.checks.map(showsOnlyProxy),
+    ].join()
     const known = judged.get(applications)
     if (known?.inputs === inputs && known.inside === facts.inside) return known.result
     const result = applications.map((one) => judgeApplication(one, facts))

@@ -1,6 +1,7 @@
 /** The state of an application and of its parts, by the last look and the last results of its checks. Pure. */
 
 import type { SiteId } from '../base/sites.ts'
+import { NOT_FOUND, passesWithoutApplication } from '../checks/not-found.ts'
 import type { CheckState } from '../checks/types.ts'
 import { downUnitsOf, faultOf } from '../cluster/inside/faults.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'
@@ -36,6 +37,9 @@ export const judgeCheck = ({ status, isPaused }: CheckState): PartState => {
   return status === 'pending' ? 'unknown' : status
 }
 
+export const showsOnlyProxy = (state: CheckState): boolean =>
+  state.status === 'up' && state.last?.status === NOT_FOUND && passesWithoutApplication(state)
+
 /** The checks speak for the services that Jarvis cannot see. */
 const judgeWhole = (services: readonly PartState[], checks: readonly PartState[]): State => {
   const off = services.filter((state) => state === 'stopped' || state === 'missing')
@@ -69,12 +73,16 @@ export const judgeApplication = (
     if (isMissing) return { ...service, state: 'missing' }
     return { ...service, state: isOff ? 'stopped' : judgeService(service, inside) }
   })
-  const checks = facts.checks
-    .filter(({ check }) => application.checks.includes(check.name))
-    .map((one): Part => ({ kind: 'check', name: one.check.name, state: judgeCheck(one) }))
-  const listStates = (parts: Part[]): PartState[] => parts.map(({ state }) => state)
+  const own = facts.checks.filter(({ check }) => application.checks.includes(check.name))
+  const checks = own.map(
+    (one): Part => ({ kind: 'check', name: one.check.name, state: judgeCheck(one) }),
+  )
+  const witnesses = own.filter((one) => !showsOnlyProxy(one)).map(judgeCheck)
   const state = application.isRemoved
     ? 'removed'
-    : judgeWhole(listStates(services), listStates(checks))
+    : judgeWhole(
+        services.map((part) => part.state),
+        witnesses,
+      )
   return { ...application, site, machineName: guest?.name, state, parts: [...services, ...checks] }
 }

@@ -3,15 +3,16 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { isIP } from 'node:net'
 import { isDeepStrictEqual } from 'node:util'
-import { type Clock, days, hours, isWithin, seconds } from '../base/clock.ts'
+import { type Clock, days, hours, isWithin, minutes, seconds } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import { type CheckDefinition, MOST_CHECKS } from '../config/checks.ts'
 import type { Db } from '../db/db.ts'
 import { checkOf, idOf, machineOf } from './define.ts'
 import { type CheckMutes, createMaintenance } from './maintenance.ts'
+import { acceptsNotFound } from './not-found.ts'
 import { createCheckStore } from './store.ts'
-import { correctProposed, showsService } from './try-proposal.ts'
+import { correctProposed, requirePage, showsService } from './try-proposal.ts'
 import type {
   Check,
   CheckMemory,
@@ -21,7 +22,6 @@ import type {
   Outage,
   PastResult,
   Report,
-  Result,
   RunCheck,
   StatusTexts,
 } from './types.ts'
@@ -145,6 +145,9 @@ const indexByMachine = (watches: readonly Watch[]): Map<string | undefined, Watc
   return index
 }
 
+/** An application that has no page may still show one while it starts. */
+const PAGE_STAYS_MS = minutes(5)
+
 export const createChecks = (options: ChecksOptions): Checks => {
   const { db, clock, timeZone, log, guestOf } = options
   const startedAt = clock.now()
@@ -162,13 +165,26 @@ export const createChecks = (options: ChecksOptions): Checks => {
   /** How the checks of environments run. */
   let runs = new Map<string, RunCheck>()
   let isClosed = false
-  /** These were proposed, and are corrected once, as soon as their service answers. */
-  const provisional = new WeakSet<Check>()
+  /**
+   * These were proposed, and are corrected as soon as their service answers. One that accepts 404 stays here
+   * until its port has a page.
+   */
+  const provisional = new WeakMap<Check, { isCorrected?: true; pageSince?: number | undefined }>()
   const runProvisional: RunCheck = async (check) => {
     const result = await options.run(check)
     const watch = watches.get(idOf(check.name))
-    if (watch?.check === check && showsService(check, result) && provisional.delete(check))
-      void correct(watch, result)
+    const seen = provisional.get(check)
+    if (watch?.check !== check || !seen) return result
+    const now = clock.monotonic()
+    seen.pageSince = result.status === 200 ? (seen.pageSince ?? now) : undefined
+    if (acceptsNotFound(check) && now - (seen.pageSince ?? now) >= PAGE_STAYS_MS) {
+      provisional.delete(check)
+      void correct(watch, async () => requirePage(check))
+    } else if (!seen.isCorrected && showsService(watch.state(), result)) {
+      seen.isCorrected = true
+      if (!acceptsNotFound(check)) provisional.delete(check)
+      void correct(watch, () => correctProposed(watch.state(), result, options.run))
+    }
     return result
   }
   const run: RunCheck = (check) => {
@@ -327,7 +343,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
   const taken = (name: string): AppError =>
     new AppError('conflict', `There is a check named "${name}" already.`)
 
-  const change = (name: string, definition: CheckDefinition): void => {
+  const replace = (name: string, definition: CheckDefinition, isProvisional: boolean): void => {
     const watch = addedWatch(name)
     if ((watches.get(idOf(definition.name)) ?? watch) !== watch) throw taken(definition.name)
     const check = checkOf(definition, 'added')
@@ -337,25 +353,26 @@ export const createChecks = (options: ChecksOptions): Checks => {
     saveAtEnd([watch])
     const { isPaused, results } = watch.memory
     db.tx(() => {
-      store.change(watch.check.name, definition)
+      store.change(watch.check.name, definition, isProvisional)
       if (!isKept) store.remember(check.name, { isPaused, results })
     })
     drop(watch)
     maintenance.rename(watch.check.name, check.name)
+    if (isProvisional) provisional.set(check, { isCorrected: true })
     const changed = open(check, { isListed: definition.statusPage ?? watch.state().isListed })
     save([changed])
     begin([changed])
   }
 
   /** Never rejects. A check that is not changed gets another try after the next start of Jarvis. */
-  const correct = async (watch: Watch, result: Result): Promise<void> => {
+  const correct = async (watch: Watch, choose: () => Promise<CheckDefinition>): Promise<void> => {
     const { type, host, port, origin, lacksSecrets, ...before } = watch.check
     try {
-      const definition = await correctProposed(watch.state(), result, options.run)
+      const definition = await choose()
       // The owner may have saved or deleted it while its server was asked.
       if (isClosed || watches.get(idOf(before.name)) !== watch) return
       if (isDeepStrictEqual(definition, before)) return
-      change(before.name, definition)
+      replace(before.name, definition, acceptsNotFound(definition))
       options.onCorrected?.(watchOf(before.name).check)
     } catch (error) {
       log.warn('checks: a proposed check could not be corrected', { why: messageOf(error) })
@@ -367,7 +384,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
   for (const definition of store.definitions())
     if (!watches.has(idOf(definition.name))) open(checkOf(definition, 'added'))
   for (const { check } of store.listProvisional().map(watchOf))
-    if (check.origin === 'added') provisional.add(check)
+    if (check.origin === 'added') provisional.set(check, {})
 
   return {
     list: () => all().map((watch) => watch.state()),
@@ -407,12 +424,12 @@ export const createChecks = (options: ChecksOptions): Checks => {
       })
       const opened = checks.map(({ definition, token, isProposed }) => {
         const check = checkOf(definition, 'added')
-        if (isProposed) provisional.add(check)
+        if (isProposed) provisional.set(check, {})
         return open(check, { token })
       })
       begin(opened)
     },
-    change,
+    change: (name, definition) => replace(name, definition, false),
     remove(name) {
       const watch = addedWatch(name)
       db.tx(() => store.remove(watch.check.name))

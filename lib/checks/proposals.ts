@@ -133,6 +133,7 @@ const describeImprovement = (check: Check, owner: string | undefined): string | 
   if (dns === 'localhost' && !answer) return 'ask for an outside name'
   if (http?.startsWith('http:') && HTTPS_PORTS.includes(port) && status?.includes(400))
     return 'stop sending plain HTTP to an HTTPS port'
+  if (check.insecure && http?.startsWith('https:')) return 'fail once its certificate has expired'
   if (type !== 'tcp' || check.protocol) return undefined
   if (isNodeExporter(owner)) return 'load its page'
   return guessProtocol(port, owner) && 'expect an answer, not only an open port'

@@ -19,11 +19,12 @@ export const createCheckStore = (db: Db) => ({
       .all<{ name: string }>('select name from checks where is_provisional')
       .map(({ name }) => name),
   /** Under a new name it keeps its history. */
-  change(name: string, definition: CheckDefinition): void {
+  change(name: string, definition: CheckDefinition, isProvisional = false): void {
     const json = JSON.stringify(definition)
-    db.run('update checks set name = ?, definition = ?, is_provisional = 0 where name = ?', [
+    db.run('update checks set name = ?, definition = ?, is_provisional = ? where name = ?', [
       definition.name,
       json,
+      Number(isProvisional),
       name,
     ])
     for (const table of ['check_memory', 'check_hours', 'check_outages'])

@@ -4,6 +4,7 @@ import type { VirtualHost } from '../cluster/inside/virtual-hosts.ts'
 import { type CheckDefinition, checkShape } from '../config/checks.ts'
 import { checkOf } from './define.ts'
 import { isNodeExporter } from './names.ts'
+import { isOfProxy, NOT_FOUND } from './not-found.ts'
 import { HTTPS_PORTS, mayBeHttp, type Proposal } from './proposals.ts'
 import { guessProtocol, TLS_PORTS } from './protocols.ts'
 import { REDIRECTS } from './run/redirects.ts'
@@ -19,7 +20,8 @@ const SPOKEN: readonly ResultCode[] = ['ok', 'status', 'server-error']
 const OUTSIDE_NAME = 'example.com'
 
 /** A proxy answers 404 for a site whose route or container is gone. On a port, it means only that `/` is no page. */
-const mayAccept = ({ connectTo }: Question, status: number): boolean => !connectTo || status !== 404
+const mayAccept = ({ connectTo }: Question, status: number): boolean =>
+  !connectTo || status !== NOT_FOUND
 
 /** A page that asks for a login, or refuses Jarvis, shows that its service answers. */
 const acceptStatus = (question: Question, { code, status }: Result): Question =>
@@ -73,7 +75,7 @@ const trySite = async (
     const found = await tryPage(name, one, (page) => ask({ ...page, connectTo }))
     if (!found) continue
     // Traefik answers 404 on a port where the site has no router, and when its container is gone.
-    const isServed = found[1].status !== 404
+    const isServed = found[1].status !== NOT_FOUND
     if (!question || (isServed && found[1].status))
       question = acceptStatus({ ...found[0], connectTo }, found[1])
     if (isServed) break
@@ -149,15 +151,25 @@ export const improveCheck = async (
 ): Promise<CheckDefinition | undefined> => {
   const { type, host, port, origin, lacksSecrets, ...definition } = check
   if (proposal.node && !check.node) return { ...definition, node: proposal.node }
-  const { tcp, http, dns, status, ...settings } = definition
+  if (check.insecure && check.http?.startsWith('https:'))
+    return correctPage(definition, undefined, askAs(check, run))
+  const { tcp, http, dns, status, insecure, ...settings } = definition
   const question = await findQuestion(proposal, run)
   const isBetter = isTelling(question) || type === 'http'
   return isBetter ? checkShape.safeParse({ ...settings, ...question }).data : undefined
 }
 
-/** A 404 of a site, and any 5xx, show nothing about the service in its working state. */
-export const showsService = (check: Check, { code, status }: Result): boolean =>
-  code === 'ok' || (code === 'status' && status !== undefined && mayAccept(check, status))
+/** The 404 of a proxy, and any 5xx, show nothing about the service in its working state. */
+export const showsService = (state: CheckState, { code, status }: Result): boolean =>
+  code === 'ok' ||
+  (code === 'status' && status !== undefined && !(status === NOT_FOUND && isOfProxy(state)))
+
+/** Its port has a page after all, so a 404 means that this page is gone. */
+export const requirePage = (check: Check): CheckDefinition => {
+  const { type, host, port, origin, lacksSecrets, status = [], ...definition } = check
+  const accepted = status.filter((one) => one !== NOT_FOUND)
+  return accepted.some((one) => one !== 200) ? { ...definition, status: accepted } : definition
+}
 
 const correctPage = async (
   definition: CheckDefinition,

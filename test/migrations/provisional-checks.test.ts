@@ -7,6 +7,9 @@ import * as assert from 'uvu/assert'
 import { minutes } from '../../lib/base/clock.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import { type Checks, createChecks } from '../../lib/checks/checks.ts'
+import { checkOf } from '../../lib/checks/define.ts'
+import { proposalsFor } from '../../lib/checks/proposals.ts'
+import { improveCheck } from '../../lib/checks/try-proposal.ts'
 import type { Check, Result } from '../../lib/checks/types.ts'
 import { checkShape } from '../../lib/config/checks.ts'
 import { openDb } from '../../lib/db/db.ts'
@@ -19,7 +22,7 @@ const usual = { guest: '303', everySeconds: 40, timeoutSeconds: 10 }
 const site = { insecure: true, connectTo: '192.0.2.3' }
 
 /** Each server has its port as its key. Without a status, it speaks no HTTP. */
-type Server = { status?: number; certificate?: 'valid' | 'self-signed' | 'expired' }
+type Server = { status?: number; owner?: string; certificate?: 'valid' | 'self-signed' | 'expired' }
 
 const answer = (server: Server | undefined, check: Check): Result => {
   if (!server) return { code: 'refused', text: 'connection refused' }
@@ -48,8 +51,12 @@ const openUpgraded = async (stored: { name: string }[], servers: Record<number, 
   const clock = fakeClock()
   const corrected: string[] = []
   const ignore = () => undefined
+  const guestOf = ({ port }: Check) => {
+    const name = servers[port]?.owner
+    return name ? { isSeen: true, owner: { kind: 'container', name } } : {}
+  }
   const checks: Checks = createChecks({
-    ...{ db, clock, log: silentLog, configured: [], guestOf: () => ({}) },
+    ...{ db, clock, log: silentLog, configured: [], guestOf },
     ...{ onChange: ignore, onDown: ignore, onNew: ignore, onBack: ignore },
     onCorrected: ({ name }) => corrected.push(name),
     run: async (check) => answer(servers[check.port], check),
@@ -130,6 +137,55 @@ test('a check that was proposed during an outage is chosen anew, unless the owne
   servers[1].status = 403
   assert.is((await describe()).closed, 'down: HTTP 403')
   checks.close()
+})
+
+test('a port that has served a page no longer accepts 404, and a proxy never begins to', async () => {
+  const servers: Record<number, Server> = {
+    1: { status: 404 },
+    2: { status: 502, owner: 'traefik' },
+    3: { status: 404 },
+  }
+  const { checks, describe } = await openUpgraded([], servers)
+  const all = [
+    { name: 'late', ...usual, tcp: '192.0.2.3:1' },
+    { name: 'proxy', ...usual, http: 'http://192.0.2.3:2/' },
+    { name: 'api', ...usual, http: 'http://192.0.2.3:3/', status: [200, 404] },
+  ]
+  checks.add(
+    all.map((definition) => ({ definition, isProposed: true })),
+    'alice',
+  )
+  await describe()
+  // The API shows a page only while it starts.
+  for (const [port, status] of [
+    [1, 200],
+    [2, 404],
+    [3, 200],
+  ])
+    servers[port].status = status
+  await describe()
+  servers[3].status = 404
+  for (let round = 0; round < 3; round++) await describe()
+  servers[1].status = 404
+  assert.equal(await describe(), {
+    api: 'up: HTTP 404',
+    late: 'down: HTTP 404',
+    proxy: 'down: HTTP 404',
+  })
+  checks.close()
+})
+
+test('a check that looks like one of the owner is offered the correction', async () => {
+  const address = '192.0.2.3'
+  const definition = { name: 'a', ...usual, http: `https://${address}:8443/app`, insecure: true }
+  const check = checkOf(checkShape.parse(definition), 'added')
+  const inside = { ports: [{ port: 8443, protocol: 'tcp' }] }
+  const propose = (one: Check) => proposalsFor([{ ref: '303', name: 'a', address, inside }], [one])
+  const run = async (one: Check) => answer({ status: 200, certificate: 'expired' }, one)
+  const [proposal] = propose(check)
+  const improved = checkOf(await improveCheck(check, proposal, run), 'added')
+  assert.equal([improved.http, (await run(improved)).code], [check.http, 'certificate'])
+  assert.equal(propose(improved), [])
 })
 
 test.run()

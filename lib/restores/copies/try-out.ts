@@ -4,6 +4,7 @@ import { minutes, seconds, sleep } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
+import { passesWithoutApplication } from '../../checks/not-found.ts'
 import type { CheckState } from '../../checks/types.ts'
 import { askAgent, hasReplied } from '../../cluster/inside/agent.ts'
 import { lookInto } from '../../cluster/inside/look.ts'
@@ -72,7 +73,9 @@ export class FailedChecks extends AppError {
 }
 
 const describeBoot = (checks: number, unasked: readonly string[]): string => {
-  if (unasked.length === 0) return 'it boots; no service was checked'
+  if (checks === 0) return 'it boots; no service was checked'
+  if (unasked.length === 0)
+    return 'its web server answers, but its checks accept 404 and so pass without an application'
   const passed =
     checks > unasked.length ? `${count(checks - unasked.length, 'check')} passed` : 'it boots'
   return `${passed}; the service of ${unasked.join(', ')} starts, but Jarvis could not ask it`
@@ -191,7 +194,8 @@ export const tryOut = async (
       failures.push({ ...verdict, text: `${harmless(name)}: ${verdict.text}` })
     }
     if (answers) upAt ??= clock.monotonic()
-    if (failures.length === 0 && inside && checks.length > 0 && unasked.length === 0)
+    const showsApplication = !checks.every(passesWithoutApplication)
+    if (failures.length === 0 && inside && showsApplication && unasked.length === 0)
       return { proof: 'checks', watchedMs: 0, text: `${count(checks.length, 'check')} passed` }
     if (answers && failures.length === 0 && clock.monotonic() - began >= STAYS_UP_MS) {
       if (refusal) return unchecked(refusal)

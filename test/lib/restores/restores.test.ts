@@ -162,6 +162,12 @@ restores('a test that can run none of the checks says why', async (t) => {
   assert.match(job.text, 'no service was checked, because its checks were left out')
 })
 
+restores('a check that accepts the 404 of a proxy does not show that services work', async (t) => {
+  await t.addCheck({ connectTo: t.guest.net.ip, status: [200, 404] })
+  const job = await runJob(t.jarvis, 'backup_test', { vmid: VMID })
+  assert.is(t.jarvis.services.records.tests.of(undefined, VMID)[0].proof, 'boot', job.text)
+})
+
 restores('a test that leaves out a check does not show that the services work', async (t) => {
   await t.addCheck()
   await t.addCheck({ name: 'api' })
