@@ -196,7 +196,7 @@ const isEmptied = (was: DataFile, is: DataFile): boolean => {
 export const listShrunk = ({ files }: Pick<Listing, 'files'>, present: Listing): string[] =>
   Object.keys(files).filter((path) => (present.files[path]?.bytes ?? Infinity) < files[path]!.bytes)
 
-/** `before` has the data as the former version has found it, and `present` as it is after its start. */
+/** `before` has the data as the former version has found it, and `present` has the data after its start. */
 export const findEmptied = (before: Pick<Listing, 'files'>, present: Listing): Loss | undefined => {
   const paths = listCounting(before.files, () => true).filter((path) => !LOG.test(path))
   const series = new Set(Object.keys(present.files).map(toSeries))
