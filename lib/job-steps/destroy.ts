@@ -7,7 +7,7 @@ import { AppError, toAppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
 import { guestScript, nodeMachine, runOn } from '../cluster/machine.ts'
 import { disksIn } from '../proxmox/guest-disks.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
+import type { GuestRef, ShutdownOptions } from '../proxmox/guests.ts'
 import { type Params, path } from '../proxmox/path.ts'
 import { storageOf } from '../proxmox/storage.ts'
 import { requireSuccess } from '../proxmox/tasks/own-tasks.ts'
@@ -27,14 +27,21 @@ import { newerThan } from './zfs-losses.ts'
 
 const SHUTDOWN_S = 180
 
-/** A guest that is off passes the guard too. */
-export const shutDown = async (site: JobSite, step: Step, claim: Claim): Promise<void> => {
+/** A guest that is off passes the guard too. `thenStop` switches off one that hangs, as its rollback would. */
+export const shutDown = async (
+  site: JobSite,
+  step: Step,
+  claim: Claim,
+  { thenStop }: Pick<ShutdownOptions, 'thenStop'> = {},
+): Promise<void> => {
   const { ref } = claim.guest
   const { guests } = site.proxmox
   await runTask(site, step, await powerTask(site, ref, 'shutdown'), {
     prove: () => guard(site, step, claim),
     begin: async () =>
-      (await isRunning(site, ref)) ? guests.shutdown(ref, { seconds: SHUTDOWN_S }) : NOTHING_TO_DO,
+      (await isRunning(site, ref))
+        ? guests.shutdown(ref, { seconds: SHUTDOWN_S, thenStop })
+        : NOTHING_TO_DO,
   })
   site.cluster.reportStatus(await guests.status(ref))
 }

@@ -2,6 +2,7 @@
 import { AppError } from '../base/errors.ts'
 import { count, dateTime } from '../base/format.ts'
 import { listBackups } from '../job-steps/guard.ts'
+import { isWorking } from '../job-steps/guest-mark.ts'
 import { memoryOf, once } from '../job-steps/step.ts'
 import { runTask } from '../job-steps/task.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
@@ -43,6 +44,16 @@ export const needsProtection = async (
     `Jarvis must protect its backup of ${ref.vmid} on ${storage}, and Proxmox allows only ${count(most, 'protected backup')} there.`,
     { next: 'Lift the protection of one of them in Proxmox, or choose another storage.' },
   )
+}
+
+/** vzdump waits up to three hours for another backup of its node (`lockwait`), and no guest should be off for that. */
+export const requireNoOtherBackup = async ({ proxmox }: JobSite, node: string): Promise<void> => {
+  const tasks = await proxmox.nodes.tasks(node, { source: 'active', type: 'vzdump' })
+  if (tasks.some(isWorking))
+    throw new AppError(
+      'busy',
+      `Another backup is running on ${node}, so the backup before the rollback cannot begin.`,
+    )
 }
 
 export type BackupRequest = {

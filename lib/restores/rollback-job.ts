@@ -31,7 +31,7 @@ import {
 } from '../jobs/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { SAVED_STATE_NOTE } from '../proxmox/storage.ts'
-import { backUp } from './back-up.ts'
+import { backUp, requireNoOtherBackup } from './back-up.ts'
 import { SAVED_STATE_MS } from './retention.ts'
 import type { JobServices } from './services.ts'
 
@@ -89,7 +89,11 @@ const listSteps = (services: JobServices, input: RollbackInput): JobStep<Rollbac
   const staying = Object.entries(mark.snapshots).filter(([name]) => !ofLaterUpdates.includes(name))
   const withoutLater = { ...guest, mark: { ...mark, snapshots: Object.fromEntries(staying) } }
   return [
-    repeatable(SHUT_DOWN, (step) => shutDown(begin(step), step, claim([], saveRoom))),
+    repeatable(SHUT_DOWN, async (step) => {
+      if (wasRunning && !step.saved)
+        await requireNoOtherBackup(services.siteOf(input.site), ref.node)
+      await shutDown(begin(step), step, claim([], saveRoom), { thenStop: true })
+    }),
     repeatable(SAVE, async (step) => {
       const site = begin(step)
       await once(step, 'is proven', async () => {

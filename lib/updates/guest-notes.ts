@@ -133,8 +133,8 @@ type Fields = {
   'is done': boolean
   /** Of the return to the old images. */
   'has helped': boolean
-  /** Of the backup before the rollback: the tasks that the guest had once it was off, and the volume. */
-  'tasks until off': GuestMark['tasks']
+  /** Of the backup before the rollback: the tasks that the guest had before its shutdown, and the volume. */
+  'earlier tasks': GuestMark['tasks']
   'saved state': string
   /** Of the old images: the data that they have found. */
   'found data': FoundData

@@ -6,6 +6,7 @@ import { awaitIdle, eventsSince, seeGuest } from '../job-steps/guest-mark.ts'
 import { guestKey } from '../job-steps/holds.ts'
 import { followUpIn, isRunning, leaveRunning } from '../job-steps/power.ts'
 import { isEmptyVm } from '../job-steps/settings.ts'
+import { recall } from '../job-steps/step.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import { seeZfs } from '../job-steps/zfs-guard.ts'
 import { isOnZfs, newerAreInTheWay } from '../job-steps/zfs-losses.ts'
@@ -28,7 +29,7 @@ import { recreationBy } from './images/images.ts'
 import { howToRollBack } from './images/own-guest.ts'
 import { listEdits, writeTags } from './images/tag-file.ts'
 import { resultIn, resultStep } from './results.ts'
-import { nameOfWay, offerRollback, type WayBack } from './way-back.ts'
+import { listStoppingTasks, nameOfWay, offerRollback, type WayBack } from './way-back.ts'
 
 type Context = WindUpContext<GuestsInput>
 
@@ -161,7 +162,8 @@ const describeChanged = async (
       followUp: rollback,
     }
   // Only the rollback shuts a guest down, and the owner may have done so after it.
-  const isOffByJob = context.savedBy(back) !== undefined && !ofRollback['is started']
+  const hasStopped = listStoppingTasks(ref).some((task) => recall(context, back, task))
+  const isOffByJob = hasStopped && !ofRollback['is started']
   const isSafe = mark !== undefined && isOffByJob && replacements === Number(isBack)
   const power = await leaveRunning(site, context, ref, isSafe)
   if (replacements > Number(isBack))

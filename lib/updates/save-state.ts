@@ -6,11 +6,11 @@ import { seeGuest } from '../job-steps/guest-mark.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import { findInTheWay, requireDeletable } from '../job-steps/zfs-guard.ts'
 import { SAVED_STATE_NOTE } from '../proxmox/storage.ts'
-import { backUp } from '../restores/back-up.ts'
+import { backUp, requireNoOtherBackup } from '../restores/back-up.ts'
 import { SAVED_STATE_MS } from '../restores/retention.ts'
 import type { JobServices } from '../restores/services.ts'
 import { type GuestUpdate, record } from './guest-notes.ts'
-import { claimOf, requireLittleLoss, type WayBack } from './way-back.ts'
+import { claimOf, hasBegunGoingBack, requireLittleLoss, type WayBack } from './way-back.ts'
 
 const UNPLANNED = 'An earlier version of Jarvis began this update, and has planned no such backup.'
 
@@ -35,6 +35,7 @@ const requirePossible = async (
   await requireRoom(site, guest.ref.node, room).catch((thrown) => {
     throw thrown?.kind === 'conflict' ? waitForOwner(guest.label, thrown.message) : thrown
   })
+  await requireNoOtherBackup(site, guest.ref.node)
 }
 
 /** Can be repeated. Returns what the rollback relies on from then on. */
@@ -49,22 +50,25 @@ export const saveState = async (
   if ('whyNot' in stateBackup) throw waitForOwner(label, stateBackup.whyNot)
   const { storage, room, staysOn } = stateBackup
   const claim = claimOf(guest, way)
+  const tasks = await record.once(step, 'earlier tasks', async () => {
+    await requirePossible(site, step, guest, way, room)
+    return (await seeGuest(site, ref)).mark.tasks
+  })
   const volid = await record.once(step, 'saved state', async () => {
-    await record.once(step, 'is proven', async () => {
-      await requirePossible(site, step, guest, way, room)
-      return true
-    })
     if (!staysOn)
-      await record.once(step, 'tasks until off', async () => {
-        await shutDown(site, step, claim)
-        return (await seeGuest(site, ref)).mark.tasks
+      await record.once(step, 'off', async () => {
+        await shutDown(site, step, claim, { thenStop: true })
+        return true
       })
     const request = { storage, purpose: SAVED_STATE_NOTE, protectMs: SAVED_STATE_MS }
     return (await backUp(services, site, step, ref, request)).volid
   })
   const wayBack = { ...claim.wayBack, backups: [...claim.wayBack.backups, volid] }
-  const tasks = record.get(step, 'tasks until off')
-  if (!tasks) return { ...claim, wayBack }
+  if (staysOn) {
+    // The backup lacks what a running guest has written since it began, so that time is limited too.
+    if (!hasBegunGoingBack(step, ref)) await requireLittleLoss(site, guest, way)
+    return { ...claim, wayBack }
+  }
   // A guest that somebody has started since its shutdown has written what the backup lacks.
   return { ...claim, wayBack, notSince: { mark: { tasks }, events: ['started'] } }
 }

@@ -132,9 +132,14 @@ export const requireLittleLoss = async (
   )
 }
 
-/** Tells whether the step has stored the first task of `goBack`, which is a shutdown if the way back is a backup. */
-export const hasBegunGoingBack = (step: Step, { vmid }: Pick<Machine, 'vmid'>): boolean =>
-  ['rollback', `shutdown ${vmid}`].some((task) => memoryOf(step, task).get())
+/** A step stores the tasks that switch its guest off under these names. */
+export const listStoppingTasks = ({ vmid }: Pick<Machine, 'vmid'>): string[] => [
+  'rollback',
+  `shutdown ${vmid}`,
+]
+
+export const hasBegunGoingBack = (step: Step, guest: Pick<Machine, 'vmid'>): boolean =>
+  listStoppingTasks(guest).some((task) => memoryOf(step, task).get())
 
 /** Leaves the guest running. `claim` names the backup of its present state. */
 export const goBack = async (
@@ -153,7 +158,8 @@ export const goBack = async (
       await shutDown(site, step, claim)
       return true
     })
-    const isOff = { ...claim, notSince: { mark: guest.mark, events: [] } }
+    const events = claim.notSince.events.filter((event) => event !== 'stopped')
+    const isOff = { ...claim, notSince: { ...claim.notSince, events } }
     await restoreOver(site, step, isOff, way.restore)
   }
   record.set(step, 'back', true)

@@ -57,7 +57,7 @@ const labels: Record<GuestAction, Labels> = {
   rollback: {
     text: 'Roll back',
     icon: 'clock',
-    words: 'Everything written since then is lost.',
+    words: 'What was written since then stays only in a backup.',
     field: 'snapshot=NAME',
     danger: true,
   },

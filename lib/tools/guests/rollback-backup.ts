@@ -25,8 +25,9 @@ export const planSave = async (
   const seen = await seeGuest(site, target.ref)
   const storages = await site.proxmox.nodes.storages(target.ref.node)
   const wanted = { storages, storage: undefined, isWayBack: true }
+  // The rollback needs no backup storage, so one that does not answer must not prevent its request.
   const backup = await planBackup(context, target, seen.settings, wanted).catch((thrown) => {
-    if (thrown instanceof AppError && thrown.kind === 'conflict') return thrown
+    if (thrown instanceof AppError) return thrown
     throw thrown
   })
   if (backup instanceof AppError) return { whyNot: backup.message }

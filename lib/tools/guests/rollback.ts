@@ -51,7 +51,7 @@ export const guestRollback = defineActionTool({
   name: 'guest_rollback',
   title: 'Roll a guest back to a snapshot',
   description:
-    'Rolls the disks and settings of a guest back to a snapshot. All later writes are lost. A running guest restarts. Needs approval.',
+    'Rolls the disks and settings of a guest back to a snapshot. Later writes stay only in a backup. A running guest restarts. Needs approval.',
   topic: 'guests',
   proof: 'its rollback has ended well, and the guest runs if it ran before',
   rules: {

@@ -1,5 +1,6 @@
 /** Plans the backup that saves a guest before the automatic rollback of its update. */
 import { toAppError } from '../../base/errors.ts'
+import { harmless } from '../../base/sanitize.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
 import type { StateBackup } from '../../updates/guest-notes.ts'
 import type { ToolContext } from '../define-tool.ts'
@@ -23,8 +24,16 @@ export const planStateBackup = async (
     const storages = await context.proxmox.nodes.storages(ref.node)
     const wanted = { storages, storage: saveTo, isWayBack: true }
     const { store, room, whyNot } = await planBackup(context, guest, settings, wanted)
+    if (whyNot) return { whyNot }
+    if (ref.kind === 'lxc' && !saveTo) {
+      const { excluded } = await context.proxmox.nodes.backupDefaults(ref.node, store.storage)
+      if (excluded)
+        return {
+          whyNot: `Its backups leave out ${harmless(excluded, 500)} (exclude-path of vzdump.conf).`,
+        }
+    }
     const staysOn = site.mayRunIn(ref.vmid) || clusterJobs.isVital(site.id, ref.vmid)
-    return whyNot ? { whyNot } : { storage: store.storage, room, staysOn }
+    return { storage: store.storage, room, staysOn }
   } catch (thrown) {
     return { whyNot: toAppError(thrown).message }
   }
