@@ -12,7 +12,7 @@ import { refuse, refuseFor, runScript } from '../run.ts'
 import type { FileWrite, TrialKind, TrialRequest, TrialRun } from '../types.ts'
 import { listPlainPassages } from './access-rules.ts'
 import { readFromBackup, requireProvedBackup } from './backup.ts'
-import { requireDataInPlace } from './data.ts'
+import { requireDataInPlace, requireDataOfProgram } from './data.ts'
 import { whyNotFormerImages } from './databases.ts'
 import { findFirstChange, narrowToLines, warnOfOtherChanges } from './extent.ts'
 import {
@@ -131,6 +131,7 @@ const plan: TrialKind<FileWrite[]>['plan'] = async (request) => {
       // A client of a socket in a lost folder needs no restart.
       starts: request.service && subjects.every(isLostFolder) ? [] : listStarts(request, subjects),
     }
+  await requireDataOfProgram(request, subjects)
   const fetched = writes.filter(({ backup }) => backup)
   if (fetched.length > 0) {
     const source = await requireProvedBackup(request, request.backup!)

@@ -1,9 +1,12 @@
 /** An application that finds no data begins anew, and passes its checks. So a revert must not lead it away from its data. */
+import { isBelow } from '../../base/sanitize.ts'
+import { inspectData } from '../../changes/data/inspect.ts'
 import { differInPlaces, listOwnPlaces } from '../../changes/services/moved-data.ts'
 import { LIMIT } from '../../cluster/inside/script.ts'
 import { guestScript, machineKey } from '../../cluster/machine.ts'
 import { PRELUDE, refuseFor, runScript } from '../run.ts'
-import type { FileWrite, InGuest } from '../types.ts'
+import type { FileWrite, InGuest, TrialRequest } from '../types.ts'
+import { refuseLoss } from '../versions/data.ts'
 import type { Subject } from './inspect.ts'
 
 const MOST_PLACES = 20
@@ -45,4 +48,31 @@ export const requireDataInPlace = async (
     ...going.map((one) => `now:${one}`),
     ...coming.map((one) => `former:${one}`),
   ])
+}
+
+/** An update of a small program looks like an edit, so a file among its code goes back only as a version would. */
+export const requireDataOfProgram = async (
+  { site, guest, changes, service }: TrialRequest,
+  subjects: readonly Pick<Subject, 'path' | 'services'>[],
+): Promise<void> => {
+  const [first] = changes
+  // The kind for versions compares the data for a whole release.
+  if (!first || changes.some(({ kind }) => kind !== 'files')) return
+  const services = (site.changes.surveyOf(machineKey(guest.ref))?.services ?? [])
+    .filter(({ name, program }) =>
+      subjects.some(
+        ({ path, services }) =>
+          services.includes(name) &&
+          Object.keys(program?.places ?? {}).some((place) => isBelow(path, place)),
+      ),
+    )
+    .map(({ name }) => name)
+  const { loss } = await inspectData(site, guest.ref, {
+    earliest: first.earliest,
+    latest: first.latest,
+    services,
+    failing: service ? [service.name] : [],
+    returning: subjects.map(({ path }) => path),
+  })
+  if (loss) throw refuseLoss(loss)
 }
