@@ -64,6 +64,7 @@ export const recordChecked = (
     isTooSlowForLook: evidence.isSluggish && !evidence.isGuestSilent,
     hasDiskFault: diskFaults.length > 0,
   }
+  if (states.some(({ check }) => check.origin !== 'added')) outage.hasFixedCheck = true
   // Docker also lists no containers once the disk with its data is gone.
   if (guest && inside && !outage.hasDiskFault) {
     const names = states.map(({ check }) => check.name)

@@ -164,6 +164,8 @@ export type Outage = {
   /** The first diagnosis decides the next step. There is none for a push check, or while the guest is busy. */
   diagnoses: readonly Diagnosis[]
   restraint?: Restraint | undefined
+  /** One of its checks is defined in a file, so Jarvis can only pause that check. */
+  hasFixedCheck?: boolean | undefined
   /** When the check of the first diagnosis failed, and when it last passed. */
   since?: number | undefined
   passedAt?: number | undefined

@@ -413,11 +413,14 @@ const wordQuestion = (
   { problem, incident = 0 }: Occasion,
   tried: string,
 ): NextStep => {
-  const { newPort } = findQuestioned(problem)!
-  const checks = problem.outage!.checks.length > 1 ? 'the checks' : 'the check'
+  const { hasFixedCheck, checks: names } = problem.outage!
+  const port = hasFixedCheck ? undefined : findQuestioned(problem)!.newPort
+  const checks = names.length > 1 ? 'the checks' : 'the check'
   const yes: FindingButton = {
-    text: newPort ? `Move ${checks} to port ${newPort}` : `Delete ${checks}`,
-    path: paths.incidentAction(incident, 'meant'),
+    text: port
+      ? `Move ${checks} to port ${port}`
+      : `${hasFixedCheck ? 'Pause' : 'Delete'} ${checks}`,
+    path: `${paths.incidentAction(incident, 'meant')}${port ? `?port=${port}` : ''}`,
     needsPerson: true,
   }
   const runbook = next?.runbook.leads ? next.runbook.name : undefined

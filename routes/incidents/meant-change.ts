@@ -1,4 +1,5 @@
 /** The answer "yes" to "Did you mean this?": the change stays, and its failing checks follow it or go. */
+import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { harmless } from '../../lib/base/sanitize.ts'
 import { checkOf } from '../../lib/checks/define.ts'
@@ -24,7 +25,7 @@ const moveChecks = async (
   for (const check of checks) {
     const name = harmless(check.name)
     if (check.origin !== 'added')
-      throw new AppError('conflict', `The check ${name} is defined in a file, so change it there.`)
+      throw new AppError('conflict', `The check ${name} is defined in a file, so move it there.`)
     const { code, text } = await app.checks.attempt(checkOf(moveToPort(check, port), 'added'))
     if (code !== 'ok')
       throw new AppError('conflict', `The check ${name} fails on port ${port} too: ${text}.`, {
@@ -43,25 +44,26 @@ export const acceptChange = route(
     ...change('meant'),
     scope: 'admin',
     summary:
-      'Says that the change after which only checks fail was meant. These checks move to the new port of their service, or else are deleted.',
+      'Says that the change after which only checks fail was meant. These checks move to `port`, or else are deleted.',
+    query: () => z.object({ port: z.coerce.number().int().min(1).max(65_535).optional() }),
     outcomes: {
       404: 'There is no such incident.',
       409: 'It does not ask this, or a check fails on the new port too.',
     },
   },
-  async ({ c, params, done }, app) => {
+  async ({ c, params, query, done }, app) => {
     const incident = find(app, params.id)
     const problem = app.incidents
       .problemsOf(incident.object)
       .find((one) => one.incident === incident.id)
-    const suspect = problem && findQuestioned(problem)
-    if (!suspect) throw new AppError('conflict', 'This incident no longer asks about a change.')
+    if (!problem || !findQuestioned(problem))
+      throw new AppError('conflict', 'This incident no longer asks about a change.')
     const checks = app.checks
       .list()
       .filter(({ status }) => status === 'down')
       .map(({ check }) => check)
       .filter(({ name }) => problem.outage?.checks.includes(harmless(name)))
-    if (suspect.newPort) await moveChecks(c, app, checks, suspect.newPort)
+    if (query.port) await moveChecks(c, app, checks, query.port)
     else for (const check of checks) retireCheck(c, app, check)
     app.incidents.acceptRemoval(incident.id, callerIn(c).name, 'the change was meant')
     return done(...changed(c, app, params.id))

@@ -8,6 +8,7 @@ import { EPHEMERAL_FROM } from '../../cluster/inside/memory.ts'
 import type { Inside } from '../../cluster/inside/types.ts'
 import { type Flaw, meaningOfFlaw } from '../errors/flaws.ts'
 import { isSameService } from '../evidence/target.ts'
+import type { Answer } from '../evidence/types.ts'
 import type { Reason } from '../reasons.ts'
 import type { Diagnosis, Suspect } from '../record.ts'
 
@@ -19,7 +20,8 @@ const OWN_FAILURES: readonly Reason[] = [
   'deadlocked',
   'recovery-mode',
 ]
-/** The service has a check of its own, or none, and its port tells nothing more. */
+const NO_ANSWERS: readonly (Answer['is'] | undefined)[] = ['closed', 'broken', 'silent']
+/** These say the same of a service without a check. */
 const UNSERVED: readonly Reason[] = ['port-closed', 'unhealthy']
 /** RFC 1035, 4.1.1, and RFC 9110, 15.6. A server is told to send 503, while 502 and 504 blame another server. */
 const SERVFAIL = 2
@@ -30,7 +32,6 @@ const isOwnError = (status = 0): boolean =>
 const failsByItself = ({ cause, reason, signs }: Diagnosis): boolean =>
   cause === 'crashed' ||
   OWN_FAILURES.includes(reason) ||
-  signs?.answer?.is === 'silent' ||
   (signs?.answer?.is === 'error' && isOwnError(signs.answer.status))
 
 /** `flaw` is what its log proves, and `newPort` is where it listens instead. */
@@ -50,11 +51,12 @@ export const judgeEffect = (
     (isServerError(answer?.status) && (isUpdate || answer?.status !== 503))
   if (hasError && (isUpdate || evidence === 'named')) return 'fails'
   // An owner can close a port by a setting, but not by an update.
-  const isUnserved =
-    answer?.is === 'closed' || answer?.is === 'broken' || UNSERVED.includes(diagnosis.reason)
-  if (isUpdate && isUnserved && newPort === undefined) return 'fails'
-  const isUp = diagnosis.cause !== 'stopped' && answer !== undefined && answer.is !== 'slow'
-  return isUp && !flaw ? 'runs-cleanly' : undefined
+  const isUnserved = NO_ANSWERS.includes(answer?.is) || UNSERVED.includes(diagnosis.reason)
+  const isMoved = newPort !== undefined || diagnosis.reason === 'unpublished'
+  if (isUpdate && isUnserved && !isMoved) return 'fails'
+  // A service that takes a request in silence may hang, or may now wait for another protocol.
+  const isClear = answer !== undefined && answer.is !== 'slow' && answer.is !== 'silent'
+  return isClear && diagnosis.cause !== 'stopped' && !flaw ? 'runs-cleanly' : undefined
 }
 
 /** Returns the one port that the service has opened in place of that of its check, unless another check watches it. */

@@ -18,7 +18,7 @@ test('a service that has ended, hangs, errs or rejects the file fails by its own
   for (const seen of [
     { reason: 'failed' },
     { reason: 'recovery-mode' },
-    { answer: { is: 'silent' } },
+    { reason: 'deadlocked', answer: { is: 'silent' } },
     { answer: error(500) },
     { answer: error(502), evidence: 'named' },
     { answer: closed, evidence: 'named', flaw: { kind: 'bad-config' } },
@@ -38,12 +38,14 @@ test('a service that only turns Jarvis away runs cleanly', () => {
     { answer: error(503), evidence: 'named' },
     { answer: error(404), kind: 'version' },
     { answer: closed, kind: 'version', newPort: 81 },
+    { answer: closed, kind: 'image', reason: 'unpublished' },
   ])
     assert.is(judge(seen), 'runs-cleanly', JSON.stringify(seen))
 })
 
 test('neither is said of a service that was not asked, or whose log proves nothing', () => {
   assert.is(judge({ reason: 'watching' }), undefined)
+  assert.is(judge({ answer: { is: 'silent' } }), undefined)
   assert.is(judge({ answer: error(403), evidence: 'named', flaw: { kind: 'denied' } }), undefined)
 })
 

@@ -56,6 +56,7 @@ test('a revert is plain unless it concerns a password, a key or a rule of access
   assert.ok(isPlain('/etc/a.conf', 'password x7!k\nport 1\n', 'password x7!k\nprot 1\n'))
   assert.ok(isPlain('/etc/Caddyfile', '', 'a.home {\n\ttls internal\n\treverse_prxy nas\n}\n'))
   assert.ok(isPlain('/etc/a.conf', 'listen localhost:80\n', 'lisen localhost:80\n'))
+  assert.ok(isPlain('/a.yaml', 'a:\n  b: 1\n  c: 2\n', 'a:\n   b: 1\n c: 2\n'))
   for (const [path, former, present] of [
     ['/opt/a/.env', 'URL=postgres://a:Old7secret@db/a\n', 'URL=postgres://a:New8word@db/a\n'],
     ['/etc/mosquitto/a.conf', 'allow_anonymous true\n', 'allow_anonymous flase\n'],
@@ -63,6 +64,8 @@ test('a revert is plain unless it concerns a password, a key or a rule of access
     ['/etc/redis/redis.conf', 'port 1\n', 'port 1\nbind 127.0.0.l\n'],
     ['/etc/nginx/a.conf', 'listen 80;\n', 'listen 127.0.0.1:80;\n'],
     ['/opt/a/compose.yaml', '- 8080:80\n', '- 127.0.0.1:8080:80\n'],
+    ['/etc/Caddyfile', 'a.home {\n\trespond a\n}\n', '}\n'],
+    ['/etc/a.conf', 'port 1\n', 'skip-networking\nmax_conections 5\n'],
     ['/etc/samba/smb.conf', '[a]\n', '[a]\nvalid users = anna\n'],
     ['/etc/Caddyfile', 'a.home {\n}\n', 'a.home {\n\ttls a.crt a.pem\n}\n'],
   ])

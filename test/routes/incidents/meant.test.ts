@@ -30,7 +30,7 @@ const openLocked = (answers) =>
   })
 
 test('a moved port is asked about, and its check follows it', async () => {
-  const { stage, alice, alerts, outages, actions, until, isKept } = await openMoved()
+  const { stage, alice, step, alerts, outages, actions, until, isKept } = await openMoved()
   await stage.pass(minutes(40))
   assert.match(alerts()[0].text, 'It runs, but now listens on port 8124.')
   assert.match(
@@ -40,7 +40,7 @@ test('a moved port is asked about, and its check follows it', async () => {
   assert.equal([isKept(), actions()], [true, []])
   const { incident } = outages()[0]
   assert.match(await alice.read(paths.incident(incident)), 'Move the check to port 8124')
-  const answer = alice.post(paths.incidentAction(incident, 'meant'))
+  const answer = alice.post(step().otherButton.path)
   await until(() => outages().length === 0)
   await answer
   const { check, status } = stage.checks.find('home')
@@ -49,10 +49,10 @@ test('a moved port is asked about, and its check follows it', async () => {
 })
 
 test('a check does not move to a port on which it fails too', async () => {
-  const { stage, alice, unit, step, outages, until } = await openMoved()
+  const { stage, alice, unit, step, until } = await openMoved()
   unit().conduct = { answers: 404 }
   await until(() => step()?.otherButton?.text === 'Move the check to port 8124')
-  const answer = alice.post(paths.incidentAction(outages()[0].incident, 'meant'))
+  const answer = alice.post(step().otherButton.path)
   await stage.pass(minutes(1))
   assert.is((await answer).status, 409)
   assert.is(stage.checks.find('home').check.port, 8123)
