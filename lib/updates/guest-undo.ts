@@ -15,7 +15,7 @@ import {
 } from './guest-notes.ts'
 import { listServices } from './guest-services.ts'
 import { recreationBy } from './images/images.ts'
-import { describeGoingBack, recreateOld } from './images/old-images.ts'
+import { describeGoingBack, describeUnrecorded, recreateOld } from './images/old-images.ts'
 import { ON_OLD_IMAGES } from './probation/store.ts'
 import { saveState } from './save-state.ts'
 import type { UpdateServices } from './services.ts'
@@ -55,8 +55,10 @@ export const createUndo = (
     if (!record.get(step, 'found data')) {
       const going = describeGoingBack({ site: site(), ref }, expected, way?.at)
       going.failing = going.services
-      const { loss, found } = await inspectData(site(), ref, going, { readsAll: true })
+      const { loss, unrecorded, found } = await inspectData(site(), ref, going, { readsAll: true })
       if (loss) return describeLoss(loss)
+      // A job of an earlier release may have begun to go back, and has to finish that.
+      if (unrecorded.length > 0 && !step.saved) return describeUnrecorded(unrecorded)
       record.set(step, 'found data', found)
     }
     return recreateOld(site(), step, ref, { run, packages, args, expected }, () =>

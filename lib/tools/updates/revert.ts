@@ -11,7 +11,11 @@ import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
 import { planCure } from '../../judge/cure.ts'
 import { whyNot } from '../../proxmox/guest-actions.ts'
 import { refuseLoss } from '../../trials/versions/data.ts'
-import { describeGoingBack, whyNotOldImages } from '../../updates/images/old-images.ts'
+import {
+  describeGoingBack,
+  describeUnrecorded,
+  whyNotOldImages,
+} from '../../updates/images/old-images.ts'
 import type { Image } from '../../updates/images/types.ts'
 import { keepsOldImages } from '../../updates/probation/store.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
@@ -92,11 +96,9 @@ export const guestUpdateRevert = defineActionTool({
     const job = startsJob(context, 'updateRevert', trial, onBehalfOf, { goesFirst: true })
     const busy = job.whyNot ?? whyNot('shutdown', target.guest)
     const obstacle = busy ? undefined : await whyNotOldImages({ site, ref, label }, update)
-    if (!busy && !obstacle) {
-      const going = describeGoingBack({ site, ref }, expected, at)
-      const { loss } = await inspectData(site, ref, going)
-      if (loss) throw refuseLoss(loss)
-    }
+    const going = describeGoingBack({ site, ref }, expected, at)
+    const { loss, unrecorded = [] } = busy || obstacle ? {} : await inspectData(site, ref, going)
+    if (loss) throw refuseLoss(loss)
     const hasSnapshot = snapshot !== undefined && snapshot in seen.mark.snapshots
     const containers = expected.map(({ name }) => name)
     return {
@@ -111,10 +113,11 @@ export const guestUpdateRevert = defineActionTool({
         expected: `${label} runs the old images in ${someOf(projects)}.`,
         summary: `Jarvis starts ${someOf(projects)} with the old images, and leaves the rest of the guest alone.`,
         undo: 'update the images again',
-        keepsData: true,
+        keepsData: unrecorded.length === 0,
         goes: [
           `This can restart ${someOf(containers, Infinity)}`,
           'It does not undo what the new version has written, or has migrated in a database server',
+          ...(unrecorded.length > 0 ? [describeUnrecorded(unrecorded)] : []),
           hasSnapshot
             ? 'The snapshot from before the update stays, so you can still roll back the whole guest'
             : 'There is no snapshot from before the update',

@@ -115,6 +115,26 @@ test('beside other services, the job rolls back only if the old images do not he
   assert.match((await t.run(...UPDATE)).text, /is rolled back.*It works again/)
 })
 
+test('without a record of the data, the old images neither come unasked nor pass as harmless', async () => {
+  const surveyOnly = (t) => {
+    const service = { kind: 'container', name: 'app-wiki-1', roots: [], files: [], packages: [] }
+    const { changes } = t.scene.jarvis.clusterJobs.siteOf(undefined)
+    changes.surveyOf = () => ({ services: [service] })
+  }
+  const bad = await openWith({ isBad: true })
+  surveyOnly(bad)
+  const { text, steps } = await bad.run(...UPDATE)
+  assert.match(steps.find(({ name }) => name.startsWith('Go back')).text, 'has not seen the data')
+  assert.match(text, /is rolled back.*It works again/)
+
+  const t = await openWith()
+  await t.run(...UPDATE)
+  surveyOnly(t)
+  const { plan } = await t.plan(...REVERT)
+  assert.match(plan.goes, 'has not seen the data')
+  assert.not.ok(plan.keepsData)
+})
+
 test('a guest that runs only the updated project is rolled back at once', async () => {
   const t = await openWith({ isBad: true })
   t.world.guest(302).data = { services: [{ name: 'docker', tcp: [80] }] }
