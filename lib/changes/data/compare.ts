@@ -109,8 +109,18 @@ const findData = (update: Update, began: number): ((path: string) => boolean) =>
   }
 }
 
-const findMoved = (update: Update, paths: readonly string[], began: number): string | undefined => {
+const findMoved = (
+  update: Update,
+  isData: (path: string) => boolean,
+  began: number,
+): string | undefined => {
   const { record, present, earliest, hasWorked } = update
+  const paths = listCounting(record.files, isData)
+  const known = new Set(Object.keys(record.files).map(toSeries))
+  // A program drops old members of a series as it works, but only a conversion brings files of a new kind with that.
+  const hasNewKind = listCounting(present.files, isData).some(
+    (path) => !LOG.test(path) && !known.has(toSeries(path)) && present.files[path]!.bornAt >= began,
+  )
   // Without the end of the former run, the data may have been moved at any time since the last look.
   const since = (present.endedAt === undefined ? Math.min(earliest, began) : began) - PREPARES_S
   const gone = paths.filter((path) => !present.files[path] && findRemoval(path, present) >= since)
@@ -123,6 +133,7 @@ const findMoved = (update: Update, paths: readonly string[], began: number): str
       (one) => !record.files[one] && present.files[one]!.changedAt < began,
     )
     const staying = members.filter((one) => record.files[one])
+    if (hasNewKind) return false
     return hasSuccessor || staying.length > gone.filter((one) => toSeries(one) === series).length
   }
   const lost = gone.filter((path) => !isReplaced(path))
@@ -163,7 +174,7 @@ export const findLoss = (update: Update): Loss | undefined => {
   const { record, present, hasWorked } = update
   const { began, isOfUpdate } = dateUpdate(update)
   const isData = findData(update, began)
-  const moved = findMoved(update, listCounting(record.files, isData), began)
+  const moved = findMoved(update, isData, began)
   if (moved) return { how: 'moved', path: moved }
   for (const [path] of listRewritten(update)) {
     const [was, is] = [record.files[path]!, present.files[path]!]

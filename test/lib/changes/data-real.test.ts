@@ -35,7 +35,7 @@ const sh = async (line) => {
 
 const SEED = `rm -rf /var/lib/shop/* /srv/* /opt/shop; mkdir -p pages /opt/shop/book /opt/shop/docs /srv/till
 seq -f 'Plum jam %g' 200 >journal; echo '{"schema":1,"notes":["Quince"]}' >notes.json; header 1 1 4 >shop.db
-echo Damson | tee pages/a.txt pages/b.txt segment-1 /opt/shop/book/a /opt/shop/docs/a.md /srv/till/orders shop.log
+echo Damson | tee pages/a.txt pages/b.txt segment-1 shot-1 shot-2 shot-3 /opt/shop/book/a /opt/shop/docs/a.md /srv/till/orders shop.log
 echo '{"started":1700000000,"version":"1.0.0"}' >state; echo 'open("/srv/till/orders"); open("stock.csv")' >/opt/shop/main.py
 echo Damson | tee /opt/shop/stock.csv /opt/shop/README`
 
@@ -72,7 +72,7 @@ test.before(async () => {
   await exec(
     '',
     `printf '[Service]\\nExecStart=tail -f /dev/null\\nStateDirectory=shop\\n[Unit]\\nStartLimitIntervalSec=0\\n' >/etc/systemd/system/shop.service
-systemctl daemon-reload; systemctl start shop`,
+mkdir -p /var/lib/shop; systemctl daemon-reload; systemctl start shop`,
   )
 })
 test.after(async () => {
@@ -90,6 +90,7 @@ const UPDATES = [
   ['rewrites a file that no code names', { off: 'sed -i s/D/d/ /opt/shop/README' }],
   ['renames a file', { after: 'mv journal journal.old' }, 'moved journal'],
   ['numbers a file anew', { after: 'mv segment-1 segment-2' }, 'moved segment-1'],
+  ['compresses a part of a series', { after: 'gzip shot-1' }, 'moved shot-1'],
   ['moves a small folder', { off: 'mv pages /srv/pages' }, 'moved pages/a.txt'],
   [
     'moves a file that only the code names',
