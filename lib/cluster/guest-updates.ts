@@ -62,10 +62,15 @@ const hasRoom = ({ memory }: GuestState): boolean =>
   !!memory && memory.total - memory.used >= LEAST_FREE_BYTES
 
 const LIST = 'apt list --upgradable'
-/** apt gives each list the time at which its repository has published it, which a copy or a restore keeps. */
+/**
+ * apt gives each list the time at which its repository has published it, which a copy or a restore keeps.
+ * Where there is a source of security updates, no other source may stand in for it.
+ */
 const FIND_FRESH_LISTS = guestScript(
   'fresh-package-lists',
-  `find /var/lib/apt/lists -maxdepth 1 -name '*Release' -mtime -7 | grep -q . && echo fresh`,
+  `set -- /var/lib/apt/lists/*security*Release
+[ -e "$1" ] || set -- /var/lib/apt/lists/*Release
+find "$@" -mtime -7 | grep -q . && echo fresh`,
 )
 const LIMIT_MS = seconds(30)
 
