@@ -145,7 +145,8 @@ const findMoved = (
 /** The `sum` of `is` covers as many bytes as `was` had. */
 const isConverted = (was: DataFile, is: DataFile, path: string, update: Update): boolean => {
   const [before, after] = [was.content, is.content]
-  if (!before || !after) return !update.hasWorked
+  // A file that was not read in time may have been converted.
+  if (!before || !after) return !update.hasWorked || before !== undefined
   if (before.form !== after.form) return true
   if (before.schema && after.schema) {
     const [[cookie, version], [newCookie, newVersion]] = [before.schema, after.schema]

@@ -25,7 +25,7 @@ const run = async (
 ): Promise<string> => {
   const input = lines.map((line) => `${line}\n`).join('') || '\n'
   const { stdout } = await runOn(ssh, machine, { script, args, input, timeoutMs: seconds(60) })
-  if (hasEnded(stdout)) return stdout
+  if (hasEnded(stdout) && !/^cut$/m.test(stdout)) return stdout
   throw new AppError('unreachable', 'The data of the application was not listed in time.')
 }
 

@@ -49,7 +49,7 @@ const OF_UNIT = `read_top() {
     head -n 60 | tr '\\n' '\\0' | xargs -0r grep -hI '[./]'
 }
 of_unit() {
-  shown=$($limit systemctl show -p ControlGroup,User,StateDirectory,Environment,ExecStart,WorkingDirectory -- "$1"); shift
+  shown=$(whole $limit systemctl show -p ControlGroup,User,StateDirectory,Environment,ExecStart,WorkingDirectory -- "$1"); shift
   value() { printf '%s\\n' "$shown" | sed -n "s/^$1=//p"; }
   value StateDirectory | tr ' ' '\\n' | sed '/./s,^,/var/lib/,'
   for pid in $(head -n 20 "/sys/fs/cgroup$(value ControlGroup | grep . || echo /none)/cgroup.procs"); do
@@ -60,22 +60,26 @@ of_unit() {
     $limit find "$top" -xdev -maxdepth 3 -name docker -prune -o -user "$user" -print -prune
   done | head -n 20
   { value Environment; value ExecStart; read_top "$@"; } | grep -oE '(^|[^A-Za-z0-9_./-])/(var|srv|opt|home|root|data|mnt)(/[A-Za-z0-9_.@+-]+)*' | sed 's,^[^/]*,,' | sort -u | head -n 20 | on_disks |
-    while read -r path; do echo "$path"; [ -d "$path" ] || echo "\${path%/*}"; done
+    while read -r path; do echo "$path"; $limit test -d "$path" || echo "\${path%/*}"; done
 }`
 
 /** Docker and systemd name a container in the journal when it ends. Docker writes its host name at its first start. */
-const OF_CONTAINER = `inspect() { $limit docker container inspect --format "$2" "$1"; }
+const OF_CONTAINER = `inspect() { whole $limit docker container inspect --format "$2" "$1"; }
 list_container_runs() {
   [ -z "$3" ] || timeout 10 journalctl -q -o short-unix --since "@\${2%.*}" -u docker.service -u "docker-$3.scope" |
     awk -v id="$3" -v since="$2" 'index($0, id) && $1 >= since && /Deactivated|TaskDelete/ { print "event", $1, "end"; exit }'
   [ "$(inspect "$1" '{{.Id}}')" = "$3" ] || stat -c 'event %.9W start' "$(inspect "$1" '{{.HostnamePath}}')"
 }`
 
-const DESCRIBE = `describe() { tr '\\n' '\\0' | timeout 10 xargs -0r stat -c 'entry %f %i %s %.9W %.9Y %.9Z %n'; }
+/** Prints `cut` if its command is killed for its time, because a part of a listing would pass for all the data. */
+const WHOLE = `exec 3>&1
+whole() { "$@"; status=$?; [ $status != 137 ] || echo cut >&3; return $status; }`
+
+const DESCRIBE = `describe() { tr '\\n' '\\0' | whole timeout -s KILL 10 xargs -0r stat -c 'entry %f %i %s %.9W %.9Y %.9Z %n'; }
 list_entries() {
   depths=$($limit df -Pk "$1" | awk 'NR == 2 && $3 < ${LARGE_DISK} { print 2, 3, 4, 5, 6 }')
   for depth in 0 1 $depths; do
-    $limit find -H "$1" -xdev -maxdepth "$depth" ${PRUNE_SECRETS} '(' -path ${KEPT_IN} -o -name node_modules -o -name '*-packages' -o -name .git \\
+    whole $limit find -H "$1" -xdev -maxdepth "$depth" ${PRUNE_SECRETS} '(' -path ${KEPT_IN} -o -name node_modules -o -name '*-packages' -o -name .git \\
       -o -name __pycache__ -o -name .cache -o -name '*[[:cntrl:]]*' ')' -prune -o '(' -type f -o -type d ')' -print | awk -F / -v least="$depth" -v top="$1" 'NF == split(top, names, "/") + least'
   done | head -n ${MOST_SEEN}
 }`
@@ -88,7 +92,7 @@ export const LIST_DATA = guestScript(
   'data-list',
   `exec 2>/dev/null
 set -f
-${[LIMIT, ON_DISKS, LIST_RUNS, OF_UNIT, OF_CONTAINER, DESCRIBE].join('\n')}
+${[LIMIT, WHOLE, ON_DISKS, LIST_RUNS, OF_UNIT, OF_CONTAINER, DESCRIBE].join('\n')}
 kind=\${1%%:*} name=\${1#*:} since=$2 former=$3; shift 3
 given=$(cat)
 date '+now %s.%N'
@@ -98,7 +102,7 @@ places=$({
   if [ "$kind" = unit ]; then printf '%s\\n' "$@"; of_unit "$name" "$@"
   else inspect "$name" '{{range .Mounts}}{{if .RW}}{{println .Source}}{{end}}{{end}}'; fi
 } | grep '^/' | grep -vE '${NO_PLACE}' | on_disks | while read -r path; do
-  if [ ! -d "$path" ]; then [ ! -e "$path" ] || echo "$path"; else readlink -f "$path"; fi
+  if $limit test -d "$path"; then readlink -f "$path"; elif $limit test -e "$path"; then echo "$path"; fi
 done | grep -vE '${NO_PLACE}' | on_disks | sort | awk '!top || index($0, top "/") != 1 { print top = $0 }' | head -n 20)
 printf '%s\\n' "$places" | sed -n 's,^/,place /,p'
 rows=$(printf '%s\\n' "$places" | grep . | while read -r place; do list_entries "$place" | describe; done | grep '^entry 8')

@@ -178,4 +178,13 @@ test('a service that has stopped or started again since a look gets no record fr
   assert.not.ok(await hasRun(0))
 })
 
+test('a listing that is cut off is no record', async () => {
+  await sh(`stop; ${SEED}; start; printf '#!/bin/sh\\nkill -KILL $$' >/usr/local/bin/find`)
+  await sh('chmod 755 /usr/local/bin/find')
+  const taking = takeRecord({ ssh: { exec }, machine }, service, undefined, { at: Date.now() })
+  const error = await taking.catch((thrown) => thrown)
+  await sh('rm /usr/local/bin/find')
+  assert.is(error.kind, 'unreachable')
+})
+
 test.run()
