@@ -36,7 +36,7 @@ export type TestStore = {
 const KEPT_PER_GUEST = 50
 /** The checks of a lenient test may have passed on an error, so it shows only that the copy boots. */
 const COLUMNS = `guest, backup, backup_at as backupAt, at, outcome, iif(is_lenient, 'boot', proof) as proof,
-  recover_s as recoverS, text || iif(is_lenient, ', by the looser rules of an earlier release', '') as text, job`
+  recover_s as recoverS, iif(is_lenient, format('%s, by the looser rules of an earlier release', text), text) as text, job`
 
 export const createTestStore = (db: Db): TestStore => {
   const read = (rest: string, params: string[] = []) =>
