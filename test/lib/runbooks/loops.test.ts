@@ -27,7 +27,12 @@ test('the revert of its proved cause may be announced, although its start is lef
 
 test('a start that is under way keeps the revert of an earlier failed start waiting', () => {
   const suspect = { machine: 'guest/303', kind: 'files', subject: '/etc/shop.conf', changes: [1] }
-  Object.assign(suspect, { evidence: 'first-start', isCause: true, effect: 'fails', canRevert: true })
+  Object.assign(suspect, {
+    evidence: 'first-start',
+    isCause: true,
+    effect: 'fails',
+    canRevert: true,
+  })
   const isProved = (cause) =>
     takeBackChange.isProved(
       { object: 'guest/303', outage: { checks: [], diagnoses: [{ cause }] } },
