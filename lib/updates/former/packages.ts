@@ -114,7 +114,12 @@ export const planFormerPackages = async (
   items: readonly PackageChange[],
   only?: readonly string[],
 ): Promise<FormerPackages | undefined> => {
-  const firsts = items.filter((item) => item === items.find(({ name }) => name === item.name))
+  // A named package that was installed and then upgraded goes back to its former version, and is not removed.
+  const findFirst = (name: string): PackageChange | undefined => {
+    const own = items.filter((one) => one.name === name)
+    return (only?.includes(name) && own.find(({ before }) => before !== undefined)) || own[0]
+  }
+  const firsts = items.filter((item) => item === findFirst(item.name))
   const unknown = only?.find((name) => !firsts.some((one) => one.name === name))
   if (unknown) throw refuse('state', `These changes did not touch the package ${unknown}.`)
   const output = await findVersions(ask, firsts)

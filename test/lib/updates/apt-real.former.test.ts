@@ -83,6 +83,13 @@ real('a version that is gone is refused, unless the cache has it', async () => {
   assert.is(await plan(items), undefined)
 })
 
+real('a package that was installed just before its upgrade goes back, and stays', async () => {
+  apt.install([['app 2']])
+  publish('stable', [['app 1'], ['app 2']])
+  const { packages } = await plan([{ name: 'app', after: '1' }, upgraded('app')], ['app'])
+  assert.equal(pinsOf(packages), ['app=1'])
+})
+
 real('a removed package replaces its rival, and autoremove leaves it', async () => {
   apt.install([['rival 1', 'Conflicts: app']])
   publish('stable', [['app 1']])
