@@ -51,6 +51,8 @@ export type NextStep = {
   fixesAt?: number | undefined
   /** While an announcement holds, the sentence with its time. `text` and `inAlert` have that time too. */
   promise?: string | undefined
+  /** Its text is a question, and its two buttons are the answers. */
+  isQuestion?: boolean | undefined
   /** None while a repair runs, and when nothing is left that has not just failed. */
   button?: FindingButton | undefined
   /** A way back, or a repair that Jarvis advises against. */

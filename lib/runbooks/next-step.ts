@@ -438,6 +438,7 @@ const wordQuestion = (
     inAlert: ask(sayPress(yes)),
     button: no ?? yes,
     otherButton: no && yes,
+    isQuestion: true,
   }
 }
 

@@ -241,7 +241,11 @@ const nextPanel = (m: IncidentPage): Html => {
   const advice = plan ? html`<p class="plan">${withPathBreaks(plan)}</p>` : ''
   // Without a button, the advice is what the reader has come for. "Do it now" refers to the advice.
   const isAdviceFirst =
-    m.closerLook === 'space' || !isOffering(m) || !m.step?.button || m.step.fixesAt
+    m.closerLook === 'space' ||
+    !isOffering(m) ||
+    !m.step?.button ||
+    m.step.fixesAt ||
+    m.step.isQuestion
   const rest = mayAct ? otherButtons(m) : html`<p class="note">You have read-only access.</p>`
   return html`${frame(html`${why ? html`<p class="account">${withPathBreaks(why)}</p>` : ''}${drawEvidence(m)}${leftAloneNotes(m.leaveAlone)}${proposalOffer(m)}${isAdviceFirst ? html`${advice}${spaceSlot(m)}${choice}` : html`${choice}${advice}`}`)}${rest}`
 }
@@ -266,7 +270,7 @@ const otherButtons = (m: IncidentPage): Html => {
   // Nothing can be learnt about a job that has ended.
   const mayInvestigate =
     canAsk && i.kind !== 'job.failed' && m.investigation?.job.state !== 'running'
-  return html`<div class="steps other-steps">${step?.button ? secondButton(m) : ''}${link}${editorLink(m)}${checkForm(i)}${mayInvestigate ? reasonForm(i) : ''}${fixerButton(m)}${offForm(i)}${m.mayBeRemoved ? removalForm(i) : ''}${approval ? drawRefusal(m) : ''}</div>`
+  return html`<div class="steps other-steps">${step?.button && !step.isQuestion ? secondButton(m) : ''}${link}${editorLink(m)}${checkForm(i)}${mayInvestigate ? reasonForm(i) : ''}${fixerButton(m)}${offForm(i)}${m.mayBeRemoved ? removalForm(i) : ''}${approval ? drawRefusal(m) : ''}</div>`
 }
 
 const removalForm = (incident: Incident): Html =>

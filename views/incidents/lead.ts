@@ -85,7 +85,9 @@ export const drawMainButton = (m: Lead, isBesideDifference: boolean): Html | '' 
   const path =
     runbook && digest ? paths.incidentRepair(m.incident.id, runbook, digest) : offered.path
   const text = m.step?.fixesAt ? 'Do it now' : offered.text
-  return stepButton(m.incident, { ...offered, text, path })
+  const main = stepButton(m.incident, { ...offered, text, path })
+  const answer = m.step?.isQuestion && m.step.otherButton
+  return answer ? html`${main}${stepButton(m.incident, answer, false)}` : main
 }
 
 /** Advice and a failed job do not end by themselves, so they are dismissed rather than left alone. */
@@ -110,5 +112,5 @@ export const incidentLead = (m: Lead, { isBrief = false } = {}): Html => {
   const advice = plan && !isBrief ? html`<p class="plan">${plan}</p>` : ''
   return html`<section class="incident-lead${isBrief ? ' brief' : ''}" id="lead-${incident.id}" data-is="${signOf(incident)[0]}"><div class="told"><h2><a href="${href}">${verdict}</a></h2>
 <p>${why} ${isBrief ? plan : ''}</p>${isBrief ? '' : drawEvidence(m)}${leftAloneNotes(m.leaveAlone)}</div>
-${m.step?.fixesAt ? html`${advice}${choice}` : html`${choice}${advice}`}</section>`
+${m.step?.fixesAt || m.step?.isQuestion ? html`${advice}${choice}` : html`${choice}${advice}`}</section>`
 }

@@ -91,7 +91,9 @@ const drawChoice = (page: IncidentPage): Html => {
   const main =
     drawMainButton(page, true) || remedyFor(incident, paths.incident(incident.id), undefined)
   const removed =
-    isOffered && step?.otherButton?.needsPerson ? stepButton(incident, step.otherButton, false) : ''
+    isOffered && step?.otherButton?.needsPerson && !step.isQuestion
+      ? stepButton(incident, step.otherButton, false)
+      : ''
   const details =
     mayAct && incident.kind === 'job.failed' && step?.button
       ? remedyFor(incident, paths.incident(incident.id), undefined)

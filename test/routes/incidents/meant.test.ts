@@ -39,7 +39,12 @@ test('a moved port is asked about, and its check follows it', async () => {
   )
   assert.equal([isKept(), actions()], [true, []])
   const { incident } = outages()[0]
-  assert.match(await alice.read(paths.incident(incident)), 'Move the check to port 8124')
+  const page = await alice.read(paths.incident(incident))
+  assert.match(
+    page,
+    /Did you mean this\?.*runbook=take-back-change.*\/meant\?port=8124.*Leave it alone/s,
+  )
+  assert.is(page.split('/meant?port').length, 2)
   const answer = alice.post(step().otherButton.path)
   await until(() => outages().length === 0)
   await answer
