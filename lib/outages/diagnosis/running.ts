@@ -127,7 +127,11 @@ export const diagnoseRunning = (
     diagnoseUnmetNeed(inside, service, 'lacks-need') ?? diagnoseLostNetwork(inside, service)
   if (lack) return lack
   if (isFiltered) return { reason: 'filtered' }
-  if (answer?.is === 'closed' && isUnpublished(evidence, inside, service))
+  if (
+    answer?.is === 'closed' &&
+    port === state.check.port &&
+    isUnpublished(evidence, inside, service)
+  )
     return { reason: 'unpublished', detail: `${state.check.port}` }
   if (answer || !service || samples.length > 0) {
     const disk = diskFaults.find(({ isNew }) => isNew)
