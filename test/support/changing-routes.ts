@@ -143,7 +143,7 @@ export const exceptions: Record<string, string> = {
     /services /services/proposals /services/import /services/status-page /checks/:name /checks/:name/delete /checks/:name/pause /checks/:name/move
     /updates/versions /guests/:vmid/work /guests/:vmid/files /nodes/:node/files /incidents/limits /settings/sites/:site/remove`,
   'a record in Jarvis that runs nothing': `
-    /incidents/noticed /incidents/:id/off /incidents/:id/removed /incidents/quiet /incidents/maintenance
+    /incidents/noticed /incidents/:id/off /incidents/:id/removed /incidents/:id/meant /incidents/quiet /incidents/maintenance
     /incidents/leave-alone /incidents/leave-alone/end
     /incidents/:id/check /incidents/:id/dismiss /incidents/:id/note /incidents/:id/keep /incidents/notes/:id/delete
     /incidents/:id/hold /incidents/:id/investigation/conversation /chat/:id/summary /chat/:id/name

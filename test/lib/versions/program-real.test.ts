@@ -123,8 +123,10 @@ test('the program goes back, the data in its folder stays, and the undo is exact
 test('a post among the code stays, whether it was saved before the update or after it', async () => {
   await sh('put old content/pages.php content/tags.php; systemctl restart shop')
   const kept = await keep()
-  await sh(`put post content/pages.php content/new.php; systemctl stop shop
-put 2.10 index.js server/main.js; chown -R 5 .; systemctl start shop; put later content/tags.php`)
+  // The clock of files moves in ticks, and lags behind that of the journal until the next one.
+  const settle = 'touch /run/a /run/b; until [ /run/b -nt /run/a ]; do touch /run/b; done'
+  await sh(`put post content/pages.php content/new.php; systemctl stop shop; ${settle}
+put 2.10 index.js server/main.js; chown -R 5 .; systemctl start shop; ${settle}; put later content/tags.php`)
   const own = (await run(INSPECT, kept, '/opt/shop', '0', 'shop.service')).out.match(/^own .*/gm)
   assert.equal(
     own.sort(),
@@ -264,7 +266,9 @@ test("a package that no repository has goes back, and the owner's configuration 
     sh(`cd /tmp; put ${version} deb/usr/bin/till deb/etc/till/own deb/etc/till/stock
 put '/etc/till/own\n/etc/till/stock' deb/DEBIAN/conffiles
 put 'Package: till\nVersion: 1:${version}\nArchitecture: all\nMaintainer: none\nDescription: till' deb/DEBIAN/control
-dpkg-deb -b deb; dpkg --force-confold -i deb.deb`)
+dpkg-deb -b deb; dpkg --force-confold -i deb.deb
+# apt trusts its cache while the status of dpkg has the same size and second.
+rm -f /var/cache/apt/*.bin`)
   const read = () => sh('cat /usr/bin/till /etc/till/stock /etc/till/own')
   await install(1)
   await sh('put mine /etc/till/own')
