@@ -67,6 +67,7 @@ export const requireDataOfProgram = async (
       ),
     )
     .map(({ name }) => name)
+  if (services.length === 0) return
   const { loss } = await inspectData(site, guest.ref, {
     earliest: first.earliest,
     latest: first.latest,
