@@ -1,6 +1,7 @@
 /** An owner who follows a link and presses the main button, in a real Chromium. Counts what that takes. */
 import type { Locator, Page } from 'playwright-core'
 import type { CheckedDemo } from '../support/checked-demo.ts'
+import { until } from '../support/until.ts'
 import { openChromium } from './browser.ts'
 
 export type Effort = { clicks: number; approvals: number; pressed: string[] }
@@ -42,7 +43,13 @@ export const openOwner = async () => {
     if (isFirst) await open(demo, url, effort)
     if (!isFirst || new URL(url).pathname.startsWith('/incidents/')) {
       const buttons = page.locator(isFirst ? '#next [data-asks]' : '#progress .next .btn')
+      const countOwn = () =>
+        demo.tools.since(0).filter(({ whoKind }) => whoKind === 'person').length
+      const before = countOwn()
       await press(buttons.first(), ':is(#approval, #progress)')
+      // The card of the former step may have been redrawn, and then looks like the answer.
+      const isAnswered = async () => countOwn() > before || (await page.isVisible('#approval'))
+      if (!isFirst) await until(isAnswered, 'the question or the action')
     }
     if ((await page.locator('#approval').count()) === 0) return
     const [typed] = await page.locator('label[for="approval-typed"] b').allTextContents()
