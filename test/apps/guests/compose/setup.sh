@@ -66,6 +66,7 @@ services:
     volumes: ['db:/var/lib/postgresql/data']
     environment:
       PGDATA: /var/lib/postgresql/data
+      POSTGRES_USER: miniflux
 volumes:
   db:
 END
