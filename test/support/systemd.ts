@@ -1,5 +1,6 @@
 /** A Debian that boots with its own systemd, without a network. What it writes is gone afterwards. */
-import { execFile, spawn } from 'node:child_process'
+import { execFile, spawn, spawnSync } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,11 +14,18 @@ export const noSystemd = (): string | undefined =>
   missing('systemd-nspawn') ??
   missing(join(CACHE, RELEASE, 'usr/lib/systemd/systemd'))
 
+/** With --keep-unit, all systems that start in one cgroup would share the cgroups of their units. */
+const IN_GROUP = `group=$(findmnt -nft cgroup2 -o TARGET)/$0
+mkdir "$group" && echo $$ >"$group/cgroup.procs" && exec systemd-nspawn "$@"`
+const REMOVE_GROUP = `for top in $(findmnt -nt cgroup,cgroup2 -lo TARGET); do find "$top/$0" -depth -type d -delete; done`
+
 /** `shared` is its /mnt, read-only. This Node is its /usr/bin/node. */
 export const bootSystem = async (shared: string) => {
+  const name = `jarvis-test-${randomUUID()}`
   const nspawn = spawn(
-    'systemd-nspawn',
+    'sh',
     [
+      ...['-c', IN_GROUP, name],
       ...[
         '--quiet',
         '--directory',
@@ -26,7 +34,7 @@ export const bootSystem = async (shared: string) => {
         '--private-network',
       ],
       ...['--register=no', '--keep-unit', '--link-journal=no', '--console=passive'],
-      ...[`--machine=jarvis-test-${process.pid}`, `--bind-ro=${shared}:/mnt`],
+      ...[`--machine=${name}`, `--bind-ro=${shared}:/mnt`],
       ...[`--bind-ro=${process.execPath}:/usr/bin/node`, '--boot', '--'],
       ...[
         'systemd.firstboot=off',
@@ -51,9 +59,13 @@ export const bootSystem = async (shared: string) => {
     })
   const isSystemd = (pid: string) =>
     /^\d+$/.test(pid) && readFileSync(`/proc/${pid}/comm`, 'utf8') === 'systemd\n'
+  /** Nothing is worth a shutdown, which has no time limit. The kernel ends all processes with the first one. */
   const close = async () => {
-    nspawn.kill()
+    const first = nspawn.exitCode === null ? Number(init()) : 0
+    if (first > 0) process.kill(first, 'SIGKILL')
+    else nspawn.kill('SIGKILL')
     await ended
+    spawnSync('sh', ['-c', REMOVE_GROUP, name])
   }
   try {
     await until(() => isSystemd(init()))
