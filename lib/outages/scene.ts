@@ -10,7 +10,7 @@ import type { CheckState } from '../checks/types.ts'
 import type { Inventory } from '../cluster/guest-inventory.ts'
 import type { Insides } from '../cluster/inside/types.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
-import { findMachine, type MachineState } from '../cluster/state/machines.ts'
+import { findMachine } from '../cluster/state/machines.ts'
 import type { GuestEnd, RecentUpdate, RestartPolicy } from '../cluster/state/past.ts'
 import type { ClusterSnapshot, Use } from '../cluster/state/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
@@ -85,12 +85,6 @@ export const isUnderWork = (
   key: string,
   { isWorkedOn }: Pick<OutageScene, 'isWorkedOn'>,
 ): boolean => isWorkedOn?.(key) === true
-
-export const findAddress = (
-  machine: MachineState | undefined,
-  { addressOf }: Pick<OutageScene, 'addressOf'>,
-): string | undefined =>
-  machine?.kind === 'node' ? machine.address : machine && addressOf?.(machine.vmid)
 
 /** The used fraction; undefined without a total. */
 export const shareOf = (use: Use | undefined): number | undefined =>

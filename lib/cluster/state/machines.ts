@@ -62,6 +62,12 @@ export const findMachine = (snapshot: Machines, key = ''): MachineState | undefi
     ? listNodeMachines(snapshot).find(({ node }) => node === parseKey(key).ref)
     : findGuestByKey(snapshot, key)
 
+export const findAddress = (
+  machine: MachineState | undefined,
+  { addressOf }: { addressOf?: ((vmid: number) => string | undefined) | undefined },
+): string | undefined =>
+  machine?.kind === 'node' ? machine.address : machine && addressOf?.(machine.vmid)
+
 /** Returns `303 homeassistant` or `pve`. */
 export const nameMachine = (machine: MachineState): string =>
   machine.kind === 'node' ? nameOf(machine.name) : guestName(machine)

@@ -8,12 +8,16 @@ import { machineOf } from '../../checks/define.ts'
 import type { CheckState } from '../../checks/types.ts'
 import type { Inside, Insides, Owner } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
-import { findMachine, type MachineState, type Machines } from '../../cluster/state/machines.ts'
+import {
+  findAddress,
+  findMachine,
+  type MachineState,
+  type Machines,
+} from '../../cluster/state/machines.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import { describeLacks, findApplicationBehind, listCutOff, listNeeded } from '../diagnosis/needs.ts'
 import { diagnoseState } from '../diagnosis/state.ts'
-import { findAddress } from '../scene.ts'
 import { askInside, sendsSecrets } from './ask-inside.ts'
 import { ownObjectOf } from './failing-checks.ts'
 import {

@@ -9,11 +9,15 @@ import type { CheckState } from '../../checks/types.ts'
 import { hasFixedAddress } from '../../cluster/inside/memory.ts'
 import type { Connection, Inside, Insides, Owner } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
-import { findMachine, listMachines, type Machines } from '../../cluster/state/machines.ts'
+import {
+  findAddress,
+  findMachine,
+  listMachines,
+  type Machines,
+} from '../../cluster/state/machines.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import { findApplicationBehind, findProject, isStore, listNeeded } from '../diagnosis/needs.ts'
 import { findError } from '../errors/decisive-line.ts'
-import { findAddress } from '../scene.ts'
 import { examinedIn, isSameService, isSurelyBefore, parentIn, serviceOf } from './target.ts'
 import type { Tie } from './types.ts'
 

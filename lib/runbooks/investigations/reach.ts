@@ -5,11 +5,10 @@ import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { SiteId } from '../../base/sites.ts'
 import { machineKey, runOn } from '../../cluster/machine.ts'
-import { listMachines } from '../../cluster/state/machines.ts'
+import { findAddress, listMachines } from '../../cluster/state/machines.ts'
 import { guestKey } from '../../job-steps/holds.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import { runsIn } from '../../judge/cure.ts'
-import { findAddress } from '../../outages/scene.ts'
 import {
   LIST_CONNECTIONS,
   mayHoldData,
