@@ -111,6 +111,7 @@ export const createChanges = (options: ChangesOptions): Changes => {
     tryToStore(() => versions.save(object, []))
     tryToStore(() => versions.saveInspection(object, undefined))
     tryToStore(() => versions.saveData(object, {}))
+    tryToStore(() => versions.saveServers(object, []))
     tryToStore(() => store.forget(keyIn(site, object)))
   }
   /** A guest that is deleted and created between two polls never vanishes from the list. */

@@ -4,6 +4,7 @@ import { keyIn, refIn, type SiteId } from '../base/sites.ts'
 import { readMark, WRITE_MARK } from '../cluster/state/last-known.ts'
 import type { Db } from '../db/db.ts'
 import type { WorkingVersion } from '../versions/types.ts'
+import type { ServerRecord } from './data/tables/types.ts'
 import type { DataRecords } from './data/types.ts'
 
 /** The last whole run in a machine. `at` is in ms, or 0 if a run is due. `setAsideBytes`: the programs that going back has replaced. */
@@ -25,10 +26,13 @@ export type VersionStore = {
   requestInspection(machine: string): void
   dataOf(machine: string): DataRecords
   saveData(machine: string, records: DataRecords): void
+  serversOf(machine: string): readonly ServerRecord[]
+  saveServers(machine: string, records: readonly ServerRecord[]): void
 }
 
 const nameMark = (site: SiteId, machine: string): string => refIn(site, `versions-${machine}`)
 const nameDataMark = (site: SiteId, machine: string): string => refIn(site, `data-${machine}`)
+const nameTablesMark = (site: SiteId, machine: string): string => refIn(site, `tables-${machine}`)
 
 export const createVersionStore = (db: Db, site: SiteId): VersionStore => ({
   of(machine) {
@@ -58,6 +62,12 @@ export const createVersionStore = (db: Db, site: SiteId): VersionStore => ({
     const text = JSON.stringify(records)
     if (text !== JSON.stringify(this.dataOf(machine)))
       db.run(WRITE_MARK, [nameDataMark(site, machine), text])
+  },
+  serversOf: (machine) => readMark<ServerRecord[]>(db, nameTablesMark(site, machine)) ?? [],
+  saveServers(machine, records) {
+    const text = JSON.stringify(records)
+    if (text !== JSON.stringify(this.serversOf(machine)))
+      db.run(WRITE_MARK, [nameTablesMark(site, machine), text])
   },
   requestInspection(machine) {
     this.saveInspection(machine, { setAsideBytes: 0, ...this.inspectionOf(machine), at: 0 })

@@ -1,7 +1,14 @@
 /** The steps that undo a bad update within its job: the old images, and the rollback of the whole guest. */
 import { AppError } from '../base/errors.ts'
 import { someOf } from '../base/format.ts'
-import { describeLoss, findEmptyStart, inspectData } from '../changes/data/inspect.ts'
+import {
+  adviseRestore,
+  describeLoss,
+  describeUnrecorded,
+  findEmptyStart,
+  findLossElsewhere,
+  inspectData,
+} from '../changes/data/inspect.ts'
 import { guard } from '../job-steps/guard.ts'
 import type { Step } from '../job-steps/types.ts'
 import { awaitVerdict, PROVES_MS } from '../judge/verdict.ts'
@@ -15,7 +22,7 @@ import {
 } from './guest-notes.ts'
 import { listServices } from './guest-services.ts'
 import { recreationBy } from './images/images.ts'
-import { describeGoingBack, describeUnrecorded, recreateOld } from './images/old-images.ts'
+import { describeGoingBack, recreateOld } from './images/old-images.ts'
 import { ON_OLD_IMAGES } from './probation/store.ts'
 import { saveState } from './save-state.ts'
 import type { UpdateServices } from './services.ts'
@@ -97,6 +104,14 @@ export const createUndo = (
     throw new AppError('conflict', text, input.window ? { next } : {})
   }
 
+  const requireDataWithin = async (step: Step, at = 0): Promise<void> => {
+    if (step.saved) return
+    const loss = await findLossElsewhere(site(), ref, { earliest: at, latest: at })
+    if (!loss?.elsewhere) return
+    const text = `Jarvis has not rolled ${label} back, because ${describeLoss(loss)}.`
+    throw new AppError('conflict', text, { next: adviseRestore(loss.elsewhere) })
+  }
+
   const rollBack = async (step: Step): Promise<string> => {
     const { needsUndo, isOnOldImages, way, health } = notesOf(step, guest)
     if (!needsUndo || isOnOldImages) return 'not needed'
@@ -107,6 +122,7 @@ export const createUndo = (
       record.set(step, 'back', true)
     } else {
       requireOthersCovered(step)
+      await requireDataWithin(step, way?.at)
       // An earlier release may have begun the rollback without a backup, and the guest may be off until its end.
       const isUnsaved = !guest.stateBackup && hasBegunGoingBack(step, ref)
       const claim = isUnsaved ? undefined : await saveState(services, site(), step, guest, way!)

@@ -1,12 +1,11 @@
 /** Compares the data of services with their records, before and after a former version meets it. */
 import { seconds } from '../../base/clock.ts'
+import { someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
-import type { Inside } from '../../cluster/inside/types.ts'
 import { type Machine, machineKey } from '../../cluster/machine.ts'
 import { isWorking } from '../services/surveyor.ts'
-import type { ServiceState, Survey } from '../services/types.ts'
+import type { ServiceState } from '../services/types.ts'
 import type { Span } from '../types.ts'
-import type { VersionStore } from '../version-store.ts'
 import {
   findEmptied,
   findLoss,
@@ -16,12 +15,9 @@ import {
   type Update,
 } from './compare.ts'
 import { listData, type Reach, readContents } from './listing.ts'
+import { inspectTables, listServers, type Site, type Updated } from './tables/inspect.ts'
+import { isBeside } from './tables/users.ts'
 import type { DataRecord, Listing, Loss } from './types.ts'
-
-type Site = Pick<Reach, 'ssh'> & {
-  changes: { versions: VersionStore; surveyOf(machine: string): Survey | undefined }
-  insideOf(machine: string): Inside | undefined
-}
 
 /** The span is that of the update (ms). */
 export type GoingBack = Span &
@@ -34,7 +30,7 @@ export type GoingBack = Span &
 /** The data of each service, as a former version is about to find it. */
 export type FoundData = Record<string, Pick<DataRecord, 'now' | 'places' | 'files'>>
 
-/** `unrecorded` names the services that Jarvis has not seen working before the update. */
+/** `unrecorded` names the services whose data Jarvis cannot compare with its state before the update. */
 export type Inspected = { loss: Loss | undefined; unrecorded: string[]; found: FoundData }
 
 const addContents = async (
@@ -68,7 +64,16 @@ export const inspectData = async (
   const { services = [], lagMs = 0 } = site.changes.surveyOf(key) ?? {}
   const [all, inside] = [site.changes.versions.dataOf(key), site.insideOf(key)]
   const toGuestTime = (at: number): number => (at - lagMs) / 1000
-  const result: Inspected = { loss: undefined, unrecorded: [], found: {} }
+  // No survey has a container that only prepares a start, and then ends.
+  const isUnseen = (name: string): boolean =>
+    !services.some((one) => one.name === name) &&
+    !inside?.containers?.some((one) => one.name === name && one.exitCode === 0)
+  const result: Inspected = {
+    loss: undefined,
+    unrecorded: going.services.filter(isUnseen),
+    found: {},
+  }
+  const clients: Updated[] = []
   for (const service of services.filter(({ name }) => going.services.includes(name))) {
     const records = all[service.name] ?? []
     const known = records.find(({ at }) => at < going.latest)
@@ -91,6 +96,7 @@ export const inspectData = async (
       own: going.own ?? [],
       returning: going.returning ?? [],
     }
+    clients.push({ machine, service, hasWorked: update.hasWorked })
     await addContents(reach, present, listRewritten(update))
     result.loss ??= findLoss(update)
     if (!readsAll) continue
@@ -103,7 +109,24 @@ export const inspectData = async (
     )
     result.found[service.name] = { now: present.now, places: present.places, files }
   }
-  return result
+  const { loss, unread } = await inspectTables(site, clients, going, listServers(site, machine))
+  return {
+    ...result,
+    loss: loss?.elsewhere ? loss : (result.loss ?? loss),
+    unrecorded: [...new Set([...result.unrecorded, ...unread])],
+  }
+}
+
+/** Finds a table that a failed update has migrated on another machine, which a rollback of `machine` would not bring back. */
+export const findLossElsewhere = async (
+  site: Site,
+  machine: Machine,
+  update: Span,
+): Promise<Loss | undefined> => {
+  const { services = [] } = site.changes.surveyOf(machineKey(machine)) ?? {}
+  const clients = services.map((service) => ({ machine, service, hasWorked: false }))
+  const servers = listServers(site, machine).filter((one) => !isBeside({ machine }, one))
+  return (await inspectTables(site, clients, update, servers)).loss
 }
 
 /** Tells whether a service has begun anew without the data that it has found. */
@@ -134,7 +157,17 @@ const CLAUSES: Record<Loss['how'], (path: string) => string> = {
   converted: (path) =>
     `the update has rewritten ${path}, so the former version may misread or damage that data`,
   emptied: (path) => `the former version has started without the data in ${path}`,
+  migrated: (path) =>
+    `the update has migrated the table ${path}, so the former version may misread or damage that data`,
 }
 
 /** Returns a clause. */
-export const describeLoss = ({ how, path }: Loss): string => CLAUSES[how](harmless(path, 200))
+export const describeLoss = ({ how, path, elsewhere }: Loss): string =>
+  CLAUSES[how](`${harmless(path, 200)}${elsewhere ? ` in ${elsewhere}` : ''}`)
+
+/** Returns a clause. */
+export const describeUnrecorded = (services: readonly string[]): string =>
+  `Jarvis cannot compare the data of ${someOf(services)} with its state before the update, so it cannot tell whether the former version will find and understand it`
+
+export const adviseRestore = (elsewhere: string): string =>
+  `Repair the newer version, or first bring that database back from a snapshot or backup of ${elsewhere}.`

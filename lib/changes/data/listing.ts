@@ -51,6 +51,8 @@ export const parseDataListing = (output: string): Listing => {
     files: {},
     folders: {},
     container: /^container ([0-9a-f]{64})$/m.exec(output)?.[1],
+    hasServer: /^server \w/m.test(output) || undefined,
+    hasLargeDisk: /^large$/m.test(output) || undefined,
     ...parseRuns(output),
   }
   const named = new Set([...output.matchAll(/^named (.{1,255})$/gm)].map(([, name]) => name))

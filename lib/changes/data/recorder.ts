@@ -1,7 +1,7 @@
 /** Notes the data of each service while it works, so that Jarvis can tell later what an update has done to it. */
 import { createHash } from 'node:crypto'
 import { dirname } from 'node:path'
-import { hours, minutes, seconds } from '../../base/clock.ts'
+import { type Clock, days, hours, minutes, seconds } from '../../base/clock.ts'
 import { isBelow } from '../../base/sanitize.ts'
 import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import { machineKey } from '../../cluster/machine.ts'
@@ -11,6 +11,8 @@ import type { ServiceState, Survey } from '../services/types.ts'
 import type { VersionStore } from '../version-store.ts'
 import { BURST } from './compare.ts'
 import { hasRunSince, listData, type Reach, readContents } from './listing.ts'
+import { readServer } from './tables/reading.ts'
+import type { ServerRecord } from './tables/types.ts'
 import type { DataFile, DataRecord } from './types.ts'
 
 export const RENEWS_MS = hours(1)
@@ -61,7 +63,7 @@ export const takeRecord = async (
   known: DataRecord | undefined,
   { at, lagMs = 0 }: Pick<Survey, 'at' | 'lagMs'>,
 ): Promise<DataRecord> => {
-  const { now, places, files, container } = await listData(reach, service)
+  const { now, places, files, container, hasServer, hasLargeDisk } = await listData(reach, service)
   for (const [path, file] of Object.entries(files))
     if (known?.files[path]?.changedAt === file.changedAt) file.content = known.files[path].content
   const unread = Object.entries(files).filter(([, { bytes, content }]) => bytes > 0 && !content)
@@ -70,7 +72,17 @@ export const takeRecord = async (
     if (files[path]) files[path].content = content
   markWrittenAtWork(files, service, known, lagMs)
   const { loadedAt = 0 } = service
-  return { at, version: identifyVersion(service), loadedAt, now, places, files, container }
+  return {
+    at,
+    version: identifyVersion(service),
+    loadedAt,
+    now,
+    places,
+    files,
+    container,
+    hasServer,
+    hasLargeDisk,
+  }
 }
 
 /** A new version gets its first record only once it has proved itself, because that record says that it has worked. */
@@ -80,13 +92,33 @@ const isDue = (
   at: number,
 ): boolean => {
   if (last?.version !== identifyVersion(service)) return isProved
-  return at - last.at >= RENEWS_MS / 2 || (service.loadedAt ?? 0) > last.loadedAt + seconds(5)
+  // A listing may wake a disk, while a database server keeps its own disk awake anyway.
+  const restsMs = last.hasLargeDisk && !last.hasServer ? days(1) : RENEWS_MS / 2
+  return at - last.at >= restsMs || (service.loadedAt ?? 0) > last.loadedAt + seconds(5)
+}
+
+/** A server that does not answer keeps its record. `now` is in ms. */
+const recordTables = async (
+  reach: Reach,
+  store: Pick<VersionStore, 'serversOf' | 'saveServers'>,
+  servers: readonly ServiceState[],
+  working: readonly Working[],
+  now: () => number,
+): Promise<void> => {
+  const key = machineKey(reach.machine)
+  const records: ServerRecord[] = []
+  for (const { kind, name } of servers) {
+    const known = store.serversOf(key).find((one) => one.name === name) ?? { kind, name }
+    const isUp = working.some(({ service }) => service.name === name)
+    records.push((isUp && (await readServer(reach, known, now))) || known)
+  }
+  store.saveServers(key, records)
 }
 
 /** `at` is the time of the look that has found the machine as in `survey` (ms). */
 export const recordData = async (
   reach: Reach,
-  store: Pick<VersionStore, 'dataOf' | 'saveData'>,
+  { versions: store, clock }: { versions: VersionStore; clock: Pick<Clock, 'now'> },
   { services, lagMs }: Survey,
   working: readonly Working[],
   at: number,
@@ -111,6 +143,11 @@ export const recordData = async (
       // One service with a slow disk must not cost the others their records, but a second failure shows a slow machine.
       if (failures.push(thrown) > 1) break
     }
+  }
+  // Each new record of an application is a reason, because its last update may have migrated tables.
+  if (Object.values(all).some(([newest]) => newest?.at === at)) {
+    const servers = services.filter(({ name }) => all[name]?.[0]?.hasServer)
+    await recordTables(reach, store, servers, working, () => clock.now())
   }
   if (failures.length > 0) throw failures[0]
 }

@@ -4,6 +4,7 @@ import { LIMIT } from '../../cluster/inside/script.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import { ON_DISKS } from '../services/reference-scripts.ts'
 import { KEPT_IN } from '../types.ts'
+import { FIND_SERVER } from './tables/scripts.ts'
 
 /** A disk with this many KiB in use probably holds media and may sleep, so only the top of its folders is listed. */
 export const LARGE_DISK = 256 * 1024 ** 2
@@ -76,9 +77,9 @@ const WHOLE = `exec 3>&1
 whole() { "$@"; status=$?; [ $status != 137 ] || echo cut >&3; return $status; }`
 
 const DESCRIBE = `describe() { tr '\\n' '\\0' | whole timeout -s KILL 10 xargs -0r stat -c 'entry %f %i %s %.9W %.9Y %.9Z %n'; }
+is_small() { $limit df -Pk "$1" | awk 'NR == 2 && $3 < ${LARGE_DISK} { found = 1 } END { exit !found }'; }
 list_entries() {
-  depths=$($limit df -Pk "$1" | awk 'NR == 2 && $3 < ${LARGE_DISK} { print 2, 3, 4, 5, 6 }')
-  for depth in 0 1 $depths; do
+  for depth in 0 1 $(is_small "$1" && echo 2 3 4 5 6); do
     whole $limit find -H "$1" -xdev -maxdepth "$depth" ${PRUNE_SECRETS} '(' -path ${KEPT_IN} -o -name node_modules -o -name '*-packages' -o -name .git \\
       -o -name __pycache__ -o -name .cache -o -name '*[[:cntrl:]]*' ')' -prune -o '(' -type f -o -type d ')' -print | awk -F / -v least="$depth" -v top="$1" 'NF == split(top, names, "/") + least'
   done | head -n ${MOST_SEEN}
@@ -92,7 +93,7 @@ export const LIST_DATA = guestScript(
   'data-list',
   `exec 2>/dev/null
 set -f
-${[LIMIT, WHOLE, ON_DISKS, LIST_RUNS, OF_UNIT, OF_CONTAINER, DESCRIBE].join('\n')}
+${[LIMIT, WHOLE, ON_DISKS, LIST_RUNS, OF_UNIT, OF_CONTAINER, DESCRIBE, FIND_SERVER].join('\n')}
 kind=\${1%%:*} name=\${1#*:} since=$2 former=$3; shift 3
 given=$(cat)
 date '+now %s.%N'
@@ -111,6 +112,8 @@ chosen=$(for order in 4,4nr 7,7nr; do printf '%s\\n' "$rows" | sort -k "$order" 
 { printf '%s\\n' "$chosen" | cut -d ' ' -f 8-; printf '%s\\n' "$given" | sed -n 's/^known //p'; } |
   awk '/^[/]/ { do if (!seen[$0]++) print; while (sub("/[^/]*$", "") && $0 != "") }' | describe
 if [ "$since" = - ]; then
+  find_server "$kind" "$name" | sed 's/^/server /'
+  printf '%s\\n' "$places" | grep . | while read -r place; do is_small "$place" || echo large; done
   names=$(printf '%s\\n' "$chosen" | sed -n 's,.*/,,p')
   [ -z "$names" ] || read_top "$@" | grep -owF -e "$names" | sort -u | sed 's/^/named /'
 elif [ "$kind" = unit ]; then list_runs "$name" "$since" | head -n 20

@@ -39,6 +39,10 @@ export type Listing = {
   folders: Record<string, number>
   /** The id of the container. */
   container?: string | undefined
+  /** A database server is among the processes of the service. */
+  hasServer?: true | undefined
+  /** One of the places lies on a disk that may sleep. */
+  hasLargeDisk?: true | undefined
   /** The first run to end since the record was asked to stop, and ended. Then the next run began. */
   stoppingAt?: number | undefined
   endedAt?: number | undefined
@@ -46,7 +50,10 @@ export type Listing = {
 }
 
 /** The data of a service while one version of it worked. `at` is in ms by the clock of Jarvis. */
-export type DataRecord = Pick<Listing, 'now' | 'places' | 'files' | 'container'> & {
+export type DataRecord = Pick<
+  Listing,
+  'now' | 'places' | 'files' | 'container' | 'hasServer' | 'hasLargeDisk'
+> & {
   at: number
   version: string
   /** The start of the run in which it was taken (ms). */
@@ -56,4 +63,10 @@ export type DataRecord = Pick<Listing, 'now' | 'places' | 'files' | 'container'>
 /** The records of a machine by the name of their service, the newest first. */
 export type DataRecords = Record<string, DataRecord[]>
 
-export type Loss = { how: 'moved' | 'converted' | 'emptied'; path: string }
+export type Loss = {
+  how: 'moved' | 'converted' | 'emptied' | 'migrated'
+  /** The file, or for `migrated` the database and its table. */
+  path: string
+  /** The name of another machine that holds this data. */
+  elsewhere?: string | undefined
+}

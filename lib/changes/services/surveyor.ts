@@ -329,7 +329,7 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
       .filter((one) => isWorking(one, inside))
       .map((service) => ({ service, isProved: !isUnproved(service) }))
     void enqueue(`data of ${key}`, () =>
-      recordData({ ssh, machine }, options.versions, known, working, inside.at).catch((error) => {
+      recordData({ ssh, machine }, options, known, working, inside.at).catch((error) => {
         state.dataNotedAt = inside.at - RENEWS_MS + RETRIES_MS
         options.log.debug('changes: the data was not noted', { key, reason: messageOf(error) })
       }),

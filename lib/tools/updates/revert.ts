@@ -5,17 +5,13 @@ import { age, someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { textIn } from '../../base/sites.ts'
-import { inspectData } from '../../changes/data/inspect.ts'
+import { describeUnrecorded, inspectData } from '../../changes/data/inspect.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
 import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
 import { planCure } from '../../judge/cure.ts'
 import { whyNot } from '../../proxmox/guest-actions.ts'
 import { refuseLoss } from '../../trials/versions/data.ts'
-import {
-  describeGoingBack,
-  describeUnrecorded,
-  whyNotOldImages,
-} from '../../updates/images/old-images.ts'
+import { describeGoingBack, whyNotOldImages } from '../../updates/images/old-images.ts'
 import type { Image } from '../../updates/images/types.ts'
 import { keepsOldImages } from '../../updates/probation/store.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
@@ -116,7 +112,7 @@ export const guestUpdateRevert = defineActionTool({
         keepsData: unrecorded.length === 0,
         goes: [
           `This can restart ${someOf(containers, Infinity)}`,
-          'It does not undo what the new version has written, or has migrated in a database server',
+          'It does not undo what the new version has written',
           ...(unrecorded.length > 0 ? [describeUnrecorded(unrecorded)] : []),
           hasSnapshot
             ? 'The snapshot from before the update stays, so you can still roll back the whole guest'

@@ -2,6 +2,7 @@
 import type { AppError } from '../../base/errors.ts'
 import { capitalised } from '../../base/format.ts'
 import {
+  adviseRestore,
   describeLoss,
   type FoundData,
   findEmptyStart,
@@ -16,8 +17,12 @@ import { KEEP, type TrialRun } from '../types.ts'
 
 const record = defineRecord<{ 'found data': FoundData }>()
 
-export const refuseLoss = (loss: Loss): AppError =>
-  refuse('moved-data', `${capitalised(describeLoss(loss))}.`)
+/** The rule `moved-data` makes the snapshot or backup of the guest the next step, and those lack the data of another machine. */
+export const refuseLoss = (loss: Loss): AppError => {
+  const text = `${capitalised(describeLoss(loss))}.`
+  if (!loss.elsewhere) return refuse('moved-data', text)
+  return refuse('data-elsewhere', `${text} ${adviseRestore(loss.elsewhere)}`)
+}
 
 /** It belongs to the step that keeps, and notes the data for `judgeData`. */
 export const requireUsableData = async (

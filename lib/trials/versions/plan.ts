@@ -2,7 +2,7 @@
 
 import { count, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { type GoingBack, inspectData } from '../../changes/data/inspect.ts'
+import { describeUnrecorded, type GoingBack, inspectData } from '../../changes/data/inspect.ts'
 import { machineKey, runOn } from '../../cluster/machine.ts'
 import type { HeldVersion } from '../../updates/former/holds.ts'
 import { type Ask, type FormerPackages, planFormerPackages } from '../../updates/former/packages.ts'
@@ -27,9 +27,6 @@ export type Versions = Omit<WayOfReturn, 'losses'> & {
   /** Jobs of earlier releases compare no data. */
   going?: GoingBack
 }
-
-const MIGRATED =
-  'Jarvis has found the data files in place, but cannot see what the newer version has migrated in a database server'
 
 export const askIn =
   ({ site, guest }: Place): Ask =>
@@ -149,10 +146,7 @@ export const planVersions = async (
   const { loss, unrecorded } = await inspectData(request.site, request.guest.ref, going)
   if (loss) throw refuseLoss(loss)
   const { losses, ...way } = await request.planReturn(images?.data ?? [])
-  if (unrecorded.length > 0)
-    losses.push(
-      `Jarvis has not seen the data of ${someOf(unrecorded)} before the update, so it cannot tell whether the former version will find and understand it`,
-    )
+  if (unrecorded.length > 0) losses.push(describeUnrecorded(unrecorded))
   const removes = (request.site.changes.surveyOf(machineKey(request.guest.ref))?.services ?? [])
     .filter((one) => packages.some(({ name, to }) => !to && one.packages.includes(name)))
     .map(({ name }) => name)
@@ -186,6 +180,6 @@ export const planVersions = async (
     removes,
     warnings: listWarnings(apt, images),
     takesBack: losses.length === 0 && !isRemoval ? calls : undefined,
-    goes: (held.length > 0 || program ? [MIGRATED, ...losses] : losses).join('. '),
+    goes: losses.join('. '),
   }
 }

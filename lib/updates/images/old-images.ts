@@ -1,6 +1,5 @@
 /** Gives the Compose projects of an update their old images again, and keeps their data. */
 
-import { someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { GoingBack } from '../../changes/data/inspect.ts'
 import { machineKey, runOn } from '../../cluster/machine.ts'
@@ -42,10 +41,6 @@ export const describeGoingBack = (
       .findLast((one) => one.services?.some((name) => services.includes(name))) ?? {}
   return { earliest: at, latest, services }
 }
-
-/** Returns a clause. */
-export const describeUnrecorded = (services: readonly string[]): string =>
-  `Jarvis has not seen the data of ${someOf(services)} before the update, so it cannot tell whether the old images will find and understand it`
 
 /** Says in a sentence why the guest is no longer as the update has left it. It changes nothing. */
 export const whyNotOldImages = async (

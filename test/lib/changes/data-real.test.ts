@@ -4,10 +4,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
+import { hours } from '../../../lib/base/clock.ts'
 import { findEmptyStart, inspectData } from '../../../lib/changes/data/inspect.ts'
 import { hasRunSince } from '../../../lib/changes/data/listing.ts'
-import { takeRecord } from '../../../lib/changes/data/recorder.ts'
+import { recordData, takeRecord } from '../../../lib/changes/data/recorder.ts'
+import { LARGE_DISK } from '../../../lib/changes/data/scripts.ts'
+import { createVersionStore } from '../../../lib/changes/version-store.ts'
 import { guestScript, nodeMachine } from '../../../lib/cluster/machine.ts'
+import { openTestDb } from '../../support/database.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
 import { bootSystem, noSystemd } from '../../support/systemd.ts'
 
@@ -55,6 +59,8 @@ const play = async ({ before = ':', off = ':', after = ':', hasWorked = false, f
   await sh(`${before}; stop; ${off}; start; ${after}`)
   const site = {
     ssh: { exec },
+    cluster: { snapshot: () => ({ guests: [], nodes: [] }) },
+    connectionsOf: () => [],
     changes: {
       versions: { dataOf: () => ({ [service.name]: [record] }) },
       surveyOf: () => ({ services: [service] }),
@@ -185,6 +191,36 @@ test('a listing that is cut off is no record', async () => {
   const error = await taking.catch((thrown) => thrown)
   await sh('rm /usr/local/bin/find')
   assert.is(error.kind, 'unreachable')
+})
+
+test('a database server is found among the processes of its own unit alone', async () => {
+  await sh(
+    'cp /usr/bin/tail /opt/postgres; systemd-run -u till -p Type=exec /opt/postgres -f /dev/null',
+  )
+  const hasServer = async (name) =>
+    (await takeRecord({ ssh: { exec }, machine }, { ...service, name }, undefined, { at: 0 }))
+      .hasServer
+  assert.equal(
+    [await hasServer('till.service'), await hasServer('shop.service')],
+    [true, undefined],
+  )
+})
+
+test('a large disk is listed again only after a day', async () => {
+  const versions = createVersionStore(await openTestDb(), undefined)
+  const start = Date.now() + hours(1)
+  const noteAfter = async (ms) => {
+    const [survey, working] = [{ services: [service] }, [{ service, isProved: true }]]
+    await recordData({ ssh: { exec }, machine }, { versions }, survey, working, start + ms)
+    return versions.dataOf('node/pve')[service.name][0].at - start
+  }
+  assert.equal([await noteAfter(0), await noteAfter(hours(1))], [0, hours(1)])
+  await sh(
+    `printf '#!/bin/sh\\necho; echo disk 0 ${LARGE_DISK}' >/usr/local/bin/df; chmod +x /usr/local/bin/df`,
+  )
+  const times = [await noteAfter(hours(2)), await noteAfter(hours(3)), await noteAfter(hours(26))]
+  await sh('rm /usr/local/bin/df')
+  assert.equal(times, [hours(2), hours(2), hours(26)])
 })
 
 test.run()

@@ -29,6 +29,15 @@ const openWith = async (traits = {}, args = {}) => {
   })
 }
 
+const SERVICE = { kind: 'container', name: 'app-wiki-1', roots: [], files: [], packages: [] }
+const changesOf = (t) => t.scene.jarvis.clusterJobs.siteOf(undefined).changes
+const survey = (t) => Object.assign(changesOf(t), { surveyOf: () => ({ services: [SERVICE] }) })
+/** The scene makes no looks, which would survey the container and note its data. */
+const noteData = (t) =>
+  survey(t).versions.saveData('guest/302', {
+    [SERVICE.name]: [{ at: 0, now: 0, loadedAt: 0, places: [], files: {} }],
+  })
+
 test('the old image stays through the probation, also beside a snapshot that is kept', async () => {
   for (const keepSnapshot of [false, true]) {
     const t = await openWith({}, { probationHours: 1, keepSnapshot })
@@ -107,6 +116,7 @@ test('it is refused if the old image is gone, or the files were edited', async (
 
 test('beside other services, the job rolls back only if the old images do not help', async () => {
   const t = await openWith({ isBad: true })
+  noteData(t)
   assert.match((await t.plan(...UPDATE)).plan.goes, 'any service of the guest')
   assert.match((await t.run(...UPDATE)).text, /runs its old images again.*It works again/)
   assert.equal([t.hasRolledBack(), t.snapshots().length], [false, 1])
@@ -115,24 +125,50 @@ test('beside other services, the job rolls back only if the old images do not he
   assert.match((await t.run(...UPDATE)).text, /is rolled back.*It works again/)
 })
 
-test('without a record of the data, the old images neither come unasked nor pass as harmless', async () => {
-  const surveyOnly = (t) => {
-    const service = { kind: 'container', name: 'app-wiki-1', roots: [], files: [], packages: [] }
-    const { changes } = t.scene.jarvis.clusterJobs.siteOf(undefined)
-    changes.surveyOf = () => ({ services: [service] })
-  }
-  const bad = await openWith({ isBad: true })
-  surveyOnly(bad)
-  const { text, steps } = await bad.run(...UPDATE)
-  assert.match(steps.find(({ name }) => name.startsWith('Go back')).text, 'has not seen the data')
-  assert.match(text, /is rolled back.*It works again/)
+for (const [what, prepare] of [
+  ['a record of the data', survey],
+  ['a survey of the container', () => {}],
+])
+  test(`without ${what}, the old images neither come unasked nor pass as harmless`, async () => {
+    const bad = await openWith({ isBad: true })
+    prepare(bad)
+    const { text, steps } = await bad.run(...UPDATE)
+    assert.match(steps.find(({ name }) => name.startsWith('Go back')).text, 'cannot compare')
+    assert.match(text, /is rolled back.*It works again/)
 
-  const t = await openWith()
-  await t.run(...UPDATE)
-  surveyOnly(t)
-  const { plan } = await t.plan(...REVERT)
-  assert.match(plan.goes, 'has not seen the data')
-  assert.not.ok(plan.keepsData)
+    const t = await openWith()
+    await t.run(...UPDATE)
+    prepare(t)
+    const { plan } = await t.plan(...REVERT)
+    assert.match(plan.goes, 'cannot compare')
+    assert.not.ok(plan.keepsData)
+  })
+
+test('an update that has migrated a table in another guest gets neither its old images nor its rollback', async () => {
+  const t = await openWith({ isBad: true })
+  noteData(t)
+  const site = t.scene.jarvis.clusterJobs.siteOf(undefined)
+  const { vmid, name } = site.cluster.snapshot().guests.find((one) => one.vmid !== 302)
+  const altered = { table: 'pages', at: t.scene.clock.now() + hours(1) }
+  changesOf(t).versions.saveServers(`guest/${vmid}`, [
+    {
+      kind: 'unit',
+      name: 'mariadb.service',
+      since: 1,
+      databases: { wiki: { tables: {}, altered } },
+    },
+  ])
+  const { exec } = t.scene.jarvis.ssh
+  t.scene.jarvis.ssh.exec = (node, words, options) =>
+    String(words).includes('# jarvis data-words')
+      ? { code: 0, stdout: `named wiki\nnamed ${name}\nend\n` }
+      : exec(node, words, options)
+  const { text } = await t.run(...UPDATE)
+  assert.match(
+    text,
+    `back, because the update has migrated the table wiki.pages in ${vmid} ${name}`,
+  )
+  assert.equal([t.hasRolledBack(), t.running()], [false, t.digest])
 })
 
 test('a guest that runs only the updated project is rolled back at once', async () => {
@@ -156,6 +192,7 @@ test('a job that is cancelled offers the old images', async () => {
 
 test('a schedule with an older card waits for a click before it hits other services', async () => {
   const t = await openWith({ damagesData: true })
+  noteData(t)
   const hour = (new Date(t.scene.clock.now()).getUTCHours() + 1) % 24
   const bounds = { day: 'daily', hour, waitDays: 0, packages: 'none', images: true }
   const { plan } = await t.plan('guest_update_schedule', bounds)

@@ -1,0 +1,69 @@
+/** Tells whether an update has migrated a database that its services use. */
+import type { Clock } from '../../../base/clock.ts'
+import { nameOf } from '../../../base/sanitize.ts'
+import { type Machine, machineKey } from '../../../cluster/machine.ts'
+import { listMachines, nameMachine } from '../../../cluster/state/machines.ts'
+import type { Span } from '../../types.ts'
+import type { VersionStore } from '../../version-store.ts'
+import type { Loss } from '../types.ts'
+import { findMigrated } from './compare.ts'
+import { readServer } from './reading.ts'
+import {
+  type Client,
+  findDatabases,
+  isBeside,
+  listUnknownServers,
+  type Network,
+  type Server,
+} from './users.ts'
+
+export type Site = Network & { clock: Pick<Clock, 'now'>; changes: { versions: VersionStore } }
+
+/** `hasWorked`: the newer version has served people, so the rows that it has written are their work. */
+export type Updated = Client & { hasWorked: boolean }
+
+/** `unread` names the servers that Jarvis cannot compare with their state before the update. */
+export type Migrations = { loss: Loss | undefined; unread: string[] }
+
+/** The servers on other machines come first, because no snapshot of `machine` undoes what is found there. */
+export const listServers = (site: Site, machine: Machine): Server[] =>
+  listMachines(site.cluster.snapshot())
+    .flatMap((host) =>
+      site.changes.versions.serversOf(machineKey(host)).map((record) => ({ host, record })),
+    )
+    .sort((a, b) => Number(isBeside({ machine }, a)) - Number(isBeside({ machine }, b)))
+
+/** The span is that of the update (ms). Throws `unreachable` if the settings of a client cannot be read. */
+export const inspectTables = async (
+  site: Site,
+  clients: readonly Updated[],
+  { earliest, latest }: Span,
+  servers: readonly Server[],
+): Promise<Migrations> => {
+  const uses: [Updated, Map<Server, string[]>][] = []
+  for (const client of clients) uses.push([client, await findDatabases(site, client, servers)])
+  const result: Migrations = {
+    loss: undefined,
+    unread: clients.flatMap((one) => listUnknownServers(site, one, servers)),
+  }
+  for (const server of servers) {
+    const users = uses.filter(([, used]) => used.has(server))
+    if (users.length === 0) continue
+    const { host, record } = server
+    const elsewhere = isBeside(users[0]![0], server) ? undefined : nameMachine(host)
+    const present = await readServer({ ssh: site.ssh, machine: host }, record, () =>
+      site.clock.now(),
+    )
+    // A server that its own update keeps from starting has let nobody migrate a table.
+    const isUpdated = !elsewhere && clients.some(({ service }) => service.name === record.name)
+    const hasFailedToStart = isUpdated && !present && record.since !== undefined
+    if (!hasFailedToStart && (!present || (record.since ?? Infinity) > latest))
+      result.unread.push(`${nameOf(record.name)}${elsewhere ? ` in ${elsewhere}` : ''}`)
+    for (const [{ hasWorked }, used] of users)
+      for (const name of used.get(server)!) {
+        const table = findMigrated((present ?? record).databases![name]!, earliest, hasWorked)
+        if (table) result.loss ??= { how: 'migrated', path: `${name}.${table}`, elsewhere }
+      }
+  }
+  return result
+}

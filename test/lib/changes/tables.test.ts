@@ -1,0 +1,160 @@
+/** Which migrations of a database server bar a former version. The bed's faults `table-*` read real servers. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { days, hours } from '../../../lib/base/clock.ts'
+import { inspectData } from '../../../lib/changes/data/inspect.ts'
+import { recordData } from '../../../lib/changes/data/recorder.ts'
+import { createVersionStore } from '../../../lib/changes/version-store.ts'
+import { refuseLoss } from '../../../lib/trials/versions/data.ts'
+import { openTestDb } from '../../support/database.ts'
+
+const test = suite('the tables of an application')
+
+const guests = [
+  { vmid: 100, node: 'pve', kind: 'lxc', name: 'shop' },
+  { vmid: 101, node: 'pve', kind: 'lxc', name: 'db' },
+]
+const toService = (name, networks) => ({
+  kind: networks ? 'container' : 'unit',
+  name,
+  roots: [],
+  traits: { networks },
+})
+const SEED = { shop: { products: 'c1 a,b', sessions: 'c2 x' }, blog: { posts: 'c3 p' } }
+
+/** The server runs in `host`. `named` are the words that the settings of the shop hold. */
+const open = async ({ host = 100, named = ['shop'], networks = [], ...known } = {}) => {
+  const [shop, server] = [toService('shop', networks[0]), toService('sql', networks[1])]
+  const listServices = (key) => [
+    ...(key === 'guest/100' ? [shop] : []),
+    ...(key === `guest/${host}` ? [server] : []),
+  ]
+  const t = { now: days(100), tables: structuredClone(SEED), isReadable: known.isReadable ?? true }
+  const answers = {
+    'data-list': (words) => [words.some((one) => one.endsWith(':sql')) ? 'server postgres 7' : ''],
+    'data-words': () => named.map((word) => `named ${word}`),
+    'data-tables': () =>
+      Object.entries(t.tables).flatMap(([database, tables]) => [
+        `database ${database}`,
+        ...Object.entries(tables).map(([name, sums]) => `table ${sums} ${name}`),
+      ]),
+  }
+  const exec = async (_, words) => {
+    const [, script] = /# jarvis (\S+)/.exec(words.join(' '))
+    const end = script === 'data-tables' && !t.isReadable ? '' : 'end\n'
+    return { code: 0, stdout: `${(answers[script]?.(words) ?? []).join('\n')}\n${end}` }
+  }
+  const versions = createVersionStore(await openTestDb(), undefined)
+  const site = {
+    ssh: { exec },
+    clock: { now: () => t.now },
+    cluster: { snapshot: () => ({ guests, nodes: [] }) },
+    changes: { versions, surveyOf: (key) => ({ services: listServices(key) }) },
+    insideOf: () => ({ servers: [shop, { ...server, ports: [5432] }] }),
+    applicationsOf: () => known.applications ?? [],
+    connectionsOf: (key) => (key === 'guest/100' && known.connections) || [],
+    addressOf: (vmid) => `10.0.0.${vmid}`,
+  }
+  const note = async (machines = guests) => {
+    t.now += hours(1)
+    for (const machine of machines) {
+      const services = listServices(`guest/${machine.vmid}`)
+      const working = services.map((service) => ({ service, isProved: true }))
+      const options = { versions, clock: site.clock }
+      await recordData({ ssh: site.ssh, machine }, options, { services }, working, t.now)
+    }
+  }
+  /** Plays the update, and returns what going back would find an hour later. */
+  const update = async (migrate, { failing = ['shop'], services = ['shop'] } = {}) => {
+    const span = { earliest: t.now + 1, latest: t.now + 2 }
+    await migrate(t.tables)
+    t.now += hours(1)
+    return inspectData(site, guests[0], { ...span, services, failing })
+  }
+  await note()
+  return Object.assign(t, { note, update })
+}
+
+const alter = ({ shop }) => Object.assign(shop, { products: 'c9 a,b' })
+const convert = ({ shop }) => Object.assign(shop, { products: 'c1 y,z' })
+
+for (const [what, migrate, path] of [
+  ['changes a column', alter, 'shop.products'],
+  ['converts all rows', convert, 'shop.products'],
+  ['empties a table', ({ shop }) => Object.assign(shop, { products: 'c1 -' }), 'shop.products'],
+  ['drops a table', ({ shop }) => delete shop.products, 'shop.products'],
+  ['drops its database', (all) => delete all.shop, 'shop.sessions'],
+  ['adds a table', ({ shop }) => Object.assign(shop, { orders: 'c4 o' })],
+  ['follows a post and an edit', ({ shop }) => Object.assign(shop, { products: 'c1 b,e,n' })],
+  ['coincides with the migration of a neighbour', (all) => delete all.blog.posts],
+])
+  test(`an update that ${what} ${path ? 'bars' : 'allows'} the former version`, async () => {
+    const { loss, unrecorded } = await (await open()).update(migrate)
+    assert.equal([loss?.path, unrecorded], [path, []])
+  })
+
+test('a migration still counts after the next reading, but not for a later update', async () => {
+  const t = await open({ host: 101, named: ['shop', 'db'] })
+  const first = await t.update((tables) => alter(tables) && t.note([guests[1]]))
+  assert.is(first.loss.path, 'shop.products')
+  assert.is((await t.update(() => {})).loss, undefined)
+})
+
+test('rows do not count in a table that turns them over, nor after the new version has worked', async () => {
+  const t = await open()
+  t.tables.shop.sessions = 'c2 y'
+  await t.note()
+  await t.note()
+  const turnOver = ({ shop }) => Object.assign(shop, { sessions: 'c2 z' })
+  assert.is((await t.update(turnOver)).loss, undefined)
+  assert.is((await t.update(convert, { failing: [] })).loss, undefined)
+  assert.is((await t.update(alter, { failing: [] })).loss.path, 'shop.products')
+})
+
+const connect = (port, client) => [{ direction: 'to', address: '10.0.0.101', port, client }]
+const APPLICATIONS = [{ id: 'a', services: [{ name: 'shop' }, { name: 'sql' }], needs: [] }]
+
+for (const [what, scene, isOwn] of [
+  ['a part of the application', { named: [], applications: APPLICATIONS }, true],
+  ['a neighbour whose databases it does not name', { named: [] }, false],
+  ['a container in its network', { networks: [['a'], ['a', 'b']] }, true],
+  ['a container in another network', { networks: [['a'], ['b']] }, false],
+  ['in a guest that it names by its address', { host: 101, named: ['shop', '10.0.0.101'] }, true],
+  ['in a guest that it neither names nor calls', { host: 101 }, false],
+  ['in a guest that it calls', { host: 101, named: [], connections: connect(5432) }, true],
+  ['in a guest that it calls on another port', { host: 101, connections: connect(1883) }, false],
+  [
+    'in a guest that only its neighbour calls',
+    { host: 101, named: [], connections: connect(5432, { name: 'blog' }) },
+    false,
+  ],
+])
+  test(`a server that is ${what} ${isOwn ? 'counts' : 'does not count'}`, async () => {
+    assert.is((await (await open(scene)).update(alter)).loss !== undefined, isOwn)
+  })
+
+test('only a migration in the same guest leads to its snapshot', async () => {
+  const here = await (await open()).update(alter)
+  const there = await (await open({ host: 101, connections: connect(5432) })).update(alter)
+  assert.is(refuseLoss(here.loss).details.rule, 'moved-data')
+  assert.is(refuseLoss(there.loss).details.rule, 'data-elsewhere')
+  assert.match(refuseLoss(there.loss).message, /shop\.products in 101 db.*backup of 101 db/)
+})
+
+test('a server that cannot be read, before or after the update, proves nothing', async () => {
+  const down = await open()
+  const stop = () => Object.assign(down, { isReadable: false })
+  assert.equal((await down.update(stop)).unrecorded, ['sql'])
+  assert.equal((await down.update(stop, { services: ['shop', 'sql'] })).unrecorded, [])
+
+  const locked = await open({ isReadable: false, applications: APPLICATIONS })
+  const unlock = () => Object.assign(locked, { isReadable: true })
+  assert.equal((await locked.update(unlock)).unrecorded, ['sql'])
+
+  const connections = [{ direction: 'to', address: '10.0.0.9', port: 3306 }]
+  assert.equal((await (await open({ connections })).update(() => {})).unrecorded, [
+    'the database server at 10.0.0.9',
+  ])
+})
+
+test.run()
