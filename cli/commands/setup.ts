@@ -21,7 +21,14 @@ import { amendConfig, draftConfig, type SiteLabel } from '../../lib/setup/config
 import type { SessionOptions } from '../../lib/setup/first-connection.ts'
 import { type FoundCluster, findNodes, usableNodes } from '../../lib/setup/nodes.ts'
 import { rolesFrom } from '../../lib/setup/options.ts'
-import { nothingExists, plan, type Step, versionOf } from '../../lib/setup/plan.ts'
+import {
+  findFreeTokenName,
+  nothingExists,
+  plan,
+  readExistingAccess,
+  type Step,
+  versionOf,
+} from '../../lib/setup/plan.ts'
 import { demandNotConnected, isSameCluster } from '../../lib/setup/same-cluster.ts'
 import { configAround, configOf, demandChangeable, saveSite } from '../../lib/setup/site-file.ts'
 import { draftOf, keyBeside, type SshSetup, sharedIdentity } from '../../lib/setup/ssh-key.ts'
@@ -41,6 +48,7 @@ import {
   addRole,
   asText,
   checkAll,
+  configIn,
   labelOf,
   makeTokens,
   placesOf,
@@ -93,7 +101,7 @@ export const command: Command = {
     'token-name': {
       type: 'string',
       value: 'NAME',
-      help: 'name of the new tokens; a second Jarvis needs its own (jarvis)',
+      help: 'name of the new tokens (jarvis, with a number if that is taken)',
     },
     roles: {
       type: 'string',
@@ -171,7 +179,7 @@ export const command: Command = {
       io.out(args.values.json ? JSON.stringify({ line }) : line)
       return exit.ok
     }
-    const name = tokenNameOf(args, before)
+    const name = tokenNameOf(args, config ? before : readFormerCluster(file, io))
     const isOneOfSites = site !== undefined || sites.some((one) => one.id !== undefined)
     if (config && isOneOfSites) demandChangeable(file)
     if (!site && isOneOfSites) await mayWriteDefault(sites, args, io)
@@ -226,6 +234,15 @@ const configFile = (args: Args, { root, env, cwd }: Io): string => {
   return named ? resolve(cwd, named) : ownPlaces({ root, env, cwd }).config
 }
 
+/** A configuration that is missing or invalid proves no token to be its own. */
+const readFormerCluster = (file: string, io: Io): ClusterConfig | undefined => {
+  try {
+    return configIn(file, io).cluster
+  } catch {
+    return undefined
+  }
+}
+
 /** Prints the commands for a root shell; asks nothing. */
 const showPlan = (args: Args, io: Io): number => {
   const release = numberOf(args, 'release', 1, 99) ?? 9
@@ -276,12 +293,11 @@ const connect = async (
     const cluster = await findNodes(session, options.place)
     printNodes(cluster, io)
     check(cluster)
-    return {
-      cluster,
-      tokens: ownToken
-        ? [ownToken]
-        : await makeTokens(args, io, session, roles, { name, isRenewal: Boolean(before) }),
-    }
+    if (ownToken) return { cluster, tokens: [ownToken] }
+    // The tokens that exist already may belong to another Jarvis.
+    const chosen = name ?? findFreeTokenName(await readExistingAccess(session))
+    const wanted = { name: chosen, isRenewal: Boolean(before) }
+    return { cluster, tokens: await makeTokens(args, io, session, roles, wanted) }
   } finally {
     session.close()
   }

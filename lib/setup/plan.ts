@@ -40,6 +40,15 @@ export type ExistingAccess = {
 export const userOf = (role: TokenRole) => `jarvis-${role}@pve`
 /** Installations share the users; each has tokens of its own if it uses another `name`. */
 export const tokenIdOf = (role: TokenRole, name = 'jarvis') => `${userOf(role)}!${name}`
+
+/** Returns a name that no role uses yet, so that its tokens replace none. */
+export const findFreeTokenName = ({ tokens }: Pick<ExistingAccess, 'tokens'>): string => {
+  const taken = [...tokens].filter((id) => id.startsWith('jarvis-')).map((id) => id.split('!')[1])
+  let name = 'jarvis'
+  for (let number = 2; taken.includes(name); number++) name = `jarvis-${number}`
+  return name
+}
+
 /** Marks the users and the pool that the set-up has made. install.sh looks for it too. */
 export const commentOf = (role: TokenRole): string => `Jarvis: ${role}`
 const aclKey = (path: string, user: string, role: string) => `${path} ${user} ${role}`

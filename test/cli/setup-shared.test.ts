@@ -73,6 +73,20 @@ shared('a copy gets tokens of its own with the same rights, and keeps its settin
   }),
 )
 
+shared('a new installation takes a free name, and replaces only its own tokens', () =>
+  withFolder(async (folder) => {
+    const [first, second] = [join(folder, 'first.yaml'), join(folder, 'second.yaml')]
+    await setup(first, 'AT --yes')
+    await setup(second, 'AT --yes')
+    await useTokens(first)
+    const { tokens } = await existing()
+    await setup(second, 'AT --yes --overwrite')
+    assert.equal((await existing()).tokens, tokens)
+    await useTokens(first)
+    await useTokens(second)
+  }),
+)
+
 shared('removal leaves what the other one uses; after the last one Proxmox is as it was', () =>
   withFolder(async (folder) => {
     const [first, second] = [join(folder, 'first.yaml'), join(folder, 'second.yaml')]
