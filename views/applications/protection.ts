@@ -73,7 +73,7 @@ const describeBackup = ({ backup, isOnNode, isVital, ref }: Protection): Assuran
   if (isOnNode)
     return [{ isGood: false, text: 'It runs on a node, and Proxmox backs up only guests.' }]
   if (!backup) return []
-  const isGood = ['tested', 'untested', 'exempt'].includes(backup.answer)
+  const isGood = ['tested', 'exempt'].includes(backup.answer)
   const own = {
     isGood,
     text: `Can its guest be restored? ${shown(backup.text)}`,

@@ -188,6 +188,15 @@ test('"If it breaks" names the mounts that no backup covers', async () => {
   assert.match(JSON.stringify((await getJson(HOME)).ifItBreaks), 'No; it has no backup.')
 })
 
+test('"If it breaks" ticks only a backup that has passed its test', async () => {
+  const { stage, getJson } = await openDemo()
+  await stage.pass(minutes(2))
+  const { ifItBreaks } = await getJson('/apps/302-adguard-home')
+  const { text, isGood } = ifItBreaks.find(({ text }) => text.includes('be restored?'))
+  assert.match(text, 'Probably')
+  assert.not.ok(isGood)
+})
+
 test('an update shows on the page of its own application only', async () => {
   const { stage, getPage, tile } = await openDemo()
   const found = { hasDocker: true, waiting: [{ name: DEMO_IMAGE }], current: 1, left: [], data: [] }
