@@ -13,7 +13,7 @@ import { callerIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 import { change, changed, find } from './incidents.ts'
-import { retireCheck } from './removed-applications.ts'
+import { pauseCheck, retireCheck } from './removed-applications.ts'
 
 /** Moves all checks or none. Throws `conflict` unless each of them passes on that port. */
 const moveChecks = async (
@@ -44,7 +44,7 @@ export const acceptChange = route(
     ...change('meant'),
     scope: 'admin',
     summary:
-      'Says that the change after which only checks fail was meant. These checks move to `port`, or else are deleted.',
+      'Says that the change after which only checks fail was meant. These checks move to `port`, or else are deleted. If one of them is defined in a file, all are paused instead.',
     query: () => z.object({ port: z.coerce.number().int().min(1).max(65_535).optional() }),
     outcomes: {
       404: 'There is no such incident.',
@@ -63,8 +63,9 @@ export const acceptChange = route(
       .filter(({ status }) => status === 'down')
       .map(({ check }) => check)
       .filter(({ name }) => problem.outage?.checks.includes(harmless(name)))
+    const retire = problem.outage?.hasFixedCheck ? pauseCheck : retireCheck
     if (query.port) await moveChecks(c, app, checks, query.port)
-    else for (const check of checks) retireCheck(c, app, check)
+    else for (const check of checks) retire(c, app, check)
     app.incidents.acceptRemoval(incident.id, callerIn(c).name, 'the change was meant')
     return done(...changed(c, app, params.id))
   },

@@ -18,10 +18,15 @@ const listRemoved = (app: AppContext, { object, outage }: Incident): Application
 
 /** Jarvis does not write to jarvis.yaml, so it can only pause a check from there. */
 export const retireCheck = (c: Ctx, app: AppContext, check: Check): void => {
-  const isAdded = check.origin === 'added'
-  record(c, app, isAdded ? 'check.remove' : 'check.pause', 'done', auditDetailsOf(check))
-  if (isAdded) app.checks.remove(check.name)
-  else app.checks.setPaused(check.name, true)
+  if (check.origin === 'added') {
+    record(c, app, 'check.remove', 'done', auditDetailsOf(check))
+    app.checks.remove(check.name)
+  } else pauseCheck(c, app, check)
+}
+
+export const pauseCheck = (c: Ctx, app: AppContext, check: Check): void => {
+  record(c, app, 'check.pause', 'done', auditDetailsOf(check))
+  app.checks.setPaused(check.name, true)
 }
 
 /** Throws `forbidden` for anybody but an admin, and `conflict` if an application is back. */

@@ -11,8 +11,9 @@ import { stageSuite } from '../../support/stage.ts'
 const { test, open } = stageSuite('a change that its owner may have meant', { hasFiles: true })
 
 /** `effect` is what the service does once it has loaded the edit. */
-const openEdited = async (from, to, effect) => {
+const openEdited = async (from, to, effect, prepare?) => {
   const home = await openAway(open)
+  await prepare?.(home)
   const { stage, guest, unit } = home
   const text = guest.data.files[CONFIG].text.replace(from, to)
   await stage.pass(minutes(9))
@@ -23,11 +24,16 @@ const openEdited = async (from, to, effect) => {
   return { ...home, isKept }
 }
 const openMoved = () => openEdited('port: 8123', 'port: 8124', (unit) => (unit.tcp = [8124]))
-const openLocked = (answers) =>
-  openEdited('host: 0.0.0.0', 'host: 100.64.0.7', (unit, isKept) => {
-    unit.onStart = () => (unit.conduct = isKept() ? { answers } : undefined)
-    unit.onStart()
-  })
+const openLocked = (answers, prepare?) =>
+  openEdited(
+    'host: 0.0.0.0',
+    'host: 100.64.0.7',
+    (unit, isKept) => {
+      unit.onStart = () => (unit.conduct = isKept() ? { answers } : undefined)
+      unit.onStart()
+    },
+    prepare,
+  )
 
 test('a moved port is asked about, and its check follows it', async () => {
   const { stage, alice, step, alerts, outages, actions, until, isKept } = await openMoved()
@@ -76,6 +82,19 @@ for (const answers of ['closed', 403, 503])
     assert.equal([stage.checks.list(), outages(), isKept()], [[], [], true])
     assert.not.ok(alerts().some(({ subject }) => subject.startsWith('Resolved')))
   })
+
+test('the button that pauses checks deletes none of them', async () => {
+  const { stage, alice, step, until } = await openLocked(403, async ({ stage, add }) => {
+    await add('fixed', 303, 8123)
+    stage.checks.find('fixed').check.origin = 'file'
+  })
+  await until(() => step()?.otherButton?.text === 'Pause the checks')
+  await alice.post(step().otherButton.path)
+  assert.equal(
+    stage.checks.list().map(({ isPaused }) => isPaused),
+    [true, true],
+  )
+})
 
 test('a service that answers with an error of its own is still reverted unasked', async () => {
   const { until, isKept, promises } = await openLocked(500)
