@@ -69,13 +69,14 @@
       if (!menu.contains(clicked)) menu.open = false
   }
 
-  /** A modal dialog makes the bar deaf, so each open dialog has a STOP of its own in the same place. */
+  /** A modal dialog makes the bar deaf, and a full screen hides it, so each has a STOP of its own. */
   const offerStop = () => {
     const stop = document.querySelector('.bar .right > form.stop')
-    for (const dialog of document.querySelectorAll('dialog')) {
-      const own = dialog.querySelector(':scope > .stop')
-      if (!dialog.open || !stop) own?.remove()
-      else if (!own) dialog.append(stop.cloneNode(true))
+    for (const layer of document.querySelectorAll('dialog, [data-may-fill-screen]')) {
+      const own = layer.querySelector(':scope > .stop')
+      const isOnTop = layer.hasAttribute('open') || layer === document.fullscreenElement
+      if (!isOnTop || !stop) own?.remove()
+      else if (!own) layer.append(stop.cloneNode(true))
     }
   }
 
@@ -100,6 +101,7 @@
   stopWatcher.observe(root, { subtree: true, attributeFilter: ['open'] })
   for (const part of document.querySelectorAll('.bar .right'))
     stopWatcher.observe(part, { childList: true })
+  document.addEventListener('fullscreenchange', offerStop)
   document.addEventListener('visibilitychange', updateAges)
   document.addEventListener('htmx:after:swap', updateAges)
   document.addEventListener('click', ({ target }) => closeMenus(target))

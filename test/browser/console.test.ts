@@ -71,4 +71,19 @@ consoles('the console of a stopped guest offers to start it', async ({ browser, 
   await page.close()
 })
 
+consoles('STOP is in reach on the full screen, beside the screen', async ({ browser, jarvis }) => {
+  const { page } = await sitDown(browser, jarvis, paths.console(103))
+  await reaches(page, 'open')
+  await page.getByRole('button', { name: 'Full screen' }).click()
+  const stop = page.locator(':fullscreen > .stop .btn')
+  const [button, screen] = [
+    (await stop.boundingBox())!,
+    (await page.locator('.console-screen').boundingBox())!,
+  ]
+  assert.ok(button.y >= screen.y + screen.height)
+  await stop.click()
+  await page.waitForSelector('.bar .pressed')
+  await page.close()
+})
+
 consoles.run()

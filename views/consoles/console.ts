@@ -63,7 +63,7 @@ const missingRole = (m: ConsolePage) =>
 
 const workspace = (m: ConsolePage) => html`<link rel="stylesheet" href="${m.css}">
 <div id="console" class="console" data-ticket="${paths.consoleTicket(guestRef(m.guest))}" data-files="${JSON.stringify(m.screenFiles)}">
-<section class="console-frame" aria-label="Screen">
+<section class="console-frame" aria-label="Screen" data-may-fill-screen>
 <div class="console-screen"></div>
 <div class="console-status"><p role="status"></p><noscript><p>The console needs JavaScript.</p></noscript>
 <button type="button" class="btn" data-do="connect">Reconnect</button>
