@@ -7,6 +7,22 @@ import { isCutOff } from './world/node-devices.ts'
 import { type Guest, haltOf, isRunning, isUp } from './world/types.ts'
 import type { World } from './world/world.ts'
 
+/** A proxy answers 502 for a site whose application does not listen. */
+const answerFor = (
+  guest: Guest,
+  port: number,
+  world: World,
+  url?: string,
+): ReturnType<typeof answerOn> => {
+  const own = answerOn(guest, port, world)
+  const site = url && insideOf(guest).sites?.find(({ name }) => name === new URL(url).hostname)
+  if (!site || own !== 200) return own
+  const [ip, upstreamPort] = site.upstream.split(':')
+  const upstream = world.guests.find((one) => one.net.ip === ip && isRunning(one))
+  const answer = upstream ? answerOn(upstream, Number(upstreamPort), world) : 'closed'
+  return answer === 'closed' ? 502 : answer
+}
+
 const resultIn = (guest: Guest, world: World, check: Check): Result => {
   const { port = 0, type, http, timeoutSeconds } = check
   const node = world.node(guest.node)
@@ -23,7 +39,7 @@ const resultIn = (guest: Guest, world: World, check: Check): Result => {
   if (insideOf(guest).firewall) return silence
   const ms = 2 + (guest.vmid % 7)
   if (type === 'ping') return { code: 'ok', text: 'replies', ms }
-  const answer = answerOn(guest, port, world)
+  const answer = answerFor(guest, port, world, http)
   if (answer === 'closed') return { code: 'refused', text: 'connection refused' }
   // The kernel accepts a connection also for a process that hangs.
   if (type === 'tcp' && !check.protocol) return { code: 'ok', text: `port ${port} is open`, ms }
@@ -36,7 +52,8 @@ const resultIn = (guest: Guest, world: World, check: Check): Result => {
   const { certificateEnd: until } = insideOf(guest)
   if (until)
     return { code: 'certificate', text: 'certificate has expired', certificate: { from: 0, until } }
-  if (!http?.startsWith('http:')) return { code: 'broken', text: 'TLS handshake failed' }
+  if (!http?.startsWith(port === 443 ? 'http' : 'http:'))
+    return { code: 'broken', text: 'TLS handshake failed' }
   const text = `HTTP ${answer}`
   if (answer >= 400)
     return { code: answer >= 500 ? 'server-error' : 'status', text, status: answer }
