@@ -66,9 +66,9 @@ const LIST = 'apt list --upgradable'
  * apt gives each list the time at which its repository has published it, which a copy or a restore keeps.
  * Where there is a source of security updates, no other source may stand in for it.
  */
-const FIND_FRESH_LISTS = guestScript(
+export const FIND_FRESH_LISTS = guestScript(
   'fresh-package-lists',
-  `set -- /var/lib/apt/lists/*security*Release
+  `set -- /var/lib/apt/lists/*-security_*Release
 [ -e "$1" ] || set -- /var/lib/apt/lists/*Release
 find "$@" -mtime -7 | grep -q . && echo fresh`,
 )

@@ -1,9 +1,12 @@
-import { readFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { readFileSync, utimesSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days, minutes } from '../../../lib/base/clock.ts'
-import { createGuestUpdates } from '../../../lib/cluster/guest-updates.ts'
+import { createGuestUpdates, FIND_FRESH_LISTS } from '../../../lib/cluster/guest-updates.ts'
 import type { GuestState } from '../../../lib/cluster/state/types.ts'
+import { withFolder } from '../../cli/driver.ts'
 import { GiB } from './fake-cluster.ts'
 
 const waiting = suite('waiting updates of a container')
@@ -87,6 +90,29 @@ waiting('have the versions that a real apt has printed', async () => {
     { name: 'openssl', from: '3.5.9-1~deb13u1', to: '3.5.9-1~deb13u1+u1', isSecurity: true },
     { name: 'tzdata', from: '2026f-0+deb13u1', to: '2026f-0+deb13u1+u1' },
   ])
+})
+
+waiting('only the list of security updates proves freshness, if there is one', async () => {
+  const DEBIAN = 'security.debian.org_debian-security_dists_trixie-security_InRelease'
+  const UBUNTU = 'archive.ubuntu.com_ubuntu_dists_noble-security_InRelease'
+  const TRIVY = 'aquasecurity.github.io_trivy-repo_deb_dists_generic_InRelease'
+  for (const [ages, isFresh] of [
+    [{ [DEBIAN]: 1, [TRIVY]: 40 }, true],
+    [{ [DEBIAN]: 40, [TRIVY]: 1 }, false],
+    [{ [UBUNTU]: 40, [TRIVY]: 1 }, false],
+    [{ [TRIVY]: 1 }, true],
+    [{}, false],
+  ] as const)
+    await withFolder(async (folder) => {
+      for (const [name, age] of Object.entries(ages)) {
+        const at = new Date(Date.now() - days(age))
+        writeFileSync(join(folder, name), '')
+        utimesSync(join(folder, name), at, at)
+      }
+      const script = FIND_FRESH_LISTS.replaceAll('/var/lib/apt/lists', folder)
+      const { stdout } = spawnSync('sh', ['-c', script], { encoding: 'utf8' })
+      assert.is(stdout === 'fresh\n', isFresh, JSON.stringify(ages))
+    })
 })
 
 waiting.run()
