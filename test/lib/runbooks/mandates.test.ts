@@ -301,4 +301,16 @@ test('no script runs unasked for a service whose connections are unknown', async
   assert.equal(t.scripts(), [])
 })
 
+test('a measurement that has missed the failing service does not speak for it', async () => {
+  const t = await openPermitted([reports({ cure: CURE })])
+  await t.breakIt()
+  t.stage.db.run(
+    `update cluster_marks set value = replace(value, 'homeassistant.service', 'other.service')
+      where name like 'remote-servers%'`,
+  )
+  await t.awaitModel()
+  assert.match(listNotes(t), 'has not yet measured which servers homeassistant.service uses')
+  assert.equal(t.scripts(), [])
+})
+
 test.run()
