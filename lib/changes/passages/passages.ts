@@ -20,10 +20,10 @@ export type Edition = {
 /** Pairing takes the product of the removed and added lines of a hunk. */
 const MOST_PAIRS = 2500
 const MOST_MISTYPED = 6
-const CLOSES = /^\s*(?:[}\])]|<\/|end\b)/
-const SECTION = /^\s*\[+[^\]]+\]*\s*$/
+export const CLOSES = /^\s*(?:[}\])]|<\/|end\b)/
+export const SECTION = /^\s*\[+[^\]]+\]*\s*$/
 
-const measureIndent = (line: string): number => line.length - line.trimStart().length
+export const measureIndent = (line: string): number => line.length - line.trimStart().length
 const readKey = (line: string): string | undefined => /[\w.-]{2,}/.exec(line)?.[0]
 const toBare = (lines: readonly string[]): string => lines.join('').replace(/\s/g, '')
 

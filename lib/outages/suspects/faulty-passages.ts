@@ -119,6 +119,17 @@ const findMalformed = (path: string, edition: Edition, ranked: readonly Passage[
   return chosen
 }
 
+/** Returns the first line of these passages without which the file is well formed. */
+const findMalformedLine = (
+  path: string,
+  { present }: Edition,
+  passages: readonly Passage[],
+): number | undefined =>
+  passages
+    .flatMap(({ at, added }) => added.map((_, index) => at + index + 1))
+    .slice(0, MOST_TRIES)
+    .find((line) => isWellFormed(path, present.toSpliced(line - 1, 1)))
+
 /** Adds the passages without which the rest of the file would not be well formed. */
 const addDependent = (path: string, edition: Edition, named: Passage[]): Passage[] => {
   const { passages, present } = edition
@@ -141,7 +152,9 @@ export const findFaulty = (path: string, edition: Edition, clues: Clues): Faulty
       edition,
       ranked.flatMap((one) => one.passages),
     )
-    const { line } = ranked.find((one) => passages.includes(one.passages[0]!))!
+    const line =
+      findMalformedLine(path, edition, passages) ??
+      ranked.find((one) => passages.includes(one.passages[0]!))!.line
     const isProof = clues.flaw?.kind === 'bad-config' || clues.flaw?.kind === 'other'
     return { passages, line, weight: WEIGHTS.syntax, isProof }
   }

@@ -97,12 +97,6 @@ export const isSpent = (
       ),
   )
 
-/** The failure proves only one mistake, and the owner may have meant each other passage or file of that save. */
-export const isOneEdit = (
-  { path, lines }: WayBack['args'],
-  { hasSeveralFiles }: Pick<Suspect, 'hasSeveralFiles'> = {},
-): boolean => (Array.isArray(lines) ? lines.length === 1 : path !== undefined || !hasSeveralFiles)
-
 export const findWayBack = (problem: Finding, scene: RepairScene): WayBack | undefined =>
   listWaysBack(problem, scene).find(({ args }) => !isSpent(args, scene))
 
@@ -128,7 +122,9 @@ export const takeBackChange: Repair = {
     // A new start may yet succeed, so the failure of an earlier start does not interrupt it.
     if (suspect.evidence === 'first-start' && listDiagnoses(problem)[0]?.cause === 'starting')
       return false
-    return suspect.isCause === true && suspect.effect === 'fails' && isOneEdit(args, suspect)
+    // The failure proves only one mistake, and the owner may have meant each other file of that save.
+    if (suspect.hasSeveralFiles && args.path === undefined) return false
+    return suspect.isCause === true && suspect.effect === 'fails'
   },
   leads: true,
   isTriedOnce: true,

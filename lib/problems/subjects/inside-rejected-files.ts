@@ -9,7 +9,7 @@ import { FACT, failure, subject } from '../define.ts'
 import { enter, insideRule, type Judge, MAX_PER_GUEST } from '../inside-rules.ts'
 import { type ManualFor, sh } from '../manual.ts'
 import { type Repair, toMachineArgs } from '../repair.ts'
-import { isOneEdit, isSpent } from '../steps/changes.ts'
+import { isSpent } from '../steps/changes.ts'
 import { pageLine } from '../words.ts'
 
 const listRejections: Judge = (_, machine, { changes }) =>
@@ -58,7 +58,6 @@ const revertRejected: Repair = {
   isProved: ({ rejection }, { survey, guest }) =>
     guest?.whyProtected() === undefined &&
     rejection?.faulty !== undefined &&
-    isOneEdit({ ...rejection.smallest }) &&
     survey?.files[rejection.faulty.path]?.id === rejection.faulty.version,
   isTriedOnce: true,
   startsJob: true,

@@ -1,11 +1,10 @@
 /**
- * Adds caution to the revert of lines that look like a rule of access, which only a person who is logged in may take
- * back. That a line passes here proves nothing: lib/outages/suspects/effect.ts decides whether it may be meant. Pure.
+ * Adds caution where the mistake itself lies in what looks like a rule of access, because its revert would lift that
+ * rule. That a line passes here proves nothing: lib/changes/passages/beside.ts counts what else a revert takes back. Pure.
  */
 
 import { linesOf, listHunks } from '../../base/line-diff.ts'
 import { findSecrets } from '../../base/mask/file.ts'
-import { isSetting } from '../../changes/passages/syntax.ts'
 
 /** A word too many only means that the owner is asked. Most new sites of Caddy have `tls internal`, which names no key. */
 const OF_ACCESS =
@@ -20,15 +19,7 @@ export const isOfAccess = (text: string): boolean => OF_ACCESS.test(text)
 const countLocal = (lines: readonly string[]): number =>
   lines.filter((line) => LISTENS_LOCALLY.test(line)).length
 
-const toBare = (lines: readonly string[]): string => lines.join('').replace(/\s/g, '')
-
-/** Where several settings have gone or been replaced, as with a retired site that has left a bracket, only one is the mistake. */
-const mayHoldMore = (removed: readonly string[], added: readonly string[]): boolean => {
-  const [gone, come] = [removed.filter(isSetting), added.filter(isSetting)]
-  return gone.length > 0 && Math.max(gone.length, come.length) > 1 && toBare(gone) !== toBare(come)
-}
-
-/** Names each passage in which two versions differ. Returns undefined if one of them may hold more than a mistake. */
+/** Names each passage in which two versions differ. Returns undefined if one of them looks like a rule of access. */
 export const listPlainPassages = (
   path: string,
   former: string,
@@ -42,7 +33,6 @@ export const listPlainPassages = (
       .every(({ hidden }) => hidden.length === 0)
   const areAllPlain = hunks.every(
     ({ at, formerAt, removed, added }) =>
-      !mayHoldMore(removed, added) &&
       isPlain(former, formerAt, removed) &&
       isPlain(present, at, added) &&
       countLocal(added) <= countLocal(removed),

@@ -14,7 +14,7 @@ import { listPlainPassages } from './access-rules.ts'
 import { readFromBackup, requireProvedBackup } from './backup.ts'
 import { requireDataInPlace, requireDataOfProgram } from './data.ts'
 import { whyNotFormerImages } from './databases.ts'
-import { findFirstChange, narrowToLines, warnOfOtherChanges } from './extent.ts'
+import { findFirstChange, narrowToLines, warnOfOtherChanges, warnOfOtherLines } from './extent.ts'
 import {
   findPresent,
   inspectFiles,
@@ -110,8 +110,12 @@ const plan: TrialKind<FileWrite[]>['plan'] = async (request) => {
       const narrowed = narrowToLines(request, subject.path, write, request.lines)
       write.to = narrowed.to
       extents.push(narrowed.summary)
+      losses.push(...warnOfOtherLines(request, write, faulty?.line))
     } else {
-      losses.push(...warnOfOtherChanges(request, write))
+      const changes = warnOfOtherChanges(request, write)
+      losses.push(
+        ...(changes.length > 0 ? changes : warnOfOtherLines(request, write, faulty?.line)),
+      )
       if (!faulty && subject.after?.id && from?.id !== subject.after.id)
         losses.push(`${path} has changed again since then, and that is reverted too.`)
     }

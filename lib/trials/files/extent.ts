@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import { count, someOf } from '../../base/format.ts'
+import { countBesideMistake } from '../../changes/passages/beside.ts'
 import {
   compareVersions,
   type Edition,
@@ -85,6 +86,18 @@ export const warnOfOtherChanges = (at: InGuest, write: FileWrite): string[] => {
   return [
     `This takes back ${passages.length} changes of ${write.path}, at ${nameLines(passages)}, although some of them may be right.`,
   ]
+}
+
+/** The owner may have meant each of these lines, so this warning keeps the revert from running unasked. */
+export const warnOfOtherLines = (
+  at: InGuest,
+  write: FileWrite,
+  faultyLine: number | undefined,
+): string[] => {
+  const edition = readEdition(at, write)
+  const others = edition ? countBesideMistake(edition, faultyLine) : 0
+  if (others === 0) return []
+  return [`This takes back ${count(others, 'line')} of ${write.path} that no error names.`]
 }
 
 export const findFirstChange = (at: InGuest, write: FileWrite): number =>

@@ -3,6 +3,7 @@
 import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { countBesideMistake } from '../../../lib/changes/passages/beside.ts'
 import { compareVersions, takeBack } from '../../../lib/changes/passages/passages.ts'
 import { isSetting } from '../../../lib/changes/passages/syntax.ts'
 import { findFaulty } from '../../../lib/outages/suspects/faulty-passages.ts'
@@ -117,6 +118,48 @@ test('an address, or the name of a setting with a new value, points to its line'
     ),
     'start_servers = 2\nsize = 2\n',
   )
+})
+
+const countBeside = (path: string, former: string, present: string, error: string): number => {
+  const compare = (text: string) => compareVersions(Buffer.from(text), Buffer.from(present))
+  const edition = compare(former)
+  const faulty = findFaulty(path, edition, { error, flaw: { kind: 'bad-config' } })
+  const reverted = takeBack(edition, faulty?.passages ?? edition.passages).join('\n')
+  return countBesideMistake(compare(reverted), faulty?.line)
+}
+const toSite = (name: string, ...lines: string[]): string =>
+  `${name} {\n${lines.map((line) => `\t${line}\n`).join('')}}\n`
+const SITES = `{\n\tdebug\n}\n${toSite('a', 'tls internal', 'respond 403')}${toSite('b', 'tls internal', 'file_server')}`
+const JOBS = "jobs:\n  - name: a\n    configs:\n      - targets: ['a']\n"
+
+test('a plain typo takes nothing else back', () => {
+  for (const [path, former, present, error] of [
+    ['/a.conf', 'port 1\n', 'prot 1\n', ''],
+    ['/a.conf', 'port 1\nsize 2\n', 'port 1\n', ''],
+    ['/a.js', 'a: 1,\nb: 2\n', 'a: 1\nb: 2\n', ''],
+    ['/a.yaml', 'a:\n  b: 1\n  c: 2\n', 'a:\n   b: 1\n c: 2\n', ''],
+    ['/a.json', '{\n  "aa": 1\n}', '{\n  "aa": 1,\n  "colr": 1\n}', '"colr"'],
+    ['/a.cnf', '', '[mysqld]\nmax_conections=5\n', "unknown variable 'max_conections'"],
+    ['/Caddyfile', SITES, SITES + toSite('c', 'tls internal', 'rspond a'), '/Caddyfile:14'],
+    ['/a.yaml', JOBS, `${JOBS}  - name: b\n    configs:\n      - targets: ['b]\n`, 'line 9'],
+  ])
+    assert.is(countBeside(path, former, present, error), 0, present)
+})
+
+test('a setting beside the typo is counted, whatever its words', () => {
+  const inSite = (...lines: string[]): string => SITES.replace('\tfile_server', lines.join('\n'))
+  const nested = ['\tfile_server', '\thandle /x {', '\t\ttls internal', '\t\trspond a', '\t}']
+  for (const [path, former, present, error] of [
+    ['/Caddyfile', SITES, SITES + toSite('c', 'respond 403', 'rspond a'), '/Caddyfile:14'],
+    ['/Caddyfile', SITES, inSite(...nested), '/Caddyfile:13'],
+    ['/Caddyfile', SITES, `${SITES}c {\n\tabort\n`, '/Caddyfile:13'],
+    ['/n.conf', 'a 1;\n', 'a 1;\nlocaton /x {\n  return 403;\n}\n', '"locaton" in /n.conf:2'],
+    ['/a.cnf', '', '[mysqld]\nskip-networking\nmax_conections=5\n', "'max_conections'"],
+    ['/a.conf', 'port 1\n', 'skip-networking\nmax_conections 5\n', "'max_conections'"],
+    ['/a.conf', 'port 1\n', 'max_conections 5\n', "'max_conections'"],
+    ['/Caddyfile', toSite('a', 'respond a'), '}\n', ''],
+  ])
+    assert.ok(countBeside(path, former, present, error) > 0, present)
 })
 
 test('all passages together lead back to the former settings, byte for byte', () => {

@@ -5,7 +5,6 @@ import { checkOf } from '../../../lib/checks/define.ts'
 import { moveToPort } from '../../../lib/checks/move.ts'
 import { meaningOf } from '../../../lib/outages/reasons.ts'
 import { findNewPort, judgeEffect } from '../../../lib/outages/suspects/effect.ts'
-import { isOneEdit } from '../../../lib/problems/steps/changes.ts'
 
 const judge = ({ reason = 'fails-inside', kind = 'files', evidence = 'first-start', ...seen }) => {
   const diagnosis = { reason, cause: meaningOf(reason).cause, signs: { answer: seen.answer } }
@@ -80,13 +79,6 @@ test('a check keeps all but its port when it moves', () => {
       name: 'a',
       [key]: to,
     })
-})
-
-test('a failure proves one passage of one file', () => {
-  const several = { hasSeveralFiles: true }
-  assert.ok(isOneEdit({ path: '/a', lines: [3] }, several))
-  assert.not.ok(isOneEdit({ path: '/a', lines: [3, 4] }))
-  assert.not.ok(isOneEdit({}, several))
 })
 
 test.run()

@@ -64,8 +64,6 @@ test('a revert is plain unless it concerns a password, a key or a rule of access
     ['/etc/redis/redis.conf', 'port 1\n', 'port 1\nbind 127.0.0.l\n'],
     ['/etc/nginx/a.conf', 'listen 80;\n', 'listen 127.0.0.1:80;\n'],
     ['/opt/a/compose.yaml', '- 8080:80\n', '- 127.0.0.1:8080:80\n'],
-    ['/etc/Caddyfile', 'a.home {\n\trespond a\n}\n', '}\n'],
-    ['/etc/a.conf', 'port 1\n', 'skip-networking\nmax_conections 5\n'],
     ['/etc/samba/smb.conf', '[a]\n', '[a]\nvalid users = anna\n'],
     ['/etc/Caddyfile', 'a.home {\n}\n', 'a.home {\n\ttls a.crt a.pem\n}\n'],
   ])

@@ -39,6 +39,8 @@ test('a start that is under way keeps the revert of an earlier failed start wait
       { toRevert: [suspect] },
     )
   assert.equal([isProved('hangs'), isProved('starting')], [true, false])
+  Object.assign(suspect, { hasSeveralFiles: true })
+  assert.not.ok(isProved('hangs'), 'nor does a failure prove several files')
 })
 
 test.run()

@@ -141,6 +141,16 @@ test('an edit that has also changed a password waits for a person', async () => 
   assert.is(hasTypo(), promises().length === 0)
 })
 
+test('a new block with a typo and a restriction waits for a person, in any words', async () => {
+  const { stage, guest, unit, step, until, hasTypo, promises } = await openHome()
+  const block = 'visitors:\n  from_outside: never\n  timeuot: 5\n'
+  writeFile(guest, CONFIG, guest.data.files[CONFIG].text + block, stage.world.now())
+  restartUnit(unit(), stage.world.now())
+  await until(() => step()?.button?.runbook === 'take-back-change')
+  await stage.pass(minutes(20))
+  assert.equal([hasTypo(), promises()], [true, []])
+})
+
 test('a guest that a wrong bridge keeps off comes back, but only once', async () => {
   const { stage, guest, until, promises } = await openHome()
   stage.scenarios.on('wrong-bridge', '303')
