@@ -119,6 +119,7 @@ const arrows: Record<string, string[]> = {
   updates: [
     'base',
     'changes',
+    'checks',
     'db',
     'proxmox',
     'cluster',
@@ -148,7 +149,7 @@ const arrows: Record<string, string[]> = {
   ],
   claude: ['base', 'db', 'jobs'],
   projects: ['base', 'db', 'proxmox', 'safety', 'jobs'],
-  environments: ['base', 'db', 'proxmox', 'ssh', 'jobs', 'checks'],
+  environments: ['base', 'db', 'proxmox', 'ssh', 'jobs', 'checks', 'restores'],
   mcp: ['base', 'llm', 'tools', 'auth'],
   openai: ['base', 'tools', 'chat', 'auth'],
   chat: ['base', 'db', 'checks', 'events', 'llm', 'tools', 'memory', 'trials'],

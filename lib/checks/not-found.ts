@@ -12,9 +12,15 @@ export const acceptsNotFound = ({ status }: Pick<CheckDefinition, 'status'>): bo
 export const isOfProxy = ({ check, owner }: CheckState): boolean =>
   check.connectTo !== undefined || (owner !== undefined && isWebServer(owner))
 
+const WEB_PORTS: readonly (number | undefined)[] = [80, 443]
+
+/** A name cannot rule a proxy out, so only a known program on a port of its own is trusted with its 404. */
+const mayBeOfProxy = (state: CheckState): boolean =>
+  isOfProxy(state) || state.owner === undefined || WEB_PORTS.includes(state.check.port)
+
 /** Such a check still shows that the proxy answers, so it is worth running. */
 export const passesWithoutApplication = (state: CheckState): boolean => {
   const { keyword, invertKeyword, json } = state.check
   const readsPage = json !== undefined || (keyword !== undefined && !invertKeyword)
-  return acceptsNotFound(state.check) && !readsPage && isOfProxy(state)
+  return acceptsNotFound(state.check) && !readsPage && mayBeOfProxy(state)
 }

@@ -1,5 +1,6 @@
 import { age, count, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { passesWithoutApplication } from '../../checks/not-found.ts'
 import { UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
 import { describeUnseen, foreignOf, isOnZfs, lossesOfVolumes } from '../../job-steps/zfs-losses.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
@@ -147,7 +148,7 @@ const listingOf = ({ label, packages, wanted, leftAlone }: Planned, kind: Kind):
 const checksOf = (context: ToolContext, { ref }: Planned) =>
   clusterJobsOf(context)
     .site.checksOf(ref.vmid)
-    .filter(({ last }) => last?.code !== 'cannot-run')
+    .filter((one) => one.last?.code !== 'cannot-run' && !passesWithoutApplication(one))
 
 const warningsOf = (context: ToolContext, guest: Planned): string[] => {
   const { label, ref, rehearsal, packages } = guest

@@ -1,5 +1,6 @@
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { passesWithoutApplication } from '../../checks/not-found.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { guestKey } from '../../job-steps/holds.ts'
 import { readSettings, type Settings } from '../../job-steps/settings.ts'
@@ -60,6 +61,8 @@ export const lackOf = (
   if (isVital(site.id, vmid)) return { text: 'Jarvis depends on it' }
   if (site.isOci(vmid)) return { text: 'it is an OCI container, which only a new image updates' }
   if (checks.length === 0) return { text: 'it has no service check' }
+  if (checks.every(passesWithoutApplication))
+    return { text: 'its checks accept 404, and so pass without an application' }
   if (unsettled) return { text: `job ${unsettled.id} has left it in need of attention` }
   if (site.isMuted({ node, vmid })) return { text: 'it is muted' }
   const flapping = checks.find(({ isFlapping }) => isFlapping)
