@@ -230,14 +230,15 @@ export const createServices = (connected: Connected, onStop: OnStop): Services =
   const contextFiles = openContextFiles(core, projects)
   const claude = createClaudeFor(core)
   onStop(() => claude.close())
-  const environments = openEnvironments(core, onStop)
+  const clusterJobs = openClusterJobs(core, onStop)
+  const environments = openEnvironments({ ...core, clusterJobs }, onStop)
   const features = {
     ...core,
     projects,
     contextFiles,
     claude,
     environments,
-    clusterJobs: openClusterJobs(core, onStop),
+    clusterJobs,
   }
   const pages = lazy(
     async (): Promise<Pages> => (await import('./routes/tool-pages/pages.ts')).createPages(all),

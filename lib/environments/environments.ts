@@ -23,6 +23,7 @@ import { findUse } from './build/find-use.ts'
 import { environmentHosts } from './build/hosts.ts'
 import { createPinHostKey } from './build/pin-host-key.ts'
 import { type BuildPlan, planBuild } from './build/plan.ts'
+import type { ResetInput } from './build/power-steps.ts'
 import { type BuildServices, hostNameOf } from './build/services.ts'
 import type { BuildInput } from './build/steps.ts'
 import { createEnvironmentStore, type Environment } from './build/store.ts'
@@ -46,6 +47,7 @@ export type EnvironmentsOptions = {
   identity: Identity
   /** Commands on the nodes; undefined without an SSH key. */
   ssh?: Pick<Ssh, 'exec' | 'host'> | undefined
+  backups: BuildServices['backups']
   readSecret: BuildServices['readSecret']
   ownAddress: BuildServices['ownAddress']
   files: Environments['files']
@@ -99,7 +101,7 @@ export type Environments = {
   start(environment: Environment, by: JobRequester): Job
   stop(environment: Environment, by: JobRequester): Job
   /** Returns to the state after its build, and starts it. Throws `conflict` without a snapshot. */
-  reset(environment: Environment, by: JobRequester): Job
+  reset(environment: Environment, by: JobRequester, saving?: ResetInput['saving']): Job
   /** Moves the end of its lease; undefined: no end. */
   extend(environment: Environment, endsAt: number | undefined): void
   /** Cancels its job, deletes the container, proves that it is gone, and forgets it. */
@@ -144,6 +146,7 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     pinHostKey: createPinHostKey({ proxmox, shell, identity, db, clock, log }),
     reportStatus: options.reportStatus,
     creations: createSlots({ maxRunning: 1 }),
+    backups: options.backups,
     readSecret: options.readSecret,
     ownAddress: options.ownAddress,
     publicKeys: () => identity.publicKeys(),
@@ -238,9 +241,9 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     },
     start: ({ id, settings }, by) => jobs.start(kinds.start, { id, settings }, by),
     stop: ({ id, settings }, by) => jobs.start(kinds.stop, { id, settings }, by),
-    reset({ id, settings: present, built, name, hasSnapshot }, by) {
+    reset({ id, settings: present, built, name, hasSnapshot }, by, saving) {
       const settings = built ? settingsAfterReset(present, built) : present
-      if (hasSnapshot) return jobs.start(kinds.reset, { id, settings }, by)
+      if (hasSnapshot) return jobs.start(kinds.reset, { id, settings, saving }, by)
       throw new AppError('conflict', `${name} has no snapshot of its clean state.`, {
         next: 'Its storage takes no snapshots. Delete it and build it again.',
       })

@@ -3,7 +3,7 @@ import { keyOf } from '../base/keys.ts'
 import { defineJob, type FollowUp, type Job, type JobStep, type Left } from '../jobs/types.ts'
 import { type ApplyInput, applySteps } from './build/apply-steps.ts'
 import { type DestroyInput, destroySteps } from './build/destroy-steps.ts'
-import { resetSteps, stopSteps } from './build/power-steps.ts'
+import { type ResetInput, resetSteps, stopSteps } from './build/power-steps.ts'
 import type { BuildServices } from './build/services.ts'
 import { type BuildInput, buildSteps, startSteps } from './build/steps.ts'
 import type { Environment } from './build/store.ts'
@@ -77,7 +77,8 @@ export const defineKinds = (services: BuildServices, { beingDeleted, isOutdated 
       reportsItself: ({ input }) => beingDeleted.has((input as Input).id),
       followUp: (job) =>
         name === 'build' && !isOutdated(job) ? undefined : requestAgain(name, job.input as Input),
-      onEnd({ state, input }) {
+      onEnd({ id, state, input }) {
+        if ((input as ResetInput).saving) services.backups.work.end(id)
         if (state !== 'done') return
         const now = clock.now()
         const isBuilt = name === 'build' || name === 'prepare'
@@ -90,7 +91,7 @@ export const defineKinds = (services: BuildServices, { beingDeleted, isOutdated 
     apply: kind<ApplyInput>('apply', 'Change', applySteps),
     start: kind('start', 'Start', startSteps),
     stop: kind('stop', 'Stop', stopSteps),
-    reset: kind('reset', 'Reset', resetSteps),
+    reset: kind<ResetInput>('reset', 'Reset', resetSteps),
     destroy: kind<DestroyInput>('destroy', 'Deletion', destroySteps),
   }
 }

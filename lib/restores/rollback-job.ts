@@ -35,7 +35,7 @@ import { backUp, requireNoOtherBackup } from './back-up.ts'
 import { SAVED_STATE_MS } from './retention.ts'
 import type { JobServices } from './services.ts'
 
-export type RollbackInput = InSite & {
+export type SavingInput = InSite & {
   label: string
   ref: GuestRef
   /** The guest as it was approved. */
@@ -45,6 +45,9 @@ export type RollbackInput = InSite & {
   saveTo: string
   saveRoom: Room[]
   wasRunning: boolean
+}
+
+export type RollbackInput = SavingInput & {
   /** The Docker containers that ran before. Jobs of earlier releases lack them. */
   containers?: string[]
   /** The snapshots of later updates that are in the way on ZFS. */
@@ -64,48 +67,82 @@ const describeSavedState = (step: Pick<Step, 'savedBy'>): string => {
   return volid ? ` Its state from before is in ${harmless(volid, 200)}.` : ''
 }
 
-const listSteps = (services: JobServices, input: RollbackInput): JobStep<RollbackInput>[] => {
-  const { label, ref, mark, snapshot, saveTo, saveRoom, wasRunning, ofLaterUpdates = [] } = input
-  const guest: ApprovedGuest = { label, ref, mark, coversZfs: true }
-  const begin = ({ job }: Step): JobSite => {
-    services.work.begin(job, input.site, ref.vmid)
-    return services.siteOf(input.site)
-  }
-  // A guest that somebody has started meanwhile has written what the backup lacks.
-  const claim = (backups: string[], room: Room[]): Claim => ({
-    guest,
-    notSince: { mark, events: ['started'] },
-    wayBack: { snapshot, backups },
-    room,
-  })
-  const deleteLater = async (step: Step): Promise<void> => {
-    const site = begin(step)
-    await once(step, 'is proven', async () => {
-      await guard(site, step, claim([findSavedState(step)!], []))
-      return true
-    })
-    for (const name of ofLaterUpdates) await deleteUpdateSnapshot(site, step, ref, name)
-  }
-  const staying = Object.entries(mark.snapshots).filter(([name]) => !ofLaterUpdates.includes(name))
-  const withoutLater = { ...guest, mark: { ...mark, snapshots: Object.fromEntries(staying) } }
+const approvedIn = ({ label, ref, mark }: SavingInput): ApprovedGuest => ({
+  label,
+  ref,
+  mark,
+  coversZfs: true,
+})
+
+/** A guest that somebody has started meanwhile has written what the backup lacks. */
+const claimOf = (input: SavingInput, backups: string[], room: Room[] = []): Claim => ({
+  guest: approvedIn(input),
+  notSince: { mark: input.mark, events: ['started'] },
+  wayBack: { snapshot: input.snapshot, backups },
+  room,
+})
+
+/** The job has to call `work.end` at its end. */
+const beginWork = (services: JobServices, { site, ref }: SavingInput, { job }: Step): JobSite => {
+  services.work.begin(job, site, ref.vmid)
+  return services.siteOf(site)
+}
+
+/** These steps come before every rollback on request, and leave the guest off. */
+export const listSavingSteps = <Input>(
+  services: JobServices,
+  input: SavingInput,
+): JobStep<Input>[] => {
+  const { ref, saveTo, saveRoom, wasRunning } = input
+  const claim = claimOf(input, [], saveRoom)
   return [
     repeatable(SHUT_DOWN, async (step) => {
       if (wasRunning && !step.saved)
         await requireNoOtherBackup(services.siteOf(input.site), ref.node)
-      await shutDown(begin(step), step, claim([], saveRoom), { thenStop: true })
+      await shutDown(beginWork(services, input, step), step, claim, { thenStop: true })
     }),
     repeatable(SAVE, async (step) => {
-      const site = begin(step)
+      const site = beginWork(services, input, step)
       await once(step, 'is proven', async () => {
-        await guard(site, step, claim([], saveRoom))
+        await guard(site, step, claim)
         return true
       })
       const request = { storage: saveTo, purpose: SAVED_STATE_NOTE, protectMs: SAVED_STATE_MS }
       return harmless((await backUp(services, site, step, ref, request)).volid, 200)
     }),
+  ]
+}
+
+/** Throws unless the backup of those steps exists, and still holds all that the guest has written. */
+export const requireSavedState = async (
+  services: JobServices,
+  input: SavingInput,
+  step: Step,
+): Promise<void> => {
+  const site = beginWork(services, input, step)
+  await once(step, 'is proven', async () => {
+    await guard(site, step, claimOf(input, [findSavedState(step)!]))
+    return true
+  })
+}
+
+const listSteps = (services: JobServices, input: RollbackInput): JobStep<RollbackInput>[] => {
+  const { label, ref, mark, snapshot, wasRunning, ofLaterUpdates = [] } = input
+  const begin = (step: Step): JobSite => beginWork(services, input, step)
+  const deleteLater = async (step: Step): Promise<void> => {
+    await requireSavedState(services, input, step)
+    for (const name of ofLaterUpdates) await deleteUpdateSnapshot(begin(step), step, ref, name)
+  }
+  const staying = Object.entries(mark.snapshots).filter(([name]) => !ofLaterUpdates.includes(name))
+  const withoutLater = { ...input, mark: { ...mark, snapshots: Object.fromEntries(staying) } }
+  return [
+    ...listSavingSteps<RollbackInput>(services, input),
     ...(ofLaterUpdates.length > 0 ? [repeatable<RollbackInput>(CLEAR, deleteLater)] : []),
     repeatable(ROLL_BACK, (step) => {
-      const cleared = { ...claim([findSavedState(step)!], []), guest: withoutLater }
+      const cleared = {
+        ...claimOf(input, [findSavedState(step)!]),
+        guest: approvedIn(withoutLater),
+      }
       return rollBack(begin(step), step, cleared, { snapshot, start: false })
     }),
     repeatable('Start it', async (step) => {

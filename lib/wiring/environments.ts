@@ -6,7 +6,7 @@ import { leaseActions } from '../tools/environments/lease-actions.ts'
 import type { Needs } from './services.ts'
 
 type ForEnvironments = Needs<'config' | 'db' | 'clock' | 'log' | 'secrets' | 'environmentFiles'> &
-  Needs<'machines' | 'proxmox' | 'ssh' | 'hasSshKey' | 'cluster' | 'jobs'>
+  Needs<'machines' | 'proxmox' | 'ssh' | 'hasSshKey' | 'cluster' | 'jobs' | 'clusterJobs'>
 
 /** Undefined without an SSH key, with which Jarvis provisions them. */
 export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => {
@@ -15,6 +15,7 @@ export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => 
   if (!hasSshKey) return undefined
   const environments = createEnvironments({
     ...{ db, clock, log, jobs, proxmox, ssh },
+    backups: connected.clusterJobs,
     files: connected.environmentFiles,
     identity: createIdentity(machines.ssh.identity),
     readSecret: (name, usedBy) => secrets.read(name, { usedBy }),

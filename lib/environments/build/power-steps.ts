@@ -2,6 +2,11 @@
 import { minutes } from '../../base/clock.ts'
 import type { JobStep } from '../../jobs/types.ts'
 import { finishOrCancel, requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
+import {
+  listSavingSteps,
+  requireSavedState,
+  type SavingInput,
+} from '../../restores/rollback-job.ts'
 import { CLEAN_STATE, findContainer } from './find-container.ts'
 import type { BuildServices } from './services.ts'
 import { shutDown } from './shut-down.ts'
@@ -27,14 +32,20 @@ const statusOf = async (services: BuildServices, { id }: BuildInput): Promise<st
   return (await services.proxmox.guests.status(ref)).status
 }
 
-export const resetSteps = (services: BuildServices, input: BuildInput): Step[] => [
+/** Without `saving`, its owner has approved the reset without a backup. */
+export type ResetInput = BuildInput & { saving?: SavingInput | undefined }
+
+export const resetSteps = (services: BuildServices, input: ResetInput): Step[] => [
+  ...(input.saving ? listSavingSteps<BuildInput>(services.backups, input.saving) : []),
   {
     name: 'Return to the clean state',
     title: 'Roll back to the clean state',
     timeoutMs: minutes(10),
     // A second rollback does no harm.
     isDone: () => false,
-    async run({ signal }) {
+    async run(step) {
+      const { signal } = step
+      if (input.saving) await requireSavedState(services.backups, input.saving, step)
       const { ref } = await findContainer(services, services.store.find(input.id))
       const write = await services.proxmox.guests.rollback(ref, CLEAN_STATE, {
         role: 'environments',

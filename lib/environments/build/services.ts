@@ -2,6 +2,7 @@
 
 import type { Clock } from '../../base/clock.ts'
 import type { Proxmox } from '../../proxmox/client.ts'
+import type { JobServices } from '../../restores/services.ts'
 import type { Slots } from '../../ssh/concurrency.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import type { PinHostKey } from './pin-host-key.ts'
@@ -24,6 +25,8 @@ export type BuildServices = {
   /** A secret by its name in the store, such as `github-token`. */
   readSecret(name: string, usedBy: string): string | undefined
   store: EnvironmentStore
+  /** A reset saves the container with these, as every rollback does. */
+  backups: JobServices
   /** Tells the cluster snapshot what was just proven; the lists of Proxmox lag 10 s behind. */
   reportStatus?: ((state: { vmid: number; status: string }) => void) | undefined
   /** One request for a container at a time: until it is accepted, all hear the same free VMID. */

@@ -5,9 +5,10 @@ import { minutes } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
 import type { Backup } from '../../environments/build/destroy-steps.ts'
-import type { FoundContainer } from '../../environments/build/find-container.ts'
+import { CLEAN_STATE, type FoundContainer } from '../../environments/build/find-container.ts'
 import type { Environment } from '../../environments/build/store.ts'
 import type { Environments } from '../../environments/environments.ts'
+import type { SavingInput } from '../../restores/rollback-job.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
 import {
   type Backups,
@@ -17,6 +18,15 @@ import {
   describeVolumes,
   disksOf,
 } from '../guests/impact.ts'
+import {
+  backUpInput,
+  offerBackUp,
+  planSave,
+  type SavePlan,
+  withBackup,
+  withoutBackup,
+} from '../guests/rollback-backup.ts'
+import { guestTarget } from '../guests/target.ts'
 import {
   environmentsOf,
   fingerprintOf,
@@ -40,11 +50,25 @@ const warnOfWork = ({
   return warnings
 }
 
+const planSaving = async (
+  context: ToolContext,
+  vmid: number,
+): Promise<(SavePlan & { saving: SavingInput }) | { whyNot: string }> => {
+  if (!context.hasRole('operate'))
+    return { whyNot: 'A backup needs an API token with the role operate.' }
+  const target = await guestTarget(context, vmid)
+  const save = await planSave(context, target)
+  if ('whyNot' in save) return save
+  const { label, ref, state } = target
+  const wasRunning = state === 'running'
+  return { ...save, saving: { ...save.input, label, ref, snapshot: CLEAN_STATE, wasRunning } }
+}
+
 export const environmentReset = defineActionTool({
   name: 'environment_reset',
   title: 'Reset an environment',
   description:
-    'Rolls an environment back to the snapshot taken after its build. Everything written since is lost. Needs approval.',
+    'Rolls an environment back to the snapshot taken after its build. Later writes stay only in a backup. Needs approval.',
   topic: 'environments',
   // Pages offer it; models have enough tools.
   proof: 'a command runs in it over SSH after the rollback',
@@ -66,15 +90,17 @@ export const environmentReset = defineActionTool({
     doing: 'being reset',
   },
   tasks: [],
-  input: () => z.strictObject({ name: nameInput }),
+  input: () => z.strictObject({ name: nameInput, backUp: backUpInput() }),
   key: ({ name }) => keyOfEnvironment(name),
-  async prepare(context, { name }, onBehalfOf): Promise<PreparedAction> {
+  async prepare(context, { name, backUp = true }, onBehalfOf): Promise<PreparedAction> {
     const environments = environmentsOf(context)
     const environment = environments.named(name)
     const label = labelOf(environment)
     const { ref } = await environments.find(environment)
     const unsaved = await environments.findWork(environment)
-    return {
+    const save = backUp && environment.hasSnapshot ? await planSaving(context, ref.vmid) : undefined
+    const saving = save && 'saving' in save ? save.saving : undefined
+    const prepared: PreparedAction = {
       label,
       targets: targetsOf(environment),
       fingerprint: [fingerprintOf(environments, environment), ...unsaved.work].join('|'),
@@ -86,6 +112,7 @@ export const environmentReset = defineActionTool({
           `POST /nodes/${ref.node}/lxc/${ref.vmid}/status/start`,
         ],
         expected: `${label} is as it was after its build.`,
+        option: offerBackUp(backUp),
         undo: 'none',
         goes: `Everything written in it since its build is lost${environment.built ? ', also what you have applied from its file' : ''}`,
         stays: 'What its build installed',
@@ -93,8 +120,12 @@ export const environmentReset = defineActionTool({
       whyNot: environment.hasSnapshot
         ? undefined
         : `${label} has no snapshot, because its storage takes none. Delete it and create it again.`,
-      ...followJob(context, name, () => environments.reset(environment, jobRequester(onBehalfOf))),
+      ...followJob(context, name, () =>
+        environments.reset(environment, jobRequester(onBehalfOf), saving),
+      ),
     }
+    if (!save) return prepared
+    return 'whyNot' in save ? withoutBackup(prepared, save.whyNot) : withBackup(prepared, save)
   },
 })
 

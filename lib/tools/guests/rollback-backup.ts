@@ -1,10 +1,11 @@
-/** Plans the backup that saves the present state of a guest before its rollback. */
+/** Plans the backup that saves the present state of a guest before its rollback, and says so on the card. */
+import * as z from 'zod'
 import { AppError } from '../../base/errors.ts'
 import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
 import { filesLeftOut } from '../../restores/overwrite.ts'
 import type { RollbackInput } from '../../restores/rollback-job.ts'
-import type { ToolContext } from '../define-tool.ts'
+import type { Plan, PreparedAction, ToolContext } from '../define-tool.ts'
 import { planBackup } from '../restores/plan-backup.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import type { GuestTarget } from './target.ts'
@@ -15,6 +16,15 @@ export type SavePlan = {
   leftOut: string[]
   fingerprint: string
 }
+
+export const backUpInput = (): z.ZodOptional<z.ZodBoolean> =>
+  z.boolean().optional().meta({ description: 'Default: true, as a job.' })
+
+export const offerBackUp = (isOn: boolean): Plan['option'] => ({
+  argument: 'backUp',
+  text: 'Back it up first',
+  isOn,
+})
 
 /** Returns the reason as a sentence if no storage can take the backup. */
 export const planSave = async (
@@ -40,5 +50,39 @@ export const planSave = async (
     input: { mark: seen.mark, saveTo, saveRoom: backup.room },
     leftOut,
     fingerprint: [fingerprintOf(seen), saveTo, leftOut].join('|'),
+  }
+}
+
+/** A full backup storage must not keep the owner from the rollback, so the card says what is missing. */
+export const withoutBackup = (prepared: PreparedAction, whyNot: string): PreparedAction => {
+  const { plan, fingerprint } = prepared
+  const warning = `Jarvis cannot back it up first, so that loss is final. ${whyNot}`
+  return {
+    ...prepared,
+    fingerprint: `${fingerprint}|no backup`,
+    plan: { ...plan, option: undefined, warnings: [...(plan.warnings ?? []), warning] },
+  }
+}
+
+export const withBackup = (
+  prepared: PreparedAction,
+  { input: { saveTo }, leftOut, fingerprint }: SavePlan,
+): PreparedAction => {
+  const { plan } = prepared
+  const lost = leftOut.map(
+    (files) => `No backup holds these files, so they are lost for good: ${files}`,
+  )
+  const saving = `Jarvis first shuts the guest down and backs it up to ${saveTo}.`
+  return {
+    ...prepared,
+    fingerprint: `${prepared.fingerprint}|${fingerprint}`,
+    plan: {
+      ...plan,
+      summary: `${plan.summary ?? plan.expected} ${saving}`,
+      calls: [`shut it down, and back it up to ${saveTo}`, ...plan.calls],
+      undo: 'Restore the present state, which is backed up first',
+      stays: `The present state, as a backup on ${saveTo} that is protected for 7 days. ${plan.stays}`,
+      warnings: [...(plan.warnings ?? []), ...lost],
+    },
   }
 }

@@ -35,7 +35,7 @@ import {
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 import { readUntilExpected } from '../verify.ts'
 import { backupsOf, describeBackups, FEW_READ } from './impact.ts'
-import { planSave, type SavePlan } from './rollback-backup.ts'
+import { backUpInput, offerBackUp, planSave, withBackup, withoutBackup } from './rollback-backup.ts'
 import { describeServiceLosses } from './rollback-services.ts'
 import { compareWithSnapshot } from './rollback-settings.ts'
 import { snapshotName } from './snapshot.ts'
@@ -81,7 +81,7 @@ export const guestRollback = defineActionTool({
     z.strictObject({
       vmid: vmidInput,
       snapshot: snapshotName,
-      backUp: z.boolean().optional().meta({ description: 'Default: true, as a job.' }),
+      backUp: backUpInput(),
     }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(
@@ -154,7 +154,7 @@ export const guestRollback = defineActionTool({
         summary: update && describeUndone(update),
         listings,
         warnings: settings.warnings,
-        option: { argument: 'backUp', text: 'Back it up first', isOn: backUp },
+        option: offerBackUp(backUp),
         // On ZFS, a newer snapshot would prevent the rollback.
         undo: `none; ${isOnZfs(zfs) ? 'back it up' : 'take a snapshot of the current state'} first`,
         goes: [
@@ -222,7 +222,8 @@ export const guestRollback = defineActionTool({
       containers,
       ofLaterUpdates,
     }
-    return withBackup(prepared, save, startsJob(context, 'rollback', input, onBehalfOf))
+    const job = startsJob(context, 'rollback', input, onBehalfOf)
+    return withBackup({ ...prepared, ...job, whyNot: prepared.whyNot ?? job.whyNot }, save)
   },
 })
 
@@ -244,43 +245,6 @@ const workOn = (
   const work = context.clusterJobs?.work
   work?.begin(action, context.site, vmid)
   return attempts().finally(() => work?.end(action))
-}
-
-/** A full backup storage must not keep the owner from the rollback, so the card says what is missing. */
-const withoutBackup = (prepared: PreparedAction, whyNot: string): PreparedAction => {
-  const { plan, fingerprint } = prepared
-  const warning = `Jarvis cannot back it up first, so that loss is final. ${whyNot}`
-  return {
-    ...prepared,
-    fingerprint: `${fingerprint}|no backup`,
-    plan: { ...plan, option: undefined, warnings: [...(plan.warnings ?? []), warning] },
-  }
-}
-
-const withBackup = (
-  prepared: PreparedAction,
-  { input: { saveTo }, leftOut, fingerprint }: SavePlan,
-  job: ReturnType<typeof startsJob>,
-): PreparedAction => {
-  const { plan } = prepared
-  const lost = leftOut.map(
-    (files) => `No backup holds these files, so they are lost for good: ${files}`,
-  )
-  const saving = `Jarvis first shuts the guest down and backs it up to ${saveTo}.`
-  return {
-    ...prepared,
-    ...job,
-    whyNot: prepared.whyNot ?? job.whyNot,
-    fingerprint: `${prepared.fingerprint}|${fingerprint}`,
-    plan: {
-      ...plan,
-      summary: `${plan.summary ?? plan.expected} ${saving}`,
-      calls: [`shut it down, and back it up to ${saveTo}`, ...plan.calls],
-      undo: 'Restore the present state, which is backed up first',
-      stays: `The present state, as a backup on ${saveTo} that is protected for 7 days. ${plan.stays}`,
-      warnings: [...(plan.warnings ?? []), ...lost],
-    },
-  }
 }
 
 export const takenAt = ({ at }: Pick<Snapshot, 'at'>, now: number): string =>

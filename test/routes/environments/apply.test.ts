@@ -87,6 +87,25 @@ test('an apply runs only what is new, names what needs a build, and a reset take
   assert.not.match(listings[0].lines.join('\n'), 'services')
 })
 
+test('a reset backs the container up first, unless it is told not to or cannot', async () => {
+  await build('saved')
+  const { world } = t.stage
+  const { vmid } = t.stage.environments.named('saved')
+  const stores = world.storages.filter(({ content }) => content.includes('backup'))
+  const countBackups = (): number =>
+    stores.flatMap(({ volumes }) => volumes).filter((one) => one.vmid === vmid && one.protected)
+      .length
+  for (const backUp of [undefined, false]) {
+    const { state, text } = await finish('environment_reset', { name: 'saved', backUp })
+    assert.equal([state, countBackups()], ['done', 1], text)
+  }
+  for (const store of stores) store.full = true
+  const { plan, whyNot } = await planOf('environment_reset', { name: 'saved' })
+  for (const store of stores) store.full = false
+  assert.match(plan.warnings.join(), 'cannot back it up first, so that loss is final')
+  assert.is(whyNot, undefined)
+})
+
 test('a disk does not shrink, and a failed script is not stored', async () => {
   await build('small')
   put('small', { platform: { template: 'debian-12', disk: 4 } })
