@@ -238,6 +238,14 @@ const scripts = new Map<string | undefined, Script>([
       ),
   ],
   ['updates-unit-files', unitFiles],
+  [
+    'exclude-files',
+    (_, { data }) =>
+      lines(
+        ...Object.keys(data?.files ?? {}).filter((path) => path.endsWith('/.pxarexclude')),
+        'end',
+      ),
+  ],
   ['mount-state', mountState],
   ['mount', mount],
   ['docker', docker],

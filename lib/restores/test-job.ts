@@ -1,5 +1,6 @@
 /** The restore test of one backup, and the search for the newest backup that passes it. */
 
+import { obeysExcludeFiles } from '../base/backups/restorable.ts'
 import { hours } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { count, dateTime, duration } from '../base/format.ts'
@@ -23,6 +24,7 @@ import { listRunningContainers } from './copies/containers.ts'
 import { demandMemory, makeCopy, removeCopyOf, requireCopy, startCopy } from './copies/copies.ts'
 import { findDatabaseGuests } from './copies/databases.ts'
 import { FailedChecks, insideChecks, tryOut, whyUnchecked } from './copies/try-out.ts'
+import { findExcludeFiles } from './exclude-files.ts'
 import { foreignBackup, ownerOfBackup, readIdentity } from './ownership.ts'
 import { type Backup, planRestore, type RestorePlan, readBackup } from './plan.ts'
 import { isolate } from './restore.ts'
@@ -153,7 +155,10 @@ const phasesOf = (services: JobServices): [name: string, run: Phase][] => {
         const recoverS = Math.round(tookMs / 100) / 10
         const text =
           plan.leftOut.length > 0 ? `${found}; without ${plan.leftOut.join(', ')}` : found
-        record(services, step, backup, { outcome: 'passed', proof, recoverS, text })
+        const excludeFiles = obeysExcludeFiles(backup)
+          ? await findExcludeFiles(site, ref, step.signal)
+          : undefined
+        record(services, step, backup, { outcome: 'passed', proof, recoverS, text, excludeFiles })
         return text
       },
     ],

@@ -36,13 +36,17 @@ export type TestStore = {
 const KEPT_PER_GUEST = 50
 /** The checks of a lenient test may have passed on an error, so it shows only that the copy boots. */
 const COLUMNS = `guest, backup, backup_at as backupAt, at, outcome, iif(is_lenient, 'boot', proof) as proof,
-  recover_s as recoverS, iif(is_lenient, format('%s, by the looser rules of an earlier release', text), text) as text, job`
+  recover_s as recoverS, iif(is_lenient, format('%s, by the looser rules of an earlier release', text), text) as text, job,
+  exclude_files as excludeFiles`
 
 export const createTestStore = (db: Db): TestStore => {
   const read = (rest: string, params: string[] = []) =>
     db
       .all(`select ${COLUMNS} from restore_tests ${rest}`, params)
       .map((row) => Object.entries(row).filter(([, value]) => value !== null))
+      .map((pairs) =>
+        pairs.map(([key, value]) => [key, key === 'excludeFiles' ? JSON.parse(`${value}`) : value]),
+      )
       .map((pairs) => Object.fromEntries(pairs) as RestoreTest & { guest: string })
   const latest = new Map<SiteId, Map<Vmid, RestoreTest>>()
   const readLatest = (site: SiteId): Map<Vmid, RestoreTest> => {
@@ -61,12 +65,13 @@ export const createTestStore = (db: Db): TestStore => {
     return found
   }
   return {
-    add(site, vmid, { backup, backupAt, at, outcome, proof, recoverS, text, job }) {
+    add(site, vmid, { backup, backupAt, at, outcome, proof, recoverS, text, job, excludeFiles }) {
+      const files = excludeFiles && JSON.stringify(excludeFiles)
       const guest = guestRef({ site, vmid })
       db.tx(() => {
         db.run(
-          'insert into restore_tests (guest, backup, backup_at, at, outcome, proof, recover_s, text, job) values (?, ?, ?, ?, ?, ?, ?, ?, ?)',
-          [guest, backup, backupAt, at, outcome, proof, recoverS, text, job],
+          'insert into restore_tests (guest, backup, backup_at, at, outcome, proof, recover_s, text, job, exclude_files) values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)',
+          [guest, backup, backupAt, at, outcome, proof, recoverS, text, job, files],
         )
         db.run(
           'delete from restore_tests where guest = ? and id not in (select id from restore_tests where guest = ? order by id desc limit ?)',

@@ -15,6 +15,7 @@ import { canTake } from '../../lib/proxmox/backup-jobs.ts'
 import { isUnfinished } from '../../lib/proxmox/storage.ts'
 import type { BackupJob } from '../../lib/proxmox/types.ts'
 import { coveredBy } from '../../lib/restores/due-tests.ts'
+import type { TestStore } from '../../lib/restores/test-store.ts'
 import { FIRST_VMID } from '../../lib/restores/vmids.ts'
 import { whyTestsPause } from '../../lib/tools/restores/scheduled.ts'
 import { serversFold } from '../../views/backup-servers/servers.ts'
@@ -67,11 +68,14 @@ const scheduledOf = (
   site: Site,
   guest: GuestState | undefined,
   state: BackupState | undefined,
+  tests: TestStore,
 ): Scheduled => {
+  const isTested = state && tests.latest(state.site).has(state.vmid)
+  const own = isTested ? tests.of(state.site, state.vmid) : []
   const volumes = guest && site.inventory.of(guest.vmid)?.leftOut
   return {
     isRunning: guest !== undefined && running.has(keyOf('guest', guestRef(guest))),
-    leftOut: state ? listLeftOut(state, volumes, state.points?.[0]?.storage) : volumes,
+    leftOut: state ? listLeftOut(state, volumes, state.points?.[0], own) : volumes,
   }
 }
 
@@ -131,7 +135,7 @@ export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<Bac
         const isDown =
           failing.some((one) => one.guest === guest) || (problem && guest?.condition !== 'running')
         return {
-          ...scheduledOf(running, sites.of(state.site), guest, state),
+          ...scheduledOf(running, sites.of(state.site), guest, state, app.records.tests),
           state,
           isSure: areBackupsListed(partsOf(snapshot, state.site).backups),
           test,
@@ -234,7 +238,7 @@ export const buildGuestBackups = async (
   const state = app.cluster.snapshot().backups.find((one) => one.site === id && one.vmid === vmid)
   return {
     ...{ now: app.clock.now(), timeZone: app.config.timeZone, ref, name: guest?.name, backups },
-    ...scheduledOf(runningIn(app), site, guest, state),
+    ...scheduledOf(runningIn(app), site, guest, state, app.records.tests),
     state,
     restorable: state && createJudge(app)(state),
     tests: app.records.tests.of(id, vmid),

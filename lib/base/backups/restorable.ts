@@ -86,7 +86,7 @@ export const restorable = (state: BackupState, evidence: Evidence): Restorable =
   // After a failure or damage, only a test of this very backup shows that the fault has spared it.
   const isProven = (own || best.volid === newest.volid) && provesServices(test, best, evidence.now)
   const isReadable = !isOnDisabledStorage(state, best)
-  const leftOut = listLeftOut(state, evidence.leftOut, best.storage)
+  const leftOut = listLeftOut(state, evidence.leftOut, best, tests)
   const caveats: [Answer, string][] = []
   if (newest.outcome === 'failed')
     caveats.push([own ? 'older' : 'failed', 'a newer backup failed its test'])
@@ -113,17 +113,29 @@ export const restorable = (state: BackupState, evidence: Evidence): Restorable =
   }
 }
 
+/** A Proxmox Backup Server names the backup of a container so. */
+export const obeysExcludeFiles = ({ volid }: Pick<RestorePoint, 'volid'>): boolean =>
+  volid.includes(':backup/ct/')
+
 /** Returns undefined while nothing is known to be left out, but something was not read. */
 export const listLeftOut = (
   { exclusions = [], hasUnreadExclusions }: BackupState,
   volumes: readonly string[] | undefined,
-  onStorage: string | undefined,
+  point: RestorePoint | undefined,
+  tests: readonly RestoreTest[],
 ): string[] | undefined => {
+  const onStorage = point?.storage
+  const files =
+    point && obeysExcludeFiles(point) ? tests.find((one) => one.excludeFiles)?.excludeFiles : []
   const paths = exclusions
     .filter(({ storage = onStorage }) => storage === onStorage)
     .map(({ path }) => harmless(path, 100))
-  const all = [...(volumes ?? []), ...new Set(paths)]
-  return all.length > 0 || (volumes && !hasUnreadExclusions) ? all : undefined
+  const all = [
+    ...(volumes ?? []),
+    ...new Set(paths),
+    ...(files ?? []).map((file) => `what ${file} lists`),
+  ]
+  return all.length > 0 || (volumes && files && !hasUnreadExclusions) ? all : undefined
 }
 
 /** The usual schedule tests every 30 days, and a test that could not run is repeated on the next days. */

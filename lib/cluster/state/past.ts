@@ -74,6 +74,8 @@ export type RestoreTest = {
   /** Seconds from the begin of the restore until then. */
   recoverS?: number | undefined
   job?: number | undefined
+  /** The .pxarexclude files of its container. Only the test of a backup on a backup server searches for them. */
+  excludeFiles?: string[] | undefined
   /** The same search has found an older backup that works. */
   hasWorkingOlder?: boolean | undefined
 }
