@@ -17,6 +17,8 @@ export type TaskStart = {
   /** Runs before each request, and throws if it must not be sent. */
   prove?(): Promise<void>
   begin(): Promise<Write>
+  /** Stops the task as a cancellation does, and its reason is thrown. */
+  limit?: AbortSignal | undefined
 }
 
 /** `before`: the tasks of its kind that existed already. */
@@ -42,9 +44,9 @@ export const runTask = async (
   { proxmox, clock }: JobSite,
   step: Step,
   { name, node, vmid, type, asRoot = false }: TaskSpec,
-  { prove, begin }: TaskStart,
+  { prove, begin, limit }: TaskStart,
 ): Promise<void> => {
-  const { signal } = step
+  const signal = limit ? AbortSignal.any([step.signal, limit]) : step.signal
   const memory = memoryOf<Begun>(step, name)
   const starters = asRoot ? ['root@pam'] : [proxmox.tokenId('operate'), proxmox.tokenId('restore')]
   const list = () =>

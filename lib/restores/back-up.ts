@@ -88,6 +88,7 @@ export const backUp = async (
   step: Step,
   ref: GuestRef,
   request: BackupRequest,
+  limit?: AbortSignal,
 ): Promise<Backup> => {
   const { storage, purpose } = request
   const list = () => listBackups(site, ref, storage)
@@ -95,7 +96,7 @@ export const backUp = async (
     (await list()).map(({ volid }) => volid),
   )
   const task = { ...ref, name: 'backup', type: 'vzdump' }
-  await runTask(site, step, task, { begin: () => beginBackup(services, site, ref, request) })
+  await runTask(site, step, task, { begin: () => beginBackup(services, site, ref, request), limit })
   // A nightly job may have made one too.
   const made = (await list()).find(
     (row) => isUsableBackup(row) && row.notes?.includes(purpose) && !before.includes(row.volid),

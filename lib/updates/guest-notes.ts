@@ -136,6 +136,8 @@ type Fields = {
   /** Of the backup before the rollback: the tasks that the guest had before its shutdown, and the volume. */
   'earlier tasks': GuestMark['tasks']
   'saved state': string
+  /** When the owner was told of that backup, and its time began to count. */
+  'saves since': number
   /** Of the old images: the data that they have found. */
   'found data': FoundData
   /** Of the rollback: the guest was shut down, is in its state from before, and was started. */

@@ -137,11 +137,11 @@ export const resultsOfUpdate = (input: GuestsInput, steps: Pick<Step, 'savedBy'>
     const { outcome } = resultIn(steps.savedBy(resultStep(guest.ref.vmid))) ?? {}
     if (!outcome || outcome === 'unverified') return []
     if (outcome === 'current') return { subject, outcome }
-    const { stillBroken, failure, fault, packages } = notesOf(steps, guest)
+    const { stillBroken, failure, fault, packages, savedState } = notesOf(steps, guest)
     const update = summariseUpdate(input, packages)
     if (outcome === 'updated') return { subject, update, outcome }
     if (outcome !== 'rolled-back') return { subject, outcome: 'not-updated' }
     if (stillBroken) return { subject, outcome: 'still-broken' }
-    if (failure) return { subject, update, outcome: 'install-rolled-back' }
-    return { subject, update, fault, outcome: 'rolled-back' }
+    if (failure) return { subject, update, savedState, outcome: 'install-rolled-back' }
+    return { subject, update, fault, savedState, outcome: 'rolled-back' }
   })

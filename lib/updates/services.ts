@@ -5,6 +5,8 @@ import type { ScheduleStore } from './schedule/store.ts'
 
 /** What the updates of guests work with. */
 export type UpdateServices = JobServices & {
+  /** Alerts the owner at once, also during quiet hours, with a link to the job. */
+  warnOfDowntime(job: number, message: { subject: string; text: string }): void
   looks: LookStore
   schedules: ScheduleStore
   probations: ProbationStore

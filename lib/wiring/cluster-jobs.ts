@@ -38,6 +38,7 @@ type ForClusterJobs = Needs<
   | 'probations'
   | 'presence'
   | 'applications'
+  | 'alerts'
 > &
   Needs<
     'checks' | 'records' | 'jobs' | 'stop' | 'incidents' | 'auditLog' | 'db' | 'safety' | 'rights'
@@ -135,6 +136,10 @@ export const openClusterJobs = (needs: ForClusterJobs, onStop: OnStop): ClusterJ
             .filter((one) => one.job === job && one.vmid === vmid)
             .map((one) => one.failsSince),
         ),
+      warnOfDowntime(job, message) {
+        const url = needs.alerts.link(paths.job(job))
+        needs.alerts.tell({ ...message, topic: 'critical', severity: 'crit', url })
+      },
       spaceLooks: createSpaceLooks(db, clock),
       versionConsent: createConsent(config.data),
       looks: createLookStore(db),

@@ -7,6 +7,7 @@ import type { OnStop } from '../base/cleanup.ts'
 import { isWithin, minutes, seconds } from '../base/clock.ts'
 import { withStop } from '../base/format.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
+import { harmless } from '../base/sanitize.ts'
 import { siteNamed, siteOfKey, splitKey } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
 import { failureOf } from '../claude/alerts.ts'
@@ -55,11 +56,14 @@ const findUndone = ({ state, results = [], left, input }: Job): JobResult | unde
   return isUndone && only?.outcome.endsWith('rolled-back') ? only : undefined
 }
 
-const describeUndone = ({ outcome, fault, update }: JobResult): string => {
+const describeUndone = ({ outcome, fault, update, savedState }: JobResult): string => {
   const { from, to } = update ?? {}
   const how = outcome === 'rolled-back' ? 'did not work' : 'could not be installed'
   const why = withStop(`${to ? `Version ${to}` : 'The update'} ${how}${fault ? `: ${fault}` : ''}`)
-  return `${why} Everything works again with ${from ?? 'the versions from before'}.`
+  const saved = savedState
+    ? ` What the guest had written since the update is in the backup ${harmless(savedState, 200)}.`
+    : ''
+  return `${why} Everything works again with ${from ?? 'the versions from before'}.${saved}`
 }
 
 const describe = ({ jobs, claude }: Watched, job: Job): FailedJob => {

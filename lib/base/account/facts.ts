@@ -48,6 +48,8 @@ export type JobResult = {
   update?: { what: string; from?: string | undefined; to?: string | undefined } | undefined
   /** Why an update was rolled back, as a clause. */
   fault?: string | undefined
+  /** The backup with what that rollback has discarded. */
+  savedState?: string | undefined
   outcome:
     | 'updated'
     | 'current'

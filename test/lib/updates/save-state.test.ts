@@ -1,6 +1,9 @@
 /** A rollback first saves what it would discard, or waits for the owner. */
 import * as assert from 'uvu/assert'
-import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { addPbsStorage } from '../../../lab/pbs/storage.ts'
+import { createPbsWorld } from '../../../lab/pbs/world.ts'
+import { secretNameOf } from '../../../lib/alerts/secret-fields.ts'
+import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 
@@ -21,6 +24,69 @@ test('the automatic rollback shuts the guest down, backs it up and names that ba
   const { text } = await t.ended(await t.runUntil('Install', 'guest_update', UPDATE))
   assert.match(text, /It works again\. What it had written since then is in the backup \S+vzdump/)
   assert.equal([listTasks(t), isBroken(t), t.statusOf()], [SAVED_FIRST, false, 'running'])
+})
+
+/** The owner gets the usual alerts, and the next update is a bad one. */
+const openWatched = async () => {
+  const t = await open()
+  const { alerts, secrets } = t.scene.jarvis
+  const topics = ['critical', 'warning', 'failure']
+  const channel = alerts.add({ kind: 'webhook', name: 'phone', settings: {}, topics }, 'test')
+  secrets.set(secretNameOf(channel), 'https://alerts.invalid/hook', 'test')
+  t.breakUpdate()
+  return t
+}
+const listDowntimes = (t) =>
+  t.scene.alerts.filter(({ subject }) => /off for a backup/.test(subject))
+
+test('the alert about the rollback names that backup too', async () => {
+  const t = await openWatched()
+  await t.ended(await t.runUntil('Install', 'guest_update', UPDATE))
+  const isNamed = () => t.scene.alerts.some(({ text }) => /is in the backup \S+vzdump/.test(text))
+  assert.ok(await t.scene.pass(minutes(10), isNamed))
+})
+
+test('the owner hears at once of a slow backup, which ends after 30 minutes despite a kill', async () => {
+  const t = await openWatched()
+  const { tasks } = t.scene.cluster
+  const { start } = tasks
+  tasks.start = (request) => {
+    const crawl = (work) => request.run({ ...work, take: () => work.take(hours(20)) })
+    return start(request.type === 'vzdump' ? { ...request, run: crawl } : request)
+  }
+  const id = await t.runUntil('Install', 'guest_update', UPDATE)
+  await t.untilTask('vzdump', 302)
+  await t.scene.pass(minutes(1))
+  assert.equal(
+    [listDowntimes(t).map(({ topic }) => topic), t.statusOf()],
+    [['critical'], 'stopped'],
+  )
+  await t.away(minutes(20))
+  await t.scene.pass(minutes(11))
+  const { text, left } = t.scene.jarvis.jobs.find(id)
+  assert.match(text, 'its rollback waits for you. The backup had not ended after 30 minutes')
+  assert.equal(
+    [listTasks(t), t.statusOf(), left.followUp.tool, listDowntimes(t).length],
+    [['vzshutdown', 'vzdump'], 'running', 'guest_rollback', 1],
+  )
+})
+
+test('a .pxarexclude file makes the rollback wait, if the backup goes to a backup server', async () => {
+  for (const files of [{}, { '/srv/.pxarexclude': { text: '*', at: 0 } }]) {
+    const t = await open()
+    fillBackupStorages(t)
+    addPbsStorage(
+      t.world,
+      createPbsWorld(() => Math.floor(t.scene.clock.now() / 1000)),
+    )
+    const guest = t.world.guest(302)
+    guest.data = { ...guest.data, files: { ...guest.data?.files, ...files } }
+    t.breakUpdate()
+    const { text } = await t.ended(await t.runUntil('Install', 'guest_update', UPDATE))
+    const isWhole = Object.keys(files).length === 0
+    assert.match(text, isWhole ? 'is in the backup pbs:' : 'is listed in /srv/.pxarexclude')
+    assert.equal(listTasks(t), isWhole ? SAVED_FIRST : [])
+  }
 })
 
 test('a kill during that backup leads to no second backup and no second rollback', async () => {

@@ -9,6 +9,7 @@ import { days, hours, minutes } from '../../../lib/base/clock.ts'
 import { windowsAround } from '../../../lib/schedules/window.ts'
 import { addHolds, listHolds } from '../../../lib/updates/former/holds.ts'
 import { listsDue } from '../../../lib/updates/schedule/look.ts'
+import { lackOf } from '../../../lib/updates/schedule/standing.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 
 const { test, open: openScene } = jobSuite('schedule of updates')
@@ -191,7 +192,11 @@ test('the first failure ends the run, and that version is not tried again', asyn
   await t.schedule()
   const first = await t.report()
   await t.scene.pass(minutes(15))
-  assert.equal([first.topic, t.scene.alerts.length], ['warning', 1])
+  assert.equal(
+    t.scene.alerts.map(({ topic }) => topic),
+    ['critical', 'warning'],
+  )
+  assert.match(t.scene.alerts[0].subject, '101 forge goes off for a backup')
   assert.match(
     first.text,
     /101 forge is rolled back.*did not start again.*It works again.*first failure.*302 wiki: its turn had not come/s,
@@ -503,6 +508,19 @@ test('nobody else gets an update through the tools of the schedule', async () =>
     'No scheduled update of 302 is due',
   )
   assert.is((await call('guest_update_schedule', { day: 'daily' })).state, 'needs-approval')
+})
+
+test('a check that passes on the 404 of a proxy lets no guest take part', async () => {
+  const t = await open()
+  const { checks, clusterJobs, cluster } = t.scene.jarvis
+  const findLack = () => lackOf(clusterJobs, clusterJobs.siteOf(undefined), cluster.guest(302))
+  assert.is(findLack(), undefined)
+  const http = `http://${t.world.guest(302).net.ip}/`
+  const times = { everySeconds: 60, timeoutSeconds: 10 }
+  checks.change('wiki', { name: 'wiki', guest: '302', http, status: [200, 404], ...times })
+  assert.match(findLack()?.text, 'its checks accept 404')
+  const { plan } = await t.plan('guest_update', { vmids: [302] })
+  assert.match(plan.warnings.join(), 'No service check watches 302 wiki')
 })
 
 test.run()
