@@ -73,10 +73,11 @@ export const countBesideMistake = (
     ({ text, number }) => number === openers.at(-1) && measureIndent(text) === 0,
   )
   const habits = isInNewSite ? listHabits(former) : []
-  const others = come.filter(
-    (one) =>
-      one !== mistake && !openers.includes(one.number) && !habits.includes(toEssence(one.text)),
-  )
+  // In a drop-in of systemd, a setting is replaced by emptying it first.
+  const emptying = /^[^=]+=/.exec(toEssence(mistake.text))?.[0]
+  const others = come
+    .filter((one) => one !== mistake && !openers.includes(one.number))
+    .filter(({ text }) => ![emptying, ...habits].includes(toEssence(text)))
   const hasFormerForm = gone.some(({ text }) => isAlike(text, mistake.text))
   return Math.max(others.length, gone.length - Number(hasFormerForm))
 }

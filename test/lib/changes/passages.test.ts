@@ -140,6 +140,13 @@ test('a plain typo takes nothing else back', () => {
     ['/a.yaml', 'a:\n  b: 1\n  c: 2\n', 'a:\n   b: 1\n c: 2\n', ''],
     ['/a.json', '{\n  "aa": 1\n}', '{\n  "aa": 1,\n  "colr": 1\n}', '"colr"'],
     ['/a.cnf', '', '[mysqld]\nmax_conections=5\n', "unknown variable 'max_conections'"],
+    ['/a.conf', '', '[Service]\nExecStart=\nExecStart=a --keep-for=1y\n', "flag '--keep-for'"],
+    [
+      '/a.service',
+      'Type=a\nUser=a\nExecStart=a\n',
+      'Nice=5\nType=a\nUser=a\nExecStart=a -b --config-dir /home/a\n',
+      "'/home/a'",
+    ],
     ['/Caddyfile', SITES, SITES + toSite('c', 'tls internal', 'rspond a'), '/Caddyfile:14'],
     ['/a.yaml', JOBS, `${JOBS}  - name: b\n    configs:\n      - targets: ['b]\n`, 'line 9'],
   ])
