@@ -5,7 +5,6 @@ import { AppError, toAppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
 import { keyOf } from '../base/keys.ts'
 import { textIn } from '../base/sites.ts'
-import { passesWithoutApplication } from '../checks/not-found.ts'
 import { rebootGuest } from '../job-steps/destroy.ts'
 import { guard } from '../job-steps/guard.ts'
 import { holdsIn } from '../job-steps/holds.ts'
@@ -58,6 +57,7 @@ import {
   takeSnapshot,
   type WayBack,
 } from './way-back.ts'
+import { listWitnesses } from './witnesses.ts'
 
 /** After that, a rollback would lose more than its approver expected. */
 const ROLLS_BACK_MS = hours(6)
@@ -126,10 +126,8 @@ const stepsOf = (
     const health = await readHealth(site(), step, ref)
     if (input.window && health.checks.length === 0)
       throw new AppError('conflict', `${label} is unchanged: none of its checks passes.`)
-    const passing = site()
-      .checksOf(vmid)
-      .filter(({ check }) => health.checks.includes(check.name))
-    if (input.window && passing.every(passesWithoutApplication))
+    const witnesses = listWitnesses(site(), vmid)
+    if (input.window && !witnesses.some(({ check }) => health.checks.includes(check.name)))
       throw new AppError('conflict', `${label} is unchanged: only checks that accept 404 pass.`)
     record.set(step, 'health', health)
     return `working: ${describeHealth(health)}`

@@ -1,6 +1,5 @@
 import { age, count, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { passesWithoutApplication } from '../../checks/not-found.ts'
 import { UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
 import { describeUnseen, foreignOf, isOnZfs, lossesOfVolumes } from '../../job-steps/zfs-losses.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
@@ -12,6 +11,7 @@ import type { UpdateKind } from '../../updates/looks.ts'
 import { describePackage, type Package } from '../../updates/packages.ts'
 import { holderOf } from '../../updates/probation/store.ts'
 import { summariseUpdate } from '../../updates/summary.ts'
+import { listWitnesses } from '../../updates/witnesses.ts'
 import type { Listing, Plan, ToolContext } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import {
@@ -146,9 +146,9 @@ const listingOf = ({ label, packages, wanted, leftAlone }: Planned, kind: Kind):
 }
 
 const checksOf = (context: ToolContext, { ref }: Planned) =>
-  clusterJobsOf(context)
-    .site.checksOf(ref.vmid)
-    .filter((one) => one.last?.code !== 'cannot-run' && !passesWithoutApplication(one))
+  listWitnesses(clusterJobsOf(context).site, ref.vmid).filter(
+    ({ last }) => last?.code !== 'cannot-run',
+  )
 
 const warningsOf = (context: ToolContext, guest: Planned): string[] => {
   const { label, ref, rehearsal, packages } = guest

@@ -1,8 +1,9 @@
 /** When the snapshot and the old images of a probation may go without a click. */
-import { passesWithoutApplication } from '../../checks/not-found.ts'
+
 import { RESERVE } from '../../job-steps/room.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import type { UpdateServices } from '../services.ts'
+import { listWitnesses } from '../witnesses.ts'
 import { deriveState } from './state.ts'
 import { endOf, keepsOldImages, type Probation } from './store.ts'
 
@@ -11,10 +12,7 @@ export const isSeenToWork = (site: JobSite, { vmid, worked, isHeld }: Probation)
   const same = site.allChecks().filter(({ check }) => worked.checks.includes(check.name))
   const hasLostSome = same.length < worked.checks.length
   // Its owner may have replaced its checks by others.
-  const checks =
-    hasLostSome && same.length === 0
-      ? site.checksOf(vmid).filter((one) => !passesWithoutApplication(one))
-      : same
+  const checks = hasLostSome && same.length === 0 ? listWitnesses(site, vmid) : same
   if (hasLostSome && (isHeld || checks.length === 0)) return false
   const isPassing = checks.every(({ last, isFlapping }) => last?.code === 'ok' && !isFlapping)
   return isPassing && site.cluster.guest(vmid)?.condition === 'running'

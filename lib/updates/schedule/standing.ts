@@ -1,6 +1,5 @@
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { passesWithoutApplication } from '../../checks/not-found.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { guestKey } from '../../job-steps/holds.ts'
 import { readSettings, type Settings } from '../../job-steps/settings.ts'
@@ -17,6 +16,7 @@ import type { WhyPaused } from '../../schedules/approval.ts'
 import { deriveState } from '../probation/state.ts'
 import type { UpdateServices } from '../services.ts'
 import { canSnapshot } from '../way-back.ts'
+import { listWitnesses } from '../witnesses.ts'
 import { covers } from './bounds.ts'
 import type { Bounds } from './store.ts'
 
@@ -61,7 +61,7 @@ export const lackOf = (
   if (isVital(site.id, vmid)) return { text: 'Jarvis depends on it' }
   if (site.isOci(vmid)) return { text: 'it is an OCI container, which only a new image updates' }
   if (checks.length === 0) return { text: 'it has no service check' }
-  if (checks.every(passesWithoutApplication))
+  if (listWitnesses(site, vmid).every(({ check }) => check.type === 'push'))
     return { text: 'its checks accept 404, and so pass without an application' }
   if (unsettled) return { text: `job ${unsettled.id} has left it in need of attention` }
   if (site.isMuted({ node, vmid })) return { text: 'it is muted' }
