@@ -76,7 +76,10 @@ export const startPbs = async ({ clock, size, taskMs = 1500 }: Options) => {
   const place = { host: HOST, port: (server.address() as AddressInfo).port }
   const config: BackupServerConfig = { name: 'pbs', place, fingerprint, token, sleeps: false }
   return {
-    ...{ world, config, password, ca },
+    world,
+    config,
+    password,
+    ca,
     scenarios: createSwitchboard(pbsFaults(world)).switches,
     /** Hears each request, such as `GET /version`. */
     onCall: (listener: (call: string) => void): void => void listeners.push(listener),

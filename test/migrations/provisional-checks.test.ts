@@ -56,8 +56,15 @@ const openUpgraded = async (stored: { name: string }[], servers: Record<number, 
     return name ? { isSeen: true, owner: { kind: 'container', name } } : {}
   }
   const checks: Checks = createChecks({
-    ...{ db, clock, log: silentLog, configured: [], guestOf },
-    ...{ onChange: ignore, onDown: ignore, onNew: ignore, onBack: ignore },
+    db,
+    clock,
+    log: silentLog,
+    configured: [],
+    guestOf,
+    onChange: ignore,
+    onDown: ignore,
+    onNew: ignore,
+    onBack: ignore,
     onCorrected: ({ name }) => corrected.push(name),
     run: async (check) => answer(servers[check.port], check),
   })

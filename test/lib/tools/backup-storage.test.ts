@@ -10,8 +10,15 @@ const test = suite('the storage of a backup')
 const GIB = 2 ** 30
 
 const row = (storage: string, freeGib: number, more: Partial<StorageRow> = {}): StorageRow => ({
-  ...{ storage, type: 'dir', content: ['backup'], active: true, enabled: true, shared: false },
-  ...{ avail: freeGib * GIB, total: 100 * GIB, ...more },
+  storage,
+  type: 'dir',
+  content: ['backup'],
+  active: true,
+  enabled: true,
+  shared: false,
+  avail: freeGib * GIB,
+  total: 100 * GIB,
+  ...more,
 })
 const local = row('local', 50)
 const usb = row('usb', 14)
