@@ -1,85 +1,43 @@
 /** Puts the course of a repair into a sentence and buttons. Pure. */
 
-import { basename } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { isServiceOutage } from '../base/account/problem.ts'
-import { conjugate, type Phrase, type Tense } from '../base/action-names.ts'
 import { minutes } from '../base/clock.ts'
-import { capitalised, list, timeOfDay } from '../base/format.ts'
+import { timeOfDay } from '../base/format.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
 import { harmless } from '../base/sanitize.ts'
 import { paths } from '../base/urls.ts'
 import type { Job } from '../jobs/types.ts'
-import {
-  explainClick,
-  explainWait,
-  isWorthAnAlert,
-  mayPass,
-  type Setting,
-} from '../outages/decision-words.ts'
+import { explainClick, explainWait, isWorthAnAlert, mayPass } from '../outages/decision-words.ts'
 import { rewordForNode } from '../outages/node-words.ts'
 import { findQuestioned, listDiagnoses } from '../outages/record.ts'
-import { findFault, isOfOtherService } from '../outages/same-fault.ts'
+import { findFault } from '../outages/same-fault.ts'
 import type { NextStep, Problem } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { Course } from '../problems/steps/course.ts'
-import type { FileToEdit } from '../problems/steps/faulty-file.ts'
 import type { RunbookPlan } from '../problems/steps/plan.ts'
-import {
-  type AttemptResult,
-  identifyStep,
-  inputOf,
-  isAttemptOf,
-  isRefusedAnnouncement,
-  wasInVain,
-} from '../problems/steps/plan.ts'
+import { identifyStep, inputOf, isAttemptOf, wasInVain } from '../problems/steps/plan.ts'
 import type { FindingButton } from '../problems/types.ts'
-import type { Announced } from './announced.ts'
 import { PROOF } from './job.ts'
-import type { Refusal } from './offers.ts'
+import { wordQuestion, wordRemoval } from './owner-questions.ts'
+import {
+  buildEditButton,
+  nameJob,
+  nameStep,
+  type Occasion,
+  sayJob,
+  sayPress,
+  sayStep,
+  sentences,
+} from './step-words.ts'
+import { describeAttempts, describeRefusal } from './tried-words.ts'
 
 /** A step that interrupts is not offered again for this long, unless a person has the problem checked again. */
 const REST_MS = minutes(10)
 
-/** `incident`: undefined while it is being opened. `checkedAt`: when a person last had it checked again (ms). */
-export type Occasion = Setting & {
-  problem: Problem
-  incident: number | undefined
-  now: number
-  checkedAt: number
-  isSomebodyAtWork: boolean
-  refusals?: readonly Refusal[]
-  /** The last Undo in its machine. */
-  undo?: Job | undefined
-  /** The announcement that has not been taken back. */
-  promised?: ReturnType<Announced['of']>
-}
-
-const nameStep = ({ runbook, words }: RunbookPlan): string => words?.action ?? runbook.title
-const nameJob = (job: Job): string => inputOf(job).action ?? inputOf(job).title
-const sentences = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(' ')
-
-const quoteStep = (label: string): Phrase => [['run', `"${label}"`]]
-const sayStep = (plan: RunbookPlan): string =>
-  conjugate(plan.words?.phrase ?? plan.runbook.phrase ?? quoteStep(nameStep(plan)), 'plain')
-const sayJob = (job: Job, tense: Tense): string =>
-  conjugate(inputOf(job).phrase ?? quoteStep(nameJob(job)), tense)
-
 /** The button of a problem that needs no runbook for it. */
 export const plainButton = ({ kind, object, button, cause }: Problem): FindingButton | undefined =>
   button ?? kindInfo(kind).button?.(parseKey(object).ref, cause)
-
-const buildEditButton = ({ path, from }: FileToEdit, problem: Problem): FindingButton => {
-  const service = findFault(problem)?.service?.name
-  return {
-    text: `Edit ${path ? harmless(basename(path)) : 'a file'}`,
-    path: paths.fileEditor(parseKey(problem.object).ref, { path, from, service }),
-    isPage: true,
-    isRepair: true,
-  }
-}
-
-const sayPress = ({ text }: FindingButton): string => `open the incident and press "${text}"`
 
 /** The reader of an alert has no button in front of him. `isAwaited`: nothing happens without it. */
 const invite = (button: FindingButton | undefined, isAwaited: boolean): string | undefined => {
@@ -104,63 +62,6 @@ export const describeHarm = ({ id, left }: Job): NextStep => {
   const { text: label = '', tool = '', args = {} } = left?.followUp ?? {}
   const button = { text: label, path: paths.jobAction(id, 'follow-up'), call: { tool, args } }
   return { text, besideButton: text, inAlert: sentences(text, invite(button, true)), button }
-}
-
-/** A step for a service that works again says nothing about the one that is still down. */
-const isForOtherService = (job: Job, problem: Problem): boolean => {
-  const diagnoses = listDiagnoses(problem)
-  return diagnoses.length > 0 && diagnoses.every((one) => isOfOtherService(inputOf(job).fault, one))
-}
-
-/** Names the mildest way back that its dry run has ruled out, unless another form of it is on offer. */
-const describeRefusal = ({ plans }: Course, { refusals = [] }: Occasion): string | undefined => {
-  const first = refusals.find(
-    ({ plan, code }) =>
-      code !== 'nothing-to-mend' && !plans.some((one) => sayStep(one) === sayStep(plan)),
-  )
-  return first && `Jarvis cannot ${sayStep(first.plan)}. ${first.why}`
-}
-
-/** The service has not worked since that Undo, so no repair has failed. */
-const describeUndo = ({ undo, problem, now }: Occasion): string | undefined =>
-  undo && (undo.endedAt ?? now) >= (problem.outage?.passedAt ?? now)
-    ? `The problem is back since ${harmless(undo.by.name)} pressed Undo.`
-    : undefined
-
-const describeAttempts = (course: Course, occasion: Occasion): string => {
-  const { problem } = occasion
-  const { didNotHold, relapsed } = course
-  const attempts = course.attempts.filter(({ job }) => !isForOtherService(job, problem))
-  const describe = (wanted: AttemptResult, ending: string): string | undefined => {
-    const jobs = attempts.filter(
-      ({ result, job }) => result === wanted && !inputOf(job).isPreparation,
-    )
-    const names = new Set(jobs.map(({ job }) => sayJob(job, 'progressive')))
-    return names.size > 0 ? `${capitalised(list([...names].reverse()))} ${ending}.` : undefined
-  }
-  const [last] = attempts
-  const isRefusal =
-    last?.result === 'refused' &&
-    last.job.state === 'failed' &&
-    (last.job.by.kind === 'person' || isRefusedAnnouncement(last))
-  const isBack =
-    didNotHold &&
-    !relapsed &&
-    attempts.length === 0 &&
-    !inputOf(didNotHold).isPreparation &&
-    inputOf(didNotHold).fault?.cause === findFault(problem)?.cause
-  return sentences(
-    describeUndo(occasion) ??
-      (isBack ? `The problem is back after ${sayJob(didNotHold, 'progressive')}.` : undefined),
-    relapsed && 'Restarts do not last: it has failed again after each of them.',
-    describe('failed', 'failed'),
-    describe('persists', 'did not help'),
-    describe('unsure', 'has not been enough so far, and Jarvis has not undone it'),
-    problem.kind === 'storage.full' ? describe('done', 'has not made enough room') : undefined,
-    isRefusal
-      ? `Jarvis could not ${sayJob(last.job, 'plain')}: ${last.job.text}`
-      : describeRefusal(course, occasion),
-  )
 }
 
 /** Says what Jarvis is going to do by itself, and when. */
@@ -378,68 +279,6 @@ const findActivity = ({ state, automatic, next, edit, fixesAt }: Course): NextSt
   if (state === 'running' || state === 'due') return 'repairing'
   if (fixesAt) return undefined
   return state === 'waiting' && (automatic === next || !(next || edit)) ? 'examining' : undefined
-}
-
-/** Only its owner knows whether he meant to remove an application, so he gets a button for each answer. */
-const wordRemoval = (
-  { next }: Course,
-  { problem, incident = 0 }: Occasion,
-  tried: string,
-): NextStep => {
-  const path = paths.incidentAction(incident, 'removed')
-  const accept: FindingButton = { text: 'I removed it', path, needsPerson: true }
-  const runbook = next?.runbook.name
-  const undo =
-    next && runbook
-      ? { text: nameStep(next), path: paths.incidentRepair(incident, runbook), runbook }
-      : undefined
-  const explain = (press: string): string =>
-    sentences(
-      tried,
-      `If that was on purpose, ${press}, which deletes the failing checks.`,
-      undo ? `If it was a mistake, press "${undo.text}".` : problem.nextStep,
-    )
-  return {
-    text: explain(`press "${accept.text}"`),
-    inAlert: explain(sayPress(accept)),
-    button: undo ?? accept,
-    otherButton: undo && accept,
-  }
-}
-
-/** The service runs cleanly after a change, so either that change or its check is wrong. */
-const wordQuestion = (
-  { next, edit }: Course,
-  { problem, incident = 0 }: Occasion,
-  tried: string,
-): NextStep => {
-  const { hasFixedCheck, checks: names } = problem.outage!
-  const port = hasFixedCheck ? undefined : findQuestioned(problem)!.newPort
-  const checks = names.length > 1 ? 'the checks' : 'the check'
-  const yes: FindingButton = {
-    text: port
-      ? `Move ${checks} to port ${port}`
-      : `${hasFixedCheck ? 'Pause' : 'Delete'} ${checks}`,
-    path: `${paths.incidentAction(incident, 'meant')}${port ? `?port=${port}` : ''}`,
-    needsPerson: true,
-  }
-  const runbook = next?.runbook.leads ? next.runbook.name : undefined
-  const no = runbook
-    ? { text: nameStep(next!), path: paths.incidentRepair(incident, runbook), runbook }
-    : edit && buildEditButton(edit, problem)
-  const ask = (press: string): string =>
-    sentences(
-      tried,
-      `Did you mean this? If so, ${press}.`,
-      no ? `If not, press "${no.text}".` : 'If not, take that change back.',
-    )
-  return {
-    text: ask(`press "${yes.text}"`),
-    inAlert: ask(sayPress(yes)),
-    button: no ?? yes,
-    otherButton: no && yes,
-    isQuestion: true,
-  }
 }
 
 /** The restore keeps the main button, because only its next request can tell whether there is room by now. */
