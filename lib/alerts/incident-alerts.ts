@@ -1,27 +1,22 @@
 /** What people hear of an incident, and when: one message for its cause, then one for the recovery. */
 
 import { hasEndedByItself } from '../base/account/facts.ts'
-import type { ModelNews, Opinion } from '../base/account/opinions.ts'
+import type { ModelNews } from '../base/account/opinions.ts'
 import { type Clock, hours, minutes, seconds } from '../base/clock.ts'
 import { paths } from '../base/urls.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
-import type { KeptNote } from '../incidents/kept-notes.ts'
 import type { Incident } from '../incidents/store.ts'
 import { findQuestioned } from '../outages/record.ts'
 import { findFailed } from '../outages/service-kinds.ts'
-import { withoutLogLines } from '../problems/log-evidence.ts'
-import type { NextStep } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { RepairStatus } from '../runbooks/runbooks.ts'
+import { type AlarmWordsOptions, createAlarmWords } from './alarm-words.ts'
 import { topicsOf } from './audience.ts'
 import type { Channel } from './channel-store.ts'
 import {
-  alarmMessage,
   allBackMessage,
-  escalationMessage,
   modelMessage,
-  recoveryMessage,
   reminderMessage,
   victimMessage,
   withApproval,
@@ -43,7 +38,7 @@ export type Queue = (
   },
 ) => number
 
-export type IncidentAlertsOptions = {
+export type IncidentAlertsOptions = AlarmWordsOptions & {
   db: Pick<Db, 'tx'>
   clock: Clock
   outbox: Pick<
@@ -58,11 +53,6 @@ export type IncidentAlertsOptions = {
   isOnHold?(incident: Incident): boolean
   /** Until when (ms) the restart of a node speaks for the incident. */
   storyEndOf?: ((incident: Incident) => number) | undefined
-  notesAbout?: ((incident: Incident) => readonly KeptNote[]) | undefined
-  logLinesOf?: ((incident: Incident) => readonly string[]) | undefined
-  stepOf?: ((incident: Incident) => NextStep | undefined) | undefined
-  opinionOf?: ((incident: number) => Opinion | undefined) | undefined
-  hidesLogs?: boolean | undefined
   /** The address of a page. */
   link(path: string): string | undefined
 }
@@ -112,6 +102,8 @@ type Send = { to: readonly Channel[]; delay?: number; url?: string | undefined; 
 
 export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
   const { clock, outbox, channels, queue, link, findIncident } = options
+  const words = createAlarmWords(options)
+  const { alarmOf, promiseOf, wordEscalation } = words
   const statusOf = (id: number) => options.repairStatus?.(id)
   /** Incidents whose alarm waits for a repair, and until when (monotonic ms). */
   const held = new Map<number, number>()
@@ -125,39 +117,17 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
   const escalations = new Set<number>()
   /** When an incident that flaps was handed to people (monotonic ms), by its number and their next step. */
   const flapEscalations = new Map<string, number>()
-  /** Those of the last alarm of each open incident. */
-  const logLines = new Map<number, readonly string[]>()
   /** Incidents whose alarm has asked whether a change was meant. */
   const questions = new Set<number>()
   let cancelWatch: (() => void) | undefined
 
   const wanting = (topics: readonly Topic[]) =>
     channels().filter((channel) => topics.some((topic) => channel.topics.includes(topic)))
-  const promiseOf = (incident: Incident) => options.stepOf?.(incident)?.promise
   /** An alarm that has left, as a request for an approval does, is followed to its end as usual. */
   const isInStory = (incident: Incident): boolean =>
     clock.now() < (options.storyEndOf?.(incident) ?? 0) &&
     outbox.lastSent(incident.id).size === 0 &&
     !promiseOf(incident)
-  const toldOf = (incident: Incident): Incident =>
-    options.hidesLogs ? withoutLogLines(incident) : incident
-  /** With `hasProposal`, the message names no other button than that of the model. */
-  const alarmOf = (incident: Incident, status?: RepairStatus, hasProposal = false) => {
-    const lines = options.logLinesOf?.(incident) ?? []
-    // After a repair, the log ends with the new start.
-    if (lines.length > 0 && !(status?.is === 'repairing' && logLines.has(incident.id)))
-      logLines.set(incident.id, lines)
-    return alarmMessage(toldOf(incident), {
-      step: hasProposal ? (promiseOf(incident) ?? '') : options.stepOf?.(incident)?.inAlert,
-      notes: options.notesAbout?.(incident) ?? [],
-      status,
-      logLines: logLines.get(incident.id) ?? [],
-      opinion: options.hidesLogs ? undefined : options.opinionOf?.(incident.id),
-    })
-  }
-
-  const wordEscalation = (incident: Incident, why: string | undefined): Message =>
-    escalationMessage(incident, alarmOf(incident), { why, news: options.stepOf?.(incident)?.news })
   const wordHeld = (incident: Incident, status: RepairStatus | undefined): Message =>
     heldFailures.has(incident.id)
       ? wordEscalation(incident, heldFailures.get(incident.id))
@@ -315,8 +285,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       return isNews && channel.topics.includes('over')
     }
     for (const channel of channels().filter(isTold)) {
-      const lines = isAlarmed(channel) ? [] : (logLines.get(id) ?? [])
-      const recovery = recoveryMessage(toldOf(incident), lines)
+      const recovery = words.wordRecovery(incident, isAlarmed(channel))
       const message = { ...recovery, url: link(paths.incident(id)) }
       // A channel that got the alarm at night gets the recovery at night too.
       const isUrgent = last.get(channel.id) === 'critical'
@@ -360,7 +329,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
   return {
     opened(incident: Incident) {
       repairs.delete(incident.id)
-      logLines.delete(incident.id)
+      words.forget(incident.id)
       alarm(incident)
     },
     changed(
@@ -442,7 +411,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       escalations.delete(incident.id)
       questions.delete(incident.id)
       heldFailures.delete(incident.id)
-      logLines.delete(incident.id)
+      words.forget(incident.id)
     },
     close: () => cancelWatch?.(),
   }
