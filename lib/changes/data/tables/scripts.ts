@@ -18,16 +18,25 @@ export const FIND_SERVER = `find_server() (
   done | sort -n | head -n 1 | cut -d ' ' -f 2-
 )`
 
-const OF_POSTGRESQL = `select format('select %L, coalesce(string_agg(left(md5(r::text), 6), '',''), ''-''), %L from (select %s from %s limit ${SAMPLED_ROWS}) r',
-  concat('table ', left(md5(string_agg(concat(attname, ' ', atttypid), ',' order by attname)), 8)),
+/**
+ * The planner calls the functions in the indexes of a table, so each table is read as its owner, with the usual search path.
+ * A row moves with each update, even of a date, so only the primary key finds the same rows again.
+ */
+const OF_POSTGRESQL = `select format('set local role %I; set local search_path = public;
+select %L, coalesce(string_agg(left(md5(row(r.*)::text), 6), '',''), ''-''), %L from (select %s from %s %s limit ${SAMPLED_ROWS}) r',
+  pg_get_userbyid(relowner),
+  concat('table ', left(md5(string_agg(concat(attname, ' ', typname), ',' order by attname)), 8)),
   regexp_replace(c.oid::regclass::text, '^public[.]|[[:cntrl:]]', '', 'g'),
-  string_agg(quote_ident(attname), ',' order by attname) filter (where typcategory <> 'D'), c.oid::regclass)
+  string_agg(quote_ident(attname), ',' order by attname) filter (where typcategory <> 'D'), c.oid::regclass,
+  'order by ' || string_agg(quote_ident(attname), ',' order by array_position(conkey, attnum)) filter (where attnum = any(conkey)))
 from pg_class c join pg_attribute on attrelid = c.oid and attnum > 0 and not attisdropped join pg_type t on t.oid = atttypid
+  left join pg_constraint on conrelid = c.oid and contype = 'p'
 where relkind in ('r', 'p') and relpersistence = 'p' and c.oid >= 16384 and c.oid not in (select inhrelid from pg_inherits)
-group by c.oid \\gexec`
+group by c.oid, relowner \\gexec`
 
-/** The fourth and fifth line of postmaster.pid hold the port and the folder of the socket. */
-const ASK_POSTGRESQL = `export PGUSER="\${POSTGRES_USER:-postgres}" PGPASSWORD="$POSTGRES_PASSWORD" PGCLIENTENCODING=UTF8 PGPORT="$1" PGHOST="$2" PATH="$3:$PATH"
+/** The fourth and fifth line of postmaster.pid hold the port and the folder of the socket. Bitnami's variables begin with POSTGRESQL. */
+const ASK_POSTGRESQL = `user=\${POSTGRES_USER:-\${POSTGRESQL_USERNAME:-$(cat "\${POSTGRES_USER_FILE:-/dev/null}")}}
+export PGUSER="\${user:-postgres}" PGPASSWORD="\${POSTGRES_PASSWORD:-$POSTGRESQL_PASSWORD}" PGCLIENTENCODING=UTF8 PGPORT="$1" PGHOST="$2" PATH="$3:$PATH"
 export PGOPTIONS='-c default_transaction_read_only=on -c search_path=pg_catalog -c lock_timeout=2s -c statement_timeout=10s -c synchronize_seqscans=off'
 ask() { psql -XqAtw -F ' ' -v ON_ERROR_STOP=1 "$@"; }
 names=$(ask -d postgres -c "select datname from pg_database where datallowconn and not datistemplate and datname ~ '^[[:alnum:]_.-]+$'") || exit
@@ -59,7 +68,7 @@ export const QUESTIONS = [ASK_POSTGRESQL, OF_POSTGRESQL, ASK_MARIADB, OF_MARIADB
 
 /**
  * Takes `unit` or `container`, the name, and `QUESTIONS`. Prints `database NAME` and then its rows `table COLUMNS ROW,ROW NAME`.
- * It ends with `end` only if it has read all of them.
+ * It ends with `end` only if it has read all of them, and prints only `down` if the server has no process.
  */
 export const READ_TABLES = guestScript(
   'data-tables',
@@ -78,6 +87,7 @@ case $found in
     run_as "$(awk '$1 == "Uid:" { print $2 }' "/proc/$pid/status")" "$3" sh \\
       "$(sed -n 4p "/proc/$pid/cwd/postmaster.pid")" "$(sed -n 5p "/proc/$pid/cwd/postmaster.pid")" "\${program%/*}" "$4" ;;
   mariadbd*|mysqld*) run_as 0 "$5" sh "$6" ;;
+  '') echo down; false ;;
   *) false
 esac && echo end`,
 )
