@@ -110,7 +110,7 @@ const recordTables = async (
   for (const { kind, name } of servers) {
     const known = store.serversOf(key).find((one) => one.name === name) ?? { kind, name }
     const isUp = working.some(({ service }) => service.name === name)
-    records.push((isUp && (await readServer(reach, known, now))) || known)
+    records.push((isUp && (await readServer(reach, known, now)).record) || known)
   }
   store.saveServers(key, records)
 }

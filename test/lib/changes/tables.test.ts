@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days, hours } from '../../../lib/base/clock.ts'
-import { inspectData } from '../../../lib/changes/data/inspect.ts'
+import { findLossElsewhere, inspectData } from '../../../lib/changes/data/inspect.ts'
 import { recordData } from '../../../lib/changes/data/recorder.ts'
 import { createVersionStore } from '../../../lib/changes/version-store.ts'
 import { refuseLoss } from '../../../lib/trials/versions/data.ts'
@@ -41,6 +41,8 @@ const open = async ({ host = 100, named = ['shop'], networks = [], ...known } = 
   }
   const exec = async (_, words) => {
     const [, script] = /# jarvis (\S+)/.exec(words.join(' '))
+    if (script === t.unanswered) throw new Error('The connection has timed out.')
+    if (script === 'data-tables' && t.isDown) return { code: 1, stdout: 'down\n' }
     const end = script === 'data-tables' && !t.isReadable ? '' : 'end\n'
     return { code: 0, stdout: `${(answers[script]?.(words) ?? []).join('\n')}\n${end}` }
   }
@@ -72,7 +74,7 @@ const open = async ({ host = 100, named = ['shop'], networks = [], ...known } = 
     return inspectData(site, guests[0], { ...span, services, failing })
   }
   await note()
-  return Object.assign(t, { note, update })
+  return Object.assign(t, { note, update, site })
 }
 
 const alter = ({ shop }) => Object.assign(shop, { products: 'c9 a,b' })
@@ -83,7 +85,7 @@ for (const [what, migrate, path] of [
   ['converts all rows', convert, 'shop.products'],
   ['empties a table', ({ shop }) => Object.assign(shop, { products: 'c1 -' }), 'shop.products'],
   ['drops a table', ({ shop }) => delete shop.products, 'shop.products'],
-  ['drops its database', (all) => delete all.shop, 'shop.sessions'],
+  ['drops its database', (all) => delete all.shop, 'shop.products'],
   ['adds a table', ({ shop }) => Object.assign(shop, { orders: 'c4 o' })],
   ['follows a post and an edit', ({ shop }) => Object.assign(shop, { products: 'c1 b,e,n' })],
   ['coincides with the migration of a neighbour', (all) => delete all.blog.posts],
@@ -141,20 +143,75 @@ test('only a migration in the same guest leads to its snapshot', async () => {
   assert.match(refuseLoss(there.loss).message, /shop\.products in 101 db.*backup of 101 db/)
 })
 
+test('a migration in another guest is named before one in its own, which its snapshot would undo', async () => {
+  const t = await open({ host: 101, connections: connect(5432) })
+  const { versions } = t.site.changes
+  versions.saveServers('guest/100', versions.serversOf('guest/101'))
+  assert.is((await t.update(alter)).loss.elsewhere, '101 db')
+})
+
 test('a server that cannot be read, before or after the update, proves nothing', async () => {
   const down = await open()
   const stop = () => Object.assign(down, { isReadable: false })
   assert.equal((await down.update(stop)).unrecorded, ['sql'])
-  assert.equal((await down.update(stop, { services: ['shop', 'sql'] })).unrecorded, [])
+  const both = { services: ['shop', 'sql'] }
+  assert.equal((await down.update(stop, both)).unrecorded, ['sql'])
+  const end = () => Object.assign(down, { isDown: true })
+  assert.equal((await down.update(end)).unrecorded, ['sql'])
+  assert.equal((await down.update(end, both)).unrecorded, [])
 
   const locked = await open({ isReadable: false, applications: APPLICATIONS })
   const unlock = () => Object.assign(locked, { isReadable: true })
   assert.equal((await locked.update(unlock)).unrecorded, ['sql'])
 
+  const late = await open({ isReadable: false, host: 101, connections: connect(5432) })
+  const noteLate = () => Object.assign(late, { isReadable: true }).note([guests[1]])
+  assert.equal((await late.update(noteLate)).unrecorded, ['sql in 101 db'])
+
+  const silent = Object.assign(await open(), { unanswered: 'data-words' })
+  assert.equal((await silent.update(alter)).unrecorded, ['shop'])
+
   const connections = [{ direction: 'to', address: '10.0.0.9', port: 3306 }]
   assert.equal((await (await open({ connections })).update(() => {})).unrecorded, [
     'the database server at 10.0.0.9',
   ])
+})
+
+test('a server in another guest that has never let Jarvis in counts if the settings name that guest', async () => {
+  const t = await open({ host: 101, named: ['db'], isReadable: false })
+  assert.equal((await t.update(() => {})).unrecorded, ['sql in 101 db'])
+})
+
+test('an empty database that is named like the user does not hide the real one', async () => {
+  const t = await open({ named: ['postgres'], applications: APPLICATIONS })
+  t.tables.postgres = {}
+  await t.note()
+  assert.is((await t.update(alter)).loss?.path, 'shop.products')
+})
+
+for (const migrate of [alter, convert])
+  test(`a restore undoes "${migrate.name}", and a second try counts again`, async () => {
+    const t = await open()
+    const first = { earliest: t.now + 1, latest: t.now + 2, services: ['shop'], failing: ['shop'] }
+    await t.update((tables) => migrate(tables) && t.note())
+    t.tables = structuredClone(SEED)
+    await t.note()
+    assert.is((await inspectData(t.site, guests[0], first)).loss, undefined)
+    assert.is((await t.update(migrate)).loss?.path, 'shop.products')
+  })
+
+test('a machine that does not answer holds back no rollback, but a seen migration does', async () => {
+  const t = await open({ host: 101, connections: connect(5432) })
+  const find = () =>
+    findLossElsewhere(t.site, guests[0], { earliest: t.now + 1, latest: t.now + 1 })
+  for (const unanswered of ['data-tables', 'data-words']) {
+    t.unanswered = unanswered
+    assert.is(await find(), undefined)
+  }
+  alter(t.tables)
+  const found = find()
+  t.now += hours(1)
+  assert.is((await found).elsewhere, '101 db')
 })
 
 test.run()

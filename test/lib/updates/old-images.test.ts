@@ -149,13 +149,14 @@ test('an update that has migrated a table in another guest gets neither its old 
   noteData(t)
   const site = t.scene.jarvis.clusterJobs.siteOf(undefined)
   const { vmid, name } = site.cluster.snapshot().guests.find((one) => one.vmid !== 302)
-  const altered = { table: 'pages', at: t.scene.clock.now() + hours(1) }
+  const was = { columns: 'c1', rows: [] }
+  const changes = [{ table: 'pages', at: t.scene.clock.now() + hours(1), was }]
   changesOf(t).versions.saveServers(`guest/${vmid}`, [
     {
       kind: 'unit',
       name: 'mariadb.service',
       since: 1,
-      databases: { wiki: { tables: {}, altered } },
+      databases: { wiki: { tables: {}, changes } },
     },
   ])
   const { exec } = t.scene.jarvis.ssh

@@ -5,8 +5,12 @@ import type { Database, Reading, Table } from './types.ts'
 /** An application replaces the rows of its queues and sessions as it works, and is known to do so for this long. */
 const HABIT_MS = days(7)
 
-const isRewritten = (was: Table, is: Table): boolean =>
-  was.rows.length > 0 && !was.rows.some((row) => is.rows.includes(row))
+/** Some applications create and drop tables as they work, so the list of changes needs an end. */
+const MOST_CHANGES = 500
+
+const hasSameRow = (was: Table, is: Table): boolean => was.rows.some((row) => is.rows.includes(row))
+
+const isRewritten = (was: Table, is: Table): boolean => was.rows.length > 0 && !hasSameRow(was, is)
 
 /** A new table is no migration, because the former version does not look at it. */
 const compareDatabase = (
@@ -14,17 +18,19 @@ const compareDatabase = (
   present: Record<string, Table>,
   at: number,
 ): Database => {
-  const database: Database = { ...known, tables: { ...present } }
+  const [tables, changes] = [{ ...present }, [...(known?.changes ?? [])]]
   for (const [table, was] of Object.entries(known?.tables ?? {})) {
     const is = present[table]
-    if (is?.columns !== was.columns) database.altered = { table, at }
-    else if (!isRewritten(was, is)) database.tables[table] = { ...is, rewrittenAt: was.rewrittenAt }
+    if (is?.columns !== was.columns) changes.push({ table, at, was })
+    else if (!isRewritten(was, is)) tables[table] = { ...is, rewrittenAt: was.rewrittenAt }
     else {
-      database.tables[table] = { ...is, rewrittenAt: at }
-      if (at - (was.rewrittenAt ?? -Infinity) > HABIT_MS) database.rewritten = { table, at }
+      // A conversion and its restore make no habit, or the second try of that update would pass.
+      const isRestored = changes.some((one) => one.table === table && hasSameRow(one.was, is))
+      tables[table] = { ...is, rewrittenAt: isRestored ? undefined : at }
+      if (at - (was.rewrittenAt ?? -Infinity) > HABIT_MS) changes.push({ table, at, was })
     }
   }
-  return database
+  return { tables, changes: changes.slice(-MOST_CHANGES) }
 }
 
 /** Returns the databases as the reading at `at` (ms) has found them. One that is gone stays, without tables. */
@@ -40,10 +46,20 @@ export const addReading = (
     ]),
   )
 
-/** Names a table that has been migrated after `since` (ms). The rows that a working version has written are people's work. */
+/**
+ * Names a table that has been migrated after `since` (ms), and that no restore has brought back. The rows that a working
+ * version has written are people's work.
+ */
 export const findMigrated = (
-  { altered, rewritten }: Database,
+  { tables, changes = [] }: Database,
   since: number,
   hasWorked: boolean,
-): string | undefined =>
-  [altered, hasWorked ? undefined : rewritten].find((one) => one && one.at > since)?.table
+): string | undefined => {
+  const later = changes.filter(({ at }) => at > since)
+  return later
+    .filter((change) => later.find(({ table }) => table === change.table) === change)
+    .find(({ table, was }) => {
+      const is = tables[table]
+      return is?.columns !== was.columns || (!hasWorked && isRewritten(was, is))
+    })?.table
+}

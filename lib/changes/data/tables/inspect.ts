@@ -11,6 +11,7 @@ import { readServer } from './reading.ts'
 import {
   type Client,
   findDatabases,
+  findWords,
   isBeside,
   listUnknownServers,
   type Network,
@@ -33,7 +34,7 @@ export const listServers = (site: Site, machine: Machine): Server[] =>
     )
     .sort((a, b) => Number(isBeside({ machine }, a)) - Number(isBeside({ machine }, b)))
 
-/** The span is that of the update (ms). Throws `unreachable` if the settings of a client cannot be read. */
+/** The span is that of the update (ms). */
 export const inspectTables = async (
   site: Site,
   clients: readonly Updated[],
@@ -41,23 +42,33 @@ export const inspectTables = async (
   servers: readonly Server[],
 ): Promise<Migrations> => {
   const uses: [Updated, Map<Server, string[]>][] = []
-  for (const client of clients) uses.push([client, await findDatabases(site, client, servers)])
+  let isSilent = false
+  for (const client of clients) {
+    // A machine that has not answered once would keep each further service waiting too.
+    const words: Set<string> | undefined = isSilent
+      ? undefined
+      : await findWords(site, client, servers)
+    isSilent = !words
+    uses.push([client, findDatabases(site, client, servers, words ?? new Set())])
+  }
   const result: Migrations = {
     loss: undefined,
     unread: clients.flatMap((one) => listUnknownServers(site, one, servers)),
   }
+  if (isSilent) result.unread.push(...clients.map(({ service }) => service.name))
   for (const server of servers) {
     const users = uses.filter(([, used]) => used.has(server))
     if (users.length === 0) continue
     const { host, record } = server
     const elsewhere = isBeside(users[0]![0], server) ? undefined : nameMachine(host)
-    const present = await readServer({ ssh: site.ssh, machine: host }, record, () =>
-      site.clock.now(),
-    )
+    // A refused login would only add a misleading line to the log of the server.
+    const { record: present, isDown } =
+      record.since === undefined
+        ? {}
+        : await readServer({ ssh: site.ssh, machine: host }, record, () => site.clock.now())
     // A server that its own update keeps from starting has let nobody migrate a table.
     const isUpdated = !elsewhere && clients.some(({ service }) => service.name === record.name)
-    const hasFailedToStart = isUpdated && !present && record.since !== undefined
-    if (!hasFailedToStart && (!present || (record.since ?? Infinity) > latest))
+    if (!(isUpdated && isDown) && (!present || (record.since ?? Infinity) > latest))
       result.unread.push(`${nameOf(record.name)}${elsewhere ? ` in ${elsewhere}` : ''}`)
     for (const [{ hasWorked }, used] of users)
       for (const name of used.get(server)!) {

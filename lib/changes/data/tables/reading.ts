@@ -24,17 +24,19 @@ export const parseReading = (output: string): Reading | undefined => {
   return Object.fromEntries([...databases].map(([name, all]) => [name, Object.fromEntries(all)]))
 }
 
-/** Returns the record with a new reading, or undefined if the server is down, busy or does not let Jarvis in. */
+/** `record` has the new reading. It is missing if the server is busy or does not let Jarvis in, and if it `isDown`. */
 export const readServer = async (
   { ssh, machine }: Reach,
   known: ServerRecord,
   now: () => number,
-): Promise<ServerRecord | undefined> => {
+): Promise<{ record?: ServerRecord; isDown?: boolean }> => {
   const { kind, name, since, databases = {} } = known
   const call = { script: READ_TABLES, args: [kind, name, ...QUESTIONS], timeoutMs: seconds(60) }
-  const reading = parseReading((await runOn(ssh, machine, call)).stdout)
+  const { stdout } = await runOn(ssh, machine, call).catch(() => ({ stdout: '' }))
+  const reading = parseReading(stdout)
+  if (!reading) return { isDown: stdout === 'down\n' }
   const at = now()
-  return (
-    reading && { kind, name, since: since ?? at, databases: addReading(databases, reading, at) }
-  )
+  return {
+    record: { kind, name, since: since ?? at, databases: addReading(databases, reading, at) },
+  }
 }

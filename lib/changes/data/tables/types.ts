@@ -13,15 +13,13 @@ export type Table = {
 /** The tables of a server, by the name of their database and their own name. */
 export type Reading = Record<string, Record<string, Table>>
 
-/** The reading at `at` was the first to find this table changed. */
-export type TableChange = { table: string; at: number }
+/** The reading at `at` was the first to find that this table is no longer as it `was`. */
+export type TableChange = { table: string; at: number; was: Table }
 
 export type Database = {
   tables: Record<string, Table>
-  /** The last table that has gone or got other columns. */
-  altered?: TableChange | undefined
-  /** The last table that has lost all its first rows, although that is not its habit. */
-  rewritten?: TableChange | undefined
+  /** The tables that have gone, got other columns, or lost all their first rows against their habit, the earliest first. */
+  changes?: TableChange[] | undefined
 }
 
 /** `since` is the time of the first reading. A server that has never let Jarvis in has neither field. */

@@ -1,5 +1,4 @@
 /** Tells which databases of which servers, on any machine, a service uses. */
-import { AppError } from '../../../base/errors.ts'
 import type { Connection, Inside, Owner } from '../../../cluster/inside/types.ts'
 import { hasEnded, type Machine, machineKey, runOn } from '../../../cluster/machine.ts'
 import {
@@ -34,11 +33,20 @@ export const isBeside = ({ machine }: Pick<Client, 'machine'>, { host }: Server)
 const listHostWords = (site: Network, { host }: Server): string[] =>
   [host.name, findAddress(host, site)].flatMap((word) => word || [])
 
-const findWords = async (
+/** PostgreSQL has an empty database `postgres`, which many settings name as their user or driver. */
+const listNames = ({ record }: Server): string[] =>
+  Object.entries(record.databases ?? {})
+    .filter(([, { tables, changes }]) => Object.keys(tables).length > 0 || changes?.length)
+    .map(([name]) => name)
+
+/** Returns the databases and hosts of `servers` that the client names, or undefined if its settings cannot be read. */
+export const findWords = async (
   site: Network,
   { machine, service }: Client,
-  words: readonly string[],
-): Promise<Set<string>> => {
+  servers: readonly Server[],
+): Promise<Set<string> | undefined> => {
+  if (servers.length === 0) return new Set()
+  const words = servers.flatMap((one) => [...listNames(one), ...listHostWords(site, one)])
   const paths = Object.keys(site.changes.surveyOf(machineKey(machine))?.files ?? {})
   // A Compose file also has the settings of the other applications.
   const roots = service.roots.filter(({ isOfCompose }) => !isOfCompose)
@@ -50,9 +58,8 @@ const findWords = async (
     script: FIND_WORDS,
     args: [service.kind, service.name, ...Object.keys(service.program?.places ?? {})],
     input: `${lines.join('\n')}\n`,
-  })
-  if (!hasEnded(stdout))
-    throw new AppError('unreachable', 'The settings of the application were not read in time.')
+  }).catch(() => ({ stdout: '' }))
+  if (!hasEnded(stdout)) return undefined
   return new Set([...stdout.matchAll(/^named (.+)$/gm)].map(([, word]) => word!))
 }
 
@@ -100,27 +107,26 @@ const tieAcross = (
   }
   const seen = [...listSeen(key, 'to', hostKey), ...listSeen(hostKey, 'from', key)]
   const named = seen.flatMap(({ client }) => client?.name ?? [])
+  const isNamed = listHostWords(site, server).some((one) => words.has(one))
   return {
     isSure:
-      named.length > 0 ? named.includes(service.name) : seen.length > 0 && service.kind === 'unit',
-    isPossible: seen.length > 0 || listHostWords(site, server).some((one) => words.has(one)),
+      // No name of a database can decide for a server that has never let Jarvis in.
+      (isNamed && !server.record.databases) ||
+      (named.length > 0
+        ? named.includes(service.name)
+        : seen.length > 0 && service.kind === 'unit'),
+    isPossible: seen.length > 0 || isNamed,
   }
 }
 
-/**
- * Returns the databases that the client names, by their server. Of a server that it uses without naming one, each may be
- * its own. Throws `unreachable` if its settings cannot be read.
- */
-export const findDatabases = async (
+/** Returns the databases that the client names, by their server. Of a server that it uses without naming one, each may be its own. */
+export const findDatabases = (
   site: Network,
   client: Client,
   servers: readonly Server[],
-): Promise<Map<Server, string[]>> => {
+  words: ReadonlySet<string>,
+): Map<Server, string[]> => {
   const used = new Map<Server, string[]>()
-  if (servers.length === 0) return used
-  const listNames = ({ record }: Server): string[] => Object.keys(record.databases ?? {})
-  const wanted = servers.flatMap((one) => [...listNames(one), ...listHostWords(site, one)])
-  const words = await findWords(site, client, wanted)
   for (const server of servers) {
     const { isSure, isPossible } = isBeside(client, server)
       ? tieBeside(site, client, server)
