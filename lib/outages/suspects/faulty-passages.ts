@@ -95,7 +95,12 @@ const weighPassages = (path: string, edition: Edition, clues: Clues): Faulty[] =
     const hit = named.find((line) => liesAt(passage, line))
     const isNear = named.some((line) => line >= at && line <= at + added.length + NEAR_LINES)
     if (hit || isNear) weight += hit ? WEIGHTS.line : WEIGHTS.nearLine
-    const withTerm = added.findIndex((one) => telling.some((term) => listTerms(one).has(term)))
+    // A heading such as [Service] shares a plain word with many errors, so the weightiest line counts.
+    const lineWeights = added.map((one) => {
+      const own = listTerms(one)
+      return telling.reduce((sum, term) => sum + (own.has(term) ? weights.get(term)! : 0), 0)
+    })
+    const withTerm = lineWeights.indexOf(lineWeights.reduce((a, b) => Math.max(a, b), 1))
     const offset = [withTerm, repeated, added.findIndex(isSetting), 0].find((one) => one >= 0)!
     const isProof = listLostPorts(clues).some((port) => telling.includes(port) && former.has(port))
     return { passages: [passage], line: hit ?? at + 1 + offset, weight, isProof }

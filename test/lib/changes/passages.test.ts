@@ -140,7 +140,12 @@ test('a plain typo takes nothing else back', () => {
     ['/a.yaml', 'a:\n  b: 1\n  c: 2\n', 'a:\n   b: 1\n c: 2\n', ''],
     ['/a.json', '{\n  "aa": 1\n}', '{\n  "aa": 1,\n  "colr": 1\n}', '"colr"'],
     ['/a.cnf', '', '[mysqld]\nmax_conections=5\n', "unknown variable 'max_conections'"],
-    ['/a.conf', '', '[Service]\nExecStart=\nExecStart=a --keep-for=1y\n', "flag '--keep-for'"],
+    [
+      '/a.conf',
+      '',
+      '[Service]\nExecStart=\nExecStart=a --keep-for=1y\n',
+      "a.service: flag '--keep-for'",
+    ],
     [
       '/a.service',
       'Type=a\nUser=a\nExecStart=a\n',
