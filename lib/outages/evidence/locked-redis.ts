@@ -3,12 +3,10 @@ import { type Clock, minutes, seconds } from '../../base/clock.ts'
 import { DIALOGUES, REDIS_WRITE, type Readiness } from '../../checks/protocols.ts'
 import { RESULTS } from '../../checks/run/tcp.ts'
 import type { Check, Result } from '../../checks/types.ts'
+import { FIND_REDIS_PASSWORD } from '../../cluster/inside/redis-password.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
 import { guestScript, type Machine, runOn } from '../../cluster/machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
-
-const READ_PASSWORD = String.raw`unquote() { sed -e 's/[[:space:]]*$//' -e 's/^"\(.*\)"$/\1/' -e "s/^'\(.*\)'\$/\1/"; }
-read_password() { sed -n 's/^[[:space:]]*requirepass[[:space:]]\{1,\}//p' | tail -n 1 | unquote; }`
 
 /** Takes the address, the port and the command, and finds the password in its environment. */
 const SEND = `client=$(command -v redis-cli || command -v valkey-cli) || exit 0
@@ -24,33 +22,19 @@ const FIRST_WORDS = "2>/dev/null | head -n 1 | cut -d ' ' -f 1-5"
 const WRITE_TO_REDIS: Record<Owner['kind'], string> = {
   unit: guestScript(
     'write-to-redis',
-    String.raw`unit=$1 address=$2; shift 2
-${READ_PASSWORD}
-file=$(systemctl show -p ExecStart --value -- "$unit" | grep -o '/[^ ]*\.conf' | head -n 1)
-[ -f "$file" ] || exit 0
-REDISCLI_AUTH=$(read_password < "$file")
-[ -n "$REDISCLI_AUTH" ] || exit 0
-export REDISCLI_AUTH
+    `unit=$1 address=$2; shift 2
+${FIND_REDIS_PASSWORD}
+find_password unit "$unit"
+[ -n "$password" ] || exit 0
+export REDISCLI_AUTH="$password"
 ip -o address 2>/dev/null | grep -qF " $address/" || address=127.0.0.1
 sh -c '${SEND}' sh "$address" "$@" ${FIRST_WORDS}`,
   ),
-  // Redis overwrites its own command line, so only Docker still knows the arguments.
   container: guestScript(
     'write-to-redis-container',
     String.raw`name=$1 port=$3; shift 3
-${READ_PASSWORD}
-arguments=$(timeout 5 docker inspect -f '{{range .Args}}{{println .}}{{end}}' -- "$name") || exit 1
-variables=$(timeout 5 docker inspect -f '{{range .Config.Env}}{{println .}}{{end}}' -- "$name") || exit 1
-value_of() { printf '%s\n' "$variables" | grep -E "^$1=." | tail -n 1 | cut -d = -f 2-; }
-show() { [ -n "$1" ] && timeout 5 docker exec -- "$name" cat "$1" 2>/dev/null; }
-word=$(printf '%s\n' "$variables" "$arguments" | grep -oE -e "--requirepass +(\"[^\"]*\"|'[^']*'|[^ ;]+)" | tail -n 1 |
-  sed 's/^--requirepass *//' | unquote)
-variable=$(printf %s "$word" | sed -nE 's/^[$][{]?([A-Za-z_][A-Za-z0-9_]*)[}]?$/\1/p')
-password=$(printf '%s\n' "$arguments" | sed -n '/^--requirepass$/{n;p;}' | tail -n 1)
-[ -n "$password" ] || if [ -n "$variable" ]; then password=$(value_of "$variable"); else password=$word; fi
-[ -n "$password" ] || password=$(show "$(printf %s "$arguments" | grep -o '/[^ ]*\.conf' | head -n 1)" | read_password)
-[ -n "$password" ] || password=$(value_of '(REDIS|VALKEY)_PASSWORD')
-[ -n "$password" ] || password=$(show "$(value_of '(REDIS|VALKEY)_PASSWORD_FILE')")
+${FIND_REDIS_PASSWORD}
+find_password container "$name" || exit 1
 [ -n "$password" ] || exit 0
 inner=$(timeout 5 docker port -- "$name" | sed -n "s|^\([0-9]*\)/tcp -> .*:$port\$|\1|p" | head -n 1)
 [ -n "$inner" ] || inner=$port
