@@ -117,6 +117,19 @@ export const inspectData = async (
   }
 }
 
+/** Compares only the tables that the services use. */
+export const findMigration = async (
+  site: Site,
+  machine: Machine,
+  services: readonly ServiceState[],
+  update: Span,
+  hasWorked: boolean,
+): Promise<Loss | undefined> => {
+  if (services.length === 0) return undefined
+  const clients = services.map((service) => ({ machine, service, hasWorked }))
+  return (await inspectTables(site, clients, update, listServers(site, machine))).loss
+}
+
 /** Finds a table that a failed update has migrated on another machine, which a rollback of `machine` would not bring back. */
 export const findLossElsewhere = async (
   site: Site,

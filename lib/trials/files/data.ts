@@ -1,7 +1,10 @@
 /** An application that finds no data begins anew, and passes its checks. So a revert must not lead it away from its data. */
 import { isBelow } from '../../base/sanitize.ts'
-import { inspectData } from '../../changes/data/inspect.ts'
+import { findMigration, inspectData } from '../../changes/data/inspect.ts'
+import type { Loss } from '../../changes/data/types.ts'
+import { isCodeName } from '../../changes/programs/listing.ts'
 import { differInPlaces, listOwnPlaces } from '../../changes/services/moved-data.ts'
+import type { ServiceState } from '../../changes/services/types.ts'
 import { LIMIT } from '../../cluster/inside/script.ts'
 import { guestScript, machineKey } from '../../cluster/machine.ts'
 import { PRELUDE, refuseFor, runScript } from '../run.ts'
@@ -50,7 +53,10 @@ export const requireDataInPlace = async (
   ])
 }
 
-/** An update of a small program looks like an edit, so a file among its code goes back only as a version would. */
+/**
+ * An update of a small program looks like an edit, so a file among its code goes back only as a version would. Code
+ * elsewhere, such as a plug-in, has no known files of data, but it may have migrated a table.
+ */
 export const requireDataOfProgram = async (
   { site, guest, changes, service }: TrialRequest,
   subjects: readonly Pick<Subject, 'path' | 'services'>[],
@@ -58,22 +64,26 @@ export const requireDataOfProgram = async (
   const [first] = changes
   // The kind for versions compares the data for a whole release.
   if (!first || changes.some(({ kind }) => kind !== 'files')) return
-  const services = (site.changes.surveyOf(machineKey(guest.ref))?.services ?? [])
-    .filter(({ name, program }) =>
-      subjects.some(
-        ({ path, services }) =>
-          services.includes(name) &&
-          Object.keys(program?.places ?? {}).some((place) => isBelow(path, place)),
-      ),
+  const all = site.changes.surveyOf(machineKey(guest.ref))?.services ?? []
+  const listUsers = (isOfCode: (path: string, user: ServiceState) => boolean): ServiceState[] =>
+    all.filter((one) =>
+      subjects.some(({ path, services }) => services.includes(one.name) && isOfCode(path, one)),
     )
-    .map(({ name }) => name)
-  if (services.length === 0) return
-  const { loss } = await inspectData(site, guest.ref, {
-    earliest: first.earliest,
-    latest: first.latest,
-    services,
-    failing: service ? [service.name] : [],
-    returning: subjects.map(({ path }) => path),
-  })
+  const programs = listUsers((path, { program }) =>
+    Object.keys(program?.places ?? {}).some((place) => isBelow(path, place)),
+  )
+  const { earliest, latest } = first
+  const failing = service ? [service.name] : []
+  const findLoss = async (): Promise<Loss | undefined> => {
+    if (programs.length === 0) {
+      const users = listUsers((path) => isCodeName(path))
+      return findMigration(site, guest.ref, users, { earliest, latest }, !service)
+    }
+    const services = programs.map(({ name }) => name)
+    const returning = subjects.map(({ path }) => path)
+    const going = { earliest, latest, services, failing, returning }
+    return (await inspectData(site, guest.ref, going)).loss
+  }
+  const loss = await findLoss()
   if (loss) throw refuseLoss(loss)
 }

@@ -86,7 +86,8 @@ for (const [what, migrate, path] of [
   ['empties a table', ({ shop }) => Object.assign(shop, { products: 'c1 -' }), 'shop.products'],
   ['drops a table', ({ shop }) => delete shop.products, 'shop.products'],
   ['drops its database', (all) => delete all.shop, 'shop.products'],
-  ['adds a table', ({ shop }) => Object.assign(shop, { orders: 'c4 o' })],
+  ['adds an empty table', ({ shop }) => Object.assign(shop, { orders: 'c4 -' })],
+  ['fills a new table', ({ shop }) => Object.assign(shop, { orders: 'c4 o' }), 'shop.orders'],
   ['follows a post and an edit', ({ shop }) => Object.assign(shop, { products: 'c1 b,e,n' })],
   ['coincides with the migration of a neighbour', (all) => delete all.blog.posts],
 ])
@@ -111,6 +112,22 @@ test('rows do not count in a table that turns them over, nor after the new versi
   assert.is((await t.update(turnOver)).loss, undefined)
   assert.is((await t.update(convert, { failing: [] })).loss, undefined)
   assert.is((await t.update(alter, { failing: [] })).loss.path, 'shop.products')
+})
+
+test('a group of keys in Redis counts as migrated only if another takes its place', async () => {
+  const t = await open()
+  const hold = (...groups) => {
+    t.tables.shop = Object.fromEntries(groups.map((group) => [group, 'keys 1']))
+  }
+  const findPath = async (...groups) => {
+    hold('link:*', 'queue:*')
+    await t.note()
+    await t.note()
+    return (await t.update(() => hold(...groups))).loss?.path
+  }
+  assert.is(await findPath('link:*'), undefined)
+  assert.is(await findPath('link:*', 'queue:*', 'cache:*'), undefined)
+  assert.is(await findPath('v2:*', 'queue:*'), 'shop.link:*')
 })
 
 const connect = (port, client) => [{ direction: 'to', address: '10.0.0.101', port, client }]

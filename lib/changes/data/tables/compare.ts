@@ -1,6 +1,6 @@
 /** Tells from two readings of a database server which tables have been migrated. Pure. */
 import { days } from '../../../base/clock.ts'
-import type { Database, Reading, Table } from './types.ts'
+import { type Database, KEYS, type Reading, type Table } from './types.ts'
 
 /** An application replaces the rows of its queues and sessions as it works, and is known to do so for this long. */
 const HABIT_MS = days(7)
@@ -12,20 +12,28 @@ const hasSameRow = (was: Table, is: Table): boolean => was.rows.some((row) => is
 
 const isRewritten = (was: Table, is: Table): boolean => was.rows.length > 0 && !hasSameRow(was, is)
 
-/** A new table is no migration, because the former version does not look at it. */
+/** A new table is a migration only with rows, which may have left another table beyond its first rows. */
 const compareDatabase = (
   known: Database | undefined,
   present: Record<string, Table>,
   at: number,
 ): Database => {
   const [tables, changes] = [{ ...present }, [...(known?.changes ?? [])]]
-  for (const [table, was] of Object.entries(known?.tables ?? {})) {
+  const before = known?.tables ?? {}
+  const filled = Object.keys(present).filter((one) => !before[one] && present[one]!.rows.length > 0)
+  if (Object.keys(before).length > 0)
+    for (const table of filled) if (present[table]!.columns !== KEYS) changes.push({ table, at })
+  for (const [table, was] of Object.entries(before)) {
     const is = present[table]
+    // Queues and caches come and go, so a group of keys has been migrated only if another has taken its place.
+    if (!is && was.columns === KEYS && filled.length === 0) continue
     if (is?.columns !== was.columns) changes.push({ table, at, was })
     else if (!isRewritten(was, is)) tables[table] = { ...is, rewrittenAt: was.rewrittenAt }
     else {
       // A conversion and its restore make no habit, or the second try of that update would pass.
-      const isRestored = changes.some((one) => one.table === table && hasSameRow(one.was, is))
+      const isRestored = changes.some(
+        (one) => one.table === table && one.was && hasSameRow(one.was, is),
+      )
       tables[table] = { ...is, rewrittenAt: isRestored ? undefined : at }
       if (at - (was.rewrittenAt ?? -Infinity) > HABIT_MS) changes.push({ table, at, was })
     }
@@ -60,6 +68,7 @@ export const findMigrated = (
     .filter((change) => later.find(({ table }) => table === change.table) === change)
     .find(({ table, was }) => {
       const is = tables[table]
+      if (!was) return !hasWorked && is !== undefined
       return is?.columns !== was.columns || (!hasWorked && isRewritten(was, is))
     })?.table
 }

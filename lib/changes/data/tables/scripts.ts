@@ -1,6 +1,8 @@
 /** The read-only scripts that find database servers, take checksums of their tables, and tell which of them an application names. */
+import { FIND_REDIS_PASSWORD } from '../../../cluster/inside/redis-password.ts'
 import { LIMIT } from '../../../cluster/inside/script.ts'
 import { guestScript } from '../../../cluster/machine.ts'
+import { KEYS } from './types.ts'
 
 /** A conversion changes every row of a table, so a few of them show it. */
 const SAMPLED_ROWS = 8
@@ -13,7 +15,7 @@ export const FIND_SERVER = `find_server() (
   set +f
   group=/$2
   [ "$1" = unit ] || group=$($limit docker container inspect --format '{{.Id}}' "$2") || exit
-  grep -xE 'postgres|postmaster|mariadbd|mysqld|mongod|sqlservr' /proc/[0-9]*/comm /dev/null | tr '/:' '  ' | while read -r _ pid _ program; do
+  grep -xE 'postgres|postmaster|mariadbd|mysqld|redis-server|valkey-server|mongod|sqlservr' /proc/[0-9]*/comm /dev/null | tr '/:' '  ' | while read -r _ pid _ program; do
     grep -v ':/lxc/' "/proc/$pid/cgroup" | grep -qF -e "$group" && echo "$(cut -d ' ' -f 22 "/proc/$pid/stat") $program $pid"
   done | sort -n | head -n 1 | cut -d ' ' -f 2-
 )`
@@ -63,8 +65,45 @@ client=$(command -v mariadb || command -v mysql) || exit
 ask() { HOME=/root MYSQL_PWD=$password "$client" -u "$user" -BNr --default-character-set=utf8mb4 --init-command='set lock_wait_timeout = 2'; }
 statements=$(printf '%s\\n' "$1" | ask) && printf '%s\\n' "$statements" | ask`
 
+/** A script holds up all other clients of Redis, by 30 ms for this many keys (measured). */
+const MOST_KEYS = 20_000
+
+/** The keys that never expire form a table for each type and first word. The rest of a name may be a secret. */
+const OF_REDIS = `local lines, seen, left = { 'database redis' }, {}, ${MOST_KEYS}
+for number, keys, expiring in redis.call('info', 'keyspace'):gmatch('db(%d+):keys=(%d+),expires=(%d+)') do
+  local cursor = keys ~= expiring and '0'
+  redis.call('select', number)
+  while cursor do
+    local page = redis.call('scan', cursor, 'count', 1000)
+    cursor, left = page[1] ~= '0' and page[1], left - #page[2]
+    if left < 0 then return {} end
+    for _, key in ipairs(page[2]) do
+      local line = redis.call('ttl', key) == -1 and string.format('table ${KEYS} 1 %s/%.30s* (%s)', number, key:match('^[%a_-]+[:.]') or '', redis.call('type', key).ok)
+      if line and not seen[line] then seen[line], lines[#lines + 1] = true, line end
+    end
+  end
+end
+return lines`
+
+/** Takes the address from the title of the process, such as `*:6379` or `unixsocket:PATH`. */
+const ASK_REDIS = `client=$(command -v redis-cli || command -v valkey-cli) || exit
+case $1 in
+  unixsocket:*) set -- -s "\${1#*:}" eval "$2" 0 ;;
+  [*]:*|0.0.0.0:*) set -- -p "\${1##*:}" eval "$2" 0 ;;
+  *:*) set -- -h "\${1%:*}" -p "\${1##*:}" eval "$2" 0 ;;
+  *) set -- eval "$2" 0
+esac
+"$client" "$@"`
+
 /** These texts become the arguments of `READ_TABLES`, so that no shell has to quote them. */
-export const QUESTIONS = [ASK_POSTGRESQL, OF_POSTGRESQL, ASK_MARIADB, OF_MARIADB]
+export const QUESTIONS = [
+  ASK_POSTGRESQL,
+  OF_POSTGRESQL,
+  ASK_MARIADB,
+  OF_MARIADB,
+  ASK_REDIS,
+  OF_REDIS,
+]
 
 /**
  * Takes `unit` or `container`, the name, and `QUESTIONS`. Prints `database NAME` and then its rows `table COLUMNS ROW,ROW NAME`.
@@ -75,18 +114,21 @@ export const READ_TABLES = guestScript(
   `exec 2>/dev/null </dev/null
 ${LIMIT}
 ${FIND_SERVER}
+${FIND_REDIS_PASSWORD}
 kind=$1 name=$2
 found=$(find_server "$kind" "$name"); pid=\${found#* }
 run_as() {
   user=$1; shift
   if [ "$kind" = unit ]; then cd / && timeout -s KILL 40 setpriv --reuid "$user" sh -c "$@"
-  else timeout -s KILL 40 docker exec -u "$user" "$name" sh -c "$@"; fi
+  else timeout -s KILL 40 docker exec -e REDISCLI_AUTH -u "$user" "$name" sh -c "$@"; fi
 }
 case $found in
   post*) program=$(readlink "/proc/$pid/exe")
     run_as "$(awk '$1 == "Uid:" { print $2 }' "/proc/$pid/status")" "$3" sh \\
       "$(sed -n 4p "/proc/$pid/cwd/postmaster.pid")" "$(sed -n 5p "/proc/$pid/cwd/postmaster.pid")" "\${program%/*}" "$4" ;;
   mariadbd*|mysqld*) run_as 0 "$5" sh "$6" ;;
+  redis*|valkey*) find_password "$kind" "$name"; [ -z "$password" ] || export REDISCLI_AUTH="$password"
+    run_as 0 "$7" sh "$(tr '\\0' ' ' <"/proc/$pid/cmdline" | cut -d ' ' -f 2)" "$8" | grep -E '^(database|table) ' ;;
   '') echo down; false ;;
   *) false
 esac && echo end`,

@@ -1,6 +1,9 @@
 /** What Jarvis notes about the tables of a database server. No value of a row leaves the machine. Times are in ms. */
 import type { Owner } from '../../../cluster/inside/types.ts'
 
+/** This stands for the columns of a group of keys in Redis. */
+export const KEYS = 'keys'
+
 export type Table = {
   /** The checksum of the names and types of its columns. */
   columns: string
@@ -13,12 +16,12 @@ export type Table = {
 /** The tables of a server, by the name of their database and their own name. */
 export type Reading = Record<string, Record<string, Table>>
 
-/** The reading at `at` was the first to find that this table is no longer as it `was`. */
-export type TableChange = { table: string; at: number; was: Table }
+/** The reading at `at` was the first to find that this table is no longer as it `was`, or is new. */
+export type TableChange = { table: string; at: number; was?: Table }
 
 export type Database = {
   tables: Record<string, Table>
-  /** The tables that have gone, got other columns, or lost all their first rows against their habit, the earliest first. */
+  /** The tables that have come with rows, gone, got other columns, or lost all their first rows against their habit, the earliest first. */
   changes?: TableChange[] | undefined
 }
 
