@@ -5,7 +5,7 @@
 
 import { isFresh } from '../base/clock.ts'
 import { age, bytes, percent } from '../base/format.ts'
-import { withoutSecrets } from '../base/mask/mask.ts'
+import { maskOutput } from '../base/mask/file.ts'
 import { harmless, quoted } from '../base/sanitize.ts'
 import type { Part, Use } from '../cluster/state/types.ts'
 import type { ReadResult } from './define-tool.ts'
@@ -92,7 +92,7 @@ export const withoutWarning = (text: string): string =>
 const maskedLines = (lines: readonly string[]): string[] =>
   lines.length === 0
     ? []
-    : withoutSecrets(lines.map((line) => harmless(line, MAX_LOG_BYTES)).join('\n')).split('\n')
+    : maskOutput(lines.map((line) => harmless(line, MAX_LOG_BYTES)).join('\n')).split('\n')
 
 /** A log: title, warning and the newest lines, each with a quote mark. */
 export const renderLog = (

@@ -5,6 +5,7 @@
 import { findKnownSecrets, STARS } from './mask.ts'
 import { findAfterUser, findNamed, readValue } from './named.ts'
 import { classifyName, isTableOfSecrets } from './names.ts'
+import { findInOutput } from './output.ts'
 import { SECRET_PATTERNS } from './patterns.ts'
 import { findInAnyText, findInDirective, findInSettings, isFileOfSecrets } from './places.ts'
 import { findChosen, findKeyLines, findRandom, isHarmless, type Span } from './shapes.ts'
@@ -106,7 +107,8 @@ const markSecrets = (path: string | undefined, content: string, spared?: RegExp)
   const isValue = (span: Span): boolean => !isHarmless(content.slice(...span))
   hide(findKnownSecrets(content))
   hide([...findByPatterns(content), ...findInAnyText(content)].filter(isValue))
-  hide(path === undefined ? findKeyLines(content) : findInSettings(content).filter(isValue))
+  if (path === undefined) hide([...findKeyLines(content), ...findInOutput(content).filter(isValue)])
+  else hide(findInSettings(content).filter(isValue))
   for (const line of readLines(content)) {
     const spans = shift(findInLine(line, path, spared), line.start)
     // A small number by itself may be one byte of a key.

@@ -36,6 +36,7 @@ export const SECRET_PATTERNS: readonly RegExp[] = [
   /(\b(?:set-)?cookie["']? ?: ?["']?[^\s=;]{1,100}=)[^\r\n"']+/gi,
   /(\bbearer +)(?!token\b)[^\s"',]+/gi,
   /(:\/\/[^\s/:@"']{0,200}:)[^\s/"']{1,400}(?=@)/g,
+  /(\bcredentials?: \S{1,40} \/ )\S+/gi,
   // Addresses whose path is the key.
   /(hooks\.slack\.com\/services\/|discord(?:app)?\.com\/api\/webhooks\/|\/bot\d{5,12}:)[\w/-]+/g,
   pattern(
@@ -49,6 +50,7 @@ export const SECRET_PATTERNS: readonly RegExp[] = [
     raw`(${NAME}(?<!PVE\w{0,3}Token|/\w{1,20}|[(\s]passwd|^passwd)\\?["']?:[ \t]{0,40})`,
     NO_SECRET,
     NO_SENTENCE,
+    raw`(?!(?<=credentials?: )\S{1,40} / )`,
     SETTING,
   ),
   pattern(

@@ -11,29 +11,30 @@ const ANYWHERE: readonly RegExp[] = [
   /(?<![\w$])(\${1,2}(?:\d[a-z]?|g?y|apr1|[PH]|(?:argon2|pbkdf2|scrypt|plaintext)[\w-]{0,12})\$[^\s"'<:;]{8,})/dg,
   /\{(?:PLAIN|CRYPT|S?SHA\d{0,3}|S?MD5)\}([^\s"'<:]+)/dg,
   /\b(eyJ[\w.-]{30,})/dg,
-]
-
-const IN_SETTINGS: readonly RegExp[] = [
-  // `user:password@host` without a scheme, and a token in the place of the user.
-  /(?<![^\s"'=>])(?!mailto|sips?:)[\w.-]{1,64}:(?!\/\/)([^\s"':]{1,200})@(?!sha256)\w/dg,
+  // A token may stand in the place of the user.
   /(?<!ssh|ftp|sql|postgres|rsync|smb):\/\/([^\s/:@"']{8,200})@/dg,
-  /[?&][pk]=([^\s&"']{4,})/dg,
-  /\brtmps?:\/\/[\w.-]{1,99}\.(?:com|net|tv)\/\w{1,40}\/([^\s;"']+)/dg,
-  // A user with a password, as an argument or an entry of a list.
-  /(?:(?<![^\s"'=,])(?:admin|root)|[\s"']-u ["']?[\w.-]{1,40})[:;]([^\s"'/:,]{6,})/dg,
-  /(?<![^\s"'=])[a-z]{2,32}:([^\s"'/:\d][^\s"':(]{5,99}):\d{4}\b/dg,
-  /-cli["'],.{0,80}?["']-a["'], ?["']([^"'\n]+)/dg,
-  /\b(?:password|passphrase) (?:for|of) [\w .-]{1,40}(?: is|:) (\S{6,})/dgi,
   // The address of a hook or a push service is also its key.
   /(?:\/(?:webhooks?|hooks?|push|ping)|ntfy\.sh|hc-ping\.com)\/([\w/-]{6,})/dg,
   /\b(?:gotify|ntfy)s?:\/\/[^\s/]{1,200}\/([^\s"'?]+)/dg,
   /\b(?:tgram|pover|pbul|discord|slack):\/\/([^\s"'?]+)/dg,
   // A note such as `login: anna / PASSWORD`.
   /\b(?:login|admin|account|user|credentials)\b[^\n/]{0,40} \/ (\S+)/dgi,
-  // In XML, the value may come before its name.
-  /\bvalue="([^"\n]{1,200})" (?:key|name)="[\w.:-]{0,60}(?:pass(?:word)?|secret|token|key)"/dgi,
+  /\brtmps?:\/\/[\w.-]{1,99}\.(?:com|net|tv)\/\w{1,40}\/([^\s;"']+)/dg,
   // A key as a list of bytes.
   /\[ ?((?:(?:0x[\da-f]{2}|\d{1,3}), ?){15,64}\w{1,4}) ?\]/dgi,
+]
+
+const IN_SETTINGS: readonly RegExp[] = [
+  // `user:password@host` without a scheme.
+  /(?<![^\s"'=>])(?!mailto|sips?:)[\w.-]{1,64}:(?!\/\/)([^\s"':]{1,200})@(?!sha256)\w/dg,
+  /[?&][pk]=([^\s&"']{4,})/dg,
+  // A user with a password, as an argument or an entry of a list.
+  /(?:(?<![^\s"'=,])(?:admin|root)|[\s"']-u ["']?[\w.-]{1,40})[:;]([^\s"'/:,]{6,})/dg,
+  /(?<![^\s"'=])[a-z]{2,32}:([^\s"'/:\d][^\s"':(]{5,99}):\d{4}\b/dg,
+  /-cli["'],.{0,80}?["']-a["'], ?["']([^"'\n]+)/dg,
+  /\b(?:password|passphrase) (?:for|of) [\w .-]{1,40}(?: is|:) (\S{6,})/dgi,
+  // In XML, the value may come before its name.
+  /\bvalue="([^"\n]{1,200})" (?:key|name)="[\w.:-]{0,60}(?:pass(?:word)?|secret|token|key)"/dgi,
 ]
 
 /** These directives of Redis, NUT, Net-SNMP, Caddy, HAProxy, Monit, OpenSSL and others take a password by position. */

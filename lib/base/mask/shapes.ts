@@ -30,7 +30,7 @@ const isRandomPiece = (piece: string): boolean => {
   return piece.length >= 15 && /[^aeiouy\dA-Z]{6}|[^AEIOUY\da-z]{6}|[A-Z\d]{20}/.test(piece)
 }
 
-const isRandom = (word: string): boolean =>
+export const isRandom = (word: string): boolean =>
   HEX.test(word) || IN_GROUPS.test(word) || word.split(/[^A-Za-z\d]/).some(isRandomPiece)
 
 export const findAll = (text: string, pattern: RegExp, fits: (word: string) => boolean): Span[] =>

@@ -1,4 +1,5 @@
 /** Takes the message, and the file or address that it is about, out of a line of any log. Pure. */
+import { maskOutput } from '../../base/mask/file.ts'
 import { withoutSecrets } from '../../base/mask/mask.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { FlawKind } from './flaws.ts'
@@ -24,7 +25,7 @@ const readMessage = (line: string): string => {
 }
 
 export const quoteLine = (line: string): string =>
-  harmless(withoutSecrets(readMessage(line) || line), LONGEST_QUOTE)
+  harmless(maskOutput(readMessage(line) || line), LONGEST_QUOTE)
 
 /** Viewers and models see a subject, so the path of a URL must not pass for a file. */
 const TOP = '/(?:etc|var|opt|srv|root|home|usr|bin|run|tmp|mnt|media|dev|data|config|app)'

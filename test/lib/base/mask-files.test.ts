@@ -52,6 +52,16 @@ test('the output of a program loses its passwords, and keeps its ids and sentenc
     assert.is(maskOutput(line), line)
 })
 
+test('a log loses the secrets that only their look or place reveals, and stays readable', () => {
+  const log = readFileSync(new URL('mask-logs.txt', import.meta.url), 'utf8')
+  assert.equal(maskOutput(log.replace(/[«»]/g, '')), log.replace(/«.*?»/g, '***'))
+})
+
+test('long repetitions in a log are read to their end', () => {
+  for (const piece of ['?a=', '/aB3', 'key aB3! ', 'a', 'aB3', '://', '%3D', 'login ', '1-', '.'])
+    assert.is(maskLines(undefined, `GET /${piece.repeat(20_000)}\nport: 80`)[1], 'port: 80')
+})
+
 const redis = {
   path: '/etc/redis/redis.conf',
   content: 'maxmemroy   100mb\nuser anna on >Plum7"Jam ~*\ndir /var/lib/redis\n',
