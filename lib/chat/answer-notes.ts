@@ -8,6 +8,7 @@ export const stopNotes: Partial<Record<Stop, string>> = {
   declined: 'The model declined to go on.',
   paused: 'The model paused before the end of its answer. Ask Jarvis to go on.',
   repeated: 'The model kept repeating itself, so Jarvis cut the answer off.',
+  unknown: 'The answer ended for an unknown reason, and may be incomplete.',
 }
 const EXCERPT =
   'Your text was too long: the model saw only its start, its end, errors and rare lines.'

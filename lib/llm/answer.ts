@@ -89,7 +89,7 @@ export const WAS_CUT =
 
 /** A refusal can follow a complete call. A call that is cut before its first argument would pass for one that has none. */
 const selectCalls = ({ calls, stop }: Progress): ToolCall[] => {
-  if (!stop || stop === 'declined') return []
+  if (!stop || stop === 'declined' || stop === 'unknown') return []
   const last = calls.at(-1)
   if (stop !== 'length' || !last || (last.args && last.raw.trim())) return calls
   return calls.with(-1, { id: last.id, name: last.name, raw: last.raw.trim() || '{', isCut: true })
@@ -130,12 +130,13 @@ export const limitLength = (raw: string): string => {
 const removeControlCharacters = (text: string): string =>
   withoutInvisible(text.replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u2028\u2029]/g, ''))
 
-const isEmpty = ({ said, calls, stop }: Progress) =>
-  !said && calls.length === 0 && stop !== 'declined'
+const isEmpty = (progress: Progress): boolean =>
+  !progress.said && selectCalls(progress).length === 0 && progress.stop !== 'declined'
 
 const EMPTY_ANSWERS: Partial<Record<Stop, string>> = {
   length: 'used all its tokens without an answer.',
   repeated: 'kept repeating itself without an answer, so Jarvis cut it off.',
+  unknown: 'broke off its answer for an unknown reason.',
 }
 const emptyAnswerText = (stop: Stop) => EMPTY_ANSWERS[stop] ?? 'returned an empty answer.'
 

@@ -105,8 +105,8 @@ export type Failure = {
   said: boolean
 }
 
-/** `repeated`: Jarvis cut the answer off, because the model was looping. */
-export type Stop = 'end' | 'tools' | 'length' | 'declined' | 'paused' | 'repeated'
+/** `repeated`: Jarvis cut the answer off, because the model was looping. `unknown`: the server named an end that Jarvis does not know. */
+export type Stop = 'end' | 'tools' | 'length' | 'declined' | 'paused' | 'repeated' | 'unknown'
 
 export type Part =
   /** The chosen model and the reason. Sent before each attempt. */

@@ -168,7 +168,8 @@ const NORMAL_END =
 /** Servers pass on the words of their own filters, such as Gemini's SAFETY, so only a known end counts as normal. */
 const stopOf = (reason: string, hasCalls: boolean): Stop => {
   if (/^(?:length|max_tokens)$/i.test(reason)) return 'length'
-  if (!NORMAL_END.test(reason)) return 'declined'
+  if (/filter|safety|refusal|prohibited|blocklist/i.test(reason)) return 'declined'
+  if (!NORMAL_END.test(reason)) return 'unknown'
   return hasCalls ? 'tools' : 'end'
 }
 

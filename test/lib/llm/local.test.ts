@@ -496,9 +496,10 @@ local('an error inside the stream is quoted', async (t) => {
 
 local('calls are dropped unless the answer has ended in a known way', async (t) => {
   const calls = [{ name: 'guest_status', args: { vmid: 303 } }]
-  for (const stop of ['content_filter', 'SAFETY', 'error']) {
-    const got = await ask(t, { calls, stop })
-    assert.equal([got.stop, got.tools], ['declined', []])
+  const ends = { content_filter: 'declined', SAFETY: 'declined', error: 'unknown' }
+  for (const [stop, expected] of Object.entries(ends)) {
+    const got = await ask(t, { text: 'Well', calls, stop })
+    assert.equal([got.stop, got.tools], [expected, []])
   }
 })
 
