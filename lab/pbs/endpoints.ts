@@ -159,6 +159,17 @@ export const endpointsOf = (world: PbsWorld, later: (work: () => void) => void):
     [/^POST \/admin\/(\w+)\/([^/]+)\/run$/, ({ who, parts }) => run(who, parts[0], parts[1])],
     [/^POST \/admin\/datastore\/([^/]+)\/gc$/, ({ who, parts }) => run(who, 'gc', parts[0])],
     [
+      /^POST \/admin\/datastore\/([^/]+)\/prune$/,
+      (call) => {
+        if (call.params.get('dry-run') !== '1') throw new Refusal(400, 'the lab only previews')
+        // The lab has one snapshot a day, so it needs no calendar.
+        const kept = Number(call.params.get('keep-daily') ?? Number.POSITIVE_INFINITY)
+        return groupsIn(call, 'Datastore.Modify').flatMap(({ snapshots }) =>
+          snapshots.map(({ time }, n) => ({ 'backup-time': time, keep: n < kept })),
+        )
+      },
+    ],
+    [
       /^POST \/admin\/datastore\/([^/]+)\/verify$/,
       (call) => {
         const [group] = groupsIn(call, 'Datastore.Verify')

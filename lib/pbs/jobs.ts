@@ -3,7 +3,7 @@ import { harmless, nameOf } from '../base/sanitize.ts'
 import { filled, flag, number, type Row, row, rows } from '../proxmox/decode.ts'
 import { path } from '../proxmox/path.ts'
 import type { Pbs } from './client.ts'
-import type { Job, JobKind, Run } from './types.ts'
+import type { Group, Job, JobKind, Run } from './types.ts'
 
 export const msOf = (seconds: unknown): number | undefined => {
   const ms = (number(seconds) ?? 0) * 1000
@@ -19,13 +19,21 @@ export const runOf = (state: unknown, endtime: unknown, upid: unknown): Run | un
   return { at, result, text: harmless(text, 300), upid: filled(upid) }
 }
 
+const keepsOf = (r: Row): NonNullable<Job['keeps']> =>
+  Object.fromEntries(
+    Object.keys(r).flatMap((key) => (key.startsWith('keep-') ? [[key, number(r[key])]] : [])),
+  )
+
 const aboutOf = (kind: JobKind, r: Row): string => {
   if (kind === 'sync') {
     const other = [r.remote, r['remote-store']].flatMap((part) => filled(part) ?? []).join(':')
     return `${r['sync-direction'] === 'push' ? 'to' : 'from'} ${nameOf(other)}`
   }
-  const kept = Object.keys(r).filter((key) => key.startsWith('keep-'))
-  return harmless(kept.map((key) => `${key} ${number(r[key])}`).join(', '))
+  return harmless(
+    Object.entries(keepsOf(r))
+      .map((option) => option.join(' '))
+      .join(', '),
+  )
 }
 
 const jobOf = (kind: JobKind, r: Row): Job => {
@@ -42,6 +50,7 @@ const jobOf = (kind: JobKind, r: Row): Job => {
     nextRun: schedule ? msOf(r['next-run']) : undefined,
     isRunning: !last && filled(upid ?? r.upid) !== undefined,
     deletes: kind === 'prune' || flag(r['remove-vanished']),
+    ...(kind === 'prune' && { keeps: keepsOf(r), depth: number(r['max-depth']) }),
   }
 }
 
@@ -56,4 +65,14 @@ export const readJobs = async (pbs: Pbs, hasPush: boolean): Promise<Job[]> => {
     jobs.push(...rows(await pbs.call('GET', `/admin/${kind}`, params)).map((r) => jobOf(kind, r)))
   }
   return jobs
+}
+
+/** The times of the backups that a prune job would delete from a group, by a dry run of the server. */
+export const previewPrune = async (pbs: Pbs, job: Job, group: Group): Promise<number[]> => {
+  const { namespace, type, id } = group
+  const named = { ns: namespace || undefined, 'backup-type': type, 'backup-id': id }
+  const params = { ...job.keeps, ...named, 'dry-run': true }
+  return rows(await pbs.call('POST', path`/admin/datastore/${job.store}/prune`, params))
+    .filter((r) => !flag(r.keep))
+    .map((r) => msOf(r['backup-time']) ?? 0)
 }

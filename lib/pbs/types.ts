@@ -29,6 +29,10 @@ export type Job = {
   about: string
   /** A prune job, or a sync job that removes what has vanished from its source. */
   deletes: boolean
+  /** The options of a prune job, such as `keep-daily`. */
+  keeps?: Record<string, number | undefined>
+  /** How many levels of namespaces it reaches below its own; undefined means all. */
+  depth?: number | undefined
 }
 
 /** The snapshots of a group, counted. Their rows are not kept. */

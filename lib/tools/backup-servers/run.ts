@@ -4,10 +4,11 @@ import * as z from 'zod'
 import { groupName, jobKinds, jobName, lastRunText, totalsOf } from '../../base/backup-words.ts'
 import { seconds, sleep } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
-import { count } from '../../base/format.ts'
+import { count, someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { ALL_BACKUPS } from '../../job-steps/holds.ts'
 import { SET_UP } from '../../pbs/client.ts'
+import { previewPrune } from '../../pbs/jobs.ts'
 import { roleToRun } from '../../pbs/rights.ts'
 import type { BackupServer } from '../../pbs/servers.ts'
 import { followTask } from '../../pbs/tasks.ts'
@@ -65,17 +66,46 @@ const whyNotAllowed = (
 const newestVolume = ({ type, id, snapshots }: Group): string =>
   `:backup/${type}/${id}/${new Date(snapshots?.newest?.at ?? 0).toISOString().slice(0, 19)}Z`
 
+/** Undefined until the groups are listed. */
+const reachedBy = (job: Job, { datastores }: Reading): Group[] | undefined => {
+  const levelsOf = (namespace: string): string[] => namespace.split('/').filter(Boolean)
+  const own = levelsOf(job.namespace)
+  return datastores
+    .find(({ name }) => name === job.store)
+    ?.contents?.groups.filter(({ namespace }) => {
+      const levels = levelsOf(namespace)
+      const isInside = own.every((level, n) => level === levels[n])
+      return isInside && levels.length - own.length <= (job.depth ?? levels.length)
+    })
+}
+
+type Loss = { name: string; times: number[] }
+
+const listLosses = async ({ pbs }: BackupServer, job: Job, reading: Reading): Promise<Loss[]> => {
+  const losses: Loss[] = []
+  for (const group of reachedBy(job, reading) ?? []) {
+    const times = await previewPrune(pbs, job, group)
+    if (times.length > 0) losses.push({ name: groupName(group), times })
+  }
+  return losses
+}
+
+const describeLosses = (losses: Loss[], scope: string, { about }: Job): string => {
+  const total = losses.reduce((sum, { times }) => sum + times.length, 0)
+  const groups = losses.map(({ name, times }) => `${times.length} of ${name}`)
+  return total === 0
+    ? `No backup, because the job keeps all that ${scope} holds (${about})`
+    : `${count(total, 'backup')} in ${scope}: ${someOf(groups, 20)} (${about})`
+}
+
 /** Pruning keeps the newest backup even if it is corrupt, and so may delete the last good one. */
 const whyNotPruned = (
-  { datastores }: Reading,
+  reading: Reading,
   job: Job,
   failedTests: readonly string[],
 ): string | undefined => {
   if (job.kind !== 'prune') return undefined
-  const groups = datastores.find(({ name }) => name === job.store)?.contents?.groups
-  const reached = groups?.filter(
-    ({ namespace }) => !job.namespace || `${namespace}/`.startsWith(`${job.namespace}/`),
-  )
+  const reached = reachedBy(job, reading)
   if (!reached?.every(({ snapshots }) => snapshots))
     return `The backups in ${job.store} have not been listed yet.`
   const corrupt = reached.find(({ snapshots }) => snapshots?.newest?.verification === 'failed')
@@ -127,11 +157,19 @@ export const backupServerRun = defineActionTool({
     const job = jobIn(reading)
     const call = kind === 'gc' ? path`/admin/datastore/${id}/gc` : path`/admin/${kind}/${id}/run`
     const scope = `${job.store}${job.namespace && `/${job.namespace}`}`
-    const goes = `Backups in ${scope} are deleted, as the job decides (${job.about})`
+    const whyNot = job.isRunning
+      ? `The ${label} is running already.`
+      : (whyNotAllowed(reading, job) ??
+        whyNotPruned(reading, job, context.clusterJobs?.tests.failedBackups() ?? []))
+    // The server has no dry run for a sync job.
+    const losses = kind === 'prune' && !whyNot ? await listLosses(server, job, reading) : undefined
+    const goes = losses
+      ? describeLosses(losses, scope, job)
+      : `Backups in ${scope} are deleted, as the job decides (${job.about})`
     return {
       label,
       targets: [],
-      fingerprint: [scope, job.about, job.deletes].join(),
+      fingerprint: [scope, job.about, job.deletes, JSON.stringify(losses)].join(),
       plan: {
         before: `Last run: ${job.last?.result ?? 'none'}.`,
         calls: [`POST ${call}`],
@@ -141,10 +179,7 @@ export const backupServerRun = defineActionTool({
       },
       holds: job.deletes ? { changes: [ALL_BACKUPS], needs: [] } : undefined,
       minimum: job.deletes ? { tier: 'RED', reason: 'it deletes backups' } : undefined,
-      whyNot: job.isRunning
-        ? `The ${label} is running already.`
-        : (whyNotAllowed(reading, job) ??
-          whyNotPruned(reading, job, context.clusterJobs?.tests.failedBackups() ?? [])),
+      whyNot,
       async run(signals) {
         const upid = String(await server.pbs.call('POST', call))
         void server.refresh()

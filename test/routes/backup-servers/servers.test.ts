@@ -90,6 +90,29 @@ test('no prune job runs while the newest backup of a guest has failed its restor
   assert.not.ok(await after('passed'))
 })
 
+test('a prune names what it deletes, and its approval holds for nothing else', async () => {
+  const args = { server: 'pbs', kind: 'prune', id: 'prune-main' }
+  const { settings } = pbs.world.jobs.find(({ id }) => id === args.id)!
+  const preview = () => jarvis.tools.dryRun({ tool: 'backup_server_run', args, caller: owner })
+  settings['keep-daily'] = 5
+  assert.match((await preview()).plan.goes, /^8 backups in main: 2 of office\/vm\/500, 2 of /)
+  settings['max-depth'] = 0
+  assert.match((await preview()).plan.goes, /^No backup/)
+  delete settings['max-depth']
+  const { approval } = await jarvis.tools.call({ tool: 'backup_server_run', args, caller: owner })
+  const { snapshots } = pbs.world.stores[0]!.groups[0]!
+  const tasks = pbs.world.tasks.length
+  snapshots.push({ time: snapshots.at(-1)!.time - 86_400, state: 'ok' })
+  const { nonce } = await jarvis.tools.open(approval.id, { account: 'alice', session: 's' })
+  const { hash, typed } = approval
+  const by = { caller: owner, session: 's' }
+  const confirmed = jarvis.tools.confirm(approval.id, by, { nonce, hash, typed })
+  assert.match(await confirmed.catch(String), 'its plan has changed')
+  assert.is(pbs.world.tasks.length, tasks)
+  snapshots.pop()
+  settings['keep-daily'] = 7
+})
+
 test('verifies only the failed backups again', async () => {
   pbs.scenarios.on('pbs-verify-fails')
   assert.is((await poll())[0]?.severity, 'crit')
@@ -127,7 +150,7 @@ test('a full datastore is marked, and garbage collection frees it', async () => 
 })
 
 test('what deletes backups waits for an approval, and a token that only reads starts nothing', async () => {
-  const before = jarvis.writes.length
+  const before = pbs.world.tasks.length
   pbs.world.jobs.at(-1)!.settings['remove-vanished'] = true
   for (const [kind, id] of [
     ['prune', 'prune-main'],
@@ -138,7 +161,7 @@ test('what deletes backups waits for an approval, and a token that only reads st
     if (entry.path === '/datastore') entry.roleid = 'DatastoreAudit'
   assert.match(await (await run('gc', 'main')).text(), '--roles maintain')
   assert.is((await run('gc', '../main')).status, 422)
-  assert.is(jarvis.writes.length, before)
+  assert.is(pbs.world.tasks.length, before)
 })
 
 test.run()
