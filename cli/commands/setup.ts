@@ -29,6 +29,7 @@ import {
   type Step,
   versionOf,
 } from '../../lib/setup/plan.ts'
+import { demandNotInherited } from '../../lib/setup/removed-sites.ts'
 import { demandNotConnected, isSameCluster } from '../../lib/setup/same-cluster.ts'
 import { configAround, configOf, demandChangeable, saveSite } from '../../lib/setup/site-file.ts'
 import { draftOf, keyBeside, type SshSetup, sharedIdentity } from '../../lib/setup/ssh-key.ts'
@@ -189,6 +190,7 @@ export const command: Command = {
     const trusted = await confirmNode(args, io, (seen) => demandNotConnected(sites, id, seen))
     const { cluster, tokens } = await connect(args, io, trusted, name, before, (found) => {
       demandNotConnected(sites, id, found)
+      if (config && !args.values.overwrite) demandNotInherited(config, id, found)
       if (site && before) demandSameCluster(before, found, args)
     })
     const missing = await checkAll(tokens, trusted, before ? undefined : placesOf(args), io)

@@ -2,7 +2,7 @@
 import { AppError } from '../base/errors.ts'
 import { DEFAULT_SITE, type SiteId } from '../base/sites.ts'
 import type { SiteConfig } from '../config/cluster.ts'
-import { sharedSign } from '../config/sites.ts'
+import { type Identifiable, sharedSign } from '../config/sites.ts'
 import { formatPlace, type Learned } from '../proxmox/tls.ts'
 import { type FoundCluster, isSignedBy } from './nodes.ts'
 
@@ -13,7 +13,7 @@ const signOfCertificate = (site: SiteConfig, { place, leaf }: Learned): string |
 }
 
 /** Another machine answers at the address of a `foreign` node, so only its certificate counts. */
-const signOfCluster = (site: SiteConfig, { ca, nodes }: FoundCluster): string | undefined =>
+const signOfCluster = (site: Identifiable, { ca, nodes }: FoundCluster): string | undefined =>
   sharedSign(site, {
     ca,
     nodes: nodes.map((n) => (n.foreign ? { ...n, address: '', fingerprint: n.foreign } : n)),
@@ -46,5 +46,5 @@ export const demandNotConnected = (
   }
 }
 
-export const isSameCluster = (site: SiteConfig, found: FoundCluster): boolean =>
+export const isSameCluster = (site: Identifiable, found: FoundCluster): boolean =>
   signOfCluster(site, found) !== undefined

@@ -26,6 +26,7 @@ import {
 } from './config-text.ts'
 import { roles } from './options.ts'
 import { userOf } from './plan.ts'
+import { rememberRemoved } from './removed-sites.ts'
 import { writeConfig } from './write-config.ts'
 
 /** `env` may hold secrets that the file leaves out. */
@@ -225,6 +226,7 @@ export type RemovedSite = { site: SiteConfig; users: string[]; notes: string[] }
 export const removeSite = (at: SiteFile, id: SiteId): RemovedSite => {
   const site = demandRemovable(at, id)
   const files = secretFilesOf(at.file, id)
+  rememberRemoved(configOf(at).data, site)
   save(at, withoutSite(readTextFile(at.file), id))
   const left = deleteSecretFiles(at.file, files)
   const tokens = site.tokens.map((token) => token.id)

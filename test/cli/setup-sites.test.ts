@@ -156,6 +156,34 @@ sites('a site is added, checked, backed up and removed; the rest of the file sta
   }),
 )
 
+sites('the id of a removed site goes only to the same cluster again', () =>
+  withFolder(async (folder) => {
+    const it = installation(folder)
+    const third = await startPromptLab({ nodes: 1 })
+    const db = await openDb(':memory:')
+    const env = { JARVIS_DATA: join(folder, 'data') }
+    const wizard = createWizard({ file: it.file, root, env, port: 0, clock: systemClock, db })
+    try {
+      await it.setup(at(home))
+      await it.setup(`--site berlin ${at(berlin)}`)
+      await it.setup('--remove-site berlin --yes')
+      const why = 'The id berlin belonged to another cluster'
+      await it.refused(`--site berlin ${at(third)}`, why)
+      const { name, address } = third.nodes[0]!
+      await wizard.readCertificate(address, { id: 'berlin', isNew: true })
+      wizard.confirmCertificate(third.fingerprints[name]!)
+      const places = { pool: 'jarvis', storages: [] }
+      const login = { user: 'root@pam', password: LAB_PASSWORD }
+      assert.match(await wizard.logIn(login, { roles: ['audit'], places }).catch(String), why)
+      await it.setup(`--site berlin ${at(berlin)}`)
+    } finally {
+      wizard.close()
+      db.close()
+      await third.stop()
+    }
+  }),
+)
+
 sites('the doctor heads each site, and its report names none', () =>
   withFolder(async (folder) => {
     const it = installation(folder)

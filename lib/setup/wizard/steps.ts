@@ -13,6 +13,7 @@ import { amendConfig, draftConfig } from '../config-text.ts'
 import { loginByPassword, loginByToken } from '../first-connection.ts'
 import { type FoundCluster, type FoundNode, findNodes, isSignedBy, usableNodes } from '../nodes.ts'
 import { nothingExists, plan, readExistingAccess, versionOf } from '../plan.ts'
+import { demandNotInherited } from '../removed-sites.ts'
 import { demandNotConnected, isSameCluster } from '../same-cluster.ts'
 import {
   configAround,
@@ -53,9 +54,11 @@ const configIn = (state: WizardState) => configFor(state.options, state.values()
 
 /** Protections and approvals belong to an id, so another cluster must not take it over by mistake. */
 export const demandRightCluster = (state: WizardState, found: FoundCluster): void => {
-  const sites = configIn(state)?.clusters ?? []
+  const config = configIn(state)
+  const sites = config?.clusters ?? []
   const id = state.values().site?.id
   demandNotConnected(sites, id, found)
+  if (config) demandNotInherited(config, id, found)
   const before = sites.find((site) => id !== undefined && site.id === id)
   if (before && !isSameCluster(before, found))
     throw new AppError('conflict', `This is another cluster than the site ${id}.`, {
