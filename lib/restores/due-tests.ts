@@ -1,5 +1,6 @@
 /** Which guests an approved schedule of restore tests covers, and which are due. Pure. */
 import { days, hours } from '../base/clock.ts'
+import { timeOfDay } from '../base/format.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
@@ -11,6 +12,22 @@ import type { TestPlan } from './test-store.ts'
 export const WINDOW_HOURS = 3
 
 export const timesOf = ({ hour }: TestPlan): Times => ({ day: 'daily', hour, hours: WINDOW_HOURS })
+
+/** Most backup jobs have ended after this many hours. */
+const BACKUP_HOURS = 3
+
+/** An hour after the last backup job of the night, so that a test gets the new backup and idle disks. */
+export const proposeHour = (
+  { backups }: Pick<ClusterSnapshot, 'backups'>,
+  timeZone: string,
+): number => {
+  const starts = new Set(backups.flatMap(({ job }) => job?.nextRun ?? []))
+  const sinceNoon = (hour: number): number => (hour + 12) % 24
+  const [last = 2] = [...starts]
+    .map((at) => Number.parseInt(timeOfDay(at, timeZone), 10))
+    .sort((a, b) => sinceNoon(b) - sinceNoon(a))
+  return (last + BACKUP_HOURS) % 24
+}
 
 export const coveredBy = (
   { vmids }: Pick<TestPlan, 'vmids'>,

@@ -14,7 +14,7 @@ import type { BackupState, GuestState } from '../../lib/cluster/state/types.ts'
 import { canTake } from '../../lib/proxmox/backup-jobs.ts'
 import { isUnfinished } from '../../lib/proxmox/storage.ts'
 import type { BackupJob } from '../../lib/proxmox/types.ts'
-import { coveredBy } from '../../lib/restores/due-tests.ts'
+import { coveredBy, proposeHour } from '../../lib/restores/due-tests.ts'
 import type { TestStore } from '../../lib/restores/test-store.ts'
 import { FIRST_VMID } from '../../lib/restores/vmids.ts'
 import { whyTestsPause } from '../../lib/tools/restores/scheduled.ts'
@@ -150,6 +150,7 @@ export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<Bac
       ...{ site: site.id, name: site.name },
       plan: records.tests.planOf(site.id),
       whyPaused: whyTestsPause(app.clusterJobs, site.id),
+      proposedHour: proposeHour(site.cluster.snapshot(), app.config.timeZone),
       storages: diskStoragesIn(site),
       guests: site.cluster
         .snapshot()

@@ -26,6 +26,7 @@ export type SiteSchedule = {
   name: string
   plan: TestPlan | undefined
   whyPaused?: string | undefined
+  proposedHour: number
   storages: string[]
   guests: Choice[]
   checks: string[]
@@ -41,11 +42,11 @@ const sentenceOf = ({ plan, guests }: SiteSchedule): string => {
 }
 
 const formOf = (
-  { site, plan, storages, guests, checks }: SiteSchedule,
+  { site, plan, proposedHour, storages, guests, checks }: SiteSchedule,
   refused?: Refused,
 ): Html => {
   const id = `schedule-${site ?? ''}`
-  const { everyDays = 30, hour = 5, storage, vmids = [], skip = [] } = plan ?? {}
+  const { everyDays = 30, hour = proposedHour, storage, vmids = [], skip = [] } = plan ?? {}
   const values = refused?.typed ?? { everyDays: String(everyDays), hour: String(hour), storage }
   const ticked = refused?.ticked ?? { vmid: vmids.map(String), skipCheck: skip }
   const periods = [...new Set([1, 7, 14, 30, 90, 180, 365, everyDays])]
@@ -53,7 +54,7 @@ const formOf = (
     .map((days) => ({ value: String(days), text: every(days) }))
   const end = html`<form method="post" action="${paths.backupSchedule()}">${clusterField(site)}${button({ text: 'End the schedule…', name: 'everyDays', value: '0' })}</form>`
   return html`<form method="post" action="${paths.backupSchedule()}" class="backup-form">${faultOf(refused, id)}${clusterField(site)}
-<p class="note">A test restores the newest backup into a copy without network, runs the checks of the guest in it, and deletes it. Choose an hour after your backup jobs.${plan ? ` This schedule was approved by ${shown(plan.approvedBy)}.` : ''}</p>
+<p class="note">A test restores the newest backup into a copy without network, runs the checks of the guest in it, and deletes it.${plan ? ` This schedule was approved by ${shown(plan.approvedBy)}.` : ''}</p>
 ${select(`${id}-everyDays`, 'everyDays', LABELS.everyDays, periods, values.everyDays)}${select(`${id}-hour`, 'hour', LABELS.hour, HOURS, values.hour)}
 ${select(`${id}-storage`, 'storage', 'Storage for the copies', [{ value: '', text: 'that of each guest' }, ...storages.map(named)], values.storage)}
 ${ticks(id, 'vmid', 'Guests (tick none to test all, also new ones)', guests, ticked.vmid)}${skipTicks(id, [...checks, ...skip], ticked.skipCheck)}

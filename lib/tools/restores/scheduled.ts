@@ -5,7 +5,7 @@ import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { SiteId } from '../../base/sites.ts'
-import { coveredBy, dueIn, timesOf, WINDOW_HOURS } from '../../restores/due-tests.ts'
+import { coveredBy, dueIn, proposeHour, timesOf, WINDOW_HOURS } from '../../restores/due-tests.ts'
 import type { TestPlan } from '../../restores/test-store.ts'
 import { describePauses, pauseWarnings, scheduleRequester } from '../../schedules/approval.ts'
 import { describeMissed, windowWithoutRun } from '../../schedules/window.ts'
@@ -45,15 +45,16 @@ export const backupTestSchedule = defineActionTool({
   input: () =>
     z.strictObject({
       everyDays: z.int().min(0).max(365).meta({ description: '0 ends the schedule.' }),
-      hour: z.int().min(0).max(23).optional().meta({ description: 'Default: 5.' }),
+      hour: z.int().min(0).max(23).optional().meta({ description: 'Default: after backups.' }),
       vmids: z.array(vmidInput).min(1).max(1000).optional().meta({ description: 'Default: all.' }),
       storage: placeInput.storage,
       skip: skipInput,
     }),
   key: () => keyOf('backup', 'schedule'),
-  async prepare(context, { everyDays, hour = 5, vmids, storage, skip = [] }, { by }) {
+  async prepare(context, { everyDays, hour: chosen, vmids, storage, skip = [] }, { by }) {
     const { clusterJobs, site } = clusterJobsOf(context)
     const snapshot = context.snapshot()
+    const hour = chosen ?? proposeHour(snapshot, clusterJobs.timeZone)
     const covered = coveredBy({ vmids }, snapshot)
     const unknown = vmids?.find((vmid) => !covered.includes(vmid))
     if (unknown) throw refusal('target', 'not-found', `There is no guest ${unknown}.`)
@@ -70,7 +71,7 @@ export const backupTestSchedule = defineActionTool({
     return {
       label: 'the schedule of restore tests',
       targets: [],
-      fingerprint: present(),
+      fingerprint: `${present()}|${hour}`,
       plan: {
         before: present(),
         calls: wanted

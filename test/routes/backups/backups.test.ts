@@ -8,6 +8,7 @@ import { backupStates } from '../../../lib/cluster/state/backups.ts'
 import { emptyLastKnown } from '../../../lib/cluster/state/last-known.ts'
 import { backupJobs } from '../../../lib/proxmox/cluster.ts'
 import { contentRows, SAVED_STATE_NOTE } from '../../../lib/proxmox/storage.ts'
+import { proposeHour } from '../../../lib/restores/due-tests.ts'
 import { person } from '../../support/actions.ts'
 import { approveCall, runJob } from '../../support/run-job.ts'
 import { openTestJarvis } from '../../support/test-jarvis.ts'
@@ -335,6 +336,22 @@ backups('the approval of a schedule shows that schedule', async (t) => {
   const args = { everyDays: 7 }
   const { approval } = await t.jarvis.tools.call({ tool: 'backup_test_schedule', args, caller })
   assert.match(await pageAt(t, `/approvals/${approval.id}`), 'is tested every 7 days')
+})
+
+backups('a schedule begins after the last backup job of the night', async (t) => {
+  const { jarvis } = t
+  const hourAfter = (...times) => {
+    const backups = times.map((time) => ({ job: { nextRun: Date.parse(`2027-01-05T${time}Z`) } }))
+    return proposeHour({ backups }, 'UTC')
+  }
+  assert.equal(
+    [hourAfter(), hourAfter('21:00', '02:00'), hourAfter('22:30'), hourAfter('01:00', '06:00')],
+    [5, 5, 1, 9],
+  )
+  const hour = proposeHour(jarvis.cluster.snapshot(), jarvis.config.timeZone)
+  assert.match(await pageAt(t, '/backups'), `<option value="${hour}" selected`)
+  const call = { tool: 'backup_test_schedule', args: { everyDays: 7 }, caller: person }
+  assert.match((await jarvis.tools.dryRun(call)).plan.expected, `from ${hour}:00`)
 })
 
 backups('the job of a test begins with its result, and leads to the backups', async (t) => {
