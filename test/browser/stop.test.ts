@@ -80,12 +80,24 @@ for (const [means, width, press] of PRESSES)
       await isLive(page)
       const at = await locateStop(page)
       await open(page)
-      await page.evaluate('scrollTo(0, 0)')
       await press(page, at)
       await page.waitForSelector('.bar .pressed', { state: 'attached' })
       assert.ok(await isPressed(page, jarvis), name)
       await release(page, jarvis)
     }
+  })
+
+for (const width of [360, 1920])
+  test(`STOP is in reach at the end of a long page at ${width} px`, async ({ browser, jarvis }) => {
+    const { page } = await sitDown(browser, jarvis, '/guests/302', {
+      viewport: { width, height: 500 },
+    })
+    const at = await locateStop(page)
+    assert.ok(await page.evaluate('scrollTo(0, 1e6), scrollY > 100'))
+    assert.equal(await locateStop(page), at)
+    await page.mouse.click(...at)
+    await page.waitForSelector('.bar .pressed')
+    await release(page, jarvis)
   })
 
 for (const javaScriptEnabled of [true, false])
