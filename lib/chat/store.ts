@@ -1,5 +1,5 @@
 /** Stores conversations, turns and steps in the database. */
-import type { Clock } from '../base/clock.ts'
+import { type Clock, hours } from '../base/clock.ts'
 import type { Db } from '../db/db.ts'
 import { FILE_TOOLS, LOST_TEXT, seal, unseal } from '../db/sealed-texts.ts'
 import type { Requester } from '../tools/action-store.ts'
@@ -302,6 +302,20 @@ export const createChatStore = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now
           took: change.took,
         },
       ),
+    /** Whether this call opens a conversation of an OpenAI client, which has just had it run in another one. */
+    isResent: ({ id }: Step): boolean =>
+      db.first(
+        `select 1 from steps own
+           join turns turn on turn.id = own.turn
+           join conversations talk on talk.id = turn.conversation and talk.origin = 'openai'
+           join conversations other on other.owner = talk.owner and other.origin = talk.origin
+             and other.id != talk.id and other.changed_at > :since
+           join turns earlier on earlier.conversation = other.id
+           join steps ran on ran.turn = earlier.id and ran.tool = own.tool and ran.args = own.args
+         where own.id = :id and ran.at > :since and ran.state != 'refused'
+           and turn.id = (select min(id) from turns where conversation = talk.id)`,
+        { id, since: clock.now() - RESENT_WITHIN_MS },
+      ) !== undefined,
     /** Calls that wait for an approval or an action. */
     waiting: (): Step[] =>
       db
@@ -316,6 +330,9 @@ export const createChatStore = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now
 
 /** How many of the newest exchanges are compared to recognise a conversation of another program. */
 export const MAX_HISTORY = 20
+
+/** A regenerated first message looks like a new chat, and a script must be able to give its order each day. */
+const RESENT_WITHIN_MS = hours(1)
 
 /** A question and its answer, as another program sends them. */
 export type Exchange = { question: string; answer: string }

@@ -57,6 +57,7 @@ export const runCall = async (
     return close('refused', UNASKED)
   if (options.isOfModel)
     request.doubt = await doubtReboot(executor, request, wordsIn(turn.question))
+  if (store.isResent(call)) request.doubt = 'the same order was given less than an hour ago'
   const result = stopped.aborted
     ? undefined
     : await unlessStopped(callForChat(executor, request), stopped)

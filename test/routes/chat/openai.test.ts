@@ -234,6 +234,23 @@ openai('the outcome of an order is told once, and its conversation goes on', asy
   assert.is(jarvis.chat.list(ownerIn(jarvis)).length, 1)
 })
 
+openai('a regenerated or edited order asks before it runs again', async (t) => {
+  const jarvis = await open(t)
+  const send = async (...messages: OpenAI.ChatCompletionMessageParam[]): Promise<string> =>
+    (await t.client().chat.completions.create({ model: 'jarvis', messages })).choices[0]!.message
+      .content!
+  const first = user('reboot homeassistant')
+  const content = await send(first)
+  assert.match(content, 'Reboot done')
+  const later = [first, { role: 'assistant', content }, user('snapshot 303')] as const
+  assert.match(await send(...later), 'Snapshot done')
+  const written = jarvis.writes.length
+  const edited = [first, later[1], user('shut down 303')]
+  for (const messages of [[first], [user('please reboot 303')], edited])
+    assert.match(await send(...messages), 'needs an approval')
+  assert.is(jarvis.writes.length, written)
+})
+
 openai('a slow answer says what it waits for, and takes that back at its end', async (t) => {
   const { chat } = await open(t, { script: { llama: [{ progress: [40], silent: 'before' }] } })
   const clock = fakeClock()
