@@ -78,7 +78,7 @@ export const planPrune = async (
   const lineOf = (one: StorageContent): string => {
     const isSpared = removable.has(one.volid) && !kept.has(one)
     const why = NOT_OWN[owners.get(one) ?? 'own'] ?? (isSpared && reasons.get(one.volid))
-    const state = isSavedState(one) ? ' (the state before a restore)' : ''
+    const state = isSavedState(one) ? ' (the state before a restore or rollback)' : ''
     return `${going.includes(one) ? '-' : ' '} ${harmless(one.volid, 200)}${why ? ` (stays: ${why})` : state}`
   }
   const input: PruneInput = {

@@ -71,7 +71,7 @@ export const spared = (
   for (const one of backups) {
     if (isUnfinished(one)) spare(one, 'may still be written')
     const isRecent = now - (one.ctime ?? 0) * 1000 < SAVED_STATE_MS
-    if (isSavedState(one) && isRecent) spare(one, 'the state before a recent restore')
+    if (isSavedState(one) && isRecent) spare(one, 'the state before a recent restore or rollback')
   }
   spare(
     good.find(({ verified }) => verified === 'ok'),

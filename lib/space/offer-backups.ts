@@ -13,7 +13,8 @@ import type { Disk, Offer, Wanted } from './types.ts'
 /** Proxmox opens each archive to tell whose it is. Jarvis remembers that, so the next look gets further. */
 const PLANS_MS = seconds(12)
 
-const SAVED_STATE = 'One of these backups holds the data that a restore has overwritten.'
+const SAVED_STATE =
+  'One of these backups holds the data that a restore or rollback has overwritten.'
 
 type BackupJob = { storage?: string; 'prune-backups'?: Record<string, string | number> }
 

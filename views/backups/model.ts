@@ -49,4 +49,4 @@ export const nextWords = (state: BackupState | undefined, now: number): string =
 
 export const restorableJson = ({ text, from }: Restorable) => ({ text, from: isoOr(from) })
 
-export const SAVED_STATE = 'saved before a restore'
+export const SAVED_STATE = 'saved before a restore or rollback'

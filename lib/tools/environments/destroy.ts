@@ -112,9 +112,10 @@ export const environmentReset = defineActionTool({
           `POST /nodes/${ref.node}/lxc/${ref.vmid}/status/start`,
         ],
         expected: `${label} is as it was after its build.`,
+        summary: `It ${saving ? 'then ' : ''}goes back to how it was after its build.`,
         option: offerBackUp(backUp),
         undo: 'none',
-        goes: `Everything written in it since its build is lost${environment.built ? ', also what you have applied from its file' : ''}`,
+        goes: `Everything written in it since its build ${saving ? 'stays only in the new backup' : 'is lost'}${environment.built ? ', also what you have applied from its file' : ''}`,
         stays: 'What its build installed',
       },
       whyNot: environment.hasSnapshot

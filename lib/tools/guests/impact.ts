@@ -180,7 +180,7 @@ export const describeBackups = (backups: Backups, now: number): string => {
   const { found } = backups
   const own = describeOwn({ ...backups, found: found.filter((one) => !isSavedState(one)) }, now)
   const saved = found.filter(isSavedState).length
-  const states = saved > 0 ? [`${count(saved, 'state')} saved before a restore`] : []
+  const states = saved > 0 ? [`${count(saved, 'state')} saved before a restore or rollback`] : []
   return [own, ...states, ...describeOthers(backups)].join('; ')
 }
 

@@ -72,13 +72,12 @@ export const withBackup = (
   const lost = leftOut.map(
     (files) => `No backup holds these files, so they are lost for good: ${files}`,
   )
-  const saving = `Jarvis first shuts the guest down and backs it up to ${saveTo}.`
   return {
     ...prepared,
     fingerprint: `${prepared.fingerprint}|${fingerprint}`,
     plan: {
       ...plan,
-      summary: `${plan.summary ?? plan.expected} ${saving}`,
+      summary: `Jarvis first backs the guest up to ${saveTo}. ${plan.summary}`,
       calls: [`shut it down, and back it up to ${saveTo}`, ...plan.calls],
       undo: 'Restore the present state, which is backed up first',
       stays: `The present state, as a backup on ${saveTo} that is protected for 7 days. ${plan.stays}`,

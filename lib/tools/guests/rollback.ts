@@ -132,6 +132,8 @@ export const guestRollback = defineActionTool({
     const listings = [...settings.listings]
     if (packages.length > 0)
       listings.push({ title: `The ${what}`, lines: packages.map(describePackage), isDetail: true })
+    const isSaved = save !== undefined && !('whyNot' in save)
+    const effect = `It ${isSaved ? 'then ' : ''}gets the disks and settings of the snapshot.`
     const prepared: PreparedAction = {
       label,
       targets: target.targets,
@@ -151,18 +153,20 @@ export const guestRollback = defineActionTool({
         ],
         expected: `${label} is back at the snapshot and ${after}.`,
         title: update && `Roll back the ${what} of ${label}`,
-        summary: update && describeUndone(update),
+        summary: (update && describeUndone(update)) ?? effect,
         listings,
         warnings: settings.warnings,
         option: offerBackUp(backUp),
         // On ZFS, a newer snapshot would prevent the rollback.
         undo: `none; ${isOnZfs(zfs) ? 'back it up' : 'take a snapshot of the current state'} first`,
         goes: [
-          `${label} loses all that it has written since ${taken}${runs ? ', and the contents of its memory' : ''}`,
+          isSaved
+            ? `Only the new backup will hold what ${label} has written since ${taken}`
+            : `${label} loses all that it has written since ${taken}${runs ? ', and the contents of its memory' : ''}`,
           ...(site ? describeServiceLosses(site, vmid, update?.oldImages?.members) : []),
           ...(runs
             ? [
-                `It is switched off, and then ${snapshot.vmstate ? 'resumed from the snapshot' : 'booted'}`,
+                `It is ${isSaved ? 'shut down' : 'switched off'}, and then ${snapshot.vmstate ? 'resumed from the snapshot' : 'booted'}`,
               ]
             : []),
           ...ofLaterUpdates.map((one) => `The snapshot ${one} of a later update is deleted`),

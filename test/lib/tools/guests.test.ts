@@ -81,6 +81,14 @@ actions('a rollback waits for approval, shows what is lost, and then runs', asyn
   assert.is(stateIn(jarvis.lab, 303), 'running')
 })
 
+actions('a rollback with a backup says that the newer data stays there', async (t) => {
+  const jarvis = await open(t)
+  await call(jarvis, 'guest_snapshot', { vmid: 303, name: 'good' })
+  const { summary, goes } = await planOf(jarvis, 'guest_rollback', { vmid: 303, snapshot: 'good' })
+  assert.match(summary!, /^Jarvis first backs the guest up to \S+\. It then gets the disks/)
+  assert.match(goes!, /^Only the new backup will hold what 303 homeassistant has written since/)
+})
+
 actions('an unknown snapshot is refused with the closest name', async (t) => {
   const jarvis = await open(t)
   const { error } = await call(jarvis, 'guest_rollback', { vmid: 100, snapshot: 'frish' })

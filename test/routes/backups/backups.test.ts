@@ -85,7 +85,7 @@ backups('a state saved before a restore is labelled, and is never the default', 
   saved.notes = `adguard, ${SAVED_STATE_NOTE}`
   const page = await (await t.jarvis.get('/backups/302', 'alice', 'text/html')).text()
   assert.match(page, `<option value="${good.volid}" selected>`)
-  assert.match(page, /<option value="[^"]+">[^<]*saved before a restore</)
+  assert.match(page, /<option value="[^"]+">[^<]*saved before a restore or rollback</)
   const { backups: listed } = await (await t.jarvis.get('/backups/302')).json()
   assert.equal(
     listed.slice(0, 2).map(({ savedState }) => savedState),

@@ -20,7 +20,7 @@ test('without its tick, nothing runs, and the card without the backup appears', 
   const { stage, browser, id } = await requestRollback()
   assert.match(await browser.read(`/approvals/${id}`), /name="option"\s+type="checkbox" checked/)
   const page = await (await browser.post(`/approvals/${id}/approve`, { optionWas: 'on' })).text()
-  assert.not.match(page, 'Jarvis first shuts the guest down')
+  assert.not.match(page, 'Jarvis first backs the guest up')
   assert.match(page, 'name="optionWas" value="off"')
   const { args, state } = stage.safety.approvals.current(id)
   assert.equal([args.backUp, state, stage.jobs.open()], [false, 'open', []])
