@@ -327,7 +327,7 @@ connect() {
 
 install_jarvis() {
   [[ $checkout ]] || grep -q "@libsql/linux-${arch/amd64/x64}-gnu/" <<<"$files" || die "This package was made for another system than Linux on $arch." 'Run install.sh in a checkout instead.'
-  local unfinished=1 line net_options=$bridge$vlan$ip
+  local unfinished=1 line warning net_options=$bridge$vlan$ip
   if [[ $id ]]; then
     grep -q "^#jarvis-install=$id unfinished" "$conf" || unfinished=''
     [[ $unfinished || ! $restore ]] || die "Container $vmid has a Jarvis already. Nothing was changed." 'To restore into a new container, add a free --vmid.'
@@ -401,10 +401,12 @@ install_jarvis() {
   say 'Starting Jarvis'
   inside 'for _ in $(seq 30); do ip -4 route | grep -q ^default && break; sleep 1; done
     said=$(jarvis service install)
-    # Jarvis names itself by its host name, which few routers resolve.
+    # Without a private address, Jarvis names itself by its host name, which few routers resolve.
     echo "$said" | sed "s|//$(hostname):|//$(hostname -I | cut -d" " -f1):|gI"'
   line=$(grep -o 'https\?://[^ ]*' "$log" | tail -n1)
   say '' "Jarvis runs in container $vmid. Open:" '' "  $line" ''
+  warning=$(grep -o 'Your browser .*' "$log" | tail -n1) || true
+  [[ -z $warning ]] || say "$warning"
   [[ $line != *welcome* ]] || say 'There you choose your name and password. For a new link, run install.sh again.'
   [[ $(setting net0) != *ip=dhcp* ]] || say 'The address comes from DHCP: reserve it in your router.'
 }

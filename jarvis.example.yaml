@@ -55,8 +55,9 @@ server:
   # Services of environments answer at SERVICE-ENVIRONMENT.env.home; point *.env.home at Jarvis in your DNS.
   # Default: env. before the host name of url. A domain of their own is safer (docs/environments.md)
   # serviceDomain: env.home
-  # HTTPS on the same port, with a certificate that Jarvis signs itself. Default: the switch at /settings/https
-  # https: true
+  # Jarvis answers HTTPS on the same port, with a certificate that it signs itself. Without HTTPS, people can log in
+  # only on this machine or through a proxy in the list above
+  # https: false
   # Or your own certificate; Jarvis reads changed files again
   # tls: { cert: fullchain.pem, key: privkey.pem }
   # Or one from Let's Encrypt, which needs a public domain but no open port

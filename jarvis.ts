@@ -55,7 +55,7 @@ import { createRules } from './routes/chat/rule-answers.ts'
 import type { Env } from './routes/context.ts'
 import { createGateway } from './routes/environments/gateway/gateway.ts'
 import { listen } from './routes/http/listen.ts'
-import { networkUrl } from './routes/http/public-url.ts'
+import { networkHost, networkUrl } from './routes/http/public-url.ts'
 import { createLocal, isLocal } from './routes/local/control-api.ts'
 import { reportScans } from './routes/report/projects.ts'
 import { scheduleReports } from './routes/report/schedule.ts'
@@ -79,6 +79,8 @@ export type Jarvis = {
   url: string
   /** The address for other devices; undefined if there is none. */
   networkUrl: string | undefined
+  /** The SHA-256 fingerprint of its own certificate, of which browsers warn. */
+  fingerprint: string | undefined
   fetch: (request: Request, env?: Env['Bindings']) => Response | Promise<Response>
   /** The one-time code of a server without an account. */
   welcomeCode: string | undefined
@@ -141,6 +143,7 @@ export const startJarvis = async (options: StartOptions): Promise<Jarvis> => {
   return {
     url: running.url,
     networkUrl: running.networkUrl,
+    fingerprint: running.fingerprint,
     fetch: (request, env) => running.fetch(request, env),
     welcomeCode: running.welcomeCode,
     viewToken: running.viewToken,
@@ -176,7 +179,6 @@ const startOnce = async (options: Options, onStop: OnStop, restart: Surroundings
   const server = await serve(services, { restart, lab: simulated?.control }, onStop)
   return {
     ...server,
-    networkUrl: networkUrl(server.url, server.port, options.config, machines.networkCards()),
     welcomeCode: storage.auth.welcome.code(),
     viewToken: lab?.giveAway(storage.auth),
   }
@@ -269,7 +271,11 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
   const { site, context } = createWebsite(services, { ...around, address }, onStop)
   for (const { text, mend } of checkPublicUrl(config.server)) log.warn(`serve: ${text} ${mend}.`)
   await certificates.start()
-  server = await listen(config, site.fetch, { hosts: createGateway({ ...services, address }) })
+  const cards = services.machines.networkCards()
+  server = await listen(config, site.fetch, {
+    hosts: createGateway({ ...services, address }),
+    address: networkHost(config, cards),
+  })
   server.secureWith(certificates.current())
   certificates.onChange(server.secureWith)
   const startedAt = clock.now()
@@ -281,9 +287,10 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
     fetch: (request, env) => (isLocal(request) ? local() : site).fetch(request, env),
   })
   onStop(() => control.close())
-  const guessed = networkUrl(address(), server.port, config, services.machines.networkCards())
+  const remote = networkUrl(address(), server.port, config, cards)
+  const forOthers = remote && certificates.publicUrl(remote)
   context.bots.start()
-  services.alerts.start(config.server.url ?? guessed ?? address(), { isGuess: !config.server.url })
+  services.alerts.start(forOthers ?? address(), { isGuess: !config.server.url })
   if (config.mode !== 'setup') cluster.start()
   services.checks.start()
   services.backupServers.start()
@@ -301,5 +308,14 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
   onStop(() => services.schedule.stop())
   log.info('serve: started', { version: versionWithCommit(services.version, config.root) })
   bus.emit('server.started', { version: services.version, mode: config.mode })
-  return { url: address(), port: server.port, fetch: site.fetch }
+  const fingerprint = certificates.isOwn()
+    ? certificates.state().certificate?.fingerprint
+    : undefined
+  return {
+    url: address(),
+    networkUrl: forOthers,
+    fingerprint,
+    port: server.port,
+    fetch: site.fetch,
+  }
 }

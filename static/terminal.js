@@ -390,8 +390,16 @@ const start = (block) => {
     const exit = ended?.code ? ` (exit ${ended.code})` : ''
     say(isBlocked ? BLOCKED : `${(code >= 4404 && why) || ending.words}${exit}`)
     again.hidden = false
+    if (isBlocked && location.protocol === 'https:') leadToTrust()
     if (ending.login) leadToLogin()
     else if (ending.again) later()
+  }
+  /** Safari opens a page past the warning about a certificate, but no WebSocket. */
+  const leadToTrust = () => {
+    const link = document.createElement('a')
+    link.href = '/trust'
+    link.textContent = 'trust the certificate of Jarvis'
+    says.append(' If your browser has warned you about this page, first ', link, '.')
   }
   const leadToLogin = () => {
     again.hidden = true
@@ -415,7 +423,7 @@ const start = (block) => {
     if (!window.WebSocket) return say('The terminal needs a browser with WebSockets.')
     const turn = ++generation
     again.hidden = true
-    if (says.textContent !== BLOCKED) say('Opening…')
+    if (!says.textContent.startsWith(BLOCKED)) say('Opening…')
     let answer
     try {
       answer = await fetch(`/terminals/${id}/ticket`, {

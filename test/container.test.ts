@@ -139,8 +139,9 @@ container(
       const first = await Promise.race([once(child.stdout!, 'data'), end])
       if (!Array.isArray(first)) throw new Error(first.text)
       const lines = String(first[0])
-      assert.match(lines, /to be set up.*replace localhost.*new installation/s)
-      assert.is((await fetch(/first visit: (http:..localhost:\S+)/.exec(lines)![1]!)).status, 200)
+      assert.match(lines, /to be set up.*fingerprint.*replace localhost.*new installation/s)
+      const link = /first visit: https(:..localhost:\S+)/.exec(lines)![1]!
+      assert.is((await fetch(`http${link}`)).status, 200)
       assert.is(checkHealth(dir), 0)
     } finally {
       child.kill('SIGKILL')

@@ -13,7 +13,7 @@ import { readSecretFile } from '../secret-input.ts'
 import { fetchOver } from '../socket.ts'
 
 export const command: Command = {
-  usage: ['[--token-file FILE] [--url http://jarvis.home:4000]'],
+  usage: ['[--token-file FILE] [--url https://jarvis.home:4000]'],
   options: {
     'token-file': { type: 'string', value: 'FILE', help: 'file that holds the token' },
     url: {
@@ -206,12 +206,19 @@ const errorOf = (thrown: unknown): AppError => {
   const text = messageOf(thrown)
   const serverMessage = /"message":("(?:[^"\\]|\\.)*")/.exec(text)?.[1]
   const code = (thrown as { code?: unknown }).code
+  const { cause } = thrown as { cause?: { code?: string } }
+  if (cause?.code === 'UNABLE_TO_VERIFY_LEAF_SIGNATURE')
+    return new AppError('untrusted', 'This machine does not trust the certificate of Jarvis.', {
+      next: `Download ${paths.authorityFile('crt')} from Jarvis, and name that file in the variable NODE_EXTRA_CA_CERTS.`,
+    })
   if (code === 401 || code === 403 || serverMessage)
     return new AppError(
       code === 401 ? 'unauthorized' : 'forbidden',
       sentence(serverMessage) ?? text,
       {
-        next: 'Create a token: jarvis token create --name NAME --scope view|operate',
+        next:
+          (code === 403 && sentence(/"next":("(?:[^"\\]|\\.)*")/.exec(text)?.[1])) ||
+          'Create a token: jarvis token create --name NAME --scope view|operate',
       },
     )
   return toAppError(thrown).kind === 'broken'

@@ -103,15 +103,17 @@ export const close = async (
   return end === 'impatient' ? exit.failure : code
 }
 
-type Addresses = Pick<Jarvis, 'url' | 'networkUrl' | 'welcomeCode' | 'viewToken'> & {
+type Addresses = Pick<
+  Jarvis,
+  'url' | 'networkUrl' | 'fingerprint' | 'welcomeCode' | 'viewToken'
+> & {
   notes?: string[]
 }
 
 /** Nobody else knows the host name of a container, and it cannot see the address of its host. */
 const translateForHost = (jarvis: Addresses, { server, mode, data }: Config): Addresses => {
   const url = new URL(server.url ?? jarvis.url)
-  if (!server.url && url.protocol === 'http:' && url.hostname === hostname().toLowerCase())
-    url.hostname = 'localhost'
+  if (!server.url && url.hostname === hostname().toLowerCase()) url.hostname = 'localhost'
   const notes: string[] = []
   if (url.hostname === 'localhost')
     notes.push(
@@ -145,6 +147,11 @@ export const readyLine = (jarvis: Addresses, mode: Config['mode']): string => {
     `Jarvis is ready${states[mode]}: ${url}`,
     ...(welcome ? [`first visit: ${welcome}`] : []),
     ...(remote.url === url ? [] : [`from other devices: ${remote.welcome ?? remote.url}`]),
+    ...(jarvis.fingerprint && remote.url.startsWith('https:')
+      ? [
+          `Your browser will warn that it does not know the certificate. Go on if its SHA-256 fingerprint is ${jarvis.fingerprint}.`,
+        ]
+      : []),
     ...(token
       ? [`try: curl -H 'Authorization: Bearer ${token}' ${url}${paths.panel('guests')}`]
       : []),

@@ -99,7 +99,7 @@ export const installService = async (
       next: `The service is installed. ${toAppError(cause).code === 'port-in-use' ? OTHER_PORT : 'Fix the cause'}, then run: jarvis service install`,
     })
   })
-  return /^Jarvis is ready.*(\n *(first visit|from other devices): .*)*/m.exec(
+  return /^Jarvis is ready.*(\n *(first visit:|from other devices:|Your browser) .*)*/m.exec(
     outputOfService(),
   )?.[0]
 }

@@ -358,7 +358,7 @@ export const paths = {
   hosts: () => '/settings/names',
   hostRemoval: () => '/settings/names/remove',
   https: () => '/settings/https',
-  httpsAction: (what: 'switch' | 'authority' | 'renew') => `/settings/https/${what}`,
+  httpsAction: (what: 'authority' | 'renew') => `/settings/https/${what}`,
   /** Helps a device to trust Jarvis' own certificate. */
   trust: () => '/trust',
   trustCheck: () => '/trust/check',

@@ -1,4 +1,4 @@
-/** The certificate of this server: chosen by the configuration or on the settings page. */
+/** The certificate of this server: its own, unless the configuration names another. */
 import type { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import type { Clock } from '../base/clock.ts'
@@ -8,10 +8,10 @@ import type { Config } from '../config/config.ts'
 import { createAcmeCertificate } from './acme/acme-certificate.ts'
 import { dnsProvider } from './acme/dns.ts'
 import type { Pair } from './authority.ts'
-import { createHttpsSwitch } from './https-switch.ts'
 import { type CertificateFacts, coversHost, factsOf, problemsOf } from './inspect.ts'
-import { bareHost, isCovered, machineHosts } from './names.ts'
+import { bareHost, isCovered, isLoopbackHost, machineHosts } from './names.ts'
 import { createOwnCertificate } from './own-certificate.ts'
+import { createReachedHosts } from './reached-hosts.ts'
 import { createRenewal } from './renewal.ts'
 import { acmeSource, fileSource, ownSource, type Source } from './sources.ts'
 
@@ -22,8 +22,6 @@ export type HttpsState = {
   kind: CertificateKind
   /** The server answers over https. */
   isOn: boolean
-  /** The configuration decides, not the page. */
-  isFixed: boolean
   certificate?: CertificateFacts | undefined
   /** What browsers would refuse, and why the last renewal failed. */
   problems: string[]
@@ -36,17 +34,17 @@ export type Certificates = {
   kind: CertificateKind
   /** The certificate in use; undefined while https is off. */
   current(): Pair | undefined
+  /** Its own certificate is in use, which also stands in until the first one from an ACME server. */
+  isOwn(): boolean
   state(): HttpsState
   /** Jarvis' own authority as PEM, without its key; undefined if it is not in use. */
   authority(): string | undefined
   /** `host` if the certificate is valid for it, else a name for which it is, with the same port. */
   hostFor(host: string): string
-  /** The URL to open: over https where every device trusts the certificate. */
+  /** The URL to open: over https, unless it leads to a proxy or stays on this machine. */
   publicUrl(url: string): string
   /** Adds a host under which the server was reached to its own certificate. */
-  reachedAs(host: string, by: 'person' | 'visitor'): void
-  /** Throws `conflict` if the configuration decides, or if there can be no certificate. */
-  turn(on: boolean): Promise<void>
+  reachedAs(host: string, by: 'person' | 'visitor'): Promise<void>
   /** Makes a new authority, which no device trusts yet. */
   replaceAuthority(): Promise<void>
   /** Tries again at once after a failure. */
@@ -75,7 +73,7 @@ export const createCertificates = (options: CertificateOptions): Certificates =>
   const folder = join(data, 'tls')
   const kind = server.tls ? 'files' : server.acme ? 'acme' : 'own'
   const own = createOwnCertificate({ folder, now: clock.now, machine })
-  const page = createHttpsSwitch(join(folder, 'settings.json'))
+  const reached = createReachedHosts(join(folder, 'settings.json'))
   const configured = configuredHosts(server)
   const services = server.serviceDomain ? [`*.${server.serviceDomain}`] : []
   const hosts = () => [
@@ -83,15 +81,16 @@ export const createCertificates = (options: CertificateOptions): Certificates =>
       ...machineHosts(machine, networkCards()),
       ...configured,
       ...services,
-      ...page.get().hosts,
+      ...reached.list(),
     ]),
   ]
-  const isWanted = () => server.https ?? page.get().on
-  const source =
-    configuredSource(options, folder) ?? ownSource(own, () => (isWanted() ? hosts() : undefined))
+  const ofOwn = ownSource(own, () => (server.https === false ? undefined : hosts()))
+  const source = configuredSource(options, folder, ofOwn) ?? ofOwn
   const renewal = createRenewal({ source, clock, log })
   const { served } = renewal
   const names = () => (served() ? factsOf(served()!.cert).names : [])
+
+  const isOwn = () => served() !== undefined && served()?.cert === ofOwn.current()?.cert
 
   const hostFor = (host: string) => {
     const name = names().find((one) => !/^\*|^localhost$|^[\d.]+$|:/.test(one))
@@ -103,19 +102,20 @@ export const createCertificates = (options: CertificateOptions): Certificates =>
     kind,
     current: served,
     onChange: renewal.onChange,
-    authority: () => (kind === 'own' && served() ? own.authority()?.cert : undefined),
+    isOwn,
+    authority: () => (isOwn() ? own.authority()?.cert : undefined),
     state() {
       const pair = served()
-      const authority = kind === 'own' ? own.authority() : undefined
+      const authority = isOwn() ? own.authority() : undefined
       const problem = source.problem()
-      const wanted = kind === 'own' ? [] : configured
+      const wanted = isOwn() ? [] : configured
       return {
         kind,
         isOn: pair !== undefined,
-        isFixed: kind !== 'own' || server.https !== undefined,
         certificate: pair && factsOf(pair.cert),
         problems: [
           ...(pair ? problemsOf(pair.cert, wanted, clock.now()) : []),
+          ...(authority ? problemsOf(authority.cert, [], clock.now()).map(blameAuthority) : []),
           ...(problem ? [problem] : []),
         ],
         authority: authority && { ...factsOf(authority.cert), domains: authority.domains },
@@ -123,26 +123,18 @@ export const createCertificates = (options: CertificateOptions): Certificates =>
       }
     },
     hostFor,
-    publicUrl: (url) =>
-      kind === 'own' || !served() || !url.startsWith('http:')
-        ? url
-        : `https://${hostFor(new URL(url).host)}`,
-    reachedAs(host, by) {
-      if (kind !== 'own' || !served() || coversHost(names(), host)) return
+    publicUrl(url) {
+      if (!served() || !url.startsWith('http:')) return url
+      const { host } = new URL(url)
+      if (!isOwn()) return `https://${hostFor(host)}`
+      return isLoopbackHost(host) || leadsToProxy(server, url) ? url : `https://${host}`
+    },
+    async reachedAs(host, by) {
+      if (!isOwn() || coversHost(names(), host)) return
       const name = bareHost(host)
       if (name.startsWith('*')) return
       const domains = own.authority()?.domains ?? []
-      if (isCovered(name, domains) && page.addHost(name, by)) void renewal.look()
-    },
-    async turn(on) {
-      if (kind !== 'own' || server.https !== undefined)
-        throw new AppError('conflict', 'The configuration decides about https.', {
-          next: 'Change the section server of jarvis.yaml.',
-        })
-      page.turn(on)
-      await renewal.look()
-      if (on && !served())
-        throw new AppError('conflict', source.problem() ?? 'There is no certificate.')
+      if (isCovered(name, domains) && reached.add(name, by)) await renewal.look()
     },
     async replaceAuthority() {
       if (kind !== 'own') throw new AppError('conflict', 'Jarvis uses another certificate.')
@@ -151,13 +143,28 @@ export const createCertificates = (options: CertificateOptions): Certificates =>
     },
     renewNow: () => renewal.look({ now: true }),
     async start() {
-      const first = renewal.look()
       // An order from an ACME server must not delay the start.
+      if (kind === 'acme' && !source.current()) await ofOwn.renew()
+      const first = renewal.look()
       if (kind !== 'acme') await first
       renewal.start()
     },
     close: renewal.close,
   }
+}
+
+/** An authority that was made under a wrong clock stays wrong, while the certificate is renewed by itself. */
+const blameAuthority = (problem: string): string =>
+  `No device can trust the authority. ${problem} If the clock is right, create a new authority.`
+
+/** Jarvis has one port, so a configured address with another port is that of a proxy. */
+export const leadsToProxy = (
+  server: Pick<Config['server'], 'url' | 'port'>,
+  url: string,
+): boolean => {
+  const { origin, port, protocol } = new URL(url)
+  if (!server.url || new URL(server.url).origin !== origin) return false
+  return Number(port || (protocol === 'https:' ? 443 : 80)) !== server.port
 }
 
 /** The names that people use, from `server.url` and `server.hosts`. */
@@ -169,7 +176,11 @@ export const configuredHosts = ({
 ]
 
 /** Undefined if the configuration names neither files nor an ACME server. */
-const configuredSource = (options: CertificateOptions, folder: string): Source | undefined => {
+const configuredSource = (
+  options: CertificateOptions,
+  folder: string,
+  own: Source,
+): Source | undefined => {
   const { server, clock, secret } = options
   if (server.tls) return fileSource(server.tls)
   if (!server.acme) return undefined
@@ -179,5 +190,5 @@ const configuredSource = (options: CertificateOptions, folder: string): Source |
     if (token) return token
     throw new AppError('conflict', `There is no ${name}.`, { next: `jarvis secret set ${name}` })
   })
-  return acmeSource(createAcmeCertificate({ folder, clock, settings, dns: provider }))
+  return acmeSource(createAcmeCertificate({ folder, clock, settings, dns: provider }), own)
 }

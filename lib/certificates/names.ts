@@ -35,6 +35,10 @@ export const bareHost = (host: string): string => {
   return bracketed ?? (isIP(name) ? name : name.replace(/:\d*$/, '').replace(/\.$/, ''))
 }
 
+/** Whether a name or address, with or without a port, leads only to the machine that uses it. */
+export const isLoopbackHost = (host: string): boolean =>
+  /^(?:(?:.+\.)?localhost|127\.[\d.]+|::1)$/.test(bareHost(host))
+
 /** Sorts hosts into names and addresses. Drops duplicates and what cannot stand in a certificate. */
 export const hostNames = (hosts: readonly string[]): HostNames => {
   const all = [...new Set(hosts.map(bareHost))]

@@ -14,7 +14,7 @@ import { readPair, writePair } from './pair-file.ts'
 export type Authority = Pair & { domains: string[] }
 
 export type OwnCertificate = {
-  /** Undefined before https was first switched on. Throws `conflict` if the file is damaged. */
+  /** Undefined before the first start. Throws `conflict` if the file is damaged. */
   authority(): Authority | undefined
   /** The certificate for these hosts; makes the authority and a new certificate if necessary. */
   ensure(hosts: readonly string[]): Promise<Pair>

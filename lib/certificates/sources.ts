@@ -57,8 +57,9 @@ const changedAt = (path: string): string => {
   return stat ? `${stat.mtimeMs} ${stat.size} ${stat.ino}` : 'missing'
 }
 
-export const acmeSource = (acme: AcmeCertificate): Source => ({
-  current: acme.current,
+/** Without any certificate, nobody could log in to see why the first order fails. */
+export const acmeSource = (acme: AcmeCertificate, meanwhile: Source): Source => ({
+  current: () => acme.current() ?? meanwhile.current(),
   renew: acme.renew,
   problem() {
     const failure = acme.failure()

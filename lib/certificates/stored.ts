@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import type { Config } from '../config/config.ts'
 import { readTls } from '../config/tls.ts'
 import type { CertificateKind } from './certificates.ts'
-import { createHttpsSwitch } from './https-switch.ts'
 import { readPair } from './pair-file.ts'
 
 export type StoredCertificate = {
@@ -25,7 +24,7 @@ export const storedCertificate = ({
     return { kind: 'files', cert: reading.mistakes ? undefined : reading.cert }
   }
   if (server.acme) return { kind: 'acme', cert: readPair(join(folder, 'acme.pem'))?.cert }
-  if (!(server.https ?? createHttpsSwitch(join(folder, 'settings.json')).get().on)) return undefined
+  if (server.https === false) return undefined
   return {
     kind: 'own',
     cert: readPair(join(folder, 'server.pem'))?.cert,

@@ -17,6 +17,9 @@ export type Grant = {
   token?: string | undefined
 }
 
+/** Where an environment reaches Jarvis, and the PEM of the authority that it has to trust there. */
+export type OwnUrl = { url: string; authority?: string | undefined }
+
 export type Access = {
   /** `address`: where the environment reaches Jarvis. Throws `unauthorized` if there is no login. */
   grant(run: Run, target: ClaudeTarget, address: string, owner?: NewKey['owner']): Grant

@@ -2,6 +2,7 @@
  * Runs Claude Code in environments. Each run is a job; its process does not depend on this server, so
  * after a restart the job continues where its output was read last.
  */
+
 import { randomUUID } from 'node:crypto'
 import type { Message } from '../alerts/types.ts'
 import { agentOf } from '../base/agents.ts'
@@ -13,6 +14,7 @@ import type { Db } from '../db/db.ts'
 import type { Job, JobRequester } from '../jobs/types.ts'
 import type { CommandPolicy } from '../safety/commands/command-policy.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
+import type { OwnUrl } from './access.ts'
 import { driverOf, requireSupport } from './agents/driver.ts'
 import { createRunAlerts } from './alerts.ts'
 import { createChangeTools } from './changes.ts'
@@ -101,7 +103,7 @@ export type ClaudeOptions = RunJobsOptions &
     /** Takes the settings of the agent from the file. Throws `conflict` if they need an approval. */
     rereadFile(environment: string, isApproved: boolean): void
     /** The URL of Jarvis for an environment that sees it under this IP address. */
-    urlFor(address: string, port: number | undefined): string
+    urlFor(address: string, port: number | undefined): Promise<OwnUrl>
   }
 
 const LONGEST_PROMPT = 1_000_000

@@ -9,7 +9,7 @@ import { createMask } from '../base/mask/mask.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import { defineJob, type JobRequester, type StepContext } from '../jobs/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
-import type { Access } from './access.ts'
+import type { Access, OwnUrl } from './access.ts'
 import { driverOf, requireSupport } from './agents/driver.ts'
 import { createChangeTools } from './changes.ts'
 import { checkVersion, ownAddressIn, readNotes } from './launch.ts'
@@ -44,7 +44,7 @@ type Parts = {
   review: Review
   refOf(run: number): ProcessRef
   /** The URL of Jarvis for an environment that sees it under this IP address. */
-  urlFor(address: string): string
+  urlFor(address: string): Promise<OwnUrl>
   onEnd(run: Run): void
   /** The run is done, and its folder is free for the next one. */
   onDone(run: Run): void
@@ -158,7 +158,7 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
     const { run, target } = requireOpen(step)
     if (step.attempt > 1 && (await runner.hasStarted(refOf(run.id)))) return
     requireSupport(run.options, target)
-    const url = parts.urlFor(await ownAddressIn(ssh, target))
+    const { url, authority } = await parts.urlFor(await ownAddressIn(ssh, target))
     const notes = await readNotes(ssh, target.host, run.options.folder)
     step.signal.throwIfAborted()
     const grant = store.tx(() => {
@@ -168,7 +168,8 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
       return granted
     })
     if (stopping.has(run.id)) endAccess(run.id)
-    await runner.start(refOf(run.id), driverOf(run.options).launch(run, target, grant, notes))
+    const launched = driverOf(run.options).launch(run, target, grant, notes)
+    await runner.start(refOf(run.id), { ...launched, authority })
     if (run.options.inTerminal) store.change(run.id, { state: 'working' })
   }
   const work = async (step: Step) => {

@@ -20,6 +20,8 @@ export type Launch = {
   input: string
   /** Its MCP servers, as JSON. They may hold keys, so they are no argument. */
   mcp?: string | undefined
+  /** A certificate authority that it trusts besides the usual ones, as PEM. */
+  authority?: string | undefined
 }
 
 /** `lost`: it is gone without an exit code, as after a restart of the container. */
@@ -93,8 +95,13 @@ export const createRunner = (ssh: Pick<Ssh, 'exec'>): Runner => {
 
   return {
     async start(ref, launch) {
-      const { input, mcp } = launch
-      const files = { ...(mcp && { mcp }), first: input, start: startScript(launch) }
+      const { input, mcp, authority } = launch
+      const files = {
+        ...(mcp && { mcp }),
+        ...(authority && { authority }),
+        first: input,
+        start: startScript(launch),
+      }
       for (const [file, text] of Object.entries(files))
         await change(
           ref,
@@ -150,7 +157,7 @@ export const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`
 export const quotedPath = (path: string): string =>
   path === '~' ? '~' : path.startsWith('~/') ? `~/${quoted(path.slice(2))}` : quoted(path)
 
-const startScript = ({ folder, args, env, mcp }: Launch): string => {
+const startScript = ({ folder, args, env, mcp, authority }: Launch): string => {
   const at = quotedPath(folder)
   return [
     'rm -f "$0"',
@@ -158,6 +165,7 @@ const startScript = ({ folder, args, env, mcp }: Launch): string => {
     '[ ! -e "$JARVIS_RUN/stopped" ] || exit 130',
     `umask 022; mkdir -p ${at} && cd ${at} || exit 1`,
     ...Object.entries(env).map(([name, value]) => `export ${name}=${quoted(value)}`),
+    ...(authority ? ['export NODE_EXTRA_CA_CERTS="$JARVIS_RUN/authority"'] : []),
     `exec ${args.map(quoted).join(' ')}${mcp ? ' --mcp-config "$JARVIS_RUN/mcp"' : ''}`,
   ].join('\n')
 }

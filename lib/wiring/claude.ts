@@ -1,5 +1,7 @@
 import { isIPv6 } from 'node:net'
 import { AppError } from '../base/errors.ts'
+import { leadsToProxy } from '../certificates/certificates.ts'
+import type { OwnUrl } from '../claude/access.ts'
 import { API_KEY, createAccess } from '../claude/access.ts'
 import { type Claude, createClaude } from '../claude/claude.ts'
 import { createTargets } from '../claude/targets.ts'
@@ -93,11 +95,22 @@ const upstreamOf = ({ config, secrets }: ForClaude, { environment }: Run) => {
   })
 }
 
-/** Environments do not trust Jarvis' own authority; the same port then takes plain http, too. */
-const urlFor = ({ config, certificates }: ForClaude, seen: string, port = config.server.port) => {
+/** An environment gets the own authority with each run, and needs no name to reach the address that it has seen. */
+const urlFor = async (
+  { config, certificates }: ForClaude,
+  seen: string,
+  port = config.server.port,
+): Promise<OwnUrl> => {
   const { url, host } = config.server
-  const hasOwnAuthority = certificates.kind === 'own' && certificates.current() !== undefined
-  if (url && !hasOwnAuthority) return url.replace(/\/+$/, '')
+  if (url && (!certificates.isOwn() || leadsToProxy(config.server, url)))
+    return { url: certificates.publicUrl(url).replace(/\/+$/, '') }
   const address = ['0.0.0.0', '::'].includes(host) ? seen : host
-  return certificates.publicUrl(`http://${isIPv6(address) ? `[${address}]` : address}:${port}`)
+  await certificates.reachedAs(address, 'person')
+  const direct = certificates.publicUrl(
+    `http://${isIPv6(address) ? `[${address}]` : address}:${port}`,
+  )
+  return {
+    url: direct,
+    authority: direct.startsWith('https:') ? certificates.authority() : undefined,
+  }
 }

@@ -12,7 +12,7 @@ import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
 import { type Action, record } from '../http/audit-log.ts'
 import { maybe, noFields, text } from '../http/fields.ts'
-import { baseForOtherDevices, baseOf } from '../http/public-url.ts'
+import { baseForOtherDevices, baseOf, toPlainBase } from '../http/public-url.ts'
 import { personIn } from '../http/request.ts'
 import { type Ctx, formOf, sendJson } from '../http/respond.ts'
 import { type Route, route } from '../http/route.ts'
@@ -38,7 +38,12 @@ const tokens: Kind = {
   word: 'token',
   made: 'token.create',
   revoked: 'token.revoke',
-  fresh: async (c, app) => ({ kind: 'token', url: baseOf(c, app) + paths.panel('nodes') }),
+  async fresh(c, app, _, { grantedScope }) {
+    const [base, path] = [baseOf(c, app), paths.panel('nodes')]
+    const plain = toPlainBase(c, app, base)
+    if (grantedScope === 'view' || plain === base) return { kind: 'token', url: plain + path }
+    return { kind: 'token', url: base + path, authority: plain + paths.authorityFile('crt') }
+  },
 }
 
 const wallKeys: Kind = {
@@ -50,7 +55,7 @@ const wallKeys: Kind = {
   revoked: 'wall-key.revoke',
   async fresh(c, app, secret, { statusOnly }) {
     const base = baseForOtherDevices(c, app)
-    const url = `${base ?? baseOf(c, app)}${statusOnly ? paths.statusPage() : paths.wall()}?key=${secret}`
+    const url = `${toPlainBase(c, app, base ?? baseOf(c, app))}${statusOnly ? paths.statusPage() : paths.wall()}?key=${secret}`
     return { kind: 'wall', url, qr: base ? await qrCode(url) : undefined }
   },
 }

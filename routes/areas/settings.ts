@@ -59,7 +59,6 @@ export const routes = (): Route[] => [
   acceptHost,
   removeHost,
   https.showHttps,
-  https.switchHttps,
   https.replaceAuthority,
   https.renewCertificate,
   showTrust,

@@ -1,4 +1,4 @@
-/** `/settings/https`: switches https on and off, and starts over with a new authority. */
+/** `/settings/https`: shows the certificate, and starts over with a new authority. */
 
 import * as z from 'zod'
 import { errorText } from '../../lib/base/errors.ts'
@@ -17,8 +17,6 @@ import { type Ctx, sendPage } from '../http/respond.ts'
 import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
 
 const doneMessages: Record<string, string> = {
-  on: 'HTTPS is on. Now open the page below once on each device.',
-  off: 'HTTPS is off.',
   authority: 'There is a new authority. Install it on each device.',
   renew: 'The certificate was checked again.',
 }
@@ -85,7 +83,7 @@ const change = (what: Parameters<typeof paths.httpsAction>[0]) =>
     person: 'Only a person changes how Jarvis is reached.',
     duringSetup: true,
     response: state,
-    outcomes: { 409: 'The configuration decides, or there can be no certificate.' },
+    outcomes: { 409: 'Jarvis uses another certificate.' },
     again({ c, error }: Mistake, app: AppContext) {
       const page = httpsPage(modelOf(c, app, { fault: errorText(error) }))
       return sendPage(c, app, { ...page, status: statusOf[error.kind] as 409 | 422 })
@@ -101,21 +99,6 @@ const answer = (
   record(c, app, action, 'done')
   return [`${paths.https()}?done=${done}`, { json: () => asJson(modelOf(c, app)) }]
 }
-
-export const switchHttps = route(
-  {
-    ...change('switch'),
-    summary: 'Switches https with Jarvis’ own certificate on or off.',
-    body: () => z.strictObject({ on: z.enum(['yes', 'no']) }),
-  },
-  async ({ c, body, done }, app) => {
-    const on = body.on === 'yes'
-    const { certificates } = app
-    await certificates.turn(on)
-    certificates.reachedAs(c.get('client').host, 'person')
-    return done(...answer(c, app, on ? 'on' : 'off', on ? 'https.on' : 'https.off'))
-  },
-)
 
 export const replaceAuthority = route(
   {

@@ -17,7 +17,7 @@ const open = { scope: 'none', onHttp: true, duringSetup: true } as const
 /** No answer here depends on who asks, so that a person does not have to log in on a new device first. */
 const modelOf = (c: Ctx, { certificates, config }: AppContext): TrustPage => {
   const { https, host } = c.get('client')
-  certificates.reachedAs(host, 'visitor')
+  void certificates.reachedAs(host, 'visitor')
   const state = certificates.state()
   return {
     authority: state?.isOn ? state.authority : undefined,

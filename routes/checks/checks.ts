@@ -19,7 +19,7 @@ import { askedOf, extraOf } from '../cluster/panel-data.ts'
 import { panelShapes } from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
 import { noFields } from '../http/fields.ts'
-import { baseForOtherDevices, baseOf } from '../http/public-url.ts'
+import { baseForOtherDevices, baseOf, toPlainBase } from '../http/public-url.ts'
 import { callerIn } from '../http/request.ts'
 import { type Ctx, sendHtml } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
@@ -135,7 +135,7 @@ export const pageOf = (c: Ctx, app: AppContext, name: string): CheckPage => {
     form: isAdmin(c) ? formFor(app, state.check) : undefined,
     hasFormerUrl: checks.hasFormerToken(name),
     pushUrl: token
-      ? `${baseForOtherDevices(c, app) ?? baseOf(c, app)}${paths.checkPush(token)}`
+      ? `${toPlainBase(c, app, baseForOtherDevices(c, app) ?? baseOf(c, app))}${paths.checkPush(token)}`
       : undefined,
   }
 }

@@ -3,11 +3,17 @@ import { isIP } from 'node:net'
 import { proxyList } from '../../lib/base/address.ts'
 import { singleValues } from '../../lib/config/schema.ts'
 import type { AppContext } from '../context.ts'
-import { type Client, claimsHttps, peerOf, proxiesOf, seenByProxy } from './client.ts'
+import { type Client, claimsHttps, isExposed, peerOf, proxiesOf, seenByProxy } from './client.ts'
 import { bareName, createHostRule, isPublicName } from './origin.ts'
 import type { Ctx } from './respond.ts'
 
-export type Arrival = { peer: Client; client: Client; unknownName: string | undefined }
+export type Arrival = {
+  peer: Client
+  client: Client
+  unknownName: string | undefined
+  /** Others in the network can read this request. */
+  isExposed: boolean
+}
 
 export type Arrivals = {
   read(c: Ctx): Arrival
@@ -38,7 +44,9 @@ export const createArrivals = (
     read(c) {
       const peer = peerOf(c)
       const client = seenByProxy(peer, (name) => c.req.header(name), proxies)
-      return { peer, client, unknownName: c.env?.local ? undefined : findUnknownName(peer, client) }
+      if (c.env?.local) return { peer, client, unknownName: undefined, isExposed: false }
+      const unknownName = findUnknownName(peer, client)
+      return { peer, client, unknownName, isExposed: isExposed(c.env?.incoming, proxies, config) }
     },
     noteRefusal(host, { from }) {
       const { data: value } = singleValues.host.safeParse(bareName(host))

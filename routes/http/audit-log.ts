@@ -30,8 +30,6 @@ export type Action =
   | 'proxy.accept'
   | 'proxy.remove'
   | 'https.authority'
-  | 'https.off'
-  | 'https.on'
   | 'https.renew'
   | 'account.confirm'
   | 'account.refuse'

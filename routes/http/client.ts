@@ -8,6 +8,7 @@ import { isIP } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { Context } from 'hono'
 import { proxyList } from '../../lib/base/address.ts'
+import { isLoopbackHost } from '../../lib/certificates/names.ts'
 import type { AppContext, Env } from '../context.ts'
 
 export type Client = {
@@ -65,6 +66,30 @@ export const seenByProxy = (
     https: proto ? proto.toLowerCase() === 'https' : peer.https,
     host: last(header('x-forwarded-host')) ?? peer.host,
   }
+}
+
+/** Whether a request names a proxy that it has passed. Anybody can say so. */
+export const isForwarded = (header: (name: string) => string | undefined): boolean =>
+  ['x-forwarded-for', 'x-forwarded-proto', 'x-real-ip', 'forwarded', 'via'].some(header)
+
+/**
+ * Whether others in the network can read a request. It is safe over HTTPS, from this machine, and through an accepted
+ * proxy. A request without a socket comes from this process or from the control socket.
+ */
+export const isExposed = (
+  request: IncomingMessage | undefined,
+  proxies: Proxies,
+  { isContainer }: Pick<AppContext['config'], 'isContainer'>,
+): boolean => {
+  const { remoteAddress, localAddress, encrypted } = (request?.socket ?? {}) as Partial<TLSSocket>
+  if (!request || (remoteAddress === undefined && localAddress === undefined)) return false
+  const header = (name: string) => request.headers?.[name]?.toString()
+  const from = plainAddress(remoteAddress ?? '')
+  if (encrypted || isLoopbackHost(from) || remoteAddress === localAddress) return false
+  // Under Docker, all who use the published port may share the address of the proxy.
+  if (isForwarded(header)) return !(proxies.has(from) && header('x-forwarded-proto'))
+  // A browser that opens the published port as localhost arrives from the gateway. A forged name exposes only its forger.
+  return !(isContainer && isLoopbackHost(header('host') ?? ''))
 }
 
 /** The nearest address that is not a configured proxy. Everything left of it may be forged. */

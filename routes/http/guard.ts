@@ -25,7 +25,7 @@ import type { RefusalLog } from './refusals.ts'
 import { notPerson } from './request.ts'
 import { type Ctx, formOf } from './respond.ts'
 import { type Access, type Route, routeOf } from './route.ts'
-import { rememberHttps, toHttps } from './to-https.ts'
+import { demandHttps, endExposedSessions } from './to-https.ts'
 
 /** Longer than the 25 s after which an action answers 202. */
 const MAX_TIME = seconds(30)
@@ -58,7 +58,8 @@ export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHa
   }
 
   const refusal = async (c: Ctx, arrival: Arrival, route: Route | undefined): Promise<Answer> => {
-    const { peer, client } = arrival
+    const { peer, client, isExposed } = arrival
+    if (isExposed) endExposedSessions(c, app)
     const refused = refuseUnknownName(c, arrival, route)
     if (refused) return refused
     if (route?.isFile) return undefined
@@ -72,11 +73,11 @@ export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHa
     }
     const exchanged = exchangeWallKey(c, app, client)
     if (exchanged) return exchanged instanceof Response ? exchanged : failures.answer(c, exchanged)
-    const moved = toHttps(c, app, found, route)
-    if (moved) return moved instanceof Response ? moved : failures.answer(c, moved)
-    c.set('caller', found.caller)
-    rememberHttps(c, app)
+    const moved = isExposed && demandHttps(c, app, found, route)
+    if (!moved) c.set('caller', found.caller)
     arrivals.noteProxy(c, peer)
+    if (moved) return moved instanceof Response ? moved : failures.answer(c, moved)
+    if (found.caller?.kind === 'person') void app.certificates.reachedAs(client.host, 'person')
     return mayUse(c, found, route)
   }
 

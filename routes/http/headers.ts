@@ -52,8 +52,7 @@ const HSTS = 'max-age=31536000'
 export const mayDemandHttps = (
   { https, host }: Pick<Client, 'https' | 'host'>,
   { certificates }: Pick<AppContext, 'certificates'>,
-): boolean =>
-  https && !/:\d+$/.test(host) && !(certificates.kind === 'own' && certificates.current())
+): boolean => https && !/:\d+$/.test(host) && !certificates.isOwn()
 
 type HeaderOptions = { hsts: boolean; requestId: string; microphone?: boolean }
 

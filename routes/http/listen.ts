@@ -40,13 +40,18 @@ export type Patience = { headers: number; request: number; lookEvery: number }
 /** Node checks only every 30 s by default, which turns 10 s for the headers into up to 40 s. */
 export const usualPatience: Patience = { headers: 10_000, request: 30_000, lookEvery: 1000 }
 
-type ListenOptions = { patience?: Patience | undefined; hosts?: VirtualHosts | undefined }
+type ListenOptions = {
+  patience?: Patience | undefined
+  hosts?: VirtualHosts | undefined
+  /** The address of this machine in its network. */
+  address?: string | undefined
+}
 
 /** Listens. Throws `conflict` if the port is in use and `forbidden` if it needs more rights. */
 export const listen = async (
   { server: asked, mode }: Config,
   fetch: Fetch,
-  { patience = usualPatience, hosts }: ListenOptions = {},
+  { patience = usualPatience, hosts, address }: ListenOptions = {},
 ): Promise<Listening> => {
   const limits = limitsOf(patience)
   const answering = { fetch: fetch as never, websocket: { server: createSockets() } }
@@ -69,7 +74,7 @@ export const listen = async (
   await bound(server, asked)
   const { port } = server.address() as AddressInfo
   return {
-    url: asked.url ?? `http://${typed(asked.host, mode)}:${port}`,
+    url: asked.url ?? `http://${typed(asked.host, mode, address)}:${port}`,
     port,
     secureWith: shared.secureWith,
     close: () =>
@@ -140,10 +145,8 @@ const whyNot = (error: NodeJS.ErrnoException, host: string, port: number) => {
   return new AppError('invalid', `Cannot listen on ${host}:${port}: ${error.message}`)
 }
 
-/**
- * `0.0.0.0` is no address for a browser, so the URL has the host name, or localhost in demo mode.
- */
-const typed = (host: string, mode: Config['mode']) => {
-  if (host === '0.0.0.0' || host === '::') return mode === 'lab' ? 'localhost' : hostname()
+/** `0.0.0.0` is no address for a browser, and few routers resolve the host name. The demo opens without a warning. */
+const typed = (host: string, mode: Config['mode'], address = hostname()) => {
+  if (host === '0.0.0.0' || host === '::') return mode === 'lab' ? 'localhost' : address
   return isIPv6(host) ? `[${host}]` : host
 }

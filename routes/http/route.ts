@@ -54,7 +54,7 @@ export type Access = {
   ownOrigin?: true
   /** A file without a caller, which browsers and proxies may keep. */
   isFile?: true
-  /** Answers over plain http even where that is otherwise only for the wall. */
+  /** Answers over plain http too, because it neither takes nor gives a password or a session. */
   onHttp?: true
   /** Works while no cluster is connected. */
   duringSetup?: true

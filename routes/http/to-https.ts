@@ -1,71 +1,102 @@
 /**
- * Leads people from http to https where that is safe. Wall screens stay on http: a tablet of 2013 does not
- * know today's TLS, and a wall key only reads.
+ * Keeps passwords, sessions and tokens that can change something off a connection that others can read. What only
+ * reads stays on plain HTTP, because a tablet of 2013 does not know today's TLS, and a script trusts no new authority.
  */
-import type { TLSSocket } from 'node:tls'
-import { getCookie, setCookie } from 'hono/cookie'
-import { days } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { isWall } from '../cluster/wall.ts'
 import type { AppContext } from '../context.ts'
 import type { Identity } from './caller.ts'
+import { isForwarded, peerOf } from './client.ts'
+import { dropCookie, readCookies } from './cookies.ts'
 import { isSafe, isStream } from './origin.ts'
 import { type Ctx, formOf } from './respond.ts'
 import type { Route } from './route.ts'
 
-/** Marks a browser that has used https here. Holds no secret; plain http has to be able to read it. */
-const COOKIE = 'jv_https'
-const COOKIE_AGE_S = days(400) / 1000
-
-const isOverTls = (c: Ctx) => (c.env?.incoming?.socket as TLSSocket | undefined)?.encrypted === true
-
-/** Remembers browsers and names that people use with https. */
-export const rememberHttps = (c: Ctx, { certificates }: Pick<AppContext, 'certificates'>): void => {
-  if (c.get('caller')?.kind !== 'person') return
-  certificates.reachedAs(c.get('client').host, 'person')
-  if (isOverTls(c) && getCookie(c, COOKIE) !== 'on')
-    setCookie(c, COOKIE, 'on', { path: '/', httpOnly: true, sameSite: 'Lax', maxAge: COOKIE_AGE_S })
+/** An old bookmark sends the cookie of a login from plain HTTP, which anybody who has read it could use. */
+export const endExposedSessions = (c: Ctx, { auth }: Pick<AppContext, 'auth'>): void => {
+  const secrets = readCookies(c, 'session')
+  for (const secret of secrets) {
+    const session = auth.sessions.find(secret, c.get('client').from)
+    if (session) auth.sessions.end(session.id)
+  }
+  if (secrets.length > 0) dropCookie(c, 'session')
 }
 
-/**
- * A redirect to https, an error for what cannot be redirected, or undefined if http is fine here.
- *
- * With a certificate of the owner or of a public authority, every device trusts it, so http serves nothing
- * but the wall. Jarvis' own authority is trusted only where somebody has installed it: there, only browsers
- * that have used https before are redirected, and all others can go on with http.
- */
-export const toHttps = (
+/** For a request that others can read, returns a redirect or an error, or undefined if it may go on. */
+export const demandHttps = (
   c: Ctx,
-  { certificates }: Pick<AppContext, 'certificates'>,
-  { caller }: Identity,
+  app: Pick<AppContext, 'certificates' | 'config'>,
+  { caller, by }: Identity,
   route: Route | undefined,
 ): Response | AppError | undefined => {
-  if (!certificates.current() || isSecureAnyway(c)) return undefined
-  if (isWall(c.req.path) || caller?.kind === 'wall' || route?.onHttp) return undefined
+  // A token that its account limits today gets its rights back with that account.
+  if (caller && by !== 'wall')
+    return by === 'bearer' && caller.scope === 'view' && !caller.limitedBy
+      ? undefined
+      : refuseToken(c, app)
+  if (route?.onHttp || isWall(c.req.path) || (by === 'wall' && route?.wall)) return undefined
   const isVisit =
     isSafe(c.req.method) && formOf(c) === 'html' && !isStream(c) && !c.req.header('hx-request')
-  const isOwn = certificates.kind === 'own'
-  if (isOwn && !(isVisit && getCookie(c, COOKIE) === 'on')) return undefined
+  if (!isVisit) return route?.scope === 'none' ? refuseVisit(c, app) : undefined
+  if (!app.certificates.current() || mayComeThroughProxy(c)) return refuseVisit(c, app)
   const { pathname, search } = new URL(c.req.url)
-  const address = originOverHttps(c, certificates.hostFor(c.get('client').host))
-  if (isVisit) return c.redirect(address + pathname + search, 307)
-  return new AppError('forbidden', 'Plain http serves only the wall here.', {
-    next: `Use ${address}${paths.hud()}`,
-  })
+  return c.redirect(findSecureOrigin(c, app) + pathname + search, 307)
 }
 
 /** Https answers on the same port as http; where none was typed, that is 80. */
 export const originOverHttps = (c: Ctx, host = c.get('client').host): string =>
   c.get('client').https || /:\d+$/.test(host) ? `https://${host}` : `https://${host}:80`
 
+/** The own certificate gets the name from the address bar, while another one has its fixed names. */
+const findSecureOrigin = (c: Ctx, { certificates }: Pick<AppContext, 'certificates'>): string => {
+  const { host } = c.get('client')
+  void certificates.reachedAs(host, 'visitor')
+  return originOverHttps(c, certificates.isOwn() ? host : certificates.hostFor(host))
+}
+
 /**
- * A proxy in front may speak https with the browser and http with Jarvis: a redirect would then lead back
- * here for ever. Proxies name themselves, and browsers send Sec-Fetch-Site only over https and to localhost.
+ * A proxy may speak HTTPS with the browser and HTTP with Jarvis, and a redirect would then lead back here for ever.
+ * Browsers send Sec-Fetch-Site only over HTTPS and to localhost, and a proxy has a port of its own.
  */
-const isSecureAnyway = (c: Ctx) =>
-  c.get('client').https ||
-  c.env?.local === true ||
-  ['sec-fetch-site', 'x-forwarded-for', 'x-forwarded-proto', 'forwarded', 'via'].some((name) =>
-    c.req.header(name),
+const mayComeThroughProxy = (c: Ctx): boolean =>
+  isForwarded((name) => c.req.header(name)) ||
+  c.req.header('sec-fetch-site') !== undefined ||
+  findTypedPort(c) !== c.env?.incoming?.socket?.localPort
+
+const findTypedPort = (c: Ctx): number => Number(/:(\d+)$/.exec(c.get('client').host)?.[1] ?? 80)
+
+const refuseToken = (c: Ctx, app: Pick<AppContext, 'certificates' | 'config'>): AppError =>
+  new AppError(
+    'forbidden',
+    'Only a token with the scope "view" works over plain HTTP, which others in your network can read.',
+    { next: adviseOnHttps(c, app) },
   )
+
+const refuseVisit = (c: Ctx, app: Pick<AppContext, 'certificates' | 'config'>): AppError =>
+  new AppError(
+    'forbidden',
+    'Jarvis takes no login over plain HTTP, which others in your network can read.',
+    {
+      next: adviseOnHttps(c, app),
+    },
+  )
+
+/** It names no address of Jarvis to somebody behind a proxy, who may be anybody on the Internet. */
+const adviseOnHttps = (c: Ctx, app: Pick<AppContext, 'certificates' | 'config'>): string => {
+  const { certificates, config } = app
+  if (config.server.https === false)
+    return 'Remove "https: false" from jarvis.yaml, or list your reverse proxy in JARVIS_PROXIES. Then restart Jarvis.'
+  if (!certificates.current())
+    return 'Jarvis has no certificate. Run "jarvis doctor" on its machine to see why.'
+  const direct = `Use ${findSecureOrigin(c, app)}.`
+  if (!mayComeThroughProxy(c))
+    return certificates.isOwn()
+      ? `${direct} The page ${paths.trust()} has its certificate.`
+      : direct
+  const port = c.env?.incoming?.socket?.localPort
+  const accept = `open https://ADDRESS:${port} with the IP address of Jarvis, log in, and accept the proxy ${peerOf(c).from} under Settings, Server, Names and proxies. The proxy must send X-Forwarded-Proto.`
+  return isForwarded((name) => c.req.header(name))
+    ? `You come through a reverse proxy that Jarvis does not trust yet. To change that, ${accept}`
+    : `${direct} If you use a reverse proxy, ${accept}`
+}

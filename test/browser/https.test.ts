@@ -27,26 +27,12 @@ const https = suiteNeeding<Bed>('https', missing(CHROMIUM) ?? missing('/usr/bin/
 const storeOf = (home: string) => `sql:${join(home, '.pki/nssdb')}`
 const certutil = (...args: string[]) => execFileSync('certutil', args, { stdio: 'ignore' })
 
-const post = (t: Bed, path: string, form: Record<string, string>) =>
-  fetch(t.jarvis.url + path, {
-    method: 'POST',
-    redirect: 'manual',
-    headers: {
-      cookie: `jv_session=${t.jarvis.cookie.value}`,
-      origin: t.jarvis.url,
-      accept: 'text/html',
-    },
-    body: new URLSearchParams(form),
-  })
-
 https.before(async (t) => {
   t.jarvis = await serveTestJarvis({ server: { hosts: ['jarvis.home'] } })
   t.site = t.jarvis.url.replace('127.0.0.1', 'jarvis.home')
   t.home = mkdtempSync(join(tmpdir(), 'jarvis-home-'))
   mkdirSync(join(t.home, '.pki/nssdb'), { recursive: true })
   certutil('-d', storeOf(t.home), '-N', '--empty-password')
-  const answer = await post(t, '/settings/https/switch', { on: 'yes' })
-  assert.is(answer.headers.get('location'), '/settings/https?done=on')
   t.ca = await (await fetch(`${t.jarvis.url}/trust/jarvis.crt`)).text()
 })
 https.after(async (t) => {
@@ -62,15 +48,13 @@ const within = async (t: Bed, work: (browser: Browser) => Promise<void>) => {
   await work(browser).finally(() => browser.close())
 }
 
-https('a device that does not trust the authority is told so, and can go on with http', (t) =>
+https('a device that does not trust the authority is told so', (t) =>
   within(t, async (browser) => {
     const page = await browser.newPage()
     await page.goto(`${t.site}/trust`)
     await page.waitForSelector('text=This device does not trust Jarvis yet.')
     assert.equal(await violations(page), [])
     assert.is(await page.getAttribute('html', 'data-secure'), null)
-    await page.goto(`${t.site}/login`)
-    assert.match(page.url(), /^http:/)
     const refused = await page.goto(t.site.replace('http:', 'https:')).catch(String)
     assert.match(String(refused), 'ERR_CERT_AUTHORITY_INVALID')
   }),
@@ -94,8 +78,6 @@ https('once it trusts the authority, the page says so, and https works as a whol
     await page.waitForSelector('html[data-secure][data-live="open"]')
     const [session] = (await context.cookies()).filter(({ name }) => name.endsWith('jv_session'))
     assert.equal([session!.name, session!.secure], ['__Host-jv_session', true])
-    await page.goto(`${t.site}/guests`)
-    assert.match(page.url(), /^https:.*\/guests$/, 'this browser is led to https from now on')
     await page.goto(`${t.site}/wall`)
     assert.match(page.url(), /^http:.*\/wall$/, 'the wall stays')
     // Chromium says that plain http ignores one of the headers; the wall asks for its key.

@@ -17,7 +17,8 @@ import { type Host, runOnDockerHost } from './host.ts'
 
 /** Both addresses exist only in the network namespace of this test. */
 const [HOST_IP, NODE_IP] = ['10.99.0.2', '10.99.0.3']
-const DIRECT = `http://${HOST_IP}:4000`
+const DIRECT = `https://${HOST_IP}:4000`
+const PLAIN = `http://${HOST_IP}:4000`
 const REGISTRY = `${HOST_IP}:5000`
 const PROXIED = 'https://jarvis.example.com'
 const OLD_COMPOSE = 'docker compose -f docs/deploy/compose.yaml'
@@ -49,14 +50,19 @@ const readManual = (page: string, heading: string): string => {
   return block[1]!
 }
 
-/** Keeps cookies and follows redirects as a browser does. Returns all headers and the last page. */
+/** Keeps cookies, follows redirects and goes on past a warning, as in a browser. Returns all headers and the last page. */
 const browse = ({ sh }: Host, url: string, form: Record<string, string> = {}): Promise<string> => {
   const fields = String(new URLSearchParams(form))
   const post = fields && `-H 'Origin: ${new URL(url).origin}' -d '${fields}'`
-  const proxy = url.startsWith(PROXIED) ? `--cacert ~/cert.pem --connect-to ::${HOST_IP}:` : ''
+  const proxy = url.startsWith(PROXIED) ? `--cacert ~/cert.pem --connect-to ::${HOST_IP}:` : '-k'
   return sh(
     `curl -sSiL --fail-with-body -b ~/cookies -c ~/cookies -H 'Accept: text/html' ${proxy} ${post} '${url}'`,
   )
+}
+
+const assertRefused = async (t: Host, url: string): Promise<void> => {
+  const page = await browse(t, url, LOGIN).catch((error) => error.stdout)
+  assert.match(page, /403.*takes no login over plain HTTP/s)
 }
 
 const untilPrinted = async (read: () => Promise<string>, pattern: RegExp): Promise<string> => {
@@ -73,12 +79,12 @@ const untilLogged = ({ sh }: Host, pattern: RegExp, compose = 'docker compose'):
   untilPrinted(() => sh(`${compose} logs`), pattern)
 
 /** The account opens, and the stored token reads a name that the node has only just got. */
-const expectWatching = async (t: Scene, guestName: string): Promise<void> => {
+const expectWatching = async (t: Scene, guestName: string, origin = DIRECT): Promise<void> => {
   t.lab.world.guest(303)!.name = guestName
   await t.sh('rm -f ~/cookies')
-  await untilPrinted(() => browse(t, DIRECT + paths.health()), /200 OK/)
-  await browse(t, `${DIRECT}/login`, LOGIN)
-  await untilPrinted(() => browse(t, DIRECT + paths.panel('guests')), new RegExp(guestName))
+  await untilPrinted(() => browse(t, origin + paths.health()), /200 OK/)
+  await browse(t, `${origin}/login`, LOGIN)
+  await untilPrinted(() => browse(t, origin + paths.panel('guests')), new RegExp(guestName))
 }
 
 const startOnTakenPort = async (t: Scene): Promise<void> => {
@@ -86,7 +92,7 @@ const startOnTakenPort = async (t: Scene): Promise<void> => {
   await once(other, 'listening')
   assert.match(await t.sh('! docker compose up -d 2>&1'), /4000.*address already in use/)
   await t.sh('echo JARVIS_PORT=4001 >.env; docker compose up -d')
-  await browse(t, await untilLogged(t, /http:..localhost:4001\/welcome\S+/))
+  await browse(t, await untilLogged(t, /https:..localhost:4001\/welcome\S+/))
   await t.sh('docker compose exec jarvis perl /app/health.pl; docker compose down -v; rm .env')
   other.close()
 }
@@ -104,15 +110,20 @@ const mountFolderOfRoot = async (t: Scene): Promise<void> => {
 
 const start = async (t: Scene): Promise<void> => {
   await t.sh(readManual('in-docker.md', 'Run Jarvis with Docker Compose'))
-  const link = await untilLogged(t, /http:\S+welcome\S+/)
+  const link = await untilLogged(t, /https:\S+welcome\S+/)
   await browse(t, link)
   await browse(t, link.replace('localhost', HOST_IP))
+  assert.not.match(await browse(t, link.replace('https:', 'http:')), '307')
+  assert.match(await browse(t, `${PLAIN}/login`), `location: ${DIRECT}/login`)
+  await assertRefused(t, `${PLAIN}/login`)
+  await t.sh(`curl -sSo ~/jarvis.crt ${PLAIN}/trust/jarvis.crt`)
+  await untilPrinted(() => t.sh(`curl -sS --cacert ~/jarvis.crt ${DIRECT}/healthz`), /ok/i)
   assert.match(await t.sh('! docker compose exec jarvis jarvis update 2>&1'), 'git pull')
 }
 
-const createAccount = async (t: Scene, compose?: string): Promise<void> => {
+const createAccount = async (t: Scene, compose?: string, origin = DIRECT): Promise<void> => {
   const code = await untilLogged(t, /(?<=welcome\?code=)\S+/, compose)
-  await browse(t, `${DIRECT}/welcome`, { ...LOGIN, code, again: alice.password })
+  await browse(t, `${origin}/welcome`, { ...LOGIN, code, again: alice.password })
 }
 
 const tryDemo = async (t: Scene): Promise<void> => {
@@ -154,7 +165,7 @@ const NGINX = `pid nginx.pid; events {}
 http { access_log off; server {
   listen 443 ssl; ssl_certificate cert.pem; ssl_certificate_key key.pem;
   location / {
-    proxy_pass ${DIRECT}; proxy_buffering off;
+    proxy_pass ${PLAIN}; proxy_buffering off;
     proxy_set_header Host $host;
     proxy_set_header X-Forwarded-Proto $scheme;
     proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
@@ -165,7 +176,12 @@ const putNginxInFront = async (t: Scene): Promise<void> => {
   writeFileSync(join(t.home, 'nginx.conf'), NGINX)
   await t.sh(`openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=jarvis.example.com -keyout ~/key.pem -out ~/cert.pem
 nginx -p ~ -c nginx.conf -e stderr >~/nginx.log 2>&1
-printf '%s\\n' JARVIS_URL=${PROXIED} JARVIS_PROXIES=${HOST_IP} TZ=Asia/Tokyo >.env; docker compose up -d`)
+echo JARVIS_URL=${PROXIED} >.env; docker compose up -d`)
+  await untilLogged(t, /ready: https:..jarvis.example.com/)
+  await assertRefused(t, `${PROXIED}/login`)
+  await t.sh(
+    `printf '%s\\n' JARVIS_URL=${PROXIED} JARVIS_PROXIES=${HOST_IP} TZ=Asia/Tokyo >.env; docker compose up -d`,
+  )
   await untilLogged(t, /ready: https:..jarvis.example.com/)
   assert.match(await browse(t, `${PROXIED}/login`, LOGIN), /jv_session=.*Secure/)
   assert.match(await t.sh('docker compose exec jarvis node -p "Date()"'), 'GMT+0900')
@@ -261,8 +277,8 @@ sed -i 's/# JARVIS_SETUP/JARVIS_SETUP/' docs/deploy/compose.yaml
 ${OLD_COMPOSE} run --rm jarvis sh -c 'echo ${LAB_PASSWORD} >/tmp/password
   node jarvis setup --address ${NODE_IP} --fingerprint ${fingerprint} --password-file /tmp/password --token-name old --yes'
 ${OLD_COMPOSE} up -d`)
-  await createAccount(t, OLD_COMPOSE)
-  await expectWatching(t, 'in-old-release')
+  await createAccount(t, OLD_COMPOSE, PLAIN)
+  await expectWatching(t, 'in-old-release', PLAIN)
   assert.match(await t.sh('git pull; ! docker compose up -d 2>&1'), 'port is already allocated')
   await t.sh('JARVIS_PORT=4001 docker compose up -d')
   await untilLogged(t, /data folder \/data is in use/)

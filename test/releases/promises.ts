@@ -32,6 +32,9 @@ const renamed = <T>(name: T): T | string => RENAMED[String(name)] ?? name
 /** ab1728d described this value, but refused it. */
 const NEVER_WORKED = /^GET \/storage\/.*\?span\.=hour$/
 
+/** The upgrade notes tell that these are gone. */
+const REMOVED = /^POST \/settings\/https\/switch$/
+
 type Row = Record<string, unknown>
 
 const rowsOf = (db: Db, table: string): Row[] => db.all<Row>(`select * from ${table}`)
@@ -122,7 +125,7 @@ release(
         now[place] ? lost(names, now[place]).map((path) => `${place}: ${path}`) : place,
     )
     assert.equal(
-      gone.filter((one) => !NEVER_WORKED.test(one)),
+      gone.filter((one) => !NEVER_WORKED.test(one) && !REMOVED.test(one)),
       [],
     )
   },

@@ -57,7 +57,7 @@ const serve = ({ ssh, db }: Stage): Server => {
     dayStart: () => clock.now() - days(1),
     isOff: () => false,
     tell() {},
-    urlFor: () => '',
+    urlFor: async () => ({ url: '' }),
     prices: { costOf: () => null },
     upstream: () => Promise.reject(new Error('These runs use no relay.')),
   })

@@ -54,7 +54,12 @@ export const openAuth = async (options: AuthSettings = {}) => {
 
 type SiteOptions = { more?: readonly Route[] } & Pick<AuthSettings, 'provider'>
 
-const noCertificate = { current() {}, reachedAs() {} } as unknown as Certificates
+const noCertificate = {
+  current() {},
+  reachedAs() {},
+  isOwn: () => false,
+  publicUrl: (url) => url,
+} as unknown as Certificates
 
 type Server = Partial<AppContext['config']['server']>
 
@@ -64,8 +69,9 @@ export const openAuthSite = async (
     more = [],
     certificates = noCertificate,
     provider,
+    isContainer,
     ...options
-  }: GuardOptions & SiteOptions & { certificates?: Certificates } = {},
+  }: GuardOptions & SiteOptions & { certificates?: Certificates; isContainer?: boolean } = {},
 ) => {
   const jarvis = await openAuth({ provider })
   const auditLog = createAuditLog(jarvis)
@@ -77,6 +83,7 @@ export const openAuthSite = async (
   const log = { ...silentLog, warn: note('warn'), error: note('error'), info: note('info') }
   const config = {
     mode: 'real',
+    isContainer,
     root,
     data: root,
     server: { host: '0.0.0.0', port: 4000, hosts: [], proxies: [], ...server },
@@ -190,6 +197,8 @@ export type Ask = {
   headers?: Record<string, string>
   from?: string
   local?: boolean
+  /** The request crosses the network. Otherwise `from` is an address of the server itself. */
+  isRemote?: boolean
   /** `http://jarvis.home:4000` and the like; decides scheme and, without a Host, the name. */
   at?: string
 }
@@ -212,7 +221,14 @@ const visitors = (app: App, auth: Auth) => {
     const method = how.method ?? (body === undefined ? 'GET' : 'POST')
     if (method !== 'GET' && headers.origin === undefined) headers.origin = at
     for (const [name, value] of Object.entries(headers)) if (value === '') delete headers[name]
-    const incoming = { socket: { remoteAddress: from, encrypted: at.startsWith('https:') } }
+    const localAddress = how.isRemote ? '192.168.1.5' : from
+    const socket = {
+      remoteAddress: from,
+      localAddress,
+      localPort: 4000,
+      encrypted: at.startsWith('https:'),
+    }
+    const incoming = { socket, headers: { host: new URL(at).host, ...headers } }
     const env = { incoming, ...(local && { local }) } as unknown as Env['Bindings']
     const init = { method, headers, ...(body !== undefined && { body }) }
     return followMoved(path, (to) => app.request(at + to, init, env))

@@ -130,7 +130,7 @@ export const exceptions: Record<string, string> = {
     /settings/alerts/:id/pair /settings/alerts/:id/unpair`,
   'a setting of Jarvis itself': `
     /setup/restore /look /settings/appearance /settings/ssh /settings/models /settings/models/:kind/disconnect
-    /settings/secrets /settings/secrets/:name /settings/https/switch /settings/https/authority
+    /settings/secrets /settings/secrets/:name /settings/https/authority
     /settings/names /settings/names/remove
     /settings/model-permissions /settings/model-permissions/withdraw /settings/model-permissions/local
     /settings/model-files /settings/https/renew /settings/alerts /settings/alerts/quiet-hours /settings/alerts/topics

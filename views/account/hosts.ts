@@ -63,7 +63,7 @@ ${check({ id: 'tells-visitors', name: 'tellsVisitors', value: 'yes', label: 'Tru
 can stand for many clients. Without it, all visitors share the address of the proxy in the audit log and in the limit on wrong passwords.</p>`
 
 const proxies = (m: HostsPage): Html =>
-  html`<p>Accept your reverse proxy, so that Jarvis knows when you use HTTPS and marks its cookies as Secure. People who come through it
+  html`<p>Accept your reverse proxy, so that people can log in through it. People who come through it
 then have to log in again.</p>
 ${entries(m, 'proxy', proxyFields())}`
 

@@ -2,7 +2,6 @@
 import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { notEncrypted } from '../certificates/needs-https.ts'
 import { button } from '../components/button.ts'
 import { check } from '../components/field.ts'
 import { glyph } from '../components/icons.ts'
@@ -77,7 +76,7 @@ ${check({ id: 'remember', name: 'remember', label: `Remember this device for ${c
 ${button({ text: 'Log in', kind: 'primary' })}
 </form>
 ${otherWays(m)}`,
-  note: html`${m.noPasskeys ? html`${withManualLinks(m.noPasskeys)} ` : ''}After five failed attempts, each further one has to wait. ${notEncrypted()}`,
+  note: html`${m.noPasskeys ? html`${withManualLinks(m.noPasskeys)} ` : ''}After five failed attempts, each further one has to wait.`,
 })
 
 const otherWays = ({ hasPasskeys, provider, next, scripts }: LoginPage) => {

@@ -37,9 +37,11 @@ export type Fresh = {
   url: string
   /** The URL of a wall key, if other devices can open it. */
   qr?: QrCode | undefined
+  /** Where curl gets the authority that it has to trust for `url`. */
+  authority?: string | undefined
 }
 
-export const freshKey = ({ kind, name, secret, url, qr }: Fresh): Html =>
+export const freshKey = ({ kind, name, secret, url, qr, authority }: Fresh): Html =>
   block(
     'fresh',
     `${kind === 'token' ? 'The token' : 'The URL for the wall'} “${shown(name)}”`,
@@ -49,7 +51,8 @@ export const freshKey = ({ kind, name, secret, url, qr }: Fresh): Html =>
 ${
   kind === 'token'
     ? html`<p>Try it:</p>
-<p class="secret"><code>curl -H 'Authorization: Bearer ${secret}' ${url}</code></p>`
+${authority ? html`<p class="secret"><code>curl -o jarvis.crt ${authority}</code></p>` : ''}
+<p class="secret"><code>curl ${authority ? '--cacert jarvis.crt ' : ''}-H 'Authorization: Bearer ${secret}' ${url}</code></p>`
     : wallSteps(qr)
 }`,
   )

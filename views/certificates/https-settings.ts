@@ -1,4 +1,4 @@
-/** The settings of https: on or off, and the state of the certificate. */
+/** The settings of https: the state of the certificate, and the way to trust it. */
 import { html } from 'hono/html'
 import { dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -32,24 +32,16 @@ export const httpsPage = (m: HttpsPage): SettingsPart =>
     { done: m.done },
     html`<div class="columns aside">
 <div>${block('https', 'HTTPS', html`${faultLine(m.fault)}${state(m)}${problems(m)}${facts(m)}`)}</div>
-<div>${m.kind === 'own' && m.isOn ? block('devices', 'Your devices', devices(m)) : ''}
-${block(
-  'why',
-  'Why use HTTPS',
-  html`<p>Others in your network can read what plain http carries, passwords included. Browsers offer passkeys, notifications,
-the microphone and offline pages only over HTTPS.</p>`,
-)}</div>
+<div>${m.authority ? block('devices', 'Your devices', devices(m)) : ''}</div>
 </div>`,
   )
 
-const state = (m: HttpsPage): Html =>
-  html`<form method="post" action="${paths.httpsAction('switch')}"><p>${glyph(m.isOn ? 'well' : 'off')} HTTPS is ${m.isOn ? 'on' : 'off'}.
-${m.isOn ? 'It uses the same port as http.' : ''}</p>
-${
-  m.isFixed
-    ? html`<p class="reason">This is set in the configuration file.</p>`
-    : html`<div class="steps">${button({ text: m.isOn ? 'Disable' : 'Enable', name: 'on', value: m.isOn ? 'no' : 'yes', kind: m.isOn ? 'plain' : 'primary' })}</div>`
-}</form>`
+const state = ({ isOn }: HttpsPage): Html =>
+  html`<p>${glyph(isOn ? 'well' : 'off')} ${
+    isOn
+      ? 'HTTPS is on. Plain HTTP on the same port serves only the wall, the status page, push checks and tokens that only read.'
+      : 'HTTPS is off, so you can log in only on this machine or through an accepted proxy.'
+  }</p>`
 
 const problems = ({ problems, kind }: HttpsPage): Html | string =>
   problems.length === 0
@@ -61,11 +53,11 @@ ${
     : ''
 }`
 
-const facts = ({ certificate, kind, timeZone }: HttpsPage): Html | string =>
+const facts = ({ certificate, authority, kind, timeZone }: HttpsPage): Html | string =>
   certificate === undefined
     ? ''
     : pairs([
-        ['Certificate', kinds[kind]],
+        ['Certificate', kinds[authority ? 'own' : kind]],
         ['Names', certificate.names.join(', ')],
         [
           'Valid until',

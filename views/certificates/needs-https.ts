@@ -9,7 +9,3 @@ import type { Html } from '../layout.ts'
 /** `feature` begins the sentence: `Passkeys`, `Notifications on this device`. */
 export const needsHttps = (feature: string): Html =>
   html`<p class="needs-https">${feature}: only over HTTPS. <a href="${paths.trust()}">Set it up for this device</a></p>`
-
-/** Beside a form with a password; hidden in the same way. */
-export const notEncrypted = (): Html =>
-  html`<span class="needs-https">Others in your network can read what you send. <a href="${paths.trust()}">Use HTTPS</a></span>`

@@ -33,7 +33,7 @@ ${m.authority ? explained(m, m.authority) : html`<p class="note">${withoutAuthor
 const withoutAuthority = ({ isOn, origin }: TrustPage): Html =>
   isOn
     ? html`There is nothing to do: every device trusts the certificate. Open <a href="${origin}${paths.hud()}">${origin}</a>.`
-    : html`HTTPS is off. Somebody who may change settings can <a href="${paths.https()}">enable it</a>.`
+    : html`HTTPS is off. On the server, <code>jarvis doctor</code> says why.`
 
 const explained = (m: TrustPage, authority: NonNullable<TrustPage['authority']>) =>
   html`<div class="columns aside">

@@ -4,7 +4,6 @@ import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { TokenRole } from '../../lib/proxmox/types.ts'
 import type { Defaults } from '../../lib/setup/wizard/proposal.ts'
-import { notEncrypted } from '../certificates/needs-https.ts'
 import type { PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
@@ -34,7 +33,7 @@ ${existingFile(m)}
 ${textField('address', 'Address of any node', m.typed.address, '192.168.1.10 or pve.lan:8006')}
 ${textField('user', 'User', m.typed.user ?? 'root@pam')}
 <p><label for="password">Proxmox password</label> <input id="password" name="password" type="password" autocomplete="off"
-  aria-describedby="password-hint"> ${notEncrypted()}</p>
+  aria-describedby="password-hint"></p>
 <p class="hint" id="password-hint">Jarvis sends the password to the node only after you have accepted the plan, and does not store it.</p>
 <p>${button({ text: 'Show the plan', kind: 'primary', name: 'way', value: 'password' })}</p>
 ${moreOptions(m)}

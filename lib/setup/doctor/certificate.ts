@@ -36,8 +36,8 @@ const withoutHttps = ({ mode, server }: Config, facts: ProxyFacts): Finding => {
   if (isLocal || mode === 'lab') return ok('https', 'HTTPS is off.')
   return warn(
     'https',
-    'It is off, so others in your network can read passwords.',
-    'In the browser: Settings, Server, HTTPS, Enable',
+    'It is off, so people can log in only on this machine or through an accepted proxy.',
+    'Remove "https: false" from jarvis.yaml',
   )
 }
 

@@ -37,7 +37,7 @@ export const admit = (
   const caller = cookieValues(request.headers.cookie, cookieName('service', client))
     .map((cookie) => logins.find(cookie, service.key))
     .find((one) => one && auth.holds(one))
-  if (caller) return caller
+  if (caller && !exchange.isExposed) return caller
   throw new AppError('unauthorized', 'This service needs a login at Jarvis.', {
     next: 'Open it in a browser, or reload its page.',
   })

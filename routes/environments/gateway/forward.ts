@@ -10,6 +10,8 @@ export type Exchange = {
   response: ServerResponse
   client: Client
   isWebSocket: boolean
+  /** Others in the network can read this request. */
+  isExposed: boolean
 }
 
 const UPGRADE = { connection: 'Upgrade', upgrade: 'websocket' }

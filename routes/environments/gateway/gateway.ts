@@ -16,7 +16,7 @@ import type {
   HostedServices,
 } from '../../../lib/environments/services/hosted-services.ts'
 import type { AppContext } from '../../context.ts'
-import { clientOfMessage, proxiesOf } from '../../http/client.ts'
+import { clientOfMessage, isExposed, proxiesOf } from '../../http/client.ts'
 import { cookieLine } from '../../http/cookies.ts'
 import { statusOf } from '../../http/errors.ts'
 import type { VirtualHosts } from '../../http/virtual-hosts.ts'
@@ -52,7 +52,7 @@ export const createGateway = (options: Options): VirtualHosts | undefined => {
     return (response, isWebSocket) =>
       void answer(
         context,
-        { request, response, client, isWebSocket },
+        { request, response, client, isWebSocket, isExposed: isExposed(request, proxies, config) },
         name.slice(0, -suffix.length),
       )
   }
@@ -79,6 +79,10 @@ const logIn = ({ services }: Context, exchange: Exchange, service: HostedService
   const { request, response, client } = exchange
   const ticket = new URLSearchParams(request.url?.slice(SERVICE_LOGIN.length)).get('ticket')
   const login = services.logins.redeem(ticket ?? '', service.key)
+  if (exchange.isExposed)
+    throw new AppError('forbidden', 'Jarvis takes no login over plain HTTP.', {
+      next: 'Open Jarvis over HTTPS, and then the service from its environment.',
+    })
   if (!login)
     throw new AppError('forbidden', 'This link was used or has expired.', {
       next: 'Open the service again from its environment in Jarvis.',

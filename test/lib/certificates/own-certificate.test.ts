@@ -1,6 +1,14 @@
 /** Jarvis' own authority and certificate, as real TLS clients see them. */
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { createServer, request } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -8,7 +16,6 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days, minutes } from '../../../lib/base/clock.ts'
-import type { AppError } from '../../../lib/base/errors.ts'
 import { silentLog } from '../../../lib/base/log.ts'
 import { issueCertificate, type Pair } from '../../../lib/certificates/authority.ts'
 import {
@@ -71,11 +78,9 @@ const answer = async (pair: Pair, ca: string, name: string) => {
   return text
 }
 
-own('one switch makes an authority and a certificate, with private keys', async (t) => {
+own('the first start makes an authority and a certificate, with private keys', async (t) => {
   await t.certificates.start()
-  assert.equal([t.certificates.current(), t.certificates.state().isOn], [undefined, false])
-  await t.certificates.turn(true)
-  assert.equal(filesOf(t), ['authority.pem', 'server.pem', 'settings.json'])
+  assert.equal(filesOf(t), ['authority.pem', 'server.pem'])
   for (const file of filesOf(t))
     assert.is(statSync(join(t.folder, 'tls', file)).mode & 0o777, 0o600)
   const { certificate, authority, problems } = t.certificates.state()
@@ -93,17 +98,13 @@ own('one switch makes an authority and a certificate, with private keys', async 
   const later = open(t)
   await later.start()
   assert.is(later.current()!.cert, t.certificates.current()!.cert, 'a restart changes nothing')
-  await later.turn(false)
-  assert.is(later.current(), undefined)
-  await later.turn(true)
-  assert.is(later.authority(), t.certificates.authority(), 'devices go on trusting it')
   later.close()
 })
 
 own(
   'Node and openssl accept it, and refuse a name outside the home from the same key',
   async (t) => {
-    await t.certificates.turn(true)
+    await t.certificates.start()
     const authority = authorityOf(t)
     assert.is(await answer(t.certificates.current()!, authority.cert, 'jarvis.home'), 'welcome')
     const issue = (dns: string[], ips: string[] = []) =>
@@ -132,7 +133,6 @@ own(
 own('it is renewed before it expires and when an address changes, without a restart', async (t) => {
   const seen: (Pair | undefined)[] = []
   t.certificates.onChange((pair) => void seen.push(pair))
-  await t.certificates.turn(true)
   await t.certificates.start()
   const ca = t.certificates.authority()
   t.addresses = ['192.168.1.8', '2a00:1450:4001::1']
@@ -173,42 +173,75 @@ own('a machine that is called like a public domain gets no certificate for its b
 })
 
 own('visitors cannot add names without end', async (t) => {
-  await t.certificates.turn(true)
+  await t.certificates.start()
   for (let i = 0; i < 60; i++) t.certificates.reachedAs(`10.0.0.${i}`, 'visitor')
   const { hosts } = JSON.parse(readFileSync(join(t.folder, 'tls/settings.json'), 'utf8'))
   assert.is(hosts.length, 20)
 })
 
 own('a damaged authority is reported and left as it was found', async (t) => {
-  await t.certificates.turn(true)
+  await t.certificates.start()
   const file = join(t.folder, 'tls/authority.pem')
   const text = readFileSync(file, 'utf8').replace('MII', 'XII')
   writeFileSync(file, text)
   const later = open(t)
-  const error = await refusal(later.turn(true))
-  assert.match(error.message, /authority\.pem is damaged/)
+  await later.start()
+  assert.match(later.state().problems[0], /authority\.pem is damaged.*move it away/)
   assert.is(readFileSync(file, 'utf8'), text)
   later.close()
 })
 
-own('the configuration decides over the page', async (t) => {
-  const fixed = open(t, { https: true })
-  await fixed.start()
-  assert.equal([fixed.state().isOn, fixed.state().isFixed], [true, true])
-  const error = await refusal(fixed.turn(false))
-  assert.is(error.kind, 'conflict')
-  fixed.close()
+own(
+  'only the configuration switches it off, and not the switch of an earlier release',
+  async (t) => {
+    mkdirSync(join(t.folder, 'tls'))
+    writeFileSync(join(t.folder, 'tls/settings.json'), '{"on":false,"hosts":["10.1.2.3"]}')
+    const off = open(t, { https: false })
+    t.certificates = open(t)
+    await Promise.all([off.start(), t.certificates.start()])
+    off.close()
+    assert.is(off.current(), undefined)
+    assert.ok(t.certificates.state().certificate!.names.includes('10.1.2.3'))
+  },
+)
+
+own('links use HTTPS, unless they stay on this machine or lead to a proxy', async (t) => {
+  t.certificates = open(t, { url: 'http://jarvis.home' })
+  await t.certificates.start()
+  assert.equal(
+    ['http://192.168.1.7:4000', 'http://localhost:4000', 'http://jarvis.home'].map(
+      t.certificates.publicUrl,
+    ),
+    ['https://192.168.1.7:4000', 'http://localhost:4000', 'http://jarvis.home'],
+  )
 })
 
-const refusal = async (work: Promise<unknown>): Promise<AppError> => {
-  const [outcome] = await Promise.allSettled([work])
-  assert.is(outcome.status, 'rejected')
-  return (outcome as PromiseRejectedResult).reason
-}
+own('after a wrong clock the certificate is new, and the authority is reported', async (t) => {
+  t.clock.jump(days(400))
+  await t.certificates.start()
+  t.clock.jump(-days(400))
+  await t.certificates.renewNow()
+  const { certificate, problems } = t.certificates.state()
+  assert.ok(certificate!.validFrom < t.clock.now())
+  assert.match(problems.join(), /^No device can trust the authority.*create a new authority\.$/)
+})
+
+own('it stands in until an ACME server has given a certificate', async (t) => {
+  const acme = {
+    dns: 'cloudflare',
+    names: ['jarvis.example.com'],
+    directory: 'https://127.0.0.1:1',
+  }
+  t.certificates = open(t, { acme })
+  await t.certificates.start()
+  await t.certificates.renewNow()
+  assert.ok(t.certificates.isOwn())
+  assert.is(t.certificates.publicUrl('http://192.168.1.7:4000'), 'https://192.168.1.7:4000')
+})
 
 if (missing('openssl')) skip(own, 'own certificate', 'openssl is not installed')
 own('the certificate covers the services of environments', async (t) => {
-  t.certificates = open(t, { https: true, serviceDomain: 'env.example.net' })
+  t.certificates = open(t, { serviceDomain: 'env.example.net' })
   await t.certificates.start()
   const [pair, ca] = [t.certificates.current()!, t.certificates.authority()!]
   assert.is(await answer(pair, ca, 'web-blog.env.example.net'), 'welcome')
