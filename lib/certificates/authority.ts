@@ -13,8 +13,8 @@ import { type HostNames, PRIVATE_NETWORKS } from './names.ts'
 export type Pair = { cert: string; key: string }
 
 const AUTHORITY_DAYS = 3650
-/** Renewed long before. Apple accepts at most 825 days (support.apple.com/103769). */
-export const LEAF_DAYS = 90
+/** Each new certificate brings a browser's warning back. Apple accepts at most 825 days (support.apple.com/103769). */
+const LEAF_DAYS = 800
 /** Devices whose clock is behind accept a new certificate too. */
 const EARLIER_MS = days(1)
 

@@ -5,7 +5,7 @@
 import { X509Certificate } from 'node:crypto'
 import { join } from 'node:path'
 import { days } from '../base/clock.ts'
-import { createAuthority, issueCertificate, LEAF_DAYS, type Pair } from './authority.ts'
+import { createAuthority, issueCertificate, type Pair } from './authority.ts'
 import { coversHost, factsOf } from './inspect.ts'
 import { domainsOf, hostNames, isCovered } from './names.ts'
 import { readPair, writePair } from './pair-file.ts'
@@ -29,7 +29,7 @@ type Options = {
   machine: string
 }
 
-const RENEW_BEFORE_MS = days(LEAF_DAYS / 3)
+const RENEW_BEFORE_MS = days(30)
 
 export const createOwnCertificate = ({ folder, now, machine }: Options): OwnCertificate => {
   const authorityFile = join(folder, 'authority.pem')

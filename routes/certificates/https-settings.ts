@@ -60,6 +60,8 @@ export const showHttps = route(
     types: pageTypes,
   },
   ({ c, send }, app) => {
+    // Visitors may have used up their share of the names.
+    void app.certificates.reachedAs(c.get('client').host, 'person')
     const model = modelOf(c, app, { done: readDone(c, doneMessages) })
     return send({
       html: () =>

@@ -96,7 +96,8 @@ export const authorityFiles = (['crt', 'mobileconfig'] as const).map((as) =>
       summary: `The certificate of Jarvis’ own authority as ${as === 'crt' ? 'PEM' : 'a profile for iPhone, iPad and Mac'}.`,
       outcomes: { 404: 'There is no such authority in use.' },
     },
-    ({ c }, { certificates }) => {
+    async ({ c }, { certificates }) => {
+      await certificates.reachedAs(c.get('client').host, 'visitor')
       const pem = certificates.authority()
       if (!pem) throw new AppError('not-found', 'Jarvis has no authority of its own in use.')
       const body = as === 'crt' ? pem : mobileConfig(pem, `Jarvis (${hostname()})`)

@@ -73,11 +73,10 @@ export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHa
     }
     const exchanged = exchangeWallKey(c, app, client)
     if (exchanged) return exchanged instanceof Response ? exchanged : failures.answer(c, exchanged)
-    const moved = isExposed && demandHttps(c, app, found, route)
+    const moved = isExposed && (await demandHttps(c, app, found, route))
     if (!moved) c.set('caller', found.caller)
     arrivals.noteProxy(c, peer)
     if (moved) return moved instanceof Response ? moved : failures.answer(c, moved)
-    if (found.caller?.kind === 'person') void app.certificates.reachedAs(client.host, 'person')
     return mayUse(c, found, route)
   }
 

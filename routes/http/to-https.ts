@@ -24,12 +24,12 @@ export const endExposedSessions = (c: Ctx, { auth }: Pick<AppContext, 'auth'>): 
 }
 
 /** For a request that others can read, returns a redirect or an error, or undefined if it may go on. */
-export const demandHttps = (
+export const demandHttps = async (
   c: Ctx,
   app: Pick<AppContext, 'certificates' | 'config'>,
   { caller, by }: Identity,
   route: Route | undefined,
-): Response | AppError | undefined => {
+): Promise<Response | AppError | undefined> => {
   // A token that its account limits today gets its rights back with that account.
   if (caller && by !== 'wall')
     return by === 'bearer' && caller.scope === 'view' && !caller.limitedBy
@@ -40,6 +40,8 @@ export const demandHttps = (
     isSafe(c.req.method) && formOf(c) === 'html' && !isStream(c) && !c.req.header('hx-request')
   if (!isVisit) return route?.scope === 'none' ? refuseVisit(c, app) : undefined
   if (!app.certificates.current() || mayComeThroughProxy(c)) return refuseVisit(c, app)
+  // The browser is to meet the final certificate, because each new one brings its warning back.
+  await app.certificates.reachedAs(c.get('client').host, 'visitor')
   const { pathname, search } = new URL(c.req.url)
   return c.redirect(findSecureOrigin(c, app) + pathname + search, 307)
 }
@@ -51,7 +53,6 @@ export const originOverHttps = (c: Ctx, host = c.get('client').host): string =>
 /** The own certificate gets the name from the address bar, while another one has its fixed names. */
 const findSecureOrigin = (c: Ctx, { certificates }: Pick<AppContext, 'certificates'>): string => {
   const { host } = c.get('client')
-  void certificates.reachedAs(host, 'visitor')
   return originOverHttps(c, certificates.isOwn() ? host : certificates.hostFor(host))
 }
 

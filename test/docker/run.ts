@@ -113,11 +113,12 @@ const start = async (t: Scene): Promise<void> => {
   const link = await untilLogged(t, /https:\S+welcome\S+/)
   await browse(t, link)
   await browse(t, link.replace('localhost', HOST_IP))
-  assert.not.match(await browse(t, link.replace('https:', 'http:')), '307')
+  assert.match(await browse(t, link.replace('https:', 'http:')), /^HTTP\S+ 200/)
   assert.match(await browse(t, `${PLAIN}/login`), `location: ${DIRECT}/login`)
   await assertRefused(t, `${PLAIN}/login`)
-  await t.sh(`curl -sSo ~/jarvis.crt ${PLAIN}/trust/jarvis.crt`)
-  await untilPrinted(() => t.sh(`curl -sS --cacert ~/jarvis.crt ${DIRECT}/healthz`), /ok/i)
+  await t.sh(
+    `curl -sSo ~/jarvis.crt ${PLAIN}/trust/jarvis.crt; curl -fsS --cacert ~/jarvis.crt ${DIRECT}/healthz`,
+  )
   assert.match(await t.sh('! docker compose exec jarvis jarvis update 2>&1'), 'git pull')
 }
 

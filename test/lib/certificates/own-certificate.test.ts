@@ -144,11 +144,11 @@ own('it is renewed before it expires and when an address changes, without a rest
   for (const host of ['172.20.0.9', '8.8.8.8', 'evil.example', '<b>'])
     t.certificates.reachedAs(host, 'person')
   assert.ok(t.certificates.state().certificate!.names.includes('172.20.0.9'))
-  t.clock.jump(days(61))
+  t.clock.jump(days(771))
   await t.clock.advance(minutes(1))
   await until(() => seen.length === 4)
   assert.is(t.certificates.authority(), ca)
-  assert.ok(t.certificates.state().certificate!.validTo > t.clock.now() + days(80))
+  assert.ok(t.certificates.state().certificate!.validTo > t.clock.now() + days(790))
 })
 
 own('a machine that is called like a public domain gets no certificate for its bare name', () => {
