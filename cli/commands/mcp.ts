@@ -204,7 +204,7 @@ const rpcError = (id: string | number | null, code: number, message: string) => 
 /** The SDK wraps the server's JSON error in a sentence of its own. */
 const errorOf = (thrown: unknown): AppError => {
   const text = messageOf(thrown)
-  const serverMessage = /"message":("(?:[^"\\]|\\.)*")/.exec(text)?.[1]
+  const serverMessage = /"message": ?("(?:[^"\\]|\\.)*")/.exec(text)?.[1]
   const code = (thrown as { code?: unknown }).code
   const { cause } = thrown as { cause?: { code?: string } }
   if (cause?.code === 'UNABLE_TO_VERIFY_LEAF_SIGNATURE')
@@ -217,7 +217,7 @@ const errorOf = (thrown: unknown): AppError => {
       sentence(serverMessage) ?? text,
       {
         next:
-          (code === 403 && sentence(/"next":("(?:[^"\\]|\\.)*")/.exec(text)?.[1])) ||
+          (code === 403 && sentence(/"next": ?("(?:[^"\\]|\\.)*")/.exec(text)?.[1])) ||
           'Create a token: jarvis token create --name NAME --scope view|operate',
       },
     )
