@@ -1,5 +1,5 @@
 /** Installs and removes the systemd service. Each step can be repeated. */
-import { existsSync, mkdirSync, realpathSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { AppError, messageOf, toAppError } from '../../lib/base/errors.ts'
 import type { Io } from '../io.ts'
@@ -58,6 +58,24 @@ const requireUsableNode = (): string => {
   )
 }
 
+/** A unit that none of the `programs` has brought may hold settings and secrets of its owner. */
+export const requireNoOwnUnit = (unitFolder: string, programs: string[]): void => {
+  const read = (path: string): string | undefined =>
+    existsSync(path) ? readFileSync(path, 'utf8') : undefined
+  for (const unit of UNITS) {
+    const path = join(unitFolder, unit)
+    const text = read(path)
+    if (text && !programs.some((program) => read(join(program, 'docs/deploy', unit)) === text))
+      throw new AppError(
+        'conflict',
+        `${path} differs from the unit of Jarvis. Nothing was changed.`,
+        {
+          next: `Copy the lines that you have added into: systemctl edit ${unit}. Then move the file away, and try again.`,
+        },
+      )
+  }
+}
+
 const OTHER_PORT =
   'Free the port, or add Environment=JARVIS_PORT=4001 below [Service] with systemctl edit jarvis'
 
@@ -73,6 +91,7 @@ export const installService = async (
     throw new AppError('conflict', `Jarvis ${versionIn(CURRENT)} is installed as a service.`, {
       next: 'Update it with: jarvis update PACKAGE',
     })
+  requireNoOwnUnit(UNIT_FOLDER, [io.root, CURRENT, PREVIOUS])
   const folder = existsSync(CURRENT) ? realpathSync(CURRENT) : await copyProgram(io.root)
   if (!hasUser())
     run(
