@@ -367,7 +367,7 @@ install_jarvis() {
     say '- Keep a copy of each version that works in its guest, so that Jarvis can go back after a bad update.'
   fi
   if [[ $unfinished && ($away || $ssh && ! $yes$restore) ]]; then
-    say '- Revert the edit or update by which an application fails, if you do not answer its alert within 15 minutes. You can undo that.'
+    say '- Revert the edit or update by which an application fails, if you do not answer its alert within 15 minutes. Most reverts have Undo for a day.'
   fi
   if [[ $ha ]]; then
     say '- Put the container under HA.'
