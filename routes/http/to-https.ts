@@ -31,10 +31,10 @@ export const demandHttps = async (
   route: Route | undefined,
 ): Promise<Response | AppError | undefined> => {
   // A token that its account limits today gets its rights back with that account.
-  if (caller && by !== 'wall')
-    return by === 'bearer' && caller.scope === 'view' && !caller.limitedBy
-      ? undefined
-      : refuseToken(c, app)
+  const onlyReads = by === 'bearer' && caller?.scope === 'view' && !caller.limitedBy
+  if (caller && by !== 'wall' && !onlyReads) return refuseToken(c, app)
+  // The open routes take a password or give a session, whatever token comes with the request.
+  if (onlyReads && route?.scope !== 'none') return undefined
   if (route?.onHttp || isWall(c.req.path) || (by === 'wall' && route?.wall)) return undefined
   const isVisit =
     isSafe(c.req.method) && formOf(c) === 'html' && !isStream(c) && !c.req.header('hx-request')

@@ -75,6 +75,15 @@ https('what only reads stays on plain HTTP, and no other token does', async () =
   }
 })
 
+https('a view token opens no login on plain HTTP', async () => {
+  const t = await open('own')
+  const { secret } = t.auth.tokens.create({ name: 'kiosk', scope: 'view', by: 'alice' })
+  const headers = { authorization: `Bearer ${secret}` }
+  assert.equal([(await t.logIn({ headers })).status, t.auth.sessions.list()], [403, []])
+  assert.is((await t.ask('/login', { headers })).status, 307)
+  assert.is((await t.ask('/healthz', { headers })).status, 200)
+})
+
 const PROXY = { 'x-forwarded-proto': 'https', 'x-forwarded-for': '203.0.113.9' }
 
 https(
