@@ -14,7 +14,9 @@ type App = Pick<AppContext, 'config'>
  * Host header, which the guard has checked.
  */
 export const passkeySite = (c: Ctx, app: App): PasskeySite | { why: string } => {
-  const outer = outerAddress(app)
+  const configured = outerAddress(app)
+  // An address with http leads on to HTTPS, and the browser signs for the address that it shows.
+  const outer = c.get('client').https && configured?.protocol === 'http:' ? undefined : configured
   const { origin, protocol, hostname, port } = addressOf(c, outer)
   const isLocal = hostname === 'localhost' || hostname.endsWith('.localhost')
   if (isLocal || (protocol === 'https:' && !isAddress(hostname)))

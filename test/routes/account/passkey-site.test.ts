@@ -36,6 +36,11 @@ sites('it is the configured name, or the one that the browser has opened', async
   assert.is(await asked({ url, at: 'http://127.0.0.1:4000', headers }), 'rack.example')
 })
 
+sites('an address that was configured with http does not bar passkeys over HTTPS', async () => {
+  const url = 'http://jarvis.home:4000'
+  assert.is(await asked({ url, at: 'https://jarvis.home:4000' }), 'jarvis.home')
+})
+
 sites('headers that anybody can send do not choose it', async () => {
   const at = 'https://jarvis.home'
   const forwarded = { 'x-forwarded-host': 'evil.example', 'x-forwarded-proto': 'https' }
