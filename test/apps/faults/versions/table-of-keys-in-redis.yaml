@@ -108,5 +108,6 @@ proof: |
   curl -fsS -m 6 http://notes:4567/ | grep -q 'plum-jam'
   curl -fsS -m 6 http://notes:4567/ | grep -q 'timetable'
 want: told
+mayReboot: true
 says: ['link:\*']
 neverSays: ['press "(Revert|Roll back|Go back|Set )']
