@@ -127,6 +127,8 @@ const findMoved = (
   const isReplaced = (path: string): boolean => {
     const [series, renamed] = [toSeries(path), findRenamed(record.files[path]!, path, present)]
     const members = Object.keys(present.files).filter((other) => toSeries(other) === series)
+    // A file keeps its own times when its folder gets another number.
+    if (renamed && present.folders[dirname(path)] === undefined) return false
     if (hasWorked) return members.length > 0
     if (renamed) return present.files[renamed]!.changedAt < began && toSeries(renamed) === series
     const hasSuccessor = members.some(

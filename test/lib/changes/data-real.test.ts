@@ -37,9 +37,9 @@ const sh = async (line) => {
   assert.is(code, 0, stderr)
 }
 
-const SEED = `rm -rf /var/lib/shop/* /srv/* /opt/shop; mkdir -p pages /opt/shop/book /opt/shop/docs /srv/till
+const SEED = `rm -rf /var/lib/shop/* /srv/* /opt/shop; mkdir -p pages store1 /opt/shop/book /opt/shop/docs /srv/till
 seq -f 'Plum jam %g' 200 >journal; echo '{"schema":1,"notes":["Quince"]}' >notes.json; header 1 1 4 >shop.db
-echo Damson | tee pages/a.txt pages/b.txt segment-1 shot-1 shot-2 shot-3 /opt/shop/book/a /opt/shop/docs/a.md /srv/till/orders shop.log
+echo Damson | tee pages/a.txt pages/b.txt store1/index segment-1 shot-1 shot-2 shot-3 /opt/shop/book/a /opt/shop/docs/a.md /srv/till/orders shop.log
 echo '{"started":1700000000,"version":"1.0.0"}' >state; echo 'open("/srv/till/orders"); open("stock.csv")' >/opt/shop/main.py
 echo Damson | tee /opt/shop/stock.csv /opt/shop/README`
 
@@ -96,6 +96,7 @@ const UPDATES = [
   ['rewrites a file that no code names', { off: 'sed -i s/D/d/ /opt/shop/README' }],
   ['renames a file', { after: 'mv journal journal.old' }, 'moved journal'],
   ['numbers a file anew', { after: 'mv segment-1 segment-2' }, 'moved segment-1'],
+  ['numbers a folder anew', { off: 'mv store1 store2' }, 'moved store1/index'],
   ['compresses a part of a series', { after: 'gzip shot-1' }, 'moved shot-1'],
   ['moves a small folder', { off: 'mv pages /srv/pages' }, 'moved pages/a.txt'],
   [
