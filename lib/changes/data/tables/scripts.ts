@@ -21,20 +21,25 @@ export const FIND_SERVER = `find_server() (
 )`
 
 /**
- * The planner calls the functions in the indexes of a table, so each table is read as its owner, with the usual search path.
- * A row moves with each update, even of a date, so only the primary key finds the same rows again.
+ * The planner would call an application's functions as superuser, if an index, a constraint or the partitions of a table
+ * use them, so such a table gets no sample. A row moves with each update, so only the primary key finds it again.
  */
-const OF_POSTGRESQL = `select format('set local role %I; set local search_path = public;
-select %L, coalesce(string_agg(left(md5(row(r.*)::text), 6), '',''), ''-''), %L from (select %s from %s %s limit ${SAMPLED_ROWS}) r',
-  pg_get_userbyid(relowner),
+const OF_POSTGRESQL = `with own_code as (
+  select objid from pg_depend where refclassid in ('pg_proc'::regclass, 'pg_operator'::regclass) and refobjid >= 16384
+    and classid in ('pg_class'::regclass, 'pg_constraint'::regclass, 'pg_statistic_ext'::regclass))
+select format('select %L, coalesce(string_agg(left(md5(row(r.*)::text), 6), '',''), ''-''), %L from (%s) r',
   concat('table ', left(md5(string_agg(concat(attname, ' ', typname), ',' order by attname)), 8)),
   regexp_replace(c.oid::regclass::text, '^public[.]|[[:cntrl:]]', '', 'g'),
-  string_agg(quote_ident(attname), ',' order by attname) filter (where typcategory <> 'D'), c.oid::regclass,
-  'order by ' || string_agg(quote_ident(attname), ',' order by array_position(conkey, attnum)) filter (where attnum = any(conkey)))
+  case when relhassubclass or c.oid in (select refobjid from pg_depend join own_code using (objid) union table own_code)
+    then 'select where false'
+    else format('select %s from only %s %s limit ${SAMPLED_ROWS}',
+      string_agg(quote_ident(attname), ',' order by attname) filter (where typcategory <> 'D'), c.oid::regclass,
+      'order by ' || string_agg(quote_ident(attname), ',' order by array_position(conkey, attnum)) filter (where attnum = any(conkey)))
+  end)
 from pg_class c join pg_attribute on attrelid = c.oid and attnum > 0 and not attisdropped join pg_type t on t.oid = atttypid
   left join pg_constraint on conrelid = c.oid and contype = 'p'
 where relkind in ('r', 'p') and relpersistence = 'p' and c.oid >= 16384 and c.oid not in (select inhrelid from pg_inherits)
-group by c.oid, relowner \\gexec`
+group by c.oid, relhassubclass \\gexec`
 
 /** The fourth and fifth line of postmaster.pid hold the port and the folder of the socket. Bitnami's variables begin with POSTGRESQL. */
 const ASK_POSTGRESQL = `user=\${POSTGRES_USER:-\${POSTGRESQL_USERNAME:-$(cat "\${POSTGRES_USER_FILE:-/dev/null}")}}
