@@ -28,7 +28,7 @@ export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => 
   return environments
 }
 
-/** Checks once a minute whether a lease ends, and which services need a check. */
+/** Checks once a minute whether a lease ends, that ports are closed, and which services need a check. */
 export const scheduleEnvironments = ({
   schedule,
   environments,
@@ -41,6 +41,7 @@ export const scheduleEnvironments = ({
   schedule.every('environments: end leases', { seconds: 60 }, () =>
     environments.leases.check(actions),
   )
+  schedule.every('environments: close ports', { seconds: 60 }, environments.services.closePorts)
   schedule.every('environments: check services', { seconds: 60 }, () =>
     checks.provide(environments.services.checks()),
   )

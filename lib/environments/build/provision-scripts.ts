@@ -6,6 +6,7 @@ import { parseDuration } from '../../base/input/values.ts'
 import { quote } from '../../ssh/command.ts'
 import type { HelperScript, ProvisionedFile, ResolvedEnvironment, Script } from '../files/schema.ts'
 import { INSTALLER_PACKAGES, installerScript } from '../helper-scripts/installer.ts'
+import { hasLogin, writeClosingScript } from '../services/closed-ports.ts'
 import type { GuestScript } from './guest-script.ts'
 
 /** Puts the values of secrets in place of their names. */
@@ -27,6 +28,9 @@ export const provisionSteps = (settings: ResolvedEnvironment): ProvisionStep[] =
   const { provision, access } = settings
   return [
     step('Install packages', 'packages', () => installPackages(settings), minutes(30)),
+    ...(settings.services.some(hasLogin)
+      ? [step('Close the ports of services', 'ports', () => writeClosingScript(settings.services))]
+      : []),
     ...(access.user === 'root'
       ? []
       : [step(`Create the user ${access.user}`, 'user', (_, keys) => createUser(settings, keys))]),

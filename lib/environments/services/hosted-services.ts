@@ -13,6 +13,7 @@ import type { Ssh } from '../../ssh/ssh.ts'
 import { hostNameOf } from '../build/services.ts'
 import type { Environment, EnvironmentStore } from '../build/store.ts'
 import type { Service } from '../files/schema.ts'
+import { createClosedPorts, hasLogin } from './closed-ports.ts'
 import { definitionOf, type Health, healthOf } from './health.ts'
 import { labelOf } from './host-names.ts'
 import { createServiceLogins, type ServiceLogins } from './logins.ts'
@@ -28,7 +29,7 @@ export type HostedService = Service & {
 export type HostedServices = {
   /** The exposed service with this label. */
   find(label: string): HostedService | undefined
-  /** Throws `unreachable` if its environment is off, `failed` if nothing listens, and as SSH does. */
+  /** Throws `unreachable` if its environment is off, `failed` if nothing listens, `conflict` if its port stays open to the network, and as SSH does. */
   connect(service: HostedService, signal: AbortSignal): Promise<Duplex>
   /** Puts off the idle stop of its environment. */
   recordUse(service: HostedService): void
@@ -38,12 +39,14 @@ export type HostedServices = {
   check(environment?: Environment): Promise<void>
   /** The same as service checks, for the environments that run now. */
   checks(): ProvidedCheck[]
+  /** Call it every minute. */
+  closePorts(): Promise<void>
   logins: ServiceLogins
 }
 
 type Options = {
   store: EnvironmentStore
-  shell: Pick<Ssh, 'tunnel'>
+  shell: Pick<Ssh, 'tunnel' | 'exec'>
   clock: Clock
   conditionOf(vmid: number): string | undefined
 }
@@ -63,9 +66,10 @@ export const servicesOf = (environment: Environment): HostedService[] =>
 export const createHostedServices = (options: Options): HostedServices => {
   const { store, shell, clock } = options
   const health = new Map<string, Health>()
-  const conditionOf = ({ environment: { vmid } }: HostedService) =>
+  const closedPorts = createClosedPorts(shell)
+  const conditionOf = ({ environment: { vmid } }: Pick<HostedService, 'environment'>) =>
     vmid === undefined ? undefined : options.conditionOf(vmid)
-  const isRunning = (service: HostedService) =>
+  const isRunning = (service: Pick<HostedService, 'environment'>) =>
     service.environment.readyAt !== undefined && conditionOf(service) === 'running'
   const isRecent = ({ at }: Health) => isWithin(at, HEALTH_LASTS_MS, clock.now())
 
@@ -75,6 +79,7 @@ export const createHostedServices = (options: Options): HostedServices => {
       throw new AppError('unreachable', `The environment ${environment.name} does not run.`, {
         next: 'Start it on its page in Jarvis.',
       })
+    if (hasLogin(service)) await closedPorts.require(environment)
     return shell.tunnel(hostNameOf(environment), port, signal)
   }
   const checkFor = (service: HostedService) => {
@@ -120,5 +125,9 @@ export const createHostedServices = (options: Options): HostedServices => {
       )
     },
     checks: () => checksOf(store.list()),
+    async closePorts() {
+      const running = store.list().filter((environment) => isRunning({ environment }))
+      await Promise.all(running.map(closedPorts.renew))
+    },
   }
 }

@@ -66,7 +66,10 @@ test('an apply runs only what is new, names what needs a build, and a reset take
     services: [{ name: 'web', port: 80 }],
   })
   const { plan } = await planOf('environment_apply', { name: 'web' })
-  assert.equal(plan.calls, ['in the container: Run second'])
+  assert.equal(plan.calls, [
+    'in the container: Close the ports of services',
+    'in the container: Run second',
+  ])
   assert.match(plan.permanent, /root disk cannot be made smaller.*cannot undo what runs/)
   assert.equal(plan.warnings, ['Only a new build can change platform.template.'])
   const job = await finish('environment_apply', { name: 'web' })

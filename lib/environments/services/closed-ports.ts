@@ -1,0 +1,118 @@
+/**
+ * Closes the ports of services to the network of their container, so that nobody gets around the login. Jarvis comes
+ * through SSH, and so from the container itself. The firewall of Proxmox would not do, because it is off in most clusters.
+ */
+import { minutes } from '../../base/clock.ts'
+import { AppError } from '../../base/errors.ts'
+import type { Ssh } from '../../ssh/ssh.ts'
+import { hostNameOf } from '../build/services.ts'
+import type { Environment } from '../build/store.ts'
+import type { Service } from '../files/schema.ts'
+
+const SSH_PORT = 22
+const RULES = '/etc/jarvis-ports.nft'
+const UNIT = 'jarvis-ports.service'
+
+export const hasLogin = ({ expose, port }: Service): boolean =>
+  (expose === 'login' || expose === 'lan') && port !== SSH_PORT
+
+const NEW_CONNECTION = 'fib daddr type local tcp flags & (syn | ack) == syn'
+const STRANGERS = [
+  'ip saddr != { 10.0.0.0/8, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16 }',
+  'ip6 saddr != { fc00::/7, fe80::/10 }',
+]
+
+/** The rules come before Docker rewrites the address of a published port. The containers of that Docker may still connect. */
+const writeRules = (services: readonly Service[]): string => {
+  const drops = services
+    .filter(hasLogin)
+    .flatMap(({ port, expose }) =>
+      (expose === 'lan' ? STRANGERS : ['']).map(
+        (from) => `    tcp dport ${port} ${NEW_CONNECTION} ${from} drop`,
+      ),
+    )
+  return `table inet jarvis
+delete table inet jarvis
+table inet jarvis {
+  chain services {
+    type filter hook prerouting priority -300
+    iifname "lo" accept
+    iifname "docker0" accept
+    iifname "br-*" accept
+${drops.join('\n')}
+  }
+}`
+}
+
+/** The unit loads the rules before the network is up, and after Debian's own unit has deleted all rules. */
+export const writeClosingScript = (services: readonly Service[]): string => `# jarvis: close ports
+set -e
+PATH=$PATH:/usr/sbin:/sbin
+if ! command -v nft >/dev/null; then
+  export DEBIAN_FRONTEND=noninteractive
+  install_nft() { apt-get -y -qq --no-install-recommends install nftables >/dev/null; }
+  install_nft 2>/dev/null || { apt-get -qq update && install_nft; }
+fi
+write() { [ "$(cat "$1" 2>/dev/null)" = "$2" ] || { printf '%s\\n' "$2" >"$1.new"; mv "$1.new" "$1"; }; }
+write ${RULES} '${writeRules(services)}'
+nft -f ${RULES}
+write /etc/systemd/system/${UNIT} '[Unit]
+Description=Closes the ports of services that are behind the login of Jarvis
+DefaultDependencies=no
+After=local-fs.target nftables.service
+Before=network-pre.target sysinit.target
+Wants=network-pre.target
+[Service]
+Type=oneshot
+ExecStart=/usr/sbin/nft -f ${RULES}
+[Install]
+WantedBy=sysinit.target'
+[ -L /etc/systemd/system/sysinit.target.wants/${UNIT} ] || systemctl -q enable ${UNIT}`
+
+export type ClosedPorts = {
+  /** Loads the rules again, because a reset or a program in the container may have removed them. It never throws. */
+  renew(environment: Environment): Promise<void>
+  /** Throws `conflict` if the ports cannot be closed, and as SSH does. */
+  require(environment: Environment): Promise<void>
+}
+
+export const createClosedPorts = (shell: Pick<Ssh, 'exec'>): ClosedPorts => {
+  /** The script that has last worked in each environment. */
+  const loaded = new Map<string, string>()
+  const running = new Map<string, Promise<void>>()
+
+  const load = async (environment: Environment): Promise<void> => {
+    const { id, name, settings } = environment
+    const script = writeClosingScript(settings.services)
+    const { code } = await shell.exec(hostNameOf(environment), ['sh', '-c', script], {
+      timeoutMs: minutes(3),
+    })
+    if (code === 0) return void loaded.set(id, script)
+    loaded.delete(id)
+    throw new AppError(
+      'conflict',
+      `Jarvis cannot close the ports of ${name} to its network, so others may get around the login.`,
+      { next: `In its terminal, run: sudo apt-get install nftables && sudo nft -f ${RULES}` },
+    )
+  }
+  const loadOnce = (environment: Environment): Promise<void> => {
+    const { id } = environment
+    const work = running.get(id) ?? load(environment).finally(() => running.delete(id))
+    running.set(id, work)
+    return work
+  }
+  const isLoaded = ({ id, settings }: Environment): boolean =>
+    loaded.get(id) === writeClosingScript(settings.services)
+
+  return {
+    async renew(environment) {
+      const hasOldRules = loaded.has(environment.id) && !isLoaded(environment)
+      // The check of each service reports a failure.
+      if (hasOldRules || environment.settings.services.some(hasLogin))
+        await loadOnce(environment).catch(() => undefined)
+    },
+    async require(environment) {
+      if (!isLoaded(environment)) await loadOnce(environment)
+    },
+  }
+}
