@@ -37,7 +37,7 @@ import { watchFailedJobs } from './lib/wiring/failed-jobs.ts'
 import { watchForIncidents } from './lib/wiring/incidents.ts'
 import { openJobs, recoverJobs } from './lib/wiring/jobs.ts'
 import { configuredMachines, type Machines, openSsh } from './lib/wiring/machines.ts'
-import { openModels } from './lib/wiring/models.ts'
+import { openModels, scheduleModelQuestion } from './lib/wiring/models.ts'
 import { openPresence } from './lib/wiring/presence.ts'
 import { openProjects, scheduleProjects } from './lib/wiring/projects.ts'
 import { endWorkWithRights } from './lib/wiring/rights.ts'
@@ -301,6 +301,7 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
   scheduleReports(services)
   scheduleSelfCare(services)
   scheduleEnvironments(services)
+  scheduleModelQuestion(services)
   scheduleClusterJobs(services, onStop)
   scheduleVersionQuestion(services)
   scheduleProjects(services, onStop)

@@ -1,12 +1,23 @@
-/** Whether the paid model may get the files of guests unasked. */
+/** Whether the paid model may get the logs and files of guests unasked. */
 import type { Llm } from './llm.ts'
 import type { Provider } from './types.ts'
 
-export type FileConsent = { provider: Provider; title: string; isGiven: boolean }
+/** `isGiven` is the consent to files, which includes that to logs. */
+export type FileConsent = {
+  provider: Provider
+  title: string
+  isGiven: boolean
+  coversLogs: boolean
+}
+
+export type Consents = { filesGoTo?: Provider | undefined; logsGoTo?: Provider | undefined }
+
+export const mayReadLogs = ({ filesGoTo, logsGoTo }: Consents, provider: Provider): boolean =>
+  provider === logsGoTo || provider === filesGoTo
 
 type Sources = {
   llm: Pick<Llm, 'paidForPrivate'>
-  safety: { settings: { get(): { filesGoTo?: Provider | undefined } } }
+  safety: { settings: { get(): Consents } }
 }
 
 /** Returns undefined if no file can reach a paid model. A consent holds for one provider only. */
@@ -14,5 +25,7 @@ export const readFileConsent = ({ llm, safety }: Sources): FileConsent | undefin
   const paid = llm.paidForPrivate()
   if (!paid) return undefined
   const { provider, title } = paid
-  return { provider, title, isGiven: safety.settings.get().filesGoTo === provider }
+  const consents = safety.settings.get()
+  const coversLogs = mayReadLogs(consents, provider)
+  return { provider, title, isGiven: consents.filesGoTo === provider, coversLogs }
 }

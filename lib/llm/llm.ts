@@ -97,9 +97,12 @@ export type LlmOptions = {
   log: Log
   timeZone: string
   bus?: Pick<Bus<Events>, 'emit'> | undefined
+  /** Whether an admin has allowed this paid provider to get private text. */
+  hasConsent(provider: Provider): boolean
 }
 
-export const createLlm = ({ config, db, clock, log, timeZone, bus }: LlmOptions): Llm => {
+export const createLlm = (options: LlmOptions): Llm => {
+  const { config, db, clock, log, timeZone, bus, hasConsent } = options
   // Read on first use, so that servers without models never load it.
   let priceTable: Prices | undefined
   const readPriceTable = () => {
@@ -141,6 +144,7 @@ export const createLlm = ({ config, db, clock, log, timeZone, bus }: LlmOptions)
       cloud: cloud(),
       local: local?.choice(),
       keepsPrivate: config.private === 'local',
+      hasConsent,
       pauseOf: breakers.pauseOf,
       exhausted: cloud() && budget.exhausted(),
       isHalfSpent: () => budget.exhausted(0.5) !== undefined,

@@ -4,6 +4,7 @@
  * precedence.
  */
 import { dollars, duration } from '../base/format.ts'
+import { paths } from '../base/urls.ts'
 import type { PeriodState } from './budget.ts'
 import type { Pause } from './circuit-breaker.ts'
 import type { LlmRequest, ModelChoice, Provider } from './types.ts'
@@ -22,6 +23,8 @@ export type ModelKnowledge = {
   local?: ModelChoice | undefined
   /** Private text may only go to the local model. */
   keepsPrivate: boolean
+  /** Whether an admin has allowed this paid provider to get private text. */
+  hasConsent(provider: Provider): boolean
   pauseOf(provider: Provider): Pause | undefined
   exhausted: PeriodState | undefined
   isHalfSpent?(): boolean
@@ -31,7 +34,7 @@ export type ModelKnowledge = {
 
 export type RoutingRequest = Pick<
   LlmRequest,
-  'weight' | 'localFailed' | 'isPrivate' | 'isForViewer' | 'only'
+  'weight' | 'localFailed' | 'isPrivate' | 'isMandated' | 'isForViewer' | 'only'
 >
 
 export type Choice =
@@ -118,6 +121,10 @@ const findObstacle = (
   if (tried.has(provider))
     return { why: `${titleOf(provider, knowledge)} has just failed.`, isTried: true }
   if (provider !== 'local') {
+    if (request.isPrivate && !request.isMandated && !knowledge.hasConsent(provider))
+      return {
+        why: `${titleOf(provider, knowledge)} may not read logs and other texts from your machines. An admin can allow that at ${paths.modelSettings()}.`,
+      }
     const { exhausted } = knowledge
     if (exhausted) return { why: budgetSpentText(exhausted) }
     if (request.isForViewer && knowledge.isHalfSpent?.())

@@ -56,6 +56,8 @@ export type LlmRequest = Prompt & {
   only?: 'local' | 'paid' | undefined
   /** Contains private or untrusted text, which stays local if the configuration says so. */
   isPrivate?: boolean | undefined
+  /** An admin has given this work to the model, so its private text needs no other consent. */
+  isMandated?: boolean | undefined
   /** The requester has read-only access, and may use only the first half of the budget. */
   isForViewer?: boolean | undefined
   /**

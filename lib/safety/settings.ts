@@ -31,6 +31,8 @@ export type SafetySettings = {
   unmarked: readonly string[]
   /** The paid provider whose models may read the files of services unasked. */
   filesGoTo?: string | undefined
+  /** The paid provider whose models may read logs. It is `none` once the owner has been asked, and has not agreed. */
+  logsGoTo?: string | undefined
   /** The name of the local model, if an admin has chosen it to fix outages. */
   localFixer?: string | undefined
   modelPermissions: ModelPermissions

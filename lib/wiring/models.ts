@@ -1,5 +1,7 @@
 import type { OnStop } from '../base/cleanup.ts'
 import { modelFailures } from '../incidents/own-health.ts'
+import { askForLogs } from '../llm/ask-for-logs.ts'
+import { mayReadLogs } from '../llm/file-consent.ts'
 import { createLlm } from '../llm/llm.ts'
 import { summariseWith } from '../llm/summarise.ts'
 import { createMemory } from '../memory/memory.ts'
@@ -7,11 +9,12 @@ import { withStoredKeys } from '../secrets/model-keys.ts'
 import type { Needs } from './services.ts'
 
 type ForModels = Needs<'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'secrets'> &
-  Needs<'incidents' | 'stop'>
+  Needs<'incidents' | 'stop' | 'safety'>
 
 /** The language models, and the memory that they sum up. */
 export const openModels = (services: ForModels, onStop: OnStop) => {
   const { config, db, clock, log, bus, schedule, secrets, incidents, stop } = services
+  const { settings } = services.safety
   const { timeZone } = config
   const llm = createLlm({
     config: withStoredKeys(config.llm, secrets),
@@ -20,6 +23,7 @@ export const openModels = (services: ForModels, onStop: OnStop) => {
     log,
     timeZone,
     bus,
+    hasConsent: (provider) => mayReadLogs(settings.get(), provider),
   })
   secrets.onChange(() => llm.retryNow())
   onStop(() => llm.close())
@@ -42,4 +46,12 @@ export const openModels = (services: ForModels, onStop: OnStop) => {
     memory.sweep()
   })
   return { llm, memory }
+}
+
+export const scheduleModelQuestion = (
+  services: Needs<'schedule' | 'llm' | 'safety' | 'alerts'>,
+): void => {
+  services.schedule.every('llm: ask for the consent to logs', { seconds: 600 }, () =>
+    askForLogs(services),
+  )
 }

@@ -22,6 +22,10 @@ export const modelForm = () =>
     priceIn: maybe(20).meta({ description: 'US dollars per million tokens' }),
     priceOut: maybe(20),
     key: maybe(LONGEST_SECRET).meta({ description: 'Empty: the stored one' }),
+    logs: z
+      .literal('allow')
+      .optional()
+      .meta({ description: 'A paid model may read logs and the settings of guests' }),
     files: z
       .literal('allow')
       .optional()

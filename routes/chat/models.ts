@@ -160,8 +160,11 @@ export const connect = route(
     const consent = readFileConsent(app)
     const wasAsked = before?.provider !== body.preset || !before.isGiven
     // An empty box also withdraws a consent from an earlier connection to this provider.
-    if (consent?.provider === body.preset && wasAsked && consent.isGiven !== Boolean(body.files))
-      saveFileConsent(c, app, body.files && consent.provider)
+    if (consent?.provider === body.preset && wasAsked)
+      saveFileConsent(c, app, consent.provider, {
+        logs: Boolean(body.logs),
+        files: Boolean(body.files),
+      })
     return done(`${paths.modelSettings()}?preset=${body.preset}&done=connected`, isDone)
   },
 )

@@ -1,4 +1,4 @@
-/** An admin decides whether the paid model gets the files of services unasked. */
+/** An admin decides whether the paid model gets the logs and files of services unasked. */
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -9,16 +9,23 @@ import { whole } from '../http/fields.ts'
 import { route } from '../http/route.ts'
 import { changed } from './record-change.ts'
 
-/** Without a provider, it withdraws the consent. */
+/** The consent to files includes that to logs. */
 export const saveFileConsent = (
   c: Parameters<typeof changed>[0],
   app: AppContext,
-  filesGoTo: Provider | undefined,
+  provider: Provider | undefined,
+  allowed: { logs: boolean; files: boolean },
 ): void => {
   const { settings } = app.safety
-  const before = settings.get().filesGoTo ?? 'none'
-  settings.set({ filesGoTo }, c.get('caller')!.name)
-  changed(c, app, { key: 'paid model that reads files', before, after: filesGoTo ?? 'none' })
+  const before = settings.get()
+  const filesGoTo = allowed.files ? provider : undefined
+  const logsGoTo = filesGoTo ?? (allowed.logs ? provider : undefined) ?? 'none'
+  settings.set({ filesGoTo, logsGoTo }, c.get('caller')!.name)
+  for (const [what, was, after] of [
+    ['logs', before.logsGoTo ?? 'none', logsGoTo],
+    ['files', before.filesGoTo ?? 'none', filesGoTo ?? 'none'],
+  ] as const)
+    if (was !== after) changed(c, app, { key: `paid model that reads ${what}`, before: was, after })
 }
 
 export const setFileConsent = route(
@@ -27,10 +34,13 @@ export const setFileConsent = route(
     path: paths.fileConsent(),
     scope: 'admin',
     person: 'Only a person decides what a paid model may read.',
-    summary: 'Lets the paid model read the files of services unasked, or withdraws that.',
+    summary: 'Lets the paid model read the logs or files of services unasked, or withdraws that.',
     body: () =>
       z.strictObject({
         files: z.enum(['allow', 'ask']),
+        logs: z.enum(['allow', 'ask']).optional().meta({
+          description: 'Without it, the consent to logs stays. `files: allow` includes logs.',
+        }),
         incident: whole(1, Number.MAX_SAFE_INTEGER)
           .optional()
           .meta({ description: 'An incident to investigate again.' }),
@@ -38,15 +48,18 @@ export const setFileConsent = route(
     response: () => z.strictObject({ url: z.string() }),
     outcomes: { 409: 'No paid model may get private text.' },
   },
-  ({ c, caller, body: { files, incident }, done }, app) => {
+  ({ c, caller, body: { files, logs, incident }, done }, app) => {
     const { investigations } = app
-    const filesGoTo = files === 'allow' ? readFileConsent(app)?.provider : undefined
-    if (files === 'allow' && !filesGoTo)
+    const consent = readFileConsent(app)
+    if ((files === 'allow' || logs === 'allow') && !consent)
       throw new AppError(
         'conflict',
-        'No paid model is connected, or llm.private keeps files from it.',
+        'No paid model is connected, or llm.private keeps logs and files from it.',
       )
-    saveFileConsent(c, app, filesGoTo)
+    saveFileConsent(c, app, consent?.provider, {
+      logs: logs ? logs === 'allow' : consent?.coversLogs === true,
+      files: files === 'allow',
+    })
     if (incident && investigations.of(incident)?.job.state !== 'running')
       investigations.start(incident, caller)
     const url = incident ? paths.incident(incident) : paths.modelSettings()

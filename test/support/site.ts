@@ -36,7 +36,7 @@ const nothingToReach: Machines = {
   wol: { reaches: () => true, wake: async () => ({ to: 'nobody', port: 9 }) },
   networkCards: () => ({}),
   neighbours: () => '',
-  safetyDefaults: { level: 4 },
+  safetyDefaults: { level: 4, logsGoTo: 'claude' },
 }
 
 export const openSite = async ({ lab = true, llm }: { lab?: boolean; llm?: LlmConfig } = {}) => {

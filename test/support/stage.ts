@@ -98,7 +98,7 @@ export const openStage = async (options: Options = {}) => {
       probes: scheduledProbes(options.probes),
       resolveHost: options.resolveHost,
       marks: options.marks ?? machines.marks,
-      safetyDefaults: { ...machines.safetyDefaults, ...safety },
+      safetyDefaults: { ...machines.safetyDefaults, logsGoTo: 'claude', ...safety },
     },
     adapt,
     lab: options.hasFaultPage ? machines.control : undefined,

@@ -283,7 +283,7 @@ const machinesOf = (lab: Lab, folder: string, given: Given, packets: string[]): 
     networkCards: given.networkCards ?? (() => ({})),
     neighbours: () => given.neighbours ?? '',
     // Most tests do not concern protection by name.
-    safetyDefaults: { level: 4, unmarked: ['guest/302'], ...given.safety },
+    safetyDefaults: { level: 4, unmarked: ['guest/302'], logsGoTo: 'claude', ...given.safety },
     wol: {
       reaches: () => true,
       wake: async ({ mac }) => {

@@ -13,14 +13,14 @@ import { button } from '../components/button.ts'
 import { check, field } from '../components/field.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
-import { describeFileConsent, fileConsentForm } from '../incidents/file-consent.ts'
+import { consentForms, describeFileConsent, describeLogConsent } from '../incidents/file-consent.ts'
 import type { Html } from '../layout.ts'
 import { permissionsBlock, type ShownPermissions } from '../safety/model-permissions.ts'
 
 /** Local servers have a port. */
 type Preset = { name: string; title: string; port?: number; advice?: string }
 type Input = 'url' | 'model' | 'contextTokens' | 'priceIn' | 'priceOut'
-type Values = { [name in Input | 'files']?: string | number | undefined }
+type Values = { [name in Input | 'files' | 'logs']?: string | number | undefined }
 
 export type ModelsPage = {
   account: string
@@ -31,7 +31,7 @@ export type ModelsPage = {
   /** There is a configuration file that keeps changes. */
   hasFile: boolean
   fileConsent?: FileConsent | undefined
-  /** `llm.private` keeps files from every paid model. */
+  /** `llm.private` keeps logs and files from every paid model. */
   keepsFilesLocal?: boolean | undefined
   permissions: ShownPermissions
   typed?: Values
@@ -48,7 +48,7 @@ export const modelsPage = (m: ModelsPage): SettingsPart =>
     { done: m.done },
     html`<div class="columns aside">
 <div>${block('connect-model', 'Connect a model', html`${presetLinks(m)}${form(m)}`)}${permissionsBlock(m.permissions, m.account)}</div>
-<div>${block('connected-models', 'Connected', connected(m))}${m.fileConsent ? block('file-consent', 'Files', fileConsentForm(m.fileConsent)) : ''}</div>
+<div>${block('connected-models', 'Connected', connected(m))}${m.fileConsent ? block('file-consent', 'Logs and files', consentForms(m.fileConsent)) : ''}</div>
 </div>`,
   )
 
@@ -88,7 +88,7 @@ const form = (
   m: ModelsPage,
 ) => html`<form class="fields" method="post" action="${paths.modelSettings()}">
 <input type="hidden" name="preset" value="${m.preset.name}">
-<p class="note">${m.preset.advice ?? `Questions, automatic investigations and what Jarvis reads for them go to ${m.preset.title}, within your budget. It replaces any other paid provider.`}</p>
+<p class="note">${m.preset.advice ?? `Your questions and the state of the cluster go to ${m.preset.title}, within your budget. It replaces any other paid provider.`}</p>
 ${inputs(m)}
 ${field({ id: 'model-key', name: 'key', label: m.preset.port ? 'API key, if the server needs one' : 'API key', type: 'password', mono: true, autocomplete: 'new-password', hint: 'Saved in the secret store. Leave empty to keep the stored key.' })}
 ${filesQuestion(m)}
@@ -102,7 +102,9 @@ ${ownPasswordField('model-password', m.account)}
 const filesQuestion = ({ preset, fileConsent, keepsFilesLocal, typed }: ModelsPage): Html | '' =>
   preset.port || keepsFilesLocal || (fileConsent?.provider === preset.name && fileConsent.isGiven)
     ? ''
-    : html`${check({ id: 'model-files', name: 'files', value: 'allow', label: `Let ${preset.title} read files`, checked: Boolean(typed?.files) })}
+    : html`${check({ id: 'model-logs', name: 'logs', value: 'allow', label: `Let ${preset.title} read logs`, checked: typed ? Boolean(typed.logs) : fileConsent?.provider === preset.name && fileConsent.coversLogs })}
+<p class="note">${describeLogConsent(preset.title, false)}</p>
+${check({ id: 'model-files', name: 'files', value: 'allow', label: `Let ${preset.title} read logs and files`, checked: Boolean(typed?.files) })}
 <p class="note">${describeFileConsent(preset.title, false)}</p>`
 
 const findingLine = ({ isGood, text }: Finding) =>

@@ -19,7 +19,7 @@ import { button, linkButton } from '../components/button.ts'
 import { field } from '../components/field.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { fileConsentForm } from './file-consent.ts'
+import { nextConsentForm } from './file-consent.ts'
 import type { IncidentPage } from './incident.ts'
 
 /** Never shortened, and in ASCII: a click on the plan allows exactly this. */
@@ -43,8 +43,10 @@ ${diagnosis.evidence.map(reading)}${drawProposal(m, diagnosis, job.id)}${m.mayAc
 }
 
 const consentOffer = ({ incident, fileConsent }: IncidentPage): Html | '' =>
-  isServiceOutage(incident) && incident.endedAt === undefined && fileConsent?.isGiven === false
-    ? fileConsentForm(fileConsent, incident.id)
+  incident.endedAt === undefined &&
+  fileConsent?.isGiven === false &&
+  (isServiceOutage(incident) || !fileConsent.coversLogs)
+    ? nextConsentForm(fileConsent, incident.id)
     : ''
 
 const OUTCOMES: Record<JobState, string> = {

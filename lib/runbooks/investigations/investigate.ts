@@ -28,7 +28,12 @@ export const investigate = async (
   const failures = new Set<string>()
   for (const [index, only] of order.filter((side) => connected.includes(side)).entries()) {
     const weight = isHard || service || index > 0 ? 'complex' : 'routine'
-    const routing: RoutingRequest = { only, weight, isPrivate: true }
+    const routing: RoutingRequest = {
+      only,
+      weight,
+      isPrivate: true,
+      isMandated: work !== undefined,
+    }
     if (only === 'local') await llm.checkLocal(signal)
     const { choice, reason } = llm.choose(routing)
     if (!choice) {

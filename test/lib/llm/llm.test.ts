@@ -38,6 +38,7 @@ const open = (t: TestJarvis, change: Partial<LlmConfig> = {}) => {
   t.lines = []
   bus.onAny(({ kind, payload }) => t.told.push(`${kind} ${JSON.stringify(payload)}`))
   t.llm = createLlm({
+    hasConsent: () => true,
     config: {
       claude: {
         apiKey: 'k',

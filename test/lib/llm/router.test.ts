@@ -24,6 +24,7 @@ const both: ModelKnowledge = {
   },
   local: { provider: 'local', model: 'qwen', window: 8192 },
   keepsPrivate: false,
+  hasConsent: () => true,
   pauseOf: () => undefined,
   exhausted: undefined,
   isBudgeted: true,

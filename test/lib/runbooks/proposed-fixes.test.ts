@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert'
 import { FILE_PASSWORD, writeFile } from '../../../lab/world/files.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import { askForLogs } from '../../../lib/llm/ask-for-logs.ts'
 import { countTokens, fitReadings } from '../../../lib/runbooks/investigations/shorten.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { approveIn, browserOf } from '../../support/people-on-stage.ts'
@@ -159,6 +160,24 @@ test('Claude gets files only with consent, and obeying one of them requests noth
   const requested = [...stage.safety.approvals.waiting(), ...stage.tools.since(0)]
   assert.not.match(requested.map(({ tool }) => tool).join(), /guest_file|shutdown/)
   assert.match((await press(alice)).headers.get('location'), '/approvals/')
+})
+
+test('Claude gets no log before an admin has agreed, who is asked once', async () => {
+  const { stage, alice, incident, sentTo, newest, until, alerts } = await openHome(
+    (asked) => report(asked, {}),
+    { safety: { logsGoTo: undefined } },
+  )
+  await until(() => newest()?.job.state === 'done')
+  askForLogs(stage)
+  askForLogs(stage)
+  await stage.pass(minutes(3))
+  assert.is(sentTo('claude'), '[]')
+  assert.is(JSON.stringify(alerts()).split('May Claude read your logs?').length, 2)
+  assert.match(await alice.read(paths.incident(incident)), 'Let Claude read logs')
+  await alice.post(paths.fileConsent(), { files: 'ask', logs: 'allow', incident: String(incident) })
+  await until(() => sentTo('claude') !== '[]')
+  assert.not.match(sentTo('claude'), OF_THE_FILE)
+  assert.match(await alice.read(paths.modelSettings()), 'Stop sharing logs')
 })
 
 test('without consent, the chat needs an approval for a file, and a token does not', async () => {

@@ -144,6 +144,11 @@ models('the form of a paid model asks for the consent to files', async (t) => {
   await post(t, '/cloud/disconnect', {})
   await post(t, '', paid)
   assert.not.ok(consent())
+  const chooseForLog = () => t.jarvis.services.llm.choose({ isPrivate: true, only: 'paid' })
+  assert.match(chooseForLog().reason, 'may not read logs')
+  await post(t, '', { ...paid, logs: 'allow' })
+  assert.is(chooseForLog().choice?.provider, 'gemini')
+  assert.not.ok(consent())
 })
 
 models.run()
