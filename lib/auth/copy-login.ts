@@ -1,4 +1,5 @@
 /** Copies an account's password, second factors and sessions into another database of the same version. */
+import { openAppSecret, sealAppSecret } from '../db/app-secrets.ts'
 import type { Db, Value } from '../db/db.ts'
 
 type Row = Record<string, Value>
@@ -15,6 +16,12 @@ const insertRow = (db: Db, table: string, row: Row): void => {
     `insert into ${table} (${columns.join()}) values (${columns.map(() => '?').join()})`,
     values,
   )
+}
+
+/** Each data folder has its own key. */
+const sealAnew = (from: Db, to: Db, row: Row): Row => {
+  const secret = row.secret && openAppSecret(from, row.secret as Buffer)
+  return secret ? { ...row, secret: sealAppSecret(to, secret) } : row
 }
 
 /** Replaces an account of the same name. The copy dates from `now`, so it has a first day of its own. */
@@ -35,7 +42,7 @@ export const copyLogin = (from: Db, to: Db, name: string, now: number): void => 
     for (const table of TABLES) {
       to.run(`delete from ${table} where account_id = ?`, [copy.id])
       for (const row of from.all<Row>(`select * from ${table} where account_id = ?`, [id]))
-        insertRow(to, table, { ...row, account_id: copy.id })
+        insertRow(to, table, { ...sealAnew(from, to, row), account_id: copy.id })
     }
   })
 }

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { valueWithoutSecrets, withoutSecrets } from '../base/mask/mask.ts'
+import { removePlainAppSecrets } from './app-secrets.ts'
 import type { Db, Value } from './db.ts'
 import { schemaVersion } from './migrate.ts'
 import { removeTexts } from './stored-texts.ts'
@@ -39,6 +40,7 @@ export const maskCopy = async (db: Db): Promise<void> => {
   // Otherwise the old text would stay in free parts of the file.
   db.exec('pragma secure_delete = on; pragma synchronous = off')
   removeTexts(db)
+  removePlainAppSecrets(db)
   let changes = 0
   for (const [table, columns] of Object.entries(HISTORY))
     changes += await maskTable(db, table, columns)

@@ -15,13 +15,19 @@ const CIPHER = 'aes-256-gcm'
 const SEALED = /^sealed:([\w-]{16}):([\w-]{22}):([\w-]*)$/
 const KEY_IN_MEMORY = randomBytes(32)
 
+export const KEY_FILE = 'secrets.edit-texts.key'
+
 const readKey = ({ file }: Db): Buffer => {
   if (file === ':memory:') return KEY_IN_MEMORY
-  const path = join(dirname(file), 'secrets.edit-texts.key')
-  const stored = Buffer.from(existsSync(path) ? readFileSync(path, 'utf8') : '', 'hex')
+  const path = join(dirname(file), KEY_FILE)
+  return Buffer.from(existsSync(path) ? readFileSync(path, 'utf8') : '', 'hex')
+}
+
+const readOrMakeKey = (db: Db): Buffer => {
+  const stored = readKey(db)
   if (stored.length === 32) return stored
   const key = randomBytes(32)
-  writePrivateFile(path, key.toString('hex'))
+  writePrivateFile(join(dirname(db.file), KEY_FILE), key.toString('hex'))
   return key
 }
 
@@ -29,7 +35,7 @@ export const isSealed = (text: string): boolean => SEALED.test(text)
 
 export const seal = (db: Db, text: string): string => {
   const nonce = randomBytes(12)
-  const cipher = createCipheriv(CIPHER, readKey(db), nonce)
+  const cipher = createCipheriv(CIPHER, readOrMakeKey(db), nonce)
   // JSON keeps half of a surrogate pair, on which the hash of an approval depends.
   const body = Buffer.concat([cipher.update(JSON.stringify(text)), cipher.final()])
   const parts = [nonce, cipher.getAuthTag(), body].map((part) => part.toString('base64url'))

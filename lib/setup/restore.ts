@@ -5,9 +5,11 @@ import { join } from 'node:path'
 import { channelsWithoutSecret } from '../alerts/missing-secrets.ts'
 import { AppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
+import { listAccountsWithLostApp } from '../db/app-secrets.ts'
 import { isOfDemo } from '../db/backup-files.ts'
 import { type PreparedRestore, prepareRestore, type RestoreOptions } from '../db/backup-restore.ts'
 import { readMigrations } from '../db/migrate.ts'
+import { KEY_FILE } from '../db/sealed-texts.ts'
 import { storedNames } from '../secrets/secrets.ts'
 
 export type RestoreRequest = Omit<RestoreOptions, 'inspect'> & {
@@ -35,6 +37,7 @@ export const planRestore = async (request: RestoreRequest): Promise<PlannedResto
   const newest = readMigrations(join(root, 'migrations')).length
   let isHttpsOn = false
   let silentChannels: string[] = []
+  let withoutApp: string[] = []
   const prepared = await prepareRestore(file, join(data, 'jarvis.db'), newest, {
     ...request,
     inspect(db, files) {
@@ -45,6 +48,7 @@ export const planRestore = async (request: RestoreRequest): Promise<PlannedResto
       isHttpsOn = /"on":\s*true/.test(textOf('tls/settings.json') ?? '')
       const has = hasSecretIn(textOf('secrets.json'), data)
       silentChannels = channelsWithoutSecret(db, (name) => given.includes(name) || has(name))
+      withoutApp = listAccountsWithLostApp(db)
     },
   })
   const { files, config, replaced } = prepared
@@ -70,6 +74,10 @@ export const planRestore = async (request: RestoreRequest): Promise<PlannedResto
     config?.differing.length &&
       `The configuration is not restored, because this machine has another ${config.differing.join(', ')}. To replace it, restore again ${howToOverwrite}.`,
     ...silentChannels,
+    ...(files.includes(KEY_FILE) ? [] : withoutApp).map(
+      (name) =>
+        `The authenticator app of ${name} does not work with this backup. Log in with a recovery code and set it up again, or run: jarvis user lost-factor ${name}`,
+    ),
   ]
   const said = (lines: unknown[]) => lines.filter((line) => typeof line === 'string')
   return { ...prepared, notes: said(notes), warnings: said(warnings) }

@@ -3,6 +3,7 @@ import { createAuditLog } from '../audit/audit-log.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { messageOf } from '../base/errors.ts'
 import { createBus } from '../base/event-bus.ts'
+import { sealFormerAppSecrets } from '../db/app-secrets.ts'
 import { markMode } from '../db/backup-files.ts'
 import { openDb } from '../db/db.ts'
 import { createWriteFailures } from '../db/disk-full.ts'
@@ -35,6 +36,7 @@ export const openDatabase = async (
   markMode(db, config.mode)
   logMigration(log, db, migrate(db, readMigrations(join(root, 'migrations'))))
   sealFormerTexts(db)
+  sealFormerAppSecrets(db)
   const buffer = createWriteBuffer(db, { clock, onFailure: disk.refused })
   onStop(() => buffer.close())
   const schedule = createSchedule({ clock, log, db, timeZone })

@@ -3,6 +3,7 @@
  * recovery code replaces both.
  */
 import type { Clock } from '../../base/clock.ts'
+import { openAppSecret, sealAppSecret } from '../../db/app-secrets.ts'
 import type { Db } from '../../db/db.ts'
 import { isRecoveryCode, type RecoveryCodes } from './recovery-codes.ts'
 import { matchingStep } from './totp.ts'
@@ -13,6 +14,8 @@ export type SecondFactors = {
   /** Since when each is asked for, milliseconds since 1970; empty = the password is enough. */
   of(accountId: number): Partial<Record<FactorKind, number>>
   isAsked(accountId: number): boolean
+  /** A restore without secrets leaves an app that is still asked for, but whose codes cannot be checked. */
+  isAppLost(accountId: number): boolean
   /** Stores the secret of an app, if the code shows that the app has it. Replaces an earlier app. */
   addApp(accountId: number, secret: Buffer, code: string): boolean
   /** Asks for a passkey after the password from now on. */
@@ -40,17 +43,22 @@ export const createSecondFactors = ({ db, clock, recoveryCodes }: Options): Seco
       accountId,
       kind,
       clock.now(),
-      secret,
+      secret && sealAppSecret(db, secret),
       step,
     ])
 
-  /** The step of the code is stored before the code counts, so that it is accepted only once. */
-  const isAppCode = (accountId: number, typed: string): boolean => {
+  const findApp = (accountId: number): { secret: Buffer | undefined; last: number } | undefined => {
     const app = db.first<App>(
       `select secret, last_step as last from second_factors where account_id = ? and kind = 'app'`,
       [accountId],
     )
-    const step = app && matchingStep(Buffer.from(app.secret), typed, { now: clock.now(), ...app })
+    return app && { ...app, secret: openAppSecret(db, app.secret) }
+  }
+
+  /** The step of the code is stored before the code counts, so that it is accepted only once. */
+  const isAppCode = (accountId: number, typed: string): boolean => {
+    const app = findApp(accountId)
+    const step = app?.secret && matchingStep(app.secret, typed, { now: clock.now(), ...app })
     if (step === undefined) return false
     const used = `update second_factors set last_step = :step
       where account_id = :accountId and kind = 'app' and last_step < :step`
@@ -60,6 +68,10 @@ export const createSecondFactors = ({ db, clock, recoveryCodes }: Options): Seco
   return {
     of: (accountId) => Object.fromEntries(since(accountId).map((row) => [row.kind, row.since])),
     isAsked: (accountId) => since(accountId).length > 0,
+    isAppLost(accountId) {
+      const app = findApp(accountId)
+      return app !== undefined && !app.secret
+    },
     addApp(accountId, secret, code) {
       const step = matchingStep(secret, code, { now: clock.now() })
       if (step === undefined) return false

@@ -116,9 +116,11 @@ const secondForm = (c: Ctx, app: AppContext, fault?: string, status: 200 | 401 |
   neverCompress(c)
   const site = passkeySite(c, app)
   const own = passkeys.list(account.id)
+  const isAppLost = secondFactors.isAppLost(account.id)
   const page = secondStepPage({
     ...hourOf(app),
-    hasApp: secondFactors.of(account.id).app !== undefined,
+    hasApp: secondFactors.of(account.id).app !== undefined && !isAppLost,
+    isAppLost,
     hasPasskeys: 'host' in site && own.some(({ host }) => host === site.host),
     noPasskeys: 'why' in site && own.length > 0 ? site.why : undefined,
     scripts: passkeyScripts(app),

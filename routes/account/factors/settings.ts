@@ -87,6 +87,7 @@ const modelOf = (c: Ctx, app: AppContext): LoginSettingsPage => {
     account: account.name,
     isUnlocked: auth.recentPasswords.isEntered(session),
     second: auth.secondFactors.of(account.id),
+    isAppLost: auth.secondFactors.isAppLost(account.id),
     codesLeft: auth.recoveryCodes.count(account.id),
     passkeys: auth.passkeys.list(account.id),
     noPasskeys: 'why' in site ? site.why : undefined,

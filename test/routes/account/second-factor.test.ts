@@ -260,4 +260,17 @@ second('what only knows passwords does not pass a second factor', async (t) => {
   }
 })
 
+second('after a restore without its secret, the pages lead to a new app', async (t) => {
+  const { codes } = await setUpApp(t)
+  t.db.run(`update second_factors set secret = x''`)
+  const step = await afterPassword(t)
+  const page = await (await t.ask(paths.secondStep(), { headers: { cookie: step } })).text()
+  assert.match(page, 'jarvis user lost-factor')
+  assert.not.match(page, 'one-time-code')
+  const done = await sendCode(t, step, codes[0]!)
+  const cookie = cookieOf(done, 'jv_session')!
+  const settings = await t.ask(paths.loginSettings(), { headers: { cookie } })
+  assert.match(await settings.text(), 'Set it up again')
+})
+
 second.run()

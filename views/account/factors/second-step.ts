@@ -10,6 +10,8 @@ import { passkeyForm } from './passkey-form.ts'
 export type SecondStepPage = Hour & {
   /** The account has an authenticator app. */
   hasApp: boolean
+  /** It had one before a restore without secrets. */
+  isAppLost?: boolean | undefined
   /** The account has passkeys that work at this address. */
   hasPasskeys: boolean
   /** Why no passkey can be used here, and where it can. */
@@ -18,12 +20,14 @@ export type SecondStepPage = Hour & {
   fault?: string | undefined
 }
 
+const APP_LOST = html`<p>Your authenticator app was not in the backup that Jarvis was restored from. Log in with a recovery code, and set the app up again under Settings, Account, Login. If you have no code, run <code>jarvis user lost-factor NAME</code> on the server.</p>`
+
 export const secondStepPage = (m: SecondStepPage): LoginBody => ({
   title: 'Two-factor authentication',
   isLogin: true,
   body: loginCard(m, {
     greeting: 'Two-factor authentication',
-    form: html`${m.hasApp ? appForm(m) : faultLine(m.fault)}
+    form: html`${m.isAppLost ? APP_LOST : ''}${m.hasApp ? appForm(m) : faultLine(m.fault)}
 ${m.hasApp && m.hasPasskeys ? html`<p class="or">or</p>` : ''}
 ${m.hasPasskeys ? passkey(m) : ''}
 ${recoveryForm(m)}`,

@@ -37,6 +37,7 @@ export type LoginSettingsPage = {
   isUnlocked: boolean
   /** Since when each second factor is asked for, milliseconds since 1970. */
   second: { app?: number; passkey?: number }
+  isAppLost?: boolean | undefined
   codesLeft: number
   passkeys: readonly PasskeyRow[]
   /** Why passkeys do not work at this address, and what would help. */
@@ -92,11 +93,11 @@ const secondBlock = (m: LoginSettingsPage) => {
     'second',
     'Two-factor authentication',
     html`${faultOf(m, 'second')}
-<p>${secondWords(m)}</p>
+<p>${secondWords(m)}</p>${m.isAppLost ? html`<p class="mistake">Your authenticator app was not in the restored backup, so its codes no longer work. Set it up again.</p>` : ''}
 ${
   m.isUnlocked
     ? html`<div class="steps">
-${app === undefined ? post('app', 'on', 'Set up an authenticator app') : html`${post('app', 'on', 'Set up another phone')}${post('app', 'off', 'Remove the app')}`}
+${app === undefined ? post('app', 'on', 'Set up an authenticator app') : html`${post('app', 'on', m.isAppLost ? 'Set up the app again' : 'Set up another phone')}${post('app', 'off', 'Remove the app')}`}
 ${mayAsk ? post('second-passkey', 'on', 'Require a passkey') : ''}${passkey === undefined ? '' : post('second-passkey', 'off', 'Do not require a passkey')}
 </div>`
     : ''
