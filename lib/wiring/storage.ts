@@ -10,6 +10,7 @@ import { createWriteFailures } from '../db/disk-full.ts'
 import { lockFolder } from '../db/lock.ts'
 import { logMigration, migrate, readMigrations } from '../db/migrate.ts'
 import { sealFormerTexts } from '../db/stored-texts.ts'
+import { deleteOldUpdateCopies } from '../db/update-copies.ts'
 import { createWriteBuffer } from '../db/write-buffer.ts'
 import { createEvents } from '../events/events.ts'
 import type { Events } from '../events/types.ts'
@@ -61,5 +62,8 @@ export const openLogs = (
   schedule.at('audit: verify the log', '37 4 * * *', () => auditLog.check('the nightly check'))
   const events = createEvents({ db, bus, clock, buffer, keep, copies: needs.records.copies })
   schedule.at('events: delete old ones', '17 3 * * *', () => events.sweep())
+  schedule.at('db: delete old copies from before updates', '27 3 * * *', () =>
+    deleteOldUpdateCopies(config.data, clock.now()),
+  )
   return { auditLog, events }
 }
