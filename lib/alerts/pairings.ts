@@ -1,8 +1,15 @@
 /** Who is paired with the bot of a Telegram channel, and what its buttons stand for. Times in ms. */
 import type { Channel } from './channel-store.ts'
 
-/** `user` is the id of Telegram. The id of the account tells it from a later one of the same name. */
-export type PairedPerson = { user: number; account: string; accountId: number }
+export type PairedPerson = {
+  /** The id of Telegram. */
+  user: number
+  account: string
+  /** It tells the account from a later one of the same name. */
+  accountId: number
+  /** The pairing lasts as long as this password. Pairings of 0.6.0 get it at the next start. */
+  passwordAt?: number | undefined
+}
 
 /** `plan` is a digest of what was planned when the button was made. */
 export type Effect =

@@ -129,7 +129,10 @@ export const createLogins = (options: Options): Logins => {
       if (!account.isConfirmed) throw unconfirmedLogin()
       storePassword(db, account, await passwords.hash(next), clock.now())
       unconfirmed.forgetPassword(account.id)
-      return { ended: sessions.endOthers(account.id, keep) }
+      const ended = sessions.endOthers(account.id, keep)
+      const by = { by: account.name, byKind: 'person' } as const
+      bus?.emit('account.password', { name: account.name, isConfirmed: true, ...by })
+      return { ended }
     },
     needsName: () => accounts.list().length > 1,
     sweep: () =>

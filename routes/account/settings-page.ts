@@ -58,7 +58,8 @@ const doneMessages: Record<string, string> = {
   tokens: 'The token is revoked.',
   'wall-keys': 'The wall key is revoked.',
   'own-keys': 'All these keys are revoked.',
-  password: 'The password is changed; all other sessions have ended.',
+  password:
+    'The password is changed; all other sessions have ended, and so has any pairing with Telegram.',
   appearance: 'The appearance is saved.',
 }
 

@@ -64,7 +64,7 @@ export const createBot = (app: AppContext, channel: number, options: Options): B
   const findCaller = (user: number): Caller | undefined => {
     const person = pairing.people.find((one) => one.user === user)
     const account = person && app.auth.accounts.find(person.account)
-    return account && account.id === person.accountId
+    return account && account.id === person.accountId && account.passwordAt === person.passwordAt
       ? personCaller(account, { from: TELEGRAM })
       : undefined
   }
@@ -76,7 +76,8 @@ export const createBot = (app: AppContext, channel: number, options: Options): B
     options.dropInvitation()
     const account = app.auth.accounts.find(invitation.account)
     if (!account) return false
-    const person = { user, account: account.name, accountId: account.id }
+    const { id: accountId, passwordAt } = account
+    const person = { user, account: account.name, accountId, passwordAt }
     // Somebody who pairs again keeps the place in the list, and with it the alerts.
     const replaced = pairing.people.map((one) =>
       one.user === user || one.accountId === account.id ? person : one,
@@ -153,7 +154,8 @@ export const createBot = (app: AppContext, channel: number, options: Options): B
         const updates = await call('getUpdates', {
           ...(offset !== undefined && { offset }),
           timeout: POLL_SECONDS,
-          allowed_updates: ['message', 'callback_query'],
+          // Telegram keeps this list for other programs too. An empty one restores its default.
+          allowed_updates: [],
         })
         signal.throwIfAborted()
         const last = updates.at(-1)

@@ -64,18 +64,52 @@ export const createBots = (getApp: () => AppContext): Bots => {
       .alerts.channels()
       .flatMap(({ id, kind }) => (kind === 'telegram' ? id : []))
 
+  /** The alerts may end with the pairing, so the recipient hears of it first. */
+  const endForNewPassword = async (channel: number, account: string): Promise<void> => {
+    const { alerts } = getApp()
+    if (alerts.pairings.of(channel).people.some((one) => one.account === account))
+      await alerts
+        .sendTo(channel, {
+          topic: 'login',
+          severity: 'warn',
+          subject: `${account} has a new password, and is no longer paired`,
+          text: 'Pair again under Settings, Alerts, because buttons, chat and the alerts of a pairing end with it. If nobody you know has changed the password, look at Settings, Users.',
+        })
+        .catch(() => undefined)
+    unpair(channel, account)
+  }
+
+  /** The command line can remove an account or set its password while the server is off. */
+  const endOutdated = (channel: number): void => {
+    const { alerts, auth } = getApp()
+    for (const person of alerts.pairings.of(channel).people) {
+      const account = auth.accounts.find(person.account)
+      if (account?.id !== person.accountId) {
+        unpair(channel, person.account)
+        continue
+      }
+      person.passwordAt ??= account.passwordAt
+      if (person.passwordAt !== account.passwordAt || auth.unconfirmed.passwordOf(account.id))
+        void endForNewPassword(channel, account.name)
+      alerts.pairings.save(channel)
+    }
+  }
+
   return {
     start() {
-      const { alerts, auth, bus, log } = getApp()
+      const { alerts, bus, log } = getApp()
       stopListening = (['account.removed', 'account.left'] as const).map((kind) =>
         bus.on(kind, ({ name }) => {
           for (const channel of listChannels()) unpair(channel, name)
         }),
       )
+      stopListening.push(
+        bus.on('account.password', ({ name }) => {
+          for (const channel of listChannels()) void endForNewPassword(channel, name)
+        }),
+      )
       for (const channel of listChannels()) {
-        // The command line can remove an account while the server is off.
-        for (const { account, accountId } of alerts.pairings.of(channel).people)
-          if (auth.accounts.find(account)?.id !== accountId) unpair(channel, account)
+        endOutdated(channel)
         const { people, isShared } = alerts.pairings.of(channel)
         if (people.length === 0 || isShared) continue
         run(channel)

@@ -395,4 +395,44 @@ test('Jarvis waits as long as Telegram asks, and gives way to another program', 
   assert.match(await t.bob.read(paths.alerts()), 'buttons and chat are off')
 })
 
+const NEW_PASSWORD = 'a whole new sentence 5'
+const newPasswords = {
+  'on the page': ({ bob }) => bob.post(paths.password(), { current: password, next: NEW_PASSWORD }),
+  'from the command line': async ({ stage }) => {
+    await stage.auth.accounts.setUnconfirmedPassword('bob', NEW_PASSWORD)
+    stage.bus.emit('account.password', { name: 'bob', isConfirmed: false, by: 'command line' })
+  },
+  'while Jarvis is off': ({ stage }) => whileOff(stage, 'setPassword'),
+  'without proof while Jarvis is off': ({ stage }) => whileOff(stage, 'setUnconfirmedPassword'),
+}
+const whileOff = async (stage, how: string) => {
+  await stage.auth.accounts[how]('bob', NEW_PASSWORD)
+  await stage.restart()
+  stage.website().context.bots.start()
+}
+
+for (const [where, change] of Object.entries(newPasswords))
+  test(`a new password ${where} ends the pairing, and says so`, async () => {
+    const t = await openPaired(open)
+    await t.stage.pass(seconds(1))
+    await change(t)
+    await t.until(() => t.stage.alerts.pairings.of(t.channel).people.length === 0)
+    assert.is(t.find(/bob has a new password/).chat, OWNER)
+  })
+
+test('a pairing of an earlier release stays', async () => {
+  const { stage, channel } = await openPaired(open)
+  stage.db.run(`update alert_settings set value = json_remove(value, '$.people[0].passwordAt')`)
+  await stage.restart()
+  stage.website().context.bots.start()
+  await stage.pass(seconds(5))
+  const [person] = stage.alerts.pairings.of(channel).people
+  assert.is(person.passwordAt, stage.auth.accounts.find('bob').passwordAt)
+})
+
+test('polling does not narrow the updates of another program', async () => {
+  const { telegram } = await openPaired(open)
+  assert.equal(telegram.callsOf('getUpdates')[0].body.allowed_updates, [])
+})
+
 test.run()
