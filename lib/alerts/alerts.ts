@@ -26,6 +26,7 @@ import { createMissedAlarms } from './missed-alarms.ts'
 import { missedOrderMessage } from './order-alert.ts'
 import { type Alert, createOutbox } from './outbox.ts'
 import { createPairings, type Pairings } from './pairings.ts'
+import { createPublicChannels, PUBLIC_CHANNEL } from './public-channels.ts'
 import { afterQuietHours, type QuietHours } from './quiet-hours.ts'
 import {
   putSecretFieldsAway,
@@ -41,6 +42,7 @@ import {
   type Message,
   type Post,
   type PushKeys,
+  type Subscription,
   type Topic,
 } from './types.ts'
 
@@ -49,10 +51,14 @@ export type BotSender = (message: Message, to: Channel['settings']) => Promise<b
 export type Alerts = {
   channels(): Channel[]
   find(id: number): Channel | undefined
-  /** Throws `invalid` or `conflict`. */
+  /** Generates the empty fields that allow it. Throws `invalid` or `conflict`. */
   add(channel: NewChannel, by: string): Channel
+  /** A generated field is a secret, so only the account that has just added the channel gets it. */
+  subscriptionFor(channel: number, account: string): Subscription | undefined
+  /** Whether strangers could read a channel that an earlier release has accepted. */
+  isPublic(channel: number): boolean
   /** Why a channel cannot work with these settings; an empty secret field keeps its value. */
-  mistakeIn(channel: Channel, settings: Channel['settings']): string | undefined
+  mistakeIn(channel: Channel, settings: Channel['settings'], hasSecret: boolean): string | undefined
   /** Throws `invalid`. */
   update(id: number, change: Partial<Pick<Channel, 'settings' | 'topics'>>): void
   remove(id: number): void
@@ -127,6 +133,8 @@ const START_MS = seconds(15)
 /** A channel that restarts is back sooner. */
 const CUT_OFF_MS = minutes(15)
 const KEEP_MS = days(90)
+/** The owner may have to install the app first. */
+const SUBSCRIBING_MS = minutes(30)
 
 /** The name of the key pair for push messages in the secret store: `PushKeys` as JSON. */
 export const PUSH_KEYS = 'push-keys'
@@ -253,6 +261,20 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     return to.length
   }
 
+  const publicChannels = createPublicChannels({
+    load: setting,
+    save: saveSetting,
+    whyPublic: (channel) =>
+      typeOf(channel.kind)?.whyPublic?.(withSecretFields(channel), secretOf(channel) !== undefined),
+    tell(channel) {
+      const subject = `Strangers could read the alerts of the channel ${channel.name}`
+      const url = link(paths.alerts())
+      const message = { topic: 'warning', severity: 'warn', subject, text: PUBLIC_CHANNEL } as const
+      queue({ ...message, url }, { to: [channel] })
+    },
+  })
+  const subscriptions = new Map<number, Subscription & { by: string; until: number }>()
+
   const incidentAlerts = createIncidentAlerts({
     ...options,
     outbox,
@@ -312,16 +334,32 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     channels: store.list,
     find: store.find,
     add(channel, by) {
-      demandGood(channel.kind, channel.settings)
+      const type = typeOf(channel.kind)
+      const generated = (type?.fields ?? []).flatMap(({ name, generate }) =>
+        generate && !channel.settings[name] ? [[name, generate()]] : [],
+      )
+      const settings = { ...channel.settings, ...Object.fromEntries(generated) }
+      demandGood(channel.kind, settings)
       return db.tx(() => {
-        const { id } = store.add(channel, by)
+        const { id } = store.add({ ...channel, settings }, by)
+        const subscription = generated.length > 0 && type?.subscriptionOf?.(settings)
+        const until = clock.monotonic() + SUBSCRIBING_MS
+        if (subscription) subscriptions.set(id, { ...subscription, by, until })
         hideSecretFields()
         const added = store.find(id)!
         if (store.list().length === 1) incidentAlerts.tellOfOpen(added)
         return added
       })
     },
-    mistakeIn: (channel, settings) => mistakeIn(channel.kind, withSecretFields(channel, settings)),
+    subscriptionFor(channel, account) {
+      const found = subscriptions.get(channel)
+      return found?.by === account && clock.monotonic() < found.until ? found : undefined
+    },
+    isPublic: publicChannels.isPublic,
+    mistakeIn(channel, settings, hasSecret) {
+      const all = withSecretFields(channel, settings)
+      return mistakeIn(channel.kind, all) ?? typeOf(channel.kind)?.whyPublic?.(all, hasSecret)
+    },
     update(id, change) {
       const channel = store.find(id)
       if (!channel) throw new AppError('not-found', 'There is no such channel.')
@@ -329,6 +367,9 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
       db.tx(() => {
         store.update(id, change)
         hideSecretFields()
+        if (!change.settings) return
+        subscriptions.delete(id)
+        publicChannels.forget(id)
       })
       delivery.wake()
     },
@@ -394,6 +435,11 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
         () => outbox.resume(clock.now() + START_MS),
         () => undefined,
       )
+      try {
+        publicChannels.review(store.list())
+      } catch (error) {
+        options.log.warn('alerts: the channels cannot be reviewed', { why: messageOf(error) })
+      }
       delivery.wake()
     },
     sweep: () => outbox.sweep(clock.now() - KEEP_MS),

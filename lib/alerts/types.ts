@@ -76,6 +76,8 @@ export type ChannelField = {
   isSecret?: boolean
   /** The list of channels shows it in place of the title. */
   isRecipient?: boolean
+  /** Makes the value for a new channel in which the field was left empty. */
+  generate?(): string
   /** An optional field is checked only if it is filled in. */
   check?: Check
 }
@@ -127,6 +129,9 @@ export type Sending = ChannelServices & {
   post(post: Post): Promise<void>
 }
 
+/** `link` opens the app, and `topic` is for apps that take no link. */
+export type Subscription = { link: string; topic: string }
+
 /** All about one kind of channel. Each is listed in `channels/registry.ts`. */
 export type ChannelType = {
   /** Stored with each channel, so it never changes. */
@@ -140,6 +145,10 @@ export type ChannelType = {
   secret?: ChannelSecret
   /** Nobody else reads its messages, so that they may have a link that presses STOP. */
   isPrivate?: boolean
+  /** Why strangers could read its messages. Such settings are refused, but a stored channel keeps sending. */
+  whyPublic?(settings: ChannelSettings, hasSecret: boolean): string | undefined
+  /** How a phone subscribes to a channel with a generated field. */
+  subscriptionOf?(settings: ChannelSettings): Subscription
   /** A new channel also gets summaries and projects. */
   takesLongMessages?: boolean
   /** Sends one message. Throws `DeliveryError`. */

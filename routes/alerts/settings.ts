@@ -5,6 +5,7 @@ import type { Channel } from '../../lib/alerts/channel-store.ts'
 import { channelTypes, firstTopics, typeOf } from '../../lib/alerts/channels/registry.ts'
 import { NO_RECIPIENT } from '../../lib/alerts/channels/telegram.ts'
 import { missingSecretOf } from '../../lib/alerts/missing-secrets.ts'
+import { PUBLIC_CHANNEL } from '../../lib/alerts/public-channels.ts'
 import { isSecretOf, secretNameOf } from '../../lib/alerts/secret-fields.ts'
 import { type ChannelSettings, type Topic, topics } from '../../lib/alerts/types.ts'
 import { qrCode } from '../../lib/auth/factors/qr-code.ts'
@@ -13,6 +14,7 @@ import { parseTimeOfDay } from '../../lib/base/input/values.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ShownPairing } from '../../views/alerts/pairing.ts'
 import { type AlertsPage, alertsJson, alertsPage } from '../../views/alerts/settings.ts'
+import type { ShownSubscription } from '../../views/alerts/subscription.ts'
 import { demandPassword } from '../account/demand-password.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
@@ -54,6 +56,17 @@ const readPairings = async (c: Ctx, app: AppContext): Promise<AlertsPage['pairin
   return pairings
 }
 
+const readSubscriptions = async (c: Ctx, app: AppContext): Promise<AlertsPage['subscriptions']> => {
+  const subscriptions = new Map<number, ShownSubscription>()
+  for (const { id } of isPerson(c) ? app.alerts.channels() : []) {
+    const found = app.alerts.subscriptionFor(id, callerIn(c).name)
+    if (!found) continue
+    neverCompress(c)
+    subscriptions.set(id, { ...found, qr: await qrCode(found.link) })
+  }
+  return subscriptions
+}
+
 const modelOf = async (
   c: Ctx,
   app: AppContext,
@@ -78,6 +91,10 @@ const modelOf = async (
     latest: alerts.latest(SHOWN_ALERTS),
     device: await thisDevice(c, app),
     pairings,
+    subscriptions: await readSubscriptions(c, app),
+    warnings: new Map(
+      channels.flatMap(({ id }) => (alerts.isPublic(id) ? [[id, PUBLIC_CHANNEL]] : [])),
+    ),
     ...more,
   }
 }
@@ -179,7 +196,9 @@ export const add = route(
     await demandPassword(c, app, body.password)
     const { kind, name, secret } = body
     const settings = settingsIn(kind, body)
-    const mistake = typeOf(kind)?.secret?.check?.(secret ?? '')
+    const type = typeOf(kind)
+    const mistake =
+      type?.secret?.check?.(secret ?? '') ?? type?.whyPublic?.(settings, Boolean(secret))
     if (mistake) throw new AppError('invalid', mistake)
     const channel = app.alerts.add({ kind, name, settings, topics: firstTopics(kind) }, caller.name)
     if (secret) app.secrets.set(secretNameOf(channel), secret, caller.name)
@@ -211,8 +230,10 @@ export const save = route(
     const channel = channelIn(app, params.id)
     const settings = settingsIn(channel.kind, body)
     const checkSecret = typeOf(channel.kind)?.secret?.check
+    const hasSecret = Boolean(body.secret) || app.secrets.has(secretNameOf(channel))
     const mistake =
-      app.alerts.mistakeIn(channel, settings) ?? (body.secret && checkSecret?.(body.secret))
+      app.alerts.mistakeIn(channel, settings, hasSecret) ??
+      (body.secret && checkSecret?.(body.secret))
     if (mistake) throw new AppError('invalid', mistake)
     // The secret of a webhook is its address.
     const isMoved = body.secret || JSON.stringify(settings) !== JSON.stringify(channel.settings)

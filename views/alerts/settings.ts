@@ -3,7 +3,7 @@ import { html } from 'hono/html'
 import type { Channel } from '../../lib/alerts/channel-store.ts'
 import type { Alert } from '../../lib/alerts/outbox.ts'
 import type { QuietHours } from '../../lib/alerts/quiet-hours.ts'
-import type { ChannelType, Topic } from '../../lib/alerts/types.ts'
+import type { ChannelField, ChannelType, Topic } from '../../lib/alerts/types.ts'
 import { age, count } from '../../lib/base/format.ts'
 import { minuteText } from '../../lib/base/time-window.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -16,6 +16,7 @@ import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { pairingPart, type ShownPairing } from './pairing.ts'
 import { quietBar } from './quiet-bar.ts'
+import { type ShownSubscription, subscriptionPart } from './subscription.ts'
 import { deviceForm, type ThisDevice } from './this-device.ts'
 
 export type AlertsPage = {
@@ -30,6 +31,9 @@ export type AlertsPage = {
   device: ThisDevice
   /** By the id of a Telegram channel. */
   pairings: ReadonlyMap<number, ShownPairing>
+  subscriptions: ReadonlyMap<number, ShownSubscription>
+  /** By the id of a channel that strangers could read. */
+  warnings: ReadonlyMap<number, string>
   done?: string | undefined
   /** The channel that was just added; it is shown open, with its test button. */
   added?: number | undefined
@@ -83,8 +87,15 @@ const channelRow = (c: Channel, m: AlertsPage): Html => {
   const type = m.types.find(({ kind }) => kind === c.kind)
   const form = `channel-${c.id}`
   const pairing = m.pairings.get(c.id)
+  const subscription = m.subscriptions.get(c.id)
+  const warning = m.warnings.get(c.id)
   const isOpen =
-    m.fault?.form === form || m.added === c.id || pairing?.invitation || pairing?.isShared
+    m.fault?.form === form ||
+    m.added === c.id ||
+    subscription ||
+    warning ||
+    pairing?.invitation ||
+    pairing?.isShared
   const isEditable = type !== undefined && c.kind !== 'push'
   const recipient = type?.fields.find(({ isRecipient }) => isRecipient)
   const values = m.fault?.form === form && m.typed?.kind ? m.typed : c.settings
@@ -92,6 +103,7 @@ const channelRow = (c: Channel, m: AlertsPage): Html => {
   return html`<details class="way" id="${form}"${isOpen ? ' open' : ''}><summary>${glyph(fails ? 'failed' : 'proven', fails ? 'failing' : 'set up')}<b>${shown(c.name)}</b>
 <span>${shown((recipient && c.settings[recipient.name]) ?? type?.title ?? c.kind)}${fails ? html` <strong class="crit">failing</strong>` : ''}</span><span class="btn">Test and edit</span></summary>
 ${fails && m.fault?.form !== form ? html`<p class="mistake">Failing since ${moment(c.failingSince!, m)}: ${shown(c.error)}</p>` : ''}${faultOf(m, form)}
+${warning ? html`<p class="mistake">Strangers could read this channel. ${warning}</p>` : ''}${subscription ? subscriptionPart(subscription) : ''}
 <div class="steps"><form method="post" action="${paths.alertTest(c.id)}">${button({ text: 'Send a test', kind: 'primary' })}</form></div>
 ${pairing ? pairingPart(c.id, pairing, passwordField(`${form}-pair`)) : ''}
 <form class="fields" method="post" action="${paths.alertChannel(c.id)}">${isEditable ? fieldsOf(type, form, values, { isEdited: true, hasSecret: m.withSecret.has(c.id) }) : ''}
@@ -145,8 +157,12 @@ const answerBlock = (m: AlertsPage): Html =>
 <p class="note">Only critical incidents have reminders. They end when you act on the object or acknowledge the incident.${m.quiet ? ' They are sent in quiet hours too.' : ''}</p>`,
   )
 
-const secretHint = (example: string, isEdited: boolean): string =>
-  isEdited ? 'Leave it empty to keep it.' : `For example ${example}. It is not shown again.`
+const secretHint = ({ example, generate }: ChannelField, isEdited: boolean): string => {
+  if (isEdited) return 'Leave it empty to keep it.'
+  return generate
+    ? 'Leave it empty to get a random one, which you scan with your phone.'
+    : `For example ${example}. It is not shown again.`
+}
 
 const fieldsOf = (
   { kind, fields, secret }: ChannelType,
@@ -161,9 +177,9 @@ const fieldsOf = (
       label: f.label,
       value: values[f.name] ?? '',
       mono: true,
-      required: !f.isOptional && !(f.isSecret && isEdited),
+      required: !f.isOptional && !f.generate && !(f.isSecret && isEdited),
       hint: f.isSecret
-        ? secretHint(f.example, isEdited)
+        ? secretHint(f, isEdited)
         : `${f.isOptional ? 'Optional. ' : ''}For example ${f.example}`,
     }),
   )}${

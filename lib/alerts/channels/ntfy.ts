@@ -3,6 +3,7 @@
  * only links to pages with a login, and no button that acts by itself.
  */
 
+import { randomBytes } from 'node:crypto'
 import { type ChannelType, isRecovery } from '../types.ts'
 import { cutBytes } from './cut.ts'
 import { hostnameOf, serverMistake } from './http.ts'
@@ -11,6 +12,8 @@ const priorities = { info: 2, warn: 3, crit: 5 }
 const tags = { info: 'information_source', warn: 'warning', crit: 'rotating_light' }
 /** Longer messages become attachments. */
 const MAX_BYTES = 4000
+/** The apps of ntfy generate topics of this length. */
+const SHORTEST_PUBLIC_TOPIC = 16
 
 export const ntfy: ChannelType = {
   kind: 'ntfy',
@@ -24,12 +27,24 @@ export const ntfy: ChannelType = {
       example: 'home-3f9a1c',
       maxLength: 64,
       isSecret: true,
+      generate: () => `jarvis-${randomBytes(10).toString('hex')}`,
       check: (topic) =>
         /^[\w-]{1,64}$/.test(topic) ? undefined : 'A topic has letters, digits, - and _.',
     },
   ],
   secret: { label: 'Access token', noun: 'token', isOptional: true },
   hostOf: ({ server }) => hostnameOf(server),
+  whyPublic: ({ server, topic }, hasSecret) =>
+    /^(?:www\.)?ntfy\.sh\.?$/.test(hostnameOf(server) ?? '') &&
+    topic &&
+    topic.length < SHORTEST_PUBLIC_TOPIC &&
+    !hasSecret
+      ? `Strangers can guess such a short topic on ntfy.sh, and read your alerts. Add a channel with an empty topic to get a random one, or enter at least ${SHORTEST_PUBLIC_TOPIC} characters or the token of a reserved topic.`
+      : undefined,
+  subscriptionOf({ server = '', topic = '' }) {
+    const { host, protocol } = new URL(server)
+    return { link: `ntfy://${host}/${topic}${protocol === 'http:' ? '?secure=false' : ''}`, topic }
+  },
   send: (
     { subject, text, severity, topic: about, url, button, refusal, isClosed },
     { settings, secret, post },

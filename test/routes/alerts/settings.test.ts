@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { html } from 'hono/html'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { typeOf } from '../../../lib/alerts/channels/registry.ts'
 import { channelsWithoutSecret } from '../../../lib/alerts/missing-secrets.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { deviceForm } from '../../../views/alerts/this-device.ts'
@@ -175,5 +176,25 @@ settings(
     )
   },
 )
+
+settings('a short topic on the public server needs a token', async ({ jarvis }) => {
+  const form = { ...ntfy, name: 'short', password: alice.password }
+  const own = await jarvis.post(paths.alerts(), { as: 'alice', form })
+  assert.is(own.status, 303)
+  const { id } = jarvis.alerts.channels().find(({ name }) => name === 'short')!
+  const { name, topic, ...kept } = form
+  for (const server of ['https://ntfy.sh', 'http://NTFY.sh./']) {
+    const added = await jarvis.post(paths.alerts(), { as: 'alice', form: { ...form, server } })
+    assert.match(await added.text(), 'Strangers can guess')
+    const moved = await jarvis.post(paths.alertChannel(id), {
+      as: 'alice',
+      form: { ...kept, server },
+    })
+    assert.match(await moved.text(), 'Strangers can guess')
+  }
+  const { whyPublic } = typeOf('ntfy')!
+  assert.not.ok(whyPublic!({ server: 'https://ntfy.sh', topic }, true))
+  assert.not.ok(whyPublic!({ server: 'https://ntfy.sh', topic: 'x8Kd0aLq2mZt7WvB' }, false))
+})
 
 settings.run()
