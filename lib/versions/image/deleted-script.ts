@@ -36,7 +36,7 @@ const CREATE_AGAIN = `create_again() {
   ! list_obstacles "$1" | grep . || { echo 'E: The containers or their data have changed meanwhile.'; return ${UNCHANGED}; }
   echo "$1" | while read -r _ name id image source; do obtain "$id" "$image" "$source" || exit; done || return ${UNCHANGED}
   echo "$1" | while read -r _ name id image _; do
-    note=$(locate_image "$id")/.jarvis-$name.note next=$name parent=- volumes= defaults= records=
+    note=$(locate_image "$id")/.jarvis-$name.note next=$name present=$id parent=- volumes= defaults= records=
     grep '^NetworkSettings ' "$note" | while read -r _ network settings; do
       docker network inspect "$network" >/dev/null 2>&1 || post /networks/create "$settings" || exit
     done || exit

@@ -38,24 +38,26 @@ export const PRINT_RECORD = `print_record() { docker container inspect --format 
 /**
  * Docker mixes the defaults of an image into the record, so those of the present image are left out, unless the
  * container had the same value with the wanted image. An entry point of the owner's switches the default command off.
+ * Compose names an image by its id or by a digest, depending on its version and the store, so its own label is reused.
  * An anonymous volume is mounted by its name, which has 64 hexadecimal digits.
  */
 const PRINT_REQUEST = `print_request() {
   { printf '%s\\n' "$defaults" | sed 's/^/default /'
     cat "$(locate_image "$id")/$name.record" "$records/$id" 2>/dev/null | sed 's/^/former /'
     printf '%s\\n' "$record"
-  } | awk -v image="$image" -v id="$id" -v parent="$parent" -v volumes="$volumes" '
+  } | awk -v image="$image" -v id="$id" -v present="$present" -v parent="$parent" -v volumes="$volumes" '
     function add(section, text) { all[section] = all[section] (all[section] == "" ? "" : ",") text }
     BEGIN { for (i = split(volumes, pairs); i > 0; i--) mounted[substr(pairs[i], 66)] = substr(pairs[i], 1, 64) }
     { text = substr($0, length($1) + 2) }
     $1 == "default" { given[text]; next }
+    /^former Labels "${PREFIX}image":/ { label = substr(text, length($2) + 2) }
     $1 == "former" { delete given[text]; next }
     $1 == "Id" { short = substr($2, 1, 12) }
     /^Config "Cmd":/ { command = text }
     $0 in given { next }
     /^Config "Entrypoint":[[]/ && command { add("Config", command) }
     /^Config "Hostname":/ && (parent != "-" || index(text, short)) { next }
-    /^Labels "${PREFIX}image":/ { text = "\\"${PREFIX}image\\":\\"" id "\\"" }
+    /^Labels "${PREFIX}image":/ && present != id { text = label ? label : "\\"${PREFIX}image\\":\\"" id "\\"" }
     /^Host "NetworkMode":/ { split(text, words, "\\""); mode = words[4]; if (parent != "-") text = "\\"NetworkMode\\":\\"container:" parent "\\"" }
     $1 == "Volume" && length($2) == 64 && $2 !~ /[^0-9a-f]/ {
       path = substr(text, index(text, "\\"") + 1); sub(/"$/, "", path)
