@@ -9,7 +9,7 @@ export const TELEGRAM_RULE =
   'This conversation is in Telegram, where you can change nothing and read no log or file. For a change, name the short order that the person can type, such as "restart Jellyfin".'
 
 /**
- * A viewer may also read logs and the scripts of environments at home, and any log can quote a file. No rule of a tool
+ * A viewer may also read the scripts of environments and the errors of jobs, which can quote a file. No rule of a tool
  * tells whether it shows either, so a new tool needs the login until it is added here.
  */
 export const TOOLS_IN_TELEGRAM: readonly string[] = `application_list backup_jobs backup_list

@@ -1,5 +1,7 @@
-/** The chat in Telegram shows no log, and so no line of a log that an incident quotes. */
+/** A viewer and the chat in Telegram get no log, and so no line of a log that an incident quotes. */
+
 import type { Evidence } from '../../lib/base/account/problem.ts'
+import { mayReadLogs } from '../../lib/base/mask/log-access.ts'
 import { TELEGRAM } from '../../lib/chat/in-telegram.ts'
 import { withoutLogLines } from '../../lib/problems/log-evidence.ts'
 import type { Requester } from '../../lib/tools/action-store.ts'
@@ -7,4 +9,4 @@ import type { Requester } from '../../lib/tools/action-store.ts'
 export const hideLogsFrom = <One extends { evidence: Evidence[] }>(
   reader: Requester | undefined,
   incident: One,
-): One => (reader?.from === TELEGRAM ? withoutLogLines(incident) : incident)
+): One => (mayReadLogs(reader) && reader?.from !== TELEGRAM ? incident : withoutLogLines(incident))

@@ -3,6 +3,7 @@
 import * as z from 'zod'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { LOG_HIDDEN, mayReadLogs } from '../../lib/base/mask/log-access.ts'
 import { guestRef, parseRef, refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { outcomeOf } from '../../lib/cluster/state/tasks.ts'
@@ -170,7 +171,7 @@ export const showTask = route(
     method: 'get',
     path: paths.task(':upid'),
     scope: 'view',
-    summary: 'One task with its log.',
+    summary: 'One task. Its log needs the scope operate.',
     params: { upid: 'Its name: UPID:…' },
     query: () =>
       z.object({
@@ -185,7 +186,7 @@ export const showTask = route(
     types: pageTypes,
     outcomes: { 404: 'There is no such task.' },
   },
-  async ({ c, params: { upid }, query, send }, app) => {
+  async ({ c, caller, params: { upid }, query, send }, app) => {
     const read = createReader(app)
     if (!isUpid(parseRef(upid).name) || upid.length > 300)
       throw new AppError('not-found', 'That is not the name of a task.', {
@@ -203,7 +204,7 @@ export const showTask = route(
       timeZone: app.config.timeZone,
       task,
       follows,
-      log,
+      log: mayReadLogs(caller) ? log : { error: new AppError('forbidden', LOG_HIDDEN) },
       size: PAGE,
     }
     return send({

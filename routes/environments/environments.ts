@@ -110,7 +110,7 @@ const pageOf = (
     now: clock.now(),
     timeZone: config.timeZone,
     row,
-    ...(job ? logOf(app, job, step) : { log: '' }),
+    ...(job ? logOf(app, job, step, { scope }) : { log: '' }),
     isLogChosen: step !== undefined,
     usage: usageOf(app),
     canSkip: job ? app.jobs.canSkip(job) : false,

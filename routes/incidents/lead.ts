@@ -1,10 +1,12 @@
 /** Reads what the beginning of an incident shows, as far as its reader may see it. */
+
 import { covers } from '../../lib/auth/auth.ts'
 import { isOptional } from '../../lib/incidents/acknowledged.ts'
 import { quoteError, readServiceError } from '../../lib/incidents/service-log.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { Requester } from '../../lib/tools/action-store.ts'
 import type { Lead } from '../../views/incidents/lead.ts'
+import { hideLogsFrom } from '../chat/hide-logs.ts'
 import type { RouteServices } from '../context.ts'
 import { awaitedApproval } from './awaited-approval.ts'
 import { changesBefore } from './changes.ts'
@@ -19,7 +21,10 @@ export const readLead = (app: RouteServices, reader: Requester, incident: Incide
     now: app.clock.now(),
     timeZone: app.config.timeZone,
     // The stored evidence is renewed only with the sentence; the largest folders are read later.
-    incident: { ...incident, evidence: problem?.evidence ?? incident.evidence },
+    incident: hideLogsFrom(reader, {
+      ...incident,
+      evidence: problem?.evidence ?? incident.evidence,
+    }),
     mayAct,
     changes: withDifferences(changesBefore(app, incident, mayAct), app, reader, object, outage),
     // A log can hold passwords, and would taint a machine.

@@ -5,6 +5,7 @@ import { covers } from '../../lib/auth/auth.ts'
 import { stepTitle } from '../../lib/base/display-names.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { parseKey } from '../../lib/base/keys.ts'
+import { LOG_HIDDEN, type LogReader, mayReadLogs } from '../../lib/base/mask/log-access.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { leftOut } from '../../lib/jobs/job-log.ts'
 import type { Job } from '../../lib/jobs/types.ts'
@@ -68,7 +69,7 @@ export const show = route(
     method: 'get',
     path: paths.job(':id'),
     scope: 'view',
-    summary: 'A job with its steps and the end of its log.',
+    summary: 'A job with its steps. The end of its log needs the scope operate.',
     params: id,
     query: logQuery,
     response: schemas.job,
@@ -81,7 +82,7 @@ export const show = route(
     if (isInPlace(c)) return sendJobProgress(c, app, job)
     const page = {
       ...viewOf(app, job),
-      ...logOf(app, job, query.step),
+      ...logOf(app, job, query.step, callerIn(c)),
       mayAct: mayAct(c),
       undo: readCourse(app, job, callerIn(c)).undo,
       standing: readStanding(app, job.target, job),
@@ -114,7 +115,13 @@ export const viewOf = ({ jobs, clock, config }: Shown, job: Job): JobView => ({
 })
 
 /** The beginning and the end of the log: of the step with this number if it has begun, else of the whole job. */
-export const logOf = ({ jobs }: Shown, job: Job, number: string | undefined): ShownLog => {
+export const logOf = (
+  { jobs }: Shown,
+  job: Job,
+  number: string | undefined,
+  reader: LogReader,
+): ShownLog => {
+  if (!mayReadLogs(reader)) return { log: LOG_HIDDEN, isLogHidden: true }
   const step = job.steps[Number(number) - 1]
   const { from = 0, to = job.logSize } = step?.log ?? {}
   const part = (start: number, end: number) => jobs.log(job.id, start, end).text

@@ -1,6 +1,8 @@
 /** Live updates of a job: its steps as a whole, its log as it grows. */
+
 import type { Caller } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
+import { LOG_HIDDEN, mayReadLogs } from '../../lib/base/mask/log-access.ts'
 import type { Hub } from '../../lib/live/hub.ts'
 import { liveBlock } from '../../lib/live/list.ts'
 import { liveLog } from '../../lib/live/log.ts'
@@ -44,7 +46,9 @@ export const createJobPanels = (app: LiveContext, hub: Hub): JobPanels => {
     admit(name, caller) {
       if (!caller || caller.kind === 'wall')
         throw new AppError('forbidden', 'Wall screens do not show jobs.')
-      return open(name, Number(name.replace(/\D+/g, '')))
+      const id = Number(name.replace(/\D+/g, ''))
+      if (name === logOf(id) && !mayReadLogs(caller)) throw new AppError('forbidden', LOG_HIDDEN)
+      return open(name, id)
     },
     admitLog(c) {
       const id = idFrom(c.req.param('id'))

@@ -1,5 +1,7 @@
 /** Routes of the live streams, and of terminal screens without a WebSocket. */
+
 import * as z from 'zod'
+import { LOG_SCOPE } from '../../lib/base/mask/log-access.ts'
 import { panels, paths } from '../../lib/base/urls.ts'
 import { type MediaType, route } from '../http/route.ts'
 import { taintOfConversation } from '../safety/taint-token.ts'
@@ -60,7 +62,7 @@ export const jobStream = route(
   {
     method: 'get',
     path: paths.jobLive(':id'),
-    scope: 'view',
+    scope: LOG_SCOPE,
     summary: 'The log of a job as a stream: its last part, then what is added. Ends with the job.',
     params: { id: 'The number of the job.' },
     query: as('text for curl -N; json or html as server-sent events.'),

@@ -8,7 +8,6 @@ import type { ReadResult } from '../../lib/tools/define-tool.ts'
 import { withPlainSpaces } from '../../lib/tools/text-table.ts'
 import type { Reader, Result } from '../../lib/tools/types.ts'
 import { incidentText } from '../../views/incidents/incident.ts'
-import { hideLogsFrom } from '../chat/hide-logs.ts'
 import type { RouteServices } from '../context.ts'
 import { findCloserCall } from '../incidents/closer-look.ts'
 import { buildPage, find } from '../incidents/incidents.ts'
@@ -42,7 +41,6 @@ export const readIncident = async (
   const look = call && (await app.tools.call({ ...call, ...reader }))
   // The incident may have moved on during that read.
   const page = buildPage(app, find(app, String(id)), reader.caller)
-  page.incident = hideLogsFrom(reader.caller, page.incident)
   const { incident, cause = null } = page
   const offer = listOffer(app, incident)
   if (hasNothingToFree(look)) offer.steps = offer.steps.filter(({ name }) => name !== 'space_free')

@@ -1,6 +1,7 @@
 /** Gives tools what the pages show, in the text that `curl` gets. */
 
 import { keyOf } from '../../lib/base/keys.ts'
+import { mayReadLogs } from '../../lib/base/mask/log-access.ts'
 import { disarmed } from '../../lib/base/sanitize.ts'
 import { refIn, splitKey } from '../../lib/base/sites.ts'
 import { readFileConsent } from '../../lib/llm/file-consent.ts'
@@ -101,8 +102,8 @@ export const createPages = (app: RouteServices): Pages => ({
     }
     const job = findJob(app, String(id))
     const view = viewOf(app, job)
-    const end = logOf(app, job, undefined).log.slice(-MAX_LOG_BYTES / 2)
-    const logged = caller.scope === 'view' ? [] : readNewError(app.jobs, id)
+    const end = logOf(app, job, undefined, caller).log.slice(-MAX_LOG_BYTES / 2)
+    const logged = mayReadLogs(caller) ? readNewError(app.jobs, id) : []
     const errors = logged.map((line) => `With this change, the service logged: ${line}`)
     const script =
       caller.scope === 'admin' ? describeScript(app.jobs, job, mayGetFiles(app, caller)) : []

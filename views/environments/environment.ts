@@ -40,6 +40,7 @@ export type EnvironmentPage = {
   row: EnvironmentRow
   /** The end of the log of its newest job. */
   log: string
+  isLogHidden?: boolean
   /** The step whose log was asked for. */
   step?: string | undefined
   /** A person has chosen a log, so it is not folded. */
@@ -83,7 +84,10 @@ export const environmentPage = (m: EnvironmentPage): PageBody => {
     assets: ['question.css', ...(isChanging ? ['environment-job.js'] : [])],
     ...(isChanging && !m.step && { reloadS: 5 }),
     live: job
-      ? [`job-${job.id}`, ...(isWorking && !m.step ? [`job-log-${job.id}` as const] : [])]
+      ? [
+          `job-${job.id}`,
+          ...(isWorking && !m.step && !m.isLogHidden ? [`job-log-${job.id}` as const] : []),
+        ]
       : ['environments'],
     body: html`${head([{ text: 'Environments', href: paths.environments() }, { text: name }], {
       sign: { state, label },

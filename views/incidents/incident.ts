@@ -23,7 +23,14 @@ import { repairPanel, type ShownRepair } from '../jobs/progress.ts'
 import { listScriptAssets, type ShownScript, scriptsPanel } from '../jobs/scripts.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
-import { incidentJson, isClearing, shortenPaths, signOf, stateOf } from '../panels/incidents.ts'
+import {
+  evidenceJson,
+  incidentJson,
+  isClearing,
+  shortenPaths,
+  signOf,
+  stateOf,
+} from '../panels/incidents.ts'
 import { changeLines, changesJson, changesPanel, listChangeAssets } from './changes.ts'
 import { type CloserLook, closerLookSlot, lastLinesPanel } from './closer-look.ts'
 import { curveFor, incidentAssets, marksFor, outlookRows, type Readings } from './curves.ts'
@@ -331,6 +338,7 @@ const buttonJson = (offered: NextStep['button']) =>
 
 export const incidentDetailJson = (m: IncidentPage) => ({
   ...incidentJson(m.incident),
+  evidence: evidenceJson(m.incident.evidence),
   changes: changesJson(m.changes),
   ...fixJson(m),
   cause: m.cause ?? null,

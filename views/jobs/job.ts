@@ -19,7 +19,7 @@ import { listScriptAssets, type ShownScript, scriptsPanel } from './scripts.ts'
 import { type JobView, jobSteps, stepSigns } from './steps.ts'
 
 /** A log, or its beginning and end. `step`: the name of the step, if only its part is shown. */
-export type ShownLog = { log: string; step?: string | undefined }
+export type ShownLog = { log: string; step?: string | undefined; isLogHidden?: boolean }
 
 export type JobPage = JobView &
   ShownLog & {
@@ -39,7 +39,9 @@ export const jobPage = (m: JobPage): PageBody => {
     reloadS: job.endedAt === undefined ? 5 : 0,
     live: [
       `job-${job.id}`,
-      ...(job.state === 'running' && !m.step ? [`job-log-${job.id}` as const] : []),
+      ...(job.state === 'running' && !m.step && !m.isLogHidden
+        ? [`job-log-${job.id}` as const]
+        : []),
     ],
     body: html`${head([{ text: 'Jobs', href: paths.jobs() }, { text: `#${job.id}` }], { title })}
 <div class="columns aside job"><div>${jobSteps(m)}${scriptsPanel(m.scripts)}${incidentPanel(m)}${fold('job-log', 'Log', logPanel(m), m.step !== undefined)}</div><div>${aboutPanel(m)}${undoButtons(job.title, m.undo)}${nextSteps(m)}</div></div>`,

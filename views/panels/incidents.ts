@@ -5,6 +5,7 @@ import { html } from 'hono/html'
 import { isClosed, isMerged } from '../../lib/base/account/facts.ts'
 import { describeRecovery, endText, titleOf } from '../../lib/base/account/incidents.ts'
 import { describeProblem } from '../../lib/base/account/problem.ts'
+import { isLogLine } from '../../lib/base/mask/log-access.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
@@ -192,6 +193,10 @@ const table = createTable<IncidentRow>({
   ],
 })
 
+export const evidenceJson = (evidence: Incident['evidence']) =>
+  evidence.map(({ key, sentence, isEssential, ...released }) => released)
+
+/** Lists go to viewers and walls too, so only the page of an incident quotes a log. */
 export const incidentJson = (i: Incident) => ({
   id: i.id,
   kind: i.kind,
@@ -202,7 +207,7 @@ export const incidentJson = (i: Incident) => ({
   severity: i.severity,
   state: i.state,
   uncertain: i.phase === 'uncertain',
-  evidence: i.evidence.map(({ key, sentence, isEssential, ...released }) => released),
+  evidence: evidenceJson(i.evidence.filter((line) => !isLogLine(line))),
   nextStep: i.nextStep ?? null,
   since: iso(i.seenSince),
   ended: isoOr(i.endedAt),

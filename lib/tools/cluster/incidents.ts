@@ -2,7 +2,9 @@ import * as z from 'zod'
 import { endText } from '../../base/account/incidents.ts'
 import { days } from '../../base/clock.ts'
 import { age, count } from '../../base/format.ts'
+import { mayReadLogs } from '../../base/mask/log-access.ts'
 import type { Incident } from '../../incidents/store.ts'
+import { withoutLogLines } from '../../problems/log-evidence.ts'
 import { sentenceOf } from '../../problems/problems.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { joinLines } from '../text-table.ts'
@@ -29,9 +31,11 @@ export const incidentList = defineReadOnlyTool({
         .optional()
         .meta({ description: 'Also those that ended in these days; default 1.' }),
     }),
-  read: async ({ incidents, clock }, { days: back = 1 }) => {
+  read: async ({ incidents, clock }, { days: back = 1 }, reader) => {
     const now = clock.now()
-    const open = incidents?.active() ?? []
+    const open = (incidents?.active() ?? []).map((one) =>
+      mayReadLogs(reader.caller) ? one : withoutLogLines(one),
+    )
     const ended = incidents?.ended({ endedSince: now - days(back), limit: MAX_SHOWN }) ?? []
     return {
       text: joinLines([

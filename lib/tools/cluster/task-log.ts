@@ -1,8 +1,10 @@
 /**
  * Shows the output of a task. It may contain text written by guests or strangers, so it is quoted.
  */
+
 import * as z from 'zod'
 import { age } from '../../base/format.ts'
+import { LOG_SCOPE } from '../../base/mask/log-access.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { isUpid, parseUpid } from '../../proxmox/upid.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
@@ -15,6 +17,7 @@ export const taskLog = defineReadOnlyTool({
   description:
     'Last lines of the output of a Proxmox task, with its outcome. recent_tasks lists the UPIDs.',
   topic: 'tasks',
+  scope: LOG_SCOPE,
   rules: {
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the output of a task' },
     taint: 'always',

@@ -1,6 +1,8 @@
 /** Shows the newest log lines of a container; stdout and stderr are merged by time. */
+
 import * as z from 'zod'
 import { count } from '../../base/format.ts'
+import { LOG_SCOPE } from '../../base/mask/log-access.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { DEFAULT_LINES, linesInput } from '../find-target.ts'
 import { renderLog } from '../text-table.ts'
@@ -19,6 +21,7 @@ export const dockerLogs = defineReadOnlyTool({
   title: 'Log of a container',
   description: 'Reads the newest log lines of a container on a configured Docker host.',
   topic: 'containers',
+  scope: LOG_SCOPE,
   rules: {
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the log of a container' },
     taint: 'always',

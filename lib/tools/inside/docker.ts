@@ -3,6 +3,7 @@
 import * as z from 'zod'
 import { seconds } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
+import { LOG_SCOPE } from '../../base/mask/log-access.ts'
 import { valueWithoutSecrets } from '../../base/mask/mask.ts'
 import { CORE } from '../../cluster/inside/home-assistant.ts'
 import { HAS_DOCKERD } from '../../cluster/inside/script.ts'
@@ -118,8 +119,7 @@ export const guestDockerLogs = defineReadOnlyTool({
   title: 'Log of a Docker container',
   description: 'Reads the newest log lines of a Docker container in a guest or node.',
   topic: 'guests',
-  // Logs of applications can hold passwords, and no owner has listed this guest as a container host.
-  scope: 'operate',
+  scope: LOG_SCOPE,
   rules: {
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the log of a container' },
     taint: 'always',

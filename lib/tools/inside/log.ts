@@ -1,6 +1,7 @@
 import { seconds } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
+import { LOG_SCOPE } from '../../base/mask/log-access.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import { defineReadOnlyTool, refusal } from '../define-tool.ts'
 import { DEFAULT_LINES, linesInput } from '../find-target.ts'
@@ -38,8 +39,7 @@ export const guestLog = defineReadOnlyTool({
   description:
     'Reads the newest lines of the journal or syslog in a guest or node, or those of one unit.',
   topic: 'guests',
-  // Logs of applications can hold passwords.
-  scope: 'operate',
+  scope: LOG_SCOPE,
   rules: {
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the log of a guest' },
     taint: 'always',

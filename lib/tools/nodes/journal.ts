@@ -2,9 +2,11 @@
  * Reads the journal of a node through the API, without SSH. Anyone who reaches a port can write to
  * it.
  */
+
 import * as z from 'zod'
 import { seconds } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
+import { LOG_SCOPE } from '../../base/mask/log-access.ts'
 import { paths } from '../../base/urls.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import {
@@ -26,6 +28,7 @@ export const readLog = defineReadOnlyTool({
   title: 'Log of a node',
   description: 'Newest journal lines of a node. Filters: unit, time.',
   topic: 'nodes',
+  scope: LOG_SCOPE,
   rules: {
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the log of a node' },
     taint: 'always',

@@ -16,7 +16,7 @@ const machine = () =>
   ({
     kind: 'machine',
     name: 'butler',
-    scope: 'view',
+    scope: 'operate',
     from: '192.168.1.9',
     token: { id: `log ${tokens++}` },
   }) as const

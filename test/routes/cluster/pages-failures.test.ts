@@ -25,7 +25,8 @@ failure.after.each((t) => t.site.close())
 const browser = { accept: 'text/html' }
 const curl = { 'user-agent': 'curl/8.5.0' }
 const look = async (site: Site, path: string, headers: Record<string, string> = browser) => {
-  const r = await site.ask(path, { headers })
+  // The log of a task is not for viewers.
+  const r = await site.ask(path, { headers, as: path.startsWith('/tasks/') ? 'operate' : 'view' })
   return { status: r.status, text: await r.text(), r }
 }
 

@@ -28,7 +28,8 @@ pages.after(async (t) => {
 
 const type = (r: Response) => r.headers.get('content-type')?.split(';')[0]
 const read = async (jarvis: TestJarvis, path: string, accept = 'text/html') => {
-  const r = await jarvis.get(path, 'view', accept)
+  // The log of a task is not for viewers.
+  const r = await jarvis.get(path, path.startsWith('/tasks/') ? 'operate' : 'view', accept)
   return { r, text: await r.text() }
 }
 

@@ -104,7 +104,7 @@ pages('machines cannot decide about a job, and viewers see no buttons', async ({
 })
 
 pages('the log arrives as it grows', async ({ jarvis, id }) => {
-  const stream = await jarvis.get(`/jobs/${id}/live`, 'view', 'text/plain')
+  const stream = await jarvis.get(`/jobs/${id}/live`, 'operate', 'text/plain')
   const reader = stream.body!.getReader()
   const { value } = await reader.read()
   assert.match(new TextDecoder().decode(value), '== Look at the guest')

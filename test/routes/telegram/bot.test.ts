@@ -264,7 +264,7 @@ test('the line that explains a failed task stays out of the chat', async () => {
   await t.until(findIncident)
   const call = { tool: 'incident_status', args: { incident: findIncident().id } }
   const read = async (from) => {
-    const caller = { kind: 'machine', name: 'chat', scope: 'view', from }
+    const caller = { kind: 'machine', name: 'chat', scope: 'operate', from }
     return (await stage.tools.call({ ...call, caller })).text
   }
   assert.match(await read('127.0.0.1'), LINE)
