@@ -425,6 +425,9 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     start(address, given) {
       isGuess = given?.isGuess ?? false
       base = ((isGuess && setting<string>('address')) || address).replace(/\/+$/, '')
+      // A link may hold a code, and an admin may have come by plain HTTP to the port that now has HTTPS.
+      if (address.startsWith('https:') && new URL(base).port === new URL(address).port)
+        base = base.replace(/^http:/, 'https:')
       stopListening = listen()
       try {
         hideSecretFields()

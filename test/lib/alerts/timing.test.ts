@@ -72,7 +72,7 @@ const openWorld = async () => {
       repairStatus: (id) => statuses.get(id),
       secret: () => `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
     })
-    started.start('http://3f9a1c:8040', { isGuess: true })
+    started.start('https://3f9a1c:8040', { isGuess: true })
     return started
   }
   let alerts = start()
@@ -349,13 +349,18 @@ timing('a message that a crash interrupted is sent at the start, with the same i
   assert.is(t.got[0]!.id, t.got[1]!.id)
 })
 
-timing('links use the address at which the admin was, also after a restart', async (t) => {
-  t.alerts().rememberAddress('https://nas.home:8443')
-  await t.restart()
-  const id = t.open(crash())
-  await t.pass(0)
-  assert.is(t.got[0]!.url, `https://nas.home:8443/incidents/${id}`)
-})
+for (const [remembered, used] of [
+  ['https://nas.home:8443', 'https://nas.home:8443'],
+  ['http://nas.home', 'http://nas.home'],
+  ['http://10.0.0.5:8040', 'https://10.0.0.5:8040'],
+])
+  timing(`after an admin was at ${remembered}, links use ${used}`, async (t) => {
+    t.alerts().rememberAddress(remembered)
+    await t.restart()
+    const id = t.open(crash())
+    await t.pass(0)
+    assert.is(t.got[0]!.url, `${used}/incidents/${id}`)
+  })
 
 timing('an alert quotes the line of a log, unless the owner keeps logs out', async (t) => {
   const evidence = logEvidence({ line: 'kvm: no bus' })
