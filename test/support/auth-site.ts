@@ -58,7 +58,7 @@ const noCertificate = {
   current() {},
   reachedAs() {},
   isOwn: () => false,
-  publicUrl: (url) => url,
+  publicUrl: (url: string) => url,
 } as unknown as Certificates
 
 type Server = Partial<AppContext['config']['server']>

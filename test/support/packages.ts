@@ -83,6 +83,7 @@ const needs: Need[] = [
   },
   { path: '/sbin/mkfs.ext4', pack: 'e2fsprogs', wantedBy: RUNS_DOCKER },
   { path: '/usr/sbin/iptables', pack: 'iptables', wantedBy: /test\/docker\/run|bridges-real/ },
+  { path: '/usr/sbin/nft', pack: 'nftables', wantedBy: /environments\/closed-ports/ },
   { path: '/sbin/sfdisk', pack: 'fdisk', wantedBy: GROWS_DISKS },
   { path: '/sbin/resize2fs', pack: 'e2fsprogs', wantedBy: GROWS_DISKS },
   { path: '/sbin/mkfs.xfs', pack: 'xfsprogs', wantedBy: GROWS_DISKS },
