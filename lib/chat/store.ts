@@ -307,13 +307,13 @@ export const createChatStore = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now
       db.first(
         `select 1 from steps own
            join turns turn on turn.id = own.turn
-           join conversations talk on talk.id = turn.conversation and talk.origin = 'openai'
-           join conversations other on other.owner = talk.owner and other.origin = talk.origin
-             and other.id != talk.id and other.changed_at > :since
+           join conversations opened on opened.id = turn.conversation and opened.origin = 'openai'
+           join conversations other on other.owner = opened.owner and other.origin = opened.origin
+             and other.id != opened.id and other.changed_at > :since
            join turns earlier on earlier.conversation = other.id
            join steps ran on ran.turn = earlier.id and ran.tool = own.tool and ran.args = own.args
          where own.id = :id and ran.at > :since and ran.state != 'refused'
-           and turn.id = (select min(id) from turns where conversation = talk.id)`,
+           and turn.id = (select min(id) from turns where conversation = opened.id)`,
         { id, since: clock.now() - RESENT_WITHIN_MS },
       ) !== undefined,
     /** Calls that wait for an approval or an action. */

@@ -74,7 +74,7 @@ const announceBackup = (
   const end = timeOfDay(clock.now() + minutes(SAVES_MINUTES), timeZone)
   warnOfDowntime(job, {
     subject: textIn(site.id, `${label} goes off for a backup, because its update has failed`),
-    text: `Jarvis saves what it has written since the update, then rolls it back and starts it. There is nothing to do. If the backup still runs at ${end}, Jarvis starts the guest as it is, and asks you.`,
+    text: `Jarvis saves what it has written since the update, then rolls it back and starts it. There is nothing to do. If the backup still runs at ${end}, Jarvis starts the guest again, and asks you.`,
   })
 }
 
