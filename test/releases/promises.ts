@@ -33,7 +33,7 @@ const renamed = <T>(name: T): T | string => RENAMED[String(name)] ?? name
 const NEVER_WORKED = /^GET \/storage\/.*\?span\.=hour$/
 
 /** The upgrade notes tell that these are gone. */
-const REMOVED = /^POST \/settings\/https\/switch$/
+const REMOVED = /^POST \/settings\/https\/switch /
 
 type Row = Record<string, unknown>
 
