@@ -17,6 +17,7 @@ const WRITTEN = `PRIVATE KEY-----|://[^ /:]*:[^ /]+@|(pass(word|wd|phrase)?|secr
 /**
  * `find_secrets` reads an archive on its input, and prints the suspects that hold secrets. `drop_secrets` takes
  * those files out of the lists of a copy. `clean_copy` does all that for a copy that an earlier Jarvis has made.
+ * The manifest keeps its time, because going back finds parked data and the application's own files by it.
  */
 export const LEAVE_OUT_SECRETS = String.raw`exactly='--no-recursion --no-unquote --verbatim-files-from'
 list_suspects() { awk '${SUSPECT}' manifest >.jarvis-suspects; }
@@ -27,7 +28,8 @@ find_secrets() {
 }
 drop_secrets() {
   awk -F '\t' 'FILENAME != "manifest" { secret[$0]; next } !($5 in secret)' .jarvis-secrets manifest >.jarvis-rest &&
-    mv .jarvis-rest manifest && { grep -vxFf .jarvis-secrets members >.jarvis-rest; mv .jarvis-rest members; } && : >.jarvis-no-secrets
+    touch -r manifest .jarvis-rest && mv .jarvis-rest manifest &&
+    { grep -vxFf .jarvis-secrets members >.jarvis-rest; mv .jarvis-rest members; } && : >.jarvis-no-secrets
 }
 clean_copy() {
   list_suspects && gzip -dc program.tar.gz | find_secrets >.jarvis-secrets || return

@@ -137,10 +137,13 @@ test('an earlier copy loses its secrets at the next run, and stays whole', async
   }
   await runKeeping(`${programKeeper.functions}\nfind_secrets() { cat >/dev/null; }`)
   await sh(`rm ${kept}/.jarvis-no-secrets`)
+  const readTimeOfKeeping = () => sh(`stat -c %y ${kept}/manifest`)
+  const keptAt = await readTimeOfKeeping()
   assert.is.not(await countSecrets(kept), '0')
   const refusing = `${programKeeper.functions}\nkeep() { false; }`
   await runKeeping(refusing)
   assert.is(await countSecrets(kept), '0')
+  assert.is(await readTimeOfKeeping(), keptAt)
   await runKeeping(refusing)
   await assertGoesBack(kept)
 })
