@@ -13,8 +13,8 @@ const ANYWHERE: readonly RegExp[] = [
   /\b(eyJ[\w.-]{30,})/dg,
   // A token may stand in the place of the user.
   /(?<!ssh|ftp|sql|postgres|rsync|smb):\/\/([^\s/:@"']{8,200})@/dg,
-  // The address of a hook or a push service is also its key.
-  /(?:\/(?:webhooks?|hooks?|push|ping)|ntfy\.sh|hc-ping\.com)\/([\w/-]{6,})/dg,
+  // The address of a hook or a push service is also its key. A file in such a folder is often the cause of a failure.
+  /(?:\/(?:webhooks?|hooks?|push|ping)(?<!(?<![^\s"'(=])\/(?:etc|var|usr|opt|srv)\/[\w./@-]{1,200})|ntfy\.sh|hc-ping\.com)\/([\w/-]{6,})/dg,
   /\b(?:gotify|ntfy)s?:\/\/[^\s/]{1,200}\/([^\s"'?]+)/dg,
   /\b(?:tgram|pover|pbul|discord|slack):\/\/([^\s"'?]+)/dg,
   // A note such as `login: anna / PASSWORD`.
