@@ -53,6 +53,8 @@ export type EnvironmentsOptions = {
   files: Environments['files']
   /** `running` or `stopped`; undefined if that is unknown. */
   conditionOf(vmid: number): string | undefined
+  /** Whether STOP is pressed. */
+  isStopped(): boolean
   reportStatus?: BuildServices['reportStatus']
   /** The SSH port of containers; only the simulated cluster has another one than 22. */
   sshPort?: number | undefined
@@ -267,7 +269,13 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     },
     leases,
     isScriptApproved: approvedScripts.has,
-    services: createHostedServices({ store, shell, clock, conditionOf: options.conditionOf }),
+    services: createHostedServices({
+      store,
+      shell,
+      clock,
+      conditionOf: options.conditionOf,
+      isStopped: options.isStopped,
+    }),
     adopt: (what) => adoptContainer(services, what),
     find: (environment) => findContainer(services, environment),
     close: () => shell.closeAll(),

@@ -6,7 +6,7 @@ import { leaseActions } from '../tools/environments/lease-actions.ts'
 import type { Needs } from './services.ts'
 
 type ForEnvironments = Needs<'config' | 'db' | 'clock' | 'log' | 'secrets' | 'environmentFiles'> &
-  Needs<'machines' | 'proxmox' | 'ssh' | 'hasSshKey' | 'cluster' | 'jobs' | 'clusterJobs'>
+  Needs<'machines' | 'proxmox' | 'ssh' | 'hasSshKey' | 'cluster' | 'jobs' | 'clusterJobs' | 'stop'>
 
 /** Undefined without an SSH key, with which Jarvis provisions them. */
 export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => {
@@ -22,6 +22,7 @@ export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => 
     ownAddress: () => config.server.url ?? `http://${hostname()}:${config.server.port}`,
     reportStatus: cluster.reportStatus,
     conditionOf: (vmid) => cluster.guest(vmid)?.condition,
+    isStopped: () => connected.stop.state().pressed,
     sshPort: machines.containerPort,
   })
   onStop(() => environments.close())

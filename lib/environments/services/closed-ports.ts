@@ -76,12 +76,17 @@ export type ClosedPorts = {
   require(environment: Environment): Promise<void>
 }
 
-export const createClosedPorts = (shell: Pick<Ssh, 'exec'>): ClosedPorts => {
+/** While STOP is pressed, Jarvis changes nothing in the container. Its services stay usable, because serving them opens no port. */
+export const createClosedPorts = (
+  shell: Pick<Ssh, 'exec'>,
+  isStopped: () => boolean,
+): ClosedPorts => {
   /** The script that has last worked in each environment. */
   const loaded = new Map<string, string>()
   const running = new Map<string, Promise<void>>()
 
   const load = async (environment: Environment): Promise<void> => {
+    if (isStopped()) return
     const { id, name, settings } = environment
     const script = writeClosingScript(settings.services)
     const { code } = await shell.exec(hostNameOf(environment), ['sh', '-c', script], {

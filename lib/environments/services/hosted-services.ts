@@ -49,6 +49,7 @@ type Options = {
   shell: Pick<Ssh, 'tunnel' | 'exec'>
   clock: Clock
   conditionOf(vmid: number): string | undefined
+  isStopped(): boolean
 }
 
 const HEALTH_LASTS_MS = minutes(3)
@@ -66,7 +67,7 @@ export const servicesOf = (environment: Environment): HostedService[] =>
 export const createHostedServices = (options: Options): HostedServices => {
   const { store, shell, clock } = options
   const health = new Map<string, Health>()
-  const closedPorts = createClosedPorts(shell)
+  const closedPorts = createClosedPorts(shell, options.isStopped)
   const conditionOf = ({ environment: { vmid } }: Pick<HostedService, 'environment'>) =>
     vmid === undefined ? undefined : options.conditionOf(vmid)
   const isRunning = (service: Pick<HostedService, 'environment'>) =>

@@ -47,12 +47,28 @@ test('a service on all addresses is reached only from its container, also after 
 
 test('ports that can no longer be closed are refused with the reason', async () => {
   let code = 0
-  const ports = createClosedPorts({ exec: async () => ({ code }) })
+  const ports = createClosedPorts({ exec: async () => ({ code }) }, () => false)
   const environment = { id: 'abcdefgh', name: 'blog', settings: { services } }
   await ports.require(environment)
   code = 1
   await ports.renew(environment)
   assert.match(await ports.require(environment).catch(String), 'cannot close the ports of blog')
+})
+
+test('STOP keeps Jarvis from changing the container, until it is released', async () => {
+  let [runs, isStopped] = [0, true]
+  const exec = async () => {
+    runs++
+    return { code: 0 }
+  }
+  const ports = createClosedPorts({ exec }, () => isStopped)
+  const environment = { id: 'abcdefgh', name: 'blog', settings: { services } }
+  await ports.renew(environment)
+  await ports.require(environment)
+  assert.is(runs, 0)
+  isStopped = false
+  await ports.require(environment)
+  assert.is(runs, 1)
 })
 
 test.run()
