@@ -15,7 +15,6 @@ const READ_AFTER_MINUTES = 20 * 60
 const COPIES = `verify() { :; }
 call() { ( cd "$2" && "load_$1" && shift 2 && set -f && "$@" ); }
 list_files() { ( cd "$1" && shift && find . -type f ! -name '.jarvis-*' -exec "$@" {} + | sort ); }
-seal() { list_files "$1" stat -c '%s %n' >"$1/.jarvis-sizes" && list_files "$1" md5sum >"$1/.jarvis-sums"; }
 sweep() { rm -rf .half; }
 discard() { mv "./$1" .half || rm -rf "./$1"; sweep; }
 is_whole() {
@@ -51,7 +50,9 @@ make_copy() {
   kill "$guarding"
   [ ! -e ${RUN_IN}/full ] && has_room 0 || return
   why=failed
-  [ "$code" = 0 ] && seal "$stage" &&
+  [ "$code" = 0 ] &&
+    list_files "$stage" stat -c '%s %n' >"$stage/.jarvis-sizes" &&
+    list_files "$stage" md5sum >"$stage/.jarvis-sums" &&
     echo "$kind $size" >"$stage/.jarvis-kind" &&
     mv "$stage" "./$id"
 }`

@@ -7,10 +7,7 @@ const DATA_FOLDERS =
 const SOURCE_FOLDERS = 'src|lib|dist|build|app|server|node_modules'
 
 /** These files look like code, but hold the settings of an owner. */
-export const OWN_SETTINGS = String.raw`\/(config([.]inc)?[.]php|sites\/[^\/]+\/settings[.]php|local[._-](settings|config)[.][a-z]+|(settings|config)[._-]local[.][a-z]+|(settings|conf|config)\/local[.][a-z]+)$`
-
-/** Frameworks read such files from any folder, and copy them into their builds. */
-export const ENV_FILE = String.raw`[.]env$|\/[.]env[._-][^\/]*$`
+const OWN_SETTINGS = String.raw`\/(config([.]inc)?[.]php|sites\/[^\/]+\/settings[.]php|local[._-](settings|config)[.][a-z]+|(settings|config)[._-]local[.][a-z]+|(settings|conf|config)\/local[.][a-z]+)$`
 
 /** Only a file with such a name can be code. Whether it is data all the same depends on who has written it. */
 const CODE =
@@ -43,11 +40,10 @@ BEGIN { FS = OFS = "\t"; place = ENVIRON["place"] }
   else if (!depth) class = "code"
   else if (name ~ /[.](db|sqlite3?|rdb)$/) class = in_tree ? "asset" : "data"
   else if (name ~ /[.](log|pid)$|-(wal|shm|journal)$/) next
-  else if (depth == 1 && name ~ /^[.]env([.](local|prod(uction)?))*$|^((wp|local)[-_]?)?(config|configuration|settings|secrets)[.]/) class = in_tree ? "asset" : "data"
+  else if (depth == 1 && name ~ /^[.]env$|^((wp|local)[-_]?)?(config|configuration|settings)[.]/) class = in_tree ? "asset" : "data"
   else if ("/" $6 ~ /${OWN_SETTINGS}/ && depth <= 3 && !in_tree) class = "asset"
   else if (name ~ /${CODE}/) class = "code"
   else if (name ~ /${MANIFEST}/) class = "code"
-  else if (path ~ /${ENV_FILE}/) class = "asset"
   else if ($5 ~ /^[0-7]?[57]..$/ && $5 != 777 && name !~ /[.][a-z][a-z0-9]*$/ && (path ~ /\/s?bin\// || (depth <= 2 && is_executable(path)))) class = "code"
   else if (path ~ /\/(data|uploads?)\//) class = "asset"
   else if (in_tree || (depth > 1 && name ~ /^index[.]html$|manifest[.]json$/) || "/" $6 ~ /^\/(src|lib|server)\/.*[.]ts$|\/migrations\/|\/(dist|templates)\/.*[.](html|hash)$/) class = "part"

@@ -2,7 +2,6 @@
 import { LIST_PLACE, SHIPPED_FOLDERS } from '../../changes/programs/listing.ts'
 import { identifyProgram, listStamps, toPlace } from '../../changes/programs/program.ts'
 import type { InstalledVersion, Keeper } from '../types.ts'
-import { LEAVE_OUT_SECRETS } from './secrets.ts'
 
 /** `pack FILE` archives the paths on its input. pnpm and uv make hard links, which could not be unpacked one by one. */
 export const PACK = `pack() {
@@ -21,7 +20,6 @@ END { for (i = 1; i <= NR; i++) if (depth[i] < 2 || top[i] in shipped || rows[i]
  */
 const FUNCTIONS = `${LIST_PLACE}
 ${PACK}
-${LEAVE_OUT_SECRETS}
 limit=
 list_program() { for one; do list_place "\${one#*:}" | awk -v place="\${one#*:}" '${SELECT}'; done | awk -F '\\t' '!seen[$5]++'; }
 is_installed() { for one; do [ "$(stamp_place "\${one#*:}" | cut -d ' ' -f 2)" = "\${one%%:*}" ] || return; done; }
@@ -32,11 +30,9 @@ list_data() {
   done
 }
 measure() { list_program "$@" | awk '$1 != "data" { sum += $2 + 2048 } END { printf "%d\\n", sum / 1024 }'; }
-verify() { [ -e .jarvis-no-secrets ] || clean_copy; }
 keep() {
   is_installed "$@" && list_program "$@" >manifest && list_data >data || return
   { grep -v '^data' manifest | cut -f 5; grep '^data' manifest | cut -f 5 | while read -r path; do [ ! -d "$path" ] || echo "$path"; done; } >members
-  list_suspects && tar -C / -c --hard-dereference $exactly -T .jarvis-suspects | find_secrets >.jarvis-secrets && drop_secrets || return
   pack "$PWD/program.tar.gz" <members
   [ $? -le 1 ] && stat -c %s program.tar.gz >size && printf '%s\\n' "$@" | tee stamps | cut -d : -f 2 >places &&
     [ "$(list_program "$@" | sum_code)" = "$(sum_code <manifest)" ] && is_installed "$@"

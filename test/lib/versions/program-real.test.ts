@@ -12,7 +12,6 @@ import { FIND_FORMER } from '../../../lib/updates/former/apt-scripts.ts'
 import { packageKeeper } from '../../../lib/versions/packages.ts'
 import { programKeeper } from '../../../lib/versions/program/keeper.ts'
 import { FIND_SET_ASIDE, INSPECT, RUN } from '../../../lib/versions/program/scripts.ts'
-import { buildStart, REPORT } from '../../../lib/versions/scripts.ts'
 import { locateVersion } from '../../../lib/versions/types.ts'
 import { FIND_FILES_PATIENTLY } from '../../support/patient-survey.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
@@ -102,50 +101,6 @@ test('code that is named like local settings goes back, and the settings stay', 
     (await sh(`grep -l new ${code} ${settings}`)).trim().split('\n'),
     settings.split(' '),
   )
-})
-
-const SECRETS =
-  '.env.production secrets.json server/.env.local .next/standalone/.env server/tls.key server/config.php'
-const putSecrets = () =>
-  sh(`put Quince7Jam ${SECRETS}; put '{ "smtp_password": "Quince7Jam" }' server/mail.json
-    put 'url: postgres://shop:Quince7Jam@db/shop' database.yml
-    put '{ "password": "Passwort" }' server/de.json; put code server/secrets.js`)
-const countSecrets = (kept) => sh(`tar xOf ${kept}/program.tar.gz | grep -c Quince7Jam || :`)
-const assertGoesBack = async (kept) => {
-  await sh(`release 2.10; put new ${SECRETS}; rm server/de.json server/secrets.js`)
-  await go('back', kept)
-  assert.is(await sh(`cat ${SECRETS} | uniq; cat index.js server/secrets.js`), 'new\n1.0\ncode')
-  assert.match(await sh('cat server/de.json'), 'Passwort')
-}
-
-test('a copy holds no file with secrets, and going back leaves those files alone', async () => {
-  await putSecrets()
-  const kept = await keep()
-  assert.is(await countSecrets(kept), '0')
-  await assertGoesBack(kept)
-})
-
-test('an earlier copy loses its secrets at the next run, and stays whole', async () => {
-  await putSecrets()
-  const [{ id, args }] = programKeeper.list({ services: [await survey()] })
-  const kept = locateVersion(id)
-  const runKeeping = async (functions) => {
-    const words = ['999999999', 'stay', id, 'program', id, `${args.length}`, ...args]
-    await run(buildStart({ program: { functions } }), ...words)
-    await until(async () => /^done$/m.test((await run(REPORT)).out))
-    assert.match((await run(REPORT)).out, `kept ${id}`)
-  }
-  await runKeeping(`${programKeeper.functions}\nfind_secrets() { cat >/dev/null; }`)
-  await sh(`rm ${kept}/.jarvis-no-secrets`)
-  const readTimeOfKeeping = () => sh(`stat -c %y ${kept}/manifest`)
-  const keptAt = await readTimeOfKeeping()
-  assert.is.not(await countSecrets(kept), '0')
-  const refusing = `${programKeeper.functions}\nkeep() { false; }`
-  await runKeeping(refusing)
-  assert.is(await countSecrets(kept), '0')
-  assert.is(await readTimeOfKeeping(), keptAt)
-  await runKeeping(refusing)
-  await assertGoesBack(kept)
 })
 
 test('the program goes back, the data in its folder stays, and the undo is exact', async () => {
