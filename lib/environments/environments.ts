@@ -53,8 +53,6 @@ export type EnvironmentsOptions = {
   files: Environments['files']
   /** `running` or `stopped`; undefined if that is unknown. */
   conditionOf(vmid: number): string | undefined
-  /** Whether STOP is pressed. */
-  isStopped(): boolean
   reportStatus?: BuildServices['reportStatus']
   /** The SSH port of containers; only the simulated cluster has another one than 22. */
   sshPort?: number | undefined
@@ -269,13 +267,7 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     },
     leases,
     isScriptApproved: approvedScripts.has,
-    services: createHostedServices({
-      store,
-      shell,
-      clock,
-      conditionOf: options.conditionOf,
-      isStopped: options.isStopped,
-    }),
+    services: createHostedServices({ store, shell, clock, conditionOf: options.conditionOf }),
     adopt: (what) => adoptContainer(services, what),
     find: (environment) => findContainer(services, environment),
     close: () => shell.closeAll(),

@@ -6,7 +6,7 @@ import { leaseActions } from '../tools/environments/lease-actions.ts'
 import type { Needs } from './services.ts'
 
 type ForEnvironments = Needs<'config' | 'db' | 'clock' | 'log' | 'secrets' | 'environmentFiles'> &
-  Needs<'machines' | 'proxmox' | 'ssh' | 'hasSshKey' | 'cluster' | 'jobs' | 'clusterJobs' | 'stop'>
+  Needs<'machines' | 'proxmox' | 'ssh' | 'hasSshKey' | 'cluster' | 'jobs' | 'clusterJobs'>
 
 /** Undefined without an SSH key, with which Jarvis provisions them. */
 export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => {
@@ -22,14 +22,13 @@ export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => 
     ownAddress: () => config.server.url ?? `http://${hostname()}:${config.server.port}`,
     reportStatus: cluster.reportStatus,
     conditionOf: (vmid) => cluster.guest(vmid)?.condition,
-    isStopped: () => connected.stop.state().pressed,
     sshPort: machines.containerPort,
   })
   onStop(() => environments.close())
   return environments
 }
 
-/** Checks once a minute whether a lease ends, that ports are closed, and which services need a check. */
+/** Checks once a minute whether a lease ends, and which services need a check. */
 export const scheduleEnvironments = ({
   schedule,
   environments,
@@ -42,7 +41,6 @@ export const scheduleEnvironments = ({
   schedule.every('environments: end leases', { seconds: 60 }, () =>
     environments.leases.check(actions),
   )
-  schedule.every('environments: close ports', { seconds: 60 }, environments.services.closePorts)
   schedule.every('environments: check services', { seconds: 60 }, () =>
     checks.provide(environments.services.checks()),
   )

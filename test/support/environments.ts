@@ -92,7 +92,6 @@ export const openEnvironments = async ({ lab: given, folder, secrets = {}, ...op
     identity: createIdentity({ keyFile }),
     readSecret: (name) => secrets[name],
     files: noFiles,
-    isStopped: () => stop.state().pressed,
     ownAddress: () => 'http://jarvis.example:4000',
     conditionOf: (vmid) => lab.world.guest(vmid)?.states.at(-1)?.status,
   })

@@ -2,11 +2,6 @@
  * Closes the ports of services to the network of their container, so that nobody gets around the login. Jarvis comes
  * through SSH, and so from the container itself. The firewall of Proxmox would not do, because it is off in most clusters.
  */
-import { minutes } from '../../base/clock.ts'
-import { AppError } from '../../base/errors.ts'
-import type { Ssh } from '../../ssh/ssh.ts'
-import { hostNameOf } from '../build/services.ts'
-import type { Environment } from '../build/store.ts'
 import type { Service } from '../files/schema.ts'
 
 const SSH_PORT = 22
@@ -68,56 +63,3 @@ ExecStart=/usr/sbin/nft -f ${RULES}
 [Install]
 WantedBy=sysinit.target'
 [ -L /etc/systemd/system/sysinit.target.wants/${UNIT} ] || systemctl -q enable ${UNIT}`
-
-export type ClosedPorts = {
-  /** Loads the rules again, because a reset or a program in the container may have removed them. It never throws. */
-  renew(environment: Environment): Promise<void>
-  /** Throws `conflict` if the ports cannot be closed, and as SSH does. */
-  require(environment: Environment): Promise<void>
-}
-
-/** While STOP is pressed, Jarvis changes nothing in the container. Its services stay usable, because serving them opens no port. */
-export const createClosedPorts = (
-  shell: Pick<Ssh, 'exec'>,
-  isStopped: () => boolean,
-): ClosedPorts => {
-  /** The script that has last worked in each environment. */
-  const loaded = new Map<string, string>()
-  const running = new Map<string, Promise<void>>()
-
-  const load = async (environment: Environment): Promise<void> => {
-    if (isStopped()) return
-    const { id, name, settings } = environment
-    const script = writeClosingScript(settings.services)
-    const { code } = await shell.exec(hostNameOf(environment), ['sh', '-c', script], {
-      timeoutMs: minutes(3),
-    })
-    if (code === 0) return void loaded.set(id, script)
-    loaded.delete(id)
-    throw new AppError(
-      'conflict',
-      `Jarvis cannot close the ports of ${name} to its network, so others may get around the login.`,
-      { next: `In its terminal, run: sudo apt-get install nftables && sudo nft -f ${RULES}` },
-    )
-  }
-  const loadOnce = (environment: Environment): Promise<void> => {
-    const { id } = environment
-    const work = running.get(id) ?? load(environment).finally(() => running.delete(id))
-    running.set(id, work)
-    return work
-  }
-  const isLoaded = ({ id, settings }: Environment): boolean =>
-    loaded.get(id) === writeClosingScript(settings.services)
-
-  return {
-    async renew(environment) {
-      const hasOldRules = loaded.has(environment.id) && !isLoaded(environment)
-      // The check of each service reports a failure.
-      if (hasOldRules || environment.settings.services.some(hasLogin))
-        await loadOnce(environment).catch(() => undefined)
-    },
-    async require(environment) {
-      if (!isLoaded(environment)) await loadOnce(environment)
-    },
-  }
-}

@@ -13,7 +13,6 @@ import type { Ssh } from '../../ssh/ssh.ts'
 import { hostNameOf } from '../build/services.ts'
 import type { Environment, EnvironmentStore } from '../build/store.ts'
 import type { Service } from '../files/schema.ts'
-import { createClosedPorts, hasLogin } from './closed-ports.ts'
 import { definitionOf, type Health, healthOf } from './health.ts'
 import { labelOf } from './host-names.ts'
 import { createServiceLogins, type ServiceLogins } from './logins.ts'
@@ -29,7 +28,7 @@ export type HostedService = Service & {
 export type HostedServices = {
   /** The exposed service with this label. */
   find(label: string): HostedService | undefined
-  /** Throws `unreachable` if its environment is off, `failed` if nothing listens, `conflict` if its port stays open to the network, and as SSH does. */
+  /** Throws `unreachable` if its environment is off, `failed` if nothing listens, and as SSH does. */
   connect(service: HostedService, signal: AbortSignal): Promise<Duplex>
   /** Puts off the idle stop of its environment. */
   recordUse(service: HostedService): void
@@ -39,17 +38,14 @@ export type HostedServices = {
   check(environment?: Environment): Promise<void>
   /** The same as service checks, for the environments that run now. */
   checks(): ProvidedCheck[]
-  /** Call it every minute. */
-  closePorts(): Promise<void>
   logins: ServiceLogins
 }
 
 type Options = {
   store: EnvironmentStore
-  shell: Pick<Ssh, 'tunnel' | 'exec'>
+  shell: Pick<Ssh, 'tunnel'>
   clock: Clock
   conditionOf(vmid: number): string | undefined
-  isStopped(): boolean
 }
 
 const HEALTH_LASTS_MS = minutes(3)
@@ -67,10 +63,9 @@ export const servicesOf = (environment: Environment): HostedService[] =>
 export const createHostedServices = (options: Options): HostedServices => {
   const { store, shell, clock } = options
   const health = new Map<string, Health>()
-  const closedPorts = createClosedPorts(shell, options.isStopped)
-  const conditionOf = ({ environment: { vmid } }: Pick<HostedService, 'environment'>) =>
+  const conditionOf = ({ environment: { vmid } }: HostedService) =>
     vmid === undefined ? undefined : options.conditionOf(vmid)
-  const isRunning = (service: Pick<HostedService, 'environment'>) =>
+  const isRunning = (service: HostedService) =>
     service.environment.readyAt !== undefined && conditionOf(service) === 'running'
   const isRecent = ({ at }: Health) => isWithin(at, HEALTH_LASTS_MS, clock.now())
 
@@ -80,7 +75,6 @@ export const createHostedServices = (options: Options): HostedServices => {
       throw new AppError('unreachable', `The environment ${environment.name} does not run.`, {
         next: 'Start it on its page in Jarvis.',
       })
-    if (hasLogin(service)) await closedPorts.require(environment)
     return shell.tunnel(hostNameOf(environment), port, signal)
   }
   const checkFor = (service: HostedService) => {
@@ -126,9 +120,5 @@ export const createHostedServices = (options: Options): HostedServices => {
       )
     },
     checks: () => checksOf(store.list()),
-    async closePorts() {
-      const running = store.list().filter((environment) => isRunning({ environment }))
-      await Promise.all(running.map(closedPorts.renew))
-    },
   }
 }

@@ -1,10 +1,7 @@
 /** The rules run in the real nftables, between two network namespaces of their own. */
 import { spawnSync } from 'node:child_process'
 import * as assert from 'uvu/assert'
-import {
-  createClosedPorts,
-  writeClosingScript,
-} from '../../../lib/environments/services/closed-ports.ts'
+import { writeClosingScript } from '../../../lib/environments/services/closed-ports.ts'
 import { missing, suiteNeeding } from '../../support/requirements.ts'
 
 const noNamespaces = spawnSync('unshare', ['-nm', 'true']).status === 0 ? undefined : 'needs root'
@@ -43,32 +40,6 @@ test('a service on all addresses is reached only from its container, also after 
   })
   const [all, lan] = ['3000 3001 3002', '3001 3002']
   assert.equal(stdout.trim().split('\n'), [all, lan, '3002', all, lan, all], stderr)
-})
-
-test('ports that can no longer be closed are refused with the reason', async () => {
-  let code = 0
-  const ports = createClosedPorts({ exec: async () => ({ code }) }, () => false)
-  const environment = { id: 'abcdefgh', name: 'blog', settings: { services } }
-  await ports.require(environment)
-  code = 1
-  await ports.renew(environment)
-  assert.match(await ports.require(environment).catch(String), 'cannot close the ports of blog')
-})
-
-test('STOP keeps Jarvis from changing the container, until it is released', async () => {
-  let [runs, isStopped] = [0, true]
-  const exec = async () => {
-    runs++
-    return { code: 0 }
-  }
-  const ports = createClosedPorts({ exec }, () => isStopped)
-  const environment = { id: 'abcdefgh', name: 'blog', settings: { services } }
-  await ports.renew(environment)
-  await ports.require(environment)
-  assert.is(runs, 0)
-  isStopped = false
-  await ports.require(environment)
-  assert.is(runs, 1)
 })
 
 test.run()
