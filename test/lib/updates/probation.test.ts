@@ -67,7 +67,10 @@ test('a late failure names the update, keeps its way back, and holds the version
   assert.is(offerOf(t.problem('check.down')), 'Roll back the update (loses 31 h)')
   const [{ snapshot }] = t.scene.jarvis.probations.all()
   const card = (await t.plan('guest_rollback', { vmid: 302, snapshot })).plan
-  assert.match(card.summary, /^This undoes the update of app\. .* backs it up to cluster-backup/)
+  assert.match(
+    card.summary,
+    /backs the guest up to cluster-backup\. This undoes the update of app\./,
+  )
   assert.is((await pressRollBack(t)).state, 'done')
   assert.is(t.version(), '1.0')
   await t.scene.pass(minutes(1))
