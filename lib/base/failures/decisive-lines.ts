@@ -2,6 +2,7 @@
  * Finds the lines of a log that explain a failure, without knowing the error. Proxmox ends a task with a
  * verdict. If that only says that a program failed, the cause is what the program complained of before.
  */
+import { maskOutput } from '../mask/file.ts'
 import { withoutSecrets } from '../mask/mask.ts'
 import { harmless } from '../sanitize.ts'
 
@@ -137,6 +138,6 @@ export const explain = (log: readonly string[]): Explanation => {
 
 /** Masked before it is cut, so that no part of a secret is left, and cleaned after it. */
 export const quoteLine = (line: string): string => {
-  const masked = withoutSecrets(harmless(withoutSecrets(line), LONGEST_LINE))
+  const masked = maskOutput(harmless(withoutSecrets(line), LONGEST_LINE))
   return harmless(withoutMiddle(masked, LONGEST_QUOTE), LONGEST_QUOTE)
 }
