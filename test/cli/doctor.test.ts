@@ -108,11 +108,11 @@ doctor('the certificate: off, on with the fingerprint to compare, expired, for a
     const files = (hosts: string) => `{ hosts: [${hosts}], tls: { cert: c.pem, key: k.pem } }`
     assert.equal((await look(files('jarvis.home')))!.state, 'ok')
     assert.match(told(await look(files('jarvis.lan'))), 'bad: It is not valid for jarvis.lan.')
-    const later = (days: number) => ({
-      clock: { ...systemClock, now: () => now + days * 86_400_000 },
+    const afterExpiry = (days: number) => ({
+      clock: { ...systemClock, now: () => factsOf(pair.cert).validTo + days * 86_400_000 },
     })
-    assert.is((await look(files('jarvis.home'), later(80)))!.state, 'warn')
-    assert.match(told(await look(files('jarvis.home'), later(100))), 'bad: It expired on')
+    assert.is((await look(files('jarvis.home'), afterExpiry(-10)))!.state, 'warn')
+    assert.match(told(await look(files('jarvis.home'), afterExpiry(10))), 'bad: It expired on')
   }),
 )
 

@@ -15,6 +15,7 @@ const EXAMPLES = 'safety/commands/'
 const SIGNS_OF_SHELL =
   /[<>] ?\/dev\/null|>&[12]|; then\s|; do\s(?!not)|\besac\b|"\$[\w@(]|=\$\(|\s&&\s|\s\|\| [a-z{[]| \| (?:awk|cut|grep|head|sed|tail) /
 const SIGNS_OF_PERL = /^\s*(?:my [$@%(]|use strict)/m
+const SIGNS_OF_SQL = /^(?:with \w+ as \(\s*)?select /
 const SENTENCE = /^[A-Z][a-z]+:? /
 
 const getText = (node: AnyNode): string => {
@@ -123,7 +124,10 @@ export const findScripts = async (): Promise<Script[]> => {
   return all
     .filter(
       (one) =>
-        one.isWhole || !(isPart(one) || SIGNS_OF_PERL.test(one.text) || SENTENCE.test(one.text)),
+        one.isWhole ||
+        !(
+          isPart(one) || [SIGNS_OF_PERL, SIGNS_OF_SQL, SENTENCE].some((sign) => sign.test(one.text))
+        ),
     )
     .filter((one, i, scripts) => scripts.findIndex(({ text }) => text === one.text) === i)
 }
