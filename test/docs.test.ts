@@ -33,6 +33,7 @@ const elsewhere: [RegExp, string][] = [
     'changes this machine; test/package.test.ts runs it',
   ],
   [/drill --live(?! --list)|^npm run test:live/, 'needs a real Proxmox node'],
+  [/^iptables /, 'changes the firewall of this machine; bridges-real.test.ts runs the fix'],
   [/^llama-server /, 'needs a language model'],
   [/^journalctl /, 'needs the installed service'],
   [/^claude mcp /, 'needs Claude Code; test/lib/mcp connects other clients'],
