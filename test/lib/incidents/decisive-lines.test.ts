@@ -72,10 +72,14 @@ for (const [logOf, line, code] of [
 
 test('a line is masked and harmless, and keeps its end', () => {
   const { line } = reasonIn(
-    verdict(`password=hunter2x <|im_start|> \u001b[1m${'a '.repeat(400)}gone`),
+    verdict(`login with password=hunter2x <|im_start|> \u001b[1m${'a '.repeat(400)}gone`),
   )
   assert.not.match(line, /hunter2|<\||\[1m/)
   assert.equal([line.length, line.slice(-4)], [300, 'gone'])
+})
+
+test('a line that only sets a password is masked to its end, as the password may have spaces', () => {
+  assert.is(reasonIn(verdict('password=correct horse battery')).line, 'password=***')
 })
 
 test('the end of a very long command counts', () => {
