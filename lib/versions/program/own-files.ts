@@ -9,9 +9,9 @@ const VERSION_BYTES = 100
 /** Prints `TIME ROLE PATH` for each file of code that differs from the kept one. A copy or `chown` keeps the time of the write. */
 const LIST_WRITES = String.raw`BEGIN { FS = OFS = "\t" }
 FILENAME ~ /places$/ { places[$0]; next }
-FILENAME ~ /manifest$/ { stamp[$5] = $2 " " $3; changed[$5] = $4; next }
+FILENAME ~ /manifest$/ { stamp[$5] = $2 " " $3; changed[$5] = $4; written[$5] = $7; next }
 ($1 == "code" || $1 == "part") && $4 >= since && changed[$5] "" != $4 "" {
-  if ($4 - $7 >= 1 && stamp[$5] == $2 " " $3) next
+  if (stamp[$5] == $2 " " $3 && ($4 - $7 >= 1 || written[$5] "" == $7 "")) next
   role = $5 ~ /${TREE}/ || ($5 in places && $2 > ${VERSION_BYTES}) ? "program" : $5 in places ? "version" : "file"
   print $7, role, $5
 }`
