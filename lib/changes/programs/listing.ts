@@ -7,7 +7,7 @@ const DATA_FOLDERS =
 const SOURCE_FOLDERS = 'src|lib|dist|build|app|server|node_modules'
 
 /** These files look like code, but hold the settings of an owner. */
-const OWN_SETTINGS = String.raw`\/(config([.]inc)?[.]php|sites\/[^\/]+\/settings[.]php|local[._-](settings|config)[.][a-z]+|(settings|config)[._-]local[.][a-z]+|(settings|conf|config)\/local[.][a-z]+)$`
+export const OWN_SETTINGS = String.raw`\/(config([.]inc)?[.]php|sites\/[^\/]+\/settings[.]php|local[._-](settings|config)[.][a-z]+|(settings|config)[._-]local[.][a-z]+|(settings|conf|config)\/local[.][a-z]+)$`
 
 /** Only a file with such a name can be code. Whether it is data all the same depends on who has written it. */
 const CODE =

@@ -1,5 +1,5 @@
 /** Keeps a program as an archive, without the data that lies in its folders. */
-import { LIST_PLACE, SHIPPED_FOLDERS } from '../../changes/programs/listing.ts'
+import { LIST_PLACE, OWN_SETTINGS, SHIPPED_FOLDERS } from '../../changes/programs/listing.ts'
 import { identifyProgram, listStamps, toPlace } from '../../changes/programs/program.ts'
 import type { InstalledVersion, Keeper } from '../types.ts'
 
@@ -15,13 +15,30 @@ $1 == "code" || $1 == "part" || names[1] ~ /${SHIPPED_FOLDERS}/ { shipped[names[
 END { for (i = 1; i <= NR; i++) if (depth[i] < 2 || top[i] in shipped || rows[i] ~ /^data/) print rows[i] }`
 
 /**
+ * Marks as data what may hold secrets: settings, and each file beside the code that is closed to others although its
+ * folder is open. The files of a dependency are public. A release may drop its example of a `.env`, so nothing needs that.
+ */
+const MARK_SECRETS = String.raw`BEGIN { FS = OFS = "\t" }
+{ inner = substr($5, length(place) + 1); folder = $5; sub(/\/[^\/]*$/, "", folder); is_open = $6 ~ /[4-7]$/ }
+$1 == "folder" { opens[$5] = is_open }
+$1 == "folder" || $5 ~ /\/(node_modules|(site|dist)-packages)\// { print; next }
+inner ~ /\/[.]env[.].*(example|sample|template|dist)$/ { next }
+inner ~ /\/[.]env([.][^\/]*)?$|^\/[.]?secrets[.][^\/]*$/ { $1 = "data" }
+$1 == "asset" && (inner ~ /\/[.]?secrets[.][^\/]*$|${OWN_SETTINGS}/ || (!is_open && opens[folder])) { $1 = "data" }
+{ print }`
+
+/**
  * Both functions take `STAMP:PATH` for each place. `manifest` lists the archive in its order. `data` has the
  * databases, settings and filled folders without which the program must not start.
  */
 const FUNCTIONS = `${LIST_PLACE}
 ${PACK}
 limit=
-list_program() { for one; do list_place "\${one#*:}" | awk -v place="\${one#*:}" '${SELECT}'; done | awk -F '\\t' '!seen[$5]++'; }
+list_program() {
+  for one; do
+    list_place "\${one#*:}" | awk -v place="\${one#*:}" '${SELECT}' | awk -v place="\${one#*:}" '${MARK_SECRETS}'
+  done | awk -F '\\t' '!seen[$5]++'
+}
 is_installed() { for one; do [ "$(stamp_place "\${one#*:}" | cut -d ' ' -f 2)" = "\${one%%:*}" ] || return; done; }
 sum_code() { grep '^code' | sort | md5sum; }
 list_data() {

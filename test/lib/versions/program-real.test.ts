@@ -103,6 +103,34 @@ test('code that is named like local settings goes back, and the settings stay', 
   )
 })
 
+const SETTINGS =
+  '.env.production secrets.json secrets.py server/.env.local .next/standalone/.env server/config.php'
+const putSecrets = () =>
+  sh(`put Quince7Jam ${SETTINGS} server/mail.json .env.example; chmod 640 server/mail.json
+    put code server/secrets.js .next/standalone/server.js`)
+
+test('a copy holds no settings and no private file, and going back leaves them alone', async () => {
+  await putSecrets()
+  const kept = await keep()
+  assert.is(await sh(`tar xOf ${kept}/program.tar.gz | grep -c Quince7Jam || :`), '0')
+  await sh(`release 2.10; put new ${SETTINGS} server/mail.json; rm server/secrets.js .env.example`)
+  await go('back', kept)
+  const found = await sh(`cat ${SETTINGS} server/mail.json | uniq; cat index.js server/secrets.js`)
+  assert.is(found, 'new\n1.0\ncode')
+})
+
+test('a program does not go back without settings that its copy has left out', async () => {
+  await putSecrets()
+  const kept = await keep()
+  await sh('release 2.10; rm server/mail.json')
+  assert.match(await go('back', kept, UNCHANGED), '/opt/shop/server/mail.json is gone')
+})
+
+test('a program that only root may read is copied with its assets', async () => {
+  await sh('chmod -R go= .')
+  assert.match(await sh(`tar tf ${await keep()}/program.tar.gz`), 'public/logo.svg')
+})
+
 test('the program goes back, the data in its folder stays, and the undo is exact', async () => {
   const [kept, former] = [await keep(), await survey()]
   assert.not.match(await sh(`tar tf ${kept}/program.tar.gz`), /\.env|shop\.db|photo\.js|a\.jpg/)
