@@ -6,8 +6,8 @@ import {
   describeLoss,
   describeUnrecorded,
   findEmptyStart,
-  findLossElsewhere,
   inspectData,
+  inspectElsewhere,
 } from '../changes/data/inspect.ts'
 import { guard } from '../job-steps/guard.ts'
 import type { Step } from '../job-steps/types.ts'
@@ -106,10 +106,14 @@ export const createUndo = (
 
   const requireDataWithin = async (step: Step, at = 0): Promise<void> => {
     if (step.saved) return
-    const loss = await findLossElsewhere(site(), ref, { earliest: at, latest: at })
-    if (!loss?.elsewhere) return
-    const text = `Jarvis has not rolled ${label} back, because ${describeLoss(loss)}.`
-    throw new AppError('conflict', text, { next: adviseRestore(loss.elsewhere) })
+    const { loss, unread } = await inspectElsewhere(site(), ref, at)
+    if (loss?.elsewhere) {
+      const text = `Jarvis has not rolled ${label} back, because ${describeLoss(loss)}.`
+      throw new AppError('conflict', text, { next: adviseRestore(loss.elsewhere) })
+    }
+    if (unread.length === 0) return
+    const text = `The rollback of ${label} waits for you. ${describeUnrecorded(unread)}.`
+    throw new AppError('conflict', text)
   }
 
   const rollBack = async (step: Step): Promise<string> => {

@@ -1,6 +1,7 @@
 /** Says in what state an update that ended badly has left its guest, and starts one that it shut down. */
 
 import { toAppError } from '../base/errors.ts'
+import { inspectElsewhere } from '../changes/data/inspect.ts'
 import { REFUSALS, whyNotStarted } from '../job-steps/destroy.ts'
 import { awaitIdle, eventsSince, seeGuest } from '../job-steps/guest-mark.ts'
 import { guestKey } from '../job-steps/holds.ts'
@@ -191,7 +192,10 @@ const describeChanged = async (
     where,
     ...(await describeNewer(site, ref, way)),
   ].join(' ')
-  return { text, followUp: power.followUp ?? offerOldImages(site, context, guest) ?? rollback }
+  // Neither way back reaches a table that the update has migrated on another machine.
+  const isBarred = fault && (await inspectElsewhere(site, ref, way.at ?? 0)).loss
+  const wayBack = isBarred ? undefined : (offerOldImages(site, context, guest) ?? rollback)
+  return { text, followUp: power.followUp ?? wayBack }
 }
 
 /** They lose nothing, so they come before the rollback unless the job has tried them. */

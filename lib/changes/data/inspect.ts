@@ -1,6 +1,6 @@
 /** Compares the data of services with their records, before and after a former version meets it. */
 import { seconds } from '../../base/clock.ts'
-import { someOf } from '../../base/format.ts'
+import { capitalised, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { type Machine, machineKey } from '../../cluster/machine.ts'
 import { isWorking } from '../services/surveyor.ts'
@@ -16,7 +16,7 @@ import {
 } from './compare.ts'
 import { listData, type Reach, readContents } from './listing.ts'
 import { inspectTables, listServers, type Site, type Updated } from './tables/inspect.ts'
-import { isBeside } from './tables/users.ts'
+import { isBeside, type Unread } from './tables/users.ts'
 import type { DataRecord, Listing, Loss } from './types.ts'
 
 /** The span is that of the update (ms). */
@@ -32,6 +32,10 @@ export type FoundData = Record<string, Pick<DataRecord, 'now' | 'places' | 'file
 
 /** `unrecorded` names the services whose data Jarvis cannot compare with its state before the update. */
 export type Inspected = { loss: Loss | undefined; unrecorded: string[]; found: FoundData }
+
+const listNames = (unread: readonly Unread[]): string[] => [
+  ...new Set(unread.map(({ name }) => name)),
+]
 
 const addContents = async (
   reach: Reach,
@@ -113,33 +117,46 @@ export const inspectData = async (
   return {
     ...result,
     loss: loss?.elsewhere ? loss : (result.loss ?? loss),
-    unrecorded: [...new Set([...result.unrecorded, ...unread])],
+    unrecorded: [...new Set([...result.unrecorded, ...listNames(unread)])],
   }
 }
 
 /** Compares only the tables that the services use. */
-export const findMigration = async (
+export const inspectMigration = async (
   site: Site,
   machine: Machine,
   services: readonly ServiceState[],
   update: Span,
   hasWorked: boolean,
-): Promise<Loss | undefined> => {
-  if (services.length === 0) return undefined
+): Promise<Omit<Inspected, 'found'>> => {
+  if (services.length === 0) return { loss: undefined, unrecorded: [] }
   const clients = services.map((service) => ({ machine, service, hasWorked }))
-  return (await inspectTables(site, clients, update, listServers(site, machine))).loss
+  const { loss, unread } = await inspectTables(site, clients, update, listServers(site, machine))
+  return { loss, unrecorded: listNames(unread) }
 }
 
-/** Finds a table that a failed update has migrated on another machine, which a rollback of `machine` would not bring back. */
-export const findLossElsewhere = async (
+/** Compares the tables on other machines with their state at `at` (ms), because a rollback of `machine` does not bring them back. */
+export const inspectElsewhere = async (
   site: Site,
   machine: Machine,
-  update: Span,
-): Promise<Loss | undefined> => {
+  at: number,
+): Promise<{ loss: Loss | undefined; unread: string[] }> => {
   const { services = [] } = site.changes.surveyOf(machineKey(machine)) ?? {}
   const clients = services.map((service) => ({ machine, service, hasWorked: false }))
   const servers = listServers(site, machine).filter((one) => !isBeside({ machine }, one))
-  return (await inspectTables(site, clients, update, servers)).loss
+  const { loss, unread } = await inspectTables(site, clients, { earliest: at, latest: at }, servers)
+  return { loss, unread: listNames(unread.filter(({ isElsewhere }) => isElsewhere)) }
+}
+
+/** Returns a sentence if the guest, once rolled back to `at` (ms), may not fit its databases on other machines. */
+export const warnOfDataElsewhere = async (
+  site: Site,
+  machine: Machine,
+  at: number,
+): Promise<string[]> => {
+  const { loss, unread } = await inspectElsewhere(site, machine, at)
+  if (loss) return [`${capitalised(describeLoss(loss))}. This rollback does not reach that table.`]
+  return unread.length > 0 ? [`${describeUnrecorded(unread)}.`] : []
 }
 
 /** Tells whether a service has begun anew without the data that it has found. */

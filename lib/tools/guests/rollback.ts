@@ -3,6 +3,7 @@ import { age, dateTime, someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { nearest } from '../../base/suggest.ts'
+import { warnOfDataElsewhere } from '../../changes/data/inspect.ts'
 import { deleteZfsSnapshots, UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
 import { taskType } from '../../job-steps/power.ts'
 import { listWantedContainers, startContainers } from '../../job-steps/start-containers.ts'
@@ -117,6 +118,8 @@ export const guestRollback = defineActionTool({
       .find((one) => one.snapshot === name && !one.isRolledBack)
     const site = context.clusterJobs?.siteOf(context.site)
     const containers = site && runs ? listWantedContainers(site, vmid, update?.worked.services) : []
+    const elsewhere =
+      site && update ? await warnOfDataElsewhere(site, ref, (snapshot.at ?? 0) * 1000) : []
     /** What was seen of those containers after the rollback. */
     let started = ''
     const packages = update?.packages ?? []
@@ -155,7 +158,7 @@ export const guestRollback = defineActionTool({
         title: update && `Roll back the ${what} of ${label}`,
         summary: (update && describeUndone(update)) ?? effect,
         listings,
-        warnings: settings.warnings,
+        warnings: [...elsewhere, ...settings.warnings],
         option: offerBackUp(backUp),
         // On ZFS, a newer snapshot would prevent the rollback.
         undo: `none; ${isOnZfs(zfs) ? 'back it up' : 'take a snapshot of the current state'} first`,

@@ -135,7 +135,7 @@ const plan: TrialKind<FileWrite[]>['plan'] = async (request) => {
       // A client of a socket in a lost folder needs no restart.
       starts: request.service && subjects.every(isLostFolder) ? [] : listStarts(request, subjects),
     }
-  await requireDataOfProgram(request, subjects)
+  losses.push(...(await requireDataOfProgram(request, subjects)))
   const fetched = writes.filter(({ backup }) => backup)
   if (fetched.length > 0) {
     const source = await requireProvedBackup(request, request.backup!)

@@ -1,7 +1,11 @@
 /** An application that finds no data begins anew, and passes its checks. So a revert must not lead it away from its data. */
 import { isBelow } from '../../base/sanitize.ts'
-import { findMigration, inspectData } from '../../changes/data/inspect.ts'
-import type { Loss } from '../../changes/data/types.ts'
+import {
+  describeUnrecorded,
+  type Inspected,
+  inspectData,
+  inspectMigration,
+} from '../../changes/data/inspect.ts'
 import { isCodeName } from '../../changes/programs/listing.ts'
 import { differInPlaces, listOwnPlaces } from '../../changes/services/moved-data.ts'
 import type { ServiceState } from '../../changes/services/types.ts'
@@ -55,15 +59,15 @@ export const requireDataInPlace = async (
 
 /**
  * An update of a small program looks like an edit, so a file among its code goes back only as a version would. Code
- * elsewhere, such as a plug-in, has no known files of data, but it may have migrated a table.
+ * elsewhere, such as a plug-in, has no known files of data, but it may have migrated a table. Returns the warnings.
  */
 export const requireDataOfProgram = async (
   { site, guest, changes, service }: TrialRequest,
   subjects: readonly Pick<Subject, 'path' | 'services'>[],
-): Promise<void> => {
+): Promise<string[]> => {
   const [first] = changes
   // The kind for versions compares the data for a whole release.
-  if (!first || changes.some(({ kind }) => kind !== 'files')) return
+  if (!first || changes.some(({ kind }) => kind !== 'files')) return []
   const all = site.changes.surveyOf(machineKey(guest.ref))?.services ?? []
   const listUsers = (isOfCode: (path: string, user: ServiceState) => boolean): ServiceState[] =>
     all.filter((one) =>
@@ -74,16 +78,18 @@ export const requireDataOfProgram = async (
   )
   const { earliest, latest } = first
   const failing = service ? [service.name] : []
-  const findLoss = async (): Promise<Loss | undefined> => {
+  const inspect = (): Promise<Omit<Inspected, 'found'>> => {
     if (programs.length === 0) {
       const users = listUsers((path) => isCodeName(path))
-      return findMigration(site, guest.ref, users, { earliest, latest }, !service)
+      return inspectMigration(site, guest.ref, users, { earliest, latest }, !service)
     }
     const services = programs.map(({ name }) => name)
     const returning = subjects.map(({ path }) => path)
     const going = { earliest, latest, services, failing, returning }
-    return (await inspectData(site, guest.ref, going)).loss
+    return inspectData(site, guest.ref, going)
   }
-  const loss = await findLoss()
+  const { loss, unrecorded } = await inspect()
   if (loss) throw refuseLoss(loss)
+  const hasCode = subjects.some(({ path }) => isCodeName(path))
+  return hasCode && unrecorded.length > 0 ? [`${describeUnrecorded(unrecorded)}.`] : []
 }

@@ -144,32 +144,41 @@ for (const [what, prepare] of [
     assert.not.ok(plan.keepsData)
   })
 
-test('an update that has migrated a table in another guest gets neither its old images nor its rollback', async () => {
+/** The wiki names a database in another guest, which does not answer. */
+const openWithDatabase = async (isMigrated) => {
   const t = await openWith({ isBad: true })
   noteData(t)
   const site = t.scene.jarvis.clusterJobs.siteOf(undefined)
   const { vmid, name } = site.cluster.snapshot().guests.find((one) => one.vmid !== 302)
   const was = { columns: 'c1', rows: [] }
   const changes = [{ table: 'pages', at: t.scene.clock.now() + hours(1), was }]
+  const wiki = isMigrated ? { tables: {}, changes } : { tables: { pages: was } }
   changesOf(t).versions.saveServers(`guest/${vmid}`, [
-    {
-      kind: 'unit',
-      name: 'mariadb.service',
-      since: 1,
-      databases: { wiki: { tables: {}, changes } },
-    },
+    { kind: 'unit', name: 'mariadb.service', since: 1, databases: { wiki } },
   ])
   const { exec } = t.scene.jarvis.ssh
   t.scene.jarvis.ssh.exec = (node, words, options) =>
     String(words).includes('# jarvis data-words')
       ? { code: 0, stdout: `named wiki\nnamed ${name}\nend\n` }
       : exec(node, words, options)
-  const { text } = await t.run(...UPDATE)
-  assert.match(
-    text,
-    `back, because the update has migrated the table wiki.pages in ${vmid} ${name}`,
-  )
+  const job = await t.run(...UPDATE)
   assert.equal([t.hasRolledBack(), t.running()], [false, t.digest])
+  const { plan } = await t.plan('guest_rollback', { vmid: 302, snapshot: t.probation().snapshot })
+  return { job, warnings: String(plan.warnings), host: `${vmid} ${name}` }
+}
+
+test('an update that has migrated a table in another guest gets neither its old images nor its rollback', async () => {
+  const { job, warnings, host } = await openWithDatabase(true)
+  assert.match(job.text, `back, because the update has migrated the table wiki.pages in ${host}`)
+  assert.is(job.left.followUp, undefined)
+  assert.match(warnings, `wiki.pages in ${host}`)
+})
+
+test('a database in another guest that cannot be read leaves going back to the owner', async () => {
+  const { job, warnings, host } = await openWithDatabase(false)
+  assert.match(job.text, `cannot compare the data of mariadb.service in ${host}`)
+  assert.ok(job.left.followUp)
+  assert.match(warnings, 'cannot compare')
 })
 
 test('a guest that runs only the updated project is rolled back at once', async () => {

@@ -16,6 +16,7 @@ import {
   listUnknownServers,
   type Network,
   type Server,
+  type Unread,
 } from './users.ts'
 
 export type Site = Network & { clock: Pick<Clock, 'now'>; changes: { versions: VersionStore } }
@@ -23,8 +24,7 @@ export type Site = Network & { clock: Pick<Clock, 'now'>; changes: { versions: V
 /** `hasWorked`: the newer version has served people, so the rows that it has written are their work. */
 export type Updated = Client & { hasWorked: boolean }
 
-/** `unread` names the servers that Jarvis cannot compare with their state before the update. */
-export type Migrations = { loss: Loss | undefined; unread: string[] }
+export type Migrations = { loss: Loss | undefined; unread: Unread[] }
 
 /** The servers on other machines come first, because no snapshot of `machine` undoes what is found there. */
 export const listServers = (site: Site, machine: Machine): Server[] =>
@@ -53,9 +53,12 @@ export const inspectTables = async (
   }
   const result: Migrations = {
     loss: undefined,
-    unread: clients.flatMap((one) => listUnknownServers(site, one, servers)),
+    unread: clients.flatMap((one) => listUnknownServers(site, one, listServers(site, one.machine))),
   }
-  if (isSilent) result.unread.push(...clients.map(({ service }) => service.name))
+  if (isSilent)
+    result.unread.push(
+      ...clients.map(({ service }) => ({ name: service.name, isElsewhere: false })),
+    )
   for (const server of servers) {
     const users = uses.filter(([, used]) => used.has(server))
     if (users.length === 0) continue
@@ -69,7 +72,10 @@ export const inspectTables = async (
     // A server that its own update keeps from starting has let nobody migrate a table.
     const isUpdated = !elsewhere && clients.some(({ service }) => service.name === record.name)
     if (!(isUpdated && isDown) && (!present || (record.since ?? Infinity) > latest))
-      result.unread.push(`${nameOf(record.name)}${elsewhere ? ` in ${elsewhere}` : ''}`)
+      result.unread.push({
+        name: `${nameOf(record.name)}${elsewhere ? ` in ${elsewhere}` : ''}`,
+        isElsewhere: elsewhere !== undefined,
+      })
     for (const [{ hasWorked }, used] of users)
       for (const name of used.get(server)!) {
         const table = findMigrated((present ?? record).databases![name]!, earliest, hasWorked)

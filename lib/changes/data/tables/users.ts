@@ -141,12 +141,15 @@ export const findDatabases = (
 /** These are the usual ports of SQL Server, MySQL, PostgreSQL and MongoDB. */
 const SERVER_PORTS = [1433, 3306, 5432, 27_017]
 
-/** Names the database servers that a unit connects to and that Jarvis has no record of, such as one on a NAS. */
+/** Jarvis cannot compare this server with its state before an update. A rollback of the client does not reach one `isElsewhere`. */
+export type Unread = { name: string; isElsewhere: boolean }
+
+/** Lists the database servers that a unit connects to and that Jarvis has no record of, such as one on a NAS. */
 export const listUnknownServers = (
   site: Network,
   { machine, service }: Client,
   servers: readonly Server[],
-): string[] =>
+): Unread[] =>
   site
     .connectionsOf(machineKey(machine))
     .filter(({ direction, port }) => direction === 'to' && SERVER_PORTS.includes(port))
@@ -156,4 +159,9 @@ export const listUnknownServers = (
         !/^(?:127|172)\./.test(address) || !servers.some((one) => isBeside({ machine }, one)),
     )
     .filter(({ address }) => !servers.some(({ host }) => findAddress(host, site) === address))
-    .map(({ address }) => `the database server at ${address}`)
+    .map(({ address }) => ({
+      name: `the database server at ${address}`,
+      isElsewhere:
+        !address.startsWith('127.') &&
+        address !== findAddress(findMachine(site.cluster.snapshot(), machineKey(machine)), site),
+    }))
