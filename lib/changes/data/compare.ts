@@ -9,6 +9,8 @@ import type { DataFile, DataRecord, Listing, Loss } from './types.ts'
 export const BURST = 10
 /** An updater may move the data this many seconds before it stops the service. */
 const PREPARES_S = 5
+/** A newer version moves its data within this many seconds of its first start. */
+const MIGRATES_S = 60
 /** A new, empty store such as `{"notes":[]}` takes up to this many bytes. */
 const EMPTY_BYTES = 32
 
@@ -124,11 +126,16 @@ const findMoved = (
   // Without the end of the former run, the data may have been moved at any time since the last look.
   const since = (present.endedAt === undefined ? Math.min(earliest, began) : began) - PREPARES_S
   const gone = paths.filter((path) => !present.files[path] && findRemoval(path, present) >= since)
+  const isBornInUpdate = (path: string): boolean => {
+    const { bornAt } = present.files[path]!
+    return bornAt >= since && bornAt <= (present.restartedAt ?? began) + MIGRATES_S
+  }
   const isReplaced = (path: string): boolean => {
     const [series, renamed] = [toSeries(path), findRenamed(record.files[path]!, path, present)]
     const members = Object.keys(present.files).filter((other) => toSeries(other) === series)
-    // A file keeps its own times when its folder gets another number.
-    if (renamed && present.folders[dirname(path)] === undefined) return false
+    // A folder that gets another number was renamed, or was copied while the update ran.
+    const isCopied = members.length > 0 && members.every(isBornInUpdate)
+    if ((renamed || isCopied) && present.folders[dirname(path)] === undefined) return false
     if (hasWorked) return members.length > 0
     if (renamed) return present.files[renamed]!.changedAt < began && toSeries(renamed) === series
     const hasSuccessor = members.some(

@@ -52,8 +52,9 @@ const service = {
 }
 
 /** Plays what happens before the stop, while the service is off, and after its start. */
-const play = async ({ before = ':', off = ':', after = ':', hasWorked = false, failing = [] }) => {
-  await sh(`stop; ${SEED}; start`)
+const play = async ({ seed = ':', before = ':', off = ':', after = ':', ...known }) => {
+  const { hasWorked = false, failing = [] } = known
+  await sh(`stop; ${SEED}; ${seed}; start`)
   const at = Date.now()
   const record = await takeRecord({ ssh: { exec }, machine }, service, undefined, { at })
   await sh(`${before}; stop; ${off}; start; ${after}`)
@@ -97,6 +98,15 @@ const UPDATES = [
   ['renames a file', { after: 'mv journal journal.old' }, 'moved journal'],
   ['numbers a file anew', { after: 'mv segment-1 segment-2' }, 'moved segment-1'],
   ['numbers a folder anew', { off: 'mv store1 store2' }, 'moved store1/index'],
+  [
+    'copies its store to a folder with a new number, and works',
+    {
+      seed: 'seq 20000 >store1/index',
+      after: 'cp -r store1 store2; rm -r store1',
+      hasWorked: true,
+    },
+    'moved store1/index',
+  ],
   ['compresses a part of a series', { after: 'gzip shot-1' }, 'moved shot-1'],
   ['moves a small folder', { off: 'mv pages /srv/pages' }, 'moved pages/a.txt'],
   [

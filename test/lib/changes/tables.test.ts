@@ -2,9 +2,10 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days, hours } from '../../../lib/base/clock.ts'
-import { findLossElsewhere, inspectData } from '../../../lib/changes/data/inspect.ts'
+import { inspectData, inspectElsewhere } from '../../../lib/changes/data/inspect.ts'
 import { recordData } from '../../../lib/changes/data/recorder.ts'
 import { createVersionStore } from '../../../lib/changes/version-store.ts'
+import { requireDataOfProgram } from '../../../lib/trials/files/data.ts'
 import { refuseLoss } from '../../../lib/trials/versions/data.ts'
 import { openTestDb } from '../../support/database.ts'
 
@@ -114,6 +115,22 @@ test('rows do not count in a table that turns them over, nor after the new versi
   assert.is((await t.update(alter, { failing: [] })).loss.path, 'shop.products')
 })
 
+test('rows that have moved to a new table count although the new version has worked', async () => {
+  const move = ({ shop }) => Object.assign(shop, { products: 'c1 -', products_v2: 'c5 m,n' })
+  assert.is((await (await open()).update(move, { failing: [] })).loss?.path, 'shop.products')
+  const drain = ({ shop }) => Object.assign(shop, { sessions: 'c2 -' })
+  assert.is((await (await open()).update(drain, { failing: [] })).loss, undefined)
+})
+
+test('the conversion of last night makes no habit', async () => {
+  const t = await open()
+  await t.update((tables) => convert(tables) && t.note(), { failing: [] })
+  t.now += hours(21)
+  await t.note()
+  const again = ({ shop }) => Object.assign(shop, { products: 'c1 v,w' })
+  assert.is((await t.update(again)).loss?.path, 'shop.products')
+})
+
 test('a group of keys in Redis counts as migrated only if another takes its place', async () => {
   const t = await open()
   const hold = (...groups) => {
@@ -217,18 +234,46 @@ for (const migrate of [alter, convert])
     assert.is((await t.update(migrate)).loss?.path, 'shop.products')
   })
 
-test('a machine that does not answer holds back no rollback, but a seen migration does', async () => {
+const inspectRollback = (t) => inspectElsewhere(t.site, guests[0], t.now + 1)
+
+test('a guest that does not answer holds back no rollback, but its database elsewhere does', async () => {
   const t = await open({ host: 101, connections: connect(5432) })
-  const find = () =>
-    findLossElsewhere(t.site, guests[0], { earliest: t.now + 1, latest: t.now + 1 })
-  for (const unanswered of ['data-tables', 'data-words']) {
-    t.unanswered = unanswered
-    assert.is(await find(), undefined)
-  }
+  t.unanswered = 'data-words'
+  assert.equal(await inspectRollback(t), { loss: undefined, unread: [] })
+  t.unanswered = 'data-tables'
+  assert.equal((await inspectRollback(t)).unread, ['sql in 101 db'])
+  t.unanswered = undefined
   alter(t.tables)
-  const found = find()
+  const found = inspectRollback(t)
   t.now += hours(1)
-  assert.is((await found).elsewhere, '101 db')
+  assert.is((await found).loss.elsewhere, '101 db')
+})
+
+test('an unknown server holds back a rollback only if it lies outside the guest', async () => {
+  for (const [address, unread] of [
+    ['10.0.0.9', ['the database server at 10.0.0.9']],
+    ['10.0.0.100', []],
+    ['127.0.0.1', []],
+    ['172.17.0.2', []],
+  ]) {
+    const t = await open({ connections: [{ direction: 'to', address, port: 3306 }] })
+    assert.equal((await inspectRollback(t)).unread, unread, address)
+  }
+})
+
+test('a file of code goes back unasked only if its tables are read and unchanged', async () => {
+  const t = await open({ host: 101, connections: connect(5432) })
+  const changes = [{ kind: 'files', earliest: t.now + 1, latest: t.now + 2 }]
+  const request = { site: t.site, guest: { ref: guests[0] }, changes, service: { name: 'shop' } }
+  const revert = (path) => requireDataOfProgram(request, [{ path, services: ['shop'] }])
+  t.now += hours(1)
+  assert.equal(await revert('/etc/shop/plugin.py'), [])
+  t.isReadable = false
+  assert.match((await revert('/etc/shop/plugin.py'))[0], 'cannot compare the data of sql in 101 db')
+  assert.equal(await revert('/etc/shop/shop.conf'), [])
+  t.isReadable = true
+  alter(t.tables)
+  assert.match((await revert('/etc/shop/plugin.py').catch((e) => e)).message, 'has migrated')
 })
 
 test.run()

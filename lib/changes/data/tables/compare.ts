@@ -1,9 +1,9 @@
 /** Tells from two readings of a database server which tables have been migrated. Pure. */
-import { days } from '../../../base/clock.ts'
+import { hours } from '../../../base/clock.ts'
 import { type Database, KEYS, type Reading, type Table } from './types.ts'
 
-/** An application replaces the rows of its queues and sessions as it works, and is known to do so for this long. */
-const HABIT_MS = days(7)
+/** An application replaces the rows of its queues and sessions as it works. A habit ends before the next nightly update. */
+const HABIT_MS = hours(12)
 
 /** Some applications create and drop tables as they work, so the list of changes needs an end. */
 const MOST_CHANGES = 500
@@ -56,7 +56,7 @@ export const addReading = (
 
 /**
  * Names a table that has been migrated after `since` (ms), and that no restore has brought back. The rows that a working
- * version has written are people's work.
+ * version has written are people's work, unless they have left one table empty for a new one.
  */
 export const findMigrated = (
   { tables, changes = [] }: Database,
@@ -64,11 +64,13 @@ export const findMigrated = (
   hasWorked: boolean,
 ): string | undefined => {
   const later = changes.filter(({ at }) => at > since)
+  const hasNewTable = later.some(({ table, was }) => !was && tables[table])
   return later
     .filter((change) => later.find(({ table }) => table === change.table) === change)
     .find(({ table, was }) => {
       const is = tables[table]
       if (!was) return !hasWorked && is !== undefined
-      return is?.columns !== was.columns || (!hasWorked && isRewritten(was, is))
+      if (is?.columns !== was.columns) return true
+      return isRewritten(was, is) && (!hasWorked || (hasNewTable && is.rows.length === 0))
     })?.table
 }

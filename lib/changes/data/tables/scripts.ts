@@ -124,7 +124,7 @@ kind=$1 name=$2
 found=$(find_server "$kind" "$name"); pid=\${found#* }
 run_as() {
   user=$1; shift
-  if [ "$kind" = unit ]; then cd / && timeout -s KILL 40 setpriv --reuid "$user" sh -c "$@"
+  if [ "$kind" = unit ]; then cd / && timeout -s KILL 40 setpriv --reuid "$user" --regid "$(id -g "$user" || echo "$user")" --clear-groups sh -c "$@"
   else timeout -s KILL 40 docker exec -e REDISCLI_AUTH -u "$user" "$name" sh -c "$@"; fi
 }
 case $found in
