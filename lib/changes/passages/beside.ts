@@ -1,44 +1,27 @@
 /** Counts what a revert would take back beside the one mistake that a failure proves. Pure. */
-import { CLOSES, type Edition, isAlike, measureIndent, SECTION } from './passages.ts'
+import {
+  decides,
+  type Line,
+  listEnclosed,
+  listOpeners,
+  nameScope,
+  readLines,
+  toEssence,
+} from './blocks.ts'
+import { CLOSES, type Edition, isAlike, measureIndent, type Passage } from './passages.ts'
+import { isMissed, isOneSlip, subtract } from './slips.ts'
 import { isSetting } from './syntax.ts'
 
-/** `number` counts from 1, in the version that has the line. */
-type Line = { text: string; number: number }
-
-/** A line that only closes a block decides nothing. */
-const decides = (text: string): boolean =>
-  isSetting(text) && /[\p{L}\d]/u.test(text) && !/^\s*(?:<\/[^>]*>|end)\s*$/.test(text)
-
-const toEssence = (text: string): string => text.replace(/\s|[,;]\s*$/g, '')
-
-const listLines = (texts: readonly string[], at: number): Line[] =>
-  texts.map((text, index) => ({ text, number: at + index + 1 })).filter(({ text }) => decides(text))
-
 /** A line that has only moved, or has got another indent or separator, is in both versions. */
-const subtract = (lines: readonly Line[], others: readonly Line[]): Line[] => {
-  const left = new Map<string, number>()
-  for (const essence of others.map(({ text }) => toEssence(text)))
-    left.set(essence, (left.get(essence) ?? 0) + 1)
-  return lines.filter(({ text }) => {
-    const times = left.get(toEssence(text)) ?? 0
-    left.set(toEssence(text), times - 1)
-    return times <= 0
-  })
-}
+const byText = ({ text }: Line): string => toEssence(text)
+const byScope = (line: Line): string => `${byText(line)}\n${nameScope(line)}`
 
-/** Returns the numbers of the lines that open the blocks and the section around this line, the outermost last. */
-const listOpeners = (lines: readonly string[], { text, number }: Line): number[] => {
-  const openers: number[] = []
-  let indent = measureIndent(text)
-  for (let at = number - 1; at > 0 && !SECTION.test(text); at--) {
-    const line = lines[at - 1]!
-    if (SECTION.test(line)) return [...openers, at]
-    if (!decides(line) || measureIndent(line) >= indent) continue
-    openers.push(at)
-    indent = measureIndent(line)
-  }
-  return openers
-}
+/** A wrong indent puts a line into another block without anybody's intent. */
+const isRespaced = ({ removed, added }: Passage): boolean =>
+  removed.filter(isSetting).map(toEssence).join() === added.filter(isSetting).map(toEssence).join()
+
+const pickLines = (lines: readonly Line[], at: number, { length }: readonly string[]): Line[] =>
+  lines.slice(at, at + length).filter(({ text }) => decides(text))
 
 /** Returns the lines that every named block of the top level has. A single block shows no such habit. */
 const listHabits = (lines: readonly string[]): string[] => {
@@ -53,31 +36,45 @@ const listHabits = (lines: readonly string[]): string[] => {
 
 /**
  * `edition` compares the file after the revert with the present one, and `faultyLine` is where the error points. The
- * lines that open a block belong to its mistake. So does a line of a new site that all other sites have too, because
- * whichever of them takes its requests applies that line as well.
+ * lines that open a wholly new block belong to its mistake. So does a line of a new site that all other sites have too,
+ * because whichever of them takes its requests applies that line as well. A line that existed and now lies in another
+ * block counts, because the revert would widen or change what it applies to.
  */
-export const countBesideMistake = (
-  { former, present, passages }: Edition,
-  faultyLine: number | undefined,
-): number => {
-  const added = passages.flatMap((one) => listLines(one.added, one.at))
-  const removed = passages.flatMap((one) => listLines(one.removed, one.formerAt))
-  const [come, gone] = [subtract(added, removed), subtract(removed, added)]
+export const countBesideMistake = (edition: Edition, faultyLine: number | undefined): number => {
+  const [former, present] = [readLines(edition.former), readLines(edition.present)]
+  const passages = edition.passages.filter((one) => !isRespaced(one))
+  const added = passages.flatMap((one) => pickLines(present, one.at, one.added))
+  const removed = passages.flatMap((one) => pickLines(former, one.formerAt, one.removed))
+  const [come, gone] = [subtract(added, removed, byText), subtract(removed, added, byText)]
+  const fresh = new Set(come)
+  const moved = subtract(added, removed, byScope).filter((one) => !fresh.has(one))
   // Where nothing else has changed, the failure itself names the line.
-  const isAlone = passages.length === 1 && come.length <= 1
+  const isAlone = edition.passages.length === 1 && come.length <= 1
   const mistake = isAlone ? come[0] : come.find(({ number }) => number === faultyLine)
-  if (!mistake) return isAlone && gone.length === 1 ? 0 : Math.max(come.length, gone.length)
+  if (!mistake) {
+    if (isAlone && gone.length === 1 && isMissed(former, gone[0]!, passages[0]!)) return 0
+    return Math.max(come.length, gone.length) + moved.length
+  }
 
-  const openers = listOpeners(present, mistake)
-  const isInNewSite = come.some(
-    ({ text, number }) => number === openers.at(-1) && measureIndent(text) === 0,
-  )
-  const habits = isInNewSite ? listHabits(former) : []
+  const formerForm = gone.find(({ text }) => isAlike(text, mistake.text))
+  const openers = listOpeners(mistake).filter((one) => fresh.has(one))
+  const wrapped = (formerForm ? openers : [mistake, ...openers])
+    .flatMap((head) => listEnclosed(present, head))
+    .filter((one) => !fresh.has(one))
+  const site = listOpeners(mistake).at(-1)
+  const isInNewSite = site && fresh.has(site) && measureIndent(site.text) === 0
+  const habits = isInNewSite ? listHabits(edition.former) : []
   // In a drop-in of systemd, a setting is replaced by emptying it first.
   const emptying = /^[^=]+=/.exec(toEssence(mistake.text))?.[0]
   const others = come
-    .filter((one) => one !== mistake && !openers.includes(one.number))
+    .filter((one) => one !== mistake && !openers.includes(one))
     .filter(({ text }) => ![emptying, ...habits].includes(toEssence(text)))
-  const hasFormerForm = gone.some(({ text }) => isAlike(text, mistake.text))
-  return Math.max(others.length, gone.length - Number(hasFormerForm))
+  const isOnlyMistyped =
+    formerForm !== undefined &&
+    nameScope(formerForm) === nameScope(mistake) &&
+    isOneSlip(formerForm.text, mistake.text)
+  return (
+    Math.max(others.length, gone.length - Number(isOnlyMistyped)) +
+    new Set([...moved, ...wrapped]).size
+  )
 }

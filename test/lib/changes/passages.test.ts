@@ -174,6 +174,96 @@ test('a setting beside the typo is counted, whatever its words', () => {
     assert.ok(countBeside(path, former, present, error) > 0, present)
 })
 
+/** Each case has the former text, the present text, and the line that the error names. */
+type Case = [former: string, present: string, line: number]
+const listCounted = (cases: Case[], isCounted: boolean): string[] =>
+  cases
+    .filter(([former, present, line]) => {
+      const edition = compareVersions(Buffer.from(former), Buffer.from(present))
+      return countBesideMistake(edition, line) > 0 === isCounted
+    })
+    .map(([, present]) => present)
+const assertAsks = (...cases: Case[]): void => assert.equal(listCounted(cases, false), [])
+const assertReverts = (...cases: Case[]): void => assert.equal(listCounted(cases, true), [])
+
+const PROXY = 'reverse_proxy localhost:3000'
+const OPEN = toSite(':80', PROXY)
+
+test('a new block around a line that existed is a decision, wherever its typo is', () => {
+  const wrapped = toSite(':80', 'handle /public/* {', '\treverse_prxy localhost:3000', '}')
+  assert.ok(countBeside('/Caddyfile', OPEN, wrapped, '/Caddyfile:3: reverse_prxy') > 0)
+  assertAsks(
+    [OPEN, wrapped, 3],
+    [OPEN, toSite(':80', 'handle /public/* {', `\t${PROXY}`, '\tencod gzip', '}'), 4],
+    [OPEN, toSite(':80', 'handel /public/* {', `\t${PROXY}`, '}'), 2],
+    [OPEN, toSite(':80', 'handel /public/* {', PROXY, '}'), 2],
+    [OPEN, toSite(':80', 'handle /public/* {', `\t${PROXY}`), 2],
+    ['Header set X 1\n', `<If "-R '10.0.0.0/8'">\n  Headr set X 1\n</If>\n`, 2],
+    ['Header set X 1\n', `<Iff "-R '10.0.0.0/8'">\nHeader set X 1\n</Iff>\n`, 1],
+    ['[all]\nname=a\npath=/srv\n', '[all]\nname=a\n[staff]\nbrowsabel=no\npath=/srv\n', 4],
+  )
+})
+
+test('a line that has moved into another block is a decision', () => {
+  const toBlocks = (inner: string, outer: string): string =>
+    `server {\n  location /public {\n    gzip on;\n${inner}  }\n  listen 80;\n${outer}}\n`
+  const former = toBlocks('', '  autoindex on;\n')
+  assertAsks(
+    [former, toBlocks('    autoindx on;\n', ''), 4],
+    [former, toBlocks('    autoindex on\n', ''), 4],
+  )
+})
+
+test('a removed line is a decision if the file stumbles over what it has left behind', () => {
+  const [json, comma] = ['{\n  "a": 1,\n  "signups": true\n}\n', '{\n  "a": 1,\n}\n']
+  assert.ok(countBeside('/c.json', json, comma, 'c.json: line 3') > 0)
+  assertAsks(
+    [json, comma, 3],
+    ['{ "a": 1,\n  "signups": true }\n', '{ "a": 1,\n', 2],
+    ['[\n  "a"\n  , "b"\n]\n', '[\n  , "b"\n]\n', 2],
+    ['a: 1,\nsignups: true,\nb: 2\n', 'a: 1\nb: 2\n', 2],
+    ['ExecStart=a \\\n  -b \\\n  --signups\nUser=a\n', 'ExecStart=a \\\n  -b \\\nUser=a\n', 3],
+    ['a:\n  ports:\n    - 9000:9000\n  image: x\n', 'a:\n  ports:\n  image: x\n', 2],
+    ['ports:\n- 9000:9000\nimage: x\n', 'ports:\nimage: x\n', 1],
+    ['if (a) {\n  b;\n}\n', '  b;\n}\n', 2],
+    ['port 1\nsignups on\nsize 2\n', 'port 1\n# signups on\nsize 2\n', 2],
+  )
+})
+
+test('a second change in the mistyped line is a decision', () => {
+  assertAsks(
+    [OPEN, toSite(':80', 'reverse_prxy /public/* localhost:3000'), 2],
+    ['ExecStart=a --port 80 --signups=on\n', 'ExecStart=a --prot 80 --signups=off\n', 1],
+    ['ports: ["8080:80", "9000:9000"]\n', 'ports: ["8080:80"\n', 1],
+    ['{"hosts": ["a", "b"]}\n', '{"hosts": ["a", ]}\n', 1],
+  )
+})
+
+test('a typo is still plain in an old block, in a wholly new one, and in an indent', () => {
+  const [a, c] = [toSite('a', 'tls internal', PROXY), toSite('c', 'tls internal', PROXY)]
+  const yaml = 'text:\n  pantry:\n    name: a\n    initial: b\n'
+  assertReverts(
+    [OPEN, OPEN.replace('proxy', 'prxy'), 2],
+    [OPEN, OPEN.replace('_', ' '), 2],
+    [OPEN, toSite(':80', 'handle /x {', '\trspond a', '}', PROXY), 3],
+    [a + c, a + toSite('b', 'tls internal', 'reverse_prxy nas:8001') + c, 7],
+    [site('a'), site('a').replace('server {', 'servr {'), 1],
+    [site('a'), site('a').replace('}\n', ''), 5],
+    [site('a'), site('a').replace('  listen 80;\n', ''), 2],
+    ['[a]\nx=1\n[c]\nx=1\n', '[a]\nx=1\n[b]\nwritabel=no\n[c]\nx=1\n', 4],
+    [yaml, yaml.replace('    initial', '   initial'), 4],
+    [yaml, yaml.replace('    initial', '  initial'), 4],
+    [yaml, yaml.replace('    initial', '   icon: c\n    initial'), 4],
+    [yaml, yaml.replace('    initial', '    tags: [c\n    initial'), 4],
+    ['ports: ["8080:80"]\n', 'ports: ["8080:80", "9000:9000]\n', 1],
+    ['ports: ["8080:80"]\n', 'ports: ["8080:80"\n', 1],
+    ['  "rpc-port": 9091,\n', '  "rpc-port": 9019,\n', 1],
+    ['timeout: 30\n', 'timeuot: 60\n', 1],
+    ['size = 30\n', 'size = 6O\n', 1],
+    ['--log.level=info \\\n', '--log.levle=warn \\\n', 1],
+  )
+})
+
 test('all passages together lead back to the former settings, byte for byte', () => {
   const line = fc.constantFrom(
     'a {',
