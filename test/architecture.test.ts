@@ -149,7 +149,7 @@ const arrows: Record<string, string[]> = {
   ],
   claude: ['base', 'db', 'jobs'],
   projects: ['base', 'db', 'proxmox', 'safety', 'jobs'],
-  environments: ['base', 'db', 'proxmox', 'ssh', 'jobs', 'checks', 'restores'],
+  environments: ['base', 'db', 'proxmox', 'ssh', 'jobs', 'job-steps', 'checks', 'restores'],
   mcp: ['base', 'llm', 'tools', 'auth'],
   openai: ['base', 'tools', 'chat', 'auth'],
   chat: ['base', 'db', 'checks', 'events', 'llm', 'tools', 'memory', 'trials'],

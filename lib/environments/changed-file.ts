@@ -10,6 +10,7 @@ import { differencesOf } from './files/differences.ts'
 import type { EnvironmentFiles, FileChange } from './files/environment-files.ts'
 import { type RedPart, redPartsOf, secretPartsOf, unreviewedPart } from './files/red-parts.ts'
 import type { ResolvedEnvironment } from './files/schema.ts'
+import { findPortsToClose, listOpenPorts } from './services/closed-ports.ts'
 
 type Files = Pick<EnvironmentFiles, 'resolve' | 'unreviewed'>
 
@@ -38,8 +39,16 @@ const review = (files: Files, { settings: present }: Environment, applying: Appl
   return { ...applying, unreviewed, redParts: [...unreviewed.map(unreviewedPart), ...redParts] }
 }
 
-export const rereadForApply = (files: Files, environment: Environment): Reread =>
-  review(files, environment, planApplying(environment.settings, readFile(files, environment)))
+/** Open ports can be closed although the file is gone, or their warning would never end. */
+export const rereadForApply = (files: Files, environment: Environment): Reread => {
+  const present = environment.settings
+  const read = (): ResolvedEnvironment => readFile(files, environment)
+  const file = listOpenPorts(present).length > 0 ? unlessGone(read) : read()
+  if (file) return review(files, environment, planApplying(present, file))
+  const settings = { ...present, closed_ports: findPortsToClose(present.services) }
+  const changes = differencesOf(present, settings)
+  return { settings, changes, needsRebuild: [], unreviewed: [], redParts: [] }
+}
 
 const unlessGone = <T>(read: () => T): T | undefined => {
   try {

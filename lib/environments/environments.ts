@@ -243,7 +243,7 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     stop: ({ id, settings }, by) => jobs.start(kinds.stop, { id, settings }, by),
     reset({ id, settings: present, built, name, hasSnapshot }, by, saving) {
       const settings = built ? settingsAfterReset(present, built) : present
-      if (hasSnapshot) return jobs.start(kinds.reset, { id, settings, saving }, by)
+      if (hasSnapshot) return jobs.start(kinds.reset, { id, settings, saving, before: built }, by)
       throw new AppError('conflict', `${name} has no snapshot of its clean state.`, {
         next: 'Its storage takes no snapshots. Delete it and build it again.',
       })

@@ -3,10 +3,11 @@ import { keyOf } from '../base/keys.ts'
 import { defineJob, type FollowUp, type Job, type JobStep, type Left } from '../jobs/types.ts'
 import { type ApplyInput, applySteps } from './build/apply-steps.ts'
 import { type DestroyInput, destroySteps } from './build/destroy-steps.ts'
-import { type ResetInput, resetSteps, stopSteps } from './build/power-steps.ts'
+import { type ResetInput, resetSteps, stopSteps, windUpSaving } from './build/power-steps.ts'
+import { CLOSE_PORTS, OPEN_PORTS } from './build/provision-scripts.ts'
 import type { BuildServices } from './build/services.ts'
 import { type BuildInput, buildSteps, startSteps } from './build/steps.ts'
-import type { Environment } from './build/store.ts'
+import type { Environment, EnvironmentStore } from './build/store.ts'
 import { templateSteps } from './build/template-steps.ts'
 
 export const targetOf = (name: string) => keyOf('environment', name)
@@ -42,6 +43,16 @@ const requestAgain = (kind: string, { settings: { name } }: BuildInput): FollowU
   return { text: 'Delete it again', tool: 'environment_destroy', args: { name } }
 }
 
+/** The record follows the container, also if a later step has failed, or a person has skipped this one. */
+const recordPorts = (store: EnvironmentStore, { steps, input }: Job): void => {
+  const { id, settings, before } = input as BuildInput & Partial<ApplyInput>
+  const state = steps.find(({ name }) => name === CLOSE_PORTS || name === OPEN_PORTS)?.state
+  const present = store.find(id)?.settings
+  if (!present || (state !== 'done' && state !== 'skipped')) return
+  const closed_ports = (state === 'done' ? settings : before)?.closed_ports
+  store.setSettings(id, { ...present, closed_ports })
+}
+
 type Others = {
   /** The ids of environments whose job is cancelled in order to delete them. */
   beingDeleted: ReadonlySet<string>
@@ -73,11 +84,14 @@ export const defineKinds = (services: BuildServices, { beingDeleted, isOutdated 
           ? 'Its file has changed. Continue on the page of the environment, which reads the file again.'
           : whyNotContinued(job)
       },
-      windUp: async ({ input }) => leftBy(name, store.find(input.id)),
+      windUp: async (context) =>
+        (await windUpSaving(services, context)) ?? leftBy(name, store.find(context.input.id)),
       reportsItself: ({ input }) => beingDeleted.has((input as Input).id),
       followUp: (job) =>
         name === 'build' && !isOutdated(job) ? undefined : requestAgain(name, job.input as Input),
-      onEnd({ id, state, input }) {
+      onEnd(job) {
+        const { id, state, input } = job
+        recordPorts(store, job)
         if ((input as ResetInput).saving) services.backups.work.end(id)
         if (state !== 'done') return
         const now = clock.now()

@@ -41,6 +41,7 @@ export type WatchedSite = {
   checks?(): Scene['checks']
   checkNames?: Scene['checkNames']
   restoreTests?(): Scene['restoreTests']
+  openEnvironments?(): Scene['openEnvironments']
   recentUpdates?(): Scene['recentUpdates']
   isWorkedOn?: Scene['isWorkedOn']
   isCopy?: Scene['isCopy']
@@ -109,6 +110,7 @@ export const readingsOf = (watch: Watch): Omit<Scene, 'now' | 'thresholds' | 'ow
   checks: watch.checks?.(),
   checkNames: watch.checkNames && lazy(watch.checkNames),
   restoreTests: watch.restoreTests?.(),
+  openEnvironments: watch.openEnvironments?.(),
   recentUpdates: watch.recentUpdates?.(),
   isWorkedOn: watch.isWorkedOn,
   isCopy: watch.isCopy,

@@ -14,6 +14,7 @@ import { checkProblems } from './subjects/checks.ts'
 import { clusterProblems } from './subjects/cluster.ts'
 import { diskCounterProblems } from './subjects/disk-counters.ts'
 import { diskProblems } from './subjects/disks.ts'
+import { environmentProblems } from './subjects/environments.ts'
 import { guestProblems } from './subjects/guests.ts'
 import { guestDownProblems } from './subjects/guests-down.ts'
 import { hostContainerProblems } from './subjects/host-containers.ts'
@@ -90,6 +91,7 @@ export const subjects = [
   certificateProblems,
   cephProblems,
   updateProblems,
+  environmentProblems,
   securityProblems,
   ownProblems,
 ] as const

@@ -186,6 +186,8 @@ export type Scene<Own extends string = never> = OutageScene & {
   backupServers?: readonly BackupServerState[] | undefined
   /** Those of all sites; only the first site has them. */
   failedJobs?: readonly FailedJob[] | undefined
+  /** The environments whose ports let in more than their services allow. Only the first site has them. */
+  openEnvironments?: readonly { name: string; vmid: Vmid; ports: readonly string[] }[] | undefined
   /** The storages that hold the disks of a guest. */
   storagesOf?: ((vmid: Vmid) => readonly string[] | undefined) | undefined
   /** The names of the ZFS pools that a node has or had. */

@@ -1,6 +1,12 @@
 import { hostname } from 'node:os'
 import type { OnStop } from '../base/cleanup.ts'
+import type { Db } from '../db/db.ts'
+import { OWN_TAG } from '../environments/build/ownership.ts'
+import { createEnvironmentStore } from '../environments/build/store.ts'
 import { createEnvironments } from '../environments/environments.ts'
+import { listOpenPorts } from '../environments/services/closed-ports.ts'
+import type { Scene } from '../problems/types.ts'
+import type { Site } from '../sites/types.ts'
 import { createIdentity } from '../ssh/identity.ts'
 import { leaseActions } from '../tools/environments/lease-actions.ts'
 import type { Needs } from './services.ts'
@@ -27,6 +33,17 @@ export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => 
   onStop(() => environments.close())
   return environments
 }
+
+/** It reads the store, because the watch for incidents begins before the environments are opened. */
+export const listOpenEnvironments = (db: Db, { cluster }: Site): Scene['openEnvironments'] =>
+  createEnvironmentStore(db)
+    .list()
+    .flatMap(({ name, vmid, readyAt, settings }) => {
+      const ports = listOpenPorts(settings)
+      if (vmid === undefined || readyAt === undefined || ports.length === 0) return []
+      // Without the tag, the VMID has gone to another guest.
+      return cluster.guest(vmid)?.tags.includes(OWN_TAG) ? { name, vmid, ports } : []
+    })
 
 /** Checks once a minute whether a lease ends, and which services need a check. */
 export const scheduleEnvironments = ({

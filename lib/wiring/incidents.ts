@@ -20,6 +20,7 @@ import type { Site } from '../sites/types.ts'
 import { isOpen } from '../updates/probation/store.ts'
 import { checksIn } from './checks.ts'
 import { openDiagnosis } from './diagnosis.ts'
+import { listOpenEnvironments } from './environments.ts'
 import type { Needs } from './services.ts'
 
 type Watched = Needs<
@@ -96,6 +97,7 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
     checks: () => checksIn(watched, site),
     checkNames: () => new Set(watched.checks.list().map(({ check }) => check.name.toLowerCase())),
     restoreTests: () => records.tests.latest(id),
+    openEnvironments: () => (site === watched.sites.home ? listOpenEnvironments(db, site) : []),
     recentUpdates: () => watched.probations.all().filter((one) => one.site === id && isOpen(one)),
     isWorkedOn: (machine: number | string) => records.work.isOn(id, machine),
     isCopy: (vmid: number) => records.copies.has(id, vmid),

@@ -8,7 +8,7 @@ import { hostNameOf } from '../../lib/environments/build/services.ts'
 import type { Environment } from '../../lib/environments/build/store.ts'
 import type { Environments } from '../../lib/environments/environments.ts'
 import { compareWithFile } from '../../lib/environments/files/applying.ts'
-import type { Difference } from '../../lib/environments/files/differences.ts'
+import { type Difference, isOnlyPorts } from '../../lib/environments/files/differences.ts'
 import type { Job } from '../../lib/jobs/types.ts'
 import { runJson } from '../../views/claude/state.ts'
 import {
@@ -105,6 +105,7 @@ const pageOf = (
   const row = rowOf(app, environmentsOf(app), environment)
   const { job } = row
   const runs = runsIn(app, environment)
+  const differences = changesIn(app, environment)
   const scope = c.get('caller')?.scope ?? 'view'
   return {
     now: clock.now(),
@@ -123,7 +124,8 @@ const pageOf = (
       : [],
     tookBefore: job && tookBefore(app, job),
     services: serviceRows(c, app, environment),
-    differences: changesIn(app, environment),
+    differences,
+    isOnlyPorts: differences && isOnlyPorts(differences),
     terminal:
       row.state === 'running' && covers(scope, 'admin') ? terminalIn(app, environment) : undefined,
     runs: runs.slice(0, SHOWN_RUNS).map((run) => visibleRun(c, run)),

@@ -57,6 +57,8 @@ export type EnvironmentPage = {
   jobs: readonly Job[]
   /** Between what it was built from and its file; undefined without a readable file. */
   differences: readonly Difference[] | undefined
+  /** The file is as it was, and only the rules in the container do not fit it. */
+  isOnlyPorts?: boolean | undefined
   /** Undefined if the viewer may not open terminals, or it does not run. */
   terminal: { files: TerminalFiles; open: TerminalWithViewers | undefined } | undefined
   runs: readonly Run[]
@@ -265,13 +267,14 @@ const aboutBlock = (m: EnvironmentPage): Html => {
   return block('about', 'About', html`${pairs([...factsOf(m), ...guest, ...file])}`)
 }
 
-const changedFileBlock = ({ differences = [], row, mayAct }: EnvironmentPage): Html | '' => {
+const changedFileBlock = (m: EnvironmentPage): Html | '' => {
+  const { differences = [], isOnlyPorts, row, mayAct } = m
   if (differences.length === 0) return ''
   const { name, readyAt } = row.environment
   const next = applyForm(name, differences, readyAt !== undefined)
   return block(
     'changed-file',
-    'Its file has changed',
+    isOnlyPorts ? 'Its ports differ from its file' : 'Its file has changed',
     html`${differenceList(differences)}${mayAct ? next : ''}`,
   )
 }

@@ -8,6 +8,7 @@ import type { Clone } from '../../proxmox/guests.ts'
 import type { Write, WriteOptions } from '../../proxmox/types.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
 import { secretsOf } from '../files/secret-references.ts'
+import { hasClosedPorts } from '../services/closed-ports.ts'
 import { featuresOfRoot } from './container-settings.ts'
 import { CLEAN_STATE, findContainer } from './find-container.ts'
 import type { BuildServices } from './services.ts'
@@ -62,6 +63,8 @@ export const findSource = async (
       (e) =>
         e.readyAt !== undefined &&
         (e.isTemplate || hasSnapshotWithoutSecrets(e)) &&
+        // A clone inherits the rules of its source, and replaces them only if it has its own.
+        (hasClosedPorts(settings) || !hasClosedPorts(e.built ?? e.settings)) &&
         contentOf(e.settings) === content,
     )
     .sort((a, b) => Number(b.isTemplate) - Number(a.isTemplate))

@@ -6,7 +6,7 @@ import { parseDuration } from '../../base/input/values.ts'
 import { quote } from '../../ssh/command.ts'
 import type { HelperScript, ProvisionedFile, ResolvedEnvironment, Script } from '../files/schema.ts'
 import { INSTALLER_PACKAGES, installerScript } from '../helper-scripts/installer.ts'
-import { hasLogin, writeClosingScript } from '../services/closed-ports.ts'
+import { hasClosedPorts, OPENING_SCRIPT, writeClosingScript } from '../services/closed-ports.ts'
 import type { GuestScript } from './guest-script.ts'
 
 /** Puts the values of secrets in place of their names. */
@@ -28,9 +28,7 @@ export const provisionSteps = (settings: ResolvedEnvironment): ProvisionStep[] =
   const { provision, access } = settings
   return [
     step('Install packages', 'packages', () => installPackages(settings), minutes(30)),
-    ...(settings.services.some(hasLogin)
-      ? [step('Close the ports of services', 'ports', () => writeClosingScript(settings.services))]
-      : []),
+    ...portSteps(settings),
     ...(access.user === 'root'
       ? []
       : [step(`Create the user ${access.user}`, 'user', (_, keys) => createUser(settings, keys))]),
@@ -56,6 +54,17 @@ export const provisionSteps = (settings: ResolvedEnvironment): ProvisionStep[] =
       ownStep(`Run ${script.name}`, `run-${script.name}`, script),
     ),
   ]
+}
+
+export const CLOSE_PORTS = 'Close the ports of services'
+export const OPEN_PORTS = 'Open the ports of services'
+
+export const portSteps = (settings: ResolvedEnvironment): ProvisionStep[] => {
+  const { closed_ports: ports } = settings
+  if (!ports) return []
+  return hasClosedPorts(settings)
+    ? [step(CLOSE_PORTS, 'ports', () => writeClosingScript(ports))]
+    : [step(OPEN_PORTS, 'ports', () => OPENING_SCRIPT)]
 }
 
 /** The scripts that run after every start. */

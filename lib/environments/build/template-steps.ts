@@ -24,6 +24,7 @@ export const templateSettingsOf = (settings: ResolvedEnvironment): ResolvedEnvir
     at_end: 'stop',
     on_start: [],
     services: [],
+    closed_ports: undefined,
     platform: { ...settings.platform, vmid: undefined, onboot: false },
   }
 }

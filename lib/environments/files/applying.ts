@@ -2,9 +2,11 @@
 import {
   identify,
   type ProvisionStep,
+  portSteps,
   provisionSteps,
   scriptsAtStart,
 } from '../build/provision-scripts.ts'
+import { replacePorts } from '../services/closed-ports.ts'
 import { type Difference, differencesOf } from './differences.ts'
 import type { ResolvedEnvironment } from './schema.ts'
 
@@ -26,6 +28,7 @@ export const planApplying = (present: ResolvedEnvironment, file: ResolvedEnviron
     network: present.network,
     helper_script: present.helper_script,
     access: { ...file.access, user: present.access.user },
+    closed_ports: replacePorts(present.closed_ports, file.closed_ports),
   }
   settings.platform.disk = Math.max(disk, present.platform.disk)
   // Jarvis writes the keys of root only when it creates the container.
@@ -80,7 +83,7 @@ export const findNewScripts = (
   return scriptsOf(added).filter((step) => !known.includes(identify(step, added)))
 }
 
-/** A reset takes the container back to its build. What Jarvis enforces from outside stays. */
+/** A reset takes the container back to its build. What Jarvis enforces from outside stays, and so do the closed ports. */
 export const settingsAfterReset = (
   present: ResolvedEnvironment,
   built: ResolvedEnvironment,
@@ -88,5 +91,17 @@ export const settingsAfterReset = (
   const { platform, provision, access } = built
   const { agent, version } = built.claude ?? {}
   const claude = built.claude && present.claude && { ...present.claude, agent, version }
-  return { ...present, platform, provision, access, claude }
+  const closed_ports = replacePorts(built.closed_ports, present.closed_ports)
+  return { ...present, platform, provision, access, claude, closed_ports }
+}
+
+/** The clean state has the rules of the build, so a reset has to repeat what was applied since. */
+export const findPortSteps = (
+  built: ResolvedEnvironment,
+  present: ResolvedEnvironment,
+): ProvisionStep[] => {
+  const known = portSteps(built).map((step) => identify(step, built))
+  return portSteps(settingsAfterReset(present, built)).filter(
+    (step) => !known.includes(identify(step, present)),
+  )
 }

@@ -12,6 +12,10 @@ export type Difference = {
   needsRebuild?: boolean | undefined
 }
 
+/** The file is as it was, and only the rules in the container do not fit it. */
+export const isOnlyPorts = (differences: readonly Difference[]): boolean =>
+  differences.length > 0 && differences.every(({ setting }) => setting.startsWith('closed_ports.'))
+
 /** In the order of the settings. Names and parents of the files do not count. */
 export const differencesOf = (
   built: EnvironmentSettings,

@@ -13,6 +13,7 @@ import {
 } from '../../base/yaml/parse-yaml.ts'
 import { readSettings } from '../../base/yaml/read-settings.ts'
 import { mistakesOf } from '../../base/yaml/schema-mistakes.ts'
+import { findPortsToClose } from '../services/closed-ports.ts'
 import { checkSettings, findDuplicates, findSecrets } from './checks.ts'
 import { identityAt, merge, type Settings } from './merge.ts'
 import { partialOf } from './partial.ts'
@@ -78,7 +79,8 @@ export const readEnvironment = (name: string, source: Source, catalog: Catalog):
     }))
     return { ...about, mistakes: asMissing(mistakesOf(issues, yaml, documentShape)) }
   }
-  const environment = { ...checked.data, name, parents }
+  const closed = findPortsToClose(checked.data.services)
+  const environment = { ...checked.data, name, parents, ...(closed && { closed_ports: closed }) }
   const later = checkSettings(environment, yaml)
   return later.length > 0 ? { ...about, mistakes: later } : { ...about, mistakes: [], environment }
 }

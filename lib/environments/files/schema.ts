@@ -302,7 +302,15 @@ export type ResolvedEnvironment = EnvironmentSettings & {
   file?: string
   /** The files that it is made of, nearest first, without itself. */
   parents: readonly string[]
+  /**
+   * No file says this: it follows from the services. In stored settings it is what the container really has, so those of
+   * earlier releases lack it. If it is empty, the container has had rules, and they are removed.
+   */
+  closed_ports?: ClosedPorts | undefined
 }
+
+/** Who may still connect, by port. */
+export type ClosedPorts = Readonly<Record<string, 'login' | 'lan'>>
 
 export type Script = EnvironmentSettings['on_start'][number]
 export type ProvisionedFile = EnvironmentSettings['provision']['files'][number]

@@ -2,14 +2,40 @@
  * Closes the ports of services to the network of their container, so that nobody gets around the login. Jarvis comes
  * through SSH, and so from the container itself. The firewall of Proxmox would not do, because it is off in most clusters.
  */
-import type { Service } from '../files/schema.ts'
+import { list } from '../../base/format.ts'
+import type { ClosedPorts, ResolvedEnvironment, Service } from '../files/schema.ts'
 
 const SSH_PORT = 22
 const RULES = '/etc/jarvis-ports.nft'
 const UNIT = 'jarvis-ports.service'
 
-export const hasLogin = ({ expose, port }: Service): boolean =>
-  (expose === 'login' || expose === 'lan') && port !== SSH_PORT
+/** Undefined if there is none. Of two services on one port, the stricter one counts. */
+export const findPortsToClose = (services: readonly Service[]): ClosedPorts | undefined => {
+  const entries = (['lan', 'login'] as const).flatMap((who) =>
+    services
+      .filter(({ expose, port }) => expose === who && port !== SSH_PORT)
+      .map(({ port }) => [port, who]),
+  )
+  return entries.length > 0 ? Object.fromEntries(entries) : undefined
+}
+
+/** A container that has had rules needs a step even if none are wanted, because they have to go. */
+export const replacePorts = (
+  present: ClosedPorts | undefined,
+  wanted: ClosedPorts | undefined,
+): ClosedPorts | undefined => wanted ?? (present && {})
+
+export const hasClosedPorts = ({ closed_ports = {} }: ResolvedEnvironment): boolean =>
+  Object.keys(closed_ports).length > 0
+
+/** The ports that let in more than their services allow. */
+export const listOpenPorts = ({ services, closed_ports = {} }: ResolvedEnvironment): string[] =>
+  Object.entries(findPortsToClose(services) ?? {})
+    .filter(([port, who]) => closed_ports[port] !== who && closed_ports[port] !== 'login')
+    .map(([port]) => port)
+
+export const describePorts = (ports: readonly string[]): string =>
+  `${ports.length === 1 ? 'port' : 'the ports'} ${list(ports)}`
 
 const NEW_CONNECTION = 'fib daddr type local tcp flags & (syn | ack) == syn'
 const STRANGERS = [
@@ -18,14 +44,12 @@ const STRANGERS = [
 ]
 
 /** The rules come before Docker rewrites the address of a published port. The containers of that Docker may still connect. */
-const writeRules = (services: readonly Service[]): string => {
-  const drops = services
-    .filter(hasLogin)
-    .flatMap(({ port, expose }) =>
-      (expose === 'lan' ? STRANGERS : ['']).map(
-        (from) => `    tcp dport ${port} ${NEW_CONNECTION} ${from} drop`,
-      ),
-    )
+const writeRules = (ports: ClosedPorts): string => {
+  const drops = Object.entries(ports).flatMap(([port, who]) =>
+    (who === 'lan' ? STRANGERS : ['']).map(
+      (from) => `    tcp dport ${port} ${NEW_CONNECTION} ${from} drop`,
+    ),
+  )
   return `table inet jarvis
 delete table inet jarvis
 table inet jarvis {
@@ -39,8 +63,8 @@ ${drops.join('\n')}
 }`
 }
 
-/** The unit loads the rules before the network is up, and after Debian's own unit has deleted all rules. */
-export const writeClosingScript = (services: readonly Service[]): string => `# jarvis: close ports
+/** The unit loads the rules before the network is up, and after each start of Debian's own unit, which deletes all rules. */
+export const writeClosingScript = (ports: ClosedPorts): string => `# jarvis: close ports
 set -e
 PATH=$PATH:/usr/sbin:/sbin
 if ! command -v nft >/dev/null; then
@@ -49,7 +73,7 @@ if ! command -v nft >/dev/null; then
   install_nft 2>/dev/null || { apt-get -qq update && install_nft; }
 fi
 write() { [ "$(cat "$1" 2>/dev/null)" = "$2" ] || { printf '%s\\n' "$2" >"$1.new"; mv "$1.new" "$1"; }; }
-write ${RULES} '${writeRules(services)}'
+write ${RULES} '${writeRules(ports)}'
 nft -f ${RULES}
 write /etc/systemd/system/${UNIT} '[Unit]
 Description=Closes the ports of services that are behind the login of Jarvis
@@ -61,5 +85,12 @@ Wants=network-pre.target
 Type=oneshot
 ExecStart=/usr/sbin/nft -f ${RULES}
 [Install]
-WantedBy=sysinit.target'
+WantedBy=sysinit.target nftables.service'
 [ -L /etc/systemd/system/sysinit.target.wants/${UNIT} ] || systemctl -q enable ${UNIT}`
+
+/** It also works without nftables, so that a build whose closing has failed can go on without a login. */
+export const OPENING_SCRIPT = `# jarvis: open ports
+set -e
+PATH=$PATH:/usr/sbin:/sbin
+rm -f /etc/systemd/system/*.wants/${UNIT} /etc/systemd/system/${UNIT} ${RULES}
+if nft list table inet jarvis >/dev/null 2>&1; then nft delete table inet jarvis; fi`

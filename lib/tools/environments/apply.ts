@@ -4,7 +4,8 @@ import { seconds } from '../../base/clock.ts'
 import type { Environment } from '../../environments/build/store.ts'
 import { type Reread, rereadForApply } from '../../environments/changed-file.ts'
 import { findNewScripts } from '../../environments/files/applying.ts'
-import type { Difference } from '../../environments/files/differences.ts'
+import { type Difference, isOnlyPorts } from '../../environments/files/differences.ts'
+import { describePorts, listOpenPorts } from '../../environments/services/closed-ports.ts'
 import {
   defineActionTool,
   type OnBehalfOf,
@@ -68,7 +69,12 @@ const prepareApply = (
   const removes = changes.some(
     ({ setting, after }) => setting.startsWith('provision') && after === undefined,
   )
+  const closing = listOpenPorts({ ...settings, closed_ports: environment.settings.closed_ports })
+  const inUse = closing.filter((port) =>
+    environment.settings.services.some((service) => String(service.port) === port),
+  )
   const notes = [
+    inUse.length > 0 && `Devices that use ${describePorts(inUse)} directly may lose their access`,
     describeRebuild(needsRebuild),
     removes &&
       'Packages, files and the results of scripts that you have removed from the file stay in the container',
@@ -89,7 +95,9 @@ const prepareApply = (
     fingerprint: `${fingerprintOf(environments, environment)}|${fingerprint}`,
     plan: {
       ...plan,
-      before: `The file of ${name} has changed.`,
+      before: isOnlyPorts(changes)
+        ? `The ports of ${name} do not fit its services.`
+        : `The file of ${name} has changed.`,
       calls: scripts.map((title) => `in the container: ${title}`),
       expected: `${label} has the changes of its file.`,
       summary:

@@ -8,6 +8,7 @@ import type { Backup } from '../../environments/build/destroy-steps.ts'
 import { CLEAN_STATE, type FoundContainer } from '../../environments/build/find-container.ts'
 import type { Environment } from '../../environments/build/store.ts'
 import type { Environments } from '../../environments/environments.ts'
+import { findPortSteps } from '../../environments/files/applying.ts'
 import type { SavingInput } from '../../restores/rollback-job.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
 import {
@@ -100,6 +101,8 @@ export const environmentReset = defineActionTool({
     const unsaved = await environments.findWork(environment)
     const save = backUp && environment.hasSnapshot ? await planSaving(context, ref.vmid) : undefined
     const saving = save && 'saving' in save ? save.saving : undefined
+    const { built, settings } = environment
+    const portSteps = built ? findPortSteps(built, settings) : []
     const prepared: PreparedAction = {
       label,
       targets: targetsOf(environment),
@@ -110,6 +113,7 @@ export const environmentReset = defineActionTool({
         calls: [
           `POST /nodes/${ref.node}/lxc/${ref.vmid}/snapshot/jarvis-provisioned/rollback`,
           `POST /nodes/${ref.node}/lxc/${ref.vmid}/status/start`,
+          ...portSteps.map(({ title }) => `in the container: ${title}`),
         ],
         expected: `${label} is as it was after its build.`,
         summary: `It ${saving ? 'then ' : ''}goes back to how it was after its build.`,

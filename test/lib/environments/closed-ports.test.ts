@@ -1,7 +1,11 @@
 /** The rules run in the real nftables, between two network namespaces of their own. */
 import { spawnSync } from 'node:child_process'
 import * as assert from 'uvu/assert'
-import { writeClosingScript } from '../../../lib/environments/services/closed-ports.ts'
+import {
+  findPortsToClose,
+  OPENING_SCRIPT,
+  writeClosingScript,
+} from '../../../lib/environments/services/closed-ports.ts'
 import { missing, suiteNeeding } from '../../support/requirements.ts'
 
 const noNamespaces = spawnSync('unshare', ['-nm', 'true']).status === 0 ? undefined : 'needs root'
@@ -28,15 +32,21 @@ list_open 192.168.77.1 ip netns exec visitor
 list_open 203.0.113.1 ip netns exec visitor
 list_open 127.0.0.1
 nft flush ruleset
+[ -L /etc/systemd/system/nftables.service.wants/jarvis-ports.service ]
 $(sed -n 's/^ExecStart=//p' /etc/systemd/system/sysinit.target.wants/jarvis-ports.service)
 list_open 192.168.77.1 ip netns exec visitor
-sh -c "$OPEN"
+sh -c "$OPEN"; sh -c "$OPEN"
+[ ! -L /etc/systemd/system/sysinit.target.wants/jarvis-ports.service ]
 list_open 192.168.77.1 ip netns exec visitor`
 
 test('a service on all addresses is reached only from its container, also after a boot', () => {
   const { stdout, stderr } = spawnSync('unshare', ['-nm', 'sh', '-c', NETWORK, 'sh', STEPS], {
     encoding: 'utf8',
-    env: { ...process.env, CLOSE: writeClosingScript(services), OPEN: writeClosingScript([]) },
+    env: {
+      ...process.env,
+      CLOSE: writeClosingScript(findPortsToClose(services)),
+      OPEN: OPENING_SCRIPT,
+    },
   })
   const [all, lan] = ['3000 3001 3002', '3001 3002']
   assert.equal(stdout.trim().split('\n'), [all, lan, '3002', all, lan, all], stderr)

@@ -1,12 +1,15 @@
 /** A built environment follows its file: by an apply, by a retry, and at each start of an agent. */
-import { writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { stringify } from 'yaml'
 import { minutes } from '../../../lib/base/clock.ts'
+import { paths } from '../../../lib/base/urls.ts'
 import { createEnvironmentStore } from '../../../lib/environments/build/store.ts'
+import type { Job, StepRow } from '../../../lib/jobs/types.ts'
 import { person } from '../../support/actions.ts'
+import { browserOf } from '../../support/people-on-stage.ts'
 import { approveCall } from '../../support/run-job.ts'
 import { openStage } from '../../support/stage.ts'
 
@@ -184,6 +187,134 @@ test('the card of a deletion says when Jarvis cannot look for work', async () =>
     'cannot look for uncommitted or unpushed work in it, because it is stopped',
   )
   assert.not.ok(createEnvironmentStore(t.stage.db).isLenient('echo first'))
+})
+
+const [CLOSE, OPEN] = ['Close the ports of services', 'Open the ports of services']
+const serving = (expose: string) => ({ services: [{ name: 'web', port: 3000, expose }] })
+const listPortSteps = (job: Job): string[] =>
+  namesOf(job).filter((name: string) => [CLOSE, OPEN].includes(name))
+const findWarning = async (name: string) => {
+  await t.stage.pass(minutes(1))
+  const object = `guest/${t.stage.environments.named(name).vmid}`
+  return t.stage.incidents
+    .problemsOf(object)
+    .find(({ kind }: { kind: string }) => kind === 'guest.ports-open')
+}
+/** Release 237ead13 has stored the services, and has closed no port. */
+const buildAsBefore = async (name: string): Promise<void> => {
+  await build(name)
+  put(name, serving('login'))
+  const { id, settings } = t.stage.environments.named(name)
+  const { services } = t.stage.environmentFiles.resolve(name)
+  const stored = JSON.stringify({ ...settings, services })
+  t.stage.db.run('update environments set settings = ? where id = ?', [stored, id])
+  createEnvironmentStore(t.stage.db).change(id, { usedAt: t.stage.clock.now() })
+}
+
+test('the open ports of an earlier release raise a warning, whose button closes them for good', async () => {
+  await buildAsBefore('old')
+  const warning = await findWarning('old')
+  assert.is(warning?.severity, 'warn')
+  const browser = await browserOf(t.stage, t.stage.website().site)
+  assert.match(
+    await browser.read(paths.incident(warning.incident)),
+    `action="${paths.environmentAction('old', 'apply')}"`,
+  )
+  assert.match(await browser.read(paths.environment('old')), 'Its ports differ from its file')
+  const { tool, args } = warning.step.button.call
+  assert.match((await planOf(tool, args)).plan.warnings.join(), 'port 3000 directly')
+  assert.equal(listPortSteps(await finish(tool, args)), [CLOSE])
+  assert.is(await findWarning('old'), undefined)
+  assert.match((await planOf(tool, args)).whyNot, 'has all that its file says')
+
+  const reset = await finish('environment_reset', { name: 'old', backUp: false })
+  assert.equal([reset.state, listPortSteps(reset)], ['done', [CLOSE]])
+  assert.is(await findWarning('old'), undefined)
+})
+
+test('an apply closes the ports although the file is gone', async () => {
+  await buildAsBefore('orphan')
+  rmSync(join(t.stage.config.data, 'environments/orphan.yaml'))
+  assert.equal(listPortSteps(await finish('environment_apply', { name: 'orphan' })), [CLOSE])
+  assert.is(await findWarning('orphan'), undefined)
+})
+
+test('ports open when their last login goes, also in an apply that fails later', async () => {
+  await build('opened', serving('login'))
+  const apply = async (changes: object): Promise<string[]> => {
+    put('opened', changes)
+    return listPortSteps(await finish('environment_apply', { name: 'opened' }))
+  }
+  assert.equal(await apply({ ...serving('none'), on_start: [script('bad', 'exit 3')] }), [OPEN])
+  assert.ok(await findWarning('opened'))
+  assert.equal(await apply(serving('login')), [CLOSE])
+  assert.equal(await apply({}), [OPEN])
+  assert.equal(await apply({ description: 'Changed' }), [])
+  const reset = await finish('environment_reset', { name: 'opened', backUp: false })
+  assert.equal(listPortSteps(reset), [OPEN])
+})
+
+test('ports whose step was skipped count as open', async () => {
+  await buildAsBefore('skipped')
+  const off = t.stage.jobs.onChange(() => {
+    const { id, state, steps } = t.stage.environments.job({ name: 'skipped' })
+    if (state !== 'running' || !steps.some((s: StepRow) => s.name === CLOSE && s.attempt > 0))
+      return
+    off()
+    t.stage.jobs.cancel(id, person)
+  })
+  const { id } = await finish('environment_apply', { name: 'skipped' })
+  t.stage.jobs.skip(id, person)
+  assert.is((await during(t.stage.jobs.ended(id))).state, 'done')
+  assert.ok(await findWarning('skipped'))
+})
+
+test('a copy closes its own ports, and inherits no rules that it does not want', async () => {
+  const provision = { packages: ['jq'] }
+  const isCopy = ({ steps }: Job): boolean => steps.some(({ text }) => text === 'copied')
+  await build('source', { provision, ...serving('login') })
+  assert.not.ok(isCopy(await build('plain', { provision, ...serving('none') })))
+
+  const other = { provision: { packages: ['less'] }, ...serving('login') }
+  put('mould', other)
+  await during(approveCall(t.stage, 'environment_prepare', { file: 'mould' }))
+  const prepared = t.stage.environments.job({ name: 'mould-template' })
+  assert.equal(listPortSteps(await during(t.stage.jobs.ended(prepared.id))), [])
+  const job = await build('cast', other)
+  const { state, text } = job.steps.find(({ name }: StepRow) => name === CLOSE)
+  assert.equal([isCopy(job), state, text], [true, 'done', undefined])
+})
+
+test('a reset whose backup fails starts the container again', async () => {
+  await build('unsaved', { on_start: [script('serve')] })
+  const { vmid } = t.stage.environments.named('unsaved')
+  await t.stage.pass(minutes(1))
+  const stores = t.stage.world.storages.filter(({ content }) => content.includes('backup'))
+  const off = t.stage.jobs.onChange(() => {
+    if (t.stage.environments.job({ name: 'unsaved' }).steps[0].state !== 'done') return
+    for (const store of stores) store.full = true
+  })
+  const { state, left } = await finish('environment_reset', { name: 'unsaved' })
+  off()
+  for (const store of stores) store.full = false
+  assert.equal([state, t.stage.world.guest(vmid).states.at(-1).status], ['failed', 'running'])
+  assert.match(left.text, 'unsaved is not reset. Jarvis has started it again.')
+  assert.is(left.followUp.tool, 'environment_start')
+})
+
+test('a reset does not roll back once its backup is gone', async () => {
+  await build('lost')
+  const { vmid } = t.stage.environments.named('lost')
+  await t.stage.pass(minutes(1))
+  const off = t.stage.jobs.onChange(() => {
+    if (t.stage.environments.job({ name: 'lost' }).steps[1].state !== 'done') return
+    for (const store of t.stage.world.storages)
+      store.volumes = store.volumes.filter((one) => !(one.vmid === vmid && one.protected))
+  })
+  const { steps, left } = await finish('environment_reset', { name: 'lost' })
+  off()
+  assert.equal([steps[1].state, steps[2].state], ['done', 'failed'])
+  assert.match(left.text, 'lost is not reset.')
 })
 
 test.run()
