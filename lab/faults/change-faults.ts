@@ -39,8 +39,8 @@ export const changeFaults = (
       title: 'Somebody makes a typo in the configuration of a service, and restarts it.',
       targets,
       check,
-      on: (target) => edit(guest(target), 'timeout: 30', 'timeuot: 60'),
-      off: (target) => edit(guest(target), 'timeuot: 60', 'timeout: 30'),
+      on: (target) => edit(guest(target), 'timeout: 30', 'timeuot: 30'),
+      off: (target) => edit(guest(target), 'timeuot: 30', 'timeout: 30'),
       holds: (target) => guest(target).data?.configError !== undefined,
     },
     'updated-by-hand': {

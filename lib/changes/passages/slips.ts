@@ -35,8 +35,6 @@ export const isOneSlip = (former: string, present: string): boolean => {
   // One wrong key may split a word or join two.
   if (diffChars(former.trim(), present.trim(), { maxEditLength: 2 })) return true
   const [was, is] = [listWords(former), listWords(present)]
-  // A name with its only value is one setting, and that is what the error names.
-  if (was.length === 2 && is.length === 2) return true
   const [gone, come] = [subtract(was, is, String), subtract(is, was, String)]
   const isBroken = describeLooseEnds(former) !== describeLooseEnds(present)
   return gone.length === 0 || Math.max(gone.length, come.length) + Number(isBroken) === 1

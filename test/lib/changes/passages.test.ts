@@ -234,6 +234,7 @@ test('a second change in the mistyped line is a decision', () => {
   assertAsks(
     [OPEN, toSite(':80', 'reverse_prxy /public/* localhost:3000'), 2],
     ['ExecStart=a --port 80 --signups=on\n', 'ExecStart=a --prot 80 --signups=off\n', 1],
+    ['signups: true\n', 'singups: false\n', 1],
     ['ports: ["8080:80", "9000:9000"]\n', 'ports: ["8080:80"\n', 1],
     ['{"hosts": ["a", "b"]}\n', '{"hosts": ["a", ]}\n', 1],
   )
@@ -258,9 +259,9 @@ test('a typo is still plain in an old block, in a wholly new one, and in an inde
     ['ports: ["8080:80"]\n', 'ports: ["8080:80", "9000:9000]\n', 1],
     ['ports: ["8080:80"]\n', 'ports: ["8080:80"\n', 1],
     ['  "rpc-port": 9091,\n', '  "rpc-port": 9019,\n', 1],
-    ['timeout: 30\n', 'timeuot: 60\n', 1],
+    ['timeout: 30\n', 'timeuot: 30\n', 1],
     ['size = 30\n', 'size = 6O\n', 1],
-    ['--log.level=info \\\n', '--log.levle=warn \\\n', 1],
+    ['--log.level=info \\\n', '--log.levle=info \\\n', 1],
   )
 })
 

@@ -42,7 +42,7 @@ test('a typo leads from watching to waiting, and a wall sees neither its lines n
   assert.equal([outage.state, outage.says[0]], ['waiting', 'home is down.'])
   const own = await page()
   assert.equal(listLit(own, 'cause'), ['home'])
-  assert.match(own, /worked +timeout: 30.*now +timeuot: 60/s)
+  assert.match(own, /worked +timeout: 30.*now +timeuot: 30/s)
   assert.is(new Set([calmGist, ...readGists(own)]).size, 2)
   assert.not.match(await page('/jarvis?part=panel'), /is down|configuration\.yaml|sir/)
 

@@ -70,7 +70,7 @@ test('Undo is the last word', async () => {
   const said = alerts().map(({ text }) => text)
   assert.match(said.join('\n'), /The problem is back since \w+ pressed Undo\./)
 
-  writeFile(guest, CONFIG, good.replace('timeout: 30', 'timeuot: 90'), stage.world.now())
+  writeFile(guest, CONFIG, good.replace('timeout: 30', 'timeuots: 30'), stage.world.now())
   restartUnit(unit(), stage.world.now())
   await stage.pass(minutes(20))
   assert.ok(hasTypo())

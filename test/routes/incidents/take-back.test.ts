@@ -68,7 +68,7 @@ test('the first alert names the file of a typo, and only an admin sees its maske
   const texts = {}
   for (const path of [paths.incident(incident), paths.guest('303'), paths.approval(card)]) {
     const page = await alice.read(path)
-    for (const line of ['timeuot: 60', 'timeout: 30', 'password: ***'])
+    for (const line of ['timeuot: 30', 'timeout: 30', 'password: ***'])
       assert.ok(page.includes(line), `${path} lacks ${line}`)
     assert.not.ok(page.includes(FILE_PASSWORD), path)
     for (const type of ['text/html', 'text/plain', 'application/json']) {
@@ -157,7 +157,7 @@ test('a file that has changed since its diff was shown gets its confirmation', a
   const t = await openHome()
   const { stage, guest, alice } = t
   const button = await readButton(t)
-  const edited = guest.data.files[CONFIG].text.replace('timeuot: 60', 'timeuot: 90')
+  const edited = guest.data.files[CONFIG].text.replace('timeuot: 30', 'timeuot: 90')
   writeFile(guest, CONFIG, edited, stage.world.now())
   assert.match((await alice.post(button)).headers.get('location'), /^\/approvals\/\d+\/open$/)
   assert.is(guest.data.files[CONFIG].text, edited)

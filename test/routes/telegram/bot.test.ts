@@ -50,7 +50,7 @@ test('one tap repairs, the same message shows the result, and one more tap undoe
   await t.press(owner, t.reread(alert))
   await until(() => t.config() === broken)
   const sent = JSON.stringify(telegram.calls)
-  for (const kept of [FILE_PASSWORD, 'timeuot: 60', 'timeout: 30', 'parse_mode'])
+  for (const kept of [FILE_PASSWORD, 'timeuot: 30', 'timeout: 30', 'parse_mode'])
     assert.not.ok(sent.includes(kept), kept)
   assert.not.ok(stage.logged.join().includes(TOKEN))
 })
@@ -148,7 +148,7 @@ test('the chat answers, obeys, leaves a confirmation to the login, and presses S
   const { stage, telegram, until } = t
   await t.breakConfig()
   assert.match(await t.ask('what is down?'), /home/i)
-  assert.not.match(await t.ask('why is homeassistant down?'), 'timeuot: 60')
+  assert.not.match(await t.ask('why is homeassistant down?'), 'timeuot: 30')
 
   const yesterday = { date: (stage.clock.now() - days(1)) / 1000 }
   assert.match(await t.ask('start 100', yesterday), 'too late')

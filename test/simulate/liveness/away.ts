@@ -17,7 +17,7 @@ const ENDS_WITHIN_MS = minutes(25)
 /** A second revert would have come by then. */
 const WATCHED_MS = minutes(20)
 const MUTE_MS = hours(1)
-const [SOUND, TYPO] = ['timeout: 30', 'timeuot: 60']
+const [SOUND, TYPO] = ['timeout: 30', 'timeuot: 30']
 
 /** Whatever happens to the file or its service outside of `asOwner` is the work of Jarvis. */
 const createWitness = (
