@@ -40,8 +40,8 @@ echo "$pid"
 read -r proxy # sent when the network is there
 echo "Acquire::http::Proxy \"$proxy\";" >etc/apt/apt.conf.d/90lab
 echo "SetEnv http_proxy=$proxy https_proxy=$proxy" >etc/ssh/sshd_config.d/lab.conf
-# The capabilities of a Docker container: no mounts, no devices, no kernel.
-exec setpriv --bounding-set=-all,+chown,+dac_override,+fowner,+fsetid,+kill,+setgid,+setuid,+setpcap,+net_bind_service,+net_raw,+sys_chroot,+audit_write,+setfcap \
+# The capabilities of a Docker container: no mounts, no devices, no kernel. As in LXC, it has its own firewall.
+exec setpriv --bounding-set=-all,+chown,+dac_override,+fowner,+fsetid,+kill,+setgid,+setuid,+setpcap,+net_admin,+net_bind_service,+net_raw,+sys_chroot,+audit_write,+setfcap \
   /bin/sh -c '
     [ -e /etc/ssh/ssh_host_ed25519_key ] || ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/ssh_host_ed25519_key
     /usr/sbin/sshd -o HostKey=/etc/ssh/ssh_host_ed25519_key

@@ -73,7 +73,6 @@ export const createPlayedScripts = (
       }
       if (text.startsWith('# jarvis: make a host key')) return { out: `${publicKey}\n`, code: 0 }
       if (text.startsWith('# jarvis: use the host key')) return { out: '', code: 0 }
-      if (text.startsWith('# jarvis: close ports')) return { out: '', code: 0 }
       if (text.startsWith('# jarvis: look for use')) return { out: claude.listWork(), code: 0 }
       if (!text.startsWith('# jarvis: start a script')) return undefined
       start(name, second, Number(third) * 1000, await input())

@@ -86,7 +86,11 @@ Type=oneshot
 ExecStart=/usr/sbin/nft -f ${RULES}
 [Install]
 WantedBy=sysinit.target nftables.service'
-[ -L /etc/systemd/system/sysinit.target.wants/${UNIT} ] || systemctl -q enable ${UNIT}`
+for target in sysinit.target nftables.service; do
+  mkdir -p /etc/systemd/system/$target.wants
+  ln -sf /etc/systemd/system/${UNIT} /etc/systemd/system/$target.wants/
+done
+[ ! -d /run/systemd/system ] || systemctl daemon-reload`
 
 /** It also works without nftables, so that a build whose closing has failed can go on without a login. */
 export const OPENING_SCRIPT = `# jarvis: open ports

@@ -28,7 +28,8 @@ real('a file becomes a machine that people log in to, and nothing of it stays', 
   try {
     const { environments, jobs, run } = t
     const started = performance.now()
-    const job = await jobs.ended(environments.create(web, alice).id)
+    const settings = { ...web, closed_ports: { 3000: 'login' } }
+    const job = await jobs.ended(environments.create(settings, alice).id)
     assert.is(job.state, 'done', `${explain(job)}\n${jobs.log(job.id).text.slice(-3000)}`)
     console.log(`COUNT seconds to build: ${((performance.now() - started) / 1000).toFixed(1)}`)
     for (const { name, startedAt, endedAt } of job.steps)
@@ -52,6 +53,9 @@ real('a file becomes a machine that people log in to, and nothing of it stays', 
       await run('web', 'sudo ls /var/lib/jarvis/steps/run-app'),
       'child\ndrained\nexit\ngo\nhash\nlast\noutput\npid\n',
     )
+
+    // These containers have no systemd, which would load the rules at a boot.
+    assert.match(await run('web', 'cat /etc/jarvis-ports.nft'), /tcp dport 3000 .*drop/)
 
     await run('web', 'echo mine >~/mine; sudo rm -r /etc/apt')
     const reset = await jobs.ended(environments.reset(environments.named('web'), alice).id)
