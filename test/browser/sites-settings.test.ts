@@ -45,6 +45,8 @@ sites('add and remove', ({ browser, home, berlin }) =>
       JARVIS_HOST: '127.0.0.1',
       JARVIS_PORT: '0',
     }
+    // The set-up in the browser reads the variables of its process.
+    process.env.JARVIS_DATA = env.JARVIS_DATA
     const reload = () => loadConfig({ root, env })
     const jarvis = await startJarvis({
       passwordCost: CHEAP,
@@ -115,6 +117,7 @@ sites('add and remove', ({ browser, home, berlin }) =>
       const audit = await (await page.request.get(`${jarvis.url}/audit?as=json`)).text()
       assert.match(audit, /site\.remove.*site\.add/s)
     } finally {
+      delete process.env.JARVIS_DATA
       await page.close()
       await jarvis.stop()
     }

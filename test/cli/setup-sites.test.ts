@@ -257,7 +257,8 @@ sites('the wizard adds a site with the key in use, and renews it only from its o
     it.edit((text) => `${text}ssh: { keyFile: id }\n`)
     const db = await openDb(':memory:')
     migrate(db, readMigrations(join(root, 'migrations')))
-    const wizard = createWizard({ file: it.file, root, env: {}, port: 0, clock: systemClock, db })
+    const env = { JARVIS_DATA: join(folder, 'data') }
+    const wizard = createWizard({ file: it.file, root, env, port: 0, clock: systemClock, db })
     const reach = async ({ nodes: [node], fingerprints }: Lab, id: string, isNew: boolean) => {
       await wizard.readCertificate(node!.address, { id, isNew })
       wizard.confirmCertificate(fingerprints[node!.name]!)

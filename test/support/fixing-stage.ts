@@ -50,8 +50,6 @@ export const openFixing = async (open, answers = [], options = {}) => {
     permit: (guest = '303', browser = alice) =>
       browser.post(paths.modelPermissions(), { guest, password: account.password }),
     async breakIt() {
-      const file = stage.world.guest(303).data.files[CONFIG]
-      file.text = file.text.replace('timeout: 60', 'timeout: 30')
       stage.scenarios.on('config-typo', '303')
       await until(() => checked.outages().length > 0)
       t.incident = checked.outages()[0].incident

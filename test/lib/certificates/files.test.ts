@@ -82,7 +82,7 @@ files('what browsers would refuse is named', async (t) => {
   const { cert } = await issue(t)
   assert.equal(problemsOf(cert, ['jarvis.home'], now), [])
   assert.match(problemsOf(cert, ['jarvis.lan'], now)[0]!, 'not valid for jarvis.lan')
-  assert.match(problemsOf((await issue(t, days(100))).cert, [], now)[0]!, /expired on 2026-11-10/)
+  assert.match(problemsOf((await issue(t, days(810))).cert, [], now)[0]!, /expired on 2026-11-10/)
   assert.match(problemsOf(cert, [], now - days(9))[0]!, 'valid only from 2026-11-19')
   const other = await createAuthority({ name: 'y', domains: ['home'], now })
   assert.match(problemsOf(cert + other.cert, [], now)[0]!, 'fullchain.pem')

@@ -83,7 +83,7 @@ test('a wrong edit is undone, Claude sees its error, and the right edit becomes 
   await until(() => alerts().some(({ subject }) => subject.startsWith('Fix proposed')))
   assert.match(alerts().at(-1).text, `an edit of ${path}`)
   assert.match(await alice.read(paths.incident(incident)), /Show the proposed fix.*hidden-3/s)
-  assert.match(await tryEdit(), '+ patience: 60')
+  assert.match(await tryEdit(), '+ patience: 30')
   const failed = newest().tried.id
   await proposed()
   assert.match(newest().diagnosis.model, 'claude')
@@ -102,9 +102,9 @@ test('a wrong edit is undone, Claude sees its error, and the right edit becomes 
   const status = await stage.tools.call({ tool: 'incident_status', args: { incident }, caller })
   assert.match(status.text, `an edit of ${path}`)
 
-  assert.match(await tryEdit(), '+ timeout: 60')
+  assert.match(await tryEdit(), '+ timeout: 30')
   await until(() => outages().length === 0)
-  assert.match(stage.world.guest(vmid).data.files[path].text, `${FILE_PASSWORD}\ntimeout: 60`)
+  assert.match(stage.world.guest(vmid).data.files[path].text, `${FILE_PASSWORD}\ntimeout: 30`)
   const notes = stage.incidents.keptNotes.on('guest/303')
   assert.match(notes[0].text, path)
   assert.not.match(JSON.stringify([alerts(), notes, status, stage.logged]), OF_THE_FILE)

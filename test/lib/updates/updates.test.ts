@@ -26,6 +26,16 @@ const open = async (t, more = {}) => {
   t.breaks = (vmid) => scenarios.on('update-breaks', `${vmid}`)
   t.plan = async (tool, args) => (await t.jarvis.tools.dryRun({ tool, args, caller: alice })).plan
   t.tasks = (node, type) => t.jarvis.lab.tasks.on(node).filter((task) => task.type === type)
+  /** The test makes no looks, which would survey the container and note its data. */
+  t.noteData = () => {
+    const { changes } = t.jarvis.services.clusterJobs.siteOf(undefined)
+    const name = 'monitoring-prometheus-1'
+    const services = [{ kind: 'container', name, roots: [], files: [], packages: [] }]
+    changes.surveyOf = () => ({ services })
+    changes.versions.saveData('guest/103', {
+      [name]: [{ at: 0, now: 0, loadedAt: 0, places: [], files: {} }],
+    })
+  }
   t.addCheck = async (vmid) => {
     const definition = { name: 'web', http: `http://${t.guest(vmid).net.ip}/`, guest: `${vmid}` }
     const timing = { everySeconds: 60, timeoutSeconds: 10 }
@@ -99,6 +109,7 @@ updates('images are updated as on their card; a bad one is undone', async (t) =>
   assert.match(plan.checked[0], 'Left out: Docker does not run in 302')
   assert.match((await runJob(jarvis, 'guest_update', args)).text, 'is updated: 1 image.')
   assert.match((await approveCall(jarvis, 'guest_update', args)).text, 'found no newer image')
+  t.noteData()
   jarvis.lab.scenarios.on('image-breaks', '103')
   assert.match((await runJob(jarvis, 'guest_update', args)).text, /old images.*works again/)
 })
@@ -335,6 +346,7 @@ updates(
     assert.match((await approveCall(jarvis, 'guest_update', { vmids: [103] })).text, 'Forbidden')
     assert.is((await runJob(jarvis, 'guest_update', args)).state, 'done')
     const { images } = t.guest(103).data
+    t.noteData()
     jarvis.lab.scenarios.on('image-breaks', '103')
     const { text } = await runJob(jarvis, 'guest_update', args)
     assert.match(text, /runs its old images again.*It works again/)

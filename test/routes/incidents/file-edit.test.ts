@@ -82,7 +82,7 @@ test('a token reads a file, sees the new error of a wrong edit, and ends the out
 
   const right = { vmid, path, passage: '⟦hidden-3⟧\ntimeuot', replacement: '⟦hidden-3⟧\ntimeout' }
   const { approval } = await model.call('guest_file_edit', right)
-  assert.match(await alice.read(approval.url), '+ timeout: 60')
+  assert.match(await alice.read(approval.url), '+ timeout: 30')
   for (const scope of ['view', 'operate']) {
     const other = useToken(scope, scope)
     assert.not.match(await other.read(approval.url), 'timeuot')
@@ -145,7 +145,7 @@ test('the owner edits the file from its incident, and a refusal keeps what he ha
     headers: { referer: `http://localhost${editor}` },
   })
   const [, back] = /name="next" value="([^"]+)" formnovalidate/.exec(await card.text())
-  assert.match(await alice.read(back.replaceAll('&amp;', '&')), 'cancelled: 60')
+  assert.match(await alice.read(back.replaceAll('&amp;', '&')), 'cancelled: 30')
   await save('timeout')
   assert.is(stage.safety.approvals.countWaiting(), 1, 'the abandoned edit has ended')
   assert.is(stage.safety.approvals.countAnnounced(), 0)
@@ -153,7 +153,7 @@ test('the owner edits the file from its incident, and a refusal keeps what he ha
   assert.is(stage.safety.approvals.countAnnounced(), 1)
   await approve(stage.safety.approvals.waiting()[0].id)
   await until(() => outages().length === 0)
-  assert.match(guest.data.files[path].text, `password: ${FILE_PASSWORD}\ntimeout: 60\n`)
+  assert.match(guest.data.files[path].text, `password: ${FILE_PASSWORD}\ntimeout: 30\n`)
 })
 
 test('a file with a typo gets one start, and the next once it has changed', async () => {
