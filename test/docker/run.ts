@@ -61,7 +61,10 @@ const browse = ({ sh }: Host, url: string, form: Record<string, string> = {}): P
 }
 
 const assertRefused = async (t: Host, url: string): Promise<void> => {
-  const page = await browse(t, url, LOGIN).catch((error) => error.stdout)
+  // The refusal comes before the password is read, and the capture must not find the real one.
+  const page = await browse(t, url, { ...LOGIN, password: 'not-the-password' }).catch(
+    (error) => error.stdout,
+  )
   assert.match(page, /403.*takes no login over plain HTTP/s)
 }
 
@@ -160,6 +163,39 @@ const repair = async (t: Scene): Promise<void> => {
   await untilPrinted(() => browse(t, DIRECT + paths.panel('incidents')), /Jarvis started it/)
   assert.is(stateIn(t.lab, 303), 'running')
   await untilPrinted(() => t.sh('docker compose ps'), /\(healthy\)/)
+}
+
+/** Jarvis has a network namespace of its own, so the host sees all that a visitor or a node exchanges with it. */
+const startCapture = async ({ sh }: Host): Promise<void> => {
+  await sh('tcpdump -i any -Z root -U -w ~/capture >~/tcpdump.log 2>&1 & echo $! >~/tcpdump.pid')
+  await untilPrinted(() => sh('cat ~/tcpdump.log'), /listening on/)
+}
+
+/** The view token goes over plain HTTP, last of all, and so proves that the capture is whole and readable. */
+const readCapture = async ({ sh, home }: Host): Promise<void> => {
+  const [operate, view] = await Promise.all(
+    ['operate', 'view'].map((scope) =>
+      sh(`docker compose exec jarvis jarvis token create --name ${scope} --scope ${scope}`),
+    ),
+  )
+  const call = `--json '{"tool":"guest_start","args":{"vmid":303}}' ${DIRECT}/api/tools/execute`
+  await sh(`curl -sS --cacert ~/jarvis.crt -H 'Authorization: Bearer ${operate}' ${call}`)
+  await sh(`curl -fsS -H 'Authorization: Bearer ${view}' ${PLAIN}/api/summary`)
+  const read = (): string => readFileSync(join(home, 'capture'), 'latin1')
+  await until(() => read().includes(view!), 'the capture has the view token')
+  await sh('kill $(cat ~/tcpdump.pid)')
+  const session = /jv_session\s+(\S+)/.exec(await sh('cat ~/cookies'))![1]!
+  const settings = await sh('docker compose exec jarvis cat /data/jarvis.yaml')
+  const ofNode = /^ +secret: (\S+)$/m.exec(settings)![1]!
+  const secrets = { password: alice.password, root: LAB_PASSWORD, session, operate, ofNode }
+  const captured = read()
+  const isClear = (secret = ''): boolean =>
+    [secret, String(new URLSearchParams({ secret })).slice('secret='.length)].some((form) =>
+      captured.includes(form),
+    )
+  const found = Object.entries(secrets).flatMap(([name, secret]) => (isClear(secret) ? name : []))
+  assert.equal(found, [])
+  assert.not.match(captured, /cookie: [^\r]*jv_session=\w/i)
 }
 
 const NGINX = `pid nginx.pid; events {}
@@ -296,10 +332,12 @@ ${OLD_COMPOSE} up -d`)
 const STEPS = [
   startOnTakenPort,
   mountFolderOfRoot,
+  startCapture,
   start,
   tryDemo,
   setUp,
   repair,
+  readCapture,
   putNginxInFront,
   scrape,
   backUpAndRestore,
