@@ -1,7 +1,7 @@
 /** Tells whether the change of one line can be a single slip, or holds a decision as well. Pure. */
 import { diffChars } from 'diff'
 import { type Line, toEssence } from './blocks.ts'
-import type { Passage } from './passages.ts'
+import { measureIndent, type Passage } from './passages.ts'
 import { countOpenBrackets, isSetting } from './syntax.ts'
 
 const CONTINUED = /[,\\]\s*$/
@@ -24,19 +24,30 @@ export const subtract = <T>(
 }
 
 const listWords = (text: string): string[] =>
-  text.split(/[\s,;{}[\]()"']+/).filter((word) => /[\p{L}\d*/]/u.test(word))
+  text.split(/[\s,;:={}[\]()"']+/).filter((word) => /[\p{L}\d*/]/u.test(word))
 
 /** Lines with the same answer leave the same brackets, quotes and commas for a parser to stumble over. */
 const describeLooseEnds = (text: string): string =>
   [countOpenBrackets([text]), text.split(/["']/).length % 2, STRAY_COMMA.test(text)].join()
 
+const describeFrame = (text: string): string =>
+  [describeLooseEnds(text), measureIndent(text), /[,;\\]?$/.exec(text.trimEnd())].join()
+
+/** One wrong key may split a word or join two. Two changed characters are one key only if one has replaced the other. */
+const isOneKey = (former: string, present: string): boolean => {
+  const parts = diffChars(former.trimEnd(), present.trimEnd(), { maxEditLength: 2 })
+  const changed = parts?.flatMap((part, index) => (part.added || part.removed ? index : []))
+  if (!parts || !changed) return false
+  const [first = 0, second = first] = changed
+  return second - first <= 1 && changed.every((index) => parts[index]!.count === 1)
+}
+
 /** A slip spoils one word or the punctuation. Words that were only added count as one, like a new line. */
 export const isOneSlip = (former: string, present: string): boolean => {
-  // One wrong key may split a word or join two.
-  if (diffChars(former.trim(), present.trim(), { maxEditLength: 2 })) return true
+  if (isOneKey(former, present)) return true
   const [was, is] = [listWords(former), listWords(present)]
   const [gone, come] = [subtract(was, is, String), subtract(is, was, String)]
-  const isBroken = describeLooseEnds(former) !== describeLooseEnds(present)
+  const isBroken = describeFrame(former) !== describeFrame(present)
   return gone.length === 0 || Math.max(gone.length, come.length) + Number(isBroken) === 1
 }
 

@@ -124,7 +124,7 @@ test("an admin's model edits a file, and learns how each edit has ended", async 
   assert.is(wrong.state, 'waiting', calls(wrong).at(-1).text)
   assert.match(lastRequest(), '"name":"guest_file_edit"')
   assert.match(lastRequest(), '4| timeuot')
-  assert.match(await alice.read(paths.conversation(wrong.conversation)), '+ patience: 60')
+  assert.match(await alice.read(paths.conversation(wrong.conversation)), '+ patience: 30')
   assert.match(await alice.read(`/approvals/${calls(wrong).at(-1).approval}`), 'Only the files can')
   assert.is(await approve(wrong), 'failed')
   assert.match(lastRequest(), "unknown option 'patience'")
