@@ -15,17 +15,21 @@ $1 == "code" || $1 == "part" || names[1] ~ /${SHIPPED_FOLDERS}/ { shipped[names[
 END { for (i = 1; i <= NR; i++) if (depth[i] < 2 || top[i] in shipped || rows[i] ~ /^data/) print rows[i] }`
 
 /**
- * Marks as data what may hold secrets: settings, and each file beside the code that is closed to others although its
- * folder is open. The files of a dependency are public. A release may drop its example of a `.env`, so nothing needs that.
+ * Marks as data what may hold secrets: settings, and each file that is closed to others although its folder is open. The
+ * files of a dependency are public. An example of a `.env` and a private file without code beside it, such as a session,
+ * may go at any time, so they are left out altogether.
  */
 const MARK_SECRETS = String.raw`BEGIN { FS = OFS = "\t" }
 { inner = substr($5, length(place) + 1); folder = $5; sub(/\/[^\/]*$/, "", folder); is_open = $6 ~ /[4-7]$/ }
 $1 == "folder" { opens[$5] = is_open }
-$1 == "folder" || $5 ~ /\/(node_modules|(site|dist)-packages)\// { print; next }
+$1 == "code" { has_code[folder] }
+$1 == "folder" || $5 ~ /\/(node_modules|(site|dist)-packages)\// { rows[NR] = $0; next }
 inner ~ /\/[.]env[.].*(example|sample|template|dist)$/ { next }
 inner ~ /\/[.]env([.][^\/]*)?$|^\/[.]?secrets[.][^\/]*$/ { $1 = "data" }
-$1 == "asset" && (inner ~ /\/[.]?secrets[.][^\/]*$|${OWN_SETTINGS}/ || (!is_open && opens[folder])) { $1 = "data" }
-{ print }`
+$1 == "asset" && inner ~ /\/[.]?secrets[.][^\/]*$|${OWN_SETTINGS}/ { $1 = "data" }
+$1 == "asset" && !is_open && opens[folder] { $1 = "data"; private_in[NR] = folder }
+{ rows[NR] = $0 }
+END { for (i = 1; i <= NR; i++) if (i in rows && (!(i in private_in) || private_in[i] in has_code)) print rows[i] }`
 
 /**
  * Both functions take `STAMP:PATH` for each place. `manifest` lists the archive in its order. `data` has the

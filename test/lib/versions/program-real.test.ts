@@ -126,6 +126,14 @@ test('a program does not go back without settings that its copy has left out', a
   assert.match(await go('back', kept, UNCHANGED), '/opt/shop/server/mail.json is gone')
 })
 
+test('a private file that the application has dropped since is no obstacle', async () => {
+  await sh('put Quince7Jam server/sessions/a; chmod 600 server/sessions/a')
+  const kept = await keep()
+  assert.not.match(await sh(`tar tf ${kept}/program.tar.gz`), 'sessions/a')
+  await sh('release 2.10; rm server/sessions/a')
+  await go('back', kept)
+})
+
 test('a program that only root may read is copied with its assets', async () => {
   await sh('chmod -R go= .')
   assert.match(await sh(`tar tf ${await keep()}/program.tar.gz`), 'public/logo.svg')
