@@ -140,9 +140,10 @@ export const inspectElsewhere = async (
   site: Site,
   machine: Machine,
   at: number,
+  hasWorked = false,
 ): Promise<{ loss: Loss | undefined; unread: string[] }> => {
   const { services = [] } = site.changes.surveyOf(machineKey(machine)) ?? {}
-  const clients = services.map((service) => ({ machine, service, hasWorked: false }))
+  const clients = services.map((service) => ({ machine, service, hasWorked }))
   const servers = listServers(site, machine).filter((one) => !isBeside({ machine }, one))
   const { loss, unread } = await inspectTables(site, clients, { earliest: at, latest: at }, servers)
   return { loss, unread: listNames(unread.filter(({ isElsewhere }) => isElsewhere)) }
@@ -153,8 +154,9 @@ export const warnOfDataElsewhere = async (
   site: Site,
   machine: Machine,
   at: number,
+  hasWorked: boolean,
 ): Promise<string[]> => {
-  const { loss, unread } = await inspectElsewhere(site, machine, at)
+  const { loss, unread } = await inspectElsewhere(site, machine, at, hasWorked)
   if (loss) return [`${capitalised(describeLoss(loss))}. This rollback does not reach that table.`]
   return unread.length > 0 ? [`${describeUnrecorded(unread)}.`] : []
 }

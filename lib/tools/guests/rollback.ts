@@ -119,7 +119,9 @@ export const guestRollback = defineActionTool({
     const site = context.clusterJobs?.siteOf(context.site)
     const containers = site && runs ? listWantedContainers(site, vmid, update?.worked.services) : []
     const elsewhere =
-      site && update ? await warnOfDataElsewhere(site, ref, (snapshot.at ?? 0) * 1000) : []
+      site && update
+        ? await warnOfDataElsewhere(site, ref, (snapshot.at ?? 0) * 1000, !!update.hasWorked)
+        : []
     /** What was seen of those containers after the rollback. */
     let started = ''
     const packages = update?.packages ?? []

@@ -2,7 +2,11 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days, hours } from '../../../lib/base/clock.ts'
-import { inspectData, inspectElsewhere } from '../../../lib/changes/data/inspect.ts'
+import {
+  inspectData,
+  inspectElsewhere,
+  warnOfDataElsewhere,
+} from '../../../lib/changes/data/inspect.ts'
 import { recordData } from '../../../lib/changes/data/recorder.ts'
 import { createVersionStore } from '../../../lib/changes/version-store.ts'
 import { requireDataOfProgram } from '../../../lib/trials/files/data.ts'
@@ -247,6 +251,24 @@ test('a guest that does not answer holds back no rollback, but its database else
   const found = inspectRollback(t)
   t.now += hours(1)
   assert.is((await found).loss.elsewhere, '101 db')
+})
+
+test('a container in a guest that does not answer may use each server that its guest calls', async () => {
+  const t = await open({ host: 101, networks: [['a']], connections: connect(5432) })
+  t.unanswered = 'data-words'
+  alter(t.tables)
+  const found = inspectRollback(t)
+  t.now += hours(1)
+  assert.is((await found).loss?.elsewhere, '101 db')
+})
+
+test('the confirmation of a rollback takes the work of a working version for no migration', async () => {
+  const t = await open({ host: 101, connections: connect(5432) })
+  const at = t.now + 1
+  t.now += hours(1)
+  convert(t.tables)
+  assert.equal(await warnOfDataElsewhere(t.site, guests[0], at, true), [])
+  assert.match((await warnOfDataElsewhere(t.site, guests[0], at, false))[0], 'shop.products')
 })
 
 test('an unknown server holds back a rollback only if it lies outside the guest', async () => {

@@ -49,7 +49,7 @@ export const inspectTables = async (
       ? undefined
       : await findWords(site, client, servers)
     isSilent = !words
-    uses.push([client, findDatabases(site, client, servers, words ?? new Set())])
+    uses.push([client, findDatabases(site, client, servers, words)])
   }
   const result: Migrations = {
     loss: undefined,

@@ -89,7 +89,7 @@ const tieAcross = (
   site: Network,
   { machine, service }: Client,
   server: Server,
-  words: ReadonlySet<string>,
+  words: ReadonlySet<string> | undefined,
 ): Tie => {
   const [key, hostKey] = [machineKey(machine), machineKey(server.host)]
   const { ports } =
@@ -107,31 +107,34 @@ const tieAcross = (
   }
   const seen = [...listSeen(key, 'to', hostKey), ...listSeen(hostKey, 'from', key)]
   const named = seen.flatMap(({ client }) => client?.name ?? [])
-  const isNamed = listHostWords(site, server).some((one) => words.has(one))
+  const isNamed = listHostWords(site, server).some((one) => words?.has(one))
   return {
     isSure:
       // No name of a database can decide for a server that has never let Jarvis in.
       (isNamed && !server.record.databases) ||
       (named.length > 0
         ? named.includes(service.name)
-        : seen.length > 0 && service.kind === 'unit'),
+        : seen.length > 0 && (service.kind === 'unit' || !words)),
     isPossible: seen.length > 0 || isNamed,
   }
 }
 
-/** Returns the databases that the client names, by their server. Of a server that it uses without naming one, each may be its own. */
+/**
+ * Returns the databases that the client names, by their server. Of a server that it uses without naming one, each may be its own.
+ * Without `words`, its settings could not be read, so each connection of its machine counts.
+ */
 export const findDatabases = (
   site: Network,
   client: Client,
   servers: readonly Server[],
-  words: ReadonlySet<string>,
+  words: ReadonlySet<string> | undefined,
 ): Map<Server, string[]> => {
   const used = new Map<Server, string[]>()
   for (const server of servers) {
     const { isSure, isPossible } = isBeside(client, server)
       ? tieBeside(site, client, server)
       : tieAcross(site, client, server, words)
-    const named = listNames(server).filter((name) => words.has(name))
+    const named = listNames(server).filter((name) => words?.has(name))
     if (named.length > 0 && (isSure || isPossible)) used.set(server, named)
     else if (isSure) used.set(server, listNames(server))
   }
