@@ -155,12 +155,16 @@ const restoreForm = (m: GuestBackupsPage, found: readonly ListedBackup[]): Html 
   const { ref, refused } = m
   const actions = ['restore', 'test', 'restore-over']
   const typed = refused && actions.includes(refused.form) ? refused.typed : {}
+  const tellTest = (one: ListedBackup): string | undefined => {
+    const { outcome, proof } = testOf(m, one) ?? {}
+    return outcome === 'passed' && proof !== 'checks' ? 'its copy started' : outcome
+  }
   const choices = found.map((one) => ({
     value: one.volid,
     text: [
       whenOf(one.at, m),
       one.storage,
-      (!one.isSavedState && !one.isForeign && testOf(m, one)?.outcome) || stateWords(one),
+      (!one.isSavedState && !one.isForeign && tellTest(one)) || stateWords(one),
     ].join(', '),
   }))
   const own = found.filter((one) => !one.isSavedState && !one.isForeign)

@@ -48,7 +48,8 @@ const describeFinding = ({ kind, input, title, state, text, code }: Job): string
   if (state === 'running') return undefined
   if (code === 'restored') return `${title} has an unknown result.`
   if (state === 'cancelled') return undefined
-  if (kind === 'restore-test' && state === 'done') return `${title} passed.`
+  // Its last step says how much was proved, which may be no more than a start.
+  if (kind === 'restore-test' && state === 'done') return `${title} is done. ${text ?? ''}`.trim()
   if (kind === 'restore-test' && code !== 'bad-backup') return `${title} could not be completed.`
   if (state === 'failed') return undefined
   if (kind === 'restore-over') return `${nameGuest(input)} was restored from its backup.`

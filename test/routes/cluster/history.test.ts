@@ -24,9 +24,11 @@ test('a restore test and an update that is rolled back are one row each, also fo
   await ended((await call('guest_update', { vmids: [302] })).data.job)
   await scene.pass(minutes(1))
   const { name } = scene.world.guest(302)
+  const [, tested] = rowsOf(scene.jarvis, since)
+  assert.match(tested, new RegExp(`^Restore test of 302 ${name} is done. The backup .* works: `))
   const rows = [
     `The update of 3 packages in ${name} did not work, so Jarvis rolled it back. Everything works again.`,
-    `Restore test of 302 ${name} passed.`,
+    tested,
   ]
   assert.equal(rowsOf(scene.jarvis, since), rows)
   assert.equal(rowsOf(scene.jarvis, since, true), rows)
