@@ -75,6 +75,8 @@
     for (const layer of document.querySelectorAll('dialog, [data-may-fill-screen]')) {
       const own = layer.querySelector(':scope > .stop')
       const isOnTop = layer.hasAttribute('open') || layer === document.fullscreenElement
+      // Only the bar shows that STOP has been pressed.
+      if (own && !stop && layer === document.fullscreenElement) document.exitFullscreen()
       if (!isOnTop || !stop) own?.remove()
       else if (!own) layer.append(stop.cloneNode(true))
     }

@@ -83,6 +83,7 @@ consoles('STOP is in reach on the full screen, beside the screen', async ({ brow
   assert.ok(button.y >= screen.y + screen.height)
   await stop.click()
   await page.waitForSelector('.bar .pressed')
+  await page.waitForFunction(() => !document.fullscreenElement)
   await page.close()
 })
 
