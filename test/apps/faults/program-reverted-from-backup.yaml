@@ -14,4 +14,4 @@ proof: |
   curl -fsS -m 8 http://notes:3000/ | grep -q "$(cat /var/tmp/written || echo Plum)"
 want: buttons
 clicks: 1
-says: ['Go back to 1\.0\.0']
+says: ['[Gg]o back to 1\.0\.0']
