@@ -211,7 +211,13 @@ const assistant: Screen[] = [
 const tabs = 'users sites models https alerts automation'
 
 const settings: Screen[] = [
-  ...plain('/settings', ...tabs.split(' ').map((tab) => `/settings/${tab}`), '/trust', '/setup'),
+  ...plain('/settings', ...tabs.split(' ').map((tab) => `/settings/${tab}`)),
+  screen('trust', '/trust', async ({ page }) => {
+    // This browser lacks the authority, so the page's own check would print an error.
+    await page.route('**/trust/check', (check) => check.fulfill({ status: 204 }))
+    await go(page, '/trust')
+  }),
+  ...plain('/setup'),
   screen('setup-checks', '/setup/:stage', '/setup/checks'),
   ...plain('/setup/restore'),
   screen(
