@@ -151,6 +151,15 @@ test('a group of keys in Redis counts as migrated only if another takes its plac
   assert.is(await findPath('v2:*', 'queue:*'), 'shop.link:*')
 })
 
+test('keys that are all renamed within their group count although the new version has worked', async () => {
+  const t = await open()
+  const hold = (rows) => Object.assign(t.tables, { shop: { 'app:*': `keys ${rows}` } })
+  hold('a,b')
+  await t.note()
+  assert.is((await t.update(() => hold('b,c'), { failing: [] })).loss, undefined)
+  assert.is((await t.update(() => hold('x,y'), { failing: [] })).loss?.path, 'shop.app:*')
+})
+
 const connect = (port, client) => [{ direction: 'to', address: '10.0.0.101', port, client }]
 const APPLICATIONS = [{ id: 'a', services: [{ name: 'shop' }, { name: 'sql' }], needs: [] }]
 

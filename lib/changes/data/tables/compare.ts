@@ -71,6 +71,8 @@ export const findMigrated = (
       const is = tables[table]
       if (!was) return !hasWorked && is !== undefined
       if (is?.columns !== was.columns) return true
-      return isRewritten(was, is) && (!hasWorked || (hasNewTable && is.rows.length === 0))
+      // The rows of a group of keys are its names, which no edit changes.
+      const isMoved = was.columns === KEYS || (hasNewTable && is.rows.length === 0)
+      return isRewritten(was, is) && (!hasWorked || isMoved)
     })?.table
 }

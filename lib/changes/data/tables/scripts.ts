@@ -70,11 +70,14 @@ client=$(command -v mariadb || command -v mysql) || exit
 ask() { HOME=/root MYSQL_PWD=$password "$client" -u "$user" -BNr --default-character-set=utf8mb4 --init-command='set lock_wait_timeout = 2'; }
 statements=$(printf '%s\\n' "$1" | ask) && printf '%s\\n' "$statements" | ask`
 
-/** A script holds up all other clients of Redis, by 30 ms for this many keys (measured). */
+/** A script holds up all other clients of Redis, by about 0.1 s for this many keys (measured on a busy machine). */
 const MOST_KEYS = 20_000
 
-/** The keys that never expire form a table for each type and first word. The rest of a name may be a secret. */
-const OF_REDIS = `local lines, seen, left = { 'database redis' }, {}, ${MOST_KEYS}
+/**
+ * The keys that never expire form a table for each type and first word. The rest of a name may be a secret, so its rows
+ * are the eight lowest checksums of the names.
+ */
+const OF_REDIS = `local lines, groups, left = { 'database redis' }, {}, ${MOST_KEYS}
 for number, keys, expiring in redis.call('info', 'keyspace'):gmatch('db(%d+):keys=(%d+),expires=(%d+)') do
   local cursor = keys ~= expiring and '0'
   redis.call('select', number)
@@ -83,11 +86,16 @@ for number, keys, expiring in redis.call('info', 'keyspace'):gmatch('db(%d+):key
     cursor, left = page[1] ~= '0' and page[1], left - #page[2]
     if left < 0 then return {} end
     for _, key in ipairs(page[2]) do
-      local line = redis.call('ttl', key) == -1 and string.format('table ${KEYS} 1 %s/%.30s* (%s)', number, key:match('^[%a_-]+[:.]') or '', redis.call('type', key).ok)
-      if line and not seen[line] then seen[line], lines[#lines + 1] = true, line end
+      if redis.call('ttl', key) == -1 then
+        local group = string.format('%s/%.30s* (%s)', number, key:match('^[%a_-]+[:.]') or '', redis.call('type', key).ok)
+        local rows, sum = groups[group] or {}, redis.sha1hex(key):sub(1, 8)
+        if not rows[8] or sum < rows[8] then rows[math.min(#rows + 1, 8)] = sum; table.sort(rows) end
+        groups[group] = rows
+      end
     end
   end
 end
+for group, rows in pairs(groups) do lines[#lines + 1] = 'table ${KEYS} ' .. table.concat(rows, ',') .. ' ' .. group end
 return lines`
 
 /** Takes the address from the title of the process, such as `*:6379` or `unixsocket:PATH`. */
