@@ -26,24 +26,27 @@ const listApps = (db: Db): App[] =>
         .map((app) => ({ ...app, secret: Buffer.from(app.secret) }))
     : []
 
-const changePlain = (db: Db, change: (secret: Buffer) => Buffer): void => {
-  for (const { id, secret } of listApps(db))
-    if (secret.length > 0 && !isSealed(secret.toString()))
-      db.run(`update second_factors set secret = ? where account_id = ? and kind = 'app'`, [
-        change(secret),
-        id,
-      ])
-}
+const listPlainApps = (db: Db): App[] =>
+  listApps(db).filter(({ secret }) => secret.length > 0 && !isSealed(secret.toString()))
+
+const OF_APP = `where account_id = ? and kind = 'app'`
 
 /** Releases up to 0.6.0 stored the secrets as they are. SQL cannot encrypt, so this migration runs at each start. */
 export const sealFormerAppSecrets = (db: Db): void => {
   db.exec('pragma secure_delete = on')
-  changePlain(db, (secret) => sealAppSecret(db, secret))
+  for (const { id, secret } of listPlainApps(db))
+    db.run(`update second_factors set secret = ? ${OF_APP}`, [sealAppSecret(db, secret), id])
   db.exec('pragma secure_delete = off')
 }
 
-/** An update backs up before that migration. The row stays, so that the password alone still opens nothing. */
-export const removePlainAppSecrets = (copy: Db): void => changePlain(copy, () => Buffer.alloc(0))
+/**
+ * An update backs up before that migration. The row stays, so that a second factor is still asked for. Release 0.6.0
+ * would compute codes from the empty secret, as anybody can, so every time step is marked as used.
+ */
+export const removePlainAppSecrets = (copy: Db): void => {
+  for (const { id } of listPlainApps(copy))
+    copy.run(`update second_factors set secret = x'', last_step = 9e15 ${OF_APP}`, [id])
+}
 
 export const listAccountsWithLostApp = (db: Db): string[] =>
   listApps(db).flatMap(({ name, secret }) => (openAppSecret(db, secret) ? [] : name))

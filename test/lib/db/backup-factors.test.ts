@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { copyLogin } from '../../../lib/auth/copy-login.ts'
+import { matchingStep } from '../../../lib/auth/factors/totp.ts'
 import { sealFormerAppSecrets } from '../../../lib/db/app-secrets.ts'
 import { backup } from '../../../lib/db/backup.ts'
 import { planRestore } from '../../../lib/setup/restore.ts'
@@ -87,6 +88,21 @@ test('the plain secret of an earlier release is in no such backup, and is encryp
     old.db.exec('pragma wal_checkpoint(truncate)')
     assert.not.ok(holdsSecret(old.db.file))
     assert.ok(await takesCode(old))
+  }))
+
+test('0.6.0 takes no code for a removed secret, and the app can be set up again', () =>
+  withFolder(async (folder) => {
+    const old = await enrol(folder)
+    old.db.run('update second_factors set secret = ?', [secret])
+    await backup(old.db.file, join(folder, 'backup.db'))
+    const fresh = await restoreIn(folder, 'new')
+    const app = fresh.db.first('select secret, last_step as last from second_factors')
+    // That release uses whatever is stored as the key.
+    const [key, now] = [Buffer.from(app.secret), fresh.clock.now()]
+    assert.is(matchingStep(key, codeOf(key, now, 1), { now, last: app.last }), undefined)
+    assert.ok(await takesCode(old))
+    assert.ok(fresh.auth.secondFactors.addApp(1, secret, codeOf(secret, now)))
+    assert.ok(await takesCode(fresh))
   }))
 
 test('the app works in the demo, which has a key of its own', () =>
