@@ -26,7 +26,7 @@ export type HttpsState = {
   /** What browsers would refuse, and why the last renewal failed. */
   problems: string[]
   authority?: (CertificateFacts & { domains: string[] }) | undefined
-  /** Configured names for which the authority may not issue certificates. */
+  /** Configured and accepted names for which the authority may not issue certificates. */
   outside: string[]
 }
 
@@ -64,6 +64,8 @@ export type CertificateOptions = {
   /** Host name. */
   machine: string
   networkCards: typeof networkInterfaces
+  /** The names that an admin has accepted in the settings. */
+  acceptedNames(): string[]
   /** Reads a secret for one use. */
   secret(name: string): string | undefined
 }
@@ -76,13 +78,9 @@ export const createCertificates = (options: CertificateOptions): Certificates =>
   const reached = createReachedHosts(join(folder, 'settings.json'))
   const configured = configuredHosts(server)
   const services = server.serviceDomain ? [`*.${server.serviceDomain}`] : []
+  const named = () => [...new Set([...configured, ...services, ...options.acceptedNames()])]
   const hosts = () => [
-    ...new Set([
-      ...machineHosts(machine, networkCards()),
-      ...configured,
-      ...services,
-      ...reached.list(),
-    ]),
+    ...new Set([...machineHosts(machine, networkCards()), ...named(), ...reached.list()]),
   ]
   const ofOwn = ownSource(own, () => (server.https === false ? undefined : hosts()))
   const source = configuredSource(options, folder, ofOwn) ?? ofOwn
@@ -119,7 +117,7 @@ export const createCertificates = (options: CertificateOptions): Certificates =>
           ...(problem ? [problem] : []),
         ],
         authority: authority && { ...factsOf(authority.cert), domains: authority.domains },
-        outside: authority ? configured.filter((host) => !isCovered(host, authority.domains)) : [],
+        outside: authority ? named().filter((host) => !isCovered(host, authority.domains)) : [],
       }
     },
     hostFor,

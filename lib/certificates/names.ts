@@ -59,16 +59,15 @@ export const machineHosts = (machine: string, cards: ReturnType<typeof networkIn
 }
 
 /**
- * The domains in which an authority for these names may issue certificates: the home's domain where the
- * name is in one, else the very name. A stolen key then cannot imitate any site on the internet. A machine
- * that is called like a public domain (`media`) is left out, because `*.media` would be allowed with it.
+ * The domains in which an authority for these names may issue certificates: all home domains, because names come
+ * after the first start, and each other name itself. A stolen key then cannot imitate any site on the internet. A
+ * machine that is called like a public domain (`media`) is left out, because `*.media` would be allowed with it.
  */
 export const domainsOf = (names: readonly string[]): string[] => {
-  const domains = names
+  const others = names
     .map(withoutWildcard)
-    .filter((name) => !isTopLevelDomain(name))
-    .map((name) => HOME_DOMAINS.find((domain) => name.endsWith(`.${domain}`)) ?? name)
-  return [...new Set(domains)].sort()
+    .filter((name) => !isTopLevelDomain(name) && !isCovered(name, HOME_DOMAINS))
+  return [...new Set([...HOME_DOMAINS, ...others])].sort()
 }
 
 const privateNetworks = new BlockList()

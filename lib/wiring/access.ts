@@ -30,6 +30,8 @@ export const openAccess = (
     log,
     machine: hostname(),
     networkCards: networkInterfaces,
+    acceptedNames: () =>
+      auth.hosts.list().flatMap(({ kind, value }) => (kind === 'name' ? value : [])),
     secret: (name) => secrets.read(name, { usedBy: 'certificate' }),
   })
   onStop(() => certificates.close())

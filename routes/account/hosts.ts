@@ -104,6 +104,8 @@ export const acceptHost = route(
     const tellsVisitors = kind === 'proxy' ? body.tellsVisitors : undefined
     record(c, app, `${kind}.accept`, 'done', { name: value, tellsVisitors })
     app.auth.hosts.accept({ kind, value, tellsVisitors: tellsVisitors === 'yes' })
+    // The next regular look at the certificate may be a minute away.
+    if (kind === 'name') void app.certificates.reachedAs(value, 'person')
     return done(`${paths.hosts()}?done=${kind}`, { json: () => hostsJson(modelOf(app)) })
   },
 )

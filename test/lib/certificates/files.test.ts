@@ -44,6 +44,7 @@ files.before.each(async (t) => {
     log: silentLog,
     machine: 'butler',
     networkCards: () => ({}),
+    acceptedNames: () => [],
     secret: () => undefined,
   })
   await t.certificates.start()

@@ -24,12 +24,15 @@ import {
   createCertificates,
 } from '../../../lib/certificates/certificates.ts'
 import { domainsOf, isCovered } from '../../../lib/certificates/names.ts'
+import { isTopLevelDomain } from '../../../lib/certificates/top-level-domains.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
 import { missing, skip } from '../../support/requirements.ts'
 import { until } from '../../support/until.ts'
 
 type Bed = { folder: string; clock: FakeClock; certificates: Certificates; addresses: string[] }
 const own = suite<Bed>('own certificate')
+
+const HOME = ['fritz.box', 'home', 'home.arpa', 'internal', 'lan', 'local', 'localdomain']
 
 const open = (t: Bed, server: Partial<CertificateOptions['server']> = {}) =>
   createCertificates({
@@ -39,6 +42,7 @@ const open = (t: Bed, server: Partial<CertificateOptions['server']> = {}) =>
     log: silentLog,
     machine: 'butler',
     networkCards: () => ({ eth0: t.addresses.map((address) => ({ address }) as never) }),
+    acceptedNames: () => [],
     secret: () => undefined,
   })
 
@@ -93,7 +97,7 @@ own('the first start makes an authority and a certificate, with private keys', a
     'jarvis.home',
     'localhost',
   ])
-  assert.equal([authority!.domains, problems], [['butler', 'home', 'local', 'localhost'], []])
+  assert.equal([authority!.domains, problems], [['butler', 'localhost', ...HOME].sort(), []])
   assert.not.match(t.certificates.authority()!, 'PRIVATE')
   const later = open(t)
   await later.start()
@@ -162,7 +166,8 @@ own('a machine that is called like a public domain gets no certificate for its b
     'a.fritz.box',
   ]
   const domains = domainsOf(names)
-  assert.equal(domains, ['butler', 'fritz.box', 'jarvis.example.com', 'local', 'nas2'])
+  assert.equal(domains, ['butler', 'jarvis.example.com', 'nas2', ...HOME].sort())
+  assert.equal(domainsOf([]).filter(isTopLevelDomain), [])
   const covered = (host: string) => isCovered(host, domains)
   assert.equal(
     names.filter((name) => !covered(name)),
@@ -246,6 +251,20 @@ own('the certificate covers the services of environments', async (t) => {
   const [pair, ca] = [t.certificates.current()!, t.certificates.authority()!]
   assert.is(await answer(pair, ca, 'web-blog.env.example.net'), 'welcome')
   assert.is.not(await answer(pair, ca, 'www.example.net'), 'welcome')
+})
+
+own('a domain of services that is set later is covered at home, and else reported', async (t) => {
+  const restart = async (serviceDomain?: string) => {
+    t.certificates.close()
+    t.certificates = open(t, { hosts: [], serviceDomain })
+    await t.certificates.start()
+  }
+  await restart()
+  const ca = t.certificates.authority()!
+  await restart('env.home')
+  assert.is(await answer(t.certificates.current()!, ca, 'web-blog.env.home'), 'welcome')
+  await restart('env.example.net')
+  assert.equal(t.certificates.state().outside, ['*.env.example.net'])
 })
 
 own.run()
