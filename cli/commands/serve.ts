@@ -149,7 +149,7 @@ export const readyLine = (jarvis: Addresses, mode: Config['mode']): string => {
     ...(remote.url === url ? [] : [`from other devices: ${remote.welcome ?? remote.url}`]),
     ...(jarvis.fingerprint && remote.url.startsWith('https:')
       ? [
-          `Your browser will warn that it does not know the certificate. Go on if its SHA-256 fingerprint is ${jarvis.fingerprint}.`,
+          `Your browser will warn that it does not know the certificate. Go on if its SHA-256 fingerprint is ${jarvis.fingerprint}, or the newer one that "jarvis doctor" shows after a visit at another address.`,
         ]
       : []),
     ...(token

@@ -37,8 +37,10 @@ export const createRenewal = ({ source, clock, log }: Options): Renewal => {
     problem = reason
     if (pair?.cert === served?.cert) return
     served = pair
-    if (pair)
-      log.info('https: a new certificate is in use', { names: factsOf(pair.cert).names.join() })
+    if (pair) {
+      const { names, fingerprint } = factsOf(pair.cert)
+      log.info('https: a new certificate is in use', { names: names.join(), fingerprint })
+    }
     for (const listener of listeners) listener(pair)
   }
   const look: Renewal['look'] = (how) => {

@@ -102,6 +102,7 @@ doctor('the certificate: off, on with the fingerprint to compare, expired, for a
     const pair = await own.ensure(['jarvis.home', '127.0.0.1'])
     const { of } = await examine(at('{ https: true }'))
     assert.match(told(of('https')[0]), 'jarvis.home, 127.0.0.1 is valid until')
+    assert.match(of('https')[0]!.text, factsOf(pair.cert).fingerprint)
     assert.match(of('authority')[0]!.text, factsOf(own.authority()!.cert).fingerprint)
     writeFileSync(join(folder, 'c.pem'), pair.cert)
     writeFileSync(join(folder, 'k.pem'), pair.key)

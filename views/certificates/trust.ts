@@ -47,7 +47,7 @@ ${installSteps(m.userAgent)}`,
 ${block(
   'compare',
   'Verify the fingerprint',
-  html`<p>Somebody in your network could offer a forged certificate. Before you install it, compare the fingerprint with the output of
+  html`<p>Somebody in your network could offer a forged certificate. Before you install it, compare the fingerprint with that of the authority in the output of
 <code>jarvis doctor</code> on the server.</p>
 <p class="secret"><code>${authority.fingerprint}</code></p>
 ${pairs([

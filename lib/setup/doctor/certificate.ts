@@ -47,10 +47,11 @@ const certificate = (
   { server }: Config,
   now: number,
 ): Finding => {
-  const { names, validTo } = factsOf(cert)
+  const { names, validTo, fingerprint } = factsOf(cert)
   const text = `The certificate for ${names.join(', ')} is valid until ${day(validTo)}.`
   // The server renews its own certificate at the start and adds new names.
-  if (kind === 'own') return ok('https', text)
+  if (kind === 'own')
+    return ok('https', `${text} Browsers show its SHA-256 fingerprint ${fingerprint}.`)
   const problems = problemsOf(cert, configuredHosts(server), now)
   const fix =
     kind === 'acme' ? 'In the browser: Settings, Server, HTTPS' : 'Renew the files of server.tls'

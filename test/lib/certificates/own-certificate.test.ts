@@ -16,7 +16,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days, minutes } from '../../../lib/base/clock.ts'
-import { silentLog } from '../../../lib/base/log.ts'
+import { createLog } from '../../../lib/base/log.ts'
 import { issueCertificate, type Pair } from '../../../lib/certificates/authority.ts'
 import {
   type CertificateOptions,
@@ -29,7 +29,13 @@ import { type FakeClock, fakeClock } from '../../support/clock.ts'
 import { missing, skip } from '../../support/requirements.ts'
 import { until } from '../../support/until.ts'
 
-type Bed = { folder: string; clock: FakeClock; certificates: Certificates; addresses: string[] }
+type Bed = {
+  folder: string
+  clock: FakeClock
+  certificates: Certificates
+  addresses: string[]
+  logged: string[]
+}
 const own = suite<Bed>('own certificate')
 
 const HOME = ['fritz.box', 'home', 'home.arpa', 'internal', 'lan', 'local', 'localdomain']
@@ -39,7 +45,7 @@ const open = (t: Bed, server: Partial<CertificateOptions['server']> = {}) =>
     server: { host: '0.0.0.0', port: 4000, hosts: ['jarvis.home'], proxies: [], ...server },
     data: t.folder,
     clock: t.clock,
-    log: silentLog,
+    log: createLog(t.clock, { write: (line) => void t.logged.push(line) }),
     machine: 'butler',
     networkCards: () => ({ eth0: t.addresses.map((address) => ({ address }) as never) }),
     acceptedNames: () => [],
@@ -51,6 +57,7 @@ own.before.each((t) => {
   // The real time, because other programs check the certificates.
   t.clock = fakeClock(Date.now())
   t.addresses = ['192.168.1.7']
+  t.logged = []
   t.certificates = open(t)
 })
 own.after.each((t) => {
@@ -175,6 +182,12 @@ own('a machine that is called like a public domain gets no certificate for its b
   )
   for (const host of ['example.com', 'box', '1.1.1.1', '2606:4700::1'])
     assert.not.ok(covered(host), host)
+})
+
+own('the log has the fingerprint of the certificate that a first visit has caused', async (t) => {
+  await t.certificates.start()
+  await t.certificates.reachedAs('192.168.1.20:4000', 'visitor')
+  assert.match(t.logged.at(-1)!, `fingerprint=${t.certificates.state().certificate!.fingerprint}`)
 })
 
 own('visitors cannot add names without end', async (t) => {
