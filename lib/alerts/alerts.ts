@@ -3,6 +3,7 @@
  * and reminders until somebody answers. Messages only link to pages; opening a link changes nothing.
  */
 
+import { isDeepStrictEqual } from 'node:util'
 import { isClosed } from '../base/account/facts.ts'
 import { type Clock, days, minutes, seconds } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
@@ -58,7 +59,7 @@ export type Alerts = {
   /** Whether strangers could read a channel that an earlier release has accepted. */
   isPublic(channel: number): boolean
   /** Why a channel cannot work with these settings; an empty secret field keeps its value. */
-  mistakeIn(channel: Channel, settings: Channel['settings'], hasSecret: boolean): string | undefined
+  mistakeIn(channel: Channel, settings: Channel['settings']): string | undefined
   /** Throws `invalid`. */
   update(id: number, change: Partial<Pick<Channel, 'settings' | 'topics'>>): void
   remove(id: number): void
@@ -261,11 +262,12 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     return to.length
   }
 
+  const whyPublic = (channel: Channel) =>
+    typeOf(channel.kind)?.whyPublic?.(withSecretFields(channel))
   const publicChannels = createPublicChannels({
     load: setting,
     save: saveSetting,
-    whyPublic: (channel) =>
-      typeOf(channel.kind)?.whyPublic?.(withSecretFields(channel), secretOf(channel) !== undefined),
+    whyPublic,
     tell(channel) {
       const subject = `Strangers could read the alerts of the channel ${channel.name}`
       const url = link(paths.alerts())
@@ -356,9 +358,12 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
       return found?.by === account && clock.monotonic() < found.until ? found : undefined
     },
     isPublic: publicChannels.isPublic,
-    mistakeIn(channel, settings, hasSecret) {
+    mistakeIn(channel, settings) {
       const all = withSecretFields(channel, settings)
-      return mistakeIn(channel.kind, all) ?? typeOf(channel.kind)?.whyPublic?.(all, hasSecret)
+      const why = typeOf(channel.kind)?.whyPublic?.(all)
+      // A stored topic may be reserved, and its owner must be able to renew the token.
+      const isRefused = why && !isDeepStrictEqual(all, withSecretFields(channel))
+      return mistakeIn(channel.kind, all) ?? (isRefused ? why : undefined)
     },
     update(id, change) {
       const channel = store.find(id)
@@ -369,6 +374,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
         hideSecretFields()
         if (!change.settings) return
         subscriptions.delete(id)
+        if (publicChannels.isPublic(id) && whyPublic(store.find(id)!)) return
         publicChannels.forget(id)
       })
       delivery.wake()

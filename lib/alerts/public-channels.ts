@@ -16,7 +16,7 @@ type Options = {
 }
 
 export const PUBLIC_CHANNEL =
-  'Its topic on ntfy.sh is short enough to guess. To get a random one, add ntfy again with an empty topic, scan its code, and remove this channel.'
+  'Its topic on ntfy.sh is short enough to guess, and a token protects it only if you have reserved it. To get a random one, add ntfy again with an empty topic, scan its code, and remove this channel.'
 
 const nameOf = (channel: number): string => `public-${channel}`
 

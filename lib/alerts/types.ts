@@ -146,7 +146,7 @@ export type ChannelType = {
   /** Nobody else reads its messages, so that they may have a link that presses STOP. */
   isPrivate?: boolean
   /** Why strangers could read its messages. Such settings are refused, but a stored channel keeps sending. */
-  whyPublic?(settings: ChannelSettings, hasSecret: boolean): string | undefined
+  whyPublic?(settings: ChannelSettings): string | undefined
   /** How a phone subscribes to a channel with a generated field. */
   subscriptionOf?(settings: ChannelSettings): Subscription
   /** A new channel also gets summaries and projects. */

@@ -197,8 +197,7 @@ export const add = route(
     const { kind, name, secret } = body
     const settings = settingsIn(kind, body)
     const type = typeOf(kind)
-    const mistake =
-      type?.secret?.check?.(secret ?? '') ?? type?.whyPublic?.(settings, Boolean(secret))
+    const mistake = type?.secret?.check?.(secret ?? '') ?? type?.whyPublic?.(settings)
     if (mistake) throw new AppError('invalid', mistake)
     const channel = app.alerts.add({ kind, name, settings, topics: firstTopics(kind) }, caller.name)
     if (secret) app.secrets.set(secretNameOf(channel), secret, caller.name)
@@ -230,10 +229,8 @@ export const save = route(
     const channel = channelIn(app, params.id)
     const settings = settingsIn(channel.kind, body)
     const checkSecret = typeOf(channel.kind)?.secret?.check
-    const hasSecret = Boolean(body.secret) || app.secrets.has(secretNameOf(channel))
     const mistake =
-      app.alerts.mistakeIn(channel, settings, hasSecret) ??
-      (body.secret && checkSecret?.(body.secret))
+      app.alerts.mistakeIn(channel, settings) ?? (body.secret && checkSecret?.(body.secret))
     if (mistake) throw new AppError('invalid', mistake)
     // The secret of a webhook is its address.
     const isMoved = body.secret || JSON.stringify(settings) !== JSON.stringify(channel.settings)

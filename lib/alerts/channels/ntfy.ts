@@ -34,12 +34,12 @@ export const ntfy: ChannelType = {
   ],
   secret: { label: 'Access token', noun: 'token', isOptional: true },
   hostOf: ({ server }) => hostnameOf(server),
-  whyPublic: ({ server, topic }, hasSecret) =>
+  // A token changes nothing, because everybody can read a topic there that nobody has reserved.
+  whyPublic: ({ server, topic }) =>
     /^(?:www\.)?ntfy\.sh\.?$/.test(hostnameOf(server) ?? '') &&
     topic &&
-    topic.length < SHORTEST_PUBLIC_TOPIC &&
-    !hasSecret
-      ? `Strangers can guess such a short topic on ntfy.sh, and read your alerts. Add a channel with an empty topic to get a random one, or enter at least ${SHORTEST_PUBLIC_TOPIC} characters or the token of a reserved topic.`
+    topic.length < SHORTEST_PUBLIC_TOPIC
+      ? `Strangers can guess such a short topic on ntfy.sh, and read your alerts. Add a channel with an empty topic to get a random one, or enter at least ${SHORTEST_PUBLIC_TOPIC} characters.`
       : undefined,
   subscriptionOf({ server = '', topic = '' }) {
     const { host, protocol } = new URL(server)

@@ -177,8 +177,8 @@ settings(
   },
 )
 
-settings('a short topic on the public server needs a token', async ({ jarvis }) => {
-  const form = { ...ntfy, name: 'short', password: alice.password }
+settings('a short topic on the public server is refused, also with a token', async ({ jarvis }) => {
+  const form = { ...ntfy, name: 'short', secret: 'tk_any', password: alice.password }
   const own = await jarvis.post(paths.alerts(), { as: 'alice', form })
   assert.is(own.status, 303)
   const { id } = jarvis.alerts.channels().find(({ name }) => name === 'short')!
@@ -193,8 +193,22 @@ settings('a short topic on the public server needs a token', async ({ jarvis }) 
     assert.match(await moved.text(), 'Strangers can guess')
   }
   const { whyPublic } = typeOf('ntfy')!
-  assert.not.ok(whyPublic!({ server: 'https://ntfy.sh', topic }, true))
-  assert.not.ok(whyPublic!({ server: 'https://ntfy.sh', topic: 'x8Kd0aLq2mZt7WvB' }, false))
+  assert.not.ok(whyPublic!({ server: 'https://ntfy.sh', topic: 'x8Kd0aLq2mZt7WvB' }))
+})
+
+settings('a stored short topic can be saved again, and stays marked', async ({ jarvis }) => {
+  const { alerts, db } = jarvis
+  const kept = { server: 'https://ntfy.sh' }
+  const old = { kind: 'ntfy', name: 'old', settings: { ...kept, topic: 'home' }, topics: [] }
+  const channel = alerts.add(old, 'alice')
+  db.run(`insert into alert_settings values (?, 'true')`, [`public-${channel.id}`])
+  assert.is(alerts.mistakeIn(channel, kept), undefined)
+  assert.match(alerts.mistakeIn(channel, { ...kept, topic: 'other' }), 'Strangers can guess')
+  alerts.update(channel.id, { settings: kept })
+  assert.ok(alerts.isPublic(channel.id))
+  alerts.update(channel.id, { settings: { ...kept, topic: 'x8Kd0aLq2mZt7WvB' } })
+  assert.not.ok(alerts.isPublic(channel.id))
+  alerts.remove(channel.id)
 })
 
 settings.run()
