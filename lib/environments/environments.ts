@@ -50,6 +50,8 @@ export type EnvironmentsOptions = {
   backups: BuildServices['backups']
   readSecret: BuildServices['readSecret']
   ownAddress: BuildServices['ownAddress']
+  /** Whether `server.url` is an https address, which public services need. */
+  hasHttpsUrl: boolean
   files: Environments['files']
   /** `running` or `stopped`; undefined if that is unknown. */
   conditionOf(vmid: number): string | undefined
@@ -196,7 +198,7 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     async plan(settings, how) {
       requireFree(store.named(settings.name))
       const others = store.list().map((other) => other.settings)
-      requireRoutable(settings, others, options.ownAddress().startsWith('https:'))
+      requireRoutable(settings, others, options.hasHttpsUrl)
       return planBuild(services, settings, how)
     },
     create(settings, by, { isTemplate = false } = {}) {

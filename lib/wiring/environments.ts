@@ -1,4 +1,3 @@
-import { hostname } from 'node:os'
 import type { OnStop } from '../base/cleanup.ts'
 import type { Db } from '../db/db.ts'
 import { OWN_TAG } from '../environments/build/ownership.ts'
@@ -12,7 +11,9 @@ import { leaseActions } from '../tools/environments/lease-actions.ts'
 import type { Needs } from './services.ts'
 
 type ForEnvironments = Needs<'config' | 'db' | 'clock' | 'log' | 'secrets' | 'environmentFiles'> &
-  Needs<'machines' | 'proxmox' | 'ssh' | 'hasSshKey' | 'cluster' | 'jobs' | 'clusterJobs'>
+  Needs<
+    'machines' | 'proxmox' | 'ssh' | 'hasSshKey' | 'cluster' | 'jobs' | 'clusterJobs' | 'alerts'
+  >
 
 /** Undefined without an SSH key, with which Jarvis provisions them. */
 export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => {
@@ -25,7 +26,9 @@ export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => 
     files: connected.environmentFiles,
     identity: createIdentity(machines.ssh.identity),
     readSecret: (name, usedBy) => secrets.read(name, { usedBy }),
-    ownAddress: () => config.server.url ?? `http://${hostname()}:${config.server.port}`,
+    // Alerts get their address when the server starts, which is before any job runs.
+    ownAddress: () => config.server.url ?? `http://host:${config.server.port}`,
+    hasHttpsUrl: config.server.url?.startsWith('https:') === true,
     reportStatus: cluster.reportStatus,
     conditionOf: (vmid) => cluster.guest(vmid)?.condition,
     sshPort: machines.containerPort,

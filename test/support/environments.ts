@@ -93,6 +93,7 @@ export const openEnvironments = async ({ lab: given, folder, secrets = {}, ...op
     readSecret: (name) => secrets[name],
     files: noFiles,
     ownAddress: () => 'http://jarvis.example:4000',
+    hasHttpsUrl: false,
     conditionOf: (vmid) => lab.world.guest(vmid)?.states.at(-1)?.status,
   })
   const store = createEnvironmentStore(db)
