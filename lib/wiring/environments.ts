@@ -27,7 +27,7 @@ export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => 
     identity: createIdentity(machines.ssh.identity),
     readSecret: (name, usedBy) => secrets.read(name, { usedBy }),
     // Alerts get their address when the server starts, which is before any job runs.
-    ownAddress: () => config.server.url ?? `http://host:${config.server.port}`,
+    ownAddress: () => connected.alerts.link('')!,
     hasHttpsUrl: config.server.url?.startsWith('https:') === true,
     reportStatus: cluster.reportStatus,
     conditionOf: (vmid) => cluster.guest(vmid)?.condition,

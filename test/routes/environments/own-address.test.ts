@@ -1,67 +1,27 @@
-import type { OnStop } from '../base/cleanup.ts'
-import type { Db } from '../db/db.ts'
-import { OWN_TAG } from '../environments/build/ownership.ts'
-import { createEnvironmentStore } from '../environments/build/store.ts'
-import { createEnvironments } from '../environments/environments.ts'
-import { listOpenPorts } from '../environments/services/closed-ports.ts'
-import type { Scene } from '../problems/types.ts'
-import type { Site } from '../sites/types.ts'
-import { createIdentity } from '../ssh/identity.ts'
-import { leaseActions } from '../tools/environments/lease-actions.ts'
-import type { Needs } from './services.ts'
+/** The address of Jarvis that the files of environments can refer to. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { alice, explain, settingsOf } from '../../support/environments.ts'
+import { openTestJarvis } from '../../support/test-jarvis.ts'
 
-type ForEnvironments = Needs<'config' | 'db' | 'clock' | 'log' | 'secrets' | 'environmentFiles'> &
-  Needs<
-    'machines' | 'proxmox' | 'ssh' | 'hasSshKey' | 'cluster' | 'jobs' | 'clusterJobs' | 'alerts'
-  >
+const ADDRESS = 'https://192.168.1.10:4000'
 
-/** Undefined without an SSH key, with which Jarvis provisions them. */
-export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => {
-  const { config, machines, secrets, cluster, hasSshKey } = connected
-  const { db, clock, log, jobs, proxmox, ssh } = connected
-  if (!hasSshKey) return undefined
-  const environments = createEnvironments({
-    ...{ db, clock, log, jobs, proxmox, ssh },
-    backups: connected.clusterJobs,
-    files: connected.environmentFiles,
-    identity: createIdentity(machines.ssh.identity),
-    readSecret: (name, usedBy) => secrets.read(name, { usedBy }),
-    // Alerts get their address when the server starts, which is before any job runs.
-    ownAddress: () => connected.alerts.link('')!,
-    hasHttpsUrl: config.server.url?.startsWith('https:') === true,
-    reportStatus: cluster.reportStatus,
-    conditionOf: (vmid) => cluster.guest(vmid)?.condition,
-    sshPort: machines.containerPort,
-  })
-  onStop(() => environments.close())
-  return environments
-}
+test('it is the address of alerts, which does not permit a public service', async () => {
+  const jarvis = await openTestJarvis({ probes: 'all', ssh: 'real' })
+  try {
+    jarvis.alerts.start(ADDRESS)
+    const environments = jarvis.environments!
+    // A simulated container runs nothing, but prints each line that begins with echo.
+    const scripts = [{ name: 'tell', run: 'true', env: { TEXT: `\necho at \${JARVIS_URL}` } }]
+    const { id } = environments.create(settingsOf('blog', { provision: { scripts } }), alice)
+    const job = await jarvis.jobs.ended(id)
+    assert.is(job.state, 'done', explain(job))
+    assert.match(JSON.stringify(jarvis.db.all('select text from job_log')), `at ${ADDRESS}`)
+    const shop = settingsOf('shop', { services: [{ name: 'web', port: 80, expose: 'public' }] })
+    assert.match(await environments.plan(shop).then(String, String), 'needs HTTPS')
+  } finally {
+    await jarvis.close()
+  }
+})
 
-/** It reads the store, because the watch for incidents begins before the environments are opened. */
-export const listOpenEnvironments = (db: Db, { cluster }: Site): Scene['openEnvironments'] =>
-  createEnvironmentStore(db)
-    .list()
-    .flatMap(({ name, vmid, readyAt, settings }) => {
-      const ports = listOpenPorts(settings)
-      if (vmid === undefined || readyAt === undefined || ports.length === 0) return []
-      // Without the tag, the VMID has gone to another guest.
-      return cluster.guest(vmid)?.tags.includes(OWN_TAG) ? { name, vmid, ports } : []
-    })
-
-/** Checks once a minute whether a lease ends, and which services need a check. */
-export const scheduleEnvironments = ({
-  schedule,
-  environments,
-  tools,
-  alerts,
-  checks,
-}: Needs<'schedule' | 'environments' | 'tools' | 'alerts' | 'checks'>) => {
-  if (!environments) return
-  const actions = { ...leaseActions(tools), tell: alerts.tell, link: alerts.link }
-  schedule.every('environments: end leases', { seconds: 60 }, () =>
-    environments.leases.check(actions),
-  )
-  schedule.every('environments: check services', { seconds: 60 }, () =>
-    checks.provide(environments.services.checks()),
-  )
-}
+test.run()
