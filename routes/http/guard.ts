@@ -25,7 +25,7 @@ import type { RefusalLog } from './refusals.ts'
 import { notPerson } from './request.ts'
 import { type Ctx, formOf } from './respond.ts'
 import { type Access, type Route, routeOf } from './route.ts'
-import { demandHttps, endExposedSessions } from './to-https.ts'
+import { demandHttps } from './to-https.ts'
 
 /** Longer than the 25 s after which an action answers 202. */
 const MAX_TIME = seconds(30)
@@ -59,7 +59,6 @@ export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHa
 
   const refusal = async (c: Ctx, arrival: Arrival, route: Route | undefined): Promise<Answer> => {
     const { peer, client, isExposed } = arrival
-    if (isExposed) endExposedSessions(c, app)
     const refused = refuseUnknownName(c, arrival, route)
     if (refused) return refused
     if (route?.isFile) return undefined

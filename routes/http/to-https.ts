@@ -8,20 +8,9 @@ import { isWall } from '../cluster/wall.ts'
 import type { AppContext } from '../context.ts'
 import type { Identity } from './caller.ts'
 import { isForwarded, peerOf } from './client.ts'
-import { dropCookie, readCookies } from './cookies.ts'
 import { isSafe, isStream } from './origin.ts'
 import { type Ctx, formOf } from './respond.ts'
 import type { Route } from './route.ts'
-
-/** An old bookmark sends the cookie of a login from plain HTTP, which anybody who has read it could use. */
-export const endExposedSessions = (c: Ctx, { auth }: Pick<AppContext, 'auth'>): void => {
-  const secrets = readCookies(c, 'session')
-  for (const secret of secrets) {
-    const session = auth.sessions.find(secret, c.get('client').from)
-    if (session) auth.sessions.end(session.id)
-  }
-  if (secrets.length > 0) dropCookie(c, 'session')
-}
 
 /** For a request that others can read, returns a redirect or an error, or undefined if it may go on. */
 export const demandHttps = async (

@@ -9,7 +9,6 @@ import { loadConfig } from '../../lib/config/config.ts'
 import type { Db } from '../../lib/db/db.ts'
 import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import { root, withFolder } from '../cli/driver.ts'
-import { alice } from '../support/cast.ts'
 import { until } from '../support/until.ts'
 import { lost, type Survey, surveyFrom } from './names.ts'
 import { answerTo, declarationsOf, request } from './survey.ts'
@@ -45,12 +44,14 @@ const checks = new Map<string, Check>()
 const release = (title: string, check: Check): void => void checks.set(title, check)
 let declared: Promise<Survey> | undefined
 
-release('the migrations keep every value of every row', async (name) => {
+release('the migrations keep every value of every row, except sessions', async (name) => {
   const db = await dbOf(name)
   const tables = db.all<{ name: string }>(
     "select name from pragma_table_list where type = 'table' and name not like 'sqlite%'",
   )
-  const before = tables.flatMap((t) => rowsOf(db, t.name).map((row) => ({ table: t.name, row })))
+  const before = tables
+    .filter((t) => t.name !== 'sessions')
+    .flatMap((t) => rowsOf(db, t.name).map((row) => ({ table: t.name, row })))
   migrate(db, readMigrations(join(root, 'migrations')))
   const isKept = (row: Row, now: Row) =>
     Object.entries(row).every(
@@ -65,18 +66,18 @@ release('the migrations keep every value of every row', async (name) => {
   db.close()
 })
 
-release('its login, password, token and wall key let in', async (_, jarvis) => {
-  const status = async (line: string) => (await request(jarvis, line)).status
-  assert.is(await status('alice GET /settings'), 200)
-  assert.is(await status('token GET /api/state'), 200)
-  const screen = { headers: { cookie: `jv_wall=${jarvis.wallKey}` } }
-  assert.is((await fetch(`${jarvis.url}/wall`, screen)).status, 200)
-  const login = await request(
-    { ...jarvis, cookie: '' },
-    `alice POST /login ${JSON.stringify(alice)}`,
-  )
-  assert.match(login.headers.get('set-cookie') ?? '', /^jv_session\w*=[^;]/)
-})
+release(
+  'its password, token and wall key let in, and its session does not',
+  async (name, jarvis) => {
+    const status = async (line: string) => (await request(jarvis, line)).status
+    assert.is(await status('alice GET /settings'), 200)
+    assert.is(await status('token GET /api/state'), 200)
+    const screen = { headers: { cookie: `jv_wall=${jarvis.wallKey}` } }
+    assert.is((await fetch(`${jarvis.url}/wall`, screen)).status, 200)
+    const { cookie } = JSON.parse(recorded(name, 'access.json'))
+    assert.is((await request({ ...jarvis, cookie }, 'alice GET /settings')).status, 401)
+  },
+)
 
 release('what people stored is shown and in force', async (name, jarvis) => {
   const text = async (line: string) => (await request(jarvis, line)).text()

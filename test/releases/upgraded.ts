@@ -17,6 +17,7 @@ import { loadConfig } from '../../lib/config/config.ts'
 import { fileShape } from '../../lib/config/schema.ts'
 import { type Db, openDb } from '../../lib/db/db.ts'
 import { root, run } from '../cli/driver.ts'
+import { alice } from '../support/cast.ts'
 import type { Access, Product } from './survey.ts'
 
 const RECORDINGS = join(root, 'test/releases')
@@ -39,6 +40,20 @@ export const dbOf = async (release: string, file = ':memory:'): Promise<Db> => {
   return db
 }
 
+/** An update ends the recorded session. A kept connection would expire while the migrations are compared. */
+const logIn = async (url: string): Promise<string> => {
+  const { headers } = await fetch(`${url}/login`, {
+    method: 'POST',
+    redirect: 'manual',
+    headers: { origin: url, connection: 'close' },
+    body: new URLSearchParams(alice),
+  })
+  return headers
+    .getSetCookie()
+    .map((line) => line.split(';')[0])
+    .join('; ')
+}
+
 export type Upgraded = Product & Access & { data: string; close(): Promise<void> }
 
 export const upgrade = async (release: string): Promise<Upgraded> => {
@@ -56,6 +71,7 @@ export const upgrade = async (release: string): Promise<Upgraded> => {
   const jarvis = await startJarvis({ config, log: silentLog, version: '9.8.7', clock })
   return {
     ...access,
+    cookie: await logIn(jarvis.url),
     root,
     data,
     fileShape,

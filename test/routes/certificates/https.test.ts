@@ -49,12 +49,11 @@ https('plain HTTP from the network leads to HTTPS, and takes no password', async
   }
 })
 
-https('an old bookmark ends the session whose cookie it has exposed', async () => {
+https('an old bookmark leads to HTTPS, and no session works on plain HTTP', async () => {
   const t = await open('own')
-  const cookie = await t.aliceIsIn({ at: HOME })
-  const { status, headers } = await t.ask('/', { headers: { cookie } })
-  assert.equal([status, t.auth.sessions.list()], [307, []])
-  assert.match(headers.getSetCookie()[0], /^jv_session=;/)
+  const statusWith = async (cookie: string) => (await t.ask('/', { headers: { cookie } })).status
+  assert.is(await statusWith('jv_session=ended'), 307)
+  assert.is(await statusWith(await t.aliceIsIn({ at: HOME })), 403)
 })
 
 https('what only reads stays on plain HTTP, and no other token does', async () => {
