@@ -14,22 +14,30 @@ const SELECT = String.raw`BEGIN { FS = "\t" }
 $1 == "code" || $1 == "part" || names[1] ~ /${SHIPPED_FOLDERS}/ { shipped[names[1]] }
 END { for (i = 1; i <= NR; i++) if (depth[i] < 2 || top[i] in shipped || rows[i] ~ /^data/) print rows[i] }`
 
+/** Once an updater has wiped such a folder, only its name tells that a program can start without its files. */
+const DISPOSABLE = '([.]?cache|[.]?sessions?|logs?|te?mp|backups?|consume|export|downloads)'
+
 /**
  * Marks as data what may hold secrets: settings, and each file that is closed to others although its folder is open. The
- * files of a dependency are public. An example of a `.env` and a private file without code beside it, such as a session,
- * may go at any time, so they are left out altogether.
+ * files of a dependency are public. A release may drop its example of a `.env`, so nothing needs that. A private file
+ * without code beside it gets its folder as an eighth field, because that folder shows later whether its files come and go.
  */
 const MARK_SECRETS = String.raw`BEGIN { FS = OFS = "\t" }
 { inner = substr($5, length(place) + 1); folder = $5; sub(/\/[^\/]*$/, "", folder); is_open = $6 ~ /[4-7]$/ }
 $1 == "folder" { opens[$5] = is_open }
-$1 == "code" { has_code[folder] }
+$1 == "code" || $1 == "part" { has_code[folder] }
 $1 == "folder" || $5 ~ /\/(node_modules|(site|dist)-packages)\// { rows[NR] = $0; next }
 inner ~ /\/[.]env[.].*(example|sample|template|dist)$/ { next }
 inner ~ /\/[.]env([.][^\/]*)?$|^\/[.]?secrets[.][^\/]*$/ { $1 = "data" }
 $1 == "asset" && inner ~ /\/[.]?secrets[.][^\/]*$|${OWN_SETTINGS}/ { $1 = "data" }
 $1 == "asset" && !is_open && opens[folder] { $1 = "data"; private_in[NR] = folder }
 { rows[NR] = $0 }
-END { for (i = 1; i <= NR; i++) if (i in rows && (!(i in private_in) || private_in[i] in has_code)) print rows[i] }`
+END {
+  for (i = 1; i <= NR; i++) if (i in rows) {
+    if (!(i in private_in) || private_in[i] in has_code) print rows[i]
+    else if (tolower(substr(private_in[i], length(place) + 1)) !~ /\/${DISPOSABLE}(\/|$)/) print rows[i], private_in[i]
+  }
+}`
 
 /**
  * Both functions take `STAMP:PATH` for each place. `manifest` lists the archive in its order. `data` has the
@@ -46,7 +54,7 @@ list_program() {
 is_installed() { for one; do [ "$(stamp_place "\${one#*:}" | cut -d ' ' -f 2)" = "\${one%%:*}" ] || return; done; }
 sum_code() { grep '^code' | sort | md5sum; }
 list_data() {
-  grep '^data' manifest | cut -f 5 | grep -viE '/([.]?cache|logs?|te?mp|backups?|consume|export|downloads)$' | while read -r path; do
+  grep '^data' manifest | cut -f 5 | grep -viE '/${DISPOSABLE}$' | while read -r path; do
     [ -z "$(find -H "$path" -type f -size +0 -print -quit)" ] || echo "$path"
   done
 }

@@ -6,21 +6,36 @@ import { PACK } from './keeper.ts'
 import { LIST_OWN } from './own-files.ts'
 
 /**
+ * Prints the private files of each folder whose files came and went between the copy and the update at `since`: the folder
+ * is older than the copy, and last changed in that time or still has a private file that was new then. An updater that
+ * wipes or replaces a folder leaves no such trace.
+ */
+const LIST_TRANSIENT = String.raw`list_transient() {
+  cut -f 8 "$kept/manifest" | grep . | sort -u | while read -r folder; do
+    stat -c %.9W "$folder" "$kept/manifest" | sort -nC &&
+      find "$folder" -maxdepth 1 -cnewer "$kept/manifest" ! -newerct "@$since" '(' -samefile "$folder" -o -type f ! -perm -o=r ')' -printf '%p\t%H\n'
+  done 2>/dev/null | awk -F '\t' 'NR == FNR { folder[$5] = $8; next }
+    $1 == $2 || !($1 in folder) { turns_over[$2] }
+    END { for (path in folder) if (folder[path] in turns_over) print path }' "$kept/manifest" -
+}`
+
+/**
  * An updater of the community scripts parks the data in /opt/NAME.backup before it empties the folder (`create_backup`
  * in misc/tools.func), and may die before it has put that data back. Prints `parked SOURCE` or `lost PATH`.
  * A file that was created anew after its parking does not hold that data.
  */
-const FIND_DATA = `has_files() { [ -n "$(find -H "$1" -type f -size +0 -print -quit 2>/dev/null)" ]; }
+const FIND_DATA = `${LIST_TRANSIENT}
+has_files() { [ -n "$(find -H "$1" -type f -size +0 -print -quit 2>/dev/null)" ]; }
 is_begun_anew() { [ -f "$2" ] && stat -c %.9W "$1" "$2" 2>/dev/null | awk '{ born[NR] = $1 } END { exit NR < 2 || born[1] <= born[2] }' && ! cmp -s "$1" "$2"; }
 find_data() {
   parked=$(find /opt -maxdepth 2 -path '/opt/*.backup/.manifest' -cnewer "$kept/manifest" -printf '%h\\n' | while read -r store; do
     sed 's,$,/,' "$kept/places" | grep -Ff - "$store/.manifest" | sed "s,^,$store/files,"
   done)
   echo "$parked" | sed -n 's,^/,parked /,p'
-  while read -r path; do
+  list_transient | grep -vxFf - "$kept/data" | while read -r path; do
     copy=\${parked:+\${parked%%/files/*}/files$path}
     has_files "$path" || has_files "$copy" || echo "lost $path"
-  done <"$kept/data"
+  done
   echo "$parked" | grep . | while read -r source; do find "$source" -type f | head -n 500; done | while read -r copy; do
     ! is_begun_anew "/\${copy#*.backup/files/}" "$copy" || echo "lost /\${copy#*.backup/files/}"
   done

@@ -134,6 +134,38 @@ test('a private file that the application has dropped since is no obstacle', asy
   await go('back', kept)
 })
 
+const putPrivate = (files) => sh(`put Quince7Jam ${files}; chmod 600 ${files}`)
+const listLost = async (kept, since = '0') =>
+  (await run(INSPECT, kept, '/opt/shop', since)).out.match(/(?<=^lost \/opt\/shop\/).*/gm)?.sort()
+
+test('private files that an update has wiped are required wherever they lay, except for sessions and caches', async () => {
+  const needed = ['server/keys/master.key', 'server/mail.json', 'server/store/notes.json']
+  await sh('mv server/main.js server/main.ts; rm server/only-1.0.js')
+  await putPrivate(`${needed.join(' ')} server/sessions/a server/cache/1/b`)
+  const kept = await keep()
+  assert.is(await sh(`tar xOf ${kept}/program.tar.gz | grep -c Quince7Jam || :`), '0')
+  await sh(`${CLEAN_UPDATE}; mkdir server/keys server/store`)
+  assert.equal(await listLost(kept), needed)
+  assert.match(await go('back', kept, UNCHANGED), 'is gone')
+})
+
+test('a private file may be gone if files came and went in its folder before the update', async () => {
+  await putPrivate('server/quiet/a server/busy/a server/store/notes server/store/users server/key')
+  await putPrivate('server/staged/key')
+  const kept = await keep()
+  await sh('rm -r server/quiet/a server/staged; mkdir server/staged')
+  await putPrivate('server/busy/b server/store/users server/lock')
+  const readSecond = async () => Number(await sh('touch /run/now; stat -c %Z /run/now'))
+  const since = (await readSecond()) + 1
+  await until(async () => (await readSecond()) >= since)
+  await sh('release 2.10; rm server/busy/a server/store/notes server/key')
+  await putPrivate('server/store/notes-v2')
+  const needed = ['server/key', 'server/staged/key', 'server/store/notes']
+  assert.equal(await listLost(kept, `${since}`), needed)
+  await putPrivate(needed.join(' '))
+  await go('back', kept, 0, since)
+})
+
 test('a program that only root may read is copied with its assets', async () => {
   await sh('chmod -R go= .')
   assert.match(await sh(`tar tf ${await keep()}/program.tar.gz`), 'public/logo.svg')
