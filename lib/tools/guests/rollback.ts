@@ -118,9 +118,11 @@ export const guestRollback = defineActionTool({
       .find((one) => one.snapshot === name && !one.isRolledBack)
     const site = context.clusterJobs?.siteOf(context.site)
     const containers = site && runs ? listWantedContainers(site, vmid, update?.worked.services) : []
+    // A script counts as working before it runs, so rows that have been rewritten since may be its own doing.
+    const hasServed = !!update?.hasWorked && !update.isScript
     const elsewhere =
       site && update
-        ? await warnOfDataElsewhere(site, ref, (snapshot.at ?? 0) * 1000, !!update.hasWorked)
+        ? await warnOfDataElsewhere(site, ref, (snapshot.at ?? 0) * 1000, hasServed)
         : []
     /** What was seen of those containers after the rollback. */
     let started = ''

@@ -95,6 +95,24 @@ test('an Undo that ends halfway holds the data, and offers the rollback', async 
   assert.equal([left.mayLackData, left.followUp.tool], [true, 'guest_rollback'])
 })
 
+test('the rollback of a script names the table that it has rewritten in another guest', async () => {
+  const t = await openFixing(open)
+  const { stage } = t
+  await t.breakIt()
+  await run(t, CURE)
+  const change = { table: 'products', at: stage.clock.now(), was: { columns: 'c', rows: ['a'] } }
+  const shop = { tables: { products: { columns: 'c', rows: ['z'] } }, changes: [change] }
+  const site = stage.sites.of(undefined)
+  const connection = { direction: 'to', address: site.guestAddresses.of(302), port: 5432 }
+  site.insides.connectionsOf = (key) => (key === 'guest/303' ? [connection] : [])
+  site.changes.versions.serversOf = (key) =>
+    key === 'guest/302' ? [{ kind: 'unit', name: 'sql', databases: { shop } }] : []
+  const args = { vmid: 303, snapshot: listSnapshots(t)[0].name }
+  const { approval } = await stage.tools.call({ tool: 'guest_rollback', args, caller: token })
+  const { warnings } = stage.safety.approvals.current(approval.id).plan
+  assert.match(warnings.join(), /shop\.products.*does not reach/)
+})
+
 test('a comparison that was killed proves no data to be whole', async () => {
   const t = await openFixing(open)
   await t.breakIt()
