@@ -1,11 +1,17 @@
 /** Tells whether the change of one line can be a single slip, or holds a decision as well. Pure. */
 import { diffChars } from 'diff'
 import { type Line, toEssence } from './blocks.ts'
-import { measureIndent, type Passage } from './passages.ts'
+import type { Passage } from './passages.ts'
 import { countOpenBrackets, isSetting } from './syntax.ts'
 
 const CONTINUED = /[,\\]\s*$/
 const STRAY_COMMA = /[,[{]\s*,|,\s*[\]}]/
+/** A version or an address is one word. A wildcard and the start of a comment change the meaning as a word does. */
+const WORD = /[\p{L}\d]+(?:\.\d+)*|[*#]/gu
+const NUMBER = /^v?\d+(?:\.\d+){0,2}$/
+const ADDRESS = /^\d+(?:\.\d+){3}$/
+/** With one change more, `internal` would be a misspelling of `external`. */
+const MOST_MISSPELT = 3
 
 /** Each of `others` cancels one item with the same key. */
 export const subtract = <T>(
@@ -23,32 +29,46 @@ export const subtract = <T>(
   })
 }
 
-const listWords = (text: string): string[] =>
-  text.split(/[\s,;:={}[\]()"']+/).filter((word) => /[\p{L}\d*/]/u.test(word))
-
 /** Lines with the same answer leave the same brackets, quotes and commas for a parser to stumble over. */
 const describeLooseEnds = (text: string): string =>
   [countOpenBrackets([text]), text.split(/["']/).length % 2, STRAY_COMMA.test(text)].join()
 
-const describeFrame = (text: string): string =>
-  [describeLooseEnds(text), measureIndent(text), /[,;\\]?$/.exec(text.trimEnd())].join()
+const listWords = (text: string): string[] => text.match(WORD) ?? []
+const toPunctuation = (text: string): string => text.trimEnd().replace(WORD, 'w')
+const toLetters = (text: string): string => listWords(text).join('')
 
-/** One wrong key may split a word or join two. Two changed characters are one key only if one has replaced the other. */
-const isOneKey = (former: string, present: string): boolean => {
-  const parts = diffChars(former.trimEnd(), present.trimEnd(), { maxEditLength: 2 })
-  const changed = parts?.flatMap((part, index) => (part.added || part.removed ? index : []))
-  if (!parts || !changed) return false
-  const [first = 0, second = first] = changed
-  return second - first <= 1 && changed.every((index) => parts[index]!.count === 1)
-}
+/** A replaced or swapped character counts twice, because one goes and one comes. */
+const isWithin = (maxEditLength: number, former: string, present: string): boolean =>
+  diffChars(former, present, { maxEditLength }) !== undefined
 
-/** A slip spoils one word or the punctuation. Words that were only added count as one, like a new line. */
+/** One other letter leaves too little of a short word to tell what was meant: `of` may be `on` or `off`. */
+const isMisspelt = (was: string, is: string): boolean =>
+  isWithin(Math.min(Math.ceil(was.length / 2), MOST_MISSPELT), was, is)
+
+/**
+ * The failure proves such a value wrong, as with the tag of an image that crashes. An address limits who gets in, and a
+ * single digit may be a switch, so a malformed successor of these is a decision with a typo.
+ */
+const isOtherNumber = (was: string, is: string): boolean =>
+  ADDRESS.test(was) ? ADDRESS.test(is) : NUMBER.test(was) && (was.length > 1 || NUMBER.test(is))
+
+/**
+ * A slip is one key too many or too few, other punctuation around the same letters, or one misspelt word in the same
+ * punctuation. Nobody adds a word or chooses another by accident.
+ */
 export const isOneSlip = (former: string, present: string): boolean => {
-  if (isOneKey(former, present)) return true
-  const [was, is] = [listWords(former), listWords(present)]
-  const [gone, come] = [subtract(was, is, String), subtract(is, was, String)]
-  const isBroken = describeFrame(former) !== describeFrame(present)
-  return gone.length === 0 || Math.max(gone.length, come.length) + Number(isBroken) === 1
+  if (toPunctuation(former) !== toPunctuation(present))
+    return (
+      toLetters(former) === toLetters(present) || isWithin(1, former.trimEnd(), present.trimEnd())
+    )
+  const words = listWords(present)
+  const changed = listWords(former).flatMap((was, index) =>
+    was === words[index] ? [] : { was, is: words[index]! },
+  )
+  return (
+    changed.length <= 1 &&
+    changed.every(({ was, is }) => isMisspelt(was, is) || isOtherNumber(was, is))
+  )
 }
 
 /**

@@ -148,9 +148,9 @@ test('a plain typo takes nothing else back', () => {
     ],
     [
       '/a.service',
-      'Type=a\nUser=a\nExecStart=a\n',
-      'Nice=5\nType=a\nUser=a\nExecStart=a -b --config-dir /home/a\n',
-      "'/home/a'",
+      'Type=a\nUser=a\nExecStart=a --config-dir /home/anna\n',
+      'Nice=5\nType=a\nUser=a\nExecStart=a --config-dir /home/ana\n',
+      "'/home/ana'",
     ],
     ['/Caddyfile', SITES, SITES + toSite('c', 'tls internal', 'rspond a'), '/Caddyfile:14'],
     ['/a.yaml', JOBS, `${JOBS}  - name: b\n    configs:\n      - targets: ['b]\n`, 'line 9'],
@@ -248,6 +248,57 @@ test('a second change in the mistyped line is a decision', () => {
   )
 })
 
+const toCases = (...pairs: [former: string, present: string][]): Case[] =>
+  pairs.map(([former, present]) => [`${former}\n`, `${present}\n`, 1])
+
+test('other words in a line with broken punctuation are a decision', () => {
+  assertAsks(
+    ...toCases(
+      ['listen 80;', 'listen 127.0.0.1:80'],
+      ['autoindex on; # list', 'autoindex off # list'],
+      ['signups: true', 'signups:false'],
+      ['"signups": true,', '"signups" false,'],
+      ['SIGNUPS=true', 'SIGNUPS false'],
+      ['signups = 1', 'signups == 0'],
+      ['<signups>1</signups>', '<signups>0<signups>'],
+      ['origins: "*",', 'origins: ""'],
+      ['listen 80 default_server;', 'listen 80 # default_server;'],
+      ['blocked: ["a"]', 'blocked: ["a", "b]'],
+    ),
+  )
+})
+
+test('a typo in a new value or in added words is a decision', () => {
+  assertAsks(
+    ...toCases(
+      ['autoindex on;', 'autoindex of;'],
+      ['signups: true', 'signups: flase'],
+      ['signups: enabled', 'signups: disabld'],
+      ['bind 0.0.0.0', 'bind 127.0.01'],
+      ['signups = 1', 'signups = O'],
+      ['listen 80;', 'listen 127.0.0.l:80;'],
+      ['ExecStart=a', 'ExecStart=a --no-signups --prot 80'],
+    ),
+  )
+})
+
+test('one slip of the fingers is plain, and so is one other number', () => {
+  assertReverts(
+    ...toCases(
+      ['autoindex on; # list', 'autoindex on # list'],
+      ['autoindex on;', 'autoindex onn;'],
+      ['listen 80;', 'listen 80;x'],
+      ['signups: true', 'signups:true'],
+      ['signups: true', 'signups: ture'],
+      ['timeout: 30', 'timeuots: 30'],
+      ['"signups": true,', '"signups" true,'],
+      ['"signups": true,', "'signups': true"],
+      ['SIGNUPS=true', 'SIGNUPS true'],
+      ['image: miniflux:2.1.4', 'image: miniflux:3.0'],
+    ),
+  )
+})
+
 test('a typo is still plain in an old block, in a wholly new one, and in an indent', () => {
   const [a, c] = [toSite('a', 'tls internal', PROXY), toSite('c', 'tls internal', PROXY)]
   const yaml = 'text:\n  pantry:\n    name: a\n    initial: b\n'
@@ -264,7 +315,6 @@ test('a typo is still plain in an old block, in a wholly new one, and in an inde
     [yaml, yaml.replace('    initial', '  initial'), 4],
     [yaml, yaml.replace('    initial', '   icon: c\n    initial'), 4],
     [yaml, yaml.replace('    initial', '    tags: [c\n    initial'), 4],
-    ['ports: ["8080:80"]\n', 'ports: ["8080:80", "9000:9000]\n', 1],
     ['ports: ["8080:80"]\n', 'ports: ["8080:80"\n', 1],
     ['  "rpc-port": 9091,\n', '  "rpc-port": 9019,\n', 1],
     ['timeout: 30\n', 'timeuot: 30\n', 1],
