@@ -61,6 +61,7 @@ const open = async ({ host = 100, named = ['shop'], networks = [], ...known } = 
     applicationsOf: () => known.applications ?? [],
     connectionsOf: (key) => (key === 'guest/100' && known.connections) || [],
     addressOf: (vmid) => `10.0.0.${vmid}`,
+    bindTargetsOf: () => [],
   }
   const note = async (machines = guests) => {
     t.now += hours(1)
@@ -93,13 +94,23 @@ for (const [what, migrate, path] of [
   ['drops its database', (all) => delete all.shop, 'shop.products'],
   ['adds an empty table', ({ shop }) => Object.assign(shop, { orders: 'c4 -' })],
   ['fills a new table', ({ shop }) => Object.assign(shop, { orders: 'c4 o' }), 'shop.orders'],
-  ['follows a post and an edit', ({ shop }) => Object.assign(shop, { products: 'c1 b,e,n' })],
+  ['follows a post', ({ shop }) => Object.assign(shop, { products: 'c1 a,b,n' })],
   ['coincides with the migration of a neighbour', (all) => delete all.blog.posts],
 ])
   test(`an update that ${what} ${path ? 'bars' : 'allows'} the former version`, async () => {
     const { loss, unrecorded } = await (await open()).update(migrate)
     assert.equal([loss?.path, unrecorded], [path, []])
   })
+
+test('a change of some rows needs a click, unless it is a habit or the work of a working version', async () => {
+  const edit = (rows) => (tables) => Object.assign(tables.shop, { products: `c1 ${rows}` })
+  const t = await open()
+  const { loss, unrecorded } = await t.update(edit('a,z'))
+  assert.equal([loss, unrecorded], [undefined, ['the table shop.products']])
+  assert.equal((await t.update(edit('a,z'), { failing: [] })).unrecorded, [])
+  await t.note()
+  assert.equal((await t.update(edit('a,y'))).unrecorded, [])
+})
 
 test('a migration still counts after the next reading, but not for a later update', async () => {
   const t = await open({ host: 101, named: ['shop', 'db'] })
@@ -158,6 +169,20 @@ test('keys that are all renamed within their group count although the new versio
   await t.note()
   assert.is((await t.update(() => hold('b,c'), { failing: [] })).loss, undefined)
   assert.is((await t.update(() => hold('x,y'), { failing: [] })).loss?.path, 'shop.app:*')
+})
+
+test('new keys that push the old ones out of the sample, and a single renamed key, only need a click', async () => {
+  for (const [before, after] of [
+    ['x,y,z', 'a,b,c,d,e,f,g,h'],
+    ['a', 'b'],
+  ]) {
+    const t = await open()
+    const hold = (rows) => Object.assign(t.tables, { shop: { 'app:*': `keys ${rows}` } })
+    hold(before)
+    await t.note()
+    const { loss, unrecorded } = await t.update(() => hold(after), { failing: [] })
+    assert.equal([loss, unrecorded.length], [undefined, 1])
+  }
 })
 
 const connect = (port, client) => [{ direction: 'to', address: '10.0.0.101', port, client }]
@@ -300,7 +325,7 @@ test('a file of code goes back unasked only if its tables are read and unchanged
   t.now += hours(1)
   assert.equal(await revert('/etc/shop/plugin.py'), [])
   t.isReadable = false
-  assert.match((await revert('/etc/shop/plugin.py'))[0], 'cannot compare the data of sql in 101 db')
+  assert.match((await revert('/etc/shop/plugin.py'))[0], 'done to the data of sql in 101 db')
   assert.equal(await revert('/etc/shop/shop.conf'), [])
   t.isReadable = true
   alter(t.tables)

@@ -1,6 +1,6 @@
 /** Tells from two readings of a database server which tables have been migrated. Pure. */
 import { hours } from '../../../base/clock.ts'
-import { type Database, KEYS, type Reading, type Table } from './types.ts'
+import { type Database, KEYS, type Reading, SAMPLED_ROWS, type Table } from './types.ts'
 
 /** An application replaces the rows of its queues and sessions as it works. A habit ends before the next nightly update. */
 const HABIT_MS = hours(12)
@@ -10,7 +10,22 @@ const MOST_CHANGES = 500
 
 const hasSameRow = (was: Table, is: Table): boolean => was.rows.some((row) => is.rows.includes(row))
 
-const isRewritten = (was: Table, is: Table): boolean => was.rows.length > 0 && !hasSameRow(was, is)
+/** A group of keys is sampled by its lowest checksums, so new keys push out old ones that still exist. */
+const listGone = (was: Table, is: Table): string[] => {
+  const highest = is.columns === KEYS ? is.rows[SAMPLED_ROWS - 1] : undefined
+  return was.rows.filter((row) => !is.rows.includes(row) && (!highest || row < highest))
+}
+
+const isRewritten = (was: Table, is: Table): boolean =>
+  listGone(was, is).length > 0 && !hasSameRow(was, is)
+
+const dateEdits = (was: Table, is: Table, at: number): Table => {
+  const { rewrittenAt, editedAt, oddlyEditedAt } = was
+  const isUnchanged = listGone(was, is).length === 0 && (!was.rows[0] || hasSameRow(was, is))
+  if (isUnchanged) return { ...is, rewrittenAt, editedAt, oddlyEditedAt }
+  const isOdd = at - (editedAt ?? -Infinity) > HABIT_MS
+  return { ...is, rewrittenAt, editedAt: at, oddlyEditedAt: isOdd ? at : oddlyEditedAt }
+}
 
 /** A new table is a migration only with rows, which may have left another table beyond its first rows. */
 const compareDatabase = (
@@ -28,13 +43,13 @@ const compareDatabase = (
     // Queues and caches come and go, so a group of keys has been migrated only if another has taken its place.
     if (!is && was.columns === KEYS && filled.length === 0) continue
     if (is?.columns !== was.columns) changes.push({ table, at, was })
-    else if (!isRewritten(was, is)) tables[table] = { ...is, rewrittenAt: was.rewrittenAt }
+    else if (!isRewritten(was, is)) tables[table] = dateEdits(was, is, at)
     else {
       // A conversion and its restore make no habit, or the second try of that update would pass.
       const isRestored = changes.some(
         (one) => one.table === table && one.was && hasSameRow(one.was, is),
       )
-      tables[table] = { ...is, rewrittenAt: isRestored ? undefined : at }
+      tables[table] = isRestored ? is : { ...dateEdits(was, is, at), rewrittenAt: at }
       if (at - (was.rewrittenAt ?? -Infinity) > HABIT_MS) changes.push({ table, at, was })
     }
   }
@@ -71,8 +86,20 @@ export const findMigrated = (
       const is = tables[table]
       if (!was) return !hasWorked && is !== undefined
       if (is?.columns !== was.columns) return true
-      // The rows of a group of keys are its names, which no edit changes.
-      const isMoved = was.columns === KEYS || (hasNewTable && is.rows.length === 0)
+      // The rows of a group of keys are its names, which no edit changes. A single key may be named after a run.
+      const isRenamed = was.columns === KEYS && was.rows.length > 1
+      const isMoved = isRenamed || (hasNewTable && is.rows.length === 0)
       return isRewritten(was, is) && (!hasWorked || isMoved)
     })?.table
 }
+
+/** Names a table that has lost some of its rows after `since` (ms), which may be a conversion as well as somebody's edit. */
+export const findEdited = (
+  { tables }: Database,
+  since: number,
+  hasWorked: boolean,
+): string | undefined =>
+  Object.entries(tables).find(
+    ([, { columns, oddlyEditedAt = 0 }]) =>
+      oddlyEditedAt > since && (!hasWorked || columns === KEYS),
+  )?.[0]

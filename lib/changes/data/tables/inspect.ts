@@ -6,7 +6,7 @@ import { listMachines, nameMachine } from '../../../cluster/state/machines.ts'
 import type { Span } from '../../types.ts'
 import type { VersionStore } from '../../version-store.ts'
 import type { Loss } from '../types.ts'
-import { findMigrated } from './compare.ts'
+import { findEdited, findMigrated } from './compare.ts'
 import { readServer } from './reading.ts'
 import {
   type Client,
@@ -64,6 +64,10 @@ export const inspectTables = async (
     if (users.length === 0) continue
     const { host, record } = server
     const elsewhere = isBeside(users[0]![0], server) ? undefined : nameMachine(host)
+    const doubt = (name: string): void => {
+      const isElsewhere = elsewhere !== undefined
+      result.unread.push({ name: isElsewhere ? `${name} in ${elsewhere}` : name, isElsewhere })
+    }
     // A refused login would only add a misleading line to the log of the server.
     const { record: present, isDown } =
       record.since === undefined
@@ -72,14 +76,14 @@ export const inspectTables = async (
     // A server that its own update keeps from starting has let nobody migrate a table.
     const isUpdated = !elsewhere && clients.some(({ service }) => service.name === record.name)
     if (!(isUpdated && isDown) && (!present || (record.since ?? Infinity) > latest))
-      result.unread.push({
-        name: `${nameOf(record.name)}${elsewhere ? ` in ${elsewhere}` : ''}`,
-        isElsewhere: elsewhere !== undefined,
-      })
+      doubt(nameOf(record.name))
     for (const [{ hasWorked }, used] of users)
       for (const name of used.get(server)!) {
-        const table = findMigrated((present ?? record).databases![name]!, earliest, hasWorked)
+        const database = (present ?? record).databases![name]!
+        const table = findMigrated(database, earliest, hasWorked)
         if (table) result.loss ??= { how: 'migrated', path: `${name}.${table}`, elsewhere }
+        const edited = !table && findEdited(database, earliest, hasWorked)
+        if (edited) doubt(`the table ${nameOf(`${name}.${edited}`)}`)
       }
   }
   return result

@@ -2,10 +2,7 @@
 import { FIND_REDIS_PASSWORD } from '../../../cluster/inside/redis-password.ts'
 import { LIMIT } from '../../../cluster/inside/script.ts'
 import { guestScript } from '../../../cluster/machine.ts'
-import { KEYS } from './types.ts'
-
-/** A conversion changes every row of a table, so a few of them show it. */
-const SAMPLED_ROWS = 8
+import { KEYS, SAMPLED_ROWS } from './types.ts'
 
 /**
  * `find_server unit|container NAME` prints `PROGRAM PID` for the oldest process of a database server in that service.

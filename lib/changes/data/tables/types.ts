@@ -4,6 +4,9 @@ import type { Owner } from '../../../cluster/inside/types.ts'
 /** This stands for the columns of a group of keys in Redis. */
 export const KEYS = 'keys'
 
+/** A conversion changes many rows of a table, so this many of them show it. */
+export const SAMPLED_ROWS = 8
+
 export type Table = {
   /** The checksum of the names and types of its columns. */
   columns: string
@@ -11,6 +14,9 @@ export type Table = {
   rows: string[]
   /** The last reading that has found none of the rows from the reading before. */
   rewrittenAt?: number | undefined
+  /** The last reading that has missed one of those rows, and the last that has done so against the habit of the table. */
+  editedAt?: number | undefined
+  oddlyEditedAt?: number | undefined
 }
 
 /** The tables of a server, by the name of their database and their own name. */
