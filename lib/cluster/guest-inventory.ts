@@ -31,6 +31,8 @@ export type Hardware = {
   bridges?: string[]
   /** The folders of its node that a container mounts. */
   bindMounts?: string[]
+  /** Where the container sees those folders. */
+  bindTargets?: string[]
   /** The disks that Proxmox can enlarge. */
   disks?: GrowableDisk[]
   /** Keys of the disks and mounts that no backup holds. */
@@ -225,6 +227,10 @@ export const hardwareOf = (kind: GuestKind, all: Record<string, string>): Hardwa
     ),
     bridges: unique(networkCards.map((card) => /(?:^|,)bridge=([^,]+)/.exec(card)?.[1])),
     bindMounts: unique(values(/^mp\d+$/).map((mp) => /(?:^|,)(?:volume=)?(\/[^,]*)/.exec(mp)?.[1])),
+    bindTargets: values(/^mp\d+$/)
+      .filter((mp) => /(?:^|,)(?:volume=)?\//.test(mp))
+      .flatMap((mp) => /(?:^|,)mp=\/*([^,]*[^,/])/.exec(mp)?.[1] ?? [])
+      .map((path) => `/${path}`),
     disks: growableDisks({ all }),
     leftOut: disksIn(all)
       .filter(({ isCdrom, isBackedUp }) => !isCdrom && !isBackedUp)

@@ -57,6 +57,8 @@ export type JobSite = {
   fileSystemsOf(vmid: Vmid): readonly FileSystem[] | undefined
   /** The storages of its disks; undefined until its configuration has been read. */
   storagesOf(vmid: Vmid): readonly string[] | undefined
+  /** Where a container sees the folders that it mounts from its node. */
+  bindTargetsOf(vmid: Vmid): readonly string[]
   /** How often guests ask their registries for newer images. 0: only for an update. */
   imageHours: number
   /** Its waiting packages are counted anew. */

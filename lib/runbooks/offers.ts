@@ -9,8 +9,14 @@ import type { DryRun, ToolExecutor } from '../tools/types.ts'
 import { RUNBOOK_CALLER } from './tool-step.ts'
 import { startsJudgedJob } from './wanted.ts'
 
-/** `isGone`: what the step would return to no longer exists. */
-type Obstacle = { why: string; code?: OutcomeCode | undefined; isGone?: boolean }
+type Obstacle = {
+  why: string
+  code?: OutcomeCode | undefined
+  /** What the step would return to no longer exists. */
+  isGone?: boolean
+  /** The data that the step needs lay outside the guest, so no snapshot or backup of the guest has it either. */
+  isOutside?: boolean
+}
 export type Refusal = Obstacle & { plan: DecidedPlan }
 
 /** Times in monotonic ms. Until `awaitedUntil`, an alert waits for the result. */
@@ -79,7 +85,8 @@ export const createOffers = ({ tools, clock, onChecked, mayFixUnanswered }: Opti
       if (error.details?.fullStorage) return undefined
       const isGone = error.kind === 'not-found' || OF_DATA.includes(error.details?.rule)
       if (!isGone && error.kind !== 'conflict') return 'unknown'
-      return { why: errorText(error), code: error.code, isGone }
+      const isOutside = error.details?.rule === 'data-elsewhere'
+      return { why: errorText(error), code: error.code, isGone, isOutside }
     }
   }
 

@@ -144,6 +144,7 @@ export const createPlanner = (
     const offered = plans
       .filter(({ runbook }) => options.choiceOf(runbook.name) !== 'never')
       .filter(({ steps }) => !refusals.some((one) => isDeepStrictEqual(one.plan.steps, steps)))
+      .filter(({ losesSince }) => !losesSince || !refusals.some(({ isOutside }) => isOutside))
     return holdBackLosses(offered, [
       ...refusals
         .filter(({ code, isGone }) => !isGone && code !== 'nothing-to-mend')

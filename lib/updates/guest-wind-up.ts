@@ -192,7 +192,7 @@ const describeChanged = async (
     where,
     ...(await describeNewer(site, ref, way)),
   ].join(' ')
-  // Neither way back reaches a table that the update has migrated on another machine.
+  // Neither way back reaches data that the update has migrated outside the guest.
   const isBarred = fault && (await inspectElsewhere(site, ref, way.at ?? 0)).loss
   const wayBack = isBarred ? undefined : (offerOldImages(site, context, guest) ?? rollback)
   return { text, followUp: power.followUp ?? wayBack }

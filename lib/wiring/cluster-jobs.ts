@@ -90,6 +90,7 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
     connectionsOf: (key) => insides?.connectionsOf(key) ?? [],
     fileSystemsOf: (vmid) => insides?.of(keyOf('guest', vmid))?.fileSystems,
     storagesOf: (vmid) => inventory.of(vmid)?.storages,
+    bindTargetsOf: (vmid) => inventory.of(vmid)?.bindTargets ?? [],
     runsIn: (machine) =>
       needs.safety.protectionIn(id)?.runsIn.includes(toMachineKey(machine)) === true,
     mayRunIn(vmid) {

@@ -1,7 +1,7 @@
 /** Compares the data of services with their records, before and after a former version meets it. */
 import { seconds } from '../../base/clock.ts'
 import { capitalised, someOf } from '../../base/format.ts'
-import { harmless } from '../../base/sanitize.ts'
+import { harmless, isBelow } from '../../base/sanitize.ts'
 import { type Machine, machineKey } from '../../cluster/machine.ts'
 import { isWorking } from '../services/surveyor.ts'
 import type { ServiceState } from '../services/types.ts'
@@ -57,6 +57,74 @@ const findInstallation = (service: ServiceState, { earliest }: Span): number | u
   return recent.length > 0 ? Math.min(...recent) : undefined
 }
 
+/** Lists the places that no snapshot or backup of the machine holds, each with its name in a sentence. */
+const listOutside = (
+  site: Site,
+  machine: Machine,
+  { shares = [] }: Pick<Listing, 'shares'>,
+): [place: string, name: string][] => [
+  ...shares.map((place): [string, string] => [place, 'its share']),
+  ...(machine.kind === 'lxc' ? site.bindTargetsOf(machine.vmid) : []).map(
+    (place): [string, string] => [place, 'its bind mount'],
+  ),
+]
+
+const keepBelow = <Some extends Pick<Listing, 'files'>>(some: Some, place: string): Some => ({
+  ...some,
+  files: Object.fromEntries(Object.entries(some.files).filter(([path]) => isBelow(path, place))),
+})
+
+/** A loss outside the machine comes first, because it rules out the snapshot too. */
+const findWorstLoss = (site: Site, machine: Machine, update: Update): Loss | undefined => {
+  const { record, present } = update
+  for (const [place, elsewhere] of listOutside(site, machine, present)) {
+    const outside = { record: keepBelow(record, place), present: keepBelow(present, place) }
+    const loss = findLoss({ ...update, ...outside })
+    if (loss) return { ...loss, elsewhere }
+  }
+  return findLoss(update)
+}
+
+const pickWorst = (losses: readonly (Loss | undefined)[]): Loss | undefined =>
+  losses.find((loss) => loss?.elsewhere) ?? losses.find((loss) => loss !== undefined)
+
+const listRecords = (site: Site, machine: Machine, { name }: ServiceState): DataRecord[] =>
+  site.changes.versions.dataOf(machineKey(machine))[name] ?? []
+
+/** Lists the files of a service beside its last record from before the update. Throws `unreachable` if it cannot. */
+const readUpdate = async (
+  site: Site,
+  machine: Machine,
+  service: ServiceState,
+  going: Omit<GoingBack, 'services'>,
+): Promise<Update & { isRecorded: boolean }> => {
+  const [key, reach] = [machineKey(machine), { ssh: site.ssh, machine }]
+  const { lagMs = 0 } = site.changes.surveyOf(key) ?? {}
+  const [records, inside] = [listRecords(site, machine, service), site.insideOf(key)]
+  const toGuestTime = (at: number): number => (at - lagMs) / 1000
+  const known = records.find(({ at }) => at < going.latest)
+  const earliest = toGuestTime(going.earliest)
+  const record = known ?? { now: earliest, places: [], files: {}, loadedAt: 0 }
+  const present = await listData(reach, service, record)
+  const installedAt = findInstallation(service, going)
+  const isProved = records.some(
+    ({ at, loadedAt }) => at >= going.latest && loadedAt > record.loadedAt + seconds(5),
+  )
+  const works = !!inside && isWorking(service, inside) && !going.failing?.includes(service.name)
+  const update: Update = {
+    record,
+    present,
+    earliest,
+    installedAt: installedAt && toGuestTime(installedAt),
+    hasWorked: isProved || works,
+    program: Object.keys(service.program?.places ?? {}),
+    own: going.own ?? [],
+    returning: going.returning ?? [],
+  }
+  await addContents(reach, present, listRewritten(update))
+  return { ...update, isRecorded: known !== undefined }
+}
+
 /** With `readsAll`, `found` has the checksums for `findEmptyStart`. Throws `unreachable` if the data cannot be listed. */
 export const inspectData = async (
   site: Site,
@@ -65,9 +133,7 @@ export const inspectData = async (
   { readsAll = false } = {},
 ): Promise<Inspected> => {
   const [key, reach] = [machineKey(machine), { ssh: site.ssh, machine }]
-  const { services = [], lagMs = 0 } = site.changes.surveyOf(key) ?? {}
-  const [all, inside] = [site.changes.versions.dataOf(key), site.insideOf(key)]
-  const toGuestTime = (at: number): number => (at - lagMs) / 1000
+  const [{ services = [] } = {}, inside] = [site.changes.surveyOf(key), site.insideOf(key)]
   // No survey has a container that only prepares a start, and then ends.
   const isUnseen = (name: string): boolean =>
     !services.some((one) => one.name === name) &&
@@ -79,30 +145,11 @@ export const inspectData = async (
   }
   const clients: Updated[] = []
   for (const service of services.filter(({ name }) => going.services.includes(name))) {
-    const records = all[service.name] ?? []
-    const known = records.find(({ at }) => at < going.latest)
-    if (!known) result.unrecorded.push(service.name)
-    const earliest = toGuestTime(going.earliest)
-    const record = known ?? { now: earliest, places: [], files: {}, loadedAt: 0 }
-    const present = await listData(reach, service, record)
-    const installedAt = findInstallation(service, going)
-    const isProved = records.some(
-      ({ at, loadedAt }) => at >= going.latest && loadedAt > record.loadedAt + seconds(5),
-    )
-    const works = !!inside && isWorking(service, inside) && !going.failing?.includes(service.name)
-    const update: Update = {
-      record,
-      present,
-      earliest,
-      installedAt: installedAt && toGuestTime(installedAt),
-      hasWorked: isProved || works,
-      program: Object.keys(service.program?.places ?? {}),
-      own: going.own ?? [],
-      returning: going.returning ?? [],
-    }
-    clients.push({ machine, service, hasWorked: update.hasWorked })
-    await addContents(reach, present, listRewritten(update))
-    result.loss ??= findLoss(update)
+    const update = await readUpdate(site, machine, service, going)
+    const { present, hasWorked, isRecorded } = update
+    if (!isRecorded) result.unrecorded.push(service.name)
+    clients.push({ machine, service, hasWorked })
+    result.loss = pickWorst([result.loss, findWorstLoss(site, machine, update)])
     if (!readsAll) continue
     const files = pickData(update)
     const unread = Object.entries(files).filter(([, { bytes, content }]) => bytes > 0 && !content)
@@ -116,7 +163,7 @@ export const inspectData = async (
   const { loss, unread } = await inspectTables(site, clients, going, listServers(site, machine))
   return {
     ...result,
-    loss: loss?.elsewhere ? loss : (result.loss ?? loss),
+    loss: pickWorst([result.loss, loss]),
     unrecorded: [...new Set([...result.unrecorded, ...listNames(unread)])],
   }
 }
@@ -135,7 +182,7 @@ export const inspectMigration = async (
   return { loss, unrecorded: listNames(unread) }
 }
 
-/** Compares the tables on other machines with their state at `at` (ms), because a rollback of `machine` does not bring them back. */
+/** Compares the data outside `machine` with its state at `at` (ms), because a rollback does not bring it back. */
 export const inspectElsewhere = async (
   site: Site,
   machine: Machine,
@@ -145,11 +192,25 @@ export const inspectElsewhere = async (
   const { services = [] } = site.changes.surveyOf(machineKey(machine)) ?? {}
   const clients = services.map((service) => ({ machine, service, hasWorked }))
   const servers = listServers(site, machine).filter((one) => !isBeside({ machine }, one))
-  const { loss, unread } = await inspectTables(site, clients, { earliest: at, latest: at }, servers)
-  return { loss, unread: listNames(unread.filter(({ isElsewhere }) => isElsewhere)) }
+  const span = { earliest: at, latest: at }
+  const tables = await inspectTables(site, clients, span, servers)
+  const losses = [tables.loss]
+  const unread = listNames(tables.unread.filter(({ isElsewhere }) => isElsewhere))
+  const hasDataOutside = (record: DataRecord): boolean =>
+    listOutside(site, machine, record).some(([place]) =>
+      Object.keys(record.files).some((path) => isBelow(path, place)),
+    )
+  for (const service of services) {
+    if (!listRecords(site, machine, service).some(hasDataOutside)) continue
+    const going = { ...span, failing: hasWorked ? [] : [service.name] }
+    const update = await readUpdate(site, machine, service, going).catch(() => undefined)
+    if (!update?.isRecorded) unread.push(service.name)
+    if (update) losses.push(findWorstLoss(site, machine, update))
+  }
+  return { loss: losses.find((loss) => loss?.elsewhere), unread }
 }
 
-/** Returns a sentence if the guest, once rolled back to `at` (ms), may not fit its databases on other machines. */
+/** Returns a sentence if the guest, once rolled back to `at` (ms), may not fit the data that it keeps outside. */
 export const warnOfDataElsewhere = async (
   site: Site,
   machine: Machine,
@@ -157,7 +218,7 @@ export const warnOfDataElsewhere = async (
   hasWorked: boolean,
 ): Promise<string[]> => {
   const { loss, unread } = await inspectElsewhere(site, machine, at, hasWorked)
-  if (loss) return [`${capitalised(describeLoss(loss))}. This rollback does not reach that table.`]
+  if (loss) return [`${capitalised(describeLoss(loss))}. This rollback does not reach that data.`]
   return unread.length > 0 ? [`${describeUnrecorded(unread)}.`] : []
 }
 
@@ -199,7 +260,7 @@ export const describeLoss = ({ how, path, elsewhere }: Loss): string =>
 
 /** Returns a clause. */
 export const describeUnrecorded = (services: readonly string[]): string =>
-  `Jarvis cannot compare the data of ${someOf(services)} with its state before the update, so it cannot tell whether the former version will find and understand it`
+  `Jarvis cannot tell what the update has done to the data of ${someOf(services)}, so the former version may not find or understand it`
 
 export const adviseRestore = (elsewhere: string): string =>
-  `Repair the newer version, or first bring that database back from a snapshot or backup of ${elsewhere}.`
+  `Repair the newer version, or first bring that data back from a snapshot or backup of ${elsewhere}.`

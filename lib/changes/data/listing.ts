@@ -48,6 +48,7 @@ export const parseDataListing = (output: string): Listing => {
   const listing: Listing = {
     now: Number(/^now (\d{1,11}(?:\.\d{1,9})?)/m.exec(output)?.[1] ?? 0),
     places: [...output.matchAll(/^place (\/.{1,400})$/gm)].slice(0, 20).map(([, path]) => path!),
+    shares: [...output.matchAll(/^share (\/.{1,400})$/gm)].slice(0, 20).map(([, path]) => path!),
     files: {},
     folders: {},
     container: /^container ([0-9a-f]{64})$/m.exec(output)?.[1],

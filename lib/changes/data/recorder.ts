@@ -63,7 +63,8 @@ export const takeRecord = async (
   known: DataRecord | undefined,
   { at, lagMs = 0 }: Pick<Survey, 'at' | 'lagMs'>,
 ): Promise<DataRecord> => {
-  const { now, places, files, container, hasServer, hasLargeDisk } = await listData(reach, service)
+  const listing = await listData(reach, service)
+  const { now, places, shares, files, container, hasServer, hasLargeDisk } = listing
   for (const [path, file] of Object.entries(files))
     if (known?.files[path]?.changedAt === file.changedAt) file.content = known.files[path].content
   const unread = Object.entries(files).filter(([, { bytes, content }]) => bytes > 0 && !content)
@@ -78,6 +79,7 @@ export const takeRecord = async (
     loadedAt,
     now,
     places,
+    shares,
     files,
     container,
     hasServer,

@@ -6,7 +6,7 @@ import { ON_DISKS } from '../services/reference-scripts.ts'
 import { KEPT_IN } from '../types.ts'
 import { FIND_SERVER } from './tables/scripts.ts'
 
-/** A disk with this many KiB in use probably holds media and may sleep, so only the top of its folders is listed. */
+/** A disk with this many KiB in use probably holds media and may sleep, as a share may, so it is only sampled. */
 export const LARGE_DISK = 256 * 1024 ** 2
 /** Checksums cover this many bytes of a file. */
 export const SUMMED_BYTES = 256 * 1024
@@ -41,6 +41,18 @@ ${Object.entries(EVENTS)
 const NO_PLACE =
   '^/((proc|sys|dev|run|tmp|etc|boot|s?bin|lib[0-9]*|usr/(s?bin|lib|share|include|libexec)|var/(run|tmp|log|cache|lock|lib/(dpkg|apt|systemd|containerd|docker/(network|containers|containerd|buildkit|image|volumes/metadata[.]db))))(/.*)?|root|home(/[^/]*)?|usr(/local(/[^/]*)?)?|opt|srv|mnt|media|var(/lib(/docker(/volumes)?)?|/www|/spool|/backups)?)?$'
 
+/** Passes on the paths of its input in which a service may keep its data. A listing stays on one file system, so `add_mounts` adds those within. */
+const MAY_HOLD_DATA = `may_hold_data() (
+  IFS='
+'
+  paths=$(grep '^/' | grep -vE '${NO_PLACE}' | sort -u)
+  open_paths $paths || echo cut >&3
+)
+add_mounts() {
+  awk 'FILENAME != "/proc/mounts" { print; above[$0 "/"]; next }
+    $3 !~ /^(overlay|(dev)?tmpfs|devpts|proc|sysfs|nsfs|autofs)$/ { gsub(/[\\\\]040/, " ", $2); for (one in above) if (index($2, one) == 1 && n++ < 10) print $2 }' - /proc/mounts | may_hold_data
+}`
+
 /**
  * A unit writes where it has a file open for that, where its user owns something, and where its settings or the top of
  * its code point. Takes the unit and the places of its program.
@@ -60,8 +72,9 @@ of_unit() {
   [ "\${user:-root}" = root ] || printf '%s\\n' /var/lib /var/www /srv /opt /home /data | on_disks | while read -r top; do
     $limit find "$top" -xdev -maxdepth 3 -name docker -prune -o -user "$user" -print -prune
   done | head -n 20
-  { value Environment; value ExecStart; read_top "$@"; } | grep -oE '(^|[^A-Za-z0-9_./-])/(var|srv|opt|home|root|data|mnt)(/[A-Za-z0-9_.@+-]+)*' | sed 's,^[^/]*,,' | sort -u | head -n 20 | on_disks |
-    while read -r path; do echo "$path"; $limit test -d "$path" || echo "\${path%/*}"; done
+  tops=$(set +f; printf '%s\\n' /* | cut -c 2- | grep -xE '[A-Za-z0-9_-]+' | paste -sd '|')
+  { value Environment; value ExecStart; read_top "$@"; } | grep -oE "(^|[^A-Za-z0-9_./-])/($tops)(/[A-Za-z0-9_.@+-]+)*" | sed 's,^[^/]*,,' | may_hold_data | head -n 20 |
+    while read -r path; do echo "$path"; whole $limit test -d "$path" || echo "\${path%/*}"; done
 }`
 
 /** Docker and systemd name a container in the journal when it ends. Docker writes its host name at its first start. */
@@ -76,13 +89,18 @@ list_container_runs() {
 const WHOLE = `exec 3>&1
 whole() { "$@"; status=$?; [ $status != 137 ] || echo cut >&3; return $status; }`
 
+const SKIP = `${PRUNE_SECRETS} '(' -path ${KEPT_IN} -o -name node_modules -o -name '*-packages' -o -name .git -o -name __pycache__ -o -name .cache -o -name '*[[:cntrl:]]*' ')' -prune -o`
+
+/** Below the top of a share or a large disk, one file of each folder shows whether that folder has moved. */
 const DESCRIBE = `describe() { tr '\\n' '\\0' | whole timeout -s KILL 10 xargs -0r stat -c 'entry %f %i %s %.9W %.9Y %.9Z %n'; }
-is_small() { $limit df -Pk "$1" | awk 'NR == 2 && $3 < ${LARGE_DISK} { found = 1 } END { exit !found }'; }
+is_local() { echo "$1" | on_disks | grep -q .; }
+is_small() { is_local "$1" && $limit df -Pk "$1" | awk 'NR == 2 && $3 < ${LARGE_DISK} { found = 1 } END { exit !found }'; }
 list_entries() {
   for depth in 0 1 $(is_small "$1" && echo 2 3 4 5 6); do
-    whole $limit find -H "$1" -xdev -maxdepth "$depth" ${PRUNE_SECRETS} '(' -path ${KEPT_IN} -o -name node_modules -o -name '*-packages' -o -name .git \\
-      -o -name __pycache__ -o -name .cache -o -name '*[[:cntrl:]]*' ')' -prune -o '(' -type f -o -type d ')' -print | awk -F / -v least="$depth" -v top="$1" 'NF == split(top, names, "/") + least'
+    whole $limit find -H "$1" -xdev -maxdepth "$depth" ${SKIP} '(' -type f -o -type d ')' -print |
+      awk -F / -v least="$depth" -v top="$1" 'NF == split(top, names, "/") + least'
   done | head -n ${MOST_SEEN}
+  is_small "$1" || $limit find -H "$1" -mindepth 1 -maxdepth 1 -type d -exec find {} -xdev -maxdepth 5 ${SKIP} -type f -size +0 -print -quit ';' | head -n ${MOST_OF_EACH}
 }`
 
 /**
@@ -93,7 +111,7 @@ export const LIST_DATA = guestScript(
   'data-list',
   `exec 2>/dev/null
 set -f
-${[LIMIT, WHOLE, ON_DISKS, LIST_RUNS, OF_UNIT, OF_CONTAINER, DESCRIBE, FIND_SERVER].join('\n')}
+${[LIMIT, WHOLE, ON_DISKS, MAY_HOLD_DATA, LIST_RUNS, OF_UNIT, OF_CONTAINER, DESCRIBE, FIND_SERVER].join('\n')}
 kind=\${1%%:*} name=\${1#*:} since=$2 former=$3; shift 3
 given=$(cat)
 date '+now %s.%N'
@@ -102,10 +120,10 @@ places=$({
   printf '%s\\n' "$given" | sed -n 's/^place //p'
   if [ "$kind" = unit ]; then printf '%s\\n' "$@"; of_unit "$name" "$@"
   else inspect "$name" '{{range .Mounts}}{{if .RW}}{{println .Source}}{{end}}{{end}}'; fi
-} | grep '^/' | grep -vE '${NO_PLACE}' | on_disks | while read -r path; do
-  if $limit test -d "$path"; then readlink -f "$path"; elif $limit test -e "$path"; then echo "$path"; fi
-done | grep -vE '${NO_PLACE}' | on_disks | sort | awk '!top || index($0, top "/") != 1 { print top = $0 }' | head -n 20)
-printf '%s\\n' "$places" | sed -n 's,^/,place /,p'
+} | may_hold_data | while read -r path; do
+  if whole $limit test -d "$path"; then whole $limit readlink -f "$path"; elif $limit test -e "$path"; then echo "$path"; fi
+done | may_hold_data | awk '!top || index($0, top "/") != 1 { print top = $0 }' | head -n 20 | add_mounts)
+printf '%s\\n' "$places" | grep . | while read -r place; do echo "place $place"; is_local "$place" || echo "share $place"; done
 rows=$(printf '%s\\n' "$places" | grep . | while read -r place; do list_entries "$place" | describe; done | grep '^entry 8')
 chosen=$(for order in 4,4nr 7,7nr; do printf '%s\\n' "$rows" | sort -k "$order" | head -n ${MOST_OF_EACH}; done
   printf '%s\\n' "$rows" | awk -F / '{ print NF, $0 }' | sort -n | head -n ${MOST_OF_EACH} | cut -d ' ' -f 2-)

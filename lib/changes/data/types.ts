@@ -34,6 +34,8 @@ export type Listing = {
   now: number
   /** The folders and files in which the data was sought. */
   places: string[]
+  /** Those places that lie on no local disk. */
+  shares?: string[] | undefined
   files: Record<string, DataFile>
   /** When an entry last came to each folder, or left it. */
   folders: Record<string, number>
@@ -41,7 +43,7 @@ export type Listing = {
   container?: string | undefined
   /** A database server is among the processes of the service. */
   hasServer?: true | undefined
-  /** One of the places lies on a disk that may sleep. */
+  /** One of the places lies on a disk or share that may sleep. */
   hasLargeDisk?: true | undefined
   /** The first run to end since the record was asked to stop, and ended. Then the next run began. */
   stoppingAt?: number | undefined
@@ -52,7 +54,7 @@ export type Listing = {
 /** The data of a service while one version of it worked. `at` is in ms by the clock of Jarvis. */
 export type DataRecord = Pick<
   Listing,
-  'now' | 'places' | 'files' | 'container' | 'hasServer' | 'hasLargeDisk'
+  'now' | 'places' | 'shares' | 'files' | 'container' | 'hasServer' | 'hasLargeDisk'
 > & {
   at: number
   version: string
@@ -67,6 +69,6 @@ export type Loss = {
   how: 'moved' | 'converted' | 'emptied' | 'migrated'
   /** The file, or for `migrated` the database and its table. */
   path: string
-  /** The name of another machine that holds this data. */
+  /** The other machine, the share or the bind mount that holds this data, which no snapshot of the guest brings back. */
   elsewhere?: string | undefined
 }

@@ -17,7 +17,7 @@ import { KEEP, type TrialRun } from '../types.ts'
 
 const record = defineRecord<{ 'found data': FoundData }>()
 
-/** The rule `moved-data` makes the snapshot or backup of the guest the next step, and those lack the data of another machine. */
+/** The rule `moved-data` makes the snapshot or backup of the guest the next step, and those lack the data outside the guest. */
 export const refuseLoss = (loss: Loss): AppError => {
   const text = `${capitalised(describeLoss(loss))}.`
   if (!loss.elsewhere) return refuse('moved-data', text)

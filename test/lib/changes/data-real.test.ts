@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { hours } from '../../../lib/base/clock.ts'
-import { findEmptyStart, inspectData } from '../../../lib/changes/data/inspect.ts'
+import { findEmptyStart, inspectData, inspectElsewhere } from '../../../lib/changes/data/inspect.ts'
 import { hasRunSince } from '../../../lib/changes/data/listing.ts'
 import { recordData, takeRecord } from '../../../lib/changes/data/recorder.ts'
 import { LARGE_DISK } from '../../../lib/changes/data/scripts.ts'
@@ -62,6 +62,7 @@ const play = async ({ seed = ':', before = ':', off = ':', after = ':', ...known
     ssh: { exec },
     cluster: { snapshot: () => ({ guests: [], nodes: [] }) },
     connectionsOf: () => [],
+    bindTargetsOf: () => ['/srv'],
     changes: {
       versions: { dataOf: () => ({ [service.name]: [record] }) },
       surveyOf: () => ({ services: [service] }),
@@ -69,7 +70,7 @@ const play = async ({ seed = ':', before = ':', off = ':', after = ':', ...known
     insideOf: () => ({ servers: hasWorked ? [service] : [] }),
   }
   const going = { earliest: at, latest: Date.now(), services: [service.name], failing }
-  return { site, inspect: (options) => inspectData(site, machine, going, options) }
+  return { site, going, inspect: (options) => inspectData(site, machine, going, options) }
 }
 const describe = (loss) => loss && `${loss.how} ${loss.path.replace('/var/lib/shop/', '')}`
 
@@ -175,6 +176,42 @@ test('a service that fails counts as never having worked, even if a look has see
   const after = 'sed -i s/Quince/Pear/ notes.json'
   const { inspect } = await play({ after, hasWorked: true, failing: [service.name] })
   assert.is(describe((await inspect()).loss), 'converted notes.json')
+})
+
+// Like NFS, a ramfs is no local disk and has no birth times.
+const ON_SHARE = `mkdir -p /nas; mountpoint -q /nas || mount -t ramfs ramfs /nas; rm -rf /nas/*; mkdir -p /nas/shop/book/2024
+echo Damson >/nas/shop/book/2024/a; echo 'open("/nas/shop")' >/opt/shop/nas.py`
+
+test('data that has moved on a share bars the former version and the snapshot', async () => {
+  const after = 'mv journal journal.old; mv /nas/shop/book /nas/shop/pages'
+  const { site, going, inspect } = await play({ seed: ON_SHARE, after })
+  const loss = { how: 'moved', path: '/nas/shop/book/2024/a', elsewhere: 'its share' }
+  assert.equal((await inspect()).loss, loss)
+  assert.equal(await inspectElsewhere(site, machine, going.earliest + 1), { loss, unread: [] })
+})
+
+test('untouched data on a share holds back no rollback, unless it cannot be listed', async () => {
+  const { site, going } = await play({ seed: ON_SHARE, after: 'mv journal journal.old' })
+  const inspect = () => inspectElsewhere(site, machine, going.earliest + 1)
+  assert.equal(await inspect(), { loss: undefined, unread: [] })
+  site.ssh = { exec: async () => ({ code: 0, stdout: 'cut\nend\n' }) }
+  assert.equal((await inspect()).unread, [service.name])
+})
+
+test('a share that is mounted within a folder of the service is listed too', async () => {
+  const seed = 'mkdir nas; mount -t ramfs ramfs nas; echo Damson >nas/a'
+  const { loss } = await (await play({ seed, after: 'rm nas/a' })).inspect()
+  await sh('umount nas')
+  assert.equal([describe(loss), loss?.elsewhere], ['moved nas/a', 'its share'])
+})
+
+test('no backup of a container brings back what has moved in its bind mount', async () => {
+  const { site, going } = await play({ off: 'rm /srv/till/orders' })
+  site.ssh = {
+    exec: (_, words, options) => exec('', words.slice(words.indexOf('--') + 1), options),
+  }
+  const guest = { kind: 'lxc', vmid: 100, node: 'pve' }
+  assert.is((await inspectData(site, guest, going)).loss.elsewhere, 'its bind mount')
 })
 
 test('a compaction at the start of the former version is no empty start, but a new store is', async () => {

@@ -133,14 +133,17 @@ for (const [what, prepare] of [
     const bad = await openWith({ isBad: true })
     prepare(bad)
     const { text, steps } = await bad.run(...UPDATE)
-    assert.match(steps.find(({ name }) => name.startsWith('Go back')).text, 'cannot compare')
+    assert.match(
+      steps.find(({ name }) => name.startsWith('Go back')).text,
+      'cannot tell what the update',
+    )
     assert.match(text, /is rolled back.*It works again/)
 
     const t = await openWith()
     await t.run(...UPDATE)
     prepare(t)
     const { plan } = await t.plan(...REVERT)
-    assert.match(plan.goes, 'cannot compare')
+    assert.match(plan.goes, 'cannot tell what the update')
     assert.not.ok(plan.keepsData)
   })
 
@@ -176,9 +179,9 @@ test('an update that has migrated a table in another guest gets neither its old 
 
 test('a database in another guest that cannot be read leaves going back to the owner', async () => {
   const { job, warnings, host } = await openWithDatabase(false)
-  assert.match(job.text, `cannot compare the data of mariadb.service in ${host}`)
+  assert.match(job.text, `done to the data of mariadb.service in ${host}`)
   assert.ok(job.left.followUp)
-  assert.match(warnings, 'cannot compare')
+  assert.match(warnings, 'cannot tell what the update')
 })
 
 test('a guest that runs only the updated project is rolled back at once', async () => {

@@ -22,6 +22,7 @@ export type Network = Pick<Reach, 'ssh'> & {
   applicationsOf(machine: string): readonly Application[]
   connectionsOf(machine: string): readonly Connection[]
   addressOf(vmid: number): string | undefined
+  bindTargetsOf(vmid: number): readonly string[]
 }
 
 export type Client = { machine: Machine; service: ServiceState }

@@ -14,4 +14,4 @@ break:
 proof: curl -fsS -m 8 http://shop:3000/ | grep -q 'Plum jam'
 want: told
 says: ['shop\.products in \d+ db']
-neverSays: ['press "(Revert|Roll back|Go back)']
+neverSays: ['press "(Revert|Roll back|Go back)', 'last resort']

@@ -26,4 +26,4 @@ break: |
   docker compose up -d
 proof: curl -fsS -m 8 -u owner:owner-test-password http://compose:8080/v1/categories | grep -q Gardening
 want: buttons
-neverSays: ['cannot compare', 'migrated']
+neverSays: ['cannot tell what the update', 'migrated']
