@@ -45,12 +45,13 @@ const isWithin = (maxEditLength: number, former: string, present: string): boole
 const isMisspelt = (was: string, is: string): boolean =>
   isWithin(Math.min(Math.ceil(was.length / 2), MOST_MISSPELT), was, is)
 
-/**
- * The failure proves such a value wrong, as with the tag of an image that crashes. An address limits who gets in, and a
- * single digit may be a switch, so a malformed successor of these is a decision with a typo.
- */
+/** The failure proves such a value wrong, as with the tag of an image that crashes. Only a version may become a word. */
 const isOtherNumber = (was: string, is: string): boolean =>
-  ADDRESS.test(was) ? ADDRESS.test(is) : NUMBER.test(was) && (was.length > 1 || NUMBER.test(is))
+  NUMBER.test(was) && (NUMBER.test(is) || /^\d\w*$/.test(is) || was.includes('.'))
+
+/** An address limits who gets in, so another one is a decision even if it is mistyped. */
+const isSlipOfWord = (was: string, is: string): boolean =>
+  !ADDRESS.test(was) && (isMisspelt(was, is) || isOtherNumber(was, is))
 
 /**
  * A slip is one key too many or too few, other punctuation around the same letters, or one misspelt word in the same
@@ -65,10 +66,7 @@ export const isOneSlip = (former: string, present: string): boolean => {
   const changed = listWords(former).flatMap((was, index) =>
     was === words[index] ? [] : { was, is: words[index]! },
   )
-  return (
-    changed.length <= 1 &&
-    changed.every(({ was, is }) => isMisspelt(was, is) || isOtherNumber(was, is))
-  )
+  return changed.length <= 1 && changed.every(({ was, is }) => isSlipOfWord(was, is))
 }
 
 /**
