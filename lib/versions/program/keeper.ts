@@ -15,7 +15,7 @@ $1 == "code" || $1 == "part" || names[1] ~ /${SHIPPED_FOLDERS}/ { shipped[names[
 END { for (i = 1; i <= NR; i++) if (depth[i] < 2 || top[i] in shipped || rows[i] ~ /^data/) print rows[i] }`
 
 /** Once an updater has wiped such a folder, only its name tells that a program can start without its files. */
-const DISPOSABLE = '([.]?cache|[.]?sessions?|logs?|te?mp|backups?|consume|export|downloads)'
+const DISPOSABLE = '[.]?cache|logs?|te?mp|backups?|consume|export|downloads'
 
 /**
  * Marks as data what may hold secrets: settings, and each file that is closed to others although its folder is open. The
@@ -35,7 +35,7 @@ $1 == "asset" && !is_open && opens[folder] { $1 = "data"; private_in[NR] = folde
 END {
   for (i = 1; i <= NR; i++) if (i in rows) {
     if (!(i in private_in) || private_in[i] in has_code) print rows[i]
-    else if (tolower(substr(private_in[i], length(place) + 1)) !~ /\/${DISPOSABLE}(\/|$)/) print rows[i], private_in[i]
+    else if (tolower(substr(private_in[i], length(place) + 1)) !~ /\/(${DISPOSABLE}|[.]?sessions?)(\/|$)/) print rows[i], private_in[i]
   }
 }`
 
@@ -54,7 +54,7 @@ list_program() {
 is_installed() { for one; do [ "$(stamp_place "\${one#*:}" | cut -d ' ' -f 2)" = "\${one%%:*}" ] || return; done; }
 sum_code() { grep '^code' | sort | md5sum; }
 list_data() {
-  grep '^data' manifest | cut -f 5 | grep -viE '/${DISPOSABLE}$' | while read -r path; do
+  grep '^data' manifest | cut -f 5 | grep -viE '/(${DISPOSABLE})$' | while read -r path; do
     [ -z "$(find -H "$path" -type f -size +0 -print -quit)" ] || echo "$path"
   done
 }
