@@ -19,7 +19,7 @@ const OF_A_RUN = /\.(?:pid|lock)$|-(?:wal|shm|journal)$/
 const LOG = /\.log(?:\.[\w-]+){0,2}$/
 
 export type Update = {
-  record: Pick<DataRecord, 'now' | 'files'>
+  record: Pick<DataRecord, 'now' | 'files' | 'shares' | 'lacksShares'>
   present: Listing
   /** The former version still worked at this time. */
   earliest: number
@@ -51,9 +51,13 @@ const listCounting = (
   return all.some((path) => !LOG.test(path)) ? all.filter((path) => !LOG.test(path)) : all
 }
 
-const findRenamed = ({ identity, bornAt }: DataFile, path: string, { files }: Listing) =>
+/** An inode is used again, so without a birth time the time of the last write must match too. */
+const findRenamed = ({ identity, bornAt, writtenAt }: DataFile, path: string, { files }: Listing) =>
   Object.keys(files).find(
-    (other) => other !== path && bornAt > 0 && files[other]!.identity === identity,
+    (other) =>
+      other !== path &&
+      files[other]!.identity === identity &&
+      (bornAt > 0 || files[other]!.writtenAt === writtenAt),
   )
 
 /** The time at which the nearest folder above a missing file last lost or got an entry. */
@@ -202,6 +206,18 @@ export const findLoss = (update: Update): Loss | undefined => {
       return { how: 'moved', path }
   }
   return undefined
+}
+
+/** Other machines write to a share at any time, so a loss there is the update's only if it dates from its first start, or is a new schema. */
+export const isByUpdate = (update: Update, { path }: Loss): boolean => {
+  const { record, present } = update
+  const was = record.files[path]
+  const [before, after] = [was?.content?.schema, present.files[path]?.content?.schema]
+  if (before && `${before}` !== `${after ?? before}`) return true
+  const file = present.files[path] ? path : was && findRenamed(was, path, present)
+  const at = file ? present.files[file]!.changedAt : findRemoval(path, present)
+  const { began } = dateUpdate(update)
+  return at >= began - PREPARES_S && at <= (present.restartedAt ?? began) + MIGRATES_S
 }
 
 /** A compaction keeps the first or the last entry, and the file of a database. */

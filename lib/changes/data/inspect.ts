@@ -1,20 +1,14 @@
 /** Compares the data of services with their records, before and after a former version meets it. */
 import { seconds } from '../../base/clock.ts'
 import { capitalised, someOf } from '../../base/format.ts'
-import { harmless, isBelow } from '../../base/sanitize.ts'
+import { harmless } from '../../base/sanitize.ts'
 import { type Machine, machineKey } from '../../cluster/machine.ts'
 import { isWorking } from '../services/surveyor.ts'
 import type { ServiceState } from '../services/types.ts'
 import type { Span } from '../types.ts'
-import {
-  findEmptied,
-  findLoss,
-  listRewritten,
-  listShrunk,
-  pickData,
-  type Update,
-} from './compare.ts'
-import { listData, type Reach, readContents } from './listing.ts'
+import { findEmptied, listRewritten, listShrunk, pickData, type Update } from './compare.ts'
+import { dropBelow, listData, type Reach, readContents } from './listing.ts'
+import { hasDataOutside, placeLoss } from './outside.ts'
 import { inspectTables, listServers, type Site, type Updated } from './tables/inspect.ts'
 import { isBeside, type Unread } from './tables/users.ts'
 import type { DataRecord, Listing, Loss } from './types.ts'
@@ -28,7 +22,7 @@ export type GoingBack = Span &
   }
 
 /** The data of each service, as a former version is about to find it. */
-export type FoundData = Record<string, Pick<DataRecord, 'now' | 'places' | 'files'>>
+export type FoundData = Record<string, Pick<DataRecord, 'now' | 'places' | 'shares' | 'files'>>
 
 /** `unrecorded` names the services whose data Jarvis cannot compare with its state before the update. */
 export type Inspected = { loss: Loss | undefined; unrecorded: string[]; found: FoundData }
@@ -55,34 +49,6 @@ const findInstallation = (service: ServiceState, { earliest }: Span): number | u
   ]
   const recent = times.flatMap((at) => (at && at >= earliest - seconds(5) ? at : []))
   return recent.length > 0 ? Math.min(...recent) : undefined
-}
-
-/** Lists the places that no snapshot or backup of the machine holds, each with its name in a sentence. */
-const listOutside = (
-  site: Site,
-  machine: Machine,
-  { shares = [] }: Pick<Listing, 'shares'>,
-): [place: string, name: string][] => [
-  ...shares.map((place): [string, string] => [place, 'its share']),
-  ...(machine.kind === 'lxc' ? site.bindTargetsOf(machine.vmid) : []).map(
-    (place): [string, string] => [place, 'its bind mount'],
-  ),
-]
-
-const keepBelow = <Some extends Pick<Listing, 'files'>>(some: Some, place: string): Some => ({
-  ...some,
-  files: Object.fromEntries(Object.entries(some.files).filter(([path]) => isBelow(path, place))),
-})
-
-/** A loss outside the machine comes first, because it rules out the snapshot too. */
-const findWorstLoss = (site: Site, machine: Machine, update: Update): Loss | undefined => {
-  const { record, present } = update
-  for (const [place, elsewhere] of listOutside(site, machine, present)) {
-    const outside = { record: keepBelow(record, place), present: keepBelow(present, place) }
-    const loss = findLoss({ ...update, ...outside })
-    if (loss) return { ...loss, elsewhere }
-  }
-  return findLoss(update)
 }
 
 const pickWorst = (losses: readonly (Loss | undefined)[]): Loss | undefined =>
@@ -147,18 +113,19 @@ export const inspectData = async (
   for (const service of services.filter(({ name }) => going.services.includes(name))) {
     const update = await readUpdate(site, machine, service, going)
     const { present, hasWorked, isRecorded } = update
-    if (!isRecorded) result.unrecorded.push(service.name)
+    const { loss, isInDoubt } = placeLoss(site, machine, update)
+    if (!isRecorded || isInDoubt) result.unrecorded.push(service.name)
     clients.push({ machine, service, hasWorked })
-    result.loss = pickWorst([result.loss, findWorstLoss(site, machine, update)])
+    result.loss = pickWorst([result.loss, loss])
     if (!readsAll) continue
-    const files = pickData(update)
+    const [{ now, places, shares }, files] = [present, pickData(update)]
     const unread = Object.entries(files).filter(([, { bytes, content }]) => bytes > 0 && !content)
     await addContents(
       reach,
       { files },
       unread.map(([path]) => [path, 0]),
     )
-    result.found[service.name] = { now: present.now, places: present.places, files }
+    result.found[service.name] = { now, places, shares, files }
   }
   const { loss, unread } = await inspectTables(site, clients, going, listServers(site, machine))
   return {
@@ -196,16 +163,14 @@ export const inspectElsewhere = async (
   const tables = await inspectTables(site, clients, span, servers)
   const losses = [tables.loss]
   const unread = listNames(tables.unread.filter(({ isElsewhere }) => isElsewhere))
-  const hasDataOutside = (record: DataRecord): boolean =>
-    listOutside(site, machine, record).some(([place]) =>
-      Object.keys(record.files).some((path) => isBelow(path, place)),
-    )
   for (const service of services) {
-    if (!listRecords(site, machine, service).some(hasDataOutside)) continue
+    const records = listRecords(site, machine, service)
+    if (!records.some((one) => hasDataOutside(site, machine, one))) continue
     const going = { ...span, failing: hasWorked ? [] : [service.name] }
     const update = await readUpdate(site, machine, service, going).catch(() => undefined)
-    if (!update?.isRecorded) unread.push(service.name)
-    if (update) losses.push(findWorstLoss(site, machine, update))
+    const found = update && placeLoss(site, machine, update)
+    if (!update?.isRecorded || found?.isInDoubt) unread.push(service.name)
+    losses.push(found?.loss)
   }
   return { loss: losses.find((loss) => loss?.elsewhere), unread }
 }
@@ -238,7 +203,7 @@ export const findEmptyStart = async (
       present,
       listShrunk(before, present).map((path) => [path, 0]),
     )
-    const loss = findEmptied(before, present)
+    const loss = findEmptied(dropBelow(before, present.lacksShares && before.shares), present)
     if (loss) return loss
   }
   return undefined

@@ -1,7 +1,8 @@
 /** Asks a machine for the files in which a service may keep its data, and for their checksums. */
 import { basename } from 'node:path'
 import { seconds } from '../../base/clock.ts'
-import { AppError } from '../../base/errors.ts'
+import { AppError, toAppError } from '../../base/errors.ts'
+import { isBelow } from '../../base/sanitize.ts'
 import { hasEnded, type Machine, runOn } from '../../cluster/machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import type { ServiceState } from '../services/types.ts'
@@ -25,8 +26,11 @@ const run = async (
 ): Promise<string> => {
   const input = lines.map((line) => `${line}\n`).join('') || '\n'
   const { stdout } = await runOn(ssh, machine, { script, args, input, timeoutMs: seconds(60) })
-  if (hasEnded(stdout) && !/^cut$/m.test(stdout)) return stdout
-  throw new AppError('unreachable', 'The data of the application was not listed in time.')
+  const isCut = /^cut$/m.test(stdout)
+  if (hasEnded(stdout) && !isCut) return stdout
+  throw new AppError('unreachable', 'The data of the application was not listed in time.', {
+    details: { rule: isCut ? 'cut' : 'unanswered' },
+  })
 }
 
 const parseRuns = (output: string): Pick<Listing, 'stoppingAt' | 'endedAt' | 'restartedAt'> => {
@@ -74,25 +78,43 @@ export const parseDataListing = (output: string): Listing => {
   return listing
 }
 
+/** Leaves out the files below `places`. */
+export const dropBelow = <Some extends Pick<Listing, 'files'>>(
+  some: Some,
+  places: readonly string[] = [],
+): Some => ({
+  ...some,
+  files: Object.fromEntries(
+    Object.entries(some.files).filter(([path]) => !places.some((one) => isBelow(path, one))),
+  ),
+})
+
 /** With a record, the listing also has each of its files that still exists, and the runs since. */
 export const listData = async (
   reach: Reach,
   { kind, name, roots, program }: ServiceState,
-  record?: Pick<DataRecord, 'now' | 'places' | 'files' | 'container'>,
+  record?: Pick<DataRecord, 'now' | 'places' | 'shares' | 'files' | 'container'>,
 ): Promise<Listing> => {
   const named = kind === 'unit' ? roots.filter(({ scope }) => scope !== 'whole') : []
   const places = [...named.map(({ path }) => path), ...(record?.places ?? [])]
   const args = [`${kind}:${name}`, `${record?.now ?? '-'}`, record?.container ?? '']
-  const output = await run(
-    reach,
-    LIST_DATA,
-    [...args, ...Object.keys(program?.places ?? {})],
-    [
+  const list = async (known: Pick<Listing, 'files'> | undefined, ...flags: string[]) => {
+    const lines = [
+      ...flags,
       ...places.map((path) => `place ${path}`),
-      ...Object.keys(record?.files ?? {}).flatMap((path) => [`known ${path}`, `known ${path}-wal`]),
-    ],
-  )
-  return parseDataListing(output)
+      ...Object.keys(known?.files ?? {}).flatMap((path) => [`known ${path}`, `known ${path}-wal`]),
+    ]
+    const all = [...args, ...Object.keys(program?.places ?? {})]
+    return parseDataListing(await run(reach, LIST_DATA, all, lines))
+  }
+  try {
+    return await list(record)
+  } catch (thrown) {
+    if (toAppError(thrown).details?.rule !== 'cut') throw thrown
+    // A share that is slow or dead must not hide the data on the disks.
+    const local = await list(record && dropBelow(record, record.shares), 'local')
+    return { ...local, lacksShares: true }
+  }
 }
 
 /** `wanted` has the number of bytes for the `sum` of each path. A file that was not read in time is left out. */

@@ -64,7 +64,7 @@ export const takeRecord = async (
   { at, lagMs = 0 }: Pick<Survey, 'at' | 'lagMs'>,
 ): Promise<DataRecord> => {
   const listing = await listData(reach, service)
-  const { now, places, shares, files, container, hasServer, hasLargeDisk } = listing
+  const { now, places, shares, lacksShares, files, container, hasServer, hasLargeDisk } = listing
   for (const [path, file] of Object.entries(files))
     if (known?.files[path]?.changedAt === file.changedAt) file.content = known.files[path].content
   const unread = Object.entries(files).filter(([, { bytes, content }]) => bytes > 0 && !content)
@@ -80,6 +80,7 @@ export const takeRecord = async (
     now,
     places,
     shares,
+    lacksShares,
     files,
     container,
     hasServer,

@@ -6,7 +6,7 @@ import { ON_DISKS } from '../services/reference-scripts.ts'
 import { KEPT_IN } from '../types.ts'
 import { FIND_SERVER } from './tables/scripts.ts'
 
-/** A disk with this many KiB in use probably holds media and may sleep, as a share may, so it is only sampled. */
+/** A disk with this many KiB in use probably holds media and may sleep, as a share may, so it is listed in part. */
 export const LARGE_DISK = 256 * 1024 ** 2
 /** Checksums cover this many bytes of a file. */
 export const SUMMED_BYTES = 256 * 1024
@@ -46,6 +46,7 @@ const MAY_HOLD_DATA = `may_hold_data() (
   IFS='
 '
   paths=$(grep '^/' | grep -vE '${NO_PLACE}' | sort -u)
+  [ -z "$skips_shares" ] || paths=$(printf '%s\\n' "$paths" | on_disks)
   open_paths $paths || echo cut >&3
 )
 add_mounts() {
@@ -91,7 +92,7 @@ whole() { "$@"; status=$?; [ $status != 137 ] || echo cut >&3; return $status; }
 
 const SKIP = `${PRUNE_SECRETS} '(' -path ${KEPT_IN} -o -name node_modules -o -name '*-packages' -o -name .git -o -name __pycache__ -o -name .cache -o -name '*[[:cntrl:]]*' ')' -prune -o`
 
-/** Below the top of a share or a large disk, one file of each folder shows whether that folder has moved. */
+/** A share or a large disk may be too slow or too full for more, so one file of each folder shows whether that has moved. */
 const DESCRIBE = `describe() { tr '\\n' '\\0' | whole timeout -s KILL 10 xargs -0r stat -c 'entry %f %i %s %.9W %.9Y %.9Z %n'; }
 is_local() { echo "$1" | on_disks | grep -q .; }
 is_small() { is_local "$1" && $limit df -Pk "$1" | awk 'NR == 2 && $3 < ${LARGE_DISK} { found = 1 } END { exit !found }'; }
@@ -100,12 +101,14 @@ list_entries() {
     whole $limit find -H "$1" -xdev -maxdepth "$depth" ${SKIP} '(' -type f -o -type d ')' -print |
       awk -F / -v least="$depth" -v top="$1" 'NF == split(top, names, "/") + least'
   done | head -n ${MOST_SEEN}
-  is_small "$1" || $limit find -H "$1" -mindepth 1 -maxdepth 1 -type d -exec find {} -xdev -maxdepth 5 ${SKIP} -type f -size +0 -print -quit ';' | head -n ${MOST_OF_EACH}
+  is_small "$1" && return
+  $limit find -H "$1" -xdev -maxdepth 6 ${SKIP} -type f -print | head -n ${MOST_SEEN / 8}
+  $limit find -H "$1" -mindepth 1 -maxdepth 1 -type d -exec find {} -xdev -maxdepth 5 ${SKIP} -type f -size +0 -print -quit ';' | head -n ${MOST_OF_EACH}
 }`
 
 /**
  * Takes `unit:NAME` or `container:NAME`, the time of its record or `-`, the container of that record, and the places of its
- * program. Its input has lines `place PATH`, and `known PATH` for the entries that must be listed if they exist.
+ * program. Its input has lines `place PATH`, `known PATH` for the entries that must be listed if they exist, and maybe `local`.
  */
 export const LIST_DATA = guestScript(
   'data-list',
@@ -114,6 +117,7 @@ set -f
 ${[LIMIT, WHOLE, ON_DISKS, MAY_HOLD_DATA, LIST_RUNS, OF_UNIT, OF_CONTAINER, DESCRIBE, FIND_SERVER].join('\n')}
 kind=\${1%%:*} name=\${1#*:} since=$2 former=$3; shift 3
 given=$(cat)
+skips_shares=$(printf '%s\\n' "$given" | grep -x local)
 date '+now %s.%N'
 [ "$kind" = unit ] || inspect "$name" 'container {{.Id}}'
 places=$({
@@ -124,7 +128,7 @@ places=$({
   if whole $limit test -d "$path"; then whole $limit readlink -f "$path"; elif $limit test -e "$path"; then echo "$path"; fi
 done | may_hold_data | awk '!top || index($0, top "/") != 1 { print top = $0 }' | head -n 20 | add_mounts)
 printf '%s\\n' "$places" | grep . | while read -r place; do echo "place $place"; is_local "$place" || echo "share $place"; done
-rows=$(printf '%s\\n' "$places" | grep . | while read -r place; do list_entries "$place" | describe; done | grep '^entry 8')
+rows=$(printf '%s\\n' "$places" | grep . | while read -r place; do list_entries "$place" | describe; done | grep '^entry 8' | sort -u)
 chosen=$(for order in 4,4nr 7,7nr; do printf '%s\\n' "$rows" | sort -k "$order" | head -n ${MOST_OF_EACH}; done
   printf '%s\\n' "$rows" | awk -F / '{ print NF, $0 }' | sort -n | head -n ${MOST_OF_EACH} | cut -d ' ' -f 2-)
 { printf '%s\\n' "$chosen" | cut -d ' ' -f 8-; printf '%s\\n' "$given" | sed -n 's/^known //p'; } |

@@ -36,6 +36,8 @@ export type Listing = {
   places: string[]
   /** Those places that lie on no local disk. */
   shares?: string[] | undefined
+  /** The shares were not listed in time, and are left out. */
+  lacksShares?: true | undefined
   files: Record<string, DataFile>
   /** When an entry last came to each folder, or left it. */
   folders: Record<string, number>
@@ -54,7 +56,7 @@ export type Listing = {
 /** The data of a service while one version of it worked. `at` is in ms by the clock of Jarvis. */
 export type DataRecord = Pick<
   Listing,
-  'now' | 'places' | 'shares' | 'files' | 'container' | 'hasServer' | 'hasLargeDisk'
+  'now' | 'places' | 'shares' | 'lacksShares' | 'files' | 'container' | 'hasServer' | 'hasLargeDisk'
 > & {
   at: number
   version: string

@@ -198,6 +198,28 @@ test('untouched data on a share holds back no rollback, unless it cannot be list
   assert.equal((await inspect()).unread, [service.name])
 })
 
+test('one renamed file among many in a folder of a share is found, whatever others write there later', async () => {
+  const seed = `${ON_SHARE}; for n in $(seq 9); do echo $n >/nas/shop/book/2024/page$n.txt; done`
+  const after = `cd /nas/shop/book/2024; mv page5.txt all.db; touch -d '1 hour' .`
+  const { loss } = await (await play({ seed, after })).inspect()
+  assert.is(loss?.path, '/nas/shop/book/2024/page5.txt')
+})
+
+test('a file that anybody may have deleted from a share only needs a click', async () => {
+  const before = 'rm /nas/shop/book/2024/a'
+  const after = `touch -d '1 hour' /nas/shop/book/2024`
+  const { loss, unrecorded } = await (await play({ seed: ON_SHARE, before, after })).inspect()
+  assert.equal([loss, unrecorded], [undefined, [service.name]])
+})
+
+test('a share that does not answer needs a click, and hides no loss on the disk', async () => {
+  const { inspect } = await play({ seed: ON_SHARE, after: 'mv journal journal.old' })
+  const hang = 'case $* in */nas/*) kill -KILL $$; esac; exec /usr/bin/find "$@"'
+  await sh(`printf '#!/bin/sh\\n%s' '${hang}' >/usr/local/bin/find; chmod 755 /usr/local/bin/find`)
+  const { loss, unrecorded } = await inspect().finally(() => sh('rm /usr/local/bin/find'))
+  assert.equal([describe(loss), unrecorded], ['moved journal', [service.name]])
+})
+
 test('a share that is mounted within a folder of the service is listed too', async () => {
   const seed = 'mkdir nas; mount -t ramfs ramfs nas; echo Damson >nas/a'
   const { loss } = await (await play({ seed, after: 'rm nas/a' })).inspect()
