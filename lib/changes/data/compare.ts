@@ -215,9 +215,14 @@ export const isByUpdate = (update: Update, { path }: Loss): boolean => {
   const [before, after] = [was?.content?.schema, present.files[path]?.content?.schema]
   if (before && `${before}` !== `${after ?? before}`) return true
   const file = present.files[path] ? path : was && findRenamed(was, path, present)
-  const at = file ? present.files[file]!.changedAt : findRemoval(path, present)
+  // The rename of a folder changes no time of its files.
+  const times = [
+    ...(file ? [present.files[file]!.changedAt] : []),
+    ...(file === path ? [] : [findRemoval(path, present)]),
+  ]
   const { began } = dateUpdate(update)
-  return at >= began - PREPARES_S && at <= (present.restartedAt ?? began) + MIGRATES_S
+  const until = (present.restartedAt ?? began) + MIGRATES_S
+  return times.some((at) => at >= began - PREPARES_S && at <= until)
 }
 
 /** A compaction keeps the first or the last entry, and the file of a database. */

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { hours } from '../../../lib/base/clock.ts'
+import { isByUpdate } from '../../../lib/changes/data/compare.ts'
 import { findEmptyStart, inspectData, inspectElsewhere } from '../../../lib/changes/data/inspect.ts'
 import { hasRunSince } from '../../../lib/changes/data/listing.ts'
 import { recordData, takeRecord } from '../../../lib/changes/data/recorder.ts'
@@ -188,6 +189,16 @@ test('data that has moved on a share bars the former version and the snapshot', 
   const loss = { how: 'moved', path: '/nas/shop/book/2024/a', elsewhere: 'its share' }
   assert.equal((await inspect()).loss, loss)
   assert.equal(await inspectElsewhere(site, machine, going.earliest + 1), { loss, unread: [] })
+})
+
+test('the rename of a folder on a share is dated by the folder above it', () => {
+  const file = { identity: '7.0', bornAt: 0, writtenAt: 1, changedAt: 1 }
+  const record = { files: { '/nas/book/a': file } }
+  const isDated = (at) => {
+    const present = { files: { '/nas/pages/a': file }, folders: { '/nas': at }, endedAt: 100 }
+    return isByUpdate({ record, present }, { path: '/nas/book/a' })
+  }
+  assert.equal([isDated(101), isDated(900)], [true, false])
 })
 
 test('untouched data on a share holds back no rollback, unless it cannot be listed', async () => {
