@@ -9,7 +9,7 @@ const STRAY_COMMA = /[,[{]\s*,|,\s*[\]}]/
 /** A version or an address is one word. A wildcard and the start of a comment change the meaning as a word does. */
 const WORD = /[\p{L}\d]+(?:\.\d+)*|[*#]/gu
 const NUMBER = /^v?\d+(?:\.\d+){0,2}$/
-const ADDRESS = /^\d+(?:\.\d+){3}$/
+const ADDRESS = /\d+(?:\.\d+){3}(?:\/\d+)?|[\da-f:]*::[\da-f:]*(?:\/\d+)?/gi
 /** With one change more, `internal` would be a misspelling of `external`. */
 const MOST_MISSPELT = 3
 
@@ -45,19 +45,17 @@ const isWithin = (maxEditLength: number, former: string, present: string): boole
 const isMisspelt = (was: string, is: string): boolean =>
   isWithin(Math.min(Math.ceil(was.length / 2), MOST_MISSPELT), was, is)
 
-/** The failure proves such a value wrong, as with the tag of an image that crashes. Only a version may become a word. */
+/** The failure proves such a value wrong, as with the tag of an image that crashes. Only a version may become a word, and a single digit may be a switch. */
 const isOtherNumber = (was: string, is: string): boolean =>
-  NUMBER.test(was) && (NUMBER.test(is) || /^\d\w*$/.test(is) || was.includes('.'))
-
-/** An address limits who gets in, so another one is a decision even if it is mistyped. */
-const isSlipOfWord = (was: string, is: string): boolean =>
-  !ADDRESS.test(was) && (isMisspelt(was, is) || isOtherNumber(was, is))
+  NUMBER.test(was) && (was.includes('.') || (was.length > 1 ? /^v?\d\w*$/ : /^\d+$/).test(is))
 
 /**
  * A slip is one key too many or too few, other punctuation around the same letters, or one misspelt word in the same
  * punctuation. Nobody adds a word or chooses another by accident.
  */
 export const isOneSlip = (former: string, present: string): boolean => {
+  // An address limits who gets in, so another one is a decision even if it is mistyped.
+  if (`${former.match(ADDRESS)}` !== `${present.match(ADDRESS)}`) return false
   if (toPunctuation(former) !== toPunctuation(present))
     return (
       toLetters(former) === toLetters(present) || isWithin(1, former.trimEnd(), present.trimEnd())
@@ -66,7 +64,10 @@ export const isOneSlip = (former: string, present: string): boolean => {
   const changed = listWords(former).flatMap((was, index) =>
     was === words[index] ? [] : { was, is: words[index]! },
   )
-  return changed.length <= 1 && changed.every(({ was, is }) => isSlipOfWord(was, is))
+  return (
+    changed.length <= 1 &&
+    changed.every(({ was, is }) => isMisspelt(was, is) || isOtherNumber(was, is))
+  )
 }
 
 /**

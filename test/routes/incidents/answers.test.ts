@@ -55,7 +55,7 @@ test('the announcement of a mere warning passes the quiet hours', async () => {
   await stage.pass(minutes(9))
   const at = (ms) => timeOfDay(stage.clock.now() + ms, stage.config.timeZone)
   stage.alerts.setQuietHours({ from: at(-hours(1)), until: at(hours(5)) })
-  const text = guest.data.files[CONFIG].text.replace('timeout: 30', 'timeout: soon')
+  const text = guest.data.files[CONFIG].text.replace('timeout: 30', 'timeout: o30')
   writeFile(guest, CONFIG, text, stage.world.now())
   restartUnit(unit(), stage.world.now())
   await until(() => promises().length > 0, minutes(15))

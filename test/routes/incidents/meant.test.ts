@@ -24,10 +24,10 @@ const openEdited = async (from, to, effect, prepare?) => {
   return { ...home, isKept }
 }
 const openMoved = () => openEdited('port: 8123', 'port: 8124', (unit) => (unit.tcp = [8124]))
-const openLocked = (answers, prepare?) =>
+const openLocked = (answers, prepare?, [from, to] = ['host: 0.0.0.0', 'host: 100.64.0.7']) =>
   openEdited(
-    'host: 0.0.0.0',
-    'host: 100.64.0.7',
+    from,
+    to,
     (unit, isKept) => {
       unit.onStart = () => (unit.conduct = isKept() ? { answers } : undefined)
       unit.onStart()
@@ -97,7 +97,10 @@ test('the button that pauses checks deletes none of them', async () => {
 })
 
 test('a service that answers with an error of its own is still reverted unasked', async () => {
-  const { until, isKept, promises } = await openLocked(500)
+  const { until, isKept, promises } = await openLocked(500, undefined, [
+    'timeout: 30',
+    'timeout: 45',
+  ])
   await until(() => !isKept(), minutes(40))
   assert.ok(promises().length > 0)
 })
