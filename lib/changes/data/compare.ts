@@ -208,21 +208,22 @@ export const findLoss = (update: Update): Loss | undefined => {
   return undefined
 }
 
-/** Other machines write to a share at any time, so a loss there is the update's only if it dates from its first start, or is a new schema. */
-export const isByUpdate = (update: Update, { path }: Loss): boolean => {
+/** Other machines write to a share at any time, so a loss there is the update's only if something there dates from its first start, or has a new schema. */
+export const hasTraceOfUpdate = (update: Update, place: string): boolean => {
   const { record, present } = update
-  const was = record.files[path]
-  const [before, after] = [was?.content?.schema, present.files[path]?.content?.schema]
-  if (before && `${before}` !== `${after ?? before}`) return true
-  const file = present.files[path] ? path : was && findRenamed(was, path, present)
-  // The rename of a folder changes no time of its files.
-  const times = [
-    ...(file ? [present.files[file]!.changedAt] : []),
-    ...(file === path ? [] : [findRemoval(path, present)]),
-  ]
   const { began } = dateUpdate(update)
-  const until = (present.restartedAt ?? began) + MIGRATES_S
-  return times.some((at) => at >= began - PREPARES_S && at <= until)
+  const isOfStart = (at: number): boolean =>
+    at >= began - PREPARES_S && at <= (present.restartedAt ?? began) + MIGRATES_S
+  const isTrace = ([path, { bornAt, changedAt, content }]: [string, DataFile]): boolean => {
+    const [before, after] = [record.files[path]?.content?.schema, content?.schema]
+    return (
+      isOfStart(bornAt) || isOfStart(changedAt) || `${before ?? after}` !== `${after ?? before}`
+    )
+  }
+  return (
+    Object.entries(present.files).some((entry) => isBelow(entry[0], place) && isTrace(entry)) ||
+    Object.entries(present.folders).some(([path, at]) => isBelow(path, place) && isOfStart(at))
+  )
 }
 
 /** A compaction keeps the first or the last entry, and the file of a database. */

@@ -1,5 +1,6 @@
 /** Compares the data of services with their records, before and after a former version meets it. */
 import { seconds } from '../../base/clock.ts'
+import { AppError } from '../../base/errors.ts'
 import { capitalised, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { type Machine, machineKey } from '../../cluster/machine.ts'
@@ -7,7 +8,7 @@ import { isWorking } from '../services/surveyor.ts'
 import type { ServiceState } from '../services/types.ts'
 import type { Span } from '../types.ts'
 import { findEmptied, listRewritten, listShrunk, pickData, type Update } from './compare.ts'
-import { dropBelow, listData, type Reach, readContents } from './listing.ts'
+import { fillShares, listData, type Reach, readContents } from './listing.ts'
 import { hasDataOutside, placeLoss } from './outside.ts'
 import { inspectTables, listServers, type Site, type Updated } from './tables/inspect.ts'
 import { isBeside, type Unread } from './tables/users.ts'
@@ -118,7 +119,8 @@ export const inspectData = async (
     clients.push({ machine, service, hasWorked })
     result.loss = pickWorst([result.loss, loss])
     if (!readsAll) continue
-    const [{ now, places, shares }, files] = [present, pickData(update)]
+    const picked = { ...present, files: pickData(update) }
+    const { now, places, shares, files } = fillShares(picked, update.record)
     const unread = Object.entries(files).filter(([, { bytes, content }]) => bytes > 0 && !content)
     await addContents(
       reach,
@@ -198,12 +200,14 @@ export const findEmptyStart = async (
     const before = found[service.name]
     if (!before || Object.keys(before.files).length === 0) continue
     const present = await listData(reach, service, before)
+    if (present.lacksShares && before.shares?.length)
+      throw new AppError('unreachable', 'The share of the application was not listed in time.')
     await addContents(
       reach,
       present,
       listShrunk(before, present).map((path) => [path, 0]),
     )
-    const loss = findEmptied(dropBelow(before, present.lacksShares && before.shares), present)
+    const loss = findEmptied(before, present)
     if (loss) return loss
   }
   return undefined

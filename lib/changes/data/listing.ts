@@ -89,6 +89,18 @@ export const dropBelow = <Some extends Pick<Listing, 'files'>>(
   ),
 })
 
+/** Fills a listing that lacks its shares with what the record knows of them. */
+export const fillShares = <Some extends Pick<Listing, 'files' | 'shares' | 'lacksShares'>>(
+  listing: Some,
+  record: Pick<Listing, 'files' | 'shares'> | undefined,
+): Some => {
+  if (!listing.lacksShares || !record?.shares?.length) return listing
+  const local = dropBelow(record, record.shares).files
+  const onShares = Object.entries(record.files).filter(([path]) => !local[path])
+  const files = { ...listing.files, ...Object.fromEntries(onShares) }
+  return { ...listing, files, shares: record.shares, lacksShares: undefined }
+}
+
 /** With a record, the listing also has each of its files that still exists, and the runs since. */
 export const listData = async (
   reach: Reach,

@@ -1,7 +1,7 @@
 /** Tells a loss on the disks of a machine from one on a share or in a bind mount, which no snapshot or backup undoes. */
 import { isBelow } from '../../base/sanitize.ts'
 import type { Machine } from '../../cluster/machine.ts'
-import { findLoss, isByUpdate, type Update } from './compare.ts'
+import { findLoss, hasTraceOfUpdate, type Update } from './compare.ts'
 import { dropBelow } from './listing.ts'
 import type { Site } from './tables/inspect.ts'
 import type { DataRecord, Listing, Loss } from './types.ts'
@@ -28,16 +28,19 @@ export const placeLoss = (
 ): { loss: Loss | undefined; isInDoubt: boolean } => {
   const { record, present } = update
   const shares = [...new Set([...(record.shares ?? []), ...(present.shares ?? [])])]
-  const places = [...shares, ...listBindTargets(site, machine)]
+  const bound = listBindTargets(site, machine)
+  const places = [...shares, ...bound]
   const isUnread = (record.lacksShares ?? present.lacksShares) === true
-  const losses = (isUnread ? [] : places).flatMap((place) => {
+  const losses = (
+    isUnread ? bound.filter((one) => !shares.some((share) => isBelow(share, one))) : places
+  ).flatMap((place) => {
     const outside = { record: keepBelow(record, place), present: keepBelow(present, place) }
     const loss = findLoss({ ...update, ...outside })
     const elsewhere = shares.includes(place) ? 'its share' : 'its bind mount'
-    return loss ? { ...loss, elsewhere } : []
+    return loss ? { place, loss: { ...loss, elsewhere } } : []
   })
   const within = { record: dropBelow(record, places), present: dropBelow(present, places) }
-  const proved = losses.find((one) => isByUpdate(update, one))
-  if (proved) return { loss: proved, isInDoubt: false }
+  const proved = losses.find(({ place }) => hasTraceOfUpdate(update, place))
+  if (proved) return { loss: proved.loss, isInDoubt: false }
   return { loss: findLoss({ ...update, ...within }), isInDoubt: isUnread || losses.length > 0 }
 }

@@ -10,7 +10,7 @@ import { identifyProgram } from '../programs/program.ts'
 import type { ServiceState, Survey } from '../services/types.ts'
 import type { VersionStore } from '../version-store.ts'
 import { BURST } from './compare.ts'
-import { hasRunSince, listData, type Reach, readContents } from './listing.ts'
+import { fillShares, hasRunSince, listData, type Reach, readContents } from './listing.ts'
 import { readServer } from './tables/reading.ts'
 import type { ServerRecord } from './tables/types.ts'
 import type { DataFile, DataRecord } from './types.ts'
@@ -63,7 +63,7 @@ export const takeRecord = async (
   known: DataRecord | undefined,
   { at, lagMs = 0 }: Pick<Survey, 'at' | 'lagMs'>,
 ): Promise<DataRecord> => {
-  const listing = await listData(reach, service)
+  const listing = fillShares(await listData(reach, service), known)
   const { now, places, shares, lacksShares, files, container, hasServer, hasLargeDisk } = listing
   for (const [path, file] of Object.entries(files))
     if (known?.files[path]?.changedAt === file.changedAt) file.content = known.files[path].content

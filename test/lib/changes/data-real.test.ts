@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { hours } from '../../../lib/base/clock.ts'
-import { isByUpdate } from '../../../lib/changes/data/compare.ts'
+import { hasTraceOfUpdate } from '../../../lib/changes/data/compare.ts'
 import { findEmptyStart, inspectData, inspectElsewhere } from '../../../lib/changes/data/inspect.ts'
 import { hasRunSince } from '../../../lib/changes/data/listing.ts'
 import { recordData, takeRecord } from '../../../lib/changes/data/recorder.ts'
@@ -191,14 +191,15 @@ test('data that has moved on a share bars the former version and the snapshot', 
   assert.equal(await inspectElsewhere(site, machine, going.earliest + 1), { loss, unread: [] })
 })
 
-test('the rename of a folder on a share is dated by the folder above it', () => {
-  const file = { identity: '7.0', bornAt: 0, writtenAt: 1, changedAt: 1 }
-  const record = { files: { '/nas/book/a': file } }
-  const isDated = (at) => {
-    const present = { files: { '/nas/pages/a': file }, folders: { '/nas': at }, endedAt: 100 }
-    return isByUpdate({ record, present }, { path: '/nas/book/a' })
+test('any folder or file of a share that dates from the first start is a trace of the update', () => {
+  const file = { bornAt: 0, changedAt: 1 }
+  const hasTrace = (folderAt, times) => {
+    const files = { '/nas/pages/a': { ...file, ...times }, '/opt/a': { bornAt: 101 } }
+    const present = { files, folders: { '/nas': folderAt }, endedAt: 100 }
+    return hasTraceOfUpdate({ record: { files: {} }, present }, '/nas')
   }
-  assert.equal([isDated(101), isDated(900)], [true, false])
+  assert.ok(hasTrace(101) && hasTrace(900, { bornAt: 101 }) && hasTrace(900, { changedAt: 101 }))
+  assert.not.ok(hasTrace(900))
 })
 
 test('untouched data on a share holds back no rollback, unless it cannot be listed', async () => {
@@ -218,16 +219,22 @@ test('one renamed file among many in a folder of a share is found, whatever othe
 
 test('a file that anybody may have deleted from a share only needs a click', async () => {
   const before = 'rm /nas/shop/book/2024/a'
-  const after = `touch -d '1 hour' /nas/shop/book/2024`
+  const after = `find /nas -type d -exec touch -d '1 hour' {} +`
   const { loss, unrecorded } = await (await play({ seed: ON_SHARE, before, after })).inspect()
   assert.equal([loss, unrecorded], [undefined, [service.name]])
 })
 
-test('a share that does not answer needs a click, and hides no loss on the disk', async () => {
-  const { inspect } = await play({ seed: ON_SHARE, after: 'mv journal journal.old' })
+test('a share that does not answer needs a click, hides no loss on the disk, and proves no start', async () => {
+  const { site, inspect } = await play({ seed: ON_SHARE, after: 'mv journal journal.old' })
   const hang = 'case $* in */nas/*) kill -KILL $$; esac; exec /usr/bin/find "$@"'
   await sh(`printf '#!/bin/sh\\n%s' '${hang}' >/usr/local/bin/find; chmod 755 /usr/local/bin/find`)
-  const { loss, unrecorded } = await inspect().finally(() => sh('rm /usr/local/bin/find'))
+  const { loss, unrecorded, found } = await inspect({ readsAll: true })
+  const error = await findEmptyStart(site, machine, found).catch((thrown) => thrown)
+  const [known] = site.changes.versions.dataOf()[service.name]
+  const record = await takeRecord({ ssh: { exec }, machine }, service, known, { at: 0 })
+  await sh('rm /usr/local/bin/find')
+  assert.is(error?.kind, 'unreachable')
+  assert.ok(record.files['/nas/shop/book/2024/a'])
   assert.equal([describe(loss), unrecorded], ['moved journal', [service.name]])
 })
 
