@@ -262,7 +262,7 @@ const openRejected = async () => {
   const setTimeoutTo = (value) =>
     writeFile(guest, CONFIG, good.replace('timeout: 30', `timeout: ${value}`), stage.world.now())
   await stage.pass(minutes(9))
-  setTimeoutTo('soon')
+  setTimeoutTo('o30')
   restartUnit(unit(), stage.world.now())
   await until(() => home.promises().length > 0, minutes(15))
   return {
@@ -291,7 +291,7 @@ test('a service that runs in a protected guest is not restarted for a rejected f
   const { stage, readTimeout, retractions } = await openRejected()
   stage.safety.settings.set({ marked: { 'guest/303': 'the heating' } }, 'alice')
   await stage.pass(minutes(20))
-  assert.is(readTimeout(), 'soon')
+  assert.is(readTimeout(), 'o30')
   assert.is(retractions().length, 1)
 })
 
