@@ -9,7 +9,8 @@ const STRAY_COMMA = /[,[{]\s*,|,\s*[\]}]/
 /** A version or an address is one word. A wildcard and the start of a comment change the meaning as a word does. */
 const WORD = /[\p{L}\d]+(?:\.\d+)*|[*#]/gu
 const NUMBER = /^v?\d+(?:\.\d+){0,2}$/
-const ADDRESS = /\d+(?:\.\d+){3}(?:\/\d+)?|[\da-f:]*::[\da-f:]*(?:\/\d+)?/gi
+const ADDRESS =
+  /(?:\d{1,9}(?:\.\d+){3}|[\da-f:]{0,39}::[\da-f:]*|(?:[\da-f]{1,4}:){7}\w*)(?:\/[\d.]+)?/gi
 /** With one change more, `internal` would be a misspelling of `external`. */
 const MOST_MISSPELT = 3
 

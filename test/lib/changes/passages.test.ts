@@ -278,6 +278,8 @@ test('a typo in a new value or in added words is a decision', () => {
       ['bind 0.0.0.0', 'bind 192.168.1.500'],
       ['listen [::]:80;', 'listen [::1]:80;'],
       ['allow 10.0.0.0/8;', 'allow 10.0.0.0/244;'],
+      ['allow 10.0.0.0/255.0.0.0;', 'allow 10.0.0.0/255.0.0.900;'],
+      ['allow 2001:db8:1:2:3:4:5:10;', 'allow 2001:db8:1:2:3:4:5:2g;'],
       ['listen 8080;', 'listen 127.0.01;'],
       ['listen 8080;', 'listen localhots;'],
       ['max_signups: 100', 'max_signups: none'],
