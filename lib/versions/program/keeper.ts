@@ -41,7 +41,8 @@ END {
 
 /**
  * Both functions take `STAMP:PATH` for each place. `manifest` lists the archive in its order. `data` has the
- * databases, settings and filled folders without which the program must not start.
+ * databases, settings and filled folders without which the program must not start. A copy without the file
+ * `has-no-secrets` is made anew while its version is installed. After that it may be the only way back, and stays until it expires.
  */
 const FUNCTIONS = `${LIST_PLACE}
 ${PACK}
@@ -59,8 +60,13 @@ list_data() {
   done
 }
 measure() { list_program "$@" | awk '$1 != "data" { sum += $2 + 2048 } END { printf "%d\\n", sum / 1024 }'; }
+list_renewal() {
+  [ ! -e has-no-secrets ] || return 0
+  while IFS= read -r stamp; do is_installed "$stamp" </dev/null || return 0; done <stamps
+  cat stamps
+}
 keep() {
-  is_installed "$@" && list_program "$@" >manifest && list_data >data || return
+  is_installed "$@" && list_program "$@" >manifest && list_data >data && : >has-no-secrets || return
   { grep -v '^data' manifest | cut -f 5; grep '^data' manifest | cut -f 5 | while read -r path; do [ ! -d "$path" ] || echo "$path"; done; } >members
   pack "$PWD/program.tar.gz" <members
   [ $? -le 1 ] && stat -c %s program.tar.gz >size && printf '%s\\n' "$@" | tee stamps | cut -d : -f 2 >places &&

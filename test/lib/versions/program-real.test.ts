@@ -119,6 +119,22 @@ test('a copy holds no settings and no private file, and going back leaves them a
   assert.is(found, 'new\n1.0\ncode')
 })
 
+test('a copy that may hold settings is made anew, but only while its version is installed', async () => {
+  const kept = await keep()
+  const listRenewal = async () =>
+    (
+      await run(
+        guestScript('test', `set -f\n${programKeeper.functions}\ncd "$1"; list_renewal`),
+        kept,
+      )
+    ).out
+  assert.is(await listRenewal(), '')
+  await sh(`rm ${kept}/has-no-secrets`)
+  assert.match(await listRenewal(), /^\S+:\/opt\/shop$/m)
+  await sh('release 2.10')
+  assert.is(await listRenewal(), '')
+})
+
 test('a program does not go back without settings that its copy has left out', async () => {
   await putSecrets()
   const kept = await keep()
