@@ -130,7 +130,7 @@ type WatchedJobs = {
   /** The key of the machine has its site. */
   isOwnRepair: NonNullable<Scene['isOwnRepair']>
   isRepairing(incident: number): boolean
-  /** A script may have emptied the data of the guest with this key. */
+  /** After a repair, the guest with this key may lack data. */
   mayLackData(machine: string): boolean
   listEndedRepairs(): EndedRepair[]
 }

@@ -57,9 +57,13 @@ export const describeWithoutRepair = (problem: Problem): NextStep => {
 }
 
 export const describeHarm = ({ id, left }: Job): NextStep => {
+  if (!left?.followUp) {
+    const text = `The application may lack data, so Jarvis repairs nothing in this guest until you have looked and dismissed job ${id}.`
+    return { text, besideButton: text, inAlert: text }
+  }
   const text =
     'A script may have lost data, so Jarvis repairs nothing in this guest until you roll it back or dismiss that script.'
-  const { text: label = '', tool = '', args = {} } = left?.followUp ?? {}
+  const { text: label, tool, args } = left.followUp
   const button = { text: label, path: paths.jobAction(id, 'follow-up'), call: { tool, args } }
   return { text, besideButton: text, inAlert: sentences(text, invite(button, true)), button }
 }

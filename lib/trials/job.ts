@@ -34,6 +34,7 @@ import {
   type TrialInput,
   type TrialRun,
 } from './types.ts'
+import { recallDoubtfulData, requireUsableData } from './versions/data.ts'
 import { hasBegunRollback } from './versions/former-rollback.ts'
 
 /** The lines of a log have their times in whole seconds. */
@@ -108,6 +109,7 @@ const keep: Work = async (run, input) => {
     throw new AppError('conflict', 'The application works again without the revert.', {
       code: 'nothing-to-mend',
     })
+  if (input.going) await requireUsableData(run, input.going)
   for (const { kind, part } of input.parts)
     await once(run.step, `kept ${kind}`, async () => TRIAL_KINDS[kind]!.keep?.(run, part) ?? '')
   await once(run.step, FOUND, () => readFound(run, input))
@@ -248,9 +250,11 @@ const describeLeft = (saved: Saved, input: TrialInput): Left | undefined => {
     !recall(saved, RESULT, 'overwritten')
   if (isWhole && hasKind(input, 'undo')) return { text: 'The replaced version is back.' }
   const state = isWhole ? 'is still in place' : 'may be partly in place'
-  return {
-    text: `What Jarvis has changed ${describePlace(input.guest)} ${state}. ${describeKept(saved, input)}`.trim(),
-  }
+  const text = `What Jarvis has changed ${describePlace(input.guest)} ${state}.`
+  const kept = describeKept(saved, input)
+  if (!recallDoubtfulData(saved)) return { text: joinSentences([text, kept]) }
+  const advice = 'Look whether the application has its data, and dismiss this job if it does.'
+  return { text: joinSentences([text, kept, advice]), mayLackData: true }
 }
 
 /** The API names the `kind` of a job, so each tool keeps the name that it has had. */
@@ -289,7 +293,7 @@ export const trialJob = (services: UpdateServices, kind: string): JobKind<TrialI
     },
     reportsItself({ input, left, state }, code) {
       const trial = input as TrialInput
-      if (!trial.hasIncident || left?.followUp) return false
+      if (!trial.hasIncident || left?.followUp || left?.mayLackData) return false
       if (hasKind(trial, 'script') && state === 'failed') return true
       return left?.isAsBefore === true || code === 'persists' || code === 'unsure'
     },

@@ -1,6 +1,7 @@
 /** A trial is one attempt at a repair: keep, change, judge, and undo if it is broken. `kinds.ts` lists its kinds. */
 
 import type { Application } from '../applications/types.ts'
+import type { GoingBack } from '../changes/data/inspect.ts'
 import type { Change, Difference, FaultyFile, FileVersion } from '../changes/types.ts'
 import type { Owner } from '../cluster/inside/types.ts'
 import type { Machine } from '../cluster/machine.ts'
@@ -117,6 +118,8 @@ export type PlannedPart<Part> = {
   checks?: string[]
   /** These services are uninstalled, so their end is no fault. */
   removes?: string[]
+  /** A former program returns, so its data is compared before and after its start. */
+  going?: GoingBack | undefined
   warnings?: string[]
   /** What may be lost, without a full stop. It makes the card red. */
   goes?: string | undefined
@@ -190,6 +193,7 @@ export type TrialInput = InSite & {
   parts: { kind: string; part: unknown }[]
   starts: Start[]
   removes?: string[]
+  going?: GoingBack | undefined
   /** A guest that stays off has no cure, and is not judged. */
   expected?: Cure | undefined
   /** Jarvis cannot look into the guest before the change. */

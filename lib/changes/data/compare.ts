@@ -208,21 +208,20 @@ export const findLoss = (update: Update): Loss | undefined => {
   return undefined
 }
 
-/** Other machines write to a share at any time, so a loss there is the update's only if something there dates from its first start, or has a new schema. */
-export const hasTraceOfUpdate = (update: Update, place: string): boolean => {
+/** Other machines write to a share at any time, so a loss there is the update's only if the file, its folder or a new file of data dates from its first start, or the file has a new schema. */
+export const hasTraceOfUpdate = (update: Update, place: string, lost: string): boolean => {
   const { record, present } = update
   const { began } = dateUpdate(update)
   const isOfStart = (at: number): boolean =>
     at >= began - PREPARES_S && at <= (present.restartedAt ?? began) + MIGRATES_S
-  const isTrace = ([path, { bornAt, changedAt, content }]: [string, DataFile]): boolean => {
-    const [before, after] = [record.files[path]?.content?.schema, content?.schema]
-    return (
-      isOfStart(bornAt) || isOfStart(changedAt) || `${before ?? after}` !== `${after ?? before}`
-    )
-  }
-  return (
-    Object.entries(present.files).some((entry) => isBelow(entry[0], place) && isTrace(entry)) ||
-    Object.entries(present.folders).some(([path, at]) => isBelow(path, place) && isOfStart(at))
+  const [before, after] = [record, present].map(({ files }) => files[lost]?.content?.schema)
+  if (`${before ?? after}` !== `${after ?? before}`) return true
+  if (!present.files[lost] && isOfStart(findRemoval(lost, present))) return true
+  const isNew = (path: string): boolean =>
+    !record.files[path] && !LOG.test(path) && !OF_A_RUN.test(path) && isBelow(path, place)
+  return Object.entries(present.files).some(
+    ([path, { bornAt, changedAt }]) =>
+      (path === lost || isNew(path)) && (isOfStart(bornAt) || isOfStart(changedAt)),
   )
 }
 

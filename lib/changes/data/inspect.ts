@@ -25,8 +25,14 @@ export type GoingBack = Span &
 /** The data of each service, as a former version is about to find it. */
 export type FoundData = Record<string, Pick<DataRecord, 'now' | 'places' | 'shares' | 'files'>>
 
-/** `unrecorded` names the services whose data Jarvis cannot compare with its state before the update. */
-export type Inspected = { loss: Loss | undefined; unrecorded: string[]; found: FoundData }
+export type Inspected = {
+  loss: Loss | undefined
+  /** This data outside the machine may be lost, and nothing proves it either way. */
+  doubtful?: string | undefined
+  /** Jarvis cannot compare the data of these services with its state before the update. */
+  unrecorded: string[]
+  found: FoundData
+}
 
 const listNames = (unread: readonly Unread[]): string[] => [
   ...new Set(unread.map(({ name }) => name)),
@@ -114,8 +120,9 @@ export const inspectData = async (
   for (const service of services.filter(({ name }) => going.services.includes(name))) {
     const update = await readUpdate(site, machine, service, going)
     const { present, hasWorked, isRecorded } = update
-    const { loss, isInDoubt } = placeLoss(site, machine, update)
-    if (!isRecorded || isInDoubt) result.unrecorded.push(service.name)
+    const { loss, doubtful } = placeLoss(site, machine, update)
+    result.doubtful ??= doubtful
+    if (!isRecorded || doubtful) result.unrecorded.push(service.name)
     clients.push({ machine, service, hasWorked })
     result.loss = pickWorst([result.loss, loss])
     if (!readsAll) continue
@@ -171,7 +178,7 @@ export const inspectElsewhere = async (
     const going = { ...span, failing: hasWorked ? [] : [service.name] }
     const update = await readUpdate(site, machine, service, going).catch(() => undefined)
     const found = update && placeLoss(site, machine, update)
-    if (!update?.isRecorded || found?.isInDoubt) unread.push(service.name)
+    if (!update?.isRecorded || found?.doubtful) unread.push(service.name)
     losses.push(found?.loss)
   }
   return { loss: losses.find((loss) => loss?.elsewhere), unread }
@@ -230,6 +237,10 @@ export const describeLoss = ({ how, path, elsewhere }: Loss): string =>
 /** Returns a clause. */
 export const describeUnrecorded = (services: readonly string[]): string =>
   `Jarvis cannot tell what the update has done to the data of ${someOf(services)}, so the former version may not find or understand it`
+
+/** Returns a sentence. */
+export const describeDoubt = (doubtful: string): string =>
+  `It may have started without the data in ${harmless(doubtful, 200)}.`
 
 export const adviseRestore = (elsewhere: string): string =>
   `Repair the newer version, or first bring that data back from a snapshot or backup of ${elsewhere}.`

@@ -89,7 +89,7 @@ export const dropBelow = <Some extends Pick<Listing, 'files'>>(
   ),
 })
 
-/** Fills a listing that lacks its shares with what the record knows of them. */
+/** Fills a listing that lacks its shares with what the record knows of them, which may be incomplete by now. */
 export const fillShares = <Some extends Pick<Listing, 'files' | 'shares' | 'lacksShares'>>(
   listing: Some,
   record: Pick<Listing, 'files' | 'shares'> | undefined,
@@ -98,7 +98,7 @@ export const fillShares = <Some extends Pick<Listing, 'files' | 'shares' | 'lack
   const local = dropBelow(record, record.shares).files
   const onShares = Object.entries(record.files).filter(([path]) => !local[path])
   const files = { ...listing.files, ...Object.fromEntries(onShares) }
-  return { ...listing, files, shares: record.shares, lacksShares: undefined }
+  return { ...listing, files, shares: record.shares }
 }
 
 /** With a record, the listing also has each of its files that still exists, and the runs since. */

@@ -20,19 +20,20 @@ const keepBelow = <Some extends Pick<Listing, 'files'>>(some: Some, place: strin
   files: Object.fromEntries(Object.entries(some.files).filter(([path]) => isBelow(path, place))),
 })
 
-/** A loss outside comes first. `isInDoubt`: the data outside is unread, or somebody else may have changed it. */
+/** A loss outside comes first. `doubtful` names data outside that is unread, or that somebody else may have changed. */
 export const placeLoss = (
   site: Site,
   machine: Machine,
   update: Update,
-): { loss: Loss | undefined; isInDoubt: boolean } => {
+): { loss: Loss | undefined; doubtful?: string | undefined } => {
   const { record, present } = update
   const shares = [...new Set([...(record.shares ?? []), ...(present.shares ?? [])])]
   const bound = listBindTargets(site, machine)
   const places = [...shares, ...bound]
-  const isUnread = (record.lacksShares ?? present.lacksShares) === true
   const losses = (
-    isUnread ? bound.filter((one) => !shares.some((share) => isBelow(share, one))) : places
+    present.lacksShares
+      ? bound.filter((one) => !shares.some((share) => isBelow(share, one)))
+      : places
   ).flatMap((place) => {
     const outside = { record: keepBelow(record, place), present: keepBelow(present, place) }
     const loss = findLoss({ ...update, ...outside })
@@ -40,7 +41,8 @@ export const placeLoss = (
     return loss ? { place, loss: { ...loss, elsewhere } } : []
   })
   const within = { record: dropBelow(record, places), present: dropBelow(present, places) }
-  const proved = losses.find(({ place }) => hasTraceOfUpdate(update, place))
-  if (proved) return { loss: proved.loss, isInDoubt: false }
-  return { loss: findLoss({ ...update, ...within }), isInDoubt: isUnread || losses.length > 0 }
+  const proved = losses.find(({ place, loss }) => hasTraceOfUpdate(update, place, loss.path))
+  if (proved) return { loss: proved.loss }
+  const unread = (record.lacksShares ?? present.lacksShares) && (shares[0] ?? 'its share')
+  return { loss: findLoss({ ...update, ...within }), doubtful: losses[0]?.loss.path ?? unread }
 }

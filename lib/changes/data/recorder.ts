@@ -63,7 +63,9 @@ export const takeRecord = async (
   known: DataRecord | undefined,
   { at, lagMs = 0 }: Pick<Survey, 'at' | 'lagMs'>,
 ): Promise<DataRecord> => {
-  const listing = fillShares(await listData(reach, service), known)
+  const version = identifyVersion(service)
+  const ofVersion = known?.version === version ? known : undefined
+  const listing = fillShares(await listData(reach, service), ofVersion)
   const { now, places, shares, lacksShares, files, container, hasServer, hasLargeDisk } = listing
   for (const [path, file] of Object.entries(files))
     if (known?.files[path]?.changedAt === file.changedAt) file.content = known.files[path].content
@@ -75,7 +77,7 @@ export const takeRecord = async (
   const { loadedAt = 0 } = service
   return {
     at,
-    version: identifyVersion(service),
+    version,
     loadedAt,
     now,
     places,

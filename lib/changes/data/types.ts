@@ -36,7 +36,7 @@ export type Listing = {
   places: string[]
   /** Those places that lie on no local disk. */
   shares?: string[] | undefined
-  /** The shares were not listed in time, and are left out. */
+  /** The shares were not listed in time, so their files are left out or come from an earlier record. */
   lacksShares?: true | undefined
   files: Record<string, DataFile>
   /** When an entry last came to each folder, or left it. */

@@ -69,7 +69,7 @@ const whyEnded = async (options: Options, request: FixRequest): Promise<string |
   if (options.level() < 3) return 'A model runs scripts only from the automation level Repair on.'
   const harmful = findHarmful(jobs, guest)
   if (harmful)
-    return `An earlier script may have lost data. Decide on its rollback first: ${paths.job(harmful.id)}.`
+    return `This guest may lack data after an earlier repair. Deal with that first: ${paths.job(harmful.id)}.`
   return request.isStanding ? whyNotUnasked(options, request) : undefined
 }
 

@@ -283,6 +283,7 @@ export const prepareChange = async (
     parts,
     starts: isLook ? [] : starts,
     removes,
+    going: planned.find((one) => one.going)?.going,
     expected: isLook ? undefined : expected,
     hasIncident: outages.length > 0 || args.script?.mandate !== undefined,
   }

@@ -80,19 +80,20 @@ export const guestUpdateRevert = defineActionTool({
       site.checksOf(vmid).some(({ check }) => check.name === name),
     )
     const cure = planCure(site, ref, { services, failing: [], wasDown: true })
+    const going = describeGoingBack({ site, ref }, expected, at)
     const trial = {
       guest,
       title: textIn(site.id, `Revert of ${label} to its old images`),
       at: context.clock.now(),
       parts: [{ kind: 'old-images', part: update }],
       starts: [],
+      going,
       expected: { ...cure, checks },
       hasIncident: false,
     }
     const job = startsJob(context, 'updateRevert', trial, onBehalfOf, { goesFirst: true })
     const busy = job.whyNot ?? whyNot('shutdown', target.guest)
     const obstacle = busy ? undefined : await whyNotOldImages({ site, ref, label }, update)
-    const going = describeGoingBack({ site, ref }, expected, at)
     const { loss, unrecorded = [] } = busy || obstacle ? {} : await inspectData(site, ref, going)
     if (loss) throw refuseLoss(loss)
     const hasSnapshot = snapshot !== undefined && snapshot in seen.mark.snapshots

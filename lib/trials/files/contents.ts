@@ -135,7 +135,8 @@ const plan: TrialKind<FileWrite[]>['plan'] = async (request) => {
       // A client of a socket in a lost folder needs no restart.
       starts: request.service && subjects.every(isLostFolder) ? [] : listStarts(request, subjects),
     }
-  losses.push(...(await requireDataOfProgram(request, subjects)))
+  const { warnings, going } = await requireDataOfProgram(request, subjects)
+  losses.push(...warnings)
   const fetched = writes.filter(({ backup }) => backup)
   if (fetched.length > 0) {
     const source = await requireProvedBackup(request, request.backup!)
@@ -162,6 +163,7 @@ const plan: TrialKind<FileWrite[]>['plan'] = async (request) => {
     starts: listStarts(request, subjects),
     warnings: [...warnOfManagers(output), ...losses],
     differences,
+    going,
     takesBack: losses.length === 0 ? listTakenBack(request, writes) : undefined,
   }
 }

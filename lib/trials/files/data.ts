@@ -2,7 +2,7 @@
 import { isBelow } from '../../base/sanitize.ts'
 import {
   describeUnrecorded,
-  type Inspected,
+  type GoingBack,
   inspectData,
   inspectMigration,
 } from '../../changes/data/inspect.ts'
@@ -59,15 +59,16 @@ export const requireDataInPlace = async (
 
 /**
  * An update of a small program looks like an edit, so a file among its code goes back only as a version would. Code
- * elsewhere, such as a plug-in, has no known files of data, but it may have migrated a table. Returns the warnings.
+ * elsewhere, such as a plug-in, has no known files of data, but it may have migrated a table. Returns the warnings, and
+ * what the trial compares again.
  */
 export const requireDataOfProgram = async (
   { site, guest, changes, service }: TrialRequest,
   subjects: readonly Pick<Subject, 'path' | 'services'>[],
-): Promise<string[]> => {
+): Promise<{ warnings: string[]; going?: GoingBack | undefined }> => {
   const [first] = changes
   // The kind for versions compares the data for a whole release.
-  if (!first || changes.some(({ kind }) => kind !== 'files')) return []
+  if (!first || changes.some(({ kind }) => kind !== 'files')) return { warnings: [] }
   const all = site.changes.surveyOf(machineKey(guest.ref))?.services ?? []
   const listUsers = (isOfCode: (path: string, user: ServiceState) => boolean): ServiceState[] =>
     all.filter((one) =>
@@ -78,18 +79,13 @@ export const requireDataOfProgram = async (
   )
   const { earliest, latest } = first
   const failing = service ? [service.name] : []
-  const inspect = (): Promise<Omit<Inspected, 'found'>> => {
-    if (programs.length === 0) {
-      const users = listUsers((path) => isCodeName(path))
-      return inspectMigration(site, guest.ref, users, { earliest, latest }, !service)
-    }
-    const services = programs.map(({ name }) => name)
-    const returning = subjects.map(({ path }) => path)
-    const going = { earliest, latest, services, failing, returning }
-    return inspectData(site, guest.ref, going)
-  }
-  const { loss, unrecorded } = await inspect()
+  const services = programs.map(({ name }) => name)
+  const returning = subjects.map(({ path }) => path)
+  const going = services.length > 0 ? { earliest, latest, services, failing, returning } : undefined
+  const { loss, unrecorded } = going
+    ? await inspectData(site, guest.ref, going)
+    : await inspectMigration(site, guest.ref, listUsers(isCodeName), { earliest, latest }, !service)
   if (loss) throw refuseLoss(loss)
-  const hasCode = subjects.some(({ path }) => isCodeName(path))
-  return hasCode && unrecorded.length > 0 ? [`${describeUnrecorded(unrecorded)}.`] : []
+  if (!returning.some(isCodeName)) return { warnings: [] }
+  return { warnings: unrecorded.length > 0 ? [`${describeUnrecorded(unrecorded)}.`] : [], going }
 }

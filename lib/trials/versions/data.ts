@@ -3,6 +3,7 @@ import type { AppError } from '../../base/errors.ts'
 import { capitalised } from '../../base/format.ts'
 import {
   adviseRestore,
+  describeDoubt,
   describeLoss,
   type FoundData,
   findEmptyStart,
@@ -11,11 +12,12 @@ import {
 } from '../../changes/data/inspect.ts'
 import type { Loss } from '../../changes/data/types.ts'
 import { defineRecord } from '../../job-steps/record.ts'
+import type { Step } from '../../job-steps/types.ts'
 import type { Verdict } from '../../judge/verdict.ts'
 import { refuse } from '../run.ts'
 import { KEEP, type TrialRun } from '../types.ts'
 
-const record = defineRecord<{ 'found data': FoundData }>()
+const record = defineRecord<{ 'found data': FoundData; 'doubtful data': string }>()
 
 /** The rule `moved-data` makes the snapshot or backup of the guest the next step, and those lack the data outside the guest. */
 export const refuseLoss = (loss: Loss): AppError => {
@@ -30,11 +32,16 @@ export const requireUsableData = async (
   going: GoingBack,
 ): Promise<void> => {
   await record.once(step, 'found data', async () => {
-    const { loss, found } = await inspectData(site, guest.ref, going, { readsAll: true })
+    const { loss, doubtful, found } = await inspectData(site, guest.ref, going, { readsAll: true })
     if (loss) throw refuseLoss(loss)
+    if (doubtful) record.set(step, 'doubtful data', doubtful)
     return found
   })
 }
+
+/** No check tells a start without that data from one with it, so only the owner can. */
+export const recallDoubtfulData = (saved: Pick<Step, 'savedBy'>): string | undefined =>
+  record.of(saved, KEEP)['doubtful data']
 
 export const judgeData = async (
   { site, guest, step }: TrialRun,
@@ -42,5 +49,8 @@ export const judgeData = async (
 ): Promise<Verdict> => {
   const found = record.of(step, KEEP)['found data']
   const loss = found && verdict.is !== 'broken' && (await findEmptyStart(site, guest.ref, found))
-  return loss ? { is: 'broken', text: describeLoss(loss) } : verdict
+  if (loss) return { is: 'broken', text: describeLoss(loss) }
+  const doubtful = verdict.is === 'works' && recallDoubtfulData(step)
+  if (!doubtful) return verdict
+  return { is: 'unsure', text: 'the application runs', doubt: describeDoubt(doubtful) }
 }

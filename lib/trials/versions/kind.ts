@@ -15,7 +15,6 @@ import { locateVersion } from '../../versions/types.ts'
 import { refuse, requireGuest } from '../run.ts'
 import { CHANGE, KEEP, type TrialKind, type TrialRun } from '../types.ts'
 import { listWayBack, requireUntouched, secureGuest } from '../whole-guest.ts'
-import { requireUsableData } from './data.ts'
 import { finishRollback, hasBegunRollback } from './former-rollback.ts'
 import { askIn, planVersions, type Versions } from './plan.ts'
 import type { FormerProgram } from './program.ts'
@@ -52,7 +51,6 @@ const saveGuest = async (run: TrialRun, part: Versions): Promise<Kept> => {
 }
 
 const keep = async (run: TrialRun, part: Versions): Promise<string> => {
-  if (part.going) await requireUsableData(run, part.going)
   const { name, way } = await record.once(run.step, 'kept guest', () => saveGuest(run, part))
   if (!way) return ''
   const what = someOf(part.updates.map((one) => one.name))

@@ -2,25 +2,16 @@
 import { AppError } from '../../base/errors.ts'
 import { guard } from '../../job-steps/guard.ts'
 import { removeImages } from '../../updates/images/images.ts'
-import {
-  describeGoingBack,
-  type ImageUpdate,
-  recreateOld,
-  whyNotOldImages,
-} from '../../updates/images/old-images.ts'
+import { type ImageUpdate, recreateOld, whyNotOldImages } from '../../updates/images/old-images.ts'
 import { ON_OLD_IMAGES } from '../../updates/probation/store.ts'
 import { refuse, requireGuest } from '../run.ts'
 import type { TrialKind } from '../types.ts'
-import { requireUsableData } from './data.ts'
 
 export const oldImagesKind: TrialKind<ImageUpdate> = {
   async keep(run, update) {
-    const { site, guest, services } = run
+    const { site, guest } = run
     const why = await whyNotOldImages({ ...guest, site }, update)
     if (why) throw refuse('state', why)
-    const { at } = services.probations.all().find((one) => one.run === update.run) ?? {}
-    const { ref } = requireGuest(run)
-    await requireUsableData(run, describeGoingBack({ site, ref }, update.expected, at))
     return ''
   },
   async change(run, update) {

@@ -25,7 +25,6 @@ export type Versions = Omit<WayOfReturn, 'losses'> & {
   updates: Package[]
   held: HeldVersion[]
   /** Jobs of earlier releases compare no data. */
-  going?: GoingBack
 }
 
 export const askIn =
@@ -168,8 +167,8 @@ export const planVersions = async (
       undoWarnings: images?.undoWarnings,
       updates,
       held,
-      going,
     },
+    going,
     title: harmless(
       program ? `Go back to ${program.update.to} of ${program.update.name}` : nameAction(updates),
     ),

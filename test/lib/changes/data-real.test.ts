@@ -191,15 +191,15 @@ test('data that has moved on a share bars the former version and the snapshot', 
   assert.equal(await inspectElsewhere(site, machine, going.earliest + 1), { loss, unread: [] })
 })
 
-test('any folder or file of a share that dates from the first start is a trace of the update', () => {
-  const file = { bornAt: 0, changedAt: 1 }
-  const hasTrace = (folderAt, times) => {
-    const files = { '/nas/pages/a': { ...file, ...times }, '/opt/a': { bornAt: 101 } }
-    const present = { files, folders: { '/nas': folderAt }, endedAt: 100 }
-    return hasTraceOfUpdate({ record: { files: {} }, present }, '/nas')
+test('only a trace of the first start that bears on the lost file blames the update', () => {
+  const files = { '/nas/in/a': {}, '/nas/state.json': {} }
+  const hasTrace = (path, folders = { '/nas': 101, '/nas/in': 900 }) => {
+    const present = { files: { [path]: { bornAt: 0, changedAt: 101 } }, folders, endedAt: 100 }
+    return hasTraceOfUpdate({ record: { files }, present }, '/nas', '/nas/in/a')
   }
-  assert.ok(hasTrace(101) && hasTrace(900, { bornAt: 101 }) && hasTrace(900, { changedAt: 101 }))
-  assert.not.ok(hasTrace(900))
+  assert.ok(hasTrace('/nas/pages/a') && hasTrace('/opt/a', { '/nas': 101 }))
+  for (const path of ['/opt/a', '/nas/app.log', '/nas/app.pid', '/nas/state.json'])
+    assert.not.ok(hasTrace(path), path)
 })
 
 test('untouched data on a share holds back no rollback, unless it cannot be listed', async () => {
@@ -220,8 +220,9 @@ test('one renamed file among many in a folder of a share is found, whatever othe
 test('a file that anybody may have deleted from a share only needs a click', async () => {
   const before = 'rm /nas/shop/book/2024/a'
   const after = `find /nas -type d -exec touch -d '1 hour' {} +`
-  const { loss, unrecorded } = await (await play({ seed: ON_SHARE, before, after })).inspect()
-  assert.equal([loss, unrecorded], [undefined, [service.name]])
+  const { inspect } = await play({ seed: ON_SHARE, before, after })
+  const { loss, unrecorded, doubtful } = await inspect()
+  assert.equal([loss, unrecorded, doubtful], [undefined, [service.name], '/nas/shop/book/2024/a'])
 })
 
 test('a share that does not answer needs a click, hides no loss on the disk, and proves no start', async () => {
@@ -232,7 +233,12 @@ test('a share that does not answer needs a click, hides no loss on the disk, and
   const error = await findEmptyStart(site, machine, found).catch((thrown) => thrown)
   const [known] = site.changes.versions.dataOf()[service.name]
   const record = await takeRecord({ ssh: { exec }, machine }, service, known, { at: 0 })
+  const other = { ...known, version: 'another' }
+  const ofOther = await takeRecord({ ssh: { exec }, machine }, service, other, { at: 0 })
   await sh('rm /usr/local/bin/find')
+  assert.not.ok(ofOther.files['/nas/shop/book/2024/a'])
+  site.changes.versions.dataOf = () => ({ [service.name]: [record] })
+  assert.is((await inspect()).doubtful, '/nas/shop', 'the record may lack newer files')
   assert.is(error?.kind, 'unreachable')
   assert.ok(record.files['/nas/shop/book/2024/a'])
   assert.equal([describe(loss), unrecorded], ['moved journal', [service.name]])

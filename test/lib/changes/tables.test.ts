@@ -321,7 +321,8 @@ test('a file of code goes back unasked only if its tables are read and unchanged
   const t = await open({ host: 101, connections: connect(5432) })
   const changes = [{ kind: 'files', earliest: t.now + 1, latest: t.now + 2 }]
   const request = { site: t.site, guest: { ref: guests[0] }, changes, service: { name: 'shop' } }
-  const revert = (path) => requireDataOfProgram(request, [{ path, services: ['shop'] }])
+  const revert = async (path) =>
+    (await requireDataOfProgram(request, [{ path, services: ['shop'] }])).warnings
   t.now += hours(1)
   assert.equal(await revert('/etc/shop/plugin.py'), [])
   t.isReadable = false

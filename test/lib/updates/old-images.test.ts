@@ -147,6 +147,23 @@ for (const [what, prepare] of [
     assert.not.ok(plan.keepsData)
   })
 
+test('old images that may have started without the data on a share resolve nothing', async () => {
+  const t = await openWith()
+  await t.run(...UPDATE)
+  const record = { at: 0, now: 0, loadedAt: 0, places: [], files: {}, lacksShares: true }
+  survey(t).versions.saveData('guest/302', { [SERVICE.name]: [{ ...record, shares: ['/nas'] }] })
+  t.failLate()
+  await t.until(() => t.problem('check.down')?.incident)
+  const { incident } = t.problem('check.down')
+  const { id, code, text, left } = await t.run(...REVERT)
+  assert.equal([code, left.mayLackData, t.running()], ['unsure', true, digestOf(IMAGE)])
+  assert.match(text, 'may have started without the data in /nas')
+  await t.away(minutes(20))
+  assert.is(t.scene.jarvis.incidents.find(incident).endedAt, undefined)
+  t.scene.jarvis.jobs.dismiss(id)
+  await t.until(() => t.scene.jarvis.incidents.find(incident).endedAt)
+})
+
 /** The wiki names a database in another guest, which does not answer. */
 const openWithDatabase = async (isMigrated) => {
   const t = await openWith({ isBad: true })
