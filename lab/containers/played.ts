@@ -23,6 +23,8 @@ type Options = {
 }
 type Disk = { hostKey: string; publicKey: string; scripts: PlayedScripts }
 
+const APT_WITHOUT_DNS = 'echo Temporary failure resolving deb.debian.org\nexit 100\n'
+
 export const playedContainers = async (options: Options): Promise<MachineKind> => {
   const { world, clock, port, openSshServer } = options
   const { utils } = ((await import('ssh2')) as unknown as { default: typeof import('ssh2') })
@@ -46,13 +48,21 @@ export const playedContainers = async (options: Options): Promise<MachineKind> =
         .map((line) => utils.parseKey(line))
         .filter((key): key is ParsedKey => !(key instanceof Error))
       const address = ipOf(guest.vmid)
+      const scripts: PlayedScripts = {
+        ...disk.scripts,
+        answer: (words, input) =>
+          disk.scripts.answer(words, async () => {
+            const text = await input()
+            return guest.lacksDns && text.includes('apt-get') ? text + APT_WITHOUT_DNS : text
+          }),
+      }
       const server = await openSshServer({
         hostKey: disk.hostKey,
         address,
         port,
         allowed,
         forward: (to) => connectToPort(guest, to),
-        scene: () => ({ place: inGuest(guest, world), world, clock, jobs, scripts: disk.scripts }),
+        scene: () => ({ place: inGuest(guest, world), world, clock, jobs, scripts }),
       })
       return {
         address,

@@ -247,6 +247,8 @@ export type Guest = {
   net: { hwaddr: string; ip: string; formerIp?: string }
   /** Public keys of root from its creation; undefined for the default guests. */
   keys?: string
+  /** A played container resolves no names, so its scripts that use apt fail. */
+  lacksDns?: boolean
   /** Open ports of a played container → ports on 127.0.0.1. Undefined: all show a demo page. */
   ports?: Record<number, number>
   /** Configuration from its creation; undefined for the default guests. */

@@ -9,8 +9,8 @@ import { type Applying, planApplying, scriptsOf } from './files/applying.ts'
 import { differencesOf } from './files/differences.ts'
 import type { EnvironmentFiles, FileChange } from './files/environment-files.ts'
 import { type RedPart, redPartsOf, secretPartsOf, unreviewedPart } from './files/red-parts.ts'
-import type { ResolvedEnvironment } from './files/schema.ts'
-import { findPortsToClose, listOpenPorts } from './services/closed-ports.ts'
+import type { ResolvedEnvironment, Service } from './files/schema.ts'
+import { listOpenPorts, tightenPorts } from './services/closed-ports.ts'
 
 type Files = Pick<EnvironmentFiles, 'resolve' | 'unreviewed'>
 
@@ -44,8 +44,21 @@ export const rereadForApply = (files: Files, environment: Environment): Reread =
   const present = environment.settings
   const read = (): ResolvedEnvironment => readFile(files, environment)
   const file = listOpenPorts(present).length > 0 ? unlessGone(read) : read()
-  if (file) return review(files, environment, planApplying(present, file))
-  const settings = { ...present, closed_ports: findPortsToClose(present.services) }
+  return file ? review(files, environment, planApplying(present, file)) : closeOnly(present, [])
+}
+
+/** Takes from the file only which ports the owner wants open. A file with mistakes keeps none open. */
+export const rereadForClosing = (files: Files, environment: Environment): Reread => {
+  try {
+    return closeOnly(environment.settings, readFile(files, environment).services)
+  } catch (thrown) {
+    if (!['not-found', 'invalid', 'conflict'].includes(toAppError(thrown).kind)) throw thrown
+    return closeOnly(environment.settings, [])
+  }
+}
+
+const closeOnly = (present: ResolvedEnvironment, file: readonly Service[]): Reread => {
+  const settings = { ...present, closed_ports: tightenPorts(present, file) }
   const changes = differencesOf(present, settings)
   return { settings, changes, needsRebuild: [], unreviewed: [], redParts: [] }
 }

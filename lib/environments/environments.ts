@@ -27,7 +27,7 @@ import type { ResetInput } from './build/power-steps.ts'
 import { type BuildServices, hostNameOf } from './build/services.ts'
 import type { BuildInput } from './build/steps.ts'
 import { createEnvironmentStore, type Environment } from './build/store.ts'
-import { rereadForApply, rereadForBuild } from './changed-file.ts'
+import { rereadForApply, rereadForBuild, rereadForClosing } from './changed-file.ts'
 import { settingsAfterReset } from './files/applying.ts'
 import { differencesOf } from './files/differences.ts'
 import type { EnvironmentFiles } from './files/environment-files.ts'
@@ -35,6 +35,7 @@ import type { HelperScript, ResolvedEnvironment } from './files/schema.ts'
 import { createApprovedScripts } from './helper-scripts/approved.ts'
 import { defineKinds, targetOf } from './job-kinds.ts'
 import { createLeases, type Leases } from './leases.ts'
+import { CLOSING_JOB, type Closing, createClosing } from './services/closing.ts'
 import { requireRoutable } from './services/host-names.ts'
 import { createHostedServices, type HostedServices } from './services/hosted-services.ts'
 
@@ -95,6 +96,12 @@ export type Environments = {
   ): Job
   /** Brings it to other settings. */
   apply(environment: Environment, settings: ResolvedEnvironment, by: JobRequester): Job
+  /** Its settings with the open ports closed, and why Jarvis cannot close any now. */
+  planClosing(environment: Environment): { settings: ResolvedEnvironment; whyNot?: string }
+  /** Loads the rules of these settings, and changes nothing else. */
+  closePorts(environment: Environment, settings: ResolvedEnvironment, by: JobRequester): Job
+  /** Closes open ports when it is time. */
+  closing: Closing
   /** Work that would be lost with its disk, one line for each repository; or why Jarvis cannot look. */
   findWork(
     environment: Environment,
@@ -170,8 +177,9 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     try {
       if (job.kind === kinds.build.kind)
         return rereadForBuild(options.files, environment, job) !== undefined
-      if (job.kind !== kinds.apply.kind) return false
-      return differencesOf(settings, rereadForApply(options.files, environment).settings).length > 0
+      if (job.kind !== kinds.apply.kind && job.kind !== CLOSING_JOB) return false
+      const reread = job.kind === CLOSING_JOB ? rereadForClosing : rereadForApply
+      return differencesOf(settings, reread(options.files, environment).settings).length > 0
     } catch {
       return true
     }
@@ -186,6 +194,14 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     if (readyAt !== undefined) return lastJob({ name })
     const { kind } = isTemplate ? kinds.prepare : kinds.build
     return jobs.list({ kind, target: targetOf(name), limit: 1 })[0]
+  }
+  const planClosing: Environments['planClosing'] = (environment) => {
+    const { name, vmid, readyAt, isTemplate } = environment
+    const { settings, changes } = rereadForClosing(options.files, environment)
+    if (readyAt === undefined) return { settings, whyNot: `The build of ${name} is not complete.` }
+    if (isTemplate || vmid === undefined || options.conditionOf(vmid) !== 'running')
+      return { settings, whyNot: `${name} does not run.` }
+    return changes.length > 0 ? { settings } : { settings, whyNot: `${name} has no port to close.` }
   }
 
   return {
@@ -232,6 +248,14 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     },
     apply: ({ id, settings: before }, settings, by) =>
       jobs.start(kinds.apply, { id, settings, before }, by),
+    planClosing,
+    closePorts: ({ id, settings: before }, settings, by) =>
+      jobs.start(kinds.closePorts, { id, settings, before }, by),
+    closing: createClosing({
+      ...{ clock, log, list: store.list },
+      canClose: (environment) => !openJob(environment) && !planClosing(environment).whyNot,
+      jobsOf: ({ name }) => jobs.latestOn(CLOSING_JOB, targetOf(name)),
+    }),
     async findWork(environment) {
       const { vmid, address, isTemplate } = environment
       if (vmid === undefined || !address || isTemplate) return { work: [] }

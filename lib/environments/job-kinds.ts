@@ -6,7 +6,7 @@ import { type DestroyInput, destroySteps } from './build/destroy-steps.ts'
 import { type ResetInput, resetSteps, stopSteps, windUpSaving } from './build/power-steps.ts'
 import { CLOSE_PORTS, OPEN_PORTS } from './build/provision-scripts.ts'
 import type { BuildServices } from './build/services.ts'
-import { type BuildInput, buildSteps, startSteps } from './build/steps.ts'
+import { type BuildInput, buildSteps, closingSteps, startSteps } from './build/steps.ts'
 import type { Environment, EnvironmentStore } from './build/store.ts'
 import { templateSteps } from './build/template-steps.ts'
 
@@ -47,10 +47,12 @@ const requestAgain = (kind: string, { settings: { name } }: BuildInput): FollowU
 const recordPorts = (store: EnvironmentStore, { steps, input }: Job): void => {
   const { id, settings, before } = input as BuildInput & Partial<ApplyInput>
   const state = steps.find(({ name }) => name === CLOSE_PORTS || name === OPEN_PORTS)?.state
-  const present = store.find(id)?.settings
+  const present = store.find(id)
   if (!present || (state !== 'done' && state !== 'skipped')) return
   const closed_ports = (state === 'done' ? settings : before)?.closed_ports
-  store.setSettings(id, { ...present, closed_ports })
+  store.setSettings(id, { ...present.settings, closed_ports })
+  // Storing settings would bring back a deletion that the lease has dropped.
+  store.change(id, { deletesAtEnd: present.deletesAtEnd })
 }
 
 type Others = {
@@ -86,14 +88,15 @@ export const defineKinds = (services: BuildServices, { beingDeleted, isOutdated 
       },
       windUp: async (context) =>
         (await windUpSaving(services, context)) ?? leftBy(name, store.find(context.input.id)),
-      reportsItself: ({ input }) => beingDeleted.has((input as Input).id),
+      // The warning about the open ports says why they could not be closed.
+      reportsItself: ({ input }) => name === 'close-ports' || beingDeleted.has((input as Input).id),
       followUp: (job) =>
         name === 'build' && !isOutdated(job) ? undefined : requestAgain(name, job.input as Input),
       onEnd(job) {
         const { id, state, input } = job
         recordPorts(store, job)
         if ((input as ResetInput).saving) services.backups.work.end(id)
-        if (state !== 'done') return
+        if (state !== 'done' || name === 'close-ports') return
         const now = clock.now()
         const isBuilt = name === 'build' || name === 'prepare'
         store.change((input as Input).id, { usedAt: now, ...(isBuilt && { readyAt: now }) })
@@ -103,6 +106,7 @@ export const defineKinds = (services: BuildServices, { beingDeleted, isOutdated 
     build: kind('build', 'Build', buildSteps),
     prepare: kind('prepare', 'Preparation', templateSteps),
     apply: kind<ApplyInput>('apply', 'Change', applySteps),
+    closePorts: kind<ApplyInput>('close-ports', 'Closing of the ports', closingSteps),
     start: kind('start', 'Start', startSteps),
     stop: kind('stop', 'Stop', stopSteps),
     reset: kind<ResetInput>('reset', 'Reset', resetSteps),

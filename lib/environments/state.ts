@@ -23,6 +23,7 @@ const WORKING: Record<string, EnvironmentState> = {
   'environment-build': 'building',
   'environment-prepare': 'building',
   'environment-apply': 'building',
+  'environment-close-ports': 'running',
   'environment-start': 'starting',
   'environment-stop': 'stopping',
   'environment-reset': 'resetting',

@@ -187,7 +187,7 @@ export type Scene<Own extends string = never> = OutageScene & {
   /** Those of all sites; only the first site has them. */
   failedJobs?: readonly FailedJob[] | undefined
   /** The environments whose ports let in more than their services allow. Only the first site has them. */
-  openEnvironments?: readonly { name: string; vmid: Vmid; ports: readonly string[] }[] | undefined
+  openEnvironments?: readonly OpenEnvironment[] | undefined
   /** The storages that hold the disks of a guest. */
   storagesOf?: ((vmid: Vmid) => readonly string[] | undefined) | undefined
   /** The names of the ZFS pools that a node has or had. */
@@ -270,3 +270,11 @@ export type DiagnosisReaders = Pick<
   | 'wasAskedToStop'
   | 'whyUnseen'
 >
+
+export type OpenEnvironment = {
+  name: string
+  vmid: Vmid
+  ports: readonly string[]
+  /** How Jarvis' newest try to close them has ended. `isLast`: he does not try again. */
+  failure?: { text: string; isLast: boolean } | undefined
+}

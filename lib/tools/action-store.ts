@@ -40,7 +40,7 @@ export type Requester = {
   isSchedule?: boolean | undefined
   /** An admin has let a model work in the guest with this key. `job` is that work; only Jarvis itself sets this. */
   mandate?: { guest: string; job?: number | undefined } | undefined
-  /** Whether the hourly limits count for a schedule. */
+  /** Whether the hourly limits count. Default: they do, except for a schedule. */
   obeysLimits?: boolean | undefined
   /** False: no person asked; the machine acts on its own. */
   asked?: boolean | undefined

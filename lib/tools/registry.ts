@@ -58,6 +58,7 @@ import { networkCheck } from './diagnosis/network-check.ts'
 import { nodeHealth } from './diagnosis/node-health.ts'
 import { environmentAdopt } from './environments/adopt.ts'
 import { environmentApply } from './environments/apply.ts'
+import { environmentClosePorts } from './environments/close-ports.ts'
 import { environmentCreate, environmentPrepare } from './environments/create.ts'
 import { environmentDestroy, environmentForget, environmentReset } from './environments/destroy.ts'
 import { environmentExpire } from './environments/expire.ts'
@@ -252,6 +253,7 @@ export const tools: readonly Tool[] = [
   environmentAdopt,
   environmentForget,
   environmentExpire,
+  environmentClosePorts,
   environmentFileWrite,
   environmentFileRename,
   environmentFileDelete,

@@ -1,16 +1,29 @@
 import type { OnStop } from '../base/cleanup.ts'
+import { paths } from '../base/urls.ts'
 import type { Db } from '../db/db.ts'
+import type { ApplyInput } from '../environments/build/apply-steps.ts'
 import { OWN_TAG } from '../environments/build/ownership.ts'
 import { createEnvironmentStore } from '../environments/build/store.ts'
 import { createEnvironments } from '../environments/environments.ts'
+import { targetOf } from '../environments/job-kinds.ts'
 import { listOpenPorts } from '../environments/services/closed-ports.ts'
+import {
+  CLOSING_JOB,
+  describeClosing,
+  listFailedTries,
+  MAX_TRIES,
+} from '../environments/services/closing.ts'
+import { createJobStore } from '../jobs/store.ts'
 import type { Scene } from '../problems/types.ts'
 import type { Site } from '../sites/types.ts'
 import { createIdentity } from '../ssh/identity.ts'
+import { closingActions } from '../tools/environments/close-ports.ts'
 import { leaseActions } from '../tools/environments/lease-actions.ts'
 import type { Needs } from './services.ts'
 
-type ForEnvironments = Needs<'config' | 'db' | 'clock' | 'log' | 'secrets' | 'environmentFiles'> &
+type ForEnvironments = Needs<
+  'config' | 'db' | 'clock' | 'log' | 'bus' | 'secrets' | 'environmentFiles'
+> &
   Needs<
     'machines' | 'proxmox' | 'ssh' | 'hasSshKey' | 'cluster' | 'jobs' | 'clusterJobs' | 'alerts'
   >
@@ -34,6 +47,14 @@ export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => 
     sshPort: machines.containerPort,
   })
   onStop(() => environments.close())
+  onStop(
+    connected.bus.on('job.ended', ({ kind, target, state }) => {
+      if (kind !== CLOSING_JOB || state !== 'done') return
+      const input = jobs.latestOn(kind, target)[0]!.input as ApplyInput
+      const url = connected.alerts.link(paths.environment(input.settings.name))
+      connected.alerts.tell({ ...describeClosing(input), url })
+    }),
+  )
   return environments
 }
 
@@ -41,14 +62,19 @@ export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => 
 export const listOpenEnvironments = (db: Db, { cluster }: Site): Scene['openEnvironments'] =>
   createEnvironmentStore(db)
     .list()
-    .flatMap(({ name, vmid, readyAt, settings }) => {
+    .flatMap((environment) => {
+      const { name, vmid, readyAt, settings } = environment
       const ports = listOpenPorts(settings)
       if (vmid === undefined || readyAt === undefined || ports.length === 0) return []
       // Without the tag, the VMID has gone to another guest.
-      return cluster.guest(vmid)?.tags.includes(OWN_TAG) ? { name, vmid, ports } : []
+      if (!cluster.guest(vmid)?.tags.includes(OWN_TAG)) return []
+      const jobs = createJobStore(db).list({ kind: CLOSING_JOB, target: targetOf(name) })
+      const tries = listFailedTries(environment, jobs)
+      const failure = tries[0] && { text: tries[0].text ?? '', isLast: tries.length >= MAX_TRIES }
+      return { name, vmid, ports, failure }
     })
 
-/** Checks once a minute whether a lease ends, and which services need a check. */
+/** Checks once a minute whether a lease ends, which ports are open, and which services need a check. */
 export const scheduleEnvironments = ({
   schedule,
   environments,
@@ -60,6 +86,9 @@ export const scheduleEnvironments = ({
   const actions = { ...leaseActions(tools), tell: alerts.tell, link: alerts.link }
   schedule.every('environments: end leases', { seconds: 60 }, () =>
     environments.leases.check(actions),
+  )
+  schedule.every('environments: close ports', { seconds: 60 }, () =>
+    environments.closing.check(closingActions(tools)),
   )
   schedule.every('environments: check services', { seconds: 60 }, () =>
     checks.provide(environments.services.checks()),

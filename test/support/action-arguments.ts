@@ -106,6 +106,7 @@ export const ARGS: Record<string, Record<string, unknown>> = {
   environment_reset: { name: 'web' },
   environment_destroy: { name: 'web' },
   environment_expire: { name: 'old' },
+  environment_close_ports: { name: 'web' },
   environment_adopt: { vmid: 302, name: 'dns' },
 }
 

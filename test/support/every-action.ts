@@ -28,6 +28,7 @@ export const NOT_PREPARED = {
   'a changed file in a guest': ['change_revert'],
   'looks into guests': ['application_restart', 'application_stop', 'version_keep', 'version_free'],
   'an outage, and a model': ['incident_model_fix'],
+  'an environment with open ports': ['environment_close_ports'],
   'context files': ['publish_context'],
 }
 

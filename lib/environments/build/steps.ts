@@ -18,7 +18,12 @@ import { cancelScript, hasSucceeded, runScript } from './guest-script.ts'
 import { OWN_TAG } from './ownership.ts'
 import type { Placement } from './placement.ts'
 import { placeBuild } from './plan.ts'
-import { type ProvisionStep, provisionSteps, scriptsAtStart } from './provision-scripts.ts'
+import {
+  type ProvisionStep,
+  portSteps,
+  provisionSteps,
+  scriptsAtStart,
+} from './provision-scripts.ts'
 import { scriptFailure, TAIL_LENGTH } from './script-failure.ts'
 import { type BuildServices, hostNameOf } from './services.ts'
 
@@ -93,6 +98,25 @@ export const bringUpSteps = (services: BuildServices): Step[] => [
   addressStep(services),
   loginStep(services),
 ]
+
+/** They never start the container. Its address may be a new one, if it was started in Proxmox. */
+export const closingSteps = (services: BuildServices, { settings }: BuildInput): Step[] =>
+  [
+    addressStep(services),
+    loginStep(services),
+    ...portSteps(settings).map((s) => scriptStep(services, s)),
+  ].map((step) => ({
+    ...step,
+    canSkip: false,
+    // Only a later attempt starts a container that is off.
+    run: (context) => step.run({ ...context, attempt: 1 }).catch(dropAdvice),
+  }))
+
+/** The advice of a failed script is written for a build, and would have the owner delete the environment. */
+const dropAdvice = (thrown: unknown): never => {
+  const isOfScript = thrown instanceof AppError && ['failed', 'timeout'].includes(thrown.kind)
+  throw isOfScript ? new AppError(thrown.kind, thrown.message) : thrown
+}
 
 const refOf = async (services: BuildServices, { input }: Context): Promise<GuestRef> =>
   (await findContainer(services, services.store.find(input.id))).ref

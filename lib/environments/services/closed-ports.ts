@@ -34,6 +34,22 @@ export const listOpenPorts = ({ services, closed_ports = {} }: ResolvedEnvironme
     .filter(([port, who]) => closed_ports[port] !== who && closed_ports[port] !== 'login')
     .map(([port]) => port)
 
+/** The rules that close the open ports, but none of them further than the services in `file` ask for. */
+export const tightenPorts = (
+  present: ResolvedEnvironment,
+  file: readonly Service[],
+): ClosedPorts | undefined => {
+  const [stored, wanted] = [findPortsToClose(present.services), findPortsToClose(file)]
+  const entries = listOpenPorts(present).flatMap((port) => {
+    const isInFile = file.some((service) => String(service.port) === port)
+    const who = isInFile ? wanted?.[port] : stored![port]
+    return who ? [[port, who === 'lan' ? who : stored![port]]] : []
+  })
+  return entries.length > 0
+    ? { ...present.closed_ports, ...Object.fromEntries(entries) }
+    : present.closed_ports
+}
+
 export const describePorts = (ports: readonly string[]): string =>
   `${ports.length === 1 ? 'port' : 'the ports'} ${list(ports)}`
 

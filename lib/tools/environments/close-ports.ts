@@ -1,0 +1,100 @@
+/** Closes the open ports of a running environment, and applies nothing else of its file. */
+import { randomUUID } from 'node:crypto'
+import * as z from 'zod'
+import { seconds } from '../../base/clock.ts'
+import type { ClosingActions } from '../../environments/services/closing.ts'
+import type { Requester } from '../action-store.ts'
+import { defineActionTool, type PreparedAction } from '../define-tool.ts'
+import type { ToolExecutor, ToolRequest } from '../types.ts'
+import {
+  environmentsOf,
+  fingerprintOf,
+  followJob,
+  jobRequester,
+  keyOfEnvironment,
+  labelOf,
+  nameInput,
+  targetsOf,
+} from './target.ts'
+
+export const environmentClosePorts = defineActionTool({
+  name: 'environment_close_ports',
+  title: 'Close the ports of an environment',
+  description:
+    'Closes the ports at which the services of a running environment can be reached around their login. Applies nothing else of its file.',
+  topic: 'environments',
+  // The server calls it by itself; people apply the file.
+  hidden: true,
+  proof: 'its job runs, and records the closed ports at its end',
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'applying the file can open the ports again',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    takesNodeDown: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    // A person has approved with the environment who may reach its services.
+    exemptions: ['asking at level 3'],
+  },
+  words: {
+    action: 'Close the ports of {label}',
+    button: 'Close',
+    event: 'closing of the ports of',
+    noun: 'Closing of the ports',
+    doing: 'having its ports closed',
+    afterFailure: 'See its job.',
+  },
+  tasks: [],
+  input: () => z.strictObject({ name: nameInput }),
+  key: ({ name }) => keyOfEnvironment(name),
+  async prepare(context, { name }, onBehalfOf): Promise<PreparedAction> {
+    const environments = environmentsOf(context)
+    const environment = environments.named(name)
+    const label = labelOf(environment)
+    const { settings, whyNot } = environments.planClosing(environment)
+    const start = () => environments.closePorts(environment, settings, jobRequester(onBehalfOf))
+    return {
+      label,
+      targets: targetsOf(environment),
+      fingerprint: `${fingerprintOf(environments, environment)}|${JSON.stringify(settings.closed_ports)}`,
+      plan: {
+        before: `${label} can be reached around its login.`,
+        calls: ['in the container: install nftables if it is missing, and load its rules'],
+        expected: `The ports of ${label} let in only those whom its services allow.`,
+        undo: 'set "expose: lan" or "expose: none" in its file, and apply it',
+      },
+      whyNot,
+      ...followJob(context, name, start, seconds(2)),
+    }
+  },
+})
+
+/** It bounds its own tries. Counted as well, three containers without a network would trip the circuit breaker. */
+const CLOSER: Requester = {
+  kind: 'machine',
+  name: 'closed ports',
+  scope: 'operate',
+  from: '',
+  via: 'job',
+  runbook: true,
+  obeysLimits: false,
+}
+
+export const closingActions = (tools: Pick<ToolExecutor, 'call' | 'dryRun'>): ClosingActions => {
+  const requestFor = (name: string): ToolRequest => ({
+    tool: environmentClosePorts.name,
+    args: { name },
+    caller: CLOSER,
+    // No call depends on the result of another, so the error of one must not taint the next.
+    context: `closing/${randomUUID()}`,
+  })
+  return {
+    mayClose: async (name) => (await tools.dryRun(requestFor(name))).verdict.verdict === 'run',
+    close: (name) => tools.call(requestFor(name)),
+  }
+}

@@ -1,0 +1,165 @@
+/** Jarvis closes the ports that an earlier release has left open, without being asked. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { stringify } from 'yaml'
+import type { Message } from '../../../lib/alerts/types.ts'
+import { minutes } from '../../../lib/base/clock.ts'
+import { createEnvironmentStore } from '../../../lib/environments/build/store.ts'
+import type { Job } from '../../../lib/jobs/types.ts'
+import { scheduleEnvironments } from '../../../lib/wiring/environments.ts'
+import { person } from '../../support/actions.ts'
+import { approveCall } from '../../support/run-job.ts'
+import { openStage } from '../../support/stage.ts'
+
+const test = suite('closing ports unasked')
+let stage: Awaited<ReturnType<typeof openStage>>
+const told: Message[] = []
+/** The server does this when it starts, and the stage does not. */
+const startSchedule = (): void => {
+  scheduleEnvironments(stage)
+  stage.schedule.start()
+}
+test.before(async () => {
+  stage = await openStage({ isDemo: true, pollsRarely: true, safety: { level: 3 } })
+  stage.alerts.tell = (message: Message) => told.push(message)
+  startSchedule()
+  await stage.pass(minutes(1))
+})
+test.after(() => {
+  stage.schedule.stop()
+  return stage.close()
+})
+
+const FILE = { platform: { template: 'debian-12' }, claude: { auth: 'login' } }
+const serving = (...exposes: string[]): object => ({
+  services: exposes.map((expose, index) => ({ name: `s${index}`, port: 3000 + index, expose })),
+})
+const put = (name: string, changes: object = {}): void => {
+  stage.environmentFiles.list()
+  const path = join(stage.config.data, `environments/${name}.yaml`)
+  writeFileSync(path, stringify({ ...FILE, ...changes }))
+}
+const during = async <T>(work: Promise<T>): Promise<T> => {
+  let hasEnded = false
+  const end = (): boolean => (hasEnded = true)
+  work.then(end, end)
+  await stage.pass(minutes(5), () => hasEnded)
+  return work
+}
+const finish = async (tool: string, name: string, args: object = { name }): Promise<void> => {
+  await during(approveCall(stage, tool, args))
+  const { state, text } = await during<Job>(stage.jobs.ended(stage.environments.job({ name }).id))
+  assert.is(state, 'done', text)
+}
+const build = async (name: string): Promise<void> => {
+  put(name)
+  await finish('environment_create', name, { file: name })
+}
+/** Release 237ead13 has stored the services, and has closed no port. */
+const leaveOpen = (name: string, ...exposes: string[]): void => {
+  put(name, serving(...exposes))
+  const { id, settings } = stage.environments.named(name)
+  const { services } = stage.environmentFiles.resolve(name)
+  const stored = JSON.stringify({ ...settings, services })
+  stage.db.run('update environments set settings = ? where id = ?', [stored, id])
+  createEnvironmentStore(stage.db).change(id, { usedAt: stage.clock.now() })
+}
+const settingsOf = (name: string) => stage.environments.named(name).settings
+const triesOf = (name: string): Job[] =>
+  stage.jobs.list({ kind: 'environment-close-ports', target: `environment/${name}` })
+const warningOf = (name: string) =>
+  stage.incidents
+    .problemsOf(`guest/${stage.environments.named(name).vmid}`)
+    .find(({ kind }: { kind: string }) => kind === 'guest.ports-open')
+
+test('it closes them, applies nothing else, and says so once', async () => {
+  await build('legacy')
+  leaveOpen('legacy', 'login')
+  put('legacy', { ...serving('login', 'login'), on_start: [{ name: 'new', run: 'echo new' }] })
+  const before = settingsOf('legacy')
+  await stage.pass(minutes(7), () => warningOf('legacy') !== undefined)
+  assert.equal(settingsOf('legacy'), { ...before, closed_ports: { 3000: 'login' } })
+  assert.equal([triesOf('legacy').length, warningOf('legacy')], [1, undefined])
+  assert.equal(
+    told.map(({ subject }) => subject),
+    ['Jarvis has closed port 3000 of legacy'],
+  )
+  assert.match(told[0].text, /without logging in.*expose: lan.*expose: none.*Apply/)
+})
+
+test('it closes no port further than the file says', async () => {
+  await build('loose')
+  leaveOpen('loose', 'login', 'login', 'login', 'lan')
+  put('loose', serving('none', 'lan', 'login', 'login'))
+  await stage.pass(minutes(7))
+  assert.equal(settingsOf('loose').closed_ports, { 3001: 'lan', 3002: 'login', 3003: 'lan' })
+  assert.is(triesOf('loose').length, 1)
+  assert.ok(warningOf('loose'))
+})
+
+test('a file with mistakes keeps no port open', async () => {
+  await build('typo')
+  leaveOpen('typo', 'login')
+  put('typo', { services: 'many' })
+  await stage.pass(minutes(2))
+  assert.equal(settingsOf('typo').closed_ports, { 3000: 'login' })
+})
+
+test('a stopped environment stays off, and is closed when it runs again', async () => {
+  await build('off')
+  await finish('environment_stop', 'off')
+  await stage.pass(minutes(1))
+  leaveOpen('off', 'login')
+  await stage.pass(minutes(3))
+  const { states } = stage.world.guest(stage.environments.named('off').vmid)
+  assert.equal([triesOf('off'), states.at(-1).status], [[], 'stopped'])
+  await finish('environment_start', 'off')
+  await stage.pass(minutes(2))
+  assert.equal(settingsOf('off').closed_ports, { 3000: 'login' })
+})
+
+test('STOP holds it back until it is released', async () => {
+  await build('held')
+  stage.stop.press({ by: 'alice', from: '' })
+  leaveOpen('held', 'login')
+  await stage.pass(minutes(3))
+  assert.equal(triesOf('held'), [])
+  stage.stop.release({ by: 'alice', from: '', kind: 'person' })
+  await stage.pass(minutes(2))
+  assert.equal(settingsOf('held').closed_ports, { 3000: 'login' })
+})
+
+test('an agent works on while its ports are closed', async () => {
+  await build('busy')
+  const args = { environment: 'busy', prompt: 'Go.' }
+  const { data } = await during(stage.tools.call({ tool: 'claude_dispatch', args, caller: person }))
+  leaveOpen('busy', 'login')
+  await stage.pass(minutes(2))
+  assert.equal(settingsOf('busy').closed_ports, { 3000: 'login' })
+  assert.is(stage.claude.run(data.run).endedAt, undefined)
+})
+
+test('it gives up after three failures, also across a restart, and the warning says why', async () => {
+  await build('offline')
+  stage.world.guest(stage.environments.named('offline').vmid).lacksDns = true
+  leaveOpen('offline', 'login')
+  await stage.pass(minutes(6))
+  assert.match(JSON.stringify(warningOf('offline')), 'will try again')
+  await stage.pass(minutes(20))
+  stage.schedule.stop()
+  await stage.restart()
+  startSchedule()
+  await stage.pass(minutes(13))
+  assert.equal(
+    triesOf('offline').map(({ state }) => state),
+    ['failed', 'failed', 'failed'],
+  )
+  const warning = warningOf('offline')
+  assert.match(JSON.stringify(warning), /has given up.*cannot resolve names/)
+  assert.is(warning.step.button.call.tool, 'environment_apply')
+  assert.equal(stage.jobs.needingAttention(), [])
+})
+
+test.run()
