@@ -90,8 +90,8 @@ export const closingActions = (tools: Pick<ToolExecutor, 'call' | 'dryRun'>): Cl
     tool: environmentClosePorts.name,
     args: { name },
     caller: CLOSER,
-    // No call depends on the result of another, so the error of one must not taint the next.
-    context: `closing/${randomUUID()}`,
+    // No call depends on the result of another, so the error of one must not taint the next. The taint of a session expires.
+    context: `session/closing ${randomUUID()}`,
   })
   return {
     mayClose: async (name) => (await tools.dryRun(requestFor(name))).verdict.verdict === 'run',
