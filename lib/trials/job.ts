@@ -253,7 +253,7 @@ const describeLeft = (saved: Saved, input: TrialInput): Left | undefined => {
   const text = `What Jarvis has changed ${describePlace(input.guest)} ${state}.`
   const kept = describeKept(saved, input)
   if (!recallDoubtfulData(saved)) return { text: joinSentences([text, kept]) }
-  const advice = 'Look whether the application has its data, and dismiss this job if it does.'
+  const advice = 'Look whether the application has its data.'
   return { text: joinSentences([text, kept, advice]), mayLackData: true }
 }
 
