@@ -1,4 +1,4 @@
-/** `npm run bench:apps`: what looks and the record of changes cost on the test bed while nothing changes. */
+/** `npm run bench -- apps`: what looks and the record of changes cost on the test bed while nothing changes. */
 import { execFileSync } from 'node:child_process'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -16,7 +16,7 @@ import { type BedGuest, bootGuests } from './changes/beds.ts'
 import { openRecord } from './changes/record.ts'
 import { root } from './frame.ts'
 
-const USAGE = 'Usage: npm run bench:apps -- (--guests N [--settle SECONDS] | BED CHECKOUT GUEST…)'
+const USAGE = 'Usage: npm run bench -- apps (--guests N [--settle SECONDS] | BED CHECKOUT GUEST…)'
 const MOST_GUESTS = 60
 const QUIET_LOOKS = 5
 const ROUNDS = 21

@@ -1,4 +1,4 @@
-/** `npm run bench:container -- [SECONDS]`: the CPU time of the container, beside that of the bare server. */
+/** `npm run bench -- container [SECONDS]`: the CPU time of the container, beside that of the bare server. */
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ const TARGET = 1.2
 const WARM_UP_S = 30
 const durationS = Number(process.argv[2] ?? 180)
 if (!(durationS > 0)) {
-  console.error('Name the seconds to measure: npm run bench:container -- 180')
+  console.error('Name the seconds to measure: npm run bench -- container 180')
   process.exit(2)
 }
 

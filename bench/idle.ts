@@ -1,4 +1,4 @@
-/** `npm run bench:idle`: the CPU time of an idle server with 30 proposed checks, beside another checkout. */
+/** `npm run bench -- idle`: the CPU time of an idle server with 30 proposed checks, beside another checkout. */
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { minutes } from '../lib/base/clock.ts'
@@ -17,7 +17,7 @@ const measure = async (checkout: string): Promise<number> => {
 }
 
 const [other] = process.argv.slice(2)
-if (!other) throw new Error('Usage: npm run bench:idle -- BUILT_CHECKOUT')
+if (!other) throw new Error('Usage: npm run bench -- idle BUILT_CHECKOUT')
 buildBundle()
 const [ours, theirs] = await Promise.all([measure(root), measure(resolve(other))])
 const ratio = ours / theirs

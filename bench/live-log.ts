@@ -1,4 +1,4 @@
-/** `npm run bench:log`: ten viewers follow the log of a real Docker container, first a calm one and then a flood. Needs root. */
+/** `npm run bench -- log`: ten viewers follow the log of a real Docker container, first a calm one and then a flood. Needs root. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { keepHeapSmall } from '../cli/small-heap.ts'

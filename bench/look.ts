@@ -1,4 +1,4 @@
-/** `npm run bench:look -- FILE NODE [VMID…]`: what looking into containers costs a real node. */
+/** `npm run bench -- look FILE NODE [VMID…]`: what looking into containers costs a real node. */
 import { resolve } from 'node:path'
 import { minutes, seconds, systemClock } from '../lib/base/clock.ts'
 import { messageOf } from '../lib/base/errors.ts'
@@ -65,7 +65,7 @@ const report = async (ssh: Ssh, node: string, chosen: string[]): Promise<boolean
 
 try {
   const [file, node, ...chosen] = process.argv.slice(2)
-  if (!file || !node) throw new Error('Usage: npm run bench:look -- FILE NODE [VMID…]')
+  if (!file || !node) throw new Error('Usage: npm run bench -- look FILE NODE [VMID…]')
   const config = loadConfig({ root, env: { ...process.env, JARVIS_CONFIG: resolve(file) } })
   process.exitCode = (await withSsh(config, systemClock, (ssh) => report(ssh, node, chosen)))
     ? 0

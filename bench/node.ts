@@ -1,4 +1,4 @@
-/** `npm run bench:node -- FILE NODE`: the CPU time that Jarvis adds on a real node. Takes 18 minutes. */
+/** `npm run bench -- node FILE NODE`: the CPU time that Jarvis adds on a real node. Takes 18 minutes. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join, resolve } from 'node:path'
@@ -56,7 +56,7 @@ try {
   const [file, node] = process.argv.slice(2)
   if (!file || !node)
     throw new Error(
-      'Stop Jarvis, then name its configuration and a node: npm run bench:node -- jarvis.yaml pve1',
+      'Stop Jarvis, then name its configuration and a node: npm run bench -- node jarvis.yaml pve1',
     )
   const env = { ...process.env, JARVIS_CONFIG: resolve(file) }
   const config = loadConfig({ root, env })

@@ -1,4 +1,4 @@
-/** `npm run bench:pools -- FILE NODE`: what the readings of ZFS pools and Ceph cost a real node. */
+/** `npm run bench -- pools FILE NODE`: what the readings of ZFS pools and Ceph cost a real node. */
 import { resolve } from 'node:path'
 import { minutes, systemClock } from '../lib/base/clock.ts'
 import { messageOf } from '../lib/base/errors.ts'
@@ -64,7 +64,7 @@ const report = async (ssh: Ssh, { health }: Proxmox, node: string): Promise<bool
 try {
   const [file, node] = process.argv.slice(2)
   if (!file || !node)
-    throw new Error('Name a configuration and a node: npm run bench:pools -- jarvis.yaml pve1')
+    throw new Error('Name a configuration and a node: npm run bench -- pools jarvis.yaml pve1')
   const config = loadConfig({ root, env: { ...process.env, JARVIS_CONFIG: resolve(file) } })
   const cluster = config.cluster!
   const proxmox = createProxmox({

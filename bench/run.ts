@@ -43,7 +43,7 @@ const show = ({ id, what, value, target, unit, met, note }: Result) =>
 
 if (values.help) {
   console.log(
-    'npm run bench [-- LINE…] [--runs N] [--quick] [--json] [--markdown] [--write]\nLines:',
+    'npm run bench -- lines [LINE…] [--runs N] [--quick] [--json] [--markdown] [--write]\nLines:',
   )
   for (const file of files) console.log(`  ${file.slice(0, -3).replace('-', ' ')}`)
   process.exit(0)

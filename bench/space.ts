@@ -1,4 +1,4 @@
-/** `npm run bench:space`: the look at a million files, beside `du -x`. Needs that many free inodes. */
+/** `npm run bench -- space`: the look at a million files, beside `du -x`. Needs that many free inodes. */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** `npm run bench:update -- FILE NODE VMID OTHER`: what an update of two packages in a VM costs its node. */
+/** `npm run bench -- update FILE NODE VMID OTHER`: what an update of two packages in a VM costs its node. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -80,7 +80,7 @@ const measure = async (config: RealConfig, node: string, vmid: number): Promise<
 try {
   const [file, node, vmid, other] = process.argv.slice(2)
   if (!file || !node || !vmid || !other)
-    throw new Error('Usage: npm run bench:update -- FILE NODE VMID FOLDER_OF_ANOTHER_JARVIS')
+    throw new Error('Usage: npm run bench -- update FILE NODE VMID FOLDER_OF_ANOTHER_JARVIS')
   const config = loadConfig({ root, env: { ...process.env, JARVIS_CONFIG: resolve(file) } })
   const { cluster } = config
   if (!cluster) throw new Error(`${file} names no cluster.`)

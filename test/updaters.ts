@@ -1,4 +1,4 @@
-/** npm run test:updaters -- FOLDER: what Jarvis reads in each script of a checkout of the community scripts. */
+/** npm run test:real -- updaters FOLDER: what Jarvis reads in each script of a checkout of the community scripts. */
 import { describeUpdaters } from './upstream/updaters.ts'
 
 const [folder] = process.argv.slice(2)

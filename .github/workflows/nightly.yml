@@ -19,9 +19,9 @@ jobs:
           persist-credentials: false
       - run: git config --global --add safe.directory "$PWD"
       - run: npm ci
-      - run: npm run test:all
-      - run: npm run test:environments
-      - run: npm run test:claude
+      - run: npm test -- --all
+      - run: npm run test:real -- environments
+      - run: npm run test:real -- claude
       - run: npm audit --prefix dist/bundled
   apps:
     runs-on: ubuntu-latest
@@ -58,4 +58,4 @@ jobs:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$PWD"
       - run: npm ci
-      - run: npm run test:docker
+      - run: npm run test:real -- docker

@@ -1,4 +1,4 @@
-/** `npm run bench:changes`: the size of the record of changes during a simulated year of 30 guests. */
+/** `npm run bench -- changes`: the size of the record of changes during a simulated year of 30 guests. */
 import { createHash, randomBytes } from 'node:crypto'
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** The command line of `npm run bench:peers`. */
+/** The command line of `npm run bench -- peers`. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
@@ -10,7 +10,7 @@ import { formerJarvis, jarvis, type Program, pegaprox, pulse } from './programs.
 export const FULL = { warmUp: 180, idle: 120, settle: 10, viewer: 120, faults: 200, disk: 600 }
 export const QUICK = { warmUp: 20, idle: 10, settle: 2, viewer: 10, faults: 90, disk: 0 }
 
-export const USAGE = `npm run bench:peers -- [OPTIONS]
+export const USAGE = `npm run bench -- peers [OPTIONS]
 
   --pulse FILE       the program of Pulse
   --pegaprox FOLDER  a checkout of PegaProx

@@ -1,4 +1,4 @@
-/** `npm run bench:heavy [-- NAME…]`: puts the server under extreme loads. Exit code 1 if one breaks it. */
+/** `npm run bench -- heavy [NAME…]`: puts the server under extreme loads. Exit code 1 if one breaks it. */
 import { approvals, events, guests, messages, terminals } from './much-data.ts'
 import { slowLine } from './slow-line.ts'
 import { smallMachine } from './small-machine.ts'

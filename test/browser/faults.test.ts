@@ -1,7 +1,7 @@
 /**
  * Every fault of the demo, from its first alert until it is resolved. Prints the clicks, approvals and
  * alerts of each. By default it plays faults of protected guests at level 3, where Jarvis asks most
- * often. `npm run test:faults` plays all, also at level 4 and without protection. FAULTS is a pattern for `title (fix)`, and
+ * often. `npm run test:real -- faults` plays all, also at level 4 and without protection. FAULTS is a pattern for `title (fix)`, and
  * ALERTS=1 prints the messages.
  */
 import * as assert from 'uvu/assert'

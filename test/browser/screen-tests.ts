@@ -1,4 +1,4 @@
-/** Every page once, on a phone or at another size, with the mode rotating. `npm run test:looks` tries all combinations. */
+/** Every page once, on a phone or at another size, with the mode rotating. `npm run test:real -- looks` tries all combinations. */
 import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { modes } from '../../views/components/navigation.ts'

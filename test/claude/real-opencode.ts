@@ -1,4 +1,4 @@
-/** The real OpenCode, started by run.ts. `npm run test:opencode -- WORD` runs the tests with that word. */
+/** The real OpenCode, started by run.ts. `npm run test:real -- opencode WORD` runs the tests with that word. */
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -1,4 +1,4 @@
-/** The real Claude Code, started by run.ts. `npm run test:claude -- WORD` runs the tests with that word. */
+/** The real Claude Code, started by run.ts. `npm run test:real -- claude WORD` runs the tests with that word. */
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { suite } from 'uvu'

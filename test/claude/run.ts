@@ -1,5 +1,5 @@
 /**
- * npm run test:claude, npm run test:opencode: the real agent in containers that really boot. Needs root. It makes a
+ * npm run test:real -- claude, npm run test:real -- opencode: the real agent in containers that really boot. Needs root. It makes a
  * template with the pinned version, then runs the tests in a network namespace that has no way out.
  */
 import { execFileSync, spawnSync } from 'node:child_process'

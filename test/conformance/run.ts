@@ -1,4 +1,4 @@
-/** `npm run test:conformance`: the official suite alone; exit 0 only without unexplained failures. */
+/** `npm run test:real -- conformance`: the official suite alone; exit 0 only without unexplained failures. */
 import { runSuite } from './suite.ts'
 
 const report = await runSuite()

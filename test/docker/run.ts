@@ -1,4 +1,4 @@
-/** `npm run test:docker`: the commands of the manual, with real Docker, nginx and Prometheus. */
+/** `npm run test:real -- docker`: the commands of the manual, with real Docker, nginx and Prometheus. */
 
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
 /**
- * `npm run test:looks -- [PAGE…] [--size=360,768] [--mode=calm] [--screenshots]`: checks every page at each
+ * `npm run test:real -- looks [PAGE…] [--size=360,768] [--mode=calm] [--screenshots]`: checks every page at each
  * size and in each mode. PAGE is a part of a name in screens.ts, or `phone-menu`.
  */
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** npm run test:model:diagnoses -- URL FAULT…: what a running llama-server makes of faults of the demo. A reader judges that. */
+/** npm run test:real -- diagnoses URL FAULT…: what a running llama-server makes of faults of the demo. A reader judges that. */
 import { person } from '../support/actions.ts'
 import { openDemo, playFault } from './demo.ts'
 

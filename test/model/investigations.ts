@@ -1,4 +1,4 @@
-/** npm run test:model:investigations: whether the investigation of each fault of the demo fits a real llama-server. */
+/** npm run test:real -- investigations: whether the investigation of each fault of the demo fits a real llama-server. */
 import assert from 'node:assert/strict'
 import { systemClock } from '../../lib/base/clock.ts'
 import { createFetchWithoutTimeout } from '../../lib/llm/fetch-without-timeout.ts'

@@ -1,4 +1,4 @@
-/** npm run test:model: the chat with a real llama-server. Judges Jarvis, never the model's words. */
+/** npm run test:real -- model: the chat with a real llama-server. Judges Jarvis, never the model's words. */
 
 import assert from 'node:assert/strict'
 import { setTimeout } from 'node:timers/promises'

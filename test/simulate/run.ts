@@ -1,4 +1,4 @@
-/** `npm run test:simulate`: plays seeded histories in several processes. See docs/development/simulation.md. */
+/** `npm run test:real -- simulate`: plays seeded histories in several processes. See docs/development/simulation.md. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
@@ -13,7 +13,7 @@ import { summariseDowntime } from './liveness/summary.ts'
 import { nonsense, stepsIn } from './nonsense.ts'
 import { summaryOf } from './outages/summary.ts'
 
-const USAGE = `Usage: npm run test:simulate -- [options]
+const USAGE = `Usage: npm run test:real -- simulate [options]
   --histories N   how many to play (200)
   --first N       the first seed (1)
   --seed N,N…     only these seeds

@@ -1,4 +1,4 @@
-/** Some histories of `npm run test:simulate`, chosen to cover every kind of job and disturbance. */
+/** Some histories of `npm run test:real -- simulate`, chosen to cover every kind of job and disturbance. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { historyOf } from './history.ts'
@@ -40,7 +40,7 @@ for (const seed of SEEDS)
     for (const name of Object.keys(counts)) covered.add(name)
     assert.not.ok(
       violation,
-      `${violation?.text} See: npm run test:simulate -- --seed ${seed} --trace`,
+      `${violation?.text} See: npm run test:real -- simulate --seed ${seed} --trace`,
     )
   })
 
@@ -49,7 +49,7 @@ for (const seed of [2, 7, 10])
   seeds(`seed ${seed} on ZFS violates no property`, async () => {
     const { violation, counts } = await play(zfsHistoryOf(seed))
     for (const name of Object.keys(counts)) covered.add(name)
-    const command = `npm run test:simulate -- --zfs --seed ${seed} --trace`
+    const command = `npm run test:real -- simulate --zfs --seed ${seed} --trace`
     assert.not.ok(violation, `${violation?.text} See: ${command}`)
   })
 

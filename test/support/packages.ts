@@ -1,5 +1,5 @@
 /**
- * What `npm run test:all` needs beyond Node: installed from the distribution when we are root on a Debian,
+ * What `npm test -- --all` needs beyond Node: installed from the distribution when we are root on a Debian,
  * else named together with the command that installs it.
  */
 import { spawnSync } from 'node:child_process'

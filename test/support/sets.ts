@@ -46,13 +46,13 @@ const SYSTEM_TESTS = [
   /^test\/lib\/(proxmox\/(replay|schema)|safety\/recorded)\./,
 ]
 
-/** CI takes one of these in turn, and `npm run test:all` takes all. See sweeps.ts. */
+/** CI takes one of these in turn, and `npm test -- --all` takes all. See sweeps.ts. */
 const LONG_TESTS = [
-  // The looks of pages, but for those of the demo; `npm run test:looks` checks them too.
+  // The looks of pages, but for those of the demo; `npm run test:real -- looks` checks them too.
   /^test\/browser\/(pages|pages-of-assistant|pages-of-environments|terminal-screens)\./,
   /^test\/browser\/(many-guests|unusual-clusters)\./,
   /^test\/views\/(hud-accessibility|page-layout)\./,
-  // The first is `npm run test:conformance`; the second tests the benchmarks, not the product.
+  // The first is `npm run test:real -- conformance`; the second tests the benchmarks, not the product.
   /^test\/(conformance|bench)\//,
 ]
 

@@ -1,5 +1,5 @@
 /**
- * A sweep asserts the same of many cases. `npm run test:all` plays every case. The other commands play a
+ * A sweep asserts the same of many cases. `npm test -- --all` plays every case. The other commands play a
  * part of the costliest sweeps, because CI has 15 minutes on two cores. The part moves on with each commit.
  */
 import { spawnSync } from 'node:child_process'

@@ -1,4 +1,4 @@
-/** npm run test:upstream: lists what Jarvis uses, and Proxmox VE or the community scripts have dropped or changed. */
+/** npm run test:real -- upstream: lists what Jarvis uses, and Proxmox VE or the community scripts have dropped or changed. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -11,7 +11,7 @@ import { type Result, report, selectExcuses } from './results.ts'
 import { compareScripts } from './scripts.ts'
 import { readTexts } from './texts.ts'
 
-const USAGE = `Usage: npm run test:upstream -- [--pve FOLDER] [--scripts FOLDER]
+const USAGE = `Usage: npm run test:real -- upstream [--pve FOLDER] [--scripts FOLDER]
   --pve      holds checkouts of Proxmox' repositories, at best with pve-docs
   --scripts  holds checkouts of ProxmoxVE and core of community-scripts, or is the first`
 const REPOSITORIES =

@@ -1,4 +1,4 @@
-/** The prompt of a local model only grows at its end. `npm run test:model` has a real server count it. */
+/** The prompt of a local model only grows at its end. `npm run test:real -- model` has a real server count it. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ModelRequest, Reply } from '../../../lab/llm/server.ts'

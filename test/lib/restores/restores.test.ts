@@ -1,4 +1,4 @@
-/** Restores and restore tests over the simulated cluster. `npm run test:live` does them on a real node. */
+/** Restores and restore tests over the simulated cluster. `npm run test:real -- live` does them on a real node. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'

@@ -1,4 +1,4 @@
-/** Updates over the simulated cluster. `npm run test:live` updates a real container with real apt. */
+/** Updates over the simulated cluster. `npm run test:real -- live` updates a real container with real apt. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { setAilment } from '../../../lab/world/ailments.ts'

@@ -1,4 +1,4 @@
-/** Some histories of `npm run test:simulate -- --liveness`. A change of the draw needs new seeds for the same cases. */
+/** Some histories of `npm run test:real -- simulate --liveness`. A change of the draw needs new seeds for the same cases. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { listIdleJudges } from '../judges.ts'
@@ -27,7 +27,7 @@ for (const [seed, ...cases] of SEEDS)
   seeds(`seed ${seed} ends every outage, and interrupts nothing`, async () => {
     const { violation, counts } = await playLiveness(livenessHistoryOf(seed))
     for (const name of Object.keys(counts)) covered.add(name)
-    const command = `npm run test:simulate -- --liveness --seed ${seed} --trace`
+    const command = `npm run test:real -- simulate --liveness --seed ${seed} --trace`
     assert.not.ok(violation, `${violation?.text} See: ${command}`)
     for (const name of cases) assert.ok(counts[name], `The history lacks "${name}".`)
   })
@@ -41,7 +41,7 @@ seeds('a typo that nobody answers is reverted once, and interrupts nobody', asyn
   const counted = new Set<string>()
   for (const seed of [12, 16, 17]) {
     const { violation, counts } = await playAway(awayHistoryOf(seed, true))
-    const command = `npm run test:simulate -- --liveness --away --at-work --seed ${seed} --trace`
+    const command = `npm run test:real -- simulate --liveness --away --at-work --seed ${seed} --trace`
     assert.not.ok(violation, `${violation?.text} See: ${command}`)
     for (const name of Object.keys(counts)) counted.add(name)
   }

@@ -1,4 +1,4 @@
-/** Some histories of `npm run test:simulate -- --outages`, chosen to be short and to cover every cause. */
+/** Some histories of `npm run test:real -- simulate --outages`, chosen to be short and to cover every cause. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { listIdleJudges } from '../judges.ts'
@@ -17,7 +17,7 @@ for (const seed of SEEDS)
   seeds(`seed ${seed} violates no property`, async () => {
     const { violation, counts } = await playOutages(outageHistoryOf(seed))
     for (const name of Object.keys(counts)) covered.add(name)
-    const command = `npm run test:simulate -- --outages --seed ${seed} --trace`
+    const command = `npm run test:real -- simulate --outages --seed ${seed} --trace`
     assert.not.ok(violation, `${violation?.text} See: ${command}`)
   })
 
