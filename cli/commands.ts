@@ -69,7 +69,7 @@ export const commands: Record<string, Entry> = {
     load: () => import('./commands/secret.ts'),
   },
   drill: {
-    summary: 'break a simulated cluster, or test guests on yours, and show what is repaired',
+    summary: 'break a simulated cluster, and show what is repaired',
     load: () => import('./commands/drill.ts'),
   },
   lab: {

@@ -7,10 +7,18 @@ import { commands } from './commands.ts'
 import { exit, type Io } from './io.ts'
 
 /** Runs a command line (without node and script). Returns the exit code. */
-export const runCommand = async (argv: string[], io: Io): Promise<number> => {
+export const runCommand = (argv: string[], io: Io): Promise<number> =>
+  reportErrors(argv, io, () => dispatch(argv, io))
+
+/** Prints what `work` throws, and returns the exit code for it. */
+export const reportErrors = async (
+  argv: string[],
+  io: Io,
+  work: () => Promise<number>,
+): Promise<number> => {
   const json = argv.includes('--json')
   try {
-    return await dispatch(argv, io)
+    return await work()
   } catch (thrown) {
     const error = toAppError(thrown)
     if (json) io.out(JSON.stringify({ error: errorAsJson(error) }))

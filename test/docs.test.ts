@@ -32,7 +32,7 @@ const elsewhere: [RegExp, string][] = [
     /jarvis (service|update) |^npm (pack|install -g) /,
     'changes this machine; test/package.test.ts runs it',
   ],
-  [/drill --live(?! --list)|^npm run test:real -- live/, 'needs a real Proxmox node'],
+  [/^npm run test:real -- live/, 'needs a real Proxmox node; drill-live.test.ts prints the list'],
   [/^iptables /, 'changes the firewall of this machine; bridges-real.test.ts runs the fix'],
   [/^llama-server /, 'needs a language model'],
   [/^journalctl /, 'needs the installed service'],

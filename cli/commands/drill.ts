@@ -1,4 +1,4 @@
-/** `jarvis drill`: breaks a simulated cluster, or guests on a real one, and times the repairs. */
+/** `jarvis drill`: breaks a simulated cluster, and times the repairs. */
 
 import { randomInt } from 'node:crypto'
 import { whyNoSshd } from '../../lab/sshd/sshd.ts'
@@ -25,53 +25,8 @@ import { drills } from '../drills/faults.ts'
 import { runDrill } from '../drills/run.ts'
 import { exit, type Io } from '../io.ts'
 
-const liveOptions: Command['options'] = {
-  live: { type: 'boolean', help: 'break guests of its own on your real cluster' },
-  list: { type: 'boolean', help: 'live: list the drills' },
-  yes: { type: 'boolean', help: 'live: do not ask before creating guests' },
-  config: { type: 'string', value: 'FILE', help: 'live: the jarvis.yaml of the cluster' },
-  node: { type: 'string', value: 'NODE', help: 'live: where the guests run (the first node)' },
-  template: {
-    type: 'string',
-    value: 'VOLUME',
-    help: 'live: container template (Debian or Ubuntu)',
-  },
-  storage: { type: 'string', value: 'NAME', help: 'live: storage for the disks of containers' },
-  network: {
-    type: 'string',
-    value: 'CARD',
-    help: 'live: also break services, in guests with this card (bridge=vmbr0,ip=dhcp)',
-  },
-  'at-once': { type: 'string', value: 'N', help: 'live: drills in parallel (3)' },
-  disposable: {
-    type: 'string',
-    value: 'NODE',
-    help: 'live: also break, reboot and reset this node',
-  },
-  'disposable-cluster': {
-    type: 'boolean',
-    help: 'live: also update that node, use HA, and break the other nodes',
-  },
-  'vm-image': {
-    type: 'string',
-    value: 'FILE',
-    help: 'live: a disk image of Debian on the node, for the drills with a real VM',
-  },
-  'reset-command': {
-    type: 'string',
-    value: 'COMMAND',
-    help: 'live: power-cycles that node; runs on this machine',
-  },
-}
-
 export const command: Command = {
-  usage: [
-    '',
-    'NAME',
-    '--all [--seeds N] [--compare]',
-    '--results',
-    '--live [NAME…] [--disposable NODE]',
-  ],
+  usage: ['', 'NAME', '--all [--seeds N] [--compare]', '--results'],
   options: {
     all: {
       type: 'boolean',
@@ -82,19 +37,11 @@ export const command: Command = {
     seed: { type: 'string', value: 'N', help: 'repeat a run with the same targets' },
     mender: { type: 'string', value: 'NAME', help: `what repairs: ${menders.join(', ')}` },
     compare: { type: 'boolean', help: 'run with each of the four repair methods' },
-    ...liveOptions,
   },
   words: 100,
   notes:
-    'Without --live it works on a simulated cluster of its own, and nothing real is touched. Without a name: the list.',
+    'It works on a simulated cluster of its own, and nothing real is touched. Without a name: the list.',
   async run(args, io) {
-    const stray = Object.keys(args.values).find((option) => !isFor(option, args.values.live))
-    if (stray)
-      throw new AppError(
-        'invalid',
-        `--${stray} works only ${args.values.live ? 'without' : 'with'} --live.`,
-      )
-    if (args.values.live) return (await import('../drills/live/command.ts')).drillLive(args, io)
     if (args.values.results) return printResults(args, io)
     const [name, second] = args.words
     if (second) throw new AppError('invalid', `"${second}" is one argument too many.`)
@@ -115,9 +62,6 @@ export const command: Command = {
     return finish({ at: new Date().toISOString(), hasSshd, runs }, args, io)
   },
 }
-
-const isFor = (option: string, isLive: unknown): boolean =>
-  option === 'json' || option in liveOptions === Boolean(isLive)
 
 /** In a comparison, the summary and the exit code are those of the runbooks. */
 const finish = (report: DrillReport, args: Args, io: Io): number => {

@@ -1,9 +1,10 @@
-/** What needs no real node: the refusals of `jarvis drill --live`, its judge, and what it may remove. */
+/** What needs no real node: the refusals of the live drills, their judge, and what they may remove. */
 import { writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Child } from '../../cli/drills/live/child.ts'
+import { runLiveCommand } from '../../cli/drills/live/command.ts'
 import { createFence, runbooksOff } from '../../cli/drills/live/fence.ts'
 import {
   compareRestarts,
@@ -25,6 +26,9 @@ import { run, withFolder } from './driver.ts'
 
 const live = suite('live drills')
 
+const drill = (argv: string[], root?: string) =>
+  run(argv, { main: runLiveCommand, ...(root && { root }) })
+
 live('without a cluster, or without an SSH key, it says what it needs', () =>
   withFolder(async (folder) => {
     const file = join(folder, 'other.yaml')
@@ -36,7 +40,7 @@ live('without a cluster, or without an SSH key, it says what it needs', () =>
       { mode: 0o600 },
     )
     for (const more of [[], ['--config', file]]) {
-      const { code, err } = await run(['drill', '--live', '--yes', ...more], { root: folder })
+      const { code, err } = await drill(['--yes', ...more], folder)
       assert.is(code, 2)
       assert.match(err, /need a real Proxmox node.*operate token.*SSH key/)
     }
@@ -44,7 +48,7 @@ live('without a cluster, or without an SSH key, it says what it needs', () =>
 )
 
 live('drills that touch the node are refused without --disposable', async () => {
-  const { code, err } = await run(['drill', '--live', 'qemu-killed', 'node-reset'])
+  const { code, err } = await drill(['qemu-killed', 'node-reset'])
   assert.is(code, 2)
   assert.match(err, /node-reset breaks the node itself.*--disposable NODE/s)
   assert.not.ok(chooseDrills([], false).some(({ touchesNode }) => touchesNode))
@@ -59,18 +63,20 @@ live('node-reset refuses a node that is a container, unless it has a command for
 })
 
 live('drills that touch the other nodes are refused without --disposable-cluster', async () => {
-  const { code, err } = await run(['drill', '--live', '--disposable', 'pve', 'rolling-update'])
+  const { code, err } = await drill(['--disposable', 'pve', 'rolling-update'])
   assert.is(code, 2)
   assert.match(err, /rolling-update changes all nodes.*--disposable-cluster/s)
   assert.not.ok(chooseDrills([], true).some(({ touchesCluster }) => touchesCluster))
 })
 
 live('options of the simulator and of live drills are not mixed', async () => {
-  assert.match(
-    (await run(['drill', '--disposable', 'pve'])).err,
-    '--disposable works only with --live',
-  )
-  assert.match((await run(['drill', '--live', '--all'])).err, '--all works only without --live')
+  assert.match((await run(['drill', '--disposable', 'pve'])).err, 'no option --disposable')
+  assert.match((await drill(['--all'])).err, 'no option --all')
+})
+
+live('the list and the help need no cluster', async () => {
+  assert.match((await drill(['--list'])).out, /^qemu-killed /m)
+  assert.match((await drill(['--help'])).out, /^Usage: npm run test:real -- live .*--vm-image/ms)
 })
 
 live('only what has both the pool and the marker is removed', () => {
@@ -230,7 +236,7 @@ live('--network gives each guest an address of its own, and takes nothing else',
   )
   const bad = ['', 'ip=dhcp', 'vmbr0;id', 'vmbr0,ip=10.0.0.253/24', 'vmbr0,ip=1/8', 'vmbr0,mtu=9']
   for (const typed of bad) assert.throws(() => cardsOf(typed), /--network/, typed)
-  const { code, err } = await run(['drill', '--live', '--network', 'vmbr0,ip=10.0.0.9'])
+  const { code, err } = await drill(['--network', 'vmbr0,ip=10.0.0.9'])
   assert.is(code, 2)
   assert.match(err, /invalid ip.*Examples/s)
 })

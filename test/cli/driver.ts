@@ -31,10 +31,13 @@ export const demoEnv = (folder: string) => ({
 })
 
 export type Told = { code: number; out: string; err: string }
-type Given = Partial<Io> & { piped?: string; answers?: string[] }
+type Given = Partial<Io> & { piped?: string; answers?: string[]; main?: typeof runCommand }
 
 /** Runs a command line in this process; returns its output and exit code. Questions take `answers` in turn. */
-export const run = async (argv: string[], { piped = '', answers, ...given }: Given = {}) => {
+export const run = async (
+  argv: string[],
+  { piped = '', answers, main = runCommand, ...given }: Given = {},
+) => {
   let out = ''
   const write = (text: string) => {
     out += text
@@ -69,7 +72,7 @@ export const run = async (argv: string[], { piped = '', answers, ...given }: Giv
     onSignal: () => () => {},
     ...given,
   }
-  const code = await runCommand(argv, io)
+  const code = await main(argv, io)
   return { code, out: out.replace(/\n$/, ''), err: err.join('\n') }
 }
 

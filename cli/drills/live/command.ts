@@ -1,4 +1,4 @@
-/** `jarvis drill --live`: checks the options, asks, and runs the live drills. */
+/** `npm run test:real -- live`: checks the options, asks, and runs the live drills. */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,8 +8,9 @@ import { loadConfig } from '../../../lib/config/config.ts'
 import { type Db, openDb } from '../../../lib/db/db.ts'
 import { migrate, readMigrations } from '../../../lib/db/migrate.ts'
 import { createHostKeys } from '../../../lib/ssh/host-keys.ts'
-import { type Args, numberOf, textOf } from '../../command.ts'
+import { type Args, type Command, helpOf, numberOf, readArgs, textOf } from '../../command.ts'
 import { exit, type Io } from '../../io.ts'
+import { reportErrors } from '../../run.ts'
 import { createChild } from './child.ts'
 import { discover } from './discover.ts'
 import { compareRestarts, compareServices, type LiveResult } from './judge.ts'
@@ -22,7 +23,62 @@ import type { LiveDrill } from './trial.ts'
 
 const DATABASE = 'jarvis.db'
 
-export const drillLive = async (args: Args, io: Io): Promise<number> => {
+const options: Command['options'] = {
+  list: { type: 'boolean', help: 'list the drills' },
+  yes: { type: 'boolean', help: 'do not ask before creating guests' },
+  config: { type: 'string', value: 'FILE', help: 'the jarvis.yaml of the cluster' },
+  node: { type: 'string', value: 'NODE', help: 'where the guests run (the first node)' },
+  template: {
+    type: 'string',
+    value: 'VOLUME',
+    help: 'container template (Debian or Ubuntu)',
+  },
+  storage: { type: 'string', value: 'NAME', help: 'storage for the disks of containers' },
+  network: {
+    type: 'string',
+    value: 'CARD',
+    help: 'also break services, in guests with this card (bridge=vmbr0,ip=dhcp)',
+  },
+  'at-once': { type: 'string', value: 'N', help: 'drills in parallel (3)' },
+  disposable: {
+    type: 'string',
+    value: 'NODE',
+    help: 'also break, reboot and reset this node',
+  },
+  'disposable-cluster': {
+    type: 'boolean',
+    help: 'also update that node, use HA, and break the other nodes',
+  },
+  'vm-image': {
+    type: 'string',
+    value: 'FILE',
+    help: 'a disk image of Debian on the node, for the drills with a real VM',
+  },
+  'reset-command': {
+    type: 'string',
+    value: 'COMMAND',
+    help: 'power-cycles that node; runs on this machine',
+  },
+}
+
+const command: Command = {
+  usage: ['[NAME…] [--disposable NODE]'],
+  options,
+  words: 100,
+  run: (args, io) => drillLive(args, io),
+}
+
+/** Returns the exit code. */
+export const runLiveCommand = (argv: string[], io: Io): Promise<number> =>
+  reportErrors(argv, io, async () => {
+    const args = readArgs(command, argv)
+    if (!args.values.help) return command.run(args, io)
+    const help = helpOf('live', 'break guests of its own on a real cluster', command)
+    io.out(help.replaceAll('jarvis live', 'npm run test:real -- live'))
+    return exit.ok
+  })
+
+const drillLive = async (args: Args, io: Io): Promise<number> => {
   if (args.values.list) return list(args, io)
   const disposable = textOf(args, 'disposable')
   const drills = chooseDrills(

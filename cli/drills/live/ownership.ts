@@ -6,7 +6,7 @@ export const USER = `${NAME}@pve`
 /** A storage, and its volume group on each node. */
 export const THIN = `${NAME}-thin`
 export const FOLDER = `/var/lib/${NAME}`
-/** The notes of each guest, and the comment of the pool and the user. */
+/** The notes of each guest, and the comment of the pool and the user. Other words would orphan what a killed run has left. */
 export const MARKER = 'Made by jarvis drill --live. Safe to delete.'
 
 const BY_JARVIS = /\bby Jarvis(?: \(protected .*\))?$/

@@ -1,4 +1,4 @@
-/** What `jarvis drill --live` prints: its plan, a line for each drill, and the summary. */
+/** What `npm run test:real -- live` prints: its plan, a line for each drill, and the summary. */
 import type { Site } from './discover.ts'
 import {
   compareRestarts,

@@ -51,7 +51,7 @@ export const chooseDrills = (
     const drill = liveDrills.find((d) => d.name === name)
     if (!drill)
       throw new AppError('not-found', `There is no live drill ${name}.`, {
-        next: 'jarvis drill --live --list',
+        next: 'npm run test:real -- live --list',
       })
     if (drill.touchesNode && !isDisposable)
       throw new AppError('invalid', `${name} breaks the node itself.`, {
