@@ -24,7 +24,7 @@ const SCRIPTS: Record<string, Record<string, Program>> = {
       env: { FAULTS: '.' },
     },
     investigations: program('whether investigations fit a model', 'test/model/investigations.ts'),
-    live: program('drills on a real Proxmox node', 'cli/drills/live/main.ts'),
+    live: program('drills on a real Proxmox node', 'test/live/main.ts'),
     looks: program('overflow, overlaps and accessibility of pages', 'test/looks/run.ts'),
     model: program('the chat with a llama-server', 'test/model/run.ts'),
     opencode: { ...program('OpenCode in containers', 'test/claude/run.ts'), args: ['opencode'] },
