@@ -1,4 +1,5 @@
 /** What the end of a lease does: tool calls, with the checks and the record of every other one. */
+import { randomUUID } from 'node:crypto'
 import type { LeaseActions } from '../../environments/leases.ts'
 import type { Requester } from '../action-store.ts'
 import type { ToolExecutor } from '../types.ts'
@@ -16,7 +17,9 @@ export const leaseActions = (
   tools: Pick<ToolExecutor, 'call'>,
 ): Pick<LeaseActions, 'expire' | 'start'> => {
   const call = (tool: string) => async (name: string) => {
-    const { state, text } = await tools.call({ tool, args: { name }, caller: LEASES })
+    // No call depends on the result of another, so the error of one must not taint the next.
+    const context = `session/lease ${randomUUID()}`
+    const { state, text } = await tools.call({ tool, args: { name }, caller: LEASES, context })
     return state === 'done' || state === 'running' ? undefined : text
   }
   return { expire: call('environment_expire'), start: call('environment_start') }
