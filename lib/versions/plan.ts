@@ -9,6 +9,8 @@ import type { WorkingVersion } from './types.ts'
 
 export type KeepingPlan = {
   keep: WorkingVersion[]
+  /** These programs work, so a copy of them that is outdated may be made anew. */
+  renew?: WorkingVersion[]
   /** Each has the state that it gets. */
   drop: WorkingVersion[]
   /** The programs that going back has set aside go now, and not after a week. */
@@ -116,8 +118,12 @@ export const planKeeping = (situation: Situation): KeepingPlan | undefined => {
     .sort((a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind))
     .slice(0, MOST_AT_ONCE)
   const drop = listDropped(kept, situation)
+  const renew = kept
+    .filter((one) => hasConsent && one.kind === 'program' && isAtWork(one, inside))
+    .filter(({ id }) => !drop.some((one) => one.id === id))
+    .slice(0, MOST_AT_ONCE - keep.length)
   const dropsSetAside = setAsideBytes > 0 && measureLack(findDisk(inside), TIGHT_PERCENT) > 0
   const mayHaveFiles = kept.length > 0 || setAsideBytes > 0 || inspection?.at === 0
   const isDue = keep.length + drop.length > 0 || dropsSetAside || (isStale && mayHaveFiles)
-  return isDue ? { keep, drop, dropsSetAside } : undefined
+  return isDue ? { keep, renew, drop, dropsSetAside } : undefined
 }

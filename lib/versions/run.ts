@@ -51,7 +51,12 @@ const listArguments = (site: JobSite, guest: Machine, plan: KeepingPlan): string
     `${Math.floor(measurePoolRoom(listPools(site, guest)) / 1024)}`,
     plan.dropsSetAside ? 'drop' : 'leave',
     staying.map(({ id }) => id).join(' '),
-    ...plan.keep.flatMap(({ kind, id, args }) => [kind, id, `${args.length}`, ...args]),
+    ...[...plan.keep, ...(plan.renew ?? [])].flatMap(({ kind, id, args }) => [
+      kind,
+      id,
+      `${args.length}`,
+      ...args,
+    ]),
   ]
 }
 

@@ -13,7 +13,7 @@ const READ_AFTER_MINUTES = 20 * 60
 
 /** A folder has the name of a version only while it is whole, so it is renamed after its making and before its deletion. */
 const COPIES = `verify() { :; }
-list_renewal() { :; }
+is_outdated() { false; }
 call() { ( cd "$2" && "load_$1" && shift 2 && set -f && "$@" ); }
 list_files() { ( cd "$1" && shift && find . -type f ! -name '.jarvis-*' -exec "$@" {} + | sort ); }
 sweep() { rm -rf .half; }
@@ -56,11 +56,6 @@ make_copy() {
     list_files "$stage" md5sum >"$stage/.jarvis-sums" &&
     echo "$kind $size" >"$stage/.jarvis-kind" &&
     { [ ! -d "./$id" ] || mv "./$id" .half/.former; } && mv "$stage" "./$id"
-}
-renew() {
-  read -r kind size <"./$id/.jarvis-kind" && call "$kind" "./$id" list_renewal >${RUN_IN}/renewal || return
-  while IFS= read -r word; do set -- "$@" "$word"; done <${RUN_IN}/renewal
-  [ $# = 0 ] || make_copy "$@"
 }`
 
 const MAIN = `trap : TERM
@@ -92,12 +87,11 @@ while [ $# -gt 0 ]; do
   kind=$1 id=$2 count=$3; shift 3
   words=
   for n in $(seq "$count"); do words="$words \\"\\\${$n}\\""; done
-  if [ -d "./$id" ]; then :
+  if [ -d "./$id" ]; then call "$kind" "./$id" is_outdated && eval "make_copy $words" 2>>${RUN_IN}/errors; sweep
   elif eval "make_copy $words" 2>>${RUN_IN}/errors; then report_kept "$id" && sweep
   else sweep; echo "$why $id" >&3; fi
   shift "$count"
 done
-for id in $wanted; do renew 2>>${RUN_IN}/errors; sweep; done
 echo 'done' >&3`
 
 const CONTROL = `is_running() { pid=$(cat ${RUN_IN}/pid 2>/dev/null) && grep -qs ${KEEPING_MARK} "/proc/$pid/environ"; }

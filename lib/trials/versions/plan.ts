@@ -24,7 +24,6 @@ export type Versions = Omit<WayOfReturn, 'losses'> & {
   undoWarnings?: string[] | undefined
   updates: Package[]
   held: HeldVersion[]
-  /** Jobs of earlier releases compare no data. */
 }
 
 export const askIn =

@@ -42,7 +42,7 @@ END {
 /**
  * Both functions take `STAMP:PATH` for each place. `manifest` lists the archive in its order. `data` has the
  * databases, settings and filled folders without which the program must not start. A copy without the file
- * `has-no-secrets` is made anew while its version is installed. After that it may be the only way back, and stays until it expires.
+ * `has-no-secrets` is made anew while its version works and has its data. Otherwise it may be the only way back, and stays until it expires.
  */
 const FUNCTIONS = `${LIST_PLACE}
 ${PACK}
@@ -60,11 +60,7 @@ list_data() {
   done
 }
 measure() { list_program "$@" | awk '$1 != "data" { sum += $2 + 2048 } END { printf "%d\\n", sum / 1024 }'; }
-list_renewal() {
-  [ ! -e has-no-secrets ] || return 0
-  while IFS= read -r stamp; do is_installed "$stamp" </dev/null || return 0; done <stamps
-  cat stamps
-}
+is_outdated() { [ ! -e has-no-secrets ] && while read -r path; do [ -e "$path" ] || return; done <data; }
 keep() {
   is_installed "$@" && list_program "$@" >manifest && list_data >data && : >has-no-secrets || return
   { grep -v '^data' manifest | cut -f 5; grep '^data' manifest | cut -f 5 | while read -r path; do [ ! -d "$path" ] || echo "$path"; done; } >members

@@ -119,20 +119,15 @@ test('a copy holds no settings and no private file, and going back leaves them a
   assert.is(found, 'new\n1.0\ncode')
 })
 
-test('a copy that may hold settings is made anew, but only while its version is installed', async () => {
+test('a copy that may hold settings is outdated, but only while the program has its data', async () => {
   const kept = await keep()
-  const listRenewal = async () =>
-    (
-      await run(
-        guestScript('test', `set -f\n${programKeeper.functions}\ncd "$1"; list_renewal`),
-        kept,
-      )
-    ).out
-  assert.is(await listRenewal(), '')
+  const script = guestScript('test', `set -f\n${programKeeper.functions}\ncd "$1"; is_outdated`)
+  const isOutdated = async () => (await run(script, kept)).code === 0
+  assert.not.ok(await isOutdated())
   await sh(`rm ${kept}/has-no-secrets`)
-  assert.match(await listRenewal(), /^\S+:\/opt\/shop$/m)
-  await sh('release 2.10')
-  assert.is(await listRenewal(), '')
+  assert.ok(await isOutdated())
+  await sh('rm .env')
+  assert.not.ok(await isOutdated())
 })
 
 test('a program does not go back without settings that its copy has left out', async () => {

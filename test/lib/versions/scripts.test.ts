@@ -17,7 +17,7 @@ const test = suiteNeeding(
 const START = buildStart({
   program: {
     functions:
-      'measure() { echo "$1"; }\nkeep() { sh -c "$2"; }\nverify() { pwd >../../verified; false; }\nlist_renewal() { [ ! -e again ] || cat again; }',
+      'measure() { echo "$1"; }\nkeep() { sh -c "$2"; }\nverify() { pwd >../../verified; false; }\nis_outdated() { [ -e again ]; }',
   },
 })
 let disk: string
@@ -99,15 +99,21 @@ test('damaged and unwanted copies go, and a folder of the owner stays', async ()
   assert.match(sh('cat verified'), /whole$/m, 'the keeper has renewed the notes of the whole copy')
 })
 
-test('a copy that must be made anew stays until its successor is whole', async () => {
-  await run(
-    '',
-    ['a', 'b', 'c'].flatMap((id) => copy(id)),
-  )
-  sh(`cd versions; printf '10\\necho two >file\\n' >a/again; printf '10\\nfalse\\n' >b/again
-    for id in a b; do (cd $id; stat -c '%s %n' ./again ./file | sort >.jarvis-sizes); done`)
-  assert.match(await run('a b c'), /^kept a .*\nkept b .*\nkept c .*\ninspected\ndone/)
-  assert.is(sh('cat versions/*/file; ls -A versions'), 'two\none\none\na\nb\nc\n')
+test('an outdated copy stays until its successor is whole', async () => {
+  const OUTDATED = 'echo one >file; : >again'
+  await run('', [
+    ...copy('a', OUTDATED),
+    ...copy('b', OUTDATED),
+    ...copy('c'),
+    ...copy('d', OUTDATED),
+  ])
+  const anew = [
+    ...copy('a', 'echo two >file'),
+    ...copy('b', 'false'),
+    ...copy('c', 'echo two >file'),
+  ]
+  assert.match(await run('a b c d', anew), /^(kept .*\n){4}inspected\ndone/)
+  assert.is(sh('echo $(cat versions/*/file; ls -A versions)'), 'two one one one a b c d\n')
 })
 
 test('a program that was set aside is counted, and goes after a week', async () => {
