@@ -17,6 +17,7 @@ import {
 } from '../define-tool.ts'
 import { keyOfArgs, machineInput } from '../inside/machine-input.ts'
 import { type ReachedMachine, reachMachine } from '../inside/reach.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { describeEffect, findApplication } from './find.ts'
 
@@ -60,12 +61,7 @@ export const applicationRestart = defineActionTool({
       reason: 'the application starts again by itself',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Restart the application[ {application}] in {label}',

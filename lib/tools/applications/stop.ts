@@ -15,6 +15,7 @@ import { outcomeOf } from '../containers/engine.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { keyOfArgs, machineInput } from '../inside/machine-input.ts'
 import { reachMachine, requireApplication } from '../inside/reach.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { readUntilExpected } from '../verify.ts'
 import { describeEffect, findApplication } from './find.ts'
@@ -61,12 +62,7 @@ export const applicationStop = defineActionTool({
       reason: 'a stopped application can be started again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: false,
-    exemptions: [],
+    ...OPERATOR_CHANGE,
   },
   words: {
     action: 'Stop the application[ {application}] in {label}',

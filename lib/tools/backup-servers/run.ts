@@ -22,6 +22,7 @@ import {
   type Signals,
   type ToolContext,
 } from '../define-tool.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 
 /** One task each, so the newest come first. */
 const MOST_VERIFIED = 50
@@ -30,11 +31,7 @@ const nameInput = z.string().regex(/^\w[\w.-]{0,63}$/, 'expected a name')
 
 const RULES = {
   taint: 'if suspicious',
-  approver: 'operate',
-  destroysGuest: false,
-  takesNodeDown: false,
-  hiddenFromViewers: 'nothing',
-  proposable: false,
+  ...OPERATOR_CHANGE,
   exemptions: ['quorum', 'protection'],
 } as const
 

@@ -6,6 +6,7 @@ import { defineActionTool, type PreparedAction, refusal, type ToolContext } from
 import { keyOfArgs, machineInput } from '../inside/machine-input.ts'
 import { reachMachine } from '../inside/reach.ts'
 import { unitInput } from '../inside/unit-restart.ts'
+import { ADMIN_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { guestFileRead, keptInput, locateKept, pathInput, whyNotUnasked } from './file-read.ts'
 import { prepareChange } from './prepare.ts'
@@ -56,12 +57,9 @@ export const guestFileEdit = defineActionTool({
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'it changes a file that a service reads' },
     taint: 'always',
-    approver: 'admin',
-    destroysGuest: false,
-    takesNodeDown: false,
+    ...ADMIN_CHANGE,
     hiddenFromViewers: 'contents',
     proposable: true,
-    exemptions: [],
   },
   words: {
     action: 'Edit a file in {label}',

@@ -21,6 +21,7 @@ import {
 } from '../define-tool.ts'
 import { keyOfArgs, machineInput } from '../inside/machine-input.ts'
 import { maskLog, reachMachine } from '../inside/reach.ts'
+import { ADMIN_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { renderLog } from '../text-table.ts'
 
@@ -132,12 +133,7 @@ export const guestFileRead = defineActionTool({
       when: 'for a file that belongs to no service, or that a paid model may not read unasked',
     },
     taint: 'always',
-    approver: 'admin',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: false,
-    exemptions: [],
+    ...ADMIN_CHANGE,
   },
   words: {
     action: 'Read a file in {label}',

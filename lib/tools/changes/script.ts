@@ -7,6 +7,7 @@ import { USUAL_MINUTES } from '../../trials/script/plan.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
 import { vmidInput } from '../guests/target.ts'
 import { unitInput } from '../inside/unit-restart.ts'
+import { RUNS_COMMAND } from '../presets.ts'
 import { prepareChange } from './prepare.ts'
 
 const LONGEST_SCRIPT = 6000
@@ -70,11 +71,8 @@ export const guestScript = defineActionTool({
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'a script can do anything in its guest' },
     taint: 'always',
-    approver: 'admin',
-    destroysGuest: false,
-    takesNodeDown: false,
+    ...RUNS_COMMAND,
     hiddenFromViewers: 'contents',
-    proposable: false,
     exemptions: ['as mandated'],
   },
   words: {

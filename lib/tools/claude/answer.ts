@@ -10,6 +10,7 @@ import type { Answer } from '../../claude/protocol.ts'
 import { allow, choose, refuse } from '../../claude/questions.ts'
 import type { Question } from '../../claude/types.ts'
 import { defineActionTool } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { claudeAction, requireClaude, runNumber } from './action.ts'
 
 export const claudeAnswer = defineActionTool({
@@ -27,11 +28,8 @@ export const claudeAnswer = defineActionTool({
       reason: 'Claude Code works in its own container, and can be stopped',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
+    ...PROPOSABLE_CHANGE,
     hiddenFromViewers: 'command',
-    proposable: true,
     exemptions: ['quorum', 'protection'],
   },
   words: {

@@ -8,6 +8,7 @@ import { discardRefOf, isBranch } from '../../claude/changes.ts'
 import type { Changes } from '../../claude/review.ts'
 import type { Run } from '../../claude/types.ts'
 import { defineActionTool } from '../define-tool.ts'
+import { OPERATOR_CHANGE, PROPOSABLE_CHANGE } from '../presets.ts'
 import { claudeAction, requireClaude, runLabel, runNumber } from './action.ts'
 
 const common = { topic: 'jarvis' as const, tasks: [] }
@@ -22,11 +23,7 @@ export const claudeCommit = defineActionTool({
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'a commit can be reverted' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['quorum', 'protection'],
   },
   words: {
@@ -83,11 +80,7 @@ export const claudeDiscard = defineActionTool({
       reason: 'it takes back all that has changed during the run',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['quorum', 'protection'],
   },
   words: {
@@ -161,13 +154,9 @@ export const claudeUndoDiscard = defineActionTool({
   proof: 'git has applied the changes',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the changes can be discarded again' },
-    asksMachines: true,
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: false,
+    ...OPERATOR_CHANGE,
+    asksMachines: true,
     exemptions: ['quorum', 'protection'],
   },
   words: {

@@ -10,6 +10,7 @@ import type { ClaudeSettings } from '../../claude/types.ts'
 import { rereadForAgent } from '../../environments/changed-file.ts'
 import { defineActionTool, type ToolContext } from '../define-tool.ts'
 import { reviewChanges } from '../environments/changed-file.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { claudeAction, requireClaude, runNumber } from './action.ts'
 
 export const claudeDispatch = defineActionTool({
@@ -27,12 +28,9 @@ export const claudeDispatch = defineActionTool({
       reason: 'Claude Code works in its own container, within a budget',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
+    ...PROPOSABLE_CHANGE,
     // The task of an agent often says which commands to run.
     hiddenFromViewers: 'arguments',
-    proposable: true,
     exemptions: ['quorum', 'protection'],
   },
   words: {

@@ -5,6 +5,7 @@ import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { isBranch } from '../../claude/changes.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { claudeAction, requireClaude, runLabel, runNumber } from './action.ts'
 
 export const claudePush = defineActionTool({
@@ -16,11 +17,7 @@ export const claudePush = defineActionTool({
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'the commits leave the environment' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['quorum', 'protection'],
   },
   words: {

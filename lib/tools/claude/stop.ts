@@ -3,6 +3,7 @@ import * as z from 'zod'
 import { agentOf } from '../../base/agents.ts'
 import { keyOf } from '../../base/keys.ts'
 import { defineActionTool } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { claudeAction, requireClaude, runLabel, runNumber } from './action.ts'
 
 export const claudeStop = defineActionTool({
@@ -14,11 +15,7 @@ export const claudeStop = defineActionTool({
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the run can be resumed' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['quorum', 'protection'],
   },
   words: {

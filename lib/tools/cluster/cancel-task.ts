@@ -12,6 +12,7 @@ import {
   type ToolContext,
 } from '../define-tool.ts'
 import { requireOperateRole } from '../guests/target.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 
 export const cancelTask = defineActionTool({
@@ -30,12 +31,7 @@ export const cancelTask = defineActionTool({
       by: 'task',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Stop {label}',

@@ -2,6 +2,7 @@
 import * as z from 'zod'
 import { harmless, quoted } from '../../base/sanitize.ts'
 import { defineActionTool, type PreparedAction, refusal } from '../define-tool.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 
 const MAX_TEXT = 8000
 
@@ -19,11 +20,7 @@ export const sendMail = defineActionTool({
       reason: 'sends mail only to configured addresses',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: false,
+    ...OPERATOR_CHANGE,
     exemptions: ['quorum', 'protection'],
   },
   words: {

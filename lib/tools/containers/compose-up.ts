@@ -12,6 +12,7 @@ import {
   type ToolContext,
 } from '../define-tool.ts'
 import { joinNames } from '../find-target.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 import { changeOf, findProject } from './compose-project.ts'
 import {
@@ -47,12 +48,7 @@ export const composeUp = defineActionTool({
       reason: 'containers are recreated from the current compose file',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Bring up {label}',

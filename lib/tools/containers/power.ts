@@ -10,6 +10,7 @@ import {
   type ReadBack,
   type ToolContext,
 } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 import {
   type ContainerState,
@@ -157,11 +158,7 @@ export const dockerStart = containerPowerTool({
       reason: 'a started container can be stopped again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3'],
   },
   words: {
@@ -193,12 +190,7 @@ export const dockerStop = containerPowerTool({
       reason: 'a stopped container can be started again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Stop {label}',
@@ -224,11 +216,7 @@ export const dockerRestart = containerPowerTool({
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the container starts again by itself' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3'],
   },
   words: {

@@ -3,7 +3,8 @@ import * as z from 'zod'
 import { clean } from '../../base/log.ts'
 import { probeCommand, unreadable } from '../../cluster/probes/command.ts'
 import { nodeInput } from '../find-target.ts'
-import { CURE_RULES, nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
+import { nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
 import { readProbe } from './reading.ts'
 
 const DAYS_LEFT = 30
@@ -68,7 +69,8 @@ export const certificateRenew = nodeCure({
   proof: 'the new certificate lasts longer than 30 days',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the new certificate has the same names' },
-    ...CURE_RULES,
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Renew the {label}',
@@ -96,7 +98,8 @@ export const certificateRestore = nodeCure({
   proof: 'the certificate of the cluster is valid, its key fits, and pveproxy answers',
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'an uploaded certificate is removed' },
-    ...CURE_RULES,
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Replace the {label}',

@@ -1,6 +1,7 @@
 import * as z from 'zod'
 import { crashEvidence, LXC_FILE, QEMU_FILE } from '../../cluster/probes/crash-evidence.ts'
 import { nodeInput } from '../find-target.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { installFile, nodeCure } from './node-cure.ts'
 
 const FILES = [LXC_FILE, QEMU_FILE]
@@ -18,11 +19,7 @@ export const crashEvidenceSet = nodeCure({
       reason: 'two files that only add lines to the journal can be removed again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     // Its runbook starts by itself only if the owner has agreed in the set-up.
     exemptions: ['asking at level 3'],
   },

@@ -3,7 +3,8 @@ import * as z from 'zod'
 import { usbDisks } from '../../problems/subjects/disks.ts'
 import { networkMounts } from '../../problems/subjects/network.ts'
 import { nodeInput } from '../find-target.ts'
-import { CURE_RULES, nodeCure } from './node-cure.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
+import { nodeCure } from './node-cure.ts'
 import { readProbe } from './reading.ts'
 
 export const usbReset = nodeCure({
@@ -14,7 +15,8 @@ export const usbReset = nodeCure({
   proof: 'the disk has a device',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'reconnects a disk that nothing can use' },
-    ...CURE_RULES,
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
   },
   words: { action: 'Reconnect {label}', button: 'Reconnect', noun: 'Reset', doing: 'being reset' },
   input: () =>
@@ -50,7 +52,8 @@ export const shareRelease = nodeCure({
   proof: 'the share is no longer mounted',
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'programs that use the share get errors' },
-    ...CURE_RULES,
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
   },
   words: { action: 'Release {label}', button: 'Release', noun: 'Release', doing: 'being released' },
   input: () =>

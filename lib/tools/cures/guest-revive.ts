@@ -18,6 +18,7 @@ import {
   requireOperateRole,
   vmidInput,
 } from '../guests/target.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 
 /** A storage with less free space freezes its machines again at once. */
 const ROOM = 256 * 1024 ** 2
@@ -37,11 +38,7 @@ export const guestResume = defineActionTool({
       reason: 'the guest continues where it was paused',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3'],
   },
   words: { action: 'Resume {label}', button: 'Resume', noun: 'Resume', doing: 'being resumed' },
@@ -104,11 +101,7 @@ export const guestReset = defineActionTool({
       reason: 'nothing in a halted machine runs or can be saved',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3'],
   },
   words: { action: 'Reset {label}', button: 'Reset', noun: 'Reset', doing: 'being reset' },

@@ -9,6 +9,7 @@ import { stepFor } from '../../space/grow/plan.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
 import { NEVER_SHRINKS, nameDisk, roomToGrow } from '../guests/disk-room.ts'
 import { type GuestTarget, guestTarget, vmidInput } from '../guests/target.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 import { requireSsh, runAll } from './node-cure.ts'
 import { prepareVmGrowth } from './vm-disk.ts'
@@ -114,14 +115,9 @@ export const guestMemoryRaise = defineActionTool({
       highest: 'YELLOW',
       reason: 'the memory can be set back',
     },
-    asksMachines: true,
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
+    asksMachines: true,
   },
   words: {
     action: 'Give more memory to {label}',
@@ -168,12 +164,7 @@ export const guestDiskGrow = defineActionTool({
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'a disk cannot be shrunk again' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Enlarge the disk of {label}',

@@ -6,6 +6,7 @@ import { isWorking } from '../../job-steps/guest-mark.ts'
 import type { Outcome } from '../../proxmox/types.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { guestTarget, vmidInput } from '../guests/target.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 import { requireSsh } from './node-cure.ts'
 
@@ -21,11 +22,7 @@ export const guestThaw = defineActionTool({
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the writes that wait are carried out' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3'],
   },
   words: { action: 'Thaw {label}', button: 'Thaw', noun: 'Thaw', doing: 'being thawed' },

@@ -10,8 +10,9 @@ import { clean } from '../../base/log.ts'
 import { isConsoleTask } from '../../base/task-types.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
 import { type GuestTarget, guestTarget, vmidInput } from '../guests/target.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
-import { CURE_RULES, requireSsh, runAll } from './node-cure.ts'
+import { requireSsh, runAll } from './node-cure.ts'
 
 export const guestUnlock = defineActionTool({
   name: 'guest_unlock',
@@ -28,7 +29,8 @@ export const guestUnlock = defineActionTool({
       when: 'if the lock is not that of a backup',
       reason: 'no job needs the lock any more',
     },
-    ...CURE_RULES,
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3'],
   },
   words: { action: 'Unlock {label}', button: 'Unlock', noun: 'Unlocking', doing: 'being unlocked' },

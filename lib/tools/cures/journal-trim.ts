@@ -3,7 +3,8 @@ import { bytes } from '../../base/format.ts'
 import { journal } from '../../cluster/probes/commands/journal.ts'
 import { VACUUM_JOURNAL } from '../../space/commands.ts'
 import { nodeInput } from '../find-target.ts'
-import { CURE_RULES, nodeCure } from './node-cure.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
+import { nodeCure } from './node-cure.ts'
 import { readProbe } from './reading.ts'
 
 /** journald keeps the file it writes to, so a little more may remain. */
@@ -21,7 +22,8 @@ export const journalTrim = nodeCure({
       highest: 'YELLOW',
       reason: 'deletes only old entries, which journald would drop later',
     },
-    ...CURE_RULES,
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
   },
   words: { action: 'Trim the {label}', button: 'Trim', noun: 'Trim', doing: 'being trimmed' },
   input: () => z.strictObject({ node: nodeInput }),

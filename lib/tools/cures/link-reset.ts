@@ -1,8 +1,9 @@
 /** Resets the link of a network card that sends nothing. */
 import * as z from 'zod'
 import { nodeInput } from '../find-target.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { cardInput, readCounters } from './network.ts'
-import { CURE_RULES, nodeCure, type ReadOnNode } from './node-cure.ts'
+import { nodeCure, type ReadOnNode } from './node-cure.ts'
 
 /** Prints the cards that this SSH session may use, also below a VLAN, bridge or bond. */
 const SESSION_CARDS = `below() { echo "$1"; for l in /sys/class/net/"$1"/lower_*; do [ ! -e "$l" ] || below "\${l##*/lower_}"; done; }
@@ -54,7 +55,8 @@ export const linkReset = nodeCure({
       when: 'unless packets wait in the card and none leaves',
       reason: 'nothing gets through the card anyway',
     },
-    ...CURE_RULES,
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3'],
   },
   words: {

@@ -3,7 +3,8 @@ import { harmless } from '../../base/sanitize.ts'
 import { unreadable } from '../../cluster/probes/command.ts'
 import { fstabMounts } from '../../cluster/probes/commands/fstab-mounts.ts'
 import { nodeInput } from '../find-target.ts'
-import { CURE_RULES, nodeCure, type Reading } from './node-cure.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
+import { nodeCure, type Reading } from './node-cure.ts'
 import { readMatch, readProbe } from './reading.ts'
 import { FIND_STRAY, MOVE_STRAY } from './stray-files.ts'
 
@@ -23,7 +24,8 @@ export const mountStart = nodeCure<{ node: string; path: string }, Reading & { h
       when: 'if it moves stray files',
       reason: 'it can be unmounted again',
     },
-    ...CURE_RULES,
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3'],
   },
   words: { action: 'Mount {label}', button: 'Mount', noun: 'Mount', doing: 'being mounted' },

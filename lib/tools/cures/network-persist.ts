@@ -2,6 +2,7 @@
 import * as z from 'zod'
 import { OPEN_BRIDGES } from '../../problems/docker-firewall.ts'
 import { nodeInput } from '../find-target.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 import {
   bridgeInput,
   cardInput,
@@ -12,7 +13,6 @@ import {
   setPolicy,
 } from './network.ts'
 import {
-  CURE_RULES,
   installFile,
   type NodeCommand,
   nodeCure,
@@ -68,9 +68,9 @@ const shared = {
   hidden: false,
   proof: 'the setting and its unit are both there, or both gone',
   rules: {
-    ...CURE_RULES,
     tier: { lowest: 'RED', highest: 'RED', reason: 'it changes the network of a node for good' },
-    proposable: false,
+    taint: 'if suspicious',
+    ...OPERATOR_CHANGE,
   },
   words: {
     action: 'Keep the fix for {label} after a reboot',

@@ -3,7 +3,8 @@ import * as z from 'zod'
 import { unreadable } from '../../cluster/probes/command.ts'
 import { dockerBlocksGuests, ROUTING_RULE } from '../../problems/docker-firewall.ts'
 import { nodeInput } from '../find-target.ts'
-import { CURE_RULES, nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
+import { nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
 import { readMatch, readProbe } from './reading.ts'
 
 export const cardInput = z
@@ -54,7 +55,8 @@ export const offloadOff = nodeCure({
   proof: 'the card reports the setting as off',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the setting can be switched on again' },
-    ...CURE_RULES,
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3'],
   },
   words: {
@@ -95,7 +97,8 @@ export const bridgeAllow = nodeCure<
   proof: 'Docker no longer blocks bridged packets',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the rule can be removed again' },
-    ...CURE_RULES,
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Restore guest networking on {label}',

@@ -42,17 +42,6 @@ export const installFile = (path: string, text: string): NodeCommand => ({
   input: text,
 })
 
-/** The rules of most repairs, without their tier. */
-export const CURE_RULES = {
-  taint: 'if suspicious',
-  approver: 'operate',
-  destroysGuest: false,
-  takesNodeDown: false,
-  hiddenFromViewers: 'nothing',
-  proposable: true,
-  exemptions: [],
-} as const
-
 /** Runs a command that only reads. */
 export type ReadOnNode = (
   words: string | string[],

@@ -1,6 +1,7 @@
 import * as z from 'zod'
 import { nodeInput } from '../find-target.ts'
-import { CURE_RULES, nodeCure } from './node-cure.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
+import { nodeCure } from './node-cure.ts'
 
 export const poolResume = nodeCure({
   name: 'pool_resume',
@@ -11,7 +12,8 @@ export const poolResume = nodeCure({
     'its waiting writes reach the disks, and the kernel then reports the pool as online or degraded',
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'it writes to disks that have just failed' },
-    ...CURE_RULES,
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
   },
   words: { action: 'Resume {label}', button: 'Resume', noun: 'Resume', doing: 'being resumed' },
   input: () =>

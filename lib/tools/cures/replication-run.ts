@@ -13,8 +13,9 @@ import {
   type ToolContext,
 } from '../define-tool.ts'
 import { findOnlineNode, nodeInput } from '../find-target.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
-import { CURE_RULES, nothingToMend, requireSsh, runAll } from './node-cure.ts'
+import { nothingToMend, requireSsh, runAll } from './node-cure.ts'
 
 /** pvescheduler looks for due jobs once a minute, and runs them in turn. */
 const START_MS = minutes(3)
@@ -31,7 +32,8 @@ export const replicationRun = defineActionTool({
       highest: 'YELLOW',
       reason: 'replaces a copy that the next run replaces anyway',
     },
-    ...CURE_RULES,
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Run {label}',

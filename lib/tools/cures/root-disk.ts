@@ -5,7 +5,8 @@ import { bytes, count } from '../../base/format.ts'
 import { CLEAN_PACKAGES, purgeKernel } from '../../space/commands.ts'
 import { kernels, objectionOfApt, oldKernels } from '../../space/kernels.ts'
 import { nodeInput } from '../find-target.ts'
-import { CURE_RULES, nodeCure, type Reading } from './node-cure.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
+import { nodeCure, type Reading } from './node-cure.ts'
 import { readMatch, readProbe } from './reading.ts'
 
 /** The folder is never quite empty. */
@@ -17,8 +18,9 @@ export const packageCacheClean = nodeCure({
   description: 'Deletes the packages that apt has downloaded (apt-get clean).',
   proof: 'the cache takes up less than 1 MiB',
   rules: {
-    ...CURE_RULES,
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'apt downloads again what it needs' },
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
   },
   words: { action: 'Empty the {label}', button: 'Empty', noun: 'Cleanup', doing: 'being emptied' },
   input: () => z.strictObject({ node: nodeInput }),
@@ -44,8 +46,9 @@ export const kernelsRemove = nodeCure<{ node: string }, Reading & { names: strin
     'Purges old Proxmox kernels. Keeps the running one, the two newest, the newest of each series, and all that are pinned or held.',
   proof: 'dpkg lists no old kernel',
   rules: {
-    ...CURE_RULES,
     tier: { lowest: 'RED', highest: 'RED', reason: 'the node can no longer boot these kernels' },
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Remove the {label}',

@@ -3,6 +3,7 @@ import { guestScript } from '../../cluster/machine.ts'
 import { API_URLS, ASK_PMXCFS, GUEST_UNIT } from '../../cluster/probes/checkup/script.ts'
 import { isApiService, serviceTier, type TierRule, unitName } from '../../safety/tiers.ts'
 import { nodeInput } from '../find-target.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
 
 const unitInput = z
@@ -88,11 +89,7 @@ export const serviceStart = nodeCure<{ node: string; service: string }, UnitRead
       reason: 'a started service can be stopped again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3', 'as API repair'],
   },
   words: { action: 'Start {label}', button: 'Start', noun: 'Start', doing: 'being started' },

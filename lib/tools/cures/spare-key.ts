@@ -2,7 +2,8 @@ import * as z from 'zod'
 import { isKeyMissing } from '../../cluster/probes/spare-key.ts'
 import { ASK_SPARE_KEY, buildKeyCommand, COPY_SPARE_KEY } from '../../ssh/spare-key.ts'
 import { nodeInput } from '../find-target.ts'
-import { CURE_RULES, nodeCure, type Reading, requireSsh } from './node-cure.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
+import { nodeCure, type Reading, requireSsh } from './node-cure.ts'
 
 export const sshKeyCopy = nodeCure<{ node: string }, Reading, { keys: string[] }>({
   name: 'ssh_key_copy',
@@ -12,7 +13,8 @@ export const sshKeyCopy = nodeCure<{ node: string }, Reading, { keys: string[] }
   proof: 'authorized_keys2 has the key',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the line can be deleted again' },
-    ...CURE_RULES,
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
     asksMachines: true,
   },
   words: { action: 'Copy the {label}', button: 'Copy', noun: 'Copy', doing: 'being copied' },

@@ -2,7 +2,8 @@
 import * as z from 'zod'
 import { acceptsPasswords, SSHD_METHODS } from '../../problems/subjects/security.ts'
 import { nodeInput } from '../find-target.ts'
-import { CURE_RULES, installFile, nodeCure, type ReadOnNode } from './node-cure.ts'
+import { ADMIN_CHANGE } from '../presets.ts'
+import { installFile, nodeCure, type ReadOnNode } from './node-cure.ts'
 import { readProbe } from './reading.ts'
 
 /** sshd takes the first value that it reads, and Debian includes this folder first, sorted by name. */
@@ -31,10 +32,9 @@ export const sshPasswordsOff = nodeCure({
     'Makes the SSH server of a node accept only keys. Runs only after a new login with the key of Jarvis, and is undone if that login fails afterwards.',
   proof: 'sshd accepts no passwords, and a new login with the key works',
   rules: {
-    ...CURE_RULES,
     tier: { lowest: 'RED', highest: 'RED', reason: 'it locks out everybody who has no SSH key' },
-    approver: 'admin',
-    proposable: false,
+    taint: 'if suspicious',
+    ...ADMIN_CHANGE,
   },
   words: {
     action: 'Disable {label}',

@@ -5,7 +5,8 @@ import { findMountToRequire } from '../../problems/of-nodes/mount-users.ts'
 import type { StorageConfig } from '../../proxmox/storage.ts'
 import { nodeInput, unknownName } from '../find-target.ts'
 import { storageInput } from '../guests/backup.ts'
-import { CURE_RULES, nodeCure, type Reading } from './node-cure.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
+import { nodeCure, type Reading } from './node-cure.ts'
 import { readProbe } from './reading.ts'
 
 export const storageRequireMount = nodeCure<
@@ -20,7 +21,8 @@ export const storageRequireMount = nodeCure<
   proof: 'the storage has the option',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the option can be removed again' },
-    ...CURE_RULES,
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Set is_mountpoint of {label}',

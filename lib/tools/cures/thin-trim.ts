@@ -5,7 +5,8 @@ import { bytes, count } from '../../base/format.ts'
 import { matches, probeCommand } from '../../cluster/probes/command.ts'
 import { trimGuest } from '../../space/commands.ts'
 import { nodeInput } from '../find-target.ts'
-import { CURE_RULES, nodeCure, type Reading } from './node-cure.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
+import { nodeCure, type Reading } from './node-cure.ts'
 import { readProbe } from './reading.ts'
 
 /** `used`: bytes in all pools. The guests run, are not locked, and have a thin volume. */
@@ -42,8 +43,9 @@ export const thinTrim = nodeCure<{ node: string }, Reading & ThinPools>({
     'Runs fstrim for each running container, and for each VM with a guest agent and discard, that has a disk in an LVM thin pool of the node.',
   proof: 'the pools hold less data than before',
   rules: {
-    ...CURE_RULES,
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'frees only blocks of deleted files' },
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
   },
   words: { action: 'Trim the {label}', button: 'Trim', noun: 'Trim', doing: 'being trimmed' },
   input: () => z.strictObject({ node: nodeInput }),

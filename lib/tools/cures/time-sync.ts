@@ -1,6 +1,7 @@
 import * as z from 'zod'
 import { nodeInput } from '../find-target.ts'
-import { CURE_RULES, nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
+import { nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
 import { readMatch } from './reading.ts'
 
 const TRACKING =
@@ -44,7 +45,8 @@ export const timeSync = nodeCure({
       highest: 'YELLOW',
       reason: 'the time servers of the node keep its clock right',
     },
-    ...CURE_RULES,
+    taint: 'if suspicious',
+    ...PROPOSABLE_CHANGE,
   },
   words: { action: 'Set the {label}', button: 'Set', noun: 'Setting', doing: 'being set' },
   input: () => z.strictObject({ node: nodeInput }),

@@ -6,6 +6,7 @@ import { poolIn } from '../../environments/build/placement.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
 import { guestTarget, vmidInput } from '../guests/target.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { environmentsOf, keyOfEnvironment, nameInput } from './target.ts'
 
 export const environmentAdopt = defineActionTool({
@@ -25,12 +26,7 @@ export const environmentAdopt = defineActionTool({
       reason: 'Jarvis may then change and delete this container',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Adopt {label}',

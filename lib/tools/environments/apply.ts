@@ -12,6 +12,7 @@ import {
   type PreparedAction,
   type ToolContext,
 } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { reviewChanges } from './changed-file.ts'
 import {
   environmentsOf,
@@ -129,12 +130,7 @@ export const environmentApply = defineActionTool({
       reason: 'it runs scripts in a container that holds work',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Apply the file of {label}',

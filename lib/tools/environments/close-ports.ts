@@ -5,6 +5,7 @@ import { seconds } from '../../base/clock.ts'
 import type { ClosingActions } from '../../environments/services/closing.ts'
 import type { Requester } from '../action-store.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import type { ToolExecutor, ToolRequest } from '../types.ts'
 import {
   environmentsOf,
@@ -33,11 +34,7 @@ export const environmentClosePorts = defineActionTool({
       reason: 'applying the file can open the ports again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     // A person has approved with the environment who may reach its services.
     exemptions: ['asking at level 3'],
   },

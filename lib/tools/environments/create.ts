@@ -21,6 +21,7 @@ import {
   type PreparedAction,
   type ToolContext,
 } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { keyOfFile } from './files.ts'
 import { changeListing, scriptListings } from './listings.ts'
 import { environmentsOf, followJob, jobRequester, keyOfEnvironment, nameInput } from './target.ts'
@@ -70,12 +71,7 @@ export const environmentCreate = defineActionTool({
       reason: 'a new container can be deleted again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Create {label}',
@@ -110,12 +106,7 @@ export const environmentPrepare = defineActionTool({
       reason: 'a new template can be deleted again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Prepare {label}',

@@ -28,6 +28,7 @@ import {
   withoutBackup,
 } from '../guests/rollback-backup.ts'
 import { guestTarget } from '../guests/target.ts'
+import { DESTROYS_GUEST, PROPOSABLE_CHANGE } from '../presets.ts'
 import {
   environmentsOf,
   fingerprintOf,
@@ -76,12 +77,8 @@ export const environmentReset = defineActionTool({
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'everything written since its build is lost' },
     taint: 'if suspicious',
-    approver: 'admin',
-    destroysGuest: true,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
+    ...DESTROYS_GUEST,
     proposable: true,
-    exemptions: [],
   },
   words: {
     action: 'Reset {label}',
@@ -149,12 +146,9 @@ export const environmentDestroy = defineActionTool({
       reason: 'the environment and its disk are deleted permanently',
     },
     taint: 'if suspicious',
+    ...DESTROYS_GUEST,
     approver: 'operate',
-    destroysGuest: true,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
     proposable: true,
-    exemptions: [],
   },
   words: {
     action: 'Delete {label}',
@@ -278,11 +272,7 @@ export const environmentForget = defineActionTool({
       reason: 'its container stays without its lease, and Jarvis no longer manages it',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['quorum'],
   },
   words: {

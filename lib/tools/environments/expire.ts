@@ -1,5 +1,6 @@
 import * as z from 'zod'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import {
   environmentsOf,
   fingerprintOf,
@@ -27,11 +28,7 @@ export const environmentExpire = defineActionTool({
       reason: 'a person approved the end of this lease with its creation',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     // A lease counts as a runbook, because a person has approved it with its environment.
     exemptions: ['asking at level 3'],
   },

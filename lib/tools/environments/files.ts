@@ -12,6 +12,7 @@ import {
   refusal,
   type ToolContext,
 } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { changeListing } from './listings.ts'
 
 const common = {
@@ -39,11 +40,7 @@ export const environmentFileWrite = defineActionTool({
       reason: 'the file can be changed back, and nothing is built',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['quorum', 'protection'],
   },
   words: {
@@ -81,11 +78,7 @@ export const environmentFileRename = defineActionTool({
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the file can be renamed back' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['quorum', 'protection'],
   },
   words: {
@@ -118,11 +111,7 @@ export const environmentFileDelete = defineActionTool({
       reason: 'environments stay, and the file can be written again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['quorum', 'protection'],
   },
   words: {

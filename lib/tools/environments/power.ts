@@ -8,6 +8,7 @@ import { rereadForBuild } from '../../environments/changed-file.ts'
 import { whyNotContinued } from '../../environments/job-kinds.ts'
 import { describeLease } from '../../environments/state.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { reviewChanges } from './changed-file.ts'
 import { lifetimeInput } from './create.ts'
 import {
@@ -35,11 +36,7 @@ export const environmentStart = defineActionTool({
       reason: 'a started environment can be stopped again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     // A lease counts as a runbook, because a person has approved it with its environment.
     exemptions: ['asking at level 3'],
   },
@@ -97,12 +94,7 @@ export const environmentStop = defineActionTool({
       reason: 'a stopped environment can be started again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Stop {label}',
@@ -151,12 +143,7 @@ export const environmentRetry = defineActionTool({
       reason: 'resumes steps that were allowed before',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Continue {label}',
@@ -225,11 +212,7 @@ export const environmentExtend = defineActionTool({
       reason: 'an environment that stays longer can be deleted at any time',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['quorum'],
   },
   words: {

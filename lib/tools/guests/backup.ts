@@ -19,6 +19,7 @@ import {
   refusal,
   type ToolContext,
 } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 import { type Backups, backupsOf, describeBackups, disksOf, FEW_READ, freeSpace } from './impact.ts'
 import { type GuestTarget, guestTarget, requireOperateRole, vmidInput } from './target.ts'
@@ -40,12 +41,7 @@ export const guestBackup = defineActionTool({
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'a backup only reads the guest' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Back up {label}',

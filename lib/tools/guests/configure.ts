@@ -14,6 +14,7 @@ import { PROTECTING_TAG } from '../../safety/dependencies.ts'
 import type { TierRule } from '../../safety/tiers.ts'
 import { whyFileSystemIsSmall } from '../cures/guest-size.ts'
 import { defineActionTool, type Listing, type ReadBack, type ToolContext } from '../define-tool.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 import {
   configOf,
@@ -71,14 +72,9 @@ export const guestConfigure = defineActionTool({
       when: 'if it takes memory from a running guest, enlarges a disk, or adds the tag of the update schedule',
       reason: 'the settings can be changed back',
     },
-    asksMachines: true,
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: false,
-    exemptions: [],
+    ...OPERATOR_CHANGE,
+    asksMachines: true,
   },
   words: {
     action: 'Edit {label}',

@@ -18,6 +18,7 @@ import {
   refusal,
   type ToolContext,
 } from '../define-tool.ts'
+import { DESTROYS_GUEST } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 import {
   type Backups,
@@ -46,12 +47,7 @@ export const guestDelete = defineActionTool({
       reason: 'the guest and its disks are deleted permanently',
     },
     taint: 'if suspicious',
-    approver: 'admin',
-    destroysGuest: true,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: false,
-    exemptions: [],
+    ...DESTROYS_GUEST,
   },
   words: {
     action: 'Delete {label}',

@@ -18,6 +18,7 @@ import {
   type ToolContext,
 } from '../define-tool.ts'
 import { joinNames, nodeInput, unknownName } from '../find-target.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 import { type GuestTarget, guestTarget, requireOperateRole, vmidInput } from './target.ts'
 
@@ -31,12 +32,7 @@ export const guestMigrate = defineActionTool({
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'a guest can be migrated back' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Migrate {label}[ to {target}]',

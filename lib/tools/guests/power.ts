@@ -8,6 +8,7 @@ import { type GuestVerb, whyNot } from '../../proxmox/guest-actions.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { GuestStatus, Write, WriteOptions } from '../../proxmox/types.ts'
 import { type ActionTool, defineActionTool, type Plan, type ToolContext } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { guestTarget, readGuestBack, requireOperateRole, vmidInput } from './target.ts'
 
 /** Allowed difference between a node's clock and ours, in seconds. */
@@ -92,11 +93,7 @@ export const guestStart = guestPowerTool({
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'a started guest can be shut down again' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3', 'as guest start'],
   },
   words: {
@@ -128,12 +125,7 @@ export const guestShutdown = guestPowerTool({
       reason: 'the guest shuts down cleanly and can be started again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Shut down {label}',
@@ -163,11 +155,7 @@ export const guestReboot = guestPowerTool({
       reason: 'the guest shuts down cleanly and starts again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3'],
   },
   words: {
@@ -198,12 +186,7 @@ export const guestStop = guestPowerTool({
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'a forced stop loses unsaved data' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Force stop {label}',

@@ -33,6 +33,7 @@ import {
   refusal,
   type ToolContext,
 } from '../define-tool.ts'
+import { DESTROYS_GUEST } from '../presets.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 import { readUntilExpected } from '../verify.ts'
 import { backupsOf, describeBackups, FEW_READ } from './impact.ts'
@@ -62,12 +63,7 @@ export const guestRollback = defineActionTool({
       reason: 'everything written since the snapshot is lost',
     },
     taint: 'if suspicious',
-    approver: 'admin',
-    destroysGuest: true,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: false,
-    exemptions: [],
+    ...DESTROYS_GUEST,
   },
   words: {
     action: 'Roll {label} back[ to {snapshot}]',

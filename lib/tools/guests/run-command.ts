@@ -17,6 +17,7 @@ import {
   prepareCommand,
   runOverSsh,
 } from '../nodes/command-tool.ts'
+import { RUNS_COMMAND } from '../presets.ts'
 import { type GuestTarget, guestTarget, vmidInput } from './target.ts'
 
 export const guestCommand = defineActionTool({
@@ -36,12 +37,7 @@ export const guestCommand = defineActionTool({
       by: 'guest command',
     },
     taint: 'always',
-    approver: 'admin',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'command',
-    proposable: false,
-    exemptions: [],
+    ...RUNS_COMMAND,
   },
   words: {
     action: 'Run {label}',

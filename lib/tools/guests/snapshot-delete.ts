@@ -11,7 +11,7 @@ import { whyNot } from '../../proxmox/guest-actions.ts'
 import type { Snapshot } from '../../proxmox/types.ts'
 import { isOpen } from '../../updates/probation/store.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
-import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
+import { ADMIN_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 import { takenAt } from './rollback.ts'
 import { describeIncomplete, snapshotName } from './snapshot.ts'
@@ -56,9 +56,9 @@ export const guestSnapshotDelete = defineActionTool({
   topic: 'guests',
   proof: 'the guest no longer lists the snapshot',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: { lowest: 'RED', highest: 'RED', reason: 'a deleted snapshot cannot be brought back' },
-    approver: 'admin',
+    taint: 'if suspicious',
+    ...ADMIN_CHANGE,
   },
   words: {
     action: 'Delete the snapshot[ {snapshot}] of {label}',

@@ -3,6 +3,7 @@ import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { whyNot } from '../../proxmox/guest-actions.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 import { type GuestTarget, guestTarget, requireOperateRole, vmidInput } from './target.ts'
 
@@ -24,12 +25,7 @@ export const guestSnapshot = defineActionTool({
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'a snapshot can be deleted again' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Take a snapshot[ {name}] of {label}',

@@ -7,6 +7,7 @@ import { guestScript } from '../../cluster/machine.ts'
 import { outcomeOf } from '../containers/engine.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { vmidInput } from '../guests/target.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 import { type ReachedGuest, reachGuest } from './reach.ts'
 
@@ -51,11 +52,7 @@ export const guestMount = defineActionTool({
       reason: 'it can be unmounted again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3'],
   },
   words: {

@@ -5,6 +5,7 @@ import { isEnabled } from '../../cluster/inside/unit-properties.ts'
 import { describePlace, guestScript } from '../../cluster/machine.ts'
 import { outcomeOf } from '../containers/engine.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 import { keyOfArgs, machineInput } from './machine-input.ts'
 import { reachMachine, requireApplication } from './reach.ts'
@@ -34,12 +35,7 @@ export const guestUnitEnable = defineActionTool({
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'it changes what starts at each boot' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: false,
-    exemptions: [],
+    ...OPERATOR_CHANGE,
   },
   words: {
     action: 'Enable service[ {unit}] in {label}',

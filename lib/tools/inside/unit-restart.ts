@@ -9,6 +9,7 @@ import { describePlace, guestScript, machineKey } from '../../cluster/machine.ts
 import type { TierRule } from '../../safety/tiers.ts'
 import { outcomeOf } from '../containers/engine.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 import { isProvedToHang, ranBeforeBoot } from './hanging.ts'
 import { keyOfArgs, machineInput } from './machine-input.ts'
@@ -133,11 +134,7 @@ export const guestUnitRestart = defineActionTool({
       reason: 'the service starts again by itself',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3'],
   },
   words: {

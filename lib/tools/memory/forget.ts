@@ -7,6 +7,7 @@ import { toAppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { requireMemory } from './remember.ts'
 
 const KEPT =
@@ -22,11 +23,7 @@ export const forget = defineActionTool({
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'a deleted memory entry is lost' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     // The memory is not part of the cluster.
     exemptions: ['quorum', 'protection'],
   },

@@ -7,6 +7,7 @@ import { harmless } from '../../base/sanitize.ts'
 import type { Remembered } from '../../memory/memory.ts'
 import { rememberable } from '../../memory/tiers.ts'
 import { defineActionTool, type PreparedAction, refusal, type ToolContext } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 
 const NAME = /^[\w.:@%+/-]{1,120}$/
 
@@ -21,11 +22,7 @@ export const remember = defineActionTool({
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'a memory entry can be deleted' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     // The memory is not part of the cluster.
     exemptions: ['quorum', 'protection'],
   },

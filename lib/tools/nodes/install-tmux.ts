@@ -16,6 +16,7 @@ import {
   refusal,
   type ToolContext,
 } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 
 /** Fixed arguments; none of them come from the caller. */
 const INSTALL = ['env', 'DEBIAN_FRONTEND=noninteractive', 'apt-get', 'install', '-y', 'tmux']
@@ -39,12 +40,7 @@ export const tmuxInstall = defineActionTool({
       reason: 'installs a package that can be removed again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Install {label}',

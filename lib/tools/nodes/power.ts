@@ -21,6 +21,7 @@ import {
 } from '../define-tool.ts'
 import { findNode, nodeInput } from '../find-target.ts'
 import { requireOperateRole } from '../guests/target.ts'
+import { TAKES_NODE_DOWN } from '../presets.ts'
 import { describeUnpinnedCards } from './card-names.ts'
 import { prepareNextKernel } from './next-kernel.ts'
 import {
@@ -261,12 +262,9 @@ export const nodeReboot = nodePowerTool({
       reason: 'all guests of the node go down, and the cluster loses its vote',
     },
     taint: 'if suspicious',
+    ...TAKES_NODE_DOWN,
     approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: true,
-    hiddenFromViewers: 'nothing',
     proposable: true,
-    exemptions: [],
   },
   words: {
     action: 'Restart {label}',
@@ -294,12 +292,9 @@ export const nodeShutdown = nodePowerTool({
       reason: 'all guests of the node go down, and the node may not come back by itself',
     },
     taint: 'if suspicious',
+    ...TAKES_NODE_DOWN,
     approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: true,
-    hiddenFromViewers: 'nothing',
     proposable: true,
-    exemptions: [],
   },
   words: {
     action: 'Shut down {label}',

@@ -22,6 +22,7 @@ import {
 import { findOnlineNode, joinNames, nodeInput, unknownName } from '../find-target.ts'
 import { requireOperateRole } from '../guests/target.ts'
 import { guestUnitRestart } from '../inside/unit-restart.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 
 /** The API proxy of a node needs some seconds until it answers again. */
@@ -46,11 +47,7 @@ export const serviceRestart = defineActionTool({
       by: 'service',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3'],
   },
   words: {

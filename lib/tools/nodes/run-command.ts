@@ -7,6 +7,7 @@ import { freesDisk } from '../../safety/commands/frees-disk.ts'
 import type { Target } from '../../safety/tiers.ts'
 import { defineActionTool, type PreparedAction, refusal } from '../define-tool.ts'
 import { findAnsweringNode, nodeInput } from '../find-target.ts'
+import { RUNS_COMMAND } from '../presets.ts'
 import { commandInput, prepareCommand, runOverSsh } from './command-tool.ts'
 
 export const runCommand = defineActionTool({
@@ -26,12 +27,7 @@ export const runCommand = defineActionTool({
       by: 'node command',
     },
     taint: 'always',
-    approver: 'admin',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'command',
-    proposable: false,
-    exemptions: [],
+    ...RUNS_COMMAND,
   },
   words: {
     action: 'Run {label}',

@@ -20,6 +20,7 @@ import {
   type ToolContext,
 } from '../define-tool.ts'
 import { nodeInput } from '../find-target.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 
 /** A server with much memory and many disks takes two minutes until its cluster services run. */
 export const WAKE_LIMIT_MS = minutes(3)
@@ -40,11 +41,7 @@ export const wakeNode = defineActionTool({
       reason: 'a node that runs can be shut down again',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     // Waking a node is how a cluster regains quorum, and it harms nothing.
     exemptions: ['quorum', 'protection', 'node limit', 'asking at level 3'],
   },

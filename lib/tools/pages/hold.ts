@@ -7,6 +7,7 @@ import { harmless } from '../../base/sanitize.ts'
 import { type Announcement, MOST_HOURS } from '../../outages/presence/announcements.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { guestTarget, vmidInput } from '../guests/target.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 import { pagesOf } from './pages.ts'
 
 const describe = (label: string, work: Announcement | undefined): string =>
@@ -29,11 +30,7 @@ export const guestHold = defineActionTool({
       when: 'if somebody else has announced work',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: false,
+    ...OPERATOR_CHANGE,
     exemptions: ['quorum'],
   },
   words: {

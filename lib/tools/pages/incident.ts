@@ -1,6 +1,7 @@
 /** The page of an incident and its buttons, as tools. */
 import * as z from 'zod'
 import { defineForwardingTool, defineReadOnlyTool } from '../define-tool.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 import { pagesOf } from './pages.ts'
 
 const incidentInput = z.int().min(1)
@@ -31,11 +32,7 @@ export const incidentRepair = defineForwardingTool({
       when: 'if a tool of its step is',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: false,
+    ...OPERATOR_CHANGE,
     exemptions: ['quorum', 'protection'],
   },
   // The step is required, so that an incident which has moved on gets no other repair than the one that was read.

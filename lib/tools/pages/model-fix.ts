@@ -11,6 +11,7 @@ import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { jobRequester } from '../environments/target.ts'
 import { vmidInput } from '../guests/target.ts'
 import { reachGuest } from '../inside/reach.ts'
+import { ADMIN_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { pagesOf } from './pages.ts'
 
@@ -28,11 +29,7 @@ export const incidentModelFix = defineActionTool({
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'a model gets root in the guest' },
     taint: 'if suspicious',
-    approver: 'admin',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: false,
+    ...ADMIN_CHANGE,
     exemptions: ['as mandated'],
   },
   words: {

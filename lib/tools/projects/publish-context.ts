@@ -5,6 +5,7 @@ import { paths } from '../../base/urls.ts'
 import type { CheckedFile } from '../../projects/context/context-files.ts'
 import type { Outcome } from '../../proxmox/types.ts'
 import { defineActionTool, type Plan, type PreparedAction, refusal } from '../define-tool.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 
 export const publishContext = defineActionTool({
   name: 'publish_context',
@@ -21,12 +22,7 @@ export const publishContext = defineActionTool({
       reason: 'writes a file that the next run replaces',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...PROPOSABLE_CHANGE,
   },
   words: {
     action: 'Write {label}',

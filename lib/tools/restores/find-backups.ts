@@ -2,7 +2,6 @@
 import * as z from 'zod'
 import { dateTime } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
-import type { ActionRules } from '../../base/tools/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import { isSavedState, isUnfinished, isUsableBackup } from '../../proxmox/storage.ts'
 import { readIdentity } from '../../restores/ownership.ts'
@@ -11,6 +10,7 @@ import { outcomeOf } from '../../restores/retention.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
 import { type FoundBackup, type GuestOnNode, listOnAllNodes, listOnNode } from '../guests/impact.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 
 export const backupInput = z
@@ -47,15 +47,7 @@ export const requireChecks = (skip: readonly string[], names: readonly string[])
   )
 }
 
-export const LEAVES_GUEST_ALONE: Omit<ActionRules, 'tier'> = {
-  taint: 'if suspicious',
-  approver: 'operate',
-  destroysGuest: false,
-  takesNodeDown: false,
-  hiddenFromViewers: 'nothing',
-  proposable: false,
-  exemptions: [],
-}
+export const LEAVES_GUEST_ALONE = { taint: 'if suspicious', ...OPERATOR_CHANGE } as const
 
 const backupOf = ({ volid, ctime = 0, size = 0, node }: FoundBackup): Backup => ({
   node,

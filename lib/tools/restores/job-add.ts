@@ -7,8 +7,8 @@ import { path } from '../../proxmox/path.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { type Backups, backupsOf } from '../guests/impact.ts'
 import { guestTarget, vmidInput } from '../guests/target.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
-import { LEAVES_GUEST_ALONE } from './find-backups.ts'
 
 /** The retention goes by the VMID, so it also takes the backups of an earlier guest with this number. */
 const hasNoneOn = (storage: string, { found, foreign, unknown, unread }: Backups): boolean =>
@@ -22,13 +22,14 @@ export const backupJobAdd = defineActionTool({
   topic: 'storage',
   proof: 'the job includes the guest',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     // The retention of the job then applies to the backups that the guest has.
     tier: {
       lowest: 'RED',
       highest: 'RED',
       reason: 'the job will prune older backups of the guest',
     },
+    taint: 'if suspicious',
+    ...OPERATOR_CHANGE,
   },
   words: {
     action: 'Add {label} to a backup job',

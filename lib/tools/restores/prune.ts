@@ -14,8 +14,9 @@ import type { ClusterJobs } from '../cluster-jobs.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
+import { ADMIN_CHANGE } from '../presets.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
-import { LEAVES_GUEST_ALONE, placeInput } from './find-backups.ts'
+import { placeInput } from './find-backups.ts'
 
 /** The action lasts as long as its job, so that `done` means that the backups are gone. */
 const awaitEnd = async (
@@ -46,9 +47,9 @@ export const backupPrune = defineActionTool({
   topic: 'storage',
   proof: 'the storage lists none of the confirmed backups',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: { lowest: 'RED', highest: 'RED', reason: 'a deleted backup is gone for good' },
-    approver: 'admin',
+    taint: 'if suspicious',
+    ...ADMIN_CHANGE,
   },
   words: {
     action: 'Prune the backups of {label}',

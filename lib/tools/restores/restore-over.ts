@@ -27,12 +27,12 @@ import { storageInput } from '../guests/backup.ts'
 import { whyUnchangeable } from '../guests/config-writer.ts'
 import { describeServiceLosses } from '../guests/rollback-services.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
+import { DESTROYS_GUEST } from '../presets.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 import {
   backupInput,
   describeBackup,
   findBackups,
-  LEAVES_GUEST_ALONE,
   likelyFirst,
   withoutForeign,
 } from './find-backups.ts'
@@ -46,14 +46,13 @@ export const guestRestoreOver = defineActionTool({
   topic: 'storage',
   proof: 'the job runs; it ends when the checks of the guest pass',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: {
       lowest: 'RED',
       highest: 'RED',
       reason: 'Proxmox deletes its disks and snapshots first',
     },
-    approver: 'admin',
-    destroysGuest: true,
+    taint: 'if suspicious',
+    ...DESTROYS_GUEST,
   },
   words: {
     action: 'Restore over {label}',

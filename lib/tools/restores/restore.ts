@@ -10,12 +10,12 @@ import { planRestore, readBackup, restoreCall } from '../../restores/plan.ts'
 import { chooseForDeleted } from '../../restores/vmids.ts'
 import { defineActionTool, refusal, type ToolContext } from '../define-tool.ts'
 import { requireOperateRole, vmidInput } from '../guests/target.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 import {
   backupInput,
   describeBackup,
   findBackups,
-  LEAVES_GUEST_ALONE,
   likelyFirst,
   placeInput,
   withoutForeign,
@@ -72,8 +72,9 @@ export const guestRestore = defineActionTool({
   topic: 'storage',
   proof: 'the job runs; it ends by reading back that no card of the new guest is connected',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'a new guest can be deleted again' },
+    taint: 'if suspicious',
+    ...OPERATOR_CHANGE,
   },
   words: {
     action: 'Restore {label} as a new guest',

@@ -13,9 +13,10 @@ import type { Requester } from '../action-store.ts'
 import type { ClusterJobs } from '../cluster-jobs.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { vmidInput } from '../guests/target.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import type { ToolExecutor } from '../types.ts'
-import { LEAVES_GUEST_ALONE, placeInput, requireChecks, skipInput } from './find-backups.ts'
+import { placeInput, requireChecks, skipInput } from './find-backups.ts'
 import { onCopy, prepareTest, testWords } from './test.ts'
 
 const describe = (plan: Omit<TestPlan, 'approvedBy' | 'approvedAt'> | undefined): string =>
@@ -31,8 +32,9 @@ export const backupTestSchedule = defineActionTool({
   topic: 'storage',
   proof: 'the schedule is stored',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: { lowest: 'RED', highest: 'RED', reason: 'it approves all tests to come' },
+    taint: 'if suspicious',
+    ...OPERATOR_CHANGE,
   },
   words: {
     action: 'Change {label}',

@@ -15,12 +15,12 @@ import {
   type ToolContext,
 } from '../define-tool.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 import {
   backupInput,
   describeBackup,
   findBackups,
-  LEAVES_GUEST_ALONE,
   placeInput,
   requireChecks,
   skipInput,
@@ -113,12 +113,13 @@ export const onCopy = {
   topic: 'storage',
   proof: 'the job runs; it starts the copy only after reading back that no card is connected',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: {
       lowest: 'YELLOW',
       highest: 'YELLOW',
       reason: 'only a copy without a network is started',
     },
+    taint: 'if suspicious',
+    ...OPERATOR_CHANGE,
   },
   tasks: [] as string[],
   key: ({ vmid }: { vmid: number }) => keyOf('backup', vmid),

@@ -21,6 +21,7 @@ import {
 import { findStorages, joinNames, nodeInput } from '../find-target.ts'
 import { storageInput } from '../guests/backup.ts'
 import { disksOf } from '../guests/impact.ts'
+import { PROPOSABLE_CHANGE } from '../presets.ts'
 
 const NEW_MS = days(1)
 
@@ -39,11 +40,7 @@ export const storageScan = defineActionTool({
       reason: 'reads the content of a storage and updates the cluster snapshot',
     },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
+    ...PROPOSABLE_CHANGE,
     exemptions: ['asking at level 3'],
   },
   words: {

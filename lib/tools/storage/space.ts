@@ -17,7 +17,7 @@ import { findAnsweringNode, nodeInput } from '../find-target.ts'
 import { storageInput } from '../guests/backup.ts'
 import { requireOperateRole, vmidInput } from '../guests/target.ts'
 import { reachGuest } from '../inside/reach.ts'
-import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 
 const MOST_PARTS = 10
@@ -154,8 +154,9 @@ export const spaceFree = defineActionTool({
   topic: 'storage',
   proof: 'the job runs; it measures the space afterwards',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: { lowest: 'RED', highest: 'RED', reason: 'what is deleted is gone for good' },
+    taint: 'if suspicious',
+    ...OPERATOR_CHANGE,
   },
   words: {
     action: 'Free space on {label}',

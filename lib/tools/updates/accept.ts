@@ -11,7 +11,7 @@ import { endingOf, mayDelete, mayRemoveImages } from '../../updates/probation/en
 import { isOpen, keepsOldImages } from '../../updates/probation/store.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
-import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
+import { ADMIN_CHANGE } from '../presets.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 
 export const guestUpdateAccept = defineActionTool({
@@ -22,9 +22,9 @@ export const guestUpdateAccept = defineActionTool({
   topic: 'guests',
   proof: 'the job runs; it names each snapshot that stays',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: { lowest: 'RED', highest: 'RED', reason: 'the state from before the update is given up' },
-    approver: 'admin',
+    taint: 'if suspicious',
+    ...ADMIN_CHANGE,
     exemptions: ['as scheduled'],
   },
   words: {

@@ -17,7 +17,7 @@ import { progressOf } from '../../updates/schedule/progress.ts'
 import { whyNoWayBack } from '../../updates/schedule/standing.ts'
 import { defineActionTool, refusal, type ToolContext } from '../define-tool.ts'
 import { requireOperateRole, vmidInput } from '../guests/target.ts'
-import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
+import { ADMIN_CHANGE } from '../presets.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 import { findApplication } from './guest-application.ts'
 import {
@@ -33,9 +33,9 @@ import { planStateBackup } from './state-backup.ts'
 export const LISTS_KEY = keyOf('updates', 'lists')
 
 const RULES: ActionRules = {
-  ...LEAVES_GUEST_ALONE,
   tier: { lowest: 'RED', highest: 'RED', reason: 'only the schedule of updates runs it by itself' },
-  approver: 'admin',
+  taint: 'if suspicious',
+  ...ADMIN_CHANGE,
   exemptions: ['as scheduled'],
 }
 

@@ -14,7 +14,7 @@ import { lastResults } from '../../updates/results.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
 import { requireOperateRole, vmidInput } from '../guests/target.ts'
-import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
+import { DESTROYS_GUEST } from '../presets.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 import { cardOf, foreignIn, KINDS, labelOf, lossesIn, type Planned } from './guest-card.ts'
 import { describeImage, findNewTag } from './guest-images.ts'
@@ -52,14 +52,13 @@ export const guestUpdate = defineActionTool({
   topic: 'guests',
   proof: 'the job runs; it ends when all that worked before works again',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: {
       lowest: 'RED',
       highest: 'RED',
       reason: 'services restart, and a rollback loses what was written since the snapshot',
     },
-    approver: 'admin',
-    destroysGuest: true,
+    taint: 'if suspicious',
+    ...DESTROYS_GUEST,
   },
   words: {
     action: 'Update {label}',

@@ -14,7 +14,7 @@ import type { NodeUpdate } from '../../updates/node-job.ts'
 import { countPackages, describePackage, hasKernel, whyNoUpdate } from '../../updates/packages.ts'
 import { defineActionTool, refusal, type ToolContext } from '../define-tool.ts'
 import { requireOperateRole } from '../guests/target.ts'
-import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
+import { TAKES_NODE_DOWN } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { inTurn, type NodePlan, nodesInput, startsNodeJob, withReboot } from './node-plan.ts'
 
@@ -62,10 +62,9 @@ export const nodeUpdate = defineActionTool({
   topic: 'nodes',
   proof: 'the job runs; it ends when the services of each node run and its guests are back',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: { lowest: 'RED', highest: 'RED', reason: 'the update of a node cannot be undone' },
-    approver: 'admin',
-    takesNodeDown: true,
+    taint: 'if suspicious',
+    ...TAKES_NODE_DOWN,
   },
   words: {
     action: 'Update {label}',

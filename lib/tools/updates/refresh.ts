@@ -9,6 +9,7 @@ import { refreshWaiting } from '../../updates/manager.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { vmidInput } from '../guests/target.ts'
 import { reachGuest } from '../inside/reach.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 
 export const guestPackagesRefresh = defineActionTool({
@@ -22,12 +23,7 @@ export const guestPackagesRefresh = defineActionTool({
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'it writes only the lists of packages' },
     taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: false,
-    exemptions: [],
+    ...OPERATOR_CHANGE,
   },
   words: {
     action: 'Refresh the package lists of {label}',

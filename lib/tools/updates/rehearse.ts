@@ -5,7 +5,8 @@ import { keyOf } from '../../base/keys.ts'
 import { newRunName } from '../../updates/detached.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { requireOperateRole } from '../guests/target.ts'
-import { LEAVES_GUEST_ALONE, placeInput, skipInput } from '../restores/find-backups.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
+import { placeInput, skipInput } from '../restores/find-backups.ts'
 import { startsJob } from '../start-job.ts'
 import { labelOf, waitingIn } from './guest-card.ts'
 import { readPackages } from './guest-packages.ts'
@@ -20,12 +21,13 @@ export const guestUpdateRehearse = defineActionTool({
   topic: 'guests',
   proof: 'the job runs; it starts the copy only after reading back that no card is connected',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: {
       lowest: 'YELLOW',
       highest: 'YELLOW',
       reason: 'the container only downloads packages; they are installed in a copy',
     },
+    taint: 'if suspicious',
+    ...OPERATOR_CHANGE,
   },
   words: {
     action: 'Rehearse the update of {label}',

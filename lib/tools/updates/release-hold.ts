@@ -12,7 +12,7 @@ import { toPins } from '../../updates/former/packages.ts'
 import { defineActionTool, type PreparedAction, refusal } from '../define-tool.ts'
 import { vmidInput } from '../guests/target.ts'
 import { reachGuest } from '../inside/reach.ts'
-import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 
 export const guestVersionRelease = defineActionTool({
@@ -22,12 +22,13 @@ export const guestVersionRelease = defineActionTool({
   topic: 'guests',
   proof: 'the guest has deleted its pins, and Jarvis holds the versions no longer',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: {
       lowest: 'RED',
       highest: 'RED',
       reason: 'the next update installs a version that has failed',
     },
+    taint: 'if suspicious',
+    ...OPERATOR_CHANGE,
   },
   words: {
     action: 'Release the held versions of {label}',

@@ -6,7 +6,7 @@ import type { Kernel } from '../../cluster/probes/commands/kernel.ts'
 import { readKernel } from '../../updates/node-boot.ts'
 import { defineActionTool } from '../define-tool.ts'
 import { requireOperateRole } from '../guests/target.ts'
-import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
+import { TAKES_NODE_DOWN } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { inTurn, nodesInput, startsNodeJob, withReboot } from './node-plan.ts'
 
@@ -25,10 +25,9 @@ export const nodeRollingReboot = defineActionTool({
   topic: 'nodes',
   proof: 'the job runs; it ends when each node and its guests are back',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: { lowest: 'RED', highest: 'RED', reason: 'guests go down, and the cluster loses a vote' },
-    approver: 'admin',
-    takesNodeDown: true,
+    taint: 'if suspicious',
+    ...TAKES_NODE_DOWN,
   },
   words: {
     action: 'Reboot {label}',

@@ -17,7 +17,7 @@ import { coveredBy, labelOf, lackOf, readWayBack } from '../../updates/schedule/
 import type { Bounds } from '../../updates/schedule/store.ts'
 import { defineActionTool, type Plan, refusal, type ToolContext } from '../define-tool.ts'
 import { requireOperateRole } from '../guests/target.ts'
-import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
+import { ADMIN_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { UPDATERS_REACH } from './guest-application.ts'
 import { inBatches } from './guest-plan.ts'
@@ -133,13 +133,13 @@ export const guestUpdateSchedule = defineActionTool({
   topic: 'guests',
   proof: 'the schedule is stored',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: {
       lowest: 'RED',
       highest: 'RED',
       reason: 'it decides which updates and rollbacks run without a question',
     },
-    approver: 'admin',
+    taint: 'if suspicious',
+    ...ADMIN_CHANGE,
   },
   words: {
     action: 'Change {label}',

@@ -22,7 +22,7 @@ import {
   type ToolContext,
 } from '../define-tool.ts'
 import { keyOfArgs, type MachineArgs, machineInput } from '../inside/machine-input.ts'
-import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
+import { OPERATOR_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 
 export const findDuePlan = (
@@ -144,8 +144,9 @@ export const versionKeep = defineActionTool({
   isQuiet: true,
   proof,
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'it only changes the copies of Jarvis' },
+    taint: 'if suspicious',
+    ...OPERATOR_CHANGE,
     exemptions: ['as scheduled', 'protection'],
   },
   words: {
@@ -174,8 +175,9 @@ export const versionFree = defineActionTool({
   isSuperseded: true,
   proof,
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: { lowest: 'RED', highest: 'RED', reason: 'a replaced version cannot be copied again' },
+    taint: 'if suspicious',
+    ...OPERATOR_CHANGE,
     exemptions: ['protection'],
   },
   words: {
