@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path'
 import { AppError } from '../lib/base/errors.ts'
-import { readTextFile } from '../lib/base/input/text.ts'
+import { readTextFile, whyUnreadable } from '../lib/base/input/text.ts'
 import { type Args, textOf } from './command.ts'
 import type { Io } from './io.ts'
 
@@ -45,7 +45,6 @@ export const readSecretFile = (file: string): string => {
   try {
     return readTextFile(file)
   } catch (cause) {
-    const why = (cause as NodeJS.ErrnoException).code
-    throw new AppError('invalid', `${file} cannot be read (${why}).`, { cause })
+    throw new AppError('invalid', `${file} ${whyUnreadable(cause)}.`, { cause })
   }
 }

@@ -2,7 +2,7 @@
 
 import { isIP } from 'node:net'
 import { resolve } from 'node:path'
-import { readPemFile } from '../base/input/text.ts'
+import { readPemFile, whyUnreadable } from '../base/input/text.ts'
 import type { Mistake } from '../base/yaml/parse-yaml.ts'
 import type { AcmeSettings } from '../certificates/acme/acme-certificate.ts'
 import type { FileShape } from './schema.ts'
@@ -43,7 +43,7 @@ const readCa = (path: string, fail: (text: string) => void): string | undefined 
   try {
     return readPemFile(path)
   } catch (error) {
-    fail(`${path} cannot be read (${(error as NodeJS.ErrnoException).code})`)
+    fail(`${path} ${whyUnreadable(error)}`)
     return undefined
   }
 }

@@ -5,7 +5,7 @@
 
 import { dirname, resolve } from 'node:path'
 import { parseFingerprint } from '../base/address.ts'
-import { readPemFile } from '../base/input/text.ts'
+import { readPemFile, whyUnreadable } from '../base/input/text.ts'
 import type { Mistake, Path } from '../base/yaml/parse-yaml.ts'
 import type { NodeAddress, Token, TokenRole } from '../proxmox/types.ts'
 import { exampleFor, type FileShape } from './schema.ts'
@@ -194,8 +194,7 @@ const readText = (file: string, path: string, line?: number): FileText => {
   try {
     return { value: readPemFile(file), mistakes: [] }
   } catch (error) {
-    const why = (error as NodeJS.ErrnoException).code
-    return { mistakes: [{ line, path, text: `${file} cannot be read (${why})` }] }
+    return { mistakes: [{ line, path, text: `${file} ${whyUnreadable(error)}` }] }
   }
 }
 

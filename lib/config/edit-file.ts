@@ -18,7 +18,8 @@ export const editConfigFile = (file: string, changes: Changes): void => {
     accessSync(target, constants.W_OK)
     writePrivateFile(target, edited(readTextFile(target), changes))
   } catch (cause) {
-    const reason = (cause as NodeJS.ErrnoException).code ?? 'it has mistakes'
+    const why = (cause as AppError).details?.why ?? 'has mistakes'
+    const reason = (cause as NodeJS.ErrnoException).code ?? `it ${why}`
     throw new AppError('conflict', `${file} cannot be changed (${reason}).`, {
       cause,
       next: `Edit it yourself and restart Jarvis: ${inWords(changes)}.`,

@@ -49,6 +49,7 @@ export const loadOrLastValid = (options: LoadOptions): Config => {
 const describeFault = (file: string, { details }: AppError): string => {
   const name = `The file ${basename(file)}`
   if (!exists(file)) return `${name} is missing.`
+  if (details?.why) return `${name} ${details.why}.`
   if (!details?.line) return `${name} is incomplete or cannot be read.`
   const line = readConfigText(file).split('\n')[Number(details.line) - 1] ?? ''
   const setting = /^[\s{-]*([a-zA-Z]{1,24}):(?:\s|$)/.exec(line)?.[1]

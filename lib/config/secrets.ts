@@ -1,7 +1,7 @@
 /** Secrets from the environment and from `jarvis.yaml`. They win over the secret store. */
 
 import { dirname, resolve } from 'node:path'
-import { readTextFile } from '../base/input/text.ts'
+import { readTextFile, whyUnreadable } from '../base/input/text.ts'
 import type { Mistake } from '../base/yaml/parse-yaml.ts'
 import type { GivenSecret } from '../secrets/secrets.ts'
 import { providerSecret } from './acme.ts'
@@ -85,6 +85,6 @@ const readSource = ({ given = '', isFile }: Source): { value?: string; error?: s
     const value = readTextFile(given).trim()
     return value ? { value } : { error: `${given} is empty` }
   } catch (error) {
-    return { error: `${given} cannot be read (${(error as NodeJS.ErrnoException).code})` }
+    return { error: `${given} ${whyUnreadable(error)}` }
   }
 }

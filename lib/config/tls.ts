@@ -2,7 +2,7 @@
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { resolve } from 'node:path'
-import { messageOf } from '../base/errors.ts'
+import { AppError, messageOf } from '../base/errors.ts'
 import { readPemFile } from '../base/input/text.ts'
 import type { Mistake } from '../base/yaml/parse-yaml.ts'
 
@@ -40,7 +40,7 @@ const readPem = <T>(
     const why =
       code?.startsWith('E') && !code.startsWith('ERR')
         ? `cannot be read (${code})`
-        : `is not a ${part === 'cert' ? 'certificate' : 'private key'} (${messageOf(error)})`
+        : `is not a ${part === 'cert' ? 'certificate' : 'private key'} (${error instanceof AppError ? 'it must be PEM, as text in UTF-8' : messageOf(error)})`
     return { part, text: `${files[part]} ${why}` }
   }
 }

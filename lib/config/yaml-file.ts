@@ -27,6 +27,7 @@ export const readConfigText = (file: string): string => {
   try {
     return readTextFile(file)
   } catch (cause) {
+    if (cause instanceof AppError) throw cause
     const { code } = cause as NodeJS.ErrnoException
     const next = {
       EACCES: 'Make it readable for the user that Jarvis runs as (chown or chmod).',

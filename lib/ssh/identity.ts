@@ -102,7 +102,9 @@ const readText = (file: string): string => {
   try {
     return readTextFile(file)
   } catch (cause) {
-    throw unreadable(file, cause)
+    throw cause instanceof AppError
+      ? new AppError('unauthorized', cause.message)
+      : unreadable(file, cause)
   }
 }
 

@@ -1,37 +1,30 @@
-/** Text files as editors and shells save them: UTF-8 or UTF-16, with or without BOM, or Windows-1252. */
-import { isUtf8 } from 'node:buffer'
+/** Text files as editors and shells save them: UTF-8, or UTF-16 with a byte order mark. */
 import { readFileSync } from 'node:fs'
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
+import { AppError } from '../errors.ts'
 
-/** Bytes 0x80 to 0x9f. Some versions of Node decode `windows-1252` as Latin-1, which lacks them. */
-const WINDOWS = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ'
+/** Bytes of another encoding become U+FFFD or NUL, so ask `whyNotText` before you use the result. */
+export const decodeText = (bytes: Uint8Array): string => legacyHookDecode(bytes)
 
-export const decodeText = (given: Uint8Array): string => {
-  const bytes = Buffer.from(given.buffer, given.byteOffset, given.length)
-  return (fromUtf16(bytes) ?? fromBytes(bytes)).replace(/^\ufeff+/, '')
+/** Continues a sentence that begins with the file. It quotes nothing, because files hold secrets. */
+export const whyNotText = (text: string): string | undefined => {
+  const at = text.search(/[\0\ufffd]/)
+  if (at < 0) return undefined
+  const line = text.slice(0, at).split(/\r\n?|\n/).length
+  return `is not text in UTF-8 (line ${line}); save it as UTF-8`
 }
 
-/** Without a BOM, the zero in the first character tells: settings and keys begin with ASCII. */
-const fromUtf16 = (bytes: Buffer): string | undefined => {
-  const [a, b] = bytes
-  const even = bytes.subarray(0, bytes.length & ~1)
-  if ((a === 0xff && b === 0xfe) || (a && b === 0)) return even.toString('utf16le')
-  if ((a === 0xfe && b === 0xff) || (a === 0 && b))
-    return Buffer.from(even).swap16().toString('utf16le')
-  return undefined
+/** Throws the errors of the file system, and `invalid` for another encoding. */
+export const readTextFile = (path: string): string => {
+  const text = decodeText(readFileSync(path))
+  const why = whyNotText(text)
+  if (why) throw new AppError('invalid', `${path} ${why}.`, { details: { why } })
+  return text
 }
 
-/** Line by line, so that one comment from another editor does not spoil the UTF-8 of the others. */
-const fromBytes = (bytes: Buffer): string =>
-  isUtf8(bytes)
-    ? bytes.toString()
-    : bytes.toString('latin1').replace(/[^\n]+/g, (line) => {
-        const own = Buffer.from(line, 'latin1')
-        if (isUtf8(own)) return own.toString()
-        return line.replace(/[\x80-\x9f]/g, (byte) => WINDOWS[byte.charCodeAt(0) - 0x80]!)
-      })
-
-/** Throws the errors of the file system. */
-export const readTextFile = (path: string): string => decodeText(readFileSync(path))
+/** What `readTextFile` has thrown, to continue a sentence that begins with the file. */
+export const whyUnreadable = (error: unknown): string =>
+  (error as AppError).details?.why ?? `cannot be read (${(error as NodeJS.ErrnoException).code})`
 
 /** A key or certificate without the spaces and empty lines that copying adds around its lines. */
 export const tidyPem = (text: string): string =>
@@ -44,5 +37,5 @@ export const tidyPem = (text: string): string =>
         .join('\n')}\n`
     : text
 
-/** Throws the errors of the file system. */
+/** Throws as `readTextFile` does. */
 export const readPemFile = (path: string): string => tidyPem(readTextFile(path))

@@ -1,7 +1,7 @@
 /** The YAML files that people put into a folder. One that cannot be read is a mistake of that file alone. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { type Limit, limits, limitText } from '../limits.ts'
-import { decodeText } from './text.ts'
+import { decodeText, whyNotText } from './text.ts'
 
 /** Notepad adds `.txt`. Names that begin with a dot belong to editors and to macOS. */
 const YAML_FILE = /^[^.].*\.ya?ml(?:\.txt)?$/i
@@ -25,7 +25,7 @@ export const stemOf = (file: string): string => file.replace(/\.ya?ml$/i, '')
 export type Read<T> = { value: T; why?: undefined } | { value?: undefined; why: string }
 
 /** Refuses by its size, before anything is read. A character takes up to three bytes. */
-export const readLimited = (path: string, limit: Limit): Read<Buffer> => {
+const readLimited = (path: string, limit: Limit): Read<Buffer> => {
   try {
     const found = statSync(path)
     if (!found.isFile()) return { why: 'is not a file' }
@@ -40,9 +40,13 @@ export const readLimited = (path: string, limit: Limit): Read<Buffer> => {
 
 const tooLarge = (limit: Limit) => ({ why: `is too large: ${limitText(limit)}` })
 
-export const readYamlText = (path: string): Read<string> => {
-  const { value, why } = readLimited(path, limits.file)
+export const readLimitedText = (path: string, limit: Limit): Read<string> => {
+  const { value, why } = readLimited(path, limit)
   if (!value) return { why }
   const text = decodeText(value)
-  return text.length > limits.file.most ? tooLarge(limits.file) : { value: text }
+  if (text.length > limit.most) return tooLarge(limit)
+  const fault = whyNotText(text)
+  return fault ? { why: fault } : { value: text }
 }
+
+export const readYamlText = (path: string): Read<string> => readLimitedText(path, limits.file)

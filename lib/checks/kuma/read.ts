@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { AppError, messageOf } from '../../base/errors.ts'
 import { parseJson } from '../../base/input/json.ts'
+import { decodeText, whyNotText } from '../../base/input/text.ts'
 import { MOST_CHECKS } from '../../config/checks.ts'
 import { openDb } from '../../db/db.ts'
 
@@ -31,9 +32,10 @@ export const readMonitors = async (file: Buffer): Promise<Monitor[]> => {
 }
 
 const fromJson = (file: Buffer): unknown => {
-  // PowerShell writes UTF-16.
-  const text = new TextDecoder(file[0] === 0xff ? 'utf-16le' : 'utf-8').decode(file).trim()
+  const text = decodeText(file).trim()
   if (!/^[[{]/.test(text)) return undefined
+  const why = whyNotText(text)
+  if (why) throw new AppError('invalid', `This file ${why}.`)
   try {
     const parsed = parseJson(text) as { monitorList?: unknown }
     return parsed.monitorList ?? parsed

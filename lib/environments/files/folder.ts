@@ -1,12 +1,10 @@
 /** The folder `environments` on disk: which file has which name, and what is in it. */
-import { isUtf8 } from 'node:buffer'
 import { copyFileSync, existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { decodeText } from '../../base/input/text.ts'
 import {
   filesIn,
   type Read,
-  readLimited,
+  readLimitedText,
   readYamlText,
   stemOf,
   yamlFilesIn,
@@ -84,11 +82,7 @@ const whyUnnamed = (file: string): string =>
 const readContent = (folder: string, name: string): Read<string> => {
   const names = filesIn(folder)
   if (!names.includes(name)) return { why: `does not exist${didYouMean(name, names)}` }
-  const { value, why } = readLimited(join(folder, name), limits.content)
-  if (!value) return { why }
-  if (isUtf8(value)) return { value: new TextDecoder().decode(value) }
-  const text = decodeText(value)
-  return /^$|[^\P{Cc}\s]/u.test(text) ? { why: 'is not text' } : { value: text }
+  return readLimitedText(join(folder, name), limits.content)
 }
 
 /** A folder that exists is left alone, so that deleted files stay deleted. */

@@ -47,7 +47,7 @@ const load = (content: string | Buffer) => {
   put('jarvis.yaml', content)
   return loadConfig({ root: data, env: {} })
 }
-const refusal = (content: string): string => {
+const refusal = (content: string | Buffer): string => {
   try {
     load(content)
   } catch (error) {
@@ -76,8 +76,7 @@ files('jarvis.yaml means the same however it was saved or copied', () => {
   for (const content of [
     utf16(GOOD.replaceAll('\n', '\r\n')),
     utf16(GOOD).swap16(),
-    Buffer.from(GOOD, 'utf16le'),
-    Buffer.from(`# Grüße\n${GOOD}`, 'latin1'),
+    `\ufeff# Grüße\n${GOOD}`,
     GOOD.replaceAll('\n', '\r'),
     `\`\`\`yaml\n${GOOD}\`\`\`\n`,
     GOOD.replaceAll(' ', '\u00a0'),
@@ -193,9 +192,24 @@ files('ordinary spellings in environment files are taken', () => {
     [motd('content: x\n      mode: 0644'), 'provision.files.0.mode', '0644'],
     [motd('from: motd.txt'), 'provision.files.0.content', 'Grüße'],
     [motd('content: |\n        \u00a0a:\u00a0b'), 'provision.files.0.content', '\u00a0a:\u00a0b\n'],
-    [Buffer.from(motd('content: Grüße \x80'), 'latin1'), 'provision.files.0.content', 'Grüße €'],
+    [utf16(motd('content: Grüße €')), 'provision.files.0.content', 'Grüße €'],
   ] as const)
     assert.equal(at(environment(typed).environment, path), value, String(typed))
+})
+
+files('a file in another encoding is refused with its line, and never misread', () => {
+  const latin1 = (text: string) => Buffer.from(text, 'latin1')
+  const cause = (line: number) => `is not text in UTF-8 (line ${line}); save it as UTF-8`
+  assert.match(refusal(latin1(`\r\n# Grüße\r\n${GOOD}`)), `jarvis.yaml ${cause(2)}`)
+  assert.match(refusal(Buffer.from(GOOD, 'utf16le')), `jarvis.yaml ${cause(1)}`)
+  assert.match(firstMistake(latin1('extends: base\n# Grüße')), cause(2))
+  put('environments/files/old.txt', latin1('Grüße'))
+  assert.match(firstMistake('provision: { files: [{ path: /a, from: old.txt }] }'), cause(1))
+  for (const secret of [latin1('geheim-ü'), Buffer.from('geheim', 'utf16le')]) {
+    put('token', secret)
+    assert.match(refusal(GOOD), `token ${cause(1)}`)
+    assert.not.match(refusal(GOOD), 'geheim')
+  }
 })
 
 files('a key without a value changes nothing; null and [] remove', () => {
