@@ -61,11 +61,6 @@ const allowed: Use[] = [
     file: /^lib\/compat\/|^test\/releases\/|^docs\/(upgrading|reference\/(older-upgrades|former-names))\.md$/,
     reason: 'names of earlier releases',
   },
-  {
-    word: '',
-    file: /^lib\/certificates\/top-level-domains\.ts$/,
-    reason: 'names of public domains',
-  },
   { word: 'wish', file: /^test\/.*\.test\.ts$/, text: /As you wish/, reason: 'what a model says' },
   {
     word: '',

@@ -1,13 +1,9 @@
 /** The names and addresses that Jarvis has at home, and the part of the name space they lie in. */
 import { BlockList, isIP } from 'node:net'
 import type { networkInterfaces } from 'node:os'
-import { isTopLevelDomain } from './top-level-domains.ts'
 
 /** Lower case, without brackets and trailing dots. */
 export type HostNames = { dns: string[]; ips: string[] }
-
-/** Domains that nobody can own on the internet, or only the maker of a router. */
-const HOME_DOMAINS = ['local', 'lan', 'home', 'home.arpa', 'internal', 'localdomain', 'fritz.box']
 
 /** Networks that the internet does not route, as `address/bits`; 100.64.0.0/10 is used by VPNs. */
 export const PRIVATE_NETWORKS = [
@@ -26,7 +22,7 @@ const isDnsName = (name: string) =>
   name.length <= 253 &&
   /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$/.test(name)
 
-const withoutWildcard = (name: string) => name.replace(/^\*\./, '')
+export const withoutWildcard = (name: string) => name.replace(/^\*\./, '')
 
 /** Removes port, brackets and trailing dot of a Host header or a typed name. */
 export const bareHost = (host: string): string => {
@@ -56,18 +52,6 @@ export const machineHosts = (machine: string, cards: ReturnType<typeof networkIn
     .map(({ address }) => address)
     .filter((address) => !/^(fe80:|169\.254\.)/i.test(address))
   return ['localhost', machine, short, `${short}.local`, '127.0.0.1', '::1', ...addresses]
-}
-
-/**
- * The domains in which an authority for these names may issue certificates: all home domains, because names come
- * after the first start, and each other name itself. A stolen key then cannot imitate any site on the internet. A
- * machine that is called like a public domain (`media`) is left out, because `*.media` would be allowed with it.
- */
-export const domainsOf = (names: readonly string[]): string[] => {
-  const others = names
-    .map(withoutWildcard)
-    .filter((name) => !isTopLevelDomain(name) && !isCovered(name, HOME_DOMAINS))
-  return [...new Set([...HOME_DOMAINS, ...others])].sort()
 }
 
 const privateNetworks = new BlockList()

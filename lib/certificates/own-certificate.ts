@@ -6,8 +6,9 @@ import { X509Certificate } from 'node:crypto'
 import { join } from 'node:path'
 import { days } from '../base/clock.ts'
 import { createAuthority, issueCertificate, type Pair } from './authority.ts'
+import { domainsOf } from './domains.ts'
 import { coversHost, factsOf } from './inspect.ts'
-import { domainsOf, hostNames, isCovered } from './names.ts'
+import { hostNames, isCovered } from './names.ts'
 import { readPair, writePair } from './pair-file.ts'
 
 /** `domains`: where it may issue certificates. */

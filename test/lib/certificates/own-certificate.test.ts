@@ -23,8 +23,8 @@ import {
   type Certificates,
   createCertificates,
 } from '../../../lib/certificates/certificates.ts'
-import { domainsOf, isCovered } from '../../../lib/certificates/names.ts'
-import { isTopLevelDomain } from '../../../lib/certificates/top-level-domains.ts'
+import { domainsOf, isTopLevelDomain } from '../../../lib/certificates/domains.ts'
+import { isCovered } from '../../../lib/certificates/names.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
 import { missing, skip } from '../../support/requirements.ts'
 import { until } from '../../support/until.ts'
