@@ -4,6 +4,7 @@
  */
 
 import { isFresh } from '../base/clock.ts'
+import { alignColumns, cut } from '../base/columns.ts'
 import { age, bytes, percent } from '../base/format.ts'
 import { maskOutput } from '../base/mask/file.ts'
 import { harmless, quoted } from '../base/sanitize.ts'
@@ -53,27 +54,20 @@ export const renderTable = <Row>(
   for (;;) {
     const left = rows.length - shown.length
     const more = left > 0 ? [`… and ${left} more; use a filter`] : []
-    const body = shown.length > 0 ? alignColumns(titles, shown.map(cells)) : []
+    const body = shown.length > 0 ? toLines(titles, shown.map(cells)) : []
     const text = withPlainSpaces([...head, ...body, ...more].join('\n'))
     if (Buffer.byteLength(text) <= MAX_BYTES || shown.length === 0) return { text, shown }
     shown.length -= Math.max(1, Math.floor(shown.length / 10))
   }
 }
 
-const alignColumns = (titles: string[], rows: string[][]): string[] => {
-  const right = titles.map((t) => t.endsWith('#'))
-  const all = [titles.map((t) => t.replace(/#$/, '')), ...rows].map((cells) => cells.map(cut))
-  const widths = titles.map((_, i) => Math.max(...all.map((cells) => cells[i]?.length ?? 0)))
-  return all.map((cells) =>
-    cells
-      .map((cell, i) => (right[i] ? cell.padStart(widths[i]!) : cell.padEnd(widths[i]!)))
-      .join('  ')
-      .trimEnd(),
+const toLines = (titles: string[], rows: string[][]): string[] =>
+  alignColumns(
+    [titles.map((t) => t.replace(/#$/, '')), ...rows].map((cells) =>
+      cells.map((cell) => cut(withPlainSpaces(cell), MAX_CELL_WIDTH)),
+    ),
+    titles.map((t) => t.endsWith('#')),
   )
-}
-
-const cut = (cell: string) =>
-  cell.length <= MAX_CELL_WIDTH ? cell : `${cell.slice(0, MAX_CELL_WIDTH - 1)}…`
 
 /** Replaces thin spaces, which cost a model three bytes each. */
 export const withPlainSpaces = (text: string): string => text.replace(/\u2009/g, ' ')

@@ -2,11 +2,12 @@
 
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { cut, width } from '../../lib/base/columns.ts'
 import { withoutInvisible } from '../../lib/base/invisible.ts'
 import { type PanelName, panels } from '../../lib/base/urls.ts'
 import { DEFAULTS } from '../../lib/incidents/thresholds.ts'
 import { panelShapes } from '../../routes/cluster/schemas.ts'
-import { cut, domId, quoted, safeJson, shown, width } from '../../views/components/safe-text.ts'
+import { domId, quoted, safeJson, shown } from '../../views/components/safe-text.ts'
 import { columns } from '../../views/components/text-table.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import type { PanelData } from '../../views/panels/types.ts'

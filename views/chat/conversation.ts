@@ -1,5 +1,6 @@
 /** The page of a conversation: its messages, the input field, and a menu to rename, export or delete it. */
 import { html } from 'hono/html'
+import { cut } from '../../lib/base/columns.ts'
 import { age, dollars } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Conversation } from '../../lib/chat/store.ts'
@@ -15,7 +16,7 @@ import {
 } from '../components/chat-turn.ts'
 import { field } from '../components/field.ts'
 import { panel } from '../components/panel.ts'
-import { cut, shown } from '../components/safe-text.ts'
+import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { conversationHeadJson } from './list.ts'
 

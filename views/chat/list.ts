@@ -1,6 +1,7 @@
 /** The viewer's conversations: a field to start one, and a list with a search. */
 
 import { html } from 'hono/html'
+import { cut } from '../../lib/base/columns.ts'
 import { age, count, dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Conversation } from '../../lib/chat/store.ts'
@@ -11,7 +12,7 @@ import { tag } from '../components/badge.ts'
 import { askForm } from '../components/chat-turn.ts'
 import { panel, says } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
-import { cut, shown } from '../components/safe-text.ts'
+import { shown } from '../components/safe-text.ts'
 import { columns } from '../components/text-table.ts'
 import type { Html } from '../layout.ts'
 

@@ -1,5 +1,6 @@
 /** The memory page: entries by tier, search, and forms to add, pin, forget and restore them. */
 import { html } from 'hono/html'
+import { cut } from '../../lib/base/columns.ts'
 import { age, count, duration, percent } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Entry } from '../../lib/memory/entry.ts'
@@ -11,7 +12,7 @@ import { tag } from '../components/badge.ts'
 import { button } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
 import { panel, says } from '../components/panel.ts'
-import { cut, domId, shown } from '../components/safe-text.ts'
+import { domId, shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { type Fault, tellForm } from './memory-edit.ts'
 

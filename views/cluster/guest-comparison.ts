@@ -1,11 +1,12 @@
 /** Two guests in the same graphs. */
 
 import { html } from 'hono/html'
+import { cut } from '../../lib/base/columns.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import { button } from '../components/button.ts'
-import { cut, shown } from '../components/safe-text.ts'
+import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import {
   type Curve,

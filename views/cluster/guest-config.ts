@@ -1,9 +1,10 @@
 /** The configuration of a guest in plain words: cores, memory, disks, network, start-up. */
 
+import { cut } from '../../lib/base/columns.ts'
 import { bytes, DASH } from '../../lib/base/format.ts'
 import type { GuestConfig } from '../../lib/proxmox/guest-decode.ts'
 import type { GuestKind } from '../../lib/proxmox/types.ts'
-import { cut, shown } from '../components/safe-text.ts'
+import { shown } from '../components/safe-text.ts'
 
 type Config = Pick<GuestConfig, 'all' | 'onboot' | 'protection' | 'tags' | 'description'>
 

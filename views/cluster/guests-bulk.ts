@@ -1,13 +1,14 @@
 /** One action for several guests: the bar under the list, the card that asks, and the results. */
 
 import { html } from 'hono/html'
+import { cut } from '../../lib/base/columns.ts'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Result } from '../../lib/tools/types.ts'
 import { button } from '../components/button.ts'
 import { glyph, icon, type State } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
-import { cut, shown } from '../components/safe-text.ts'
+import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { verbLabels } from '../panels/guest-menu.ts'
 import { head, type PageBody, pairs } from './page-header.ts'

@@ -5,6 +5,7 @@
 
 import { describeProblem, problemSentences } from '../../lib/base/account/problem.ts'
 import { isFresh } from '../../lib/base/clock.ts'
+import { cut } from '../../lib/base/columns.ts'
 import { age, capitalised, count, timeOfDay, withStop } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { CheckState } from '../../lib/checks/types.ts'
@@ -13,7 +14,7 @@ import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import { describeDown } from '../checks/down.ts'
 import { moment } from '../components/labels.ts'
 import type { Lead } from '../components/navigation.ts'
-import { cut, shown } from '../components/safe-text.ts'
+import { shown } from '../components/safe-text.ts'
 import { signOfProblem } from '../panels/problem-signs.ts'
 
 /** The overall state; `unseen` = there is no current reading. */

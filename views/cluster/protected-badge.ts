@@ -1,9 +1,10 @@
 /** Shows on the page of a guest or a node that it is protected, and why. */
 import { html } from 'hono/html'
+import { cut } from '../../lib/base/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ProtectedObject } from '../../lib/safety/dependencies.ts'
 import { icon } from '../components/icons.ts'
-import { cut, shown } from '../components/safe-text.ts'
+import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
 /** `unknown` = the graph could not be built: then everything counts as protected. */

@@ -4,6 +4,7 @@
  */
 
 import { html } from 'hono/html'
+import { cut } from '../../lib/base/columns.ts'
 import type { Risk } from '../../lib/base/display-names.ts'
 import { withoutPlan } from '../../lib/base/display-names.ts'
 import { dollars, duration } from '../../lib/base/format.ts'
@@ -19,7 +20,7 @@ import { type TierName, tierBadge, tierLabels } from './badge.ts'
 import { button, linkButton } from './button.ts'
 import { glyph, icon, type State } from './icons.ts'
 import { markdown, plain } from './markdown.ts'
-import { cut, shown, shownLines } from './safe-text.ts'
+import { shown, shownLines } from './safe-text.ts'
 
 export type CallView = {
   kind: 'call'

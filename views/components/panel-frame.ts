@@ -1,9 +1,9 @@
 /** A panel's frame as HTML, as lines for a terminal, and as the head of its JSON. */
 import { html } from 'hono/html'
+import { cut } from '../../lib/base/columns.ts'
 import type { Html } from '../layout.ts'
 import { panel, says } from './panel.ts'
 import type { Frame } from './panel-state.ts'
-import { cut } from './safe-text.ts'
 import { columns, type TextColumn } from './text-table.ts'
 
 export type Dress = {

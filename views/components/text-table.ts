@@ -1,5 +1,5 @@
 /** Tables as text: aligned columns for terminals, and CSV for spreadsheets. */
-import { cut, width } from './safe-text.ts'
+import { alignColumns, cut, width } from '../../lib/base/columns.ts'
 
 export type TextColumn<Row> = {
   head: string
@@ -21,15 +21,9 @@ export const columns = <Row>(all: readonly TextColumn<Row>[], rows: readonly Row
     shape.map((c) => c.head.toUpperCase()),
     ...rows.map((r) => shape.map((c) => cut(plain(c.text!(r)), c.most ?? 32))),
   ]
-  const widest = shape.map((_, i) => Math.max(...grid.map((line) => width(line[i]!))))
-  return grid.map((line) =>
-    line
-      .map((text, i) => {
-        const space = ' '.repeat(widest[i]! - width(text))
-        return shape[i]!.align === 'right' ? space + text : text + space
-      })
-      .join('  ')
-      .trimEnd(),
+  return alignColumns(
+    grid,
+    shape.map((c) => c.align === 'right'),
   )
 }
 

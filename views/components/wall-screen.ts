@@ -5,11 +5,11 @@
  */
 
 import { html } from 'hono/html'
+import { cut } from '../../lib/base/columns.ts'
 import { age, DASH } from '../../lib/base/format.ts'
 import type { Html } from '../layout.ts'
 import { chooseGrid } from '../wall/grid.ts'
 import type { State } from './icons.ts'
-import { cut } from './safe-text.ts'
 
 export type WallSign = Extract<State, 'well' | 'attention' | 'failed' | 'off' | 'unknown'>
 

@@ -2,6 +2,7 @@
 import { html } from 'hono/html'
 import { putInFirstPerson } from '../../lib/base/account/first-person.ts'
 import { headlineOf } from '../../lib/base/account/problem.ts'
+import { cut } from '../../lib/base/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -10,7 +11,7 @@ import { askForm, conversationLog, type LogView } from '../components/chat-turn.
 import { glyph } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
-import { cut, shown } from '../components/safe-text.ts'
+import { shown } from '../components/safe-text.ts'
 import { drawDifference } from '../incidents/difference.ts'
 import type { IncidentPage } from '../incidents/incident.ts'
 import {

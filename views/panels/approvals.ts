@@ -1,6 +1,7 @@
 /** Requests that wait for approval: who asks, for what, since when. A POST opens the card. */
 
 import { html } from 'hono/html'
+import { cut } from '../../lib/base/columns.ts'
 import type { Risk } from '../../lib/base/display-names.ts'
 import { dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -11,7 +12,7 @@ import { tierBadge, tierLabels } from '../components/badge.ts'
 import { moment } from '../components/labels.ts'
 import { iso, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
-import { cut, domId, shown } from '../components/safe-text.ts'
+import { domId, shown } from '../components/safe-text.ts'
 import type { TextColumn } from '../components/text-table.ts'
 import type { Html } from '../layout.ts'
 import type { Drawn, Model, Panel, PanelData, PendingApproval } from './types.ts'

@@ -1,6 +1,7 @@
 /** What the row of a guest shows, as plain values. */
 
 import { backupCondition } from '../../lib/base/backups/condition.ts'
+import { cut } from '../../lib/base/columns.ts'
 import { DASH, duration, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
@@ -17,7 +18,7 @@ import {
   wholePart,
   wholePercent,
 } from '../components/labels.ts'
-import { cut, domId, shown } from '../components/safe-text.ts'
+import { domId, shown } from '../components/safe-text.ts'
 import { standardOf } from './backups.ts'
 import { isFailing, signOfProblem, worstOf } from './problem-signs.ts'
 import type { ActiveAction, Curve, GuestVerb, PanelData } from './types.ts'

@@ -1,6 +1,7 @@
 /** The nodes with their load; a node without figures shows the reason. */
 
 import { html } from 'hono/html'
+import { cut } from '../../lib/base/columns.ts'
 import {
   bytesParts,
   count,
@@ -38,7 +39,7 @@ import {
 import type { Says } from '../components/panel.ts'
 import { isoOr, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
 import { type Frame, frameOf, type Moment } from '../components/panel-state.ts'
-import { cut, domId, shown } from '../components/safe-text.ts'
+import { domId, shown } from '../components/safe-text.ts'
 import type { TextColumn } from '../components/text-table.ts'
 import type { Html } from '../layout.ts'
 import { worstOf } from './problem-signs.ts'

@@ -1,6 +1,7 @@
 /** Running and recent tasks of the cluster; a failure shows the message of Proxmox. */
 
 import { html } from 'hono/html'
+import { cut } from '../../lib/base/columns.ts'
 import { duration } from '../../lib/base/format.ts'
 import { guestRef, siteField } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -9,7 +10,7 @@ import { glyph, type State } from '../components/icons.ts'
 import { moment } from '../components/labels.ts'
 import { further, iso, isoOr, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
-import { cut, domId, shown } from '../components/safe-text.ts'
+import { domId, shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import { taskTypeName } from '../components/task-types.ts'
 import type { Html } from '../layout.ts'

@@ -1,5 +1,6 @@
 /** The summary of a conversation that changed something: as a mail with text and HTML, by rules alone. */
 import { html } from 'hono/html'
+import { cut } from '../../lib/base/columns.ts'
 import { count, dateTime, duration, timeOfDay } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Session } from '../../lib/chat/sessions.ts'
@@ -16,7 +17,7 @@ import {
   mailLead,
   mailTable,
 } from '../alerts/mail.ts'
-import { cut, shown } from '../components/safe-text.ts'
+import { shown } from '../components/safe-text.ts'
 import { actionWords } from '../panels/event-sentences.ts'
 import { endedLine, figureText, linesOf, type Report, sentenceOf } from './daily.ts'
 import { figures } from './mail.ts'

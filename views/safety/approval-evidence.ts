@@ -1,10 +1,11 @@
 /** Beside a pending approval: how busy its target is, and what has happened to it. */
 import { html } from 'hono/html'
+import { cut } from '../../lib/base/columns.ts'
 import { feedOf } from '../cluster/event-list.ts'
 import { type Curve, curvePanel, networkCurve, type Past } from '../cluster/graphs.ts'
 import { panel } from '../components/panel.ts'
 import type { Moment } from '../components/panel-state.ts'
-import { cut, shown } from '../components/safe-text.ts'
+import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import type { EventLine } from '../panels/types.ts'
 

@@ -3,7 +3,8 @@
  * objects have a double frame and show the reason.
  */
 import { html } from 'hono/html'
-import { cut, shown } from '../components/safe-text.ts'
+import { cut } from '../../lib/base/columns.ts'
+import { shown } from '../components/safe-text.ts'
 import { short } from '../components/svg-arc.ts'
 import type { Html } from '../layout.ts'
 

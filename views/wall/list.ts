@@ -1,10 +1,10 @@
 /** One panel as a list for the wall; when not all rows fit, problems come first. */
 
+import { cut } from '../../lib/base/columns.ts'
 import { timeOfDay } from '../../lib/base/format.ts'
 import type { WallPanel } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Frame } from '../components/panel-state.ts'
-import { cut } from '../components/safe-text.ts'
 import { columns, type TextColumn } from '../components/text-table.ts'
 import { letterOf, type WallList, type WallRow } from '../components/wall-screen.ts'
 import type { PanelData } from '../panels/types.ts'

@@ -3,6 +3,7 @@
  * more than a screen holds, problems come first and the rest is counted.
  */
 
+import { cut, width } from '../../lib/base/columns.ts'
 import { DASH, percent, timeOfDay } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
@@ -10,7 +11,7 @@ import type { ClusterSnapshot, GuestState, StorageState } from '../../lib/cluste
 import { judged } from '../checks/state.ts'
 import { partsOf, sentenceOf, stepWords, type Tone } from '../cluster/headline.ts'
 import { moment, part } from '../components/labels.ts'
-import { cut, shown, width } from '../components/safe-text.ts'
+import { shown } from '../components/safe-text.ts'
 import { taskTypeWords } from '../components/task-types.ts'
 import { columns, fillLines, type TextColumn, wrapText } from '../components/text-table.ts'
 import type {
