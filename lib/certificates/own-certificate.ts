@@ -6,7 +6,6 @@ import { X509Certificate } from 'node:crypto'
 import { join } from 'node:path'
 import { days } from '../base/clock.ts'
 import { createAuthority, issueCertificate, type Pair } from './authority.ts'
-import { domainsOf } from './domains.ts'
 import { coversHost, factsOf } from './inspect.ts'
 import { hostNames, isCovered } from './names.ts'
 import { readPair, writePair } from './pair-file.ts'
@@ -41,6 +40,8 @@ export const createOwnCertificate = ({ folder, now, machine }: Options): OwnCert
     return stored && { ...stored, domains: (stored.notes.domains ?? '').split(' ') }
   }
   const create = async (hosts: readonly string[]): Promise<Authority> => {
+    // The list of public suffixes is large, and an authority is made only once.
+    const { domainsOf } = await import('./domains.ts')
     const domains = domainsOf(hostNames(hosts).dns)
     const pair = await createAuthority({ name: `Jarvis (${machine})`, domains, now: now() })
     writePair(authorityFile, pair, { domains: domains.join(' ') })
