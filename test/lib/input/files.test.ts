@@ -8,6 +8,7 @@ import * as assert from 'uvu/assert'
 import { amountOf, limits } from '../../../lib/base/limits.ts'
 import { loadConfig } from '../../../lib/config/config.ts'
 import { editConfigFile } from '../../../lib/config/edit-file.ts'
+import { keepLastValid, loadOrLastValid } from '../../../lib/config/last-valid.ts'
 import { createEnvironmentFiles } from '../../../lib/environments/files/environment-files.ts'
 import { createFolder } from '../../../lib/environments/files/folder.ts'
 import { createOwnRunbooks, readOwnRunbook } from '../../../lib/runbooks/own-runbooks.ts'
@@ -210,6 +211,16 @@ files('a file in another encoding is refused with its line, and never misread', 
     assert.match(refusal(GOOD), `token ${cause(1)}`)
     assert.not.match(refusal(GOOD), 'geheim')
   }
+})
+
+files('with a configuration in another encoding, the last valid one is used and says why', () => {
+  const options = { root: data, env: {} }
+  keepLastValid(load(GOOD), console)
+  put('jarvis.yaml', Buffer.from(`# Grüße\n${GOOD}`, 'latin1'))
+  assert.is(
+    loadOrLastValid(options).fallback?.reason,
+    'The file jarvis.yaml is not text in UTF-8 (line 1); save it as UTF-8.',
+  )
 })
 
 files('a key without a value changes nothing; null and [] remove', () => {
