@@ -2,8 +2,8 @@
 
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { cut, width } from '../../lib/base/columns.ts'
 import { withoutInvisible } from '../../lib/base/invisible.ts'
+import { cut, width } from '../../lib/base/text/columns.ts'
 import { type PanelName, panels } from '../../lib/base/urls.ts'
 import { DEFAULTS } from '../../lib/incidents/thresholds.ts'
 import { panelShapes } from '../../routes/cluster/schemas.ts'

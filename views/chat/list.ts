@@ -1,8 +1,8 @@
 /** The viewer's conversations: a field to start one, and a list with a search. */
 
 import { html } from 'hono/html'
-import { cut } from '../../lib/base/columns.ts'
 import { age, count, dateTime } from '../../lib/base/format.ts'
+import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Conversation } from '../../lib/chat/store.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'

@@ -1,7 +1,7 @@
 /** The memory page: entries by tier, search, and forms to add, pin, forget and restore them. */
 import { html } from 'hono/html'
-import { cut } from '../../lib/base/columns.ts'
 import { age, count, duration, percent } from '../../lib/base/format.ts'
+import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Entry } from '../../lib/memory/entry.ts'
 import type { Tier } from '../../lib/memory/tiers.ts'

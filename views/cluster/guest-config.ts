@@ -1,7 +1,7 @@
 /** The configuration of a guest in plain words: cores, memory, disks, network, start-up. */
 
-import { cut } from '../../lib/base/columns.ts'
 import { bytes, DASH } from '../../lib/base/format.ts'
+import { cut } from '../../lib/base/text/columns.ts'
 import type { GuestConfig } from '../../lib/proxmox/guest-decode.ts'
 import type { GuestKind } from '../../lib/proxmox/types.ts'
 import { shown } from '../components/safe-text.ts'

@@ -1,8 +1,8 @@
 /** One action for several guests: the bar under the list, the card that asks, and the results. */
 
 import { html } from 'hono/html'
-import { cut } from '../../lib/base/columns.ts'
 import { count } from '../../lib/base/format.ts'
+import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Result } from '../../lib/tools/types.ts'
 import { button } from '../components/button.ts'

@@ -5,8 +5,8 @@
 
 import { describeProblem, problemSentences } from '../../lib/base/account/problem.ts'
 import { isFresh } from '../../lib/base/clock.ts'
-import { cut } from '../../lib/base/columns.ts'
 import { age, capitalised, count, timeOfDay, withStop } from '../../lib/base/format.ts'
+import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { CheckState } from '../../lib/checks/types.ts'
 import type { ClusterSnapshot, NodeState, Part } from '../../lib/cluster/state/types.ts'

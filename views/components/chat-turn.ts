@@ -4,10 +4,10 @@
  */
 
 import { html } from 'hono/html'
-import { cut } from '../../lib/base/columns.ts'
 import type { Risk } from '../../lib/base/display-names.ts'
 import { withoutPlan } from '../../lib/base/display-names.ts'
 import { dollars, duration } from '../../lib/base/format.ts'
+import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Evidence } from '../../lib/chat/evidence.ts'
 import type { Extras } from '../../lib/chat/text.ts'

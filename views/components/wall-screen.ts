@@ -5,8 +5,8 @@
  */
 
 import { html } from 'hono/html'
-import { cut } from '../../lib/base/columns.ts'
 import { age, DASH } from '../../lib/base/format.ts'
+import { cut } from '../../lib/base/text/columns.ts'
 import type { Html } from '../layout.ts'
 import { chooseGrid } from '../wall/grid.ts'
 import type { State } from './icons.ts'

@@ -1,8 +1,8 @@
 /** How an open incident begins on every page: a sentence, the evidence and the main button. */
 import { html } from 'hono/html'
 import { describeProblem, findEvidence } from '../../lib/base/account/problem.ts'
-import { cut } from '../../lib/base/columns.ts'
 import { withStop } from '../../lib/base/format.ts'
+import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { Job } from '../../lib/jobs/types.ts'

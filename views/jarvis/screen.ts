@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { putInFirstPerson } from '../../lib/base/account/first-person.ts'
 import { headlineOf } from '../../lib/base/account/problem.ts'
-import { cut } from '../../lib/base/columns.ts'
+import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import { whenOf } from '../cluster/time-range.ts'

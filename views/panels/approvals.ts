@@ -1,9 +1,9 @@
 /** Requests that wait for approval: who asks, for what, since when. A POST opens the card. */
 
 import { html } from 'hono/html'
-import { cut } from '../../lib/base/columns.ts'
 import type { Risk } from '../../lib/base/display-names.ts'
 import { dateTime } from '../../lib/base/format.ts'
+import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'

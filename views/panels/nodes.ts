@@ -1,7 +1,6 @@
 /** The nodes with their load; a node without figures shows the reason. */
 
 import { html } from 'hono/html'
-import { cut } from '../../lib/base/columns.ts'
 import {
   bytesParts,
   count,
@@ -13,6 +12,7 @@ import {
 } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { siteField } from '../../lib/base/sites.ts'
+import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'

@@ -1,9 +1,9 @@
 /** Running and recent tasks of the cluster; a failure shows the message of Proxmox. */
 
 import { html } from 'hono/html'
-import { cut } from '../../lib/base/columns.ts'
 import { duration } from '../../lib/base/format.ts'
 import { guestRef, siteField } from '../../lib/base/sites.ts'
+import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, TaskState } from '../../lib/cluster/state/types.ts'
 import { glyph, type State } from '../components/icons.ts'

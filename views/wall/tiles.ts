@@ -1,8 +1,8 @@
 /** The nodes as tiles of the wall: eight at most; beyond that, problems first and the rest as one tile. */
 import { isFresh } from '../../lib/base/clock.ts'
-import { cut } from '../../lib/base/columns.ts'
 import { DASH } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { cut } from '../../lib/base/text/columns.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import { part } from '../components/labels.ts'
 import { shown } from '../components/safe-text.ts'

@@ -3,10 +3,10 @@
  * more than a screen holds, problems come first and the rest is counted.
  */
 
-import { cut, width } from '../../lib/base/columns.ts'
 import { DASH, percent, timeOfDay } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
+import { cut, width } from '../../lib/base/text/columns.ts'
 import type { ClusterSnapshot, GuestState, StorageState } from '../../lib/cluster/state/types.ts'
 import { judged } from '../checks/state.ts'
 import { partsOf, sentenceOf, stepWords, type Tone } from '../cluster/headline.ts'

@@ -1,5 +1,5 @@
 /** Text in the columns of a terminal: its width, its cut, and aligned tables. */
-import { lazy } from './lazy.ts'
+import { lazy } from '../lazy.ts'
 
 // One column a code unit: ASCII, Latin, dashes, arrows. Asking Intl.Segmenter instead took 40 ms for
 // 800 rows (Node 20).
