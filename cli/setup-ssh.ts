@@ -5,7 +5,6 @@ import { AppError } from '../lib/base/errors.ts'
 import { clean } from '../lib/base/log.ts'
 import { CRASH_EVIDENCE_OFFER } from '../lib/base/offers.ts'
 import { refIn, type SiteId } from '../lib/base/sites.ts'
-import { withFormer } from '../lib/compat/former-names.ts'
 import { type Config, loadConfig } from '../lib/config/config.ts'
 import { changeHostKeys } from '../lib/setup/change-database.ts'
 import { type FoundCluster, usableNodes } from '../lib/setup/nodes.ts'
@@ -208,13 +207,11 @@ export const sshJson = (ssh: SshSetup | undefined) =>
     ? {
         keyFile: ssh.keyFile ?? null,
         line: ssh.line,
-        nodes: ssh.hostKeys.map(({ node, key, failure }) =>
-          withFormer('reading', {
-            node,
-            fingerprint: key?.fingerprint ?? null,
-            accepted: ssh.confirmed.has(node),
-            failure: failure ?? (ssh.loginErrors.get(node) || null),
-          }),
-        ),
+        nodes: ssh.hostKeys.map(({ node, key, failure }) => ({
+          node,
+          fingerprint: key?.fingerprint ?? null,
+          accepted: ssh.confirmed.has(node),
+          failure: failure ?? (ssh.loginErrors.get(node) || null),
+        })),
       }
     : null

@@ -5,7 +5,6 @@ import { TrieRouter } from 'hono/router/trie-router'
 import { getPath } from 'hono/utils/url'
 import { messageOf } from '../lib/base/errors.ts'
 import { paths } from '../lib/base/urls.ts'
-import { todaysPath } from '../lib/compat/former-names.ts'
 import { metricsOf } from './api/metrics.ts'
 import * as essentials from './areas/essentials.ts'
 import { compress } from './compress.ts'
@@ -81,7 +80,7 @@ export const routesFor = (path: string): Promise<Route[]> => {
   return routesOf(areas.filter(({ under }) => word !== undefined && under.includes(word)))
 }
 
-const pathOf = (request: Request): string => withoutPushSlash(todaysPath(getPath(request)))
+const pathOf = (request: Request): string => withoutPushSlash(getPath(request))
 
 /** Passes each request to the router for the first word of its path. All routers share the middleware. */
 export const createSite = (app: AppContext): App => {

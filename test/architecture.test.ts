@@ -166,10 +166,10 @@ const MOST_FILES = 35
 /** These folders are lists, with one file for each entry. */
 const LISTS = ['lib/problems/subjects', 'lib/alerts/channels', 'cli/commands', 'views/panels']
 
-/** The module of a file: its folder in lib/, or its top folder. Configuration and former names belong to the base. */
+/** The module of a file: its folder in lib/, or its top folder. Configuration belongs to the base. */
 const moduleOf = (file: string): string => {
   const [top = '', folder = ''] = file.split('/')
-  if (top === 'lib') return ['config', 'compat'].includes(folder) ? 'base' : folder
+  if (top === 'lib') return folder === 'config' ? 'base' : folder
   return file.includes('/') ? top : 'jarvis'
 }
 

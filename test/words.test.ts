@@ -58,7 +58,7 @@ const allowed: Use[] = [
   { word: 'notice', file: /^lib\/app-logs\/entries\.ts$/, reason: 'a level of syslog' },
   {
     word: '',
-    file: /^lib\/compat\/|^test\/releases\/|^docs\/(upgrading|reference\/(older-upgrades|former-names))\.md$/,
+    file: /^lib\/(db\/migration-steps\/|(audit\/former|runbooks\/removed)-names\.ts$)|^CHANGELOG\.md$|^test\/(releases\/|lib\/audit\/former-names)|^docs\/(upgrading|reference\/older-upgrades)\.md$/,
     reason: 'names of earlier releases',
   },
   { word: 'wish', file: /^test\/.*\.test\.ts$/, text: /As you wish/, reason: 'what a model says' },

@@ -9,7 +9,6 @@ import { disarmed } from '../../lib/base/sanitize.ts'
 import { commands } from '../../lib/chat/commands.ts'
 import type { Evidence } from '../../lib/chat/evidence.ts'
 import { createExcerpt } from '../../lib/chat/excerpt.ts'
-import { withFormer } from '../../lib/compat/former-names.ts'
 import type { ConversationLine } from '../../routes/local/chat.ts'
 import { type ChatOutput, createChatOutput } from '../chat-output.ts'
 import { type Args, type Command, numberOf } from '../command.ts'
@@ -199,7 +198,7 @@ const follow = async (
     stopListening()
   }
   if (result.state === 'running') await reportUnfinished(result, abort.signal.aborted, io)
-  if (values.json) io.out(JSON.stringify(withFormer('turn', result)))
+  if (values.json) io.out(JSON.stringify(result))
   return result
 }
 

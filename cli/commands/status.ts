@@ -1,7 +1,6 @@
 /**
  * `jarvis status`: prints the state of the cluster. Exit code 0 healthy, 1 problems, 3 no server.
  */
-import { withFormer } from '../../lib/compat/former-names.ts'
 import { type Brief, briefText } from '../../views/cluster/brief.ts'
 import type { Command } from '../command.ts'
 import { dataFolder } from '../data-folder.ts'
@@ -17,9 +16,7 @@ export const command: Command = {
   async run(args, io) {
     const brief = await callServer<Brief>(dataFolder(io), 'GET', '/local/status')
     if (args.values.alive) return exit.ok
-    io.out(
-      args.values.json ? JSON.stringify(withFormer('reading', brief), null, 2) : briefText(brief),
-    )
+    io.out(args.values.json ? JSON.stringify(brief, null, 2) : briefText(brief))
     return brief.failure.length === 0 && brief.ageSeconds !== null ? exit.ok : exit.failure
   },
 }

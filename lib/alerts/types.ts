@@ -40,7 +40,7 @@ export type Message = {
   /** The kind of its problem and the key of its object: `guest.crashed`, `guest/303`. */
   kind?: string | undefined
   object?: string | undefined
-  /** Its problem in the words that release 0.3.0 had in the subject, for the filters of owners. */
+  /** Its problem in the words of its rule, for the filters of owners. */
   problem?: string | undefined
   /** Its incident has ended although nothing was seen to recover. */
   isClosed?: boolean | undefined

@@ -2,10 +2,10 @@
  * Groups audit rows by action: its first row and the rows that complete it. An action appears on
  * the page of its newest matching row.
  */
-import { underTodaysNames } from '../compat/former-names.ts'
 import type { Db } from '../db/db.ts'
 import type { Entry } from './audit-log.ts'
 import type { Stored } from './chain.ts'
+import { withTodaysFields } from './former-names.ts'
 import {
   type AuditFilter,
   byIds,
@@ -101,7 +101,7 @@ export const entryIn = (text: string): Entry => {
   try {
     const entry: unknown = JSON.parse(text)
     if (entry === null) return { ...broken, reason: text }
-    const members = Object.entries(underTodaysNames('action', entry as object)).filter(
+    const members = Object.entries(withTodaysFields(entry as Record<string, unknown>)).filter(
       ([name, value]) =>
         name === 'args'
           ? typeof value === 'object'

@@ -2,9 +2,9 @@
  * Searches the audit log. The most selective filter uses its index; the other filters are applied
  * to a limited number of its rows, so that no query reads the whole log.
  */
-import { auditNamesOf } from '../compat/former-names.ts'
 import type { Db } from '../db/db.ts'
 import { forgottenThrough, type Stored } from './chain.ts'
+import { auditNamesOf } from './former-names.ts'
 
 /** Filters with an index in the database; must match the migration. */
 export const facets = ['who', 'what', 'target', 'verdict', 'outcome', 'tier'] as const

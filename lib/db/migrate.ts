@@ -1,5 +1,5 @@
 /**
- * Applies migrations: numbered SQL files, all in one transaction.
+ * Applies migrations: numbered SQL files and their steps in TypeScript, all in one transaction.
  * Copies the database before the first change.
  */
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
@@ -7,8 +7,15 @@ import { join } from 'node:path'
 import { AppError } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import type { Db } from './db.ts'
+import { migrationSteps } from './migration-steps/steps.ts'
 
-export type Migration = { version: number; name: string; sql: string }
+export type Migration = {
+  version: number
+  name: string
+  sql: string
+  /** It runs after the SQL. */
+  step?: ((db: Db) => void) | undefined
+}
 
 /** Reads `0001_name.sql …`. Throws if a number is missing or used twice. */
 export const readMigrations = (folder: string): Migration[] => {
@@ -19,6 +26,7 @@ export const readMigrations = (folder: string): Migration[] => {
       version: Number(name.slice(0, 4)),
       name: name.slice(5, -4),
       sql: readFileSync(join(folder, name), 'utf8'),
+      step: migrationSteps[name],
     }))
   migrations.forEach((m, i) => {
     if (m.version === i)
@@ -58,6 +66,7 @@ export const migrate = (db: Db, migrations: Migration[]): number[] => {
 const apply = (db: Db, m: Migration, before: number) => {
   try {
     db.exec(m.sql)
+    m.step?.(db)
     db.exec(`pragma user_version = ${m.version}`)
   } catch (cause) {
     throw new AppError(

@@ -9,7 +9,6 @@ import { parseKey } from '../base/keys.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
 import { splitKey } from '../base/sites.ts'
 import type { Owner } from '../cluster/inside/types.ts'
-import { formerPhrase } from '../compat/former-phrases.ts'
 import { isListedIn } from '../outages/evidence/groups.ts'
 import { failedServiceOf } from '../problems/failed-service.ts'
 import { identityOf, type Watch, type WatchedSite } from './site-watch.ts'
@@ -47,7 +46,7 @@ export const causeOfEnd = (
   // The reading behind a recommendation may be repeated only hours later.
   if (hasEnded && severity !== 'info' && now - endedAt > VERIFY_MS) return { is: 'itself' }
   const alike = helpful.filter(({ who, tool }) => who === last.who && tool === last.tool)
-  const named = new Map(alike.map(({ name, phrase }) => [name, phrase ?? formerPhrase(name)]))
+  const named = new Map(alike.map(({ name, phrase }) => [name, phrase]))
   return { is: 'action', who: last.who, actions: [...named.keys()], phrases: [...named.values()] }
 }
 

@@ -1,7 +1,7 @@
 /** Adds the start and the end of each action to the incidents that it works on. */
 
 import type { ActionFacts, Progress } from '../base/account/facts.ts'
-import { actionName, actionPhrase, type Phrase } from '../base/action-names.ts'
+import { actionName, actionPhrase, type NamedAction, type Phrase } from '../base/action-names.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { repeatsCommand } from '../base/hidden-commands.ts'
 import { isKeyOf } from '../base/keys.ts'
@@ -63,9 +63,7 @@ export const followActions = ({
       const own = service && serviceOf(incident)
       return Boolean(own) && own !== service && own !== `${service}.service`
     }
-    const phrase: Phrase = repeatsCommand(tool)
-      ? [['run', 'a command']]
-      : actionPhrase({ tool, label, target, args: { unit: service, ...action.variant } })
+    const phrase = publicPhrase({ tool, label, target, args: { unit: service, ...action.variant } })
     recorder.follow(
       { id, tool, target, name: publicName(tool, label), phrase, by, outcome, job, isInDoubt },
       (incident) => {
@@ -108,3 +106,6 @@ export const followActions = ({
 /** Every role reads incidents, and the label of a command is its line, which may hold a secret. */
 export const publicName = (tool: string, label: string): string =>
   repeatsCommand(tool) ? 'Run a command' : actionName({ tool, label })
+
+export const publicPhrase = (action: NamedAction): Phrase =>
+  repeatsCommand(action.tool) ? [['run', 'a command']] : actionPhrase(action)

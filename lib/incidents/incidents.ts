@@ -475,12 +475,13 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       const watch = watchOf(object)
       const { kind, ref } = parseKey(splitKey(object).key)
       if (kind !== 'guest' || !watch?.ends.all().has(Number(ref))) return false
-      store.logAction(id, clock.now(), by, { name: 'Leave it off', outcome: 'done' })
+      const phrase = [['leave', 'it off']] as const
+      store.logAction(id, clock.now(), by, { name: 'Leave it off', phrase, outcome: 'done' })
       recorder.credit(id, {
         is: 'action',
         who: by,
         actions: ['Leave it off'],
-        phrase: [['leave', 'it off']],
+        phrase,
       })
       watch.ends.accept(Number(ref), by)
       // Nothing is left to watch, so it ends at once.

@@ -51,7 +51,6 @@ const FAR_REACHING = [
   'run_command',
   'guest_command',
   'guest_configure',
-  'guest_revert_change',
   'change_revert',
   'guest_file_edit',
   'guest_script',

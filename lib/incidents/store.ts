@@ -3,13 +3,6 @@
 import type { EndCause, IncidentEnd, LoggedAction } from '../base/account/facts.ts'
 import { endedByOf } from '../base/account/incidents.ts'
 import type { ProblemWords } from '../base/account/problem.ts'
-import {
-  formerEndCause,
-  formerLoggedAction,
-  formerOutage,
-  withMachineKeys,
-} from '../compat/former-rows.ts'
-import { formerEvidence, formerWords } from '../compat/former-words.ts'
 import type { Db } from '../db/db.ts'
 import type { Outage } from '../outages/record.ts'
 import { findFault, followsNewChange, isNewFault } from '../outages/same-fault.ts'
@@ -34,7 +27,7 @@ export type Incident = {
   says: string
   severity: ProblemSeverity
   evidence: Evidence[]
-  words?: ProblemWords | undefined
+  words: ProblemWords
   /** The headline that its kind declares for its end. */
   recovery?: string | undefined
   /** Of the incident of a service, as it was at the last change of its reason, its words or its next step. */
@@ -74,7 +67,7 @@ type Row = Omit<
   'evidence' | 'words' | 'outage' | 'nextStep' | 'advice' | 'end' | 'endedAt' | 'endedBy'
 > & {
   evidence: string
-  words: string | null
+  words: string
   outage: string | null
   nextStep: string | null
   advice: string | null
@@ -89,13 +82,6 @@ const COLUMNS = `id, problem, kind, object, name, says, severity, evidence, next
   phase, seen_since as seenSince, opened_at as openedAt, ended_at as endedAt, ended_by as endedBy, times,
   coalesce(advice, next_step) as advice, outage, words, ending as "end"`
 
-const endOf = ({ kind, end, endedBy, endedAt, seenSince, times }: Row): IncidentEnd | undefined => {
-  if (end) return JSON.parse(end)
-  if (!endedBy || !endedAt) return undefined
-  const lastedMs = times > 1 ? undefined : endedAt - seenSince
-  return { cause: formerEndCause(endedBy), lastedMs, isOneOff: kindInfo(kind)?.isOneOff }
-}
-
 type LogRow = Pick<LogEntry, 'id' | 'at' | 'what' | 'text'> & {
   who: string | null
   facts: string | null
@@ -103,8 +89,9 @@ type LogRow = Pick<LogEntry, 'id' | 'at' | 'what' | 'text'> & {
 
 const entryOf = ({ id, at, what, text, who, facts }: LogRow): LogEntry => {
   const entry: LogEntry = { id, at, what, text, who: who ?? undefined }
-  if (what === 'action') entry.action = facts ? JSON.parse(facts) : formerLoggedAction(text)
-  if (what === 'ended') entry.cause = facts ? JSON.parse(facts) : formerEndCause(text)
+  if (facts === null) return entry
+  if (what === 'action') entry.action = JSON.parse(facts)
+  if (what === 'ended') entry.cause = JSON.parse(facts)
   return entry
 }
 
@@ -119,17 +106,13 @@ const findRecovery = ({ problem: id, kind, object, outage }: Row): string | unde
 
 const incidentOf = (row: Row): Incident => ({
   ...row,
-  evidence: row.words
-    ? JSON.parse(row.evidence)
-    : formerEvidence(JSON.parse(row.evidence), row.says),
-  words: row.words ? JSON.parse(row.words) : formerWords(row.kind, row.says),
+  evidence: JSON.parse(row.evidence),
+  words: JSON.parse(row.words),
   recovery: findRecovery(row),
-  outage: row.outage
-    ? withMachineKeys(JSON.parse(row.outage))
-    : formerOutage(row.kind, JSON.parse(row.evidence)),
+  outage: row.outage ? JSON.parse(row.outage) : undefined,
   nextStep: row.nextStep ?? undefined,
   advice: row.advice || undefined,
-  end: endOf(row),
+  end: row.end ? JSON.parse(row.end) : undefined,
   endedAt: row.endedAt ?? undefined,
   endedBy: row.endedBy ?? undefined,
 })

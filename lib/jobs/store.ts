@@ -1,7 +1,6 @@
 /** The tables of jobs and their steps. */
 
 import type { JobFacts } from '../base/account/facts.ts'
-import { formerJobFacts, formerStepFacts } from '../compat/former-rows.ts'
 import type { Db, Params } from '../db/db.ts'
 import { parseSealed, sealJson } from '../db/sealed-texts.ts'
 import type { Job, JobRequester, JobState, Left, StepFacts, StepRow, StepState } from './types.ts'
@@ -270,11 +269,9 @@ export const createJobStore = (db: Db) => {
   }
 }
 
-const factsOf = (row: JobData): JobFacts =>
-  row.facts ? JSON.parse(row.facts) : formerJobFacts(row)
+const factsOf = ({ facts }: JobData): JobFacts => JSON.parse(facts ?? '{}')
 
-const stepFactsOf = ({ facts, text }: StepData): StepFacts =>
-  facts ? JSON.parse(facts) : formerStepFacts(text ?? '')
+const stepFactsOf = ({ facts }: StepData): StepFacts => JSON.parse(facts ?? '{}')
 
 const decodeJob = (db: Db, row: JobData, steps: StepRow[]): Job => ({
   id: row.id,

@@ -4,7 +4,6 @@
  */
 
 import { paths } from '../base/urls.ts'
-import { withFormer } from '../compat/former-names.ts'
 import type { Result } from '../tools/types.ts'
 import { actionUri } from './resources.ts'
 
@@ -23,7 +22,7 @@ export const toMcpResult = (result: Result, base: string): McpResult => {
     content: [
       { type: 'text', text: [text, ...argumentErrors(result), next].filter(Boolean).join('\n') },
     ],
-    structuredContent: withFormer('action', {
+    structuredContent: {
       state,
       ...(site && { site }),
       text,
@@ -39,7 +38,7 @@ export const toMcpResult = (result: Result, base: string): McpResult => {
       ...(id !== undefined && { action: { id, uri: actionUri(id), url: base + paths.action(id) } }),
       ...(rule && { rule }),
       ...(next && { next }),
-    }),
+    },
     ...((state === 'failed' || state === 'refused') && { isError: true as const }),
   }
 }

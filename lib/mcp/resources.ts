@@ -3,7 +3,6 @@
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
 import { isPanel, type PanelName, panels } from '../base/urls.ts'
-import { todaysPath, withFormerTemplates } from '../compat/former-names.ts'
 import type { Action } from '../tools/action-store.ts'
 
 export const panelUri = (name: PanelName) => `jarvis://panel/${name}`
@@ -25,7 +24,7 @@ export const resources = () =>
     mimeType: 'text/plain',
   }))
 
-export const resourceTemplates = withFormerTemplates([
+export const resourceTemplates = [
   {
     uriTemplate: 'jarvis://panel/{panel}',
     name: 'panel',
@@ -40,14 +39,13 @@ export const resourceTemplates = withFormerTemplates([
     description: 'The outcome of an action, by the id that a tool returned.',
     mimeType: 'application/json',
   },
-])
+]
 
 export type Content = { uri: string; mimeType: string; text: string }
 
 /** Throws `not-found` for unknown resources. */
 export const readResource = (uri: string, source: ResourceSource): Content => {
-  const [, kind, name = ''] =
-    /^jarvis:\/\/(panel|action)\/([\w-]{1,40})$/.exec(todaysPath(uri)) ?? []
+  const [, kind, name = ''] = /^jarvis:\/\/(panel|action)\/([\w-]{1,40})$/.exec(uri) ?? []
   if (kind === 'panel' && isPanel(name)) return panelContent(name, source)
   const action =
     kind === 'action' && /^\d{1,15}$/.test(name) ? source.action(Number(name)) : undefined

@@ -21,7 +21,7 @@ const KEPT_MS = days(90)
 const listSubjects = ({ id, object }: Answered, steps: readonly ToolStep[]): string[] => [
   `incident ${id}`,
   ...steps
-    .flatMap(({ args }) => [args.changes ?? args.change ?? []].flat())
+    .flatMap(({ args }) => [args.changes ?? []].flat())
     .map((change) => `change ${change} of ${object}`),
 ]
 

@@ -15,13 +15,13 @@ import { type SiteId, splitKey } from '../base/sites.ts'
 import { didYouMean } from '../base/suggest.ts'
 import type { Mistake, Path, YamlText } from '../base/yaml/parse-yaml.ts'
 import { readSettings } from '../base/yaml/read-settings.ts'
-import { saysOrSaid } from '../compat/former-sentences.ts'
 import { lookUp } from '../config/cluster-names.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
 import { isFromLog, kinds, problemKinds } from '../problems/registry.ts'
 import type { ToolStep } from '../problems/steps/plan.ts'
 import { toolNamed, tools } from '../tools/registry.ts'
 import { siteOfArgs } from '../tools/site-arguments.ts'
+import { explainFormerWords, explainRemovedTool } from './removed-names.ts'
 import type { Runbook, RunbookScene } from './types.ts'
 
 export type OwnRunbook = {
@@ -70,6 +70,9 @@ export const readOwnRunbook = (name: string, text: string): OwnRunbook => {
   const { title, problem, object, contains, overWithin } = settings
   const steps = settings.steps.map((step, i) => fittedStep(step, ['steps', i, 'args'], yaml))
   const mistakes = steps.flatMap((step, i) => mistakeIn(step, ['steps', i], yaml))
+  const reworded = contains && explainFormerWords(problem, contains)
+  if (reworded)
+    mistakes.unshift({ line: yaml.where(['contains']), path: 'contains', text: reworded })
   if (mistakes.length > 0) return { name, mistakes }
   // The tools of built-in runbooks read a second source; others may not.
   const needsClick = isFromLog(problem)
@@ -96,7 +99,7 @@ export const readOwnRunbook = (name: string, text: string): OwnRunbook => {
     isForSite: (id: SiteId) => id === site,
     steps: (found: PresentProblem, { snapshot }: RunbookScene) =>
       (!place || lookUp(place.key, snapshot).keys.includes(found.object)) &&
-      (contains === undefined || saysOrSaid(found, contains))
+      (contains === undefined || `${found.says} ${found.detail ?? ''}`.includes(contains))
         ? steps
         : undefined,
     ...(overWithin !== undefined && { overWithinMs: minutes(overWithin) }),
@@ -122,7 +125,11 @@ const mistakeIn = ({ tool: name, args }: ToolStep, path: Path, yaml: YamlText): 
   }
   const tool = toolNamed(name)
   const acting = tools.filter((t) => t.kind === 'action').map((t) => t.name)
-  if (!tool) return at('tool', `there is no such tool${didYouMean(name, acting)}`)
+  if (!tool)
+    return at(
+      'tool',
+      explainRemovedTool(name) ?? `there is no such tool${didYouMean(name, acting)}`,
+    )
   if (tool.kind === 'read') return at('tool', 'only reads, so it mends nothing')
   if (tool.kind === 'forward') return at('tool', 'starts a runbook, so it cannot be a step of one')
   try {

@@ -5,7 +5,7 @@ import type { OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Events } from '../events/types.ts'
 import { isAccepted } from '../incidents/acknowledged.ts'
-import { publicName } from '../incidents/follow-actions.ts'
+import { publicName, publicPhrase } from '../incidents/follow-actions.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { Jobs } from '../jobs/jobs.ts'
@@ -18,6 +18,7 @@ import type { Action } from '../tools/action-store.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import type { AttemptReader } from './attempts.ts'
 import { PROOF } from './job.ts'
+import { quoteStep } from './step-words.ts'
 import { actionOf, RUNBOOK_CALLER } from './tool-step.ts'
 
 export type ReportOptions = {
@@ -88,12 +89,15 @@ export const createReports = (
     const seen = isDetached ? '' : changes.flatMap((one) => one.seen ?? []).join(' ')
     const after = `${job.by.name} ran "${action ?? title}". ${seen}`.trim()
     const actions = action ? [action] : changes.map(({ tool, label }) => publicName(tool, label))
+    const phrases = action
+      ? [quoteStep(action)]
+      : changes.map(({ tool, label }) => publicPhrase({ tool, label }))
     // The action of a repair may have another target than its incident: a service of the node.
     incidents.creditTo(incident, {
       is: 'action',
       who: job.by.name,
       actions,
-      phrase: action || inputOf(job).fault ? phrase : undefined,
+      ...(phrase && (action || inputOf(job).fault) ? { phrase } : { phrases }),
       past,
     })
     if (job.by.kind === 'machine')

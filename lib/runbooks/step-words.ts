@@ -35,7 +35,7 @@ export const nameJob = (job: Job): string => inputOf(job).action ?? inputOf(job)
 export const sentences = (...parts: (string | undefined)[]): string =>
   parts.filter(Boolean).join(' ')
 
-const quoteStep = (label: string): Phrase => [['run', `"${label}"`]]
+export const quoteStep = (label: string): Phrase => [['run', `"${label}"`]]
 export const sayStep = (plan: RunbookPlan): string =>
   conjugate(plan.words?.phrase ?? plan.runbook.phrase ?? quoteStep(nameStep(plan)), 'plain')
 export const sayJob = (job: Job, tense: Tense): string =>

@@ -5,7 +5,6 @@ import { nameRefusal } from '../base/account/actions.ts'
 import { type Clock, hours, minutes, sleep } from '../base/clock.ts'
 import { AppError, errorText, type OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
-import { formerToolTitles } from '../compat/former-tool-titles.ts'
 import type { Events } from '../events/types.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { Jobs } from '../jobs/jobs.ts'
@@ -89,8 +88,8 @@ const describeStep = (step: ToolStep, all: readonly ToolStep[]): string => {
   const values = own.map(([, value]) => value).join(', ')
   return values ? `${titleOf(step)}: ${values}` : titleOf(step)
 }
-const stepName = (step: ToolStep, i: number) =>
-  `${i + 1}. ${formerToolTitles.get(step.tool) ?? titleOf(step)}`
+/** A stored job resumes by this name, so a tool that gets another title needs a migration. */
+const stepName = (step: ToolStep, i: number) => `${i + 1}. ${titleOf(step)}`
 
 /**
  * A person who starts a runbook acts in person; their click is the consent for what can be undone. A script or a

@@ -16,7 +16,6 @@ export type Wanted = { ref: Machine; before: Health; cure: Cure; holdsMs: number
 /** The jobs of these tools ask the judge themselves. */
 const JUDGED_TOOLS = [
   'change_revert',
-  'guest_revert_change',
   'guest_update_revert',
   'guest_file_edit',
   'guest_script',

@@ -5,7 +5,6 @@
 
 import type { Clock } from '../base/clock.ts'
 import type { ModelPermissions } from '../base/tools/model-permissions.ts'
-import { underTodaysNames } from '../compat/former-names.ts'
 import type { Db } from '../db/db.ts'
 import type { GuestException } from './exceptions.ts'
 import type { Level } from './levels.ts'
@@ -91,6 +90,6 @@ const merge = (base: SafetySettings, stored: Record<string, unknown>): SafetySet
     ...all,
     level: [1, 2, 3, 4, 5].includes(all.level) ? all.level : 1,
     night: all.night ?? undefined,
-    limits: { ...base.limits, ...underTodaysNames('automation', all.limits) },
+    limits: { ...base.limits, ...all.limits },
   }
 }

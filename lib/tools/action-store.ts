@@ -8,7 +8,6 @@ import type { ActionFacts } from '../base/account/facts.ts'
 import type { Clock } from '../base/clock.ts'
 import { days } from '../base/clock.ts'
 import { quotesFile } from '../base/hidden-commands.ts'
-import { formerActionFacts } from '../compat/former-rows.ts'
 import type { Db } from '../db/db.ts'
 import { parseSealed, sealJson } from '../db/sealed-texts.ts'
 import type { Upid } from '../proxmox/types.ts'
@@ -247,8 +246,7 @@ export const auditEntry = (
   target,
 })
 
-const factsOf = ({ facts, text }: Row): ActionFacts =>
-  facts ? JSON.parse(facts) : formerActionFacts(text ?? '')
+const factsOf = ({ facts }: Row): ActionFacts => JSON.parse(facts ?? '{}')
 
 const decodeAction = (db: Db, row: Row | undefined): Action | undefined =>
   row && {

@@ -28,7 +28,8 @@ export const roleToApprove = ({
   plan,
 }: Pick<Approval, 'tool'> & Partial<Approval>) => {
   const known = toolNamed(tool)
-  const isForAdmins = known?.rules.approver !== 'operate' || typed !== undefined || plan?.needsAdmin
+  const isForOperators = known && (known.rules.approver === 'operate' || plan?.needsOnlyOperate)
+  const isForAdmins = !isForOperators || typed !== undefined || plan?.needsAdmin
   return isForAdmins || scopeFor(known) === 'admin' ? 'admin' : 'operate'
 }
 

@@ -167,6 +167,8 @@ export type Plan = {
   differences?: Difference[] | undefined
   /** Only an admin may approve it, although other calls of its tool need none. */
   needsAdmin?: boolean | undefined
+  /** The role `operate` may approve it, although other calls of its tool need an admin. */
+  needsOnlyOperate?: boolean | undefined
   option?: PlanOption | undefined
 }
 

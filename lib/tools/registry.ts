@@ -88,7 +88,6 @@ import {
   guestStop,
   guestStopFrozen,
 } from './guests/power.ts'
-import { guestRevertChange } from './guests/revert-change.ts'
 import { guestRollback } from './guests/rollback.ts'
 import { guestCommand } from './guests/run-command.ts'
 import { guestSnapshot } from './guests/snapshot.ts'
@@ -282,7 +281,6 @@ export const tools: readonly Tool[] = [
   guestMemoryRaise,
   guestDiskGrow,
   guestConfigure,
-  guestRevertChange,
   changeRevert,
   guestFileRead,
   guestFileEdit,

@@ -1,7 +1,6 @@
 /** Describes the declared routes as OpenAPI 3.1. */
 
 import * as z from 'zod'
-import { formerPathOf } from '../../lib/compat/former-names.ts'
 import { cookieName } from '../http/cookies.ts'
 import type { MediaType, Method, Route } from '../http/route.ts'
 import { failure } from '../http/schemas.ts'
@@ -14,15 +13,10 @@ type Schema = Record<string, unknown> & {
 /** Builds the whole document for each request, because requests for it are rare. */
 export const describeSite = (version: string, routes: readonly Route[]) => {
   const paths: Record<string, Record<string, object>> = {}
-  const add = (route: Route, marks: object = {}) => {
+  for (const route of routes) {
     const path = route.path.replace(/:(\w+)/g, '{$1}')
     for (const method of [route.method].flat())
-      paths[path] = { ...paths[path], [method]: { ...operation(route, method), ...marks } }
-  }
-  for (const route of routes) {
-    add(route)
-    const former = formerPathOf(route.path)
-    if (former) add({ ...route, path: former }, { deprecated: true })
+      paths[path] = { ...paths[path], [method]: operation(route, method) }
   }
   return {
     openapi: '3.1.0',

@@ -1,7 +1,6 @@
 /** Cluster state and events as JSON. */
 
 import { paths } from '../../lib/base/urls.ts'
-import { withKindsAsAsked } from '../../lib/compat/former-names.ts'
 import { taintOfPanel } from '../../lib/safety/taint-sources.ts'
 import { stateJson } from '../../views/cluster/state-json.ts'
 import { eventJson } from '../../views/panels/events.ts'
@@ -52,6 +51,6 @@ export const showEvents = route(
     const rows = app.events.query({ ...wanted, openOnly: caller.scope === 'view' })
     const last = rows.length === wanted.limit ? rows.at(-1) : undefined
     const page = { events: rows.map(eventJson), next: last?.id ?? null }
-    return sendJson(c, withKindsAsAsked(page, c.req.queries('kind')))
+    return sendJson(c, page)
   },
 )

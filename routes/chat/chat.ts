@@ -8,7 +8,6 @@ import { AppError } from '../../lib/base/errors.ts'
 import { limits } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Turn } from '../../lib/chat/store.ts'
-import { declareFormer, underTodaysNames, withFormer } from '../../lib/compat/former-names.ts'
 import {
   type ConversationPage,
   conversationJson,
@@ -189,20 +188,18 @@ export const ask = route(
     scope: 'operate',
     summary: 'Asks Jarvis. The server continues the answer if the client disconnects.',
     body: () =>
-      z.strictObject(
-        declareFormer('chat', {
-          text: question(),
-          input: input(),
-          conversation: maybeWhole(1, Number.MAX_SAFE_INTEGER, 'expected its number').meta({
-            description: 'The conversation that it belongs to; empty: a new one',
-          }),
+      z.strictObject({
+        text: question(),
+        input: input(),
+        conversation: maybeWhole(1, Number.MAX_SAFE_INTEGER, 'expected its number').meta({
+          description: 'The conversation that it belongs to; empty: a new one',
         }),
-      ),
+      }),
     ...asking,
     again: ({ c, error, typed }, app) =>
       again(c, app, error, (fault) => chatPage(chatPageOf(c, app, fault)), typed),
   },
-  ({ c, body, done }, app) => begin(c, app, done, underTodaysNames('chat', body)),
+  ({ c, body, done }, app) => begin(c, app, done, body),
 )
 
 export const askInConversation = route(
@@ -255,7 +252,7 @@ const asked = (
 ): [string, Done<JsonOf<typeof schemas.asked>>] => {
   const url = paths.conversation(conversation)
   const live = paths.conversationLive(conversation)
-  const json = () => withFormer('chat', { conversation, turn: id, url, live })
+  const json = () => ({ conversation, turn: id, url, live })
   return [url, { json, text: () => `${url}\nFollow it: curl -N …${live}`, status }]
 }
 

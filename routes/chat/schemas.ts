@@ -1,7 +1,6 @@
 /** JSON responses of the routes for chat, memory, costs and models. */
 
 import * as z from 'zod'
-import { declareFormer } from '../../lib/compat/former-names.ts'
 import { moment } from '../http/schemas.ts'
 
 const head = () =>
@@ -13,8 +12,7 @@ const head = () =>
     changed: moment(),
   })
 
-export const conversations = () =>
-  z.strictObject(declareFormer('chat', { conversations: z.array(head()) }))
+export const conversations = () => z.strictObject({ conversations: z.array(head()) })
 
 const said = () =>
   z.strictObject({
@@ -55,26 +53,24 @@ const evidence = () =>
   })
 
 export const turn = () =>
-  z.strictObject(
-    declareFormer('turn', {
-      id: z.int(),
-      question: z.string(),
-      state: z.enum(['queued', 'running', 'waiting', 'done', 'failed', 'stopped']),
-      why: z.string().nullable(),
-      evidence: evidence().nullable().meta({
-        description: 'From the recorded tool calls; null while a model works, and for rules',
-      }),
-      steps: z.array(z.discriminatedUnion('kind', [said(), called()])),
-      saying: z.string().nullable().meta({ description: 'The text of the current round' }),
-      status: z.string().nullable().meta({ description: 'What Jarvis is doing now' }),
-      model: z.string().nullable().meta({ description: 'Who answered; rules = no model' }),
-      modelReason: z.string().nullable().meta({ description: 'Why this model was chosen' }),
-      usd: z.number().nullable().meta({ description: 'null = not known' }),
-      tokens: z.int().nullable(),
-      started: moment(),
-      ended: moment().nullable(),
+  z.strictObject({
+    id: z.int(),
+    question: z.string(),
+    state: z.enum(['queued', 'running', 'waiting', 'done', 'failed', 'stopped']),
+    why: z.string().nullable(),
+    evidence: evidence().nullable().meta({
+      description: 'From the recorded tool calls; null while a model works, and for rules',
     }),
-  )
+    steps: z.array(z.discriminatedUnion('kind', [said(), called()])),
+    saying: z.string().nullable().meta({ description: 'The text of the current round' }),
+    status: z.string().nullable().meta({ description: 'What Jarvis is doing now' }),
+    model: z.string().nullable().meta({ description: 'Who answered; rules = no model' }),
+    modelReason: z.string().nullable().meta({ description: 'Why this model was chosen' }),
+    usd: z.number().nullable().meta({ description: 'null = not known' }),
+    tokens: z.int().nullable(),
+    started: moment(),
+    ended: moment().nullable(),
+  })
 
 export const conversation = () =>
   head().extend({
@@ -85,14 +81,12 @@ export const conversation = () =>
   })
 
 export const asked = () =>
-  z.strictObject(
-    declareFormer('chat', {
-      conversation: z.int(),
-      turn: z.int(),
-      url: z.string(),
-      live: z.string().meta({ description: 'Its answer as a stream' }),
-    }),
-  )
+  z.strictObject({
+    conversation: z.int(),
+    turn: z.int(),
+    url: z.string(),
+    live: z.string().meta({ description: 'Its answer as a stream' }),
+  })
 
 const usd = () => z.number().meta({ description: 'US dollars' })
 const sum = () => ({

@@ -3,7 +3,6 @@
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { edits } from '../../lib/base/suggest.ts'
-import { todaysKind } from '../../lib/compat/former-names.ts'
 import type { EventQuery } from '../../lib/events/events.ts'
 import type { EventKind, Severity } from '../../lib/events/types.ts'
 import { shown } from '../../views/components/safe-text.ts'
@@ -70,7 +69,7 @@ const kindsIn = (given: string[] | undefined, mistakes: Record<string, string>) 
   if (given === undefined) return undefined
   const kinds = new Set<EventKind>()
   const unknown: string[] = []
-  for (const word of given.flatMap((text) => text.split(',')).map(todaysKind)) {
+  for (const word of given.flatMap((text) => text.split(','))) {
     const found = eventKinds.filter((k) => k === word || k.startsWith(`${word}.`))
     for (const kind of found) kinds.add(kind)
     if (found.length === 0) unknown.push(word)

@@ -3,7 +3,6 @@
 import * as z from 'zod'
 import type { Caller } from '../../lib/auth/auth.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { withKindsAsAsked } from '../../lib/compat/former-names.ts'
 import { type EventsPage, eventsCsv, eventsJson, eventsText } from '../../views/cluster/events.ts'
 import type { AppContext } from '../context.ts'
 import { type Ctx, sendFile, varies } from '../http/respond.ts'
@@ -40,7 +39,7 @@ export const showEventLog = route(
     if (c.req.query('as') === 'csv') return asCsv(c, page)
     return send({
       text: () => eventsText(page),
-      json: () => withKindsAsAsked(eventsJson(page), c.req.queries('kind')),
+      json: () => eventsJson(page),
     })
   },
 )

@@ -7,7 +7,6 @@ import { randomBytes } from 'node:crypto'
 import * as z from 'zod'
 import { guestByRef } from '../../lib/base/site-rows.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { withFormer } from '../../lib/compat/former-names.ts'
 import type { Result } from '../../lib/tools/types.ts'
 import {
   MOST_TOGETHER,
@@ -114,13 +113,12 @@ const resultOf = (app: AppContext, vmid: string, result: Result): TogetherResult
   }
 }
 
-const asJson = ({ vmid, site, state, text, next, approval, action }: TogetherResult) =>
-  withFormer('action', {
-    vmid: guestArgs(vmid).vmid,
-    ...(site && { site }),
-    state,
-    text,
-    next: next ?? null,
-    approval: approval === undefined ? null : { id: approval, url: paths.approval(approval) },
-    action: action === undefined ? null : { id: action, url: paths.action(action) },
-  })
+const asJson = ({ vmid, site, state, text, next, approval, action }: TogetherResult) => ({
+  vmid: guestArgs(vmid).vmid,
+  ...(site && { site }),
+  state,
+  text,
+  next: next ?? null,
+  approval: approval === undefined ? null : { id: approval, url: paths.approval(approval) },
+  action: action === undefined ? null : { id: action, url: paths.action(action) },
+})

@@ -90,8 +90,7 @@ const showJson = (name: PanelName) =>
   )
 
 const asked = (text: string): { name: string; form?: Form } => {
-  const [, word = text, suffix] = /^(.+)\.(txt|json)$/.exec(text) ?? []
-  const name = word === 'services' ? 'checks' : word
+  const [, name = text, suffix] = /^(.+)\.(txt|json)$/.exec(text) ?? []
   return suffix ? { name, form: suffix === 'txt' ? 'text' : 'json' } : { name }
 }
 

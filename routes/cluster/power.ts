@@ -9,7 +9,6 @@ import { seconds } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { NodeState } from '../../lib/cluster/state/types.ts'
-import { withFormer } from '../../lib/compat/former-names.ts'
 import { MAX_WAIT_MS, type Result } from '../../lib/tools/types.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import { power, powerRow } from '../../views/panels/power.ts'
@@ -148,14 +147,13 @@ const alreadyOn = ({ name }: NodeState): Woken => ({
 
 const isUp = ({ state }: Woken) => state === 'on' || state === 'done' || state === 'warnings'
 
-const resultOf = ({ node, state, text, error, id }: Woken) =>
-  withFormer('action', {
-    node,
-    state,
-    text,
-    next: error?.next ?? null,
-    action: id === undefined ? null : { id, url: paths.action(id) },
-  })
+const resultOf = ({ node, state, text, error, id }: Woken) => ({
+  node,
+  state,
+  text,
+  next: error?.next ?? null,
+  action: id === undefined ? null : { id, url: paths.action(id) },
+})
 
 const lineOf = ({ text, id, state }: Woken) =>
   state === 'running' ? `${text} Result: ${paths.action(id!)}` : text

@@ -2,7 +2,6 @@
 
 import * as z from 'zod'
 import { panels } from '../../lib/base/urls.ts'
-import { declareFormer } from '../../lib/compat/former-names.ts'
 import { costRow } from '../chat/schemas.ts'
 import { checkRow } from '../checks/schemas.ts'
 import { row as environmentRow } from '../environments/schemas.ts'
@@ -193,22 +192,20 @@ export const cluster = () =>
   })
 
 const part = () =>
-  z.strictObject(
-    declareFormer('reading', {
-      at: orNull(moment()),
-      ageS: orNull(seconds()),
-      limitS: seconds(),
-      stale: z.boolean(),
-      failure: orNull(
-        z.strictObject({
-          kind: z.enum(['unreachable', 'unauthorized', 'forbidden', 'untrusted', 'failed']),
-          text: z.string(),
-          next: orNull(z.string()),
-          since: moment(),
-        }),
-      ),
-    }),
-  )
+  z.strictObject({
+    at: orNull(moment()),
+    ageS: orNull(seconds()),
+    limitS: seconds(),
+    stale: z.boolean(),
+    failure: orNull(
+      z.strictObject({
+        kind: z.enum(['unreachable', 'unauthorized', 'forbidden', 'untrusted', 'failed']),
+        text: z.string(),
+        next: orNull(z.string()),
+        since: moment(),
+      }),
+    ),
+  })
 
 /** The text of a wall screen, without its rows or tiles. */
 export const wallScreen = () =>
@@ -296,13 +293,11 @@ export const eventsPage = () =>
 
 /** `/tasks` as JSON. */
 export const tasksPage = () =>
-  z.strictObject(
-    declareFormer('reading', {
-      at: orNull(moment()),
-      failure: orNull(z.string()).meta({ description: 'Why the list may be incomplete' }),
-      tasks: z.array(task()),
-    }),
-  )
+  z.strictObject({
+    at: orNull(moment()),
+    failure: orNull(z.string()).meta({ description: 'Why the list may be incomplete' }),
+    tasks: z.array(task()),
+  })
 
 export const tools = () =>
   z.strictObject({
@@ -394,17 +389,15 @@ export const togetherResults = () =>
   z.strictObject({
     success: z.boolean().meta({ description: 'Whether all are done' }),
     results: z.array(
-      z.strictObject(
-        declareFormer('action', {
-          vmid: z.number(),
-          site: site(),
-          state: z.enum(['done', 'warnings', 'running', 'failed', 'refused', 'needs-approval']),
-          text: z.string(),
-          next: orNull(z.string()),
-          approval: orNull(z.strictObject({ id: z.number(), url: z.string() })),
-          action: orNull(z.strictObject({ id: z.number(), url: z.string() })),
-        }),
-      ),
+      z.strictObject({
+        vmid: z.number(),
+        site: site(),
+        state: z.enum(['done', 'warnings', 'running', 'failed', 'refused', 'needs-approval']),
+        text: z.string(),
+        next: orNull(z.string()),
+        approval: orNull(z.strictObject({ id: z.number(), url: z.string() })),
+        action: orNull(z.strictObject({ id: z.number(), url: z.string() })),
+      }),
     ),
   })
 
@@ -412,22 +405,12 @@ export const wakeResults = () =>
   z.strictObject({
     success: z.boolean().meta({ description: 'Whether all nodes are on' }),
     results: z.array(
-      z.strictObject(
-        declareFormer('action', {
-          node: z.string(),
-          state: z.enum([
-            'on',
-            'done',
-            'warnings',
-            'running',
-            'failed',
-            'refused',
-            'needs-approval',
-          ]),
-          text: z.string(),
-          next: orNull(z.string()),
-          action: orNull(z.strictObject({ id: z.number(), url: z.string() })),
-        }),
-      ),
+      z.strictObject({
+        node: z.string(),
+        state: z.enum(['on', 'done', 'warnings', 'running', 'failed', 'refused', 'needs-approval']),
+        text: z.string(),
+        next: orNull(z.string()),
+        action: orNull(z.strictObject({ id: z.number(), url: z.string() })),
+      }),
     ),
   })

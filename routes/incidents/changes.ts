@@ -113,7 +113,9 @@ const runbook = { name: 'revert change', title: 'Revert a change', overWithinMs:
 
 export const planRevert = ({ object }: Incident, change: number): RunbookPlan => ({
   runbook,
-  steps: [{ tool: 'guest_revert_change', args: { ...guestArgs(parseKey(object).ref), change } }],
+  steps: [
+    { tool: 'change_revert', args: { ...guestArgs(parseKey(object).ref), changes: [change] } },
+  ],
 })
 
 export const revert = route(

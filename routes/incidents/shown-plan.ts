@@ -17,14 +17,15 @@ const readPlanned = ({ sites }: AppContext, approval: Approval): Difference | un
   const { calls = [], differences = [], isHarmless } = approval.plan as Partial<Plan>
   const { site, key } = splitKey(approval.target)
   const changes = sites.find(site)?.changes
-  if (!changes) return undefined
-  if (approval.tool === 'guest_revert_change') {
-    const change = changes.of(key).find(({ id }) => id === approval.args.change)
-    const isVisible = change?.items.every((item) => !('isHidden' in item))
-    return change && isVisible && isHarmless ? compareItems(change) : undefined
+  if (!changes || approval.tool !== 'change_revert') return undefined
+  const [first, ...more] = (approval.args.changes ?? []) as number[]
+  const change = changes.of(key).find(({ id }) => id === first)
+  if (change?.kind === 'configuration' && more.length === 0 && !approval.args.lock) {
+    const isVisible = change.items.every((item) => !('isHidden' in item))
+    return isVisible && isHarmless ? compareItems(change) : undefined
   }
   const [file] = differences
-  if (approval.tool !== 'change_revert' || !file || calls.length !== 1) return undefined
+  if (!file || calls.length !== 1) return undefined
   const lines = readDifference({ ...file, before: file.after, after: file.before }, changes.copies)
   return lines && { title: file.path, lines }
 }

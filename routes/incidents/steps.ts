@@ -1,5 +1,6 @@
 /** The buttons of an incident, as tools and the chat offer them. */
 import type { Incident } from '../../lib/incidents/store.ts'
+import { revertChange } from '../../lib/problems/steps/guest.ts'
 import type { RunbookPlan } from '../../lib/problems/steps/plan.ts'
 import { inputOf } from '../../lib/problems/steps/plan.ts'
 import type { FindingButton } from '../../lib/problems/types.ts'
@@ -61,7 +62,7 @@ export const listOffer = (app: BeforeChat, incident: Incident): Offer => {
     if (offer.steps.some((step) => calls(step, 'guest_disk_grow'))) offer.steps.unshift(free)
     else offer.steps.push(free)
   }
-  if (!offer.steps.some((step) => calls(step, 'guest_revert_change')))
+  if (!offer.steps.some((step) => 'plan' in step && step.plan.runbook.name === revertChange.name))
     offer.steps.push(...listReverts(app, incident))
   return offer
 }

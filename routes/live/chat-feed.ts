@@ -7,7 +7,6 @@ import { type Caller, covers } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import type { Owner } from '../../lib/chat/chat.ts'
 import { ownerOf } from '../../lib/chat/questions.ts'
-import { withFormer } from '../../lib/compat/former-names.ts'
 import type { Hub } from '../../lib/live/hub.ts'
 import { liveList } from '../../lib/live/list.ts'
 import { liveLog } from '../../lib/live/log.ts'
@@ -113,11 +112,10 @@ const conversationTopic = (
     ],
     html: { whole: (part) => String(conversationLog(part)), row: (turn) => String(turnRow(turn)) },
     json: {
-      whole: ({ conversation, turns }) =>
-        withFormer('chat', {
-          conversation: conversation ?? null,
-          turns: turns.map(turnJson),
-        }),
+      whole: ({ conversation, turns }) => ({
+        conversation: conversation ?? null,
+        turns: turns.map(turnJson),
+      }),
       row: turnJson,
     },
     text: { whole: ({ turns }) => turns.map(turnLines).join(''), row: turnLines },

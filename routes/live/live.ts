@@ -7,7 +7,6 @@
 import type { MiddlewareHandler } from 'hono'
 import { AppError } from '../../lib/base/errors.ts'
 import { panels } from '../../lib/base/urls.ts'
-import { todaysPanel } from '../../lib/compat/former-names.ts'
 import type { Counts } from '../../lib/live/hub.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import type { PageEvent } from '../../views/live/updating.ts'
@@ -145,9 +144,7 @@ const PRIVATE: ReadonlySet<string> = new Set([
 
 /** The panels of the request; for a wall key without the private ones. */
 const requestedPanels = (c: Ctx): string => {
-  const names = (c.req.query('panels') || panels.join())
-    .split(',')
-    .map((name) => todaysPanel(name.trim()))
+  const names = (c.req.query('panels') || panels.join()).split(',').map((name) => name.trim())
   const { kind, scope } = callerIn(c)
   const visible = (name: string) => (scope === 'view' && OPEN_PANELS.get(name)) || name
   if (kind !== 'wall') return names.map(visible).join()

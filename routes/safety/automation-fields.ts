@@ -3,7 +3,6 @@
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { guestRef, parseRef } from '../../lib/base/sites.ts'
-import { declareFormer } from '../../lib/compat/former-names.ts'
 import { allowances, type GuestException } from '../../lib/safety/exceptions.ts'
 import { LIMITS, type Limits } from '../../lib/safety/limits.ts'
 import type { Override } from '../../lib/safety/tiers.ts'
@@ -69,10 +68,10 @@ export const limitsForm = () => {
       .optional()
       .meta({ description: descriptions[name] })
   return z.strictObject(
-    declareFormer(
-      'automation',
-      Object.fromEntries(limitNames.map((name) => [name, limit(name)])),
-    ) as Record<keyof Limits, ReturnType<typeof limit>>,
+    Object.fromEntries(limitNames.map((name) => [name, limit(name)])) as Record<
+      keyof Limits,
+      ReturnType<typeof limit>
+    >,
   )
 }
 

@@ -6,7 +6,6 @@ import { AppError, errorText } from '../../lib/base/errors.ts'
 import { guestByRef } from '../../lib/base/site-rows.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { underTodaysNames } from '../../lib/compat/former-names.ts'
 import { type Level, levels } from '../../lib/safety/levels.ts'
 import { LIMITS } from '../../lib/safety/limits.ts'
 import { findChoice, repairChoices } from '../../lib/safety/repair-choices.ts'
@@ -210,9 +209,7 @@ export const setLimits = route(
     body: limitsForm,
   },
   ({ c, body, done }, app) => {
-    const given = Object.entries(underTodaysNames('automation', body)).filter(
-      ([, limit]) => limit !== undefined,
-    )
+    const given = Object.entries(body).filter(([, limit]) => limit !== undefined)
     const { limits } = app.safety.settings.get()
     set(c, app, { limits: { ...limits, ...Object.fromEntries(given) } }, asLimits)
     return done(...redirectBack(c, app, 'limits'))

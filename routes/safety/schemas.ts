@@ -1,7 +1,6 @@
 /** JSON responses of the routes for approvals, audit log, STOP, settings and protection. */
 
 import * as z from 'zod'
-import { declareFormer } from '../../lib/compat/former-names.ts'
 import { allowances } from '../../lib/safety/exceptions.ts'
 import { repairChoices } from '../../lib/safety/repair-choices.ts'
 import { moment } from '../http/schemas.ts'
@@ -16,92 +15,84 @@ export const stop = () =>
 
 /** A pending approval. */
 export const waiting = () =>
-  z.strictObject(
-    declareFormer('action', {
-      id: z.number(),
-      card: z
-        .string()
-        .meta({ description: 'Requests with the same value share one approval page' }),
-      action: z.string(),
-      tool: z.string(),
-      args: z.record(z.string(), z.unknown()),
-      target: z.string(),
-      label: z.string(),
-      tier: z.enum(['GREEN', 'YELLOW', 'RED', 'BLACK']),
-      by: z.string().meta({ description: 'Who asks' }),
-      kind: z.string().meta({ description: 'person, machine or wall' }),
-      since: moment(),
-      expires: moment(),
-      url: z.string(),
-    }),
-  )
+  z.strictObject({
+    id: z.number(),
+    card: z.string().meta({ description: 'Requests with the same value share one approval page' }),
+    action: z.string(),
+    tool: z.string(),
+    args: z.record(z.string(), z.unknown()),
+    target: z.string(),
+    label: z.string(),
+    tier: z.enum(['GREEN', 'YELLOW', 'RED', 'BLACK']),
+    by: z.string().meta({ description: 'Who asks' }),
+    kind: z.string().meta({ description: 'person, machine or wall' }),
+    since: moment(),
+    expires: moment(),
+    url: z.string(),
+  })
 
 const level = () => z.number().int().min(1).max(5)
 const hours = () => z.tuple([z.number(), z.number()]).nullable()
 
 export const machines = () =>
-  z.strictObject(
-    declareFormer('automation', {
-      level: level().describe('The configured level.'),
-      counts: level().describe('The effective level: 1 while the circuit breaker is open.'),
-      breaker: z.strictObject({ at: z.iso.datetime(), reason: z.string() }).nullable(),
-      readOnly: z.boolean(),
-      fixesWhenAway: z.boolean(),
-      night: hours(),
-      limits: z.strictObject(
-        declareFormer('automation', {
-          yellowPerNode: z.number(),
-          redPerNode: z.number(),
-          perTarget: z.number(),
-          nodeActions: z.number(),
-          perTool: z.number(),
-          sameActions: z.number(),
-        }),
-      ),
-      overrides: z.array(
-        z.strictObject({
-          id: z.string(),
-          tier: z.enum(['GREEN', 'YELLOW', 'RED', 'BLACK']),
-          why: z.string(),
-          tool: z.string().nullable(),
-          target: z.string().nullable(),
-          hours: hours(),
-        }),
-      ),
-      exceptions: z.array(
-        z.strictObject({
-          id: z.string(),
-          vmid: z.number(),
-          site: z.string().optional(),
-          allows: z.enum(allowances),
-          hours: hours(),
-          why: z.string(),
-        }),
-      ),
-      repairs: z.array(
-        z.strictObject({
-          name: z.string(),
-          does: z.enum(repairChoices).meta({ description: 'What happens at present, by day' }),
-          chosen: z
-            .enum(repairChoices)
-            .nullable()
-            .meta({ description: 'null: it follows the level' }),
-          whyNotByItself: z.string().nullable(),
-        }),
-      ),
-      lastWeek: z.array(z.strictObject({ level: level(), alone: z.number(), asked: z.number() })),
-      levels: z.array(
-        z.strictObject({
-          level: level(),
-          name: z.string(),
-          title: z.string(),
-          meaning: z.string(),
-          YELLOW: z.enum(['run', 'ask', 'refuse']),
-          RED: z.enum(['ask', 'refuse']),
-        }),
-      ),
+  z.strictObject({
+    level: level().describe('The configured level.'),
+    counts: level().describe('The effective level: 1 while the circuit breaker is open.'),
+    breaker: z.strictObject({ at: z.iso.datetime(), reason: z.string() }).nullable(),
+    readOnly: z.boolean(),
+    fixesWhenAway: z.boolean(),
+    night: hours(),
+    limits: z.strictObject({
+      yellowPerNode: z.number(),
+      redPerNode: z.number(),
+      perTarget: z.number(),
+      nodeActions: z.number(),
+      perTool: z.number(),
+      sameActions: z.number(),
     }),
-  )
+    overrides: z.array(
+      z.strictObject({
+        id: z.string(),
+        tier: z.enum(['GREEN', 'YELLOW', 'RED', 'BLACK']),
+        why: z.string(),
+        tool: z.string().nullable(),
+        target: z.string().nullable(),
+        hours: hours(),
+      }),
+    ),
+    exceptions: z.array(
+      z.strictObject({
+        id: z.string(),
+        vmid: z.number(),
+        site: z.string().optional(),
+        allows: z.enum(allowances),
+        hours: hours(),
+        why: z.string(),
+      }),
+    ),
+    repairs: z.array(
+      z.strictObject({
+        name: z.string(),
+        does: z.enum(repairChoices).meta({ description: 'What happens at present, by day' }),
+        chosen: z
+          .enum(repairChoices)
+          .nullable()
+          .meta({ description: 'null: it follows the level' }),
+        whyNotByItself: z.string().nullable(),
+      }),
+    ),
+    lastWeek: z.array(z.strictObject({ level: level(), alone: z.number(), asked: z.number() })),
+    levels: z.array(
+      z.strictObject({
+        level: level(),
+        name: z.string(),
+        title: z.string(),
+        meaning: z.string(),
+        YELLOW: z.enum(['run', 'ask', 'refuse']),
+        RED: z.enum(['ask', 'refuse']),
+      }),
+    ),
+  })
 
 export const protection = () =>
   z.strictObject({
@@ -172,35 +163,33 @@ const text = () => z.string().nullable()
 const number = () => z.number().nullable()
 
 export const auditRow = () =>
-  z.strictObject(
-    declareFormer('action', {
-      id: z.number(),
-      at: moment(),
-      who: z.string(),
-      kind: z
-        .enum(['person', 'token', 'chat', 'command line', 'job', 'machine', 'wall', 'jarvis'])
-        .nullable(),
-      from: z.string(),
-      what: z.string(),
-      target: text(),
-      args: z.record(z.string(), z.unknown()).nullable(),
-      verdict: z.string(),
-      tier: text(),
-      rule: text(),
-      reason: text(),
-      outcome: text(),
-      of: number().meta({ description: 'The row of the start that this row belongs to' }),
-      approval: number(),
-      action: number(),
-      task: text(),
-      tookS: number().meta({ description: 'Seconds' }),
-      before: text(),
-      after: text(),
-      previous: z.string(),
-      hash: z.string(),
-      sound: z.boolean().meta({ description: 'Whether the hash of this row is correct' }),
-    }),
-  )
+  z.strictObject({
+    id: z.number(),
+    at: moment(),
+    who: z.string(),
+    kind: z
+      .enum(['person', 'token', 'chat', 'command line', 'job', 'machine', 'wall', 'jarvis'])
+      .nullable(),
+    from: z.string(),
+    what: z.string(),
+    target: text(),
+    args: z.record(z.string(), z.unknown()).nullable(),
+    verdict: z.string(),
+    tier: text(),
+    rule: text(),
+    reason: text(),
+    outcome: text(),
+    of: number().meta({ description: 'The row of the start that this row belongs to' }),
+    approval: number(),
+    action: number(),
+    task: text(),
+    tookS: number().meta({ description: 'Seconds' }),
+    before: text(),
+    after: text(),
+    previous: z.string(),
+    hash: z.string(),
+    sound: z.boolean().meta({ description: 'Whether the hash of this row is correct' }),
+  })
 
 export const auditChain = () =>
   z.strictObject({
@@ -216,17 +205,15 @@ export const auditChain = () =>
   })
 
 export const auditPage = () =>
-  z.strictObject(
-    declareFormer('audit', {
-      actions: z
-        .array(z.array(auditRow()))
-        .meta({ description: 'The start of each action, then its end' }),
-      next: number().meta({ description: 'The `before` of the following page' }),
-      tired: z.boolean().meta({ description: 'The search stopped early; `next` continues it' }),
-      chain: auditChain().nullable().meta({ description: 'The last check; null: never checked' }),
-      forgotten: z
-        .strictObject({ through: z.number(), hash: z.string(), rows: z.number(), at: moment() })
-        .nullable()
-        .meta({ description: 'Rows deleted by retention' }),
-    }),
-  )
+  z.strictObject({
+    actions: z
+      .array(z.array(auditRow()))
+      .meta({ description: 'The start of each action, then its end' }),
+    next: number().meta({ description: 'The `before` of the following page' }),
+    tired: z.boolean().meta({ description: 'The search stopped early; `next` continues it' }),
+    chain: auditChain().nullable().meta({ description: 'The last check; null: never checked' }),
+    forgotten: z
+      .strictObject({ through: z.number(), hash: z.string(), rows: z.number(), at: moment() })
+      .nullable()
+      .meta({ description: 'Rows deleted by retention' }),
+  })

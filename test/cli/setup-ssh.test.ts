@@ -6,7 +6,6 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Lab } from '../../lab/lab.ts'
 import { LAB_PASSWORD } from '../../lab/proxmox/access.ts'
-import { withFormer } from '../../lib/compat/former-names.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { createSettings } from '../../lib/safety/settings.ts'
 import type { Finding } from '../../lib/setup/doctor/finding.ts'
@@ -64,10 +63,7 @@ setup('unattended: the named host keys are stored, and the doctor can log in', (
     const { ssh } = JSON.parse(out)
     assert.match(ssh.line, /^restrict,pty ssh-ed25519 \S+ jarvis$/)
     const told = (name: string) => ssh.nodes.find((n: { node: string }) => n.node === name)
-    assert.equal(
-      told('pve'),
-      withFormer('reading', { node: 'pve', fingerprint, accepted: true, failure: null }),
-    )
+    assert.equal(told('pve'), { node: 'pve', fingerprint, accepted: true, failure: null })
     assert.equal(told('agent').accepted, false)
     assert.match(told('agent').failure, 'refuses the connection')
     assert.equal(await pinsIn(folder), [{ host: 'pve', by: 'the command line' }])

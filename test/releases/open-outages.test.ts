@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { minutes } from '../../lib/base/clock.ts'
 import { openDb } from '../../lib/db/db.ts'
+import { rewriteOldIncidents } from '../../lib/db/migration-steps/0074-old-incidents.ts'
 import { updateSuite } from '../support/update-scene.ts'
 import { recorded } from './upgraded.ts'
 
@@ -17,6 +18,7 @@ for (const [name, { at, rows, unit }] of Object.entries(STORED))
     await t.away(at - scene.clock.now(), async () => {
       const db = await openDb(join(scene.machine.data, 'jarvis.db'))
       db.exec(`delete from incidents; ${rows.join(';')}`)
+      rewriteOldIncidents(db)
       db.close()
       Object.assign(t.unit(), unit)
     })

@@ -25,7 +25,12 @@ import { migrate, readMigrations } from './lib/db/migrate.ts'
 const db = await openDb(process.argv[1])
 db.exec('pragma cache_size = 1')
 const migrations = readMigrations('migrations')
-Object.defineProperty(migrations.at(-1), 'sql', { get: () => process.kill(process.pid, 'SIGKILL') })
+const last = migrations.at(-1)
+const { step } = last
+last.step = () => {
+  step?.(db)
+  process.kill(process.pid, 'SIGKILL')
+}
 migrate(db, migrations)`
 
 const readAll = async (file: string): Promise<string> => {

@@ -1,17 +1,14 @@
-/** The two promises to every release: its data opens whole, and programs written for it keep working. */
+/** The promise to every release: its data opens whole. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { rootCertificates } from 'node:tls'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { messageOf } from '../../lib/base/errors.ts'
 import { loadConfig } from '../../lib/config/config.ts'
-import type { Db } from '../../lib/db/db.ts'
+import { type Db, openDb } from '../../lib/db/db.ts'
 import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import { root, withFolder } from '../cli/driver.ts'
-import { until } from '../support/until.ts'
-import { lost, type Survey, surveyFrom } from './names.ts'
-import { answerTo, declarationsOf, request } from './survey.ts'
+import { request } from './request.ts'
 import { dbOf, recorded, type Upgraded, upgrade } from './upgraded.ts'
 
 /** What migrations rename: tables, columns and stored names. */
@@ -23,16 +20,24 @@ const RENAMED: Record<string, string> = {
   mind: 'model',
   mind_why: 'model_why',
   raises: 'overrides',
+  nodeDeeds: 'nodeActions',
+  sameDeeds: 'sameActions',
   'deed.started': 'action.started',
   'deed.finished': 'action.finished',
 }
 const renamed = <T>(name: T): T | string => RENAMED[String(name)] ?? name
 
-/** ab1728d described this value, but refused it. */
-const NEVER_WORKED = /^GET \/storage\/.*\?span\.=hour$/
+/** Migrations add fields to the JSON in these columns, or fill them if they are empty. */
+const EXTENDED = ['evidence', 'words', 'outage', 'ending', 'facts']
 
-/** The upgrade notes tell that these are gone. */
-const REMOVED = /^POST \/settings\/https\/switch /
+const isPartOf = (before: unknown, now: unknown): boolean =>
+  typeof before === 'object' && before !== null
+    ? Object.entries(before).every(([key, value]) => isPartOf(value, now?.[renamed(key)]))
+    : before === now
+
+const isExtended = (column: string, before: unknown, now: unknown): boolean =>
+  (EXTENDED.includes(column) || /Deeds"/.test(`${before}`)) &&
+  (before === null || isPartOf(JSON.parse(`${before}`), JSON.parse(`${now}`)))
 
 type Row = Record<string, unknown>
 
@@ -42,7 +47,6 @@ type Check = (name: string, jarvis: Upgraded) => Promise<void>
 
 const checks = new Map<string, Check>()
 const release = (title: string, check: Check): void => void checks.set(title, check)
-let declared: Promise<Survey> | undefined
 
 release('the migrations keep every value of every row, except sessions', async (name) => {
   const db = await dbOf(name)
@@ -55,11 +59,14 @@ release('the migrations keep every value of every row, except sessions', async (
   migrate(db, readMigrations(join(root, 'migrations')))
   const isKept = (row: Row, now: Row) =>
     Object.entries(row).every(
-      ([column, value]) => JSON.stringify(now[renamed(column)]) === JSON.stringify(renamed(value)),
+      ([column, value]) =>
+        JSON.stringify(now[renamed(column)]) === JSON.stringify(renamed(value)) ||
+        isExtended(column, value, now[column]),
     )
+  const after = new Map(tables.map(({ name }) => [name, rowsOf(db, renamed(name))]))
   assert.ok(before.length > 50)
   assert.equal(
-    before.filter(({ table, row }) => !rowsOf(db, renamed(table)).some((r) => isKept(row, r))),
+    before.filter(({ table, row }) => !after.get(table).some((r) => isKept(row, r))),
     [],
   )
   assert.equal(db.all('pragma foreign_key_check'), [])
@@ -114,43 +121,31 @@ release('its configuration loads', (name) =>
 )
 
 release(
-  'no route, field, tool, argument, flag, metric, setting or variable is gone',
-  async (name, jarvis) => {
-    // A backup server that was slow at the start is read again after a minute.
-    const hasDatastores = async () =>
-      /pbs_snapshots/.test(await (await request(jarvis, 'token GET /metrics')).text())
-    declared ??= until(hasDatastores, 'a datastore', 150_000).then(() => declarationsOf(jarvis))
-    const now = await declared
-    const gone = Object.entries(surveyFrom(recorded(name, 'names.txt'))).flatMap(
-      ([place, names]) =>
-        now[place] ? lost(names, now[place]).map((path) => `${place}: ${path}`) : place,
+  'its incidents, jobs and actions have the fields of today, and their pages open',
+  async (_, jarvis) => {
+    const db = await openDb(join(jarvis.data, 'jarvis.db'))
+    const lacking = db.all(
+      `select id from incidents where words is null or (ended_at is not null and ending is null)
+     union all select id from incident_log where what = 'action' and facts -> 'phrase' is null
+     union all select id from incident_log where what = 'ended' and facts is null`,
     )
-    assert.equal(
-      gone.filter((one) => !NEVER_WORKED.test(one) && !REMOVED.test(one)),
-      [],
+    const pages = db.all<{ path: string }>(
+      `select '/incidents/' || id as path from incidents union all select '/jobs/' || id from jobs
+     union all select '/approvals/' || id from approvals union all select '/api/actions/' || id from actions`,
     )
+    db.close()
+    assert.equal(lacking, [])
+    for (const { path } of pages)
+      for (const accept of ['text/html', 'application/json']) {
+        const answer = await fetch(jarvis.url + path, {
+          headers: { cookie: jarvis.cookie, accept },
+        })
+        assert.is(answer.status, 200, `${path} ${await answer.text()}`)
+      }
   },
 )
 
-release(
-  'its requests and commands are answered, with every field that they had',
-  async (name, jarvis) => {
-    const gone: string[] = []
-    for (const [line, names] of Object.entries(surveyFrom(recorded(name, 'answers.txt')))) {
-      const missing = await answerTo(jarvis, line).then(
-        (now) => lost(names, now, true),
-        (error) => [messageOf(error)],
-      )
-      gone.push(...missing.map((what) => `${line}: ${what}`))
-    }
-    assert.equal(gone, [])
-  },
-)
-
-/**
- * The releases are tested at once, because most of the time is spent waiting for the simulated cluster.
- * The first of `names` must be the newest: today's metrics are read on its data, and old data has no checks.
- */
+/** The releases are tested at once, because most of the time is spent waiting for the simulated cluster. */
 export const createReleaseSuite = (title: string, names: readonly string[]) => {
   const test = suite(title)
   const servers = new Map<string, Upgraded>()

@@ -1,6 +1,6 @@
 /**
  * Records a release for `promises.ts`: starts it in demo mode on loopback, uses it, and writes its
- * data, its names and its answers to a folder beside this file.
+ * data to a folder beside this file.
  *
  *     node --import tsx test/releases/record.ts NAME CHECKOUT
  */
@@ -22,8 +22,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { type Db, openDb } from '../../lib/db/db.ts'
 import { alice } from '../support/cast.ts'
 import { listRows } from './dump.ts'
-import { type Survey, surveyText } from './names.ts'
-import { type Access, answerTo, declarationsOf, type Product, request } from './survey.ts'
+import { type Access, type Product, request } from './request.ts'
 
 const tool = (name: string, args: object = {}, verb = 'execute') =>
   `token POST /api/tools/${verb} ${JSON.stringify({ tool: name, args })}`
@@ -52,54 +51,8 @@ const USES = [
   'alice POST /lab/scenarios/guest-crashed {"on":"1","target":"303"}',
 ]
 
-/** Asked after a restart, as the test does after the upgrade; besides every GET without a parameter. */
-const QUESTIONS = [
-  'mcp tools/call {"name":"guest_snapshot","arguments":{"vmid":100,"name":"by-mcp"}}',
-  ...['/guests/303', '/nodes/pve', '/storage/pve/local', '/approvals/1', '/memory/1', '/chat/1']
-    .concat('/chat/1/talk.md', '/chat/1/conversation.md', '/chat/1/live?as=json')
-    .concat('/api/deeds/1', '/api/actions/1', '/api/events?kind=deed.started,deed.finished')
-    .concat('/live?panels=approvals&as=json', '/live?panels=guests&as=json')
-    .concat('/live?panels=talk-1&as=json', '/live?panels=conversation-1&as=json')
-    .concat('/incidents/1', '/environments/blog/file')
-    .map((path) => `alice GET ${path}`),
-  'alice POST /chat {"text":"list the guests","talk":"1"}',
-  'alice POST /chat {"text":"list the guests","conversation":"1"}',
-  'alice POST /chat/1/name {"title":"The attic"}',
-  'alice POST /audit/check',
-  'alice POST /power/wake/all',
-  'alice POST /settings/machines/limits {"nodeDeeds":"6"}',
-  'alice POST /settings/automation/limits {"nodeActions":"6"}',
-  'alice POST /settings/tokens {"name":"grafana","scope":"view"}',
-  'alice POST /environments {"name":"shop","copy":"blog"}',
-  'alice POST /environments/shop/file/rename {"name":"store"}',
-  'alice POST /environments/store/file/delete',
-  ...[
-    'cluster_status',
-    'guest_list',
-    'storage_status',
-    'recent_tasks',
-    'backup_status',
-    'temperatures',
-    'query_events',
-  ].map((name) => tool(name)),
-  tool('guest_status', { vmid: 303 }),
-  tool('node_status', { node: 'pve' }),
-  tool('guest_stop', { vmid: 302 }),
-  tool('guest_start', { vmid: 100 }, 'plan'),
-  'token POST /guests/bulk {"verb":"stop","vmid":"302"}',
-  'token POST /v1/chat/completions {"model":"jarvis","messages":[{"role":"user","content":"status"}]}',
-  'mcp tools/call {"name":"guest_list","arguments":{}}',
-  'mcp tools/call {"name":"guest_stop","arguments":{"vmid":302}}',
-  'mcp resources/read {"uri":"jarvis://deed/1"}',
-  'mcp resources/read {"uri":"jarvis://action/1"}',
-  ...['status', 'approvals', 'approvals show 1', 'wake status', 'token list', 'chat status']
-    .concat('tool cluster_status', 'tool guest_start --vmid=100 --dry-run', 'stop')
-    .map((words) => `jarvis ${words} --json`),
-]
-
-/** Files of the data folder that people fill, and where releases keep the schema of jarvis.yaml. */
+/** Files of the data folder that people fill. */
 const FILES = ['secrets.json', 'environments/base.yaml', 'environments/blog.yaml']
-const SCHEMAS = ['lib/config/schema.ts', 'lib/config-shape.ts']
 
 const [name, checkout] = process.argv.slice(2)
 if (!name || !checkout) throw new Error('Usage: record.ts NAME CHECKOUT')
@@ -110,7 +63,6 @@ const env = {
   PATH: process.env.PATH,
   ...{ JARVIS_LAB: '1', JARVIS_DATA: data, JARVIS_HOST: '127.0.0.1', JARVIS_PORT: '0', TZ: 'UTC' },
 }
-const { fileShape } = await import(SCHEMAS.map((file) => join(root, file)).find(existsSync)!)
 
 const command = (argv: string[]): Promise<string> =>
   new Promise((done) =>
@@ -146,7 +98,7 @@ const use = async (url: string, welcome: string): Promise<Access> => {
     .map((line) => line.split(';')[0])
     .join('; ')
   const token = await command(['token', 'create', '--name', 'scripts', '--scope', 'operate'])
-  const product: Product = { root, url, fileShape, command, cookie, token: token.trim() }
+  const product: Product = { url, cookie, token: token.trim() }
   const wall = await request(product, 'alice POST /settings/wall-keys {"name":"hall"}')
   for (const line of USES) console.log((await request(product, line)).status, line)
   await wait(SETTLE_MS)
@@ -177,24 +129,6 @@ const dumpOf = (db: Db): string => {
     .join('')
 }
 
-const ask = async (product: Product): Promise<void> => {
-  const names = await declarationsOf(product)
-  const pages = Object.keys(names)
-    .flatMap((place) => /^GET ([^{]+) takes$/.exec(place)?.[1] ?? [])
-    .filter(
-      (path) => !/^\/(live|mcp|api\/(openapi|tools)|login|setup|trust|voice|drills)/.test(path),
-    )
-  const answers: Survey = {}
-  for (const line of [...pages.map((path) => `alice GET ${path}`), ...QUESTIONS])
-    try {
-      answers[line] = await answerTo(product, line)
-    } catch (error) {
-      console.log('not recorded:', line, String(error).replace(/\s+/g, ' ').slice(0, 120))
-    }
-  writeFileSync(join(out, 'names.txt'), surveyText(names))
-  writeFileSync(join(out, 'answers.txt'), surveyText(answers, { keepsOrder: true }))
-}
-
 const access = await whileServing(use)
 rmSync(out, { recursive: true, force: true })
 mkdirSync(out)
@@ -209,5 +143,4 @@ writeFileSync(
   join(out, 'access.json'),
   `${JSON.stringify({ at: new Date(), ...access }, null, 2)}\n`,
 )
-await whileServing((url) => ask({ root, url, fileShape, command, ...access }))
 rmSync(data, { recursive: true })

@@ -14,11 +14,10 @@ import { startJarvis } from '../../jarvis.ts'
 import { type Clock, systemClock } from '../../lib/base/clock.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import { loadConfig } from '../../lib/config/config.ts'
-import { fileShape } from '../../lib/config/schema.ts'
 import { type Db, openDb } from '../../lib/db/db.ts'
 import { root, run } from '../cli/driver.ts'
 import { alice } from '../support/cast.ts'
-import type { Access, Product } from './survey.ts'
+import type { Access, Product } from './request.ts'
 
 const RECORDINGS = join(root, 'test/releases')
 
@@ -54,7 +53,8 @@ const logIn = async (url: string): Promise<string> => {
     .join('; ')
 }
 
-export type Upgraded = Product & Access & { data: string; close(): Promise<void> }
+export type Upgraded = Product &
+  Access & { data: string; command(argv: string[]): Promise<string>; close(): Promise<void> }
 
 export const upgrade = async (release: string): Promise<Upgraded> => {
   const { at, ...access }: Access & { at: string } = JSON.parse(recorded(release, 'access.json'))
@@ -72,9 +72,7 @@ export const upgrade = async (release: string): Promise<Upgraded> => {
   return {
     ...access,
     cookie: await logIn(jarvis.url),
-    root,
     data,
-    fileShape,
     url: jarvis.url,
     command: async (argv) => (await run(argv, { env, clock })).out,
     async close() {

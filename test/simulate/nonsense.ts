@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs'
 import { parse } from 'acorn'
 import { type Plugin, transform } from 'esbuild'
 
-/** lib/compat/ reads the sentences of earlier releases, which keep their words. */
-const WORDED = /\/(?:lib\/(?!compat\/)|views\/).*\.ts$/
+/** Migrations read the sentences of earlier releases, which keep their words. */
+const WORDED = /\/(?:lib\/(?!db\/migration-steps\/)|views\/).*\.ts$/
 const SENTENCE = /^[^\n]* [^\n]*[^ ./][.?]$/
 /** Properties whose values are phrases for people. */
 const PHRASES = new Set(['says', 'title', 'nextStep', 'next', 'noun', 'action', 'button', 'when'])

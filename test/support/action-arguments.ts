@@ -69,7 +69,6 @@ export const ARGS: Record<string, Record<string, unknown>> = {
   guest_memory_raise: { vmid: 303 },
   guest_disk_grow: { vmid: 303 },
   guest_configure: { vmid: 303, cores: 1 },
-  guest_revert_change: { vmid: 303, change: 1 },
   change_revert: { vmid: 303, changes: [1] },
   guest_file_read: { vmid: 303, path: '/etc/hostname' },
   guest_file_edit: { vmid: 302, path: '/etc/shop.conf', passage: '', replacement: 'b' },

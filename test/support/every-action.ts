@@ -25,7 +25,6 @@ export const NOT_PREPARED = {
     'claude_undo_discard',
     'claude_push',
   ],
-  'a changed file in a guest': ['change_revert'],
   'looks into guests': ['application_restart', 'application_stop', 'version_keep', 'version_free'],
   'an outage, and a model': ['incident_model_fix'],
   'an environment with open ports': ['environment_close_ports'],
@@ -78,11 +77,11 @@ const LATE: Record<string, (jarvis: TestJarvis, pbs: LabPbs) => Promise<Args>> =
     alerts.add({ kind: 'mail', name: 'mail', settings, topics: [] }, 'alice')
     return { subject: 'Done', text: 'All is well.' }
   },
-  async guest_revert_change(jarvis) {
+  async change_revert(jarvis) {
     const recorded = () => jarvis.services.sites.home.changes.of('guest/302')
     await callAllowed(jarvis, 'guest_configure', { vmid: 302, cores: 3 })
     await until(() => recorded().length > 0)
-    return { vmid: 302, change: recorded()[0]!.id }
+    return { vmid: 302, changes: [recorded()[0]!.id] }
   },
   async environment_adopt({ lab }) {
     lab.world.guest(302)!.pool = 'environments'

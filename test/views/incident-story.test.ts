@@ -17,7 +17,12 @@ test('repeated tries are one row, and only the step that has helped gets a tick'
     ...[1, 2, 3].map((id) => tried(id, 'start', 'failed')),
     tried(4, 'reboot', 'done'),
     tried(5, 'restore', 'done'),
-    { at: 6, what: 'ended', text: '', cause: { is: 'action', who: 'Jarvis', actions: [] } },
+    {
+      at: 6,
+      what: 'ended',
+      text: '',
+      cause: { is: 'action', who: 'Jarvis', actions: [], phrases: [] },
+    },
   ]
   assert.equal(
     timelineOf(log).map(({ text, sign }) => [text, sign]),

@@ -5,7 +5,6 @@ import { age, count, dateTime } from '../../lib/base/format.ts'
 import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Conversation } from '../../lib/chat/store.ts'
-import { withFormer } from '../../lib/compat/former-names.ts'
 import { filterForm } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { tag } from '../components/badge.ts'
@@ -89,7 +88,6 @@ export const conversationHeadJson = (t: Conversation) => ({
   changed: iso(t.changedAt),
 })
 
-export const chatJson = (m: ChatPage) =>
-  withFormer('chat', {
-    conversations: m.conversations.map(conversationHeadJson),
-  })
+export const chatJson = (m: ChatPage) => ({
+  conversations: m.conversations.map(conversationHeadJson),
+})

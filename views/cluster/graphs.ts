@@ -14,7 +14,6 @@ import {
   percent,
   rate,
 } from '../../lib/base/format.ts'
-import { withFormer } from '../../lib/compat/former-names.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { graph } from '../components/line-chart.ts'
 import { figure } from '../components/number-with-unit.ts'
@@ -261,11 +260,10 @@ const sparks = (points: Points, top: number): string =>
   }).join('')
 
 /** Moments as ISO 8601; fractions, bytes, bytes a second; null = no reading. */
-export const pastJson = ({ range, from, step, series, failure }: Past) =>
-  withFormer('reading', {
-    span: range,
-    from: new Date(from).toISOString(),
-    stepS: step / 1000,
-    series,
-    failure: failure ?? null,
-  })
+export const pastJson = ({ range, from, step, series, failure }: Past) => ({
+  span: range,
+  from: new Date(from).toISOString(),
+  stepS: step / 1000,
+  series,
+  failure: failure ?? null,
+})

@@ -3,7 +3,6 @@
 import { isFresh } from '../../lib/base/clock.ts'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import type { ClusterSnapshot, Part } from '../../lib/cluster/state/types.ts'
-import { withFormer } from '../../lib/compat/former-names.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { backupJson } from '../panels/backups.ts'
 import { guestJson } from '../panels/guests.ts'
@@ -42,18 +41,17 @@ export const stateJson = (snapshot: ClusterSnapshot, now: number) => ({
   backups: snapshot.backups.map(backupJson),
 })
 
-const partJson = ({ at, limit, failure }: Part, now: number) =>
-  withFormer('reading', {
-    at: isoOr(at),
-    ageS: at === undefined ? null : Math.max(0, (now - at) / 1000),
-    limitS: limit / 1000,
-    stale: !isFresh({ at, limit }, now),
-    failure: failure
-      ? {
-          kind: failure.kind,
-          text: failure.text,
-          next: failure.next ?? null,
-          since: iso(failure.since),
-        }
-      : null,
-  })
+const partJson = ({ at, limit, failure }: Part, now: number) => ({
+  at: isoOr(at),
+  ageS: at === undefined ? null : Math.max(0, (now - at) / 1000),
+  limitS: limit / 1000,
+  stale: !isFresh({ at, limit }, now),
+  failure: failure
+    ? {
+        kind: failure.kind,
+        text: failure.text,
+        next: failure.next ?? null,
+        since: iso(failure.since),
+      }
+    : null,
+})

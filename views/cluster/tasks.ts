@@ -2,7 +2,6 @@
 
 import { count, duration } from '../../lib/base/format.ts'
 import type { TaskState } from '../../lib/cluster/state/types.ts'
-import { withFormer } from '../../lib/compat/former-names.ts'
 import type { State } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
@@ -86,9 +85,8 @@ export const tasksText = (m: TasksPage): string =>
     ...tableOf(m).text(m.tasks),
   ].join('\n')
 
-export const tasksJson = (m: TasksPage) =>
-  withFormer('reading', {
-    at: m.at === undefined ? null : iso(m.at),
-    failure: m.failure ?? null,
-    tasks: m.tasks.map(taskJson),
-  })
+export const tasksJson = (m: TasksPage) => ({
+  at: m.at === undefined ? null : iso(m.at),
+  failure: m.failure ?? null,
+  tasks: m.tasks.map(taskJson),
+})

@@ -11,7 +11,6 @@ import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Evidence } from '../../lib/chat/evidence.ts'
 import type { Extras } from '../../lib/chat/text.ts'
-import { withFormer } from '../../lib/compat/former-names.ts'
 import type { JobState } from '../../lib/jobs/types.ts'
 import type { Html } from '../layout.ts'
 import { listingFigure } from '../safety/listings.ts'
@@ -337,39 +336,38 @@ const callWordsText = ({ state, took, result }: CallView) =>
   )
 
 /** Stable keys; what is not known is null. */
-export const turnJson = (t: TurnView) =>
-  withFormer('turn', {
-    id: t.id,
-    question: t.question,
-    state: t.state,
-    why: t.why ?? null,
-    evidence: t.evidence ?? null,
-    steps: t.parts.map((p) =>
-      p.kind === 'say'
-        ? {
-            kind: p.kind,
-            text: p.text,
-            offers: p.offers ?? [],
-            links: p.links ?? [],
-            page: p.page ?? null,
-          }
-        : {
-            kind: p.kind,
-            tool: p.tool,
-            args: p.args,
-            state: p.state,
-            tier: p.tier ?? null,
-            result: p.result,
-            tookS: p.took ?? null,
-            approval: p.decision ? { id: p.decision.id, url: paths.approval(p.decision.id) } : null,
-          },
-    ),
-    saying: t.saying ?? null,
-    status: t.state === 'running' ? (t.status ?? null) : null,
-    model: t.model ?? null,
-    modelReason: t.modelReason ?? null,
-    usd: t.usd ?? null,
-    tokens: t.tokens ?? null,
-    started: new Date(t.at).toISOString(),
-    ended: t.endedAt === undefined ? null : new Date(t.endedAt).toISOString(),
-  })
+export const turnJson = (t: TurnView) => ({
+  id: t.id,
+  question: t.question,
+  state: t.state,
+  why: t.why ?? null,
+  evidence: t.evidence ?? null,
+  steps: t.parts.map((p) =>
+    p.kind === 'say'
+      ? {
+          kind: p.kind,
+          text: p.text,
+          offers: p.offers ?? [],
+          links: p.links ?? [],
+          page: p.page ?? null,
+        }
+      : {
+          kind: p.kind,
+          tool: p.tool,
+          args: p.args,
+          state: p.state,
+          tier: p.tier ?? null,
+          result: p.result,
+          tookS: p.took ?? null,
+          approval: p.decision ? { id: p.decision.id, url: paths.approval(p.decision.id) } : null,
+        },
+  ),
+  saying: t.saying ?? null,
+  status: t.state === 'running' ? (t.status ?? null) : null,
+  model: t.model ?? null,
+  modelReason: t.modelReason ?? null,
+  usd: t.usd ?? null,
+  tokens: t.tokens ?? null,
+  started: new Date(t.at).toISOString(),
+  ended: t.endedAt === undefined ? null : new Date(t.endedAt).toISOString(),
+})

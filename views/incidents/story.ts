@@ -5,7 +5,6 @@ import { actionSentence, withoutPaths, YOU } from '../../lib/base/account/action
 import { joinActions, type Progress } from '../../lib/base/account/facts.ts'
 import { endText } from '../../lib/base/account/incidents.ts'
 import { capitalised, withStop } from '../../lib/base/format.ts'
-import { formerPhrase } from '../../lib/compat/former-phrases.ts'
 import type { LogEntry } from '../../lib/incidents/store.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { glyph, type State } from '../components/icons.ts'
@@ -34,7 +33,7 @@ const textOf = (
   if (what === 'state') return `${who} acknowledged the incident.`
   if (what === 'ended') return isExplained ? 'Resolved.' : `${capitalised(endText(cause))}.`
   if (!action) return who === 'Jarvis' ? withoutPaths(text) : text
-  const { name, phrase = formerPhrase(name), outcome, result, job } = action
+  const { phrase, outcome, result, job } = action
   // A job may have made its change and then undone it, so "could not" would be untrue.
   if (job && outcome === 'failed')
     return `${actionSentence(who ?? 'Somebody', phrase, 'tried')} ${reason ?? result ?? 'That did not work.'}`

@@ -6,7 +6,6 @@ import { dateTime } from '../../lib/base/format.ts'
 import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import { withFormer } from '../../lib/compat/former-names.ts'
 import { actionWords } from '../components/action-labels.ts'
 import { tierBadge, tierLabels } from '../components/badge.ts'
 import { moment } from '../components/labels.ts'
@@ -139,22 +138,21 @@ const cardOf = (rows: WaitingRow[], total: number): Html =>
 ${rows.map(waitingRow)}</fieldset>
 `
 
-export const waitingJson = (w: PendingApproval) =>
-  withFormer('action', {
-    id: w.id,
-    card: w.card,
-    action: actionWords(w),
-    tool: w.tool,
-    args: w.args,
-    target: w.target,
-    label: w.label,
-    tier: w.tier,
-    by: w.by,
-    kind: w.kind,
-    since: iso(w.since),
-    expires: iso(w.expires),
-    url: paths.approval(w.id),
-  })
+export const waitingJson = (w: PendingApproval) => ({
+  id: w.id,
+  card: w.card,
+  action: actionWords(w),
+  tool: w.tool,
+  args: w.args,
+  target: w.target,
+  label: w.label,
+  tier: w.tier,
+  by: w.by,
+  kind: w.kind,
+  since: iso(w.since),
+  expires: iso(w.expires),
+  url: paths.approval(w.id),
+})
 
 const columns: TextColumn<WaitingRow>[] = [
   { head: 'ID', text: (r) => String(r.number), align: 'right' },

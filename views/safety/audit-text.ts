@@ -3,7 +3,6 @@
 import type { AuditActions, AuditRow, Check, WholeRow } from '../../lib/audit/audit-log.ts'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { FORMER_AUDIT_COLUMN, withFormer } from '../../lib/compat/former-names.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { safeJson, shown } from '../components/safe-text.ts'
 import { csv } from '../components/text-table.ts'
@@ -27,48 +26,46 @@ export const auditText = (m: AuditPage): string =>
   ].join('\n')
 
 /** One row; what is not known is null. */
-const rowJson = (row: AuditRow) =>
-  withFormer('action', {
-    id: row.id,
-    at: iso(row.at),
-    who: row.who,
-    kind: row.kind ?? null,
-    from: row.from,
-    what: row.what,
-    target: row.target ?? null,
-    args: row.args ?? null,
-    verdict: row.verdict,
-    tier: row.tier ?? null,
-    rule: row.rule ?? null,
-    reason: row.reason ?? null,
-    outcome: row.outcome ?? null,
-    of: row.of ?? null,
-    approval: row.approval ?? null,
-    action: row.action ?? null,
-    task: row.task ?? null,
-    tookS: row.tookS ?? null,
-    before: row.before ?? null,
-    after: row.after ?? null,
-    previous: row.previous,
-    hash: row.hash,
-    sound: row.isIntact,
-  })
+const rowJson = (row: AuditRow) => ({
+  id: row.id,
+  at: iso(row.at),
+  who: row.who,
+  kind: row.kind ?? null,
+  from: row.from,
+  what: row.what,
+  target: row.target ?? null,
+  args: row.args ?? null,
+  verdict: row.verdict,
+  tier: row.tier ?? null,
+  rule: row.rule ?? null,
+  reason: row.reason ?? null,
+  outcome: row.outcome ?? null,
+  of: row.of ?? null,
+  approval: row.approval ?? null,
+  action: row.action ?? null,
+  task: row.task ?? null,
+  tookS: row.tookS ?? null,
+  before: row.before ?? null,
+  after: row.after ?? null,
+  previous: row.previous,
+  hash: row.hash,
+  sound: row.isIntact,
+})
 
-export const auditJson = (m: AuditPage) =>
-  withFormer('audit', {
-    actions: m.actions.map(({ head, ends }) => [head, ...ends].map(rowJson)),
-    next: m.next ?? null,
-    tired: m.isIncomplete,
-    chain: m.check ? chainJson(m.check) : null,
-    forgotten: m.forgotten
-      ? {
-          through: m.forgotten.through,
-          hash: m.forgotten.throughHash,
-          rows: m.forgotten.rows,
-          at: iso(m.forgotten.at),
-        }
-      : null,
-  })
+export const auditJson = (m: AuditPage) => ({
+  actions: m.actions.map(({ head, ends }) => [head, ...ends].map(rowJson)),
+  next: m.next ?? null,
+  tired: m.isIncomplete,
+  chain: m.check ? chainJson(m.check) : null,
+  forgotten: m.forgotten
+    ? {
+        through: m.forgotten.through,
+        hash: m.forgotten.throughHash,
+        rows: m.forgotten.rows,
+        at: iso(m.forgotten.at),
+      }
+    : null,
+})
 
 export const chainJson = ({ verdict, at, took, by }: Check) => ({
   ok: verdict.ok,
@@ -105,7 +102,6 @@ const heads = [
   'task',
   'previous',
   'hash',
-  FORMER_AUDIT_COLUMN,
 ]
 
 export const csvHead = (): string => csv([heads])
@@ -135,7 +131,6 @@ export const csvOf = (rows: readonly AuditRow[]): string =>
       shown(r.task, ''),
       r.previous,
       r.hash,
-      r.action ?? '',
     ]),
   )
 

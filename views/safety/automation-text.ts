@@ -3,7 +3,6 @@
 import { tierLabels } from '../../lib/base/display-names.ts'
 import { dateTime } from '../../lib/base/format.ts'
 import { guestRef } from '../../lib/base/sites.ts'
-import { withFormer } from '../../lib/compat/former-names.ts'
 import { shown } from '../components/safe-text.ts'
 import { barWords, choiceWords } from '../runbooks/repairs.ts'
 import { limitNames, limitWords, type MachinesPage } from './automation.ts'
@@ -46,32 +45,31 @@ export const machinesText = (m: MachinesPage): string => {
   ].join('\n')
 }
 
-export const machinesJson = (m: MachinesPage) =>
-  withFormer('automation', {
-    level: m.level,
-    counts: m.breaker ? 1 : m.level,
-    breaker: m.breaker
-      ? { at: new Date(m.breaker.at).toISOString(), reason: m.breaker.reason }
-      : null,
-    readOnly: m.readOnly,
-    fixesWhenAway: m.fixesWhenAway,
-    night: m.night ?? null,
-    limits: withFormer('automation', m.limits),
-    overrides: m.overrides.map(({ id, tier, why, tool, target, hours }) => ({
-      id,
-      tier,
-      why,
-      tool: tool ?? null,
-      target: target ?? null,
-      hours: hours ?? null,
-    })),
-    exceptions: m.exceptions.map((e) => ({ ...e, hours: e.hours ?? null })),
-    repairs: m.repairs.map(({ name, does, chosen, bar }) => ({
-      name,
-      does,
-      chosen: chosen ?? null,
-      whyNotByItself: bar ? barWords[bar] : null,
-    })),
-    lastWeek: m.lastWeek,
-    levels: entries(m).map(([n, line]) => ({ level: n, ...line })),
-  })
+export const machinesJson = (m: MachinesPage) => ({
+  level: m.level,
+  counts: m.breaker ? 1 : m.level,
+  breaker: m.breaker
+    ? { at: new Date(m.breaker.at).toISOString(), reason: m.breaker.reason }
+    : null,
+  readOnly: m.readOnly,
+  fixesWhenAway: m.fixesWhenAway,
+  night: m.night ?? null,
+  limits: m.limits,
+  overrides: m.overrides.map(({ id, tier, why, tool, target, hours }) => ({
+    id,
+    tier,
+    why,
+    tool: tool ?? null,
+    target: target ?? null,
+    hours: hours ?? null,
+  })),
+  exceptions: m.exceptions.map((e) => ({ ...e, hours: e.hours ?? null })),
+  repairs: m.repairs.map(({ name, does, chosen, bar }) => ({
+    name,
+    does,
+    chosen: chosen ?? null,
+    whyNotByItself: bar ? barWords[bar] : null,
+  })),
+  lastWeek: m.lastWeek,
+  levels: entries(m).map(([n, line]) => ({ level: n, ...line })),
+})

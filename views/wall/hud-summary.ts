@@ -11,7 +11,7 @@ const MOST_INCIDENTS = 5
 
 const FOOT = [
   '● up   ■ failed   ▲ needs attention   ○ off   □ unknown',
-  'More: /f/services /f/guests /f/incidents /f/approvals /f/updates /?part=all',
+  'More: /f/checks /f/guests /f/incidents /f/approvals /f/updates /?part=all',
 ].join('\n')
 
 export const hudSummary = (snapshot: ClusterSnapshot, extra: PanelData): string => {

@@ -6,7 +6,6 @@
 import { html } from 'hono/html'
 import { age } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { withFormer } from '../../lib/compat/former-names.ts'
 import { shown } from '../components/safe-text.ts'
 import { wallPage } from '../components/wall-screen.ts'
 import type { Html } from '../layout.ts'
@@ -44,15 +43,14 @@ const LAST_LINES = 50
 export const screenText = (v: ScreenView): string =>
   `--- ${v.clock} ${shown(v.name)}${v.failure ? `: ${shown(v.failure)}` : ''}\n${v.text.split('\n').slice(-LAST_LINES).join('\n')}`
 
-export const screenJson = (v: ScreenView): object =>
-  withFormer('reading', {
-    id: v.id,
-    name: shown(v.name),
-    at: new Date(v.at).toISOString(),
-    text: v.text,
-    failure: v.failure ?? null,
-    ended: v.over,
-  })
+export const screenJson = (v: ScreenView): object => ({
+  id: v.id,
+  name: shown(v.name),
+  at: new Date(v.at).toISOString(),
+  text: v.text,
+  failure: v.failure ?? null,
+  ended: v.over,
+})
 
 type Files = { css: string; script: string; refreshS: number }
 

@@ -24,11 +24,11 @@ export type ActionFacts = {
   hasNotBegun?: boolean | undefined
 }
 
-/** An action in the timeline of an incident. Earlier releases stored only its name and outcome. */
+/** An action in the timeline of an incident. */
 export type LoggedAction = {
   /** `Start 303 web` */
   name: string
-  phrase?: Phrase | undefined
+  phrase: Phrase
   outcome: Progress
   id?: number | undefined
   tool?: string | undefined
@@ -66,14 +66,10 @@ export type JobFacts = { code?: OutcomeCode | undefined; results?: JobResult[] |
 /** What has ended an incident. `actions` are names such as `Start 303 web`. `past` is the fault that a repair set out to end. */
 export type EndCause =
   | { is: 'itself' }
-  | {
-      is: 'action'
-      who: string
-      actions: string[]
-      phrase?: Phrase | undefined
-      phrases?: Phrase[] | undefined
-      past?: string | undefined
-    }
+  | ({ is: 'action'; who: string; actions: string[]; past?: string | undefined } & (
+      | { phrase: Phrase; phrases?: undefined }
+      | { phrase?: undefined; phrases: Phrase[] }
+    ))
   | { is: 'merged'; into: number }
   | { is: 'moot'; why: string }
 

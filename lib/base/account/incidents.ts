@@ -1,4 +1,3 @@
-import { formerPhrase } from '../../compat/former-phrases.ts'
 import { conjugate } from '../action-names.ts'
 import { duration, someOf, withStop } from '../format.ts'
 import type { EndCause, IncidentEnd } from './facts.ts'
@@ -16,10 +15,10 @@ export const endedByOf = (cause: EndCause): string => {
 type Repaired = Extract<EndCause, { is: 'action' }>
 
 /** A repair has its phrase. Calls of tools have one each. */
-const inPast = ({ actions, phrase, phrases }: Repaired, itself: readonly string[] = []): string =>
+const inPast = ({ phrase, phrases }: Repaired, itself: readonly string[] = []): string =>
   phrase
     ? conjugate(phrase, 'past', itself)
-    : someOf((phrases ?? actions.map(formerPhrase)).map((one) => conjugate(one, 'past', itself)))
+    : someOf(phrases.map((one) => conjugate(one, 'past', itself)))
 
 /** `resolved by itself`, `resolved after alice started 303 web` */
 export const endText = (cause: EndCause = { is: 'itself' }): string => {

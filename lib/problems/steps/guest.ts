@@ -26,11 +26,11 @@ export const revertChange: Repair = {
   name: 'revert-change',
   title: 'Revert the change',
   when: 'A change of the settings of a guest explains why it does not start, or why its service is down.',
-  tools: ['guest_revert_change'],
+  tools: ['change_revert'],
   steps(problem, scene) {
     const change = findSetting(scene)?.changes[0]
     return change
-      ? [{ tool: 'guest_revert_change', args: { vmid: vmidOf(problem), change } }]
+      ? [{ tool: 'change_revert', args: { vmid: vmidOf(problem), changes: [change] } }]
       : undefined
   },
   words(_, scene) {

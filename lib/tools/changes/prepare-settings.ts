@@ -84,6 +84,7 @@ export const prepareSettings = async (
           ? 'Jarvis sets the present values again if its services are broken afterwards'
           : 'make the change again',
       goes,
+      needsOnlyOperate: true,
       keepsData: true,
       isHarmless,
       isUndoable,

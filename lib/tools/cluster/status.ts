@@ -3,7 +3,6 @@ import { sensorLabel } from '../../base/display-names.ts'
 import { age, count, duration, percent } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { ClusterSnapshot, ClusterState } from '../../cluster/state/types.ts'
-import { formerStatus } from '../../compat/former-names.ts'
 import { sentenceOf } from '../../problems/problems.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { dataAge, formatShare, joinLines } from '../text-table.ts'
@@ -52,7 +51,6 @@ export const clusterStatus = defineReadOnlyTool({
         guests: p.guests.length,
         running: p.guests.filter((g) => g.condition === 'running').length,
         tasksRunning: running.length,
-        ...formerStatus(p, now),
         problems: wrong
           .slice(0, MAX_PROBLEMS)
           .map(({ object, severity, says }) => ({ object, severity, says })),

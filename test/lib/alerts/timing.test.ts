@@ -102,7 +102,12 @@ const openWorld = async () => {
     },
     repair(id: number) {
       statuses.delete(id)
-      store.credit(id, { is: 'action', who: 'Jarvis', actions: ['Start 303 web'] })
+      store.credit(id, {
+        is: 'action',
+        who: 'Jarvis',
+        actions: ['Start 303 web'],
+        phrase: [['start', '303 web']],
+      })
       bus.emit('incident.repaired', {
         ...about(id),
         before: '',

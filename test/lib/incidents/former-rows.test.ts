@@ -1,7 +1,9 @@
-/** Rows as schema 50 stored them, with their facts only in sentences. */
+/** Rows as schema 50 stored them, with their facts only in sentences, are read after their migration. */
 import * as assert from 'uvu/assert'
 import { incidentSentence } from '../../../lib/base/account/incidents.ts'
 import { jobSentence } from '../../../lib/base/account/jobs.ts'
+import { rewriteOldIncidents } from '../../../lib/db/migration-steps/0074-old-incidents.ts'
+import { rewriteOldWork } from '../../../lib/db/migration-steps/0075-old-work.ts'
 import { createIncidentStore } from '../../../lib/incidents/store.ts'
 import { timelineOf } from '../../../views/incidents/story.ts'
 import { stageSuite } from '../../support/stage.ts'
@@ -10,11 +12,15 @@ const { test, open } = stageSuite('rows of earlier releases')
 
 test('incidents, jobs and actions have their facts', async () => {
   const { db, incidents, jobs, tools } = await open({ isIdle: true })
-  const insert = (table, row) =>
-    db.run(
+  const insert = (table, row) => {
+    const { id } = db.run(
       `insert into ${table} (${Object.keys(row)}) values (${Object.keys(row).map(() => '?')})`,
       Object.values(row),
-    ).id
+    )
+    rewriteOldIncidents(db)
+    rewriteOldWork(db)
+    return id
+  }
   const incident = (ended_by) =>
     insert('incidents', {
       problem: 'node.lost node/pve',
@@ -120,8 +126,10 @@ test('the needs of a stored outage get the key of their machine', async () => {
     const outage = { checks: ['Shop'], diagnoses: diagnose(place) }
     const words = { name: 'Shop', says: 'is down', severity: 'crit', evidence: [] }
     const problem = { ...words, id: `${kind} ${object}`, kind, object, outage }
-    const incident = createIncidentStore(db).open({ problem, since: 1000 }, 1000, 1000)
-    assert.equal(incident.outage.diagnoses, diagnose({ machine: 'guest/101' }))
+    const store = createIncidentStore(db)
+    const { id } = store.open({ problem, since: 1000 }, 1000, 1000)
+    rewriteOldIncidents(db)
+    assert.equal(store.find(id).outage.diagnoses, diagnose({ machine: 'guest/101' }))
   }
 })
 

@@ -4,7 +4,6 @@ import { changesIn } from '../../../cli/drills/judge.ts'
 import { incidentSentence } from '../../../lib/base/account/incidents.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
-import { saysOrSaid } from '../../../lib/compat/former-sentences.ts'
 import type { Stage } from '../../support/stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 
@@ -33,7 +32,6 @@ test('an end without evidence is critical, is called unknown, and waits for a pe
   await waitFor(stage, () => alarms(stage, 'guest/303')[0], seconds(45))
   const [problem] = alarms(stage, 'guest/303')
   assert.equal([problem!.says, problem!.severity], ['stopped for an unknown reason', 'crit'])
-  assert.ok(saysOrSaid(problem!, 'stopped, cause unknown'))
   assert.is(stage.runbooks.planFor(problem!)?.runbook.name, 'start-guest')
   await stage.skip(minutes(90))
   assert.equal(

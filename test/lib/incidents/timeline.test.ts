@@ -2,9 +2,8 @@
 
 import * as assert from 'uvu/assert'
 import { endText } from '../../../lib/base/account/incidents.ts'
-import { actionName, actionPhrase, conjugate, isVerb } from '../../../lib/base/action-names.ts'
+import { actionPhrase, conjugate } from '../../../lib/base/action-names.ts'
 import { minutes } from '../../../lib/base/clock.ts'
-import { formerPhrase } from '../../../lib/compat/former-phrases.ts'
 import { canEnd, isRelated } from '../../../lib/incidents/related-actions.ts'
 import { storageKey } from '../../../lib/problems/scene.ts'
 import { tools } from '../../../lib/tools/registry.ts'
@@ -57,7 +56,12 @@ test('an action that fails afterwards loses the credit, and a repair takes none 
   stage.bus.emit('action.started', action)
   stage.scenarios.off('guest-crashed')
   await stage.pass(minutes(3), () => stage.incidents.find(id).end)
-  stage.incidents.creditTo(id, { is: 'action', who: 'Jarvis', actions: ['Unlock 303 ha'] })
+  stage.incidents.creditTo(id, {
+    is: 'action',
+    who: 'Jarvis',
+    actions: ['Unlock 303 ha'],
+    phrase: [['unlock', '303 ha']],
+  })
   assert.is(stage.incidents.find(id).end.cause.who, 'alice')
   stage.bus.emit('action.finished', { ...action, state: 'failed', text: '', tookS: 1 })
   assert.is(stage.incidents.find(id).end.cause.is, 'itself')
@@ -173,17 +177,22 @@ test('the verb of every action has its tenses in lib/base/action-names.ts', () =
     for (const args of [{}, variant && { [variant.argument]: variant.is }]) {
       const action = { tool, label: '303 web', args }
       assert.ok(
-        actionPhrase(action).every(([verb]) => isVerb(verb)),
+        actionPhrase(action).every(([verb]) => conjugate([[verb]], 'progressive') !== verb),
         tool,
       )
-      assert.equal(actionPhrase(action), formerPhrase(actionName(action)), tool)
     }
   }
 })
 
 test('both verbs of an action change their tense', () => {
   assert.is(
-    conjugate(formerPhrase('Force stop and start 103 docker'), 'past'),
+    conjugate(
+      [
+        ['force-stop', ''],
+        ['start', '103 docker'],
+      ],
+      'past',
+    ),
     'force-stopped and started 103 docker',
   )
 })

@@ -76,7 +76,7 @@ test('a setting is reverted in a guest that has stopped answering', async () => 
   await approveCall(stage, 'guest_configure', { vmid, cores: cores + 1 })
   await until(() => newest()?.kind === 'configuration')
   insideOf(guest).isSluggish = true
-  await approveCall(stage, 'guest_revert_change', { vmid, change: newest().id })
+  await approveCall(stage, 'change_revert', { vmid, changes: [newest().id] })
   await until(() => stage.jobs.open().length === 0)
   assert.is(guest.cores, cores)
 })

@@ -54,21 +54,39 @@ own('a file is read when it changes, and its page shows what it would do', async
   assert.is((await jarvis.get('/runbooks/nothing')).status, 404)
 })
 
-own('`contains` finds a problem by the words that a release used for it', ({ jarvis }) => {
-  const stepsFor = (found: object) => (words: string) =>
-    readOwnRunbook('mine', `${GOOD}contains: ${words}\n`).runbook!.steps(
-      { object: 'guest/303', ...found } as never,
+const readWith = (problem: string, rest: string) =>
+  readOwnRunbook('mine', `${GOOD.replace(/^problem: .*/m, `problem: ${problem}`)}${rest}\n`)
+
+own('`contains` finds a problem by a part of its sentence', ({ jarvis }) => {
+  const stepsFor = (words: string) =>
+    readWith('guest.memory', `contains: ${words}`).runbook!.steps(
+      { object: 'guest/303', says: 'is low on memory' } as never,
       { snapshot: jarvis.cluster.snapshot() } as never,
     )?.length
-  const low = stepsFor({ says: 'is low on memory' })
-  assert.equal(['hardly any memory', 'low on memory', 'swap'].map(low), [1, 1, undefined])
-  const hot = stepsFor({ says: 'is too hot: CPU at 96 °C', evidence: [{ label: 'k10temp_Tctl' }] })
-  assert.equal(['k10temp', 'CPU', 'coretemp'].map(hot), [1, 1, undefined])
-  const down = stepsFor({
-    says: 'is down (DNS, web). Its service has failed',
-    evidence: [{ label: 'Runs as', value: 'nginx.service in 303 web' }],
-  })
-  assert.equal(['in 303 web, nginx.service has failed', 'caddy'].map(down), [1, undefined])
+  assert.equal(['low on memory', 'memory', 'swap'].map(stepsFor), [1, 1, undefined])
+})
+
+own('words that only an earlier release has said are a mistake that names the new ones', () => {
+  for (const [problem, words, expected] of [
+    ['guest.memory', 'hardly any memory', 'now says "is low on memory"'],
+    ['guest.crashed', 'stopped, cause unknown', 'now says "for an unknown reason"'],
+    ['node.hot', 'k10temp_Tctl', 'now says "CPU"'],
+    ['check.down', 'in 303 web, nginx.service has failed', 'copy the words'],
+  ]) {
+    const { runbook, mistakes } = readWith(problem, `contains: ${words}`)
+    assert.equal([runbook, mistakes[0].path, mistakes[0].line > 1], [undefined, 'contains', true])
+    assert.match(mistakes[0].text, expected)
+  }
+  assert.equal(readWith('check.down', 'contains: does not answer').mistakes, [])
+})
+
+own('a removed tool is a mistake that names its successor', () => {
+  const { runbook, mistakes } = readOwnRunbook(
+    'mine',
+    GOOD.replace(/tool: \w+/, 'tool: guest_revert_change'),
+  )
+  assert.is(runbook, undefined)
+  assert.match(mistakes[0].text, 'use change_revert, with changes: [ID]')
 })
 
 own.run()

@@ -219,7 +219,7 @@ actions('panels, templates and prompts exist; text of others taints the token', 
   const { client } = await clientOf(jarvis)
   const { resources } = await client.listResources()
   assert.ok(resources.some((r) => r.uri === 'jarvis://panel/guests'))
-  assert.is((await client.listResourceTemplates()).resourceTemplates.length, 3)
+  assert.is((await client.listResourceTemplates()).resourceTemplates.length, 2)
   const guests = await client.readResource({ uri: 'jarvis://panel/guests' })
   assert.match(JSON.stringify(guests.contents), /homeassistant/)
   const token = jarvis.auth.tokens.list().find((k) => k.name === 'test operate')!

@@ -59,7 +59,6 @@ test('the dashboard fits a terminal', async ({ site }) => {
 
 test('services, updates and guests answer to their names', async ({ site }) => {
   const text = (path: string) => read(site, path, 'text/plain')
-  assert.is(await text('/f/services'), await text('/f/checks'))
   assert.is(await text('/f/updates'), await text('/updates'))
   assert.is(await text('/guests/HomeAssistant'), await text('/guests/303'))
   for (const guest of site.world.snapshot.guests) guest.name = 'twin'

@@ -176,8 +176,8 @@ test('a guest that somebody has cut off from its network stays so', async () => 
   }
   const isUndoable = async (settings) => {
     await configure(settings)
-    const args = { vmid: 303, change: changes.of('guest/303')[0].id }
-    const planning = stage.tools.dryRun({ tool: 'guest_revert_change', args, caller: person })
+    const args = { vmid: 303, changes: [changes.of('guest/303')[0].id] }
+    const planning = stage.tools.dryRun({ tool: 'change_revert', args, caller: person })
     await stage.pass(minutes(1))
     await configure({ net0 })
     return (await planning).plan.isUndoable

@@ -380,7 +380,7 @@ const groups: Record<string, Case[]> = {
     runs('guest.crashed', fault('guest-crashed', '300'), 'start-guest', ['guest_start']),
     offers('guest.crashed', fault('guest-killed', '302'), 'guest_start'),
     offers('guest.stopped', fault('guest-vanished', '300'), 'guest_start'),
-    runs('guest.crashed', wrongBridge, 'revert-change', ['guest_revert_change']),
+    runs('guest.crashed', wrongBridge, 'revert-change', ['change_revert']),
     runs('guest.io-error', fault('guest-halted', '103/io-error'), 'resume-guest', ['guest_resume']),
     runs('guest.panicked', fault('guest-halted', '103/guest-panicked'), 'reset-guest', [
       'guest_reset',

@@ -115,7 +115,10 @@ changes('a VM says what is pending; a revert restarts it only if needed', async 
     return recorded(jarvis, 103)[0]!.id
   }
   const revert = async (change: number) => {
-    const { state, text } = await callAllowed(jarvis, 'guest_revert_change', { vmid: 103, change })
+    const { state, text } = await callAllowed(jarvis, 'change_revert', {
+      vmid: 103,
+      changes: [change],
+    })
     assert.is(state, 'done', text)
     assert.is(g.memory, memory)
     await until(() => recorded(jarvis, 103)[0]!.id > change)
@@ -189,8 +192,8 @@ changes('a disconnected card is connected again without a restart', async ({ jar
   const found = () => recorded(jarvis, 302).find((c) => JSON.stringify(c).includes('link_down'))
   await until(() => found() !== undefined)
   assert.match(await pageOf(jarvis, '/guests/302'), 'net0: link_down=1 added')
-  const [args, writes] = [{ vmid: 302, change: found()!.id }, jarvis.writes.length]
-  assert.is((await callAllowed(jarvis, 'guest_revert_change', args)).state, 'done')
+  const [args, writes] = [{ vmid: 302, changes: [found()!.id] }, jarvis.writes.length]
+  assert.is((await callAllowed(jarvis, 'change_revert', args)).state, 'done')
   assert.equal([configOf(g).net0, jarvis.writes.length], [net0, writes])
 })
 

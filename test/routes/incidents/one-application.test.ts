@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert'
 import { giveDockerFiles } from '../../../lab/ssh/docker-files.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import { rewriteOldIncidents } from '../../../lib/db/migration-steps/0074-old-incidents.ts'
 import { createIncidentStore } from '../../../lib/incidents/store.ts'
 import { person } from '../../support/actions.ts'
 import { listenForAlerts } from '../../support/alerts-on-stage.ts'
@@ -171,7 +172,9 @@ test('the open incidents that an earlier release has left of one application bec
       evidence: [],
       outage,
     }
-    assert.is(store.open({ problem, since: now }, now, now).outage.suspects[0].machine, object)
+    const { id } = store.open({ problem, since: now }, now, now)
+    rewriteOldIncidents(t.stage.db)
+    assert.is(store.find(id).outage.suspects[0].machine, object)
   }
   await t.stage.restart()
   await t.stage.pass(minutes(6))

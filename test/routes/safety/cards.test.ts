@@ -133,7 +133,7 @@ test('a red card says what is lost or interrupted, and housekeeping is not red',
     those(({ risk, goes }) => risk === 'RED' && /^(Nothing|$)/.test(goes)),
     [],
   )
-  for (const name of ['backup_job_add', 'backup_test_schedule', 'guest_revert_change'])
+  for (const name of ['backup_job_add', 'backup_test_schedule', 'change_revert'])
     assert.match(textOf(cards.get(name)), 'Low risk')
   for (const name of [
     'guest_delete',

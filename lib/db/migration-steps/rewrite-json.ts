@@ -1,0 +1,29 @@
+/** Rewrites the JSON that a column holds. Migrations depend on it, so it must not change what it does. */
+import type { Db } from '../db.ts'
+
+export type Fields = Record<string, unknown>
+
+/** Calls `change` for each object in the values that contain `sign`, and stores those that it has changed. */
+export const rewriteJson = (
+  db: Db,
+  [table, column]: readonly [table: string, column: string],
+  sign: string,
+  change: (object: Fields) => void,
+): void => {
+  const key = db.first<{ name: string }>('select name from pragma_table_info(?) where pk', [
+    table,
+  ])!.name
+  const rows = db.all<{ id: number | string; json: string }>(
+    `select ${key} as id, ${column} as json from ${table} where instr(${column}, ?) and json_valid(${column})`,
+    [sign],
+  )
+  const visit = (_key: string, value: unknown): unknown => {
+    if (typeof value === 'object' && value !== null) change(value as Fields)
+    return value
+  }
+  for (const { id, json } of rows) {
+    const changed = JSON.stringify(JSON.parse(json, visit))
+    if (changed !== json)
+      db.run(`update ${table} set ${column} = ? where ${key} = ?`, [changed, id])
+  }
+}

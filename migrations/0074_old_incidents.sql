@@ -1,0 +1,1 @@
+-- Old incidents get the fields that only their sentences held. The code is in 0074-old-incidents.ts.

@@ -1,0 +1,1 @@
+-- Old actions, jobs and limits get today's fields and names. The code is in 0075-old-work.ts.

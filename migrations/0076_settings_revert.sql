@@ -1,0 +1,1 @@
+-- The tool change_revert takes over from guest_revert_change. The code is in 0076-settings-revert.ts.
