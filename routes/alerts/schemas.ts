@@ -2,8 +2,8 @@
 import * as z from 'zod'
 import { channelKinds, channelTypes } from '../../lib/alerts/channels/registry.ts'
 import { topics } from '../../lib/alerts/types.ts'
+import { moment } from '../../lib/base/output/encode.ts'
 import { maybe, text } from '../http/fields.ts'
-import { moment } from '../http/schemas.ts'
 
 /** One field for each name; its description says what it is in each kind of channel. */
 const settingFields = () => {

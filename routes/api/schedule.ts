@@ -1,10 +1,10 @@
 /** `/settings/schedule`: the periodic work of Jarvis. */
 import * as z from 'zod'
+import { moment } from '../../lib/base/output/encode.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type SchedulePage, scheduleJson, scheduleText } from '../../views/account/schedule.ts'
 import type { AppContext } from '../context.ts'
 import { pageTypes, route } from '../http/route.ts'
-import { moment } from '../http/schemas.ts'
 
 const shape = () =>
   z.strictObject({

@@ -1,7 +1,7 @@
 /** JSON responses of the routes for backups. */
 import * as z from 'zod'
+import { moment } from '../../lib/base/output/encode.ts'
 import { backupJobStatus } from '../cluster/schemas.ts'
-import { moment } from '../http/schemas.ts'
 
 const test = () =>
   z

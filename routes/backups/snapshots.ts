@@ -2,22 +2,17 @@
 
 import * as z from 'zod'
 import { seconds } from '../../lib/base/clock.ts'
+import { encode, moment } from '../../lib/base/output/encode.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
-import {
-  type SnapshotsPage,
-  snapshotsJson,
-  snapshotsPage,
-  snapshotsText,
-} from '../../views/backups/snapshots.ts'
+import { type SnapshotsPage, snapshotsPage, snapshotsText } from '../../views/backups/snapshots.ts'
 import { actionOutcomes, answerAction, guestArgs, patienceFor } from '../cluster/actions.ts'
 import { createReader } from '../cluster/live-reads.ts'
 import { actionDone } from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
 import { next, text } from '../http/fields.ts'
 import { pageTypes, route } from '../http/route.ts'
-import { moment } from '../http/schemas.ts'
 
 const AT_ONCE = 6
 /** After this time, no further guest is asked. */
@@ -50,25 +45,27 @@ const readSnapshots = async (app: AppContext): Promise<SnapshotsPage> => {
   return page
 }
 
+const snapshotList = () =>
+  z.strictObject({
+    snapshots: z.array(
+      z.strictObject({
+        guest: z.string(),
+        name: z.string(),
+        description: z.string(),
+        at: moment().nullable(),
+        hasMemory: z.boolean(),
+      }),
+    ),
+    unread: z.array(z.string()).meta({ description: 'Guests that could not be asked.' }),
+  })
+
 export const listSnapshots = route(
   {
     method: 'get',
     path: paths.snapshots(),
     scope: 'view',
     summary: 'The snapshots of all guests, the oldest first.',
-    response: () =>
-      z.strictObject({
-        snapshots: z.array(
-          z.strictObject({
-            guest: z.string(),
-            name: z.string(),
-            description: z.string(),
-            at: moment().nullable(),
-            hasMemory: z.boolean(),
-          }),
-        ),
-        unread: z.array(z.string()).meta({ description: 'Guests that could not be asked.' }),
-      }),
+    response: snapshotList,
     types: pageTypes,
   },
   async ({ caller, send }, app) => {
@@ -76,7 +73,7 @@ export const listSnapshots = route(
     return send({
       html: () => snapshotsPage(page, caller.scope !== 'view'),
       text: () => snapshotsText(page),
-      json: () => snapshotsJson(page),
+      json: () => encode(snapshotList, page),
     })
   },
 )

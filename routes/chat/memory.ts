@@ -4,6 +4,7 @@
  */
 import * as z from 'zod'
 import type { AppError } from '../../lib/base/errors.ts'
+import { encode } from '../../lib/base/output/encode.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type Editor, type Entry, MAX_TEXT, mayBeInvented } from '../../lib/memory/entry.ts'
 import type { Memory } from '../../lib/memory/memory.ts'
@@ -15,7 +16,7 @@ import {
   memoryEntryPage,
   memoryEntryText,
 } from '../../views/chat/memory-entry.ts'
-import { memoryEntryJson, memoryJson, memoryText } from '../../views/chat/memory-text.ts'
+import { entriesOf, memoryText } from '../../views/chat/memory-text.ts'
 import type { AppContext } from '../context.ts'
 import { type Action, record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
@@ -161,10 +162,8 @@ export const show = route(
     return send({
       html: () => memoryEntryPage(page),
       text: () => memoryEntryText(page),
-      json: () => ({
-        ...memoryEntryJson(page.entry),
-        before: page.before.map(memoryEntryJson),
-      }),
+      json: () =>
+        encode(schemas.entryPage, { ...fieldsOf(page.entry), before: page.before.map(fieldsOf) }),
     })
   },
 )
@@ -261,7 +260,7 @@ export const edit = route(
     const { id } = memory.find(idFrom(params.id))
     const entry = memory.edit(id, { text, about, key }, personIn(c))
     record(c, app, 'memory.edit', 'done', { id })
-    return done(paths.memoryEntry(id), { json: () => memoryEntryJson(entry) })
+    return done(paths.memoryEntry(id), { json: () => encode(schemas.entry, fieldsOf(entry)) })
   },
 )
 
@@ -340,7 +339,7 @@ const savedEntry = (
   status: 200 | 201 = 200,
 ): [string, Done<JsonOf<typeof schemas.entry>>] => [
   entry.forgotten ? paths.memory() : `${paths.memory()}#memory-${entry.id}`,
-  { json: () => memoryEntryJson(entry), status },
+  { json: () => encode(schemas.entry, fieldsOf(entry)), status },
 ]
 
 const faultOf = ({ message, details = {} }: AppError, typed: Mistake['typed']): Fault => ({
@@ -348,3 +347,23 @@ const faultOf = ({ message, details = {} }: AppError, typed: Mistake['typed']): 
   details,
   typed,
 })
+
+const fieldsOf = (entry: Entry) => ({
+  ...entry,
+  made: entry.madeAt,
+  made_by: entry.madeBy,
+  edited: entry.edited?.at,
+  checked: entry.checkedAt,
+  used: entry.usedAt,
+  pinned: entry.pinned?.at,
+  pinned_by: entry.pinned?.by,
+  expires: entry.expiresAt,
+  forgotten: entry.forgotten?.at,
+})
+
+const memoryJson = (page: MemoryPage): JsonOf<typeof schemas.memory> =>
+  encode(schemas.memory, {
+    total: page.total,
+    entries: entriesOf(page).map(fieldsOf),
+    forgotten: page.forgotten.map(fieldsOf),
+  })

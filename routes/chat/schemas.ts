@@ -1,7 +1,7 @@
 /** JSON responses of the routes for chat, memory, costs and models. */
 
 import * as z from 'zod'
-import { moment } from '../http/schemas.ts'
+import { moment } from '../../lib/base/output/encode.ts'
 
 const head = () =>
   z.strictObject({

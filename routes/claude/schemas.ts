@@ -1,8 +1,8 @@
 /** JSON responses of the routes for Claude Code. */
 import * as z from 'zod'
 import { AGENT_IDS } from '../../lib/base/agents.ts'
+import { moment } from '../../lib/base/output/encode.ts'
 import { loginEvents } from '../../lib/claude/login-history.ts'
-import { moment } from '../http/schemas.ts'
 
 const question = () =>
   z.strictObject({

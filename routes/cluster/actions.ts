@@ -6,13 +6,13 @@
 import * as z from 'zod'
 import { seconds } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
+import { encode } from '../../lib/base/output/encode.ts'
 import { guestRef, parseRef } from '../../lib/base/sites.ts'
 import { type GuestAction, guestActions, paths } from '../../lib/base/urls.ts'
-import type { Action } from '../../lib/tools/action-store.ts'
 import type { Tool } from '../../lib/tools/define-tool.ts'
 import { scopeFor, toolsFor } from '../../lib/tools/registry.ts'
 import { type DryRun, MAX_WAIT_MS, type Result } from '../../lib/tools/types.ts'
-import { iso, isoOr } from '../../views/components/panel-frame.ts'
+import { iso } from '../../views/components/panel-frame.ts'
 import { toast } from '../../views/components/toast.ts'
 import type { Html } from '../../views/layout.ts'
 import { guestRow } from '../../views/panels/guest-table.ts'
@@ -239,25 +239,12 @@ export const show = route(
     const action = app.tools.action(idFrom(params.id), { caller })
     if (!action) throw new AppError('not-found', 'There is no such action.')
     if (isInPlace(c)) return sendActionProgress(c, app, action)
-    return sendJson(c, actionJson(action))
+    return sendJson(
+      c,
+      encode(schemas.action, { ...action, started: action.startedAt, ended: action.endedAt }),
+    )
   },
 )
-
-/** The keys are part of the API; unknown values are null. */
-export const actionJson = (d: Action) => ({
-  id: d.id,
-  tool: d.tool,
-  args: d.args,
-  target: d.target,
-  label: d.label,
-  who: d.who,
-  upid: d.upid ?? null,
-  state: d.state,
-  text: d.text ?? null,
-  output: d.output,
-  started: iso(d.startedAt),
-  ended: isoOr(d.endedAt),
-})
 
 export type StartedJson = JsonOf<typeof schemas.actionStarted>
 

@@ -1,7 +1,7 @@
 /** JSON responses of the routes for environments. */
 import * as z from 'zod'
+import { moment } from '../../lib/base/output/encode.ts'
 import { run } from '../claude/schemas.ts'
-import { moment } from '../http/schemas.ts'
 import { job } from '../jobs/schemas.ts'
 
 const file = () =>

@@ -25,7 +25,5 @@ export const failure = () =>
     }),
   })
 
-export const moment = () => z.iso.datetime().meta({ description: 'ISO 8601, UTC' })
-
 /** For JSON without a schema of ours: neither the compiler nor OpenAPI knows its fields. */
 export const undescribed = () => z.unknown()

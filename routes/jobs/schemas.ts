@@ -1,6 +1,6 @@
 /** JSON responses of the routes for jobs. */
 import * as z from 'zod'
-import { moment } from '../http/schemas.ts'
+import { moment } from '../../lib/base/output/encode.ts'
 
 export const job = () =>
   z.strictObject({

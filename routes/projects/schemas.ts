@@ -1,6 +1,6 @@
 /** JSON responses of the routes for projects. */
 import * as z from 'zod'
-import { moment } from '../http/schemas.ts'
+import { moment } from '../../lib/base/output/encode.ts'
 
 const RISKS = ['uncommitted', 'unpushed', 'no-backup'] as const
 

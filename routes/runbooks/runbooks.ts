@@ -3,6 +3,7 @@
 import * as z from 'zod'
 import { days } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
+import { encode } from '../../lib/base/output/encode.ts'
 import { rulesOf } from '../../lib/base/tools/declared.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
@@ -11,12 +12,7 @@ import { levels } from '../../lib/safety/levels.ts'
 import type { RepairChoice } from '../../lib/safety/repair-choices.ts'
 import { rankOf } from '../../lib/safety/tiers.ts'
 import { ownRunbookJson, ownRunbookText } from '../../views/runbooks/own-runbook.ts'
-import {
-  type RunbookRow,
-  type RunbooksPage,
-  runbooksJson,
-  runbooksText,
-} from '../../views/runbooks/runbooks.ts'
+import { type RunbookRow, type RunbooksPage, runbooksText } from '../../views/runbooks/runbooks.ts'
 import type { AppContext } from '../context.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { undescribed } from '../http/schemas.ts'
@@ -24,28 +20,28 @@ import { lastWeekOf } from '../safety/level-effects.ts'
 import { tryOwnRunbook } from './own.ts'
 import { listRepairs } from './repair-rows.ts'
 
+const runbookList = () =>
+  z.strictObject({
+    runbooks: z.array(
+      z.strictObject({
+        name: z.string(),
+        title: z.string(),
+        when: z.string(),
+        tools: z.array(z.string()),
+        tier: z.enum(['GREEN', 'YELLOW', 'RED', 'BLACK']),
+        lastWeek: z.number().meta({ description: 'Incidents that it fits' }),
+      }),
+    ),
+    lastWeek: z.array(z.strictObject({ level: z.number(), alone: z.number(), asked: z.number() })),
+  })
+
 export const list = route(
   {
     method: 'get',
     path: paths.runbooks(),
     scope: 'view',
     summary: 'What Jarvis can mend by itself, what it did, and what each level would have done.',
-    response: () =>
-      z.strictObject({
-        runbooks: z.array(
-          z.strictObject({
-            name: z.string(),
-            title: z.string(),
-            when: z.string(),
-            tools: z.array(z.string()),
-            tier: z.enum(['GREEN', 'YELLOW', 'RED', 'BLACK']),
-            lastWeek: z.number().meta({ description: 'Incidents that it fits' }),
-          }),
-        ),
-        lastWeek: z.array(
-          z.strictObject({ level: z.number(), alone: z.number(), asked: z.number() }),
-        ),
-      }),
+    response: runbookList,
     types: pageTypes,
     movedTo: paths.repairs,
     isMovedForAdmins: true,
@@ -54,7 +50,7 @@ export const list = route(
     const page = pageOf(app)
     return send({
       text: () => runbooksText(page),
-      json: () => runbooksJson(page),
+      json: () => encode(runbookList, page),
     })
   },
 )

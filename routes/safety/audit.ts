@@ -2,18 +2,14 @@
  * `/audit`: the audit log as page, text and JSON, exports (CSV, JSON lines), check of its hash
  * chain.
  */
+
+import type { Check } from '../../lib/audit/audit-log.ts'
 import { facets } from '../../lib/audit/search.ts'
+import { encode } from '../../lib/base/output/encode.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type AuditPage, auditPage } from '../../views/safety/audit.ts'
 import { chainWords } from '../../views/safety/audit-check.ts'
-import {
-  auditJson,
-  auditText,
-  chainJson,
-  csvHead,
-  csvOf,
-  jsonLine,
-} from '../../views/safety/audit-text.ts'
+import { auditText, csvHead, csvOf, jsonLine } from '../../views/safety/audit-text.ts'
 import type { AppContext } from '../context.ts'
 import { noFields } from '../http/fields.ts'
 import { formIn } from '../http/page-formats.ts'
@@ -92,6 +88,26 @@ const show = (c: Ctx<JsonOf<typeof schemas.auditPage>>, app: AppContext, form: F
   return sendPage(c, app, auditPage(page, choices))
 }
 
+export const auditJson = (page: AuditPage): JsonOf<typeof schemas.auditPage> =>
+  encode(schemas.auditPage, {
+    ...page,
+    actions: page.actions.map(({ head, ends }) =>
+      [head, ...ends].map((row) => ({ ...row, sound: row.isIntact })),
+    ),
+    tired: page.isIncomplete,
+    chain: page.check && chainOf(page.check),
+    forgotten: page.forgotten && { ...page.forgotten, hash: page.forgotten.throughHash },
+  })
+
+const chainOf = ({ verdict, at, took, by }: Check) => ({
+  ...verdict,
+  brokenRowAt: verdict.at,
+  newest: verdict.head,
+  at,
+  tookMs: took,
+  by,
+})
+
 export const exportCsv = route(
   {
     method: 'get',
@@ -167,7 +183,7 @@ export const check = route(
     const found = await auditLog.check(caller.name)
     const moment = { now: clock.now(), timeZone: config.timeZone }
     return done(paths.audit(), {
-      json: () => chainJson(found),
+      json: () => encode(schemas.auditChain, chainOf(found)),
       text: () => chainWords(found, moment).text.replace(/\u2009/g, ' '),
     })
   },

@@ -1,9 +1,9 @@
 /** JSON responses of the routes for approvals, audit log, STOP, settings and protection. */
 
 import * as z from 'zod'
+import { moment } from '../../lib/base/output/encode.ts'
 import { allowances } from '../../lib/safety/exceptions.ts'
 import { repairChoices } from '../../lib/safety/repair-choices.ts'
-import { moment } from '../http/schemas.ts'
 
 export const stop = () =>
   z.strictObject({

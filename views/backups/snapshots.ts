@@ -7,7 +7,6 @@ import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
 import { panel } from '../components/panel.ts'
-import { isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
@@ -96,14 +95,3 @@ export const snapshotsText = (page: SnapshotsPage): string => {
   const lines = page.snapshots.length > 0 ? tableOf(page.now).text(page.snapshots) : [NONE]
   return [...lines, describeUnread(page)].join('\n').trimEnd()
 }
-
-export const snapshotsJson = ({ snapshots, unread }: SnapshotsPage) => ({
-  snapshots: snapshots.map(({ guest, name, description, at, hasMemory }) => ({
-    guest,
-    name,
-    description,
-    at: isoOr(at),
-    hasMemory,
-  })),
-  unread,
-})

@@ -1,12 +1,11 @@
-/** The memory as text and JSON. */
+/** The memory as text. */
 import { count } from '../../lib/base/format.ts'
 import type { Entry } from '../../lib/memory/entry.ts'
-import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { columns } from '../components/text-table.ts'
 import { endWords, type MemoryPage, NOTHING } from './memory.ts'
 
-const entriesOf = (m: MemoryPage): readonly Entry[] =>
+export const entriesOf = (m: MemoryPage): readonly Entry[] =>
   m.found ?? m.shelves.flatMap((shelf) => shelf.entries)
 
 export const memoryText = (m: MemoryPage): string => {
@@ -33,31 +32,3 @@ export const memoryText = (m: MemoryPage): string => {
 
 const wholeOf = (e: Entry): string =>
   `${e.tainted ? '[UNTRUSTED] ' : ''}${e.pinned ? '[pinned] ' : ''}${e.verified ? '' : '[not verified] '}${shown(e.text)}`
-
-/** Stable keys; what is not known is null. */
-export const memoryEntryJson = (e: Entry) => ({
-  id: e.id,
-  tier: e.tier,
-  text: e.text,
-  about: e.about ?? null,
-  key: e.key ?? null,
-  source: e.source,
-  confidence: e.confidence,
-  tainted: e.tainted,
-  verified: e.verified,
-  made: iso(e.madeAt),
-  made_by: e.madeBy,
-  edited: isoOr(e.edited?.at),
-  checked: iso(e.checkedAt),
-  used: isoOr(e.usedAt),
-  uses: e.uses,
-  pinned: isoOr(e.pinned?.at),
-  pinned_by: e.pinned?.by ?? null,
-  expires: isoOr(e.expiresAt),
-})
-
-export const memoryJson = (m: MemoryPage) => ({
-  total: m.total,
-  entries: entriesOf(m).map(memoryEntryJson),
-  forgotten: m.forgotten.map((e) => ({ ...memoryEntryJson(e), forgotten: isoOr(e.forgotten?.at) })),
-})

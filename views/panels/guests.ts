@@ -2,10 +2,12 @@
 
 import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
+import { type Encoded, encode } from '../../lib/base/output/encode.ts'
 import { guestFields } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
-import { isoOr, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
+import * as schemas from '../cluster/schemas.ts'
+import { jsonOf, named, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -92,27 +94,8 @@ export const countWords = (all: readonly GuestCondition[]): string => {
 }
 
 /** Stable keys; what is not known is null. */
-export const guestJson = (g: GuestState) => ({
-  ...guestFields(g),
-  vmid: g.vmid,
-  kind: g.kind,
-  name: g.name,
-  node: g.node,
-  condition: g.condition,
-  word: g.word,
-  why: g.why ?? null,
-  since: isoOr(g.since),
-  template: g.template,
-  tags: g.tags,
-  lock: g.lock ?? null,
-  ha: g.ha ?? null,
-  cpu: g.cpu ?? null,
-  cores: g.cores ?? null,
-  memory: g.memory ?? null,
-  disk: g.disk ?? null,
-  uptimeS: g.uptime ?? null,
-  net: g.net ?? null,
-})
+export const guestJson = (g: GuestState): Encoded<typeof schemas.guest> =>
+  encode(schemas.guest, { ...g, ...guestFields(g), uptimeS: g.uptime })
 
 const tableOf = (m: GuestsModel): Html =>
   html`<table class="guests${m.total > MANY ? ' many' : ''}"><thead>${guestTable.head(m.asked)}</thead>${bodies(m)}</table>

@@ -11,12 +11,14 @@ import {
   rate,
 } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { type Encoded, encode } from '../../lib/base/output/encode.ts'
 import { siteField } from '../../lib/base/sites.ts'
 import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Thresholds } from '../../lib/incidents/thresholds.ts'
+import * as schemas from '../cluster/schemas.ts'
 import { linkButton } from '../components/button.ts'
 import type { PanelState } from '../components/freshness-edge.ts'
 import type { State } from '../components/icons.ts'
@@ -37,7 +39,7 @@ import {
   nodeInstrument,
 } from '../components/node-instrument.ts'
 import type { Says } from '../components/panel.ts'
-import { isoOr, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
+import { jsonOf, named, section, textOf } from '../components/panel-frame.ts'
 import { type Frame, frameOf, type Moment } from '../components/panel-state.ts'
 import { domId, shown } from '../components/safe-text.ts'
 import type { TextColumn } from '../components/text-table.ts'
@@ -289,25 +291,15 @@ const warmth = ({ temperatures }: NodeState): NodeMeter => {
 }
 
 /** Stable keys; what is not known, or was known of a node that is off, is null. */
-export const nodeJson = (n: NodeState) => {
-  const seen = n.reach !== 'offline'
-  return {
-    ...siteField(n),
-    name: n.name,
-    aliases: n.aliases,
-    address: n.address ?? null,
-    reach: n.reach,
-    since: isoOr(n.since),
-    permitted: n.permitted,
-    cpu: seen ? (n.cpu ?? null) : null,
-    cores: n.cores ?? null,
-    memory: seen ? (n.memory ?? null) : null,
-    root: seen ? (n.root ?? null) : null,
-    uptimeS: seen ? (n.uptime ?? null) : null,
-    net: seen ? (n.net ?? null) : null,
-    mac: n.mac ?? null,
-    votes: n.votes ?? null,
+export const nodeJson = (n: NodeState): Encoded<typeof schemas.node> => {
+  const unseen = n.reach === 'offline' && {
+    cpu: null,
+    memory: null,
+    root: null,
+    uptimeS: null,
+    net: null,
   }
+  return encode(schemas.node, { ...n, ...siteField(n), uptimeS: n.uptime, ...unseen })
 }
 
 /** Figures of a node that does not answer now are those of the last reading, which the panel dates. */

@@ -4,10 +4,12 @@ import { html } from 'hono/html'
 import { reasonWords } from '../../lib/base/display-names.ts'
 import { count, DASH, type Figure, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { type Encoded, encode } from '../../lib/base/output/encode.ts'
 import { siteField } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, StorageState } from '../../lib/cluster/state/types.ts'
 import type { Thresholds } from '../../lib/incidents/thresholds.ts'
+import * as schemas from '../cluster/schemas.ts'
 import { listed, part, use, usedOf, wholePart } from '../components/labels.ts'
 import { meter } from '../components/meter.ts'
 import { figure } from '../components/number-with-unit.ts'
@@ -138,21 +140,9 @@ const table = createTable<StorageRow>({
 })
 
 /** Stable keys; what is not known is null. */
-export const storageJson = (s: StorageState) => {
-  const here = s.condition === 'available'
-  return {
-    ...siteField(s),
-    id: s.id,
-    storage: s.storage,
-    nodes: s.nodes,
-    shared: s.shared,
-    plugin: s.plugin,
-    content: s.content,
-    condition: s.condition,
-    why: s.why ?? null,
-    use: here ? (s.use ?? null) : null,
-    fullInDays: here ? (s.fullInDays ?? null) : null,
-  }
+export const storageJson = (s: StorageState): Encoded<typeof schemas.storage> => {
+  const unseen = s.condition !== 'available' && { use: null, fullInDays: null }
+  return encode(schemas.storage, { ...s, ...siteField(s), ...unseen })
 }
 
 export const storage = {

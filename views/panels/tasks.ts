@@ -2,13 +2,15 @@
 
 import { html } from 'hono/html'
 import { duration } from '../../lib/base/format.ts'
+import { type Encoded, encode } from '../../lib/base/output/encode.ts'
 import { guestRef, siteField } from '../../lib/base/sites.ts'
 import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, TaskState } from '../../lib/cluster/state/types.ts'
+import * as schemas from '../cluster/schemas.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { moment } from '../components/labels.ts'
-import { further, iso, isoOr, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
+import { further, iso, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
 import { domId, shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
@@ -124,18 +126,8 @@ const table = createTable<TaskRow>({
   ],
 })
 
-export const taskJson = (t: TaskState) => ({
-  ...siteField(t),
-  upid: t.upid,
-  node: t.node,
-  type: t.type,
-  object: t.object,
-  user: t.user,
-  start: iso(t.start),
-  end: isoOr(t.end),
-  outcome: t.outcome,
-  text: t.text ?? null,
-})
+export const taskJson = (t: TaskState): Encoded<typeof schemas.task> =>
+  encode(schemas.task, { ...t, ...siteField(t) })
 
 export const tasks = {
   name: 'tasks',

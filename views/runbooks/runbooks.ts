@@ -51,15 +51,3 @@ export const runbooksText = (m: RunbooksPage): string =>
     ...m.lastWeek.map((week) => `  ${week.level} ${m.levels[week.level].name}: ${weekText(week)}`),
     '',
   ].join('\n')
-
-export const runbooksJson = (m: RunbooksPage) => ({
-  runbooks: m.runbooks.map(({ name, title, when, tools, tier, lastWeek }) => ({
-    name,
-    title,
-    when,
-    tools,
-    tier,
-    lastWeek,
-  })),
-  lastWeek: m.lastWeek,
-})

@@ -1,9 +1,9 @@
-/** The audit log for scripts: aligned text, JSON, CSV, JSON lines. */
+/** The audit log for scripts: aligned text, CSV, JSON lines. */
 
-import type { AuditActions, AuditRow, Check, WholeRow } from '../../lib/audit/audit-log.ts'
+import type { AuditActions, AuditRow, WholeRow } from '../../lib/audit/audit-log.ts'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { iso, isoOr } from '../components/panel-frame.ts'
+import { iso } from '../components/panel-frame.ts'
 import { safeJson, shown } from '../components/safe-text.ts'
 import { csv } from '../components/text-table.ts'
 import type { AuditPage } from './audit.ts'
@@ -24,60 +24,6 @@ export const auditText = (m: AuditPage): string =>
       ? []
       : ['', `older: ${paths.auditAs('txt', { ...m.query, before: m.next })}`]),
   ].join('\n')
-
-/** One row; what is not known is null. */
-const rowJson = (row: AuditRow) => ({
-  id: row.id,
-  at: iso(row.at),
-  who: row.who,
-  kind: row.kind ?? null,
-  from: row.from,
-  what: row.what,
-  target: row.target ?? null,
-  args: row.args ?? null,
-  verdict: row.verdict,
-  tier: row.tier ?? null,
-  rule: row.rule ?? null,
-  reason: row.reason ?? null,
-  outcome: row.outcome ?? null,
-  of: row.of ?? null,
-  approval: row.approval ?? null,
-  action: row.action ?? null,
-  task: row.task ?? null,
-  tookS: row.tookS ?? null,
-  before: row.before ?? null,
-  after: row.after ?? null,
-  previous: row.previous,
-  hash: row.hash,
-  sound: row.isIntact,
-})
-
-export const auditJson = (m: AuditPage) => ({
-  actions: m.actions.map(({ head, ends }) => [head, ...ends].map(rowJson)),
-  next: m.next ?? null,
-  tired: m.isIncomplete,
-  chain: m.check ? chainJson(m.check) : null,
-  forgotten: m.forgotten
-    ? {
-        through: m.forgotten.through,
-        hash: m.forgotten.throughHash,
-        rows: m.forgotten.rows,
-        at: iso(m.forgotten.at),
-      }
-    : null,
-})
-
-export const chainJson = ({ verdict, at, took, by }: Check) => ({
-  ok: verdict.ok,
-  rows: verdict.rows,
-  brokenAt: verdict.brokenAt ?? null,
-  why: verdict.why ?? null,
-  brokenRowAt: isoOr(verdict.at),
-  newest: verdict.head ? { id: verdict.head.id, hash: verdict.head.hash } : null,
-  at: iso(at),
-  tookMs: took,
-  by,
-})
 
 const heads = [
   'id',
