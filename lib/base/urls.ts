@@ -208,7 +208,6 @@ export const paths = {
     `/checks/${part(name)}/${action}`,
   /** As in Uptime Kuma, so that a job needs only another host name. */
   checkPush: (token: string) => `/api/push/${part(token)}`,
-  report: () => '/report',
   dailyReport: () => '/activity?report=open#panel-report',
   fileConsent: () => '/settings/model-files',
   modelPermissions: (action?: 'withdraw' | 'local') =>
@@ -256,7 +255,6 @@ export const paths = {
   environmentFile: (name: string) => `/environments/${part(name)}/file`,
   environmentFileAction: (name: string, action: 'check' | 'rename' | 'delete') =>
     `/environments/${part(name)}/file/${action}`,
-  power: () => '/power',
   guestComparison: (vmid: number | string, query: { with?: string; span?: string } = {}) =>
     asked(`/guests/${part(String(vmid))}/compare`, query),
   guestUnitRestart: (vmid: number | string) => `/guests/${part(String(vmid))}/units/restart`,
@@ -273,7 +271,6 @@ export const paths = {
   help: () => '/help',
   /** `page`: `install` for docs/install.md, `reference-zfs` for docs/reference/zfs.md. */
   manual: (page: string, section?: string) => `/help/${page}${section ? `#${section}` : ''}`,
-  more: () => '/more',
   tour: (step = 1, page = '/') => asked(page, { tour: step }),
   costs: () => '/costs',
   wakeNode: (name: string) => `/power/wake/${part(name)}`,
@@ -351,7 +348,7 @@ export const paths = {
   schedule: () => '/settings/schedule',
   snapshots: () => '/snapshots',
   deleteSnapshot: (vmid: string) => `/snapshots/${part(vmid)}/delete`,
-  extras: () => '/settings/extras',
+  extras: () => '/settings/https#part-extras',
   alertTopics: () => '/settings/alerts/topics',
   alertQuiet: () => '/settings/alerts/quiet-hours',
   appearance: () => '/settings/appearance',

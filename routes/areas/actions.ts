@@ -7,7 +7,7 @@ import type { Route } from '../http/route.ts'
 import { fileEditorRoutes } from '../incidents/file-editor.ts'
 import * as recovery from '../incidents/guest-recovery.ts'
 import { watchedFileRoutes } from '../incidents/watched-files.ts'
-import { setWork, showWork } from '../incidents/work.ts'
+import { setWork } from '../incidents/work.ts'
 
 /** Actions. */
 export const routes = (): Route[] => [
@@ -18,17 +18,14 @@ export const routes = (): Route[] => [
   ...actions.onNode,
   inside.restartUnit,
   inside.actOnContainer,
-  inside.showContainers,
   inside.showLog,
   inside.showGuestLog,
   recovery.showPolicy,
   recovery.setPolicy,
-  showWork,
   setWork,
   ...watchedFileRoutes,
   ...fileEditorRoutes,
   recovery.unlock,
-  power.show,
   power.statusText,
   power.statusJson,
   power.wakeAll,

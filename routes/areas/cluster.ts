@@ -1,7 +1,7 @@
 import { showStatusPage } from '../checks/status-page.ts'
 import { showEventLog } from '../cluster/events.ts'
 import { compareGuests, showGuest } from '../cluster/guest.ts'
-import { showGuests, showNodes, showStorages } from '../cluster/guests.ts'
+import { showGuests, showNodes } from '../cluster/guests.ts'
 import { showHome } from '../cluster/hud.ts'
 import { showJarvis } from '../cluster/jarvis.ts'
 import { showNode } from '../cluster/node.ts'
@@ -22,7 +22,6 @@ export const routes = (): Route[] => [
   compareGuests,
   showNodes,
   showNode,
-  showStorages,
   storage.showShared,
   storage.showOfNode,
   showTasks,

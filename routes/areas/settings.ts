@@ -1,4 +1,3 @@
-import { showExtras } from '../account/extras.ts'
 import * as factors from '../account/factors/change-settings.ts'
 import * as passkeys from '../account/factors/passkeys.ts'
 import * as loginSettings from '../account/factors/settings.ts'
@@ -104,6 +103,4 @@ export const routes = (): Route[] => [
   protection.mark,
   protection.unmark,
   protection.again,
-
-  showExtras,
 ]

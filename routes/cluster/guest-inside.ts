@@ -1,7 +1,6 @@
 /** The buttons for units and Docker containers on the page of a guest, and their logs. */
 import * as z from 'zod'
 import { paths } from '../../lib/base/urls.ts'
-import type { ContainerUse } from '../../lib/tools/inside/docker-stats.ts'
 import { logPage } from '../../views/cluster/guest-log.ts'
 import { next } from '../http/fields.ts'
 import { guestIn } from '../http/find-or-404.ts'
@@ -50,40 +49,6 @@ export const actOnContainer = route(
     const args = { ...guestArgs(vmid), container }
     const request = { tool: `guest_docker_${action}`, args, caller, waitMs: patienceFor(c) }
     return answerAction(c, await app.tools.call(request), () => '', next ?? paths.guest(vmid))
-  },
-)
-
-export const showContainers = route(
-  {
-    method: 'get',
-    path: paths.guestDocker(':vmid'),
-    scope: 'operate',
-    summary: 'The CPU and memory of each running Docker container inside a guest, measured now.',
-    movedTo: (_, { vmid = '' }) => `${paths.guest(vmid)}#apps`,
-    params,
-    response: () =>
-      z.strictObject({
-        containers: z.array(
-          z.strictObject({
-            name: z.string(),
-            cpu: z.number().meta({ description: 'In cores.' }),
-            memory: z.number().nullable().meta({ description: 'In bytes.' }),
-          }),
-        ),
-      }),
-    types: pageTypes,
-    outcomes: {
-      404: 'There is no such guest.',
-      409: 'The guest is off or locked, or Docker does not answer.',
-    },
-  },
-  async ({ caller, params: { vmid }, send }, app) => {
-    guestIn(app.cluster.snapshot(), vmid)
-    const args = guestArgs(vmid)
-    const result = await app.tools.call({ tool: 'guest_docker_stats', args, caller })
-    if (result.error) throw asFailure(result)
-    const containers = result.data?.containers as ContainerUse[]
-    return send({ text: () => result.text, json: () => ({ containers }) })
   },
 )
 

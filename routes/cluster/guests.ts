@@ -1,4 +1,4 @@
-/** Pages around one panel: `/guests`, `/nodes`, `/storage`. */
+/** Pages around one panel: `/guests` and `/nodes`. */
 
 import * as z from 'zod'
 import type { Caller } from '../../lib/auth/auth.ts'
@@ -80,23 +80,6 @@ export const showNodes = route(
       }),
       text: () => shownPanels.nodes.text(snapshot, extra),
       json: () => shownPanels.nodes.json(snapshot, extra),
-    })
-  },
-)
-
-export const showStorages = route(
-  {
-    ...describePanel('storage'),
-    path: paths.storages(),
-    summary: 'All storages.',
-    movedTo: ({ site }) => paths.nodesAt('storage', site),
-  },
-  ({ c, send }, app) => {
-    const snapshot = app.cluster.snapshot()
-    const extra = { ...extraOf(app, false), asked: askedOf(c) }
-    return send({
-      text: () => shownPanels.storage.text(snapshot, extra),
-      json: () => shownPanels.storage.json(snapshot, extra),
     })
   },
 )

@@ -17,33 +17,12 @@ import { maybeWhole, next } from '../http/fields.ts'
 import { nodeIn } from '../http/find-or-404.ts'
 import { backTo } from '../http/request.ts'
 import { type Ctx, sendJson, sendText } from '../http/respond.ts'
-import { pageTypes, route } from '../http/route.ts'
+import { route } from '../http/route.ts'
 import { actionOutcomes, answerAction, patienceFor } from './actions.ts'
 import { extraOf } from './panel-data.ts'
 import * as schemas from './schemas.ts'
 
 const drawn = (app: AppContext) => [app.cluster.snapshot(), extraOf(app, false)] as const
-
-export const show = route(
-  {
-    method: 'get',
-    path: paths.power(),
-    bySite: true,
-    scope: 'view',
-    taints: 'names',
-    summary: 'Power state, wake-up settings and temperatures of the nodes.',
-    response: () => schemas.panelShapes().power,
-    types: pageTypes,
-    movedTo: ({ site }) => paths.nodesAt('power', site),
-  },
-  ({ send }, app) => {
-    const now = drawn(app)
-    return send({
-      text: () => `${shownPanels.power.text(...now)}\n${shownPanels.temperatures.text(...now)}`,
-      json: () => shownPanels.power.json(...now),
-    })
-  },
-)
 
 export const statusText = route(
   {

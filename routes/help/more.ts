@@ -7,7 +7,7 @@ import { extraOf } from '../cluster/panel-data.ts'
 import type { AppContext } from '../context.ts'
 import { mayOpen } from '../http/guard.ts'
 import type { Ctx } from '../http/respond.ts'
-import { type Route, route } from '../http/route.ts'
+import type { Route } from '../http/route.ts'
 import { listUnused } from './unused.ts'
 
 /** The declarations of `routes` say which pages the caller may open. */
@@ -25,16 +25,3 @@ export const readMenu = (
   look: lookOf(c) ?? 'hud',
   who: caller.name,
 })
-
-export const showMore = route(
-  {
-    method: 'get',
-    path: paths.more(),
-    scope: 'view',
-    taints: false,
-    summary: 'Leads to the search, which has the menu of phones.',
-    types: ['text/html'],
-    movedTo: () => paths.search(),
-  },
-  ({ c }) => c.redirect(paths.search(), 302),
-)

@@ -6,19 +6,17 @@ import { AppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { GuestState } from '../../lib/cluster/state/types.ts'
 import { MOST_HOURS } from '../../lib/outages/presence/announcements.ts'
 import type { Result } from '../../lib/tools/types.ts'
-import { canSnapshot } from '../../lib/updates/way-back.ts'
 import { iso } from '../../views/components/panel-frame.ts'
-import { workJson, workText } from '../../views/incidents/work.ts'
+import { workJson } from '../../views/incidents/work.ts'
 import { guestArgs } from '../cluster/actions.ts'
 import type { AppContext } from '../context.ts'
 import { maybeWhole, wholeIn } from '../http/fields.ts'
 import { guestIn } from '../http/find-or-404.ts'
 import { callerIn } from '../http/request.ts'
 import { type Ctx, formOf } from '../http/respond.ts'
-import { pageTypes, route } from '../http/route.ts'
+import { route } from '../http/route.ts'
 import { changed } from '../safety/record-change.ts'
 import { announceWork, readWork } from './announce-work.ts'
 
@@ -33,36 +31,6 @@ const workRoute = {
 } as const
 
 const workShape = () => z.object({ until: z.string().nullable(), by: z.string().nullable() })
-
-const canTakeSnapshot = async (
-  { clusterJobs }: AppContext,
-  { site: id, vmid }: GuestState,
-): Promise<boolean> => {
-  const site = clusterJobs.siteOf(id)
-  const guest = site.cluster.guest(vmid)
-  if (!guest || !site.hasRole('operate')) return false
-  return canSnapshot(site, guest).catch(() => false)
-}
-
-export const showWork = route(
-  {
-    ...workRoute,
-    method: 'get',
-    summary: 'Who has announced work on a guest, and until when.',
-    response: () => workShape().extend({ canSnapshot: z.boolean() }),
-    types: pageTypes,
-    movedTo: (_, { vmid }) => paths.guest(vmid!),
-  },
-  async ({ params, send }, app) => {
-    const guest = guestIn(app.cluster.snapshot(), params.vmid)
-    const work = readWork(app, guestRef(guest))
-    const isPossible = await canTakeSnapshot(app, guest)
-    return send({
-      text: () => workText(work, app.config.timeZone),
-      json: () => ({ ...workJson(work), canSnapshot: isPossible }),
-    })
-  },
-)
 
 /** With `ms` 0, it ends the announcement. */
 const announce = (c: Ctx, app: AppContext, vmid: string, ms: number): void => {

@@ -1,4 +1,4 @@
-/** `/report`: the daily report now. The same report is sent once a day. */
+/** The daily report of this moment. The same report is sent once a day. */
 
 import { days } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -10,8 +10,6 @@ import { reportMail } from '../../views/report/mail.ts'
 import { mailPlace } from '../alerts/mail.ts'
 import type { AppContext } from '../context.ts'
 import { listUnused } from '../help/unused.ts'
-import { pageTypes, route } from '../http/route.ts'
-import * as schemas from './schemas.ts'
 
 export type ReportContext = Pick<
   AppContext,
@@ -72,22 +70,3 @@ export const sendReport = (
     url: `${base}${paths.dailyReport()}`,
   })
 }
-
-export const show = route(
-  {
-    method: 'get',
-    path: paths.report(),
-    scope: 'view',
-    summary: 'The state of the cluster, the events of the day, and what needs attention.',
-    response: schemas.report,
-    types: pageTypes,
-    movedTo: paths.dailyReport,
-  },
-  ({ send }, app) => {
-    const report = reportNow(app)
-    return send({
-      text: () => reportText(report),
-      json: () => report,
-    })
-  },
-)

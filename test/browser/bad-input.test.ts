@@ -45,7 +45,7 @@ bad('no page scrolls sideways or has text over text', async ({ browser, jarvis }
   const { page } = await openTab(browser, jarvis)
   const { layoutFaults } = await createInspector(page)
   const faults: string[] = []
-  for (const path of ['/', '/guests', '/nodes', '/storage', '/incidents', '/approvals/1']) {
+  for (const path of ['/', '/guests', '/nodes', '/incidents', '/approvals/1']) {
     await go(page, jarvis.url + path)
     for (const size of sizes)
       for (const fault of await layoutFaults(size)) faults.push(`${fault} (${path} ${size.width})`)

@@ -24,9 +24,9 @@ pages('without JavaScript time spans, filters and tabs are links and forms', asy
 })
 
 pages('the look chosen under More is kept for the next page', async ({ browser, jarvis }) => {
-  const { page } = await sitDown(browser, jarvis, '/more')
+  const { page } = await sitDown(browser, jarvis, '/search')
   await send(page, '.modes button[value=calm]')
-  await page.goto(`${jarvis.url}/more`)
+  await page.goto(`${jarvis.url}/search`)
   assert.is(await page.getAttribute('html', 'data-mode'), 'calm')
   assert.is(await page.getAttribute('.modes button[value=calm]', 'aria-pressed'), 'true')
 })

@@ -25,17 +25,16 @@ const poll = ({ cluster }: TestJarvis, so: () => boolean) =>
 const places = async (jarvis: TestJarvis) => {
   const text = async (path: string, as: 'alice' | 'view' = 'view', accept = 'text/plain') =>
     (await jarvis.get(path, as, accept)).text()
-  const tool = await jarvis.post('/api/tools/execute', {
-    json: { tool: 'cluster_status', args: {} },
-  })
+  const call = async (tool: string, as: 'alice' | 'operate') =>
+    (await jarvis.post('/api/tools/execute', { as, json: { tool, args: {} } })).text()
   return {
     dashboard: /id="panel-incidents".*?<\/section>/s.exec(
       await text('/', 'alice', 'text/html'),
     )![0],
     wall: await text('/wall'),
-    report: await text('/report'),
+    report: await call('daily_report', 'alice'),
     incidents: await text('/incidents'),
-    tool: await tool.text(),
+    tool: await call('cluster_status', 'operate'),
   }
 }
 

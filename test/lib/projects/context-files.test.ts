@@ -207,7 +207,12 @@ files('project_search finds words of a README, and taints its caller', async () 
 
 files('the daily report names the changes, once there is an environment', async () => {
   findOnPve(foundProject('wiki'))
-  const report = async () => (await jarvis.get('/report', 'alice', 'text/plain')).text()
+  const report = async () =>
+    (
+      await (
+        await jarvis.post('/api/tools/execute', { json: { tool: 'daily_report', args: {} } })
+      ).json()
+    ).result.text
   assert.not.match(await report(), 'Projects')
   const row = {
     id: 'one',

@@ -169,7 +169,7 @@ sites('"Wake all" on the page of one site wakes no other', async (t) => {
   await polled(
     () => jarvis.cluster.snapshot().nodes.filter(({ reach }) => reach === 'offline').length === 4,
   )
-  const page = await (await jarvis.get('/power?site=berlin', 'alice', 'text/html')).text()
+  const page = await (await jarvis.get('/nodes?site=berlin', 'alice', 'text/html')).text()
   const [, action] = /action="(\/power\/wake\/all[^"]*)"/.exec(page)!
   await jarvis.post(action!, { form: { wait: '0' } })
   const asked = jarvis.audit().flatMap(({ what, target }) => (what === 'wake_node' ? [target] : []))

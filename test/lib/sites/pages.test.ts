@@ -45,7 +45,7 @@ pages('the page of updates shows the chosen site alone', async ({ jarvis }) => {
 })
 
 pages('no link or form on a page of one site leads into another', async ({ jarvis }) => {
-  const lists = ['/', '/guests', '/nodes', '/storage', '/power', '/tasks', '/incidents', '/events']
+  const lists = ['/', '/guests', '/nodes', '/tasks', '/incidents', '/events']
   const queue = new Set(lists.map((path) => `${path}?site=berlin`))
   const strays: string[] = []
   for (const path of queue)
@@ -71,7 +71,7 @@ pages('a page of an object reads from its own site', async ({ jarvis }) => {
 })
 
 pages('no id stands twice on a page of all sites', async ({ jarvis }) => {
-  for (const path of ['/', '/guests', '/nodes', '/storage', '/power', '/tasks']) {
+  for (const path of ['/', '/guests', '/nodes', '/tasks']) {
     const ids = [...(await htmlOf(jarvis, path)).matchAll(/ id="([^"]+)"/g)].map(([, id]) => id)
     assert.equal(
       ids.filter((id, i) => ids.indexOf(id) !== i),
@@ -140,8 +140,8 @@ pages('panel, page, chat and events follow the threshold of one storage', async 
   const id = 'berlin:pve/local'
   await setThreshold(jarvis, `storage/${id}`, { storageWarn: '1' })
   const tick = 'class="limit" x1="1%"'
-  assert.match(await htmlOf(jarvis, '/storage?site=berlin'), tick)
-  assert.not.match(await htmlOf(jarvis, '/storage?site=default'), tick)
+  assert.match(await htmlOf(jarvis, '/nodes?site=berlin'), tick)
+  assert.not.match(await htmlOf(jarvis, '/nodes?site=default'), tick)
   const page = await htmlOf(jarvis, paths.storage(id))
   assert.match(page, tick)
   assert.match(page, 'nearly full')

@@ -22,11 +22,20 @@ const send = (path, accept = 'text/html', form) =>
 const pageAt = async (path) => (await send(path)).text()
 const jsonAt = async (path) => (await send(path, 'application/json')).json()
 
-test('scripts can measure containers, and browsers get the applications of the guest', async () => {
-  assert.is((await send('/guests/103/docker')).headers.get('location'), '/guests/103#apps')
-  const { containers } = await jsonAt('/guests/103/docker')
+test('scripts can measure containers', async () => {
+  const measure = (vmid) =>
+    demo.website().site.request('http://localhost/api/tools/execute', {
+      method: 'POST',
+      body: JSON.stringify({ tool: 'guest_docker_stats', args: { vmid } }),
+      headers: {
+        'content-type': 'application/json',
+        cookie: `jv_session=${demo.session()}`,
+        origin: 'http://localhost',
+      },
+    })
+  const { containers } = (await (await measure(103)).json()).result.data
   assert.ok(containers.every(({ cpu, memory }) => cpu > 0 && memory > 1e6))
-  assert.is((await send('/guests/100/docker', 'application/json')).status, 409)
+  assert.is((await measure(100)).status, 409)
 })
 
 test('the rows of the Docker client 28 are read, and other rows are reported', () => {

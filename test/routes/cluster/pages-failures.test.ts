@@ -54,7 +54,7 @@ failure('hostile names are text on every page, in the title and in SVG too', asy
   for (const name of HOSTILE.filter((n) => !n.includes('\ud800') && !n.includes('\n')))
     seen.push(`/nodes/${encodeURIComponent(name)}`)
   for (const name of HOSTILE.slice(0, 2)) seen.push(`/storage/${encodeURIComponent(name)}/local`)
-  seen.push('/guests', '/nodes', '/storage', '/tasks', '/events', '/power', '/events?as=csv')
+  seen.push('/guests', '/nodes', '/f/storage', '/tasks', '/events', '/f/power', '/events?as=csv')
   for (const path of seen)
     for (const headers of [browser, curl]) {
       const { text, status } = await look(site, path, headers)

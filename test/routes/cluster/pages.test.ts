@@ -67,8 +67,6 @@ for (const { path, html, text, json } of [
   },
   { path: '/guests', html: /id="panel-guests"/, text: /^GUESTS/, json: 'rows' },
   { path: '/nodes', html: /id="panel-nodes".*pve, last day/s, text: /^NODES/, json: 'rows' },
-  { path: '/storage', html: /id="panel-storage"/, text: /^STORAGE/, json: 'rows' },
-  { path: '/power', html: /id="panel-power"/, text: /^POWER/, json: 'rows' },
 ] as const)
   pages(`${path} answers as a page, as text, as JSON, and by ?as=`, async ({ jarvis }) => {
     const page = await read(jarvis, path)
@@ -339,7 +337,7 @@ pages('a mistyped address is offered each page once', async ({ jarvis }) => {
 })
 
 pages('each storage in the list links to its own page', async ({ jarvis }) => {
-  assert.match((await read(jarvis, '/storage')).text, 'href="/storage/Home/local"')
+  assert.match((await read(jarvis, '/nodes')).text, 'href="/storage/Home/local"')
 })
 
 pages('the page of a storage sets its thresholds, and follows them', async ({ jarvis }) => {

@@ -74,7 +74,7 @@ power('page, text, JSON and curl show the same while a node starts', async ({ ja
   assert.is(row.waking?.by, 'test operate')
   assert.equal([row.wakeable, row.whyNot], [false, 'It is being woken.'])
   const since = row.waking!.since.slice(11, 16)
-  const page = await (await jarvis.get('/power', 'alice', 'text/html')).text()
+  const page = await (await jarvis.get('/nodes', 'alice', 'text/html')).text()
   const shown = /<tr id="power-agent1".*?<\/tr>/s.exec(page)?.[0] ?? ''
   assert.match(shown, `waking since ${since}<`)
   assert.match(shown, 'by test operate')
@@ -83,10 +83,9 @@ power('page, text, JSON and curl show the same while a node starts', async ({ ja
   const text = await (await jarvis.get('/power/status.txt')).text()
   assert.match(line(text), /^agent1 +waking .* waking since/)
   assert.match(text, '3 of 4 nodes on, 1 waking')
-  const curl = await (await jarvis.get('/power', 'view', 'text/plain')).text()
+  const curl = await (await jarvis.get('/f/power', 'view', 'text/plain')).text()
   assert.is(line(curl), line(text))
-  assert.match(curl, /^TEMPERATURES/m)
-  const json = await (await jarvis.get('/power', 'view')).json()
+  const json = await (await jarvis.get('/f/power', 'view')).json()
   assert.equal(
     (json as z.infer<ReturnType<typeof panelShapes>['power']>).rows,
     (await statusOf(jarvis)).rows,
@@ -98,14 +97,14 @@ power('a view token sees the power page and wakes no node', async ({ jarvis }) =
   await cut(jarvis, 'agent1')
   for (const path of ['/power/wake/agent1', '/power/wake/all'])
     assert.is((await jarvis.post(path, { as: 'view' })).status, 403, path)
-  assert.is((await jarvis.get('/power', 'view')).status, 200)
+  assert.is((await jarvis.get('/f/power', 'view')).status, 200)
   assert.equal(jarvis.packets, [])
 })
 
 power('all nodes that are off can be woken at once, also without quorum', async ({ jarvis }) => {
   await cut(jarvis, 'agent1', 'agent')
   assert.is(jarvis.cluster.snapshot().cluster.quorate, false)
-  const page = await (await jarvis.get('/power', 'alice', 'text/html')).text()
+  const page = await (await jarvis.get('/nodes', 'alice', 'text/html')).text()
   assert.match(page, 'Wake all 2')
   const r = await jarvis.post('/power/wake/all')
   assert.is(r.status, 200, await r.clone().text())
@@ -131,7 +130,7 @@ power('STOP refuses to wake one or all nodes, and the button says so', async ({ 
   for (const path of ['/power/wake/agent1', '/power/wake/all'])
     assert.is((await jarvis.post(path)).status, 503, path)
   assert.is((await rowOf(jarvis, 'agent1')).whyNot, 'STOP is pressed.')
-  const page = await (await jarvis.get('/power', 'alice', 'text/html')).text()
+  const page = await (await jarvis.get('/nodes', 'alice', 'text/html')).text()
   assert.match(
     page,
     /disabled[^>]*>(<svg.*?<\/svg>)?Wake<\/button> <span\s+class="reason"[^>]*>STOP is/s,

@@ -42,7 +42,7 @@ test('without JavaScript a live page says its time, and reloads until it is paus
     assert.not.match(paused, /http-equiv="refresh"|reloading\.css/)
     assert.match(paused, `href="${path}">Resume`)
   }
-  assert.not.match(await read(site, '/more'), 'http-equiv="refresh"')
+  assert.not.match(await read(site, '/search'), 'http-equiv="refresh"')
 })
 
 test('the dashboard fits a terminal', async ({ site }) => {

@@ -25,7 +25,6 @@ const openWith = async (names, options) => {
 
 test('announced work holds a repair but not its alert, until the owner is done', async () => {
   const { stage, alice, unit, actions, alerts, outages, until } = await openWith(['home'])
-  assert.match(await alice.read(PATH), /<title>[^<]*homeassistant/)
   assert.is((await alice.post(PATH, { hours: '1' })).status, 303)
   assert.is(createAnnouncements(stage.db, stage.clock).of('guest/303').madeBy, 'alice')
   unit().state = 'failed'
@@ -59,9 +58,9 @@ test('bad input changes nothing, and an extension counts from now and runs out',
   assert.is(stage.presence.of('guest/303'), undefined)
 })
 
-test('a snapshot is offered where it is possible, and its failure leaves the guest held', async () => {
+test('a snapshot is taken where it is possible, and its failure leaves the guest held', async () => {
   for (const type of ['lvmthin', 'dir']) {
-    const { stage, alice, send, until } = await openWith([])
+    const { stage, send, until } = await openWith([])
     for (const storage of stage.world.storages) if (storage.type !== 'dir') storage.type = type
     const finish = async (request) => {
       let answer: unknown
@@ -71,8 +70,6 @@ test('a snapshot is offered where it is possible, and its failure leaves the gue
       await until(() => answer)
       return answer
     }
-    const work = await finish(alice.ask(PATH, { headers: { accept: 'application/json' } }))
-    assert.is((await work.json()).canSnapshot, type !== 'dir')
     const answer = await finish(send({ hours: 1, snapshot: true }))
     assert.match(
       await answer.text(),

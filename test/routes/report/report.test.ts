@@ -59,20 +59,12 @@ reports('says what changed since the last one, also before midnight', async ({ s
   assert.not.match(reportText(reportNow(site.needs)), 'Changed')
 })
 
-reports('is a page, text and JSON', async ({ site }) => {
-  assert.match(
-    await (await site.ask('/report', { headers: { accept: 'text/html' } })).text(),
-    'Needs attention',
-  )
-  assert.match(
-    await (await site.ask('/report', { headers: { accept: 'text/plain' } })).text(),
-    'NODE',
-  )
-  assert.is(
-    (await (await site.ask('/report', { headers: { accept: 'application/json' } })).json()).nodes
-      .length,
-    4,
-  )
+reports('is a part of Activity, and a text', async ({ site }) => {
+  const page = await site.ask('/activity?report=open', { headers: { accept: 'text/html' } })
+  assert.match(await page.text(), 'Needs attention')
+  const report = reportNow(site.needs)
+  assert.match(reportText(report), 'NODE')
+  assert.is(report.nodes.length, 4)
 })
 
 reports(
