@@ -121,6 +121,8 @@ export type Cluster = {
   lookAgain(): void
   /** Does the same once for all calls of this moment. It is for readings that nobody awaits. */
   lookSoon(): void
+  /** Does the same at once, unless it has just been done. Then one pass serves all readings that end meanwhile. */
+  lookInBatch(): void
   /** Thresholds are created after the cluster. Until this call, no storage is reported as filling up. */
   reportStoragesFrom(limit: StorageLimit): void
   /** They are created after the cluster too. A storage on one that sleeps is unknown while it is off. */
@@ -135,6 +137,9 @@ const PROBE_OF: Record<string, string> = {
   hostContainers: CONTAINER_PROBE,
 }
 
+/** A pass of the rules takes longer with each guest, so the rest between two passes grows with them. */
+const REST_PER_GUEST_MS = 10
+
 export const createCluster = (options: ClusterOptions): Cluster => {
   const { proxmox, bus, clock, log, db, poll, site } = options
   const { background = proxmox } = proxmox
@@ -148,6 +153,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
   let current = emptySnapshot(readings, clock.now())
   let stopRefresh: (() => void) | undefined
   let cancelAnnouncement: (() => void) | undefined
+  let announcedAt = -Infinity
   let stopped = false
   let backupChanges = 0
   let storageLimit: StorageLimit = () => Number.POSITIVE_INFINITY
@@ -198,6 +204,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
   const announce = (): void => {
     cancelAnnouncement?.()
     cancelAnnouncement = undefined
+    announcedAt = clock.monotonic()
     if (!stopped) bus.emit('cluster.polled', { version: current.version })
   }
 
@@ -207,11 +214,16 @@ export const createCluster = (options: ClusterOptions): Cluster => {
     announce()
   }
 
+  const measureRest = (): number =>
+    Math.max(0, announcedAt + REST_PER_GUEST_MS * current.guests.length - clock.monotonic())
+
   /** Updates the snapshot at once, but merges the passes of the rules, because readings arrive in bursts. */
   const readSoon = (): void => {
     updateSnapshot()
-    if (!stopped) cancelAnnouncement ??= clock.after(0, announce)
+    if (!stopped) cancelAnnouncement ??= clock.after(measureRest(), announce)
   }
+
+  const lookInBatch = (): void => (measureRest() > 0 ? readSoon() : readAgain())
 
   const nodesWhere = (is: (node: NodeState) => boolean) => () =>
     current.nodes.filter(is).map((n) => n.name)
@@ -404,10 +416,11 @@ export const createCluster = (options: ClusterOptions): Cluster => {
       // A missing mount shows in either of the two.
       const names = topic === 'failedUnits' ? [topic, 'fstabMounts'] : [PROBE_OF[topic] ?? topic]
       await Promise.all(names.map((name) => probes.readNow(name, node)))
-      readAgain()
+      lookInBatch()
     },
     lookAgain: readAgain,
     lookSoon: readSoon,
+    lookInBatch,
     reportStoragesFrom(limit) {
       storageLimit = limit
     },

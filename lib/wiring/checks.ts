@@ -115,7 +115,7 @@ export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
       cancel ??= clock.after(COLLECT_MS, () => {
         cancel = undefined
         bus.emit('checks.changed', {})
-        for (const { cluster } of sites.all) cluster.lookAgain()
+        for (const { cluster } of sites.all) cluster.lookInBatch()
       })
     },
   })

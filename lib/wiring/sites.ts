@@ -158,7 +158,7 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
           everyMs: minutes(insideMinutes),
           onRead(): void {
             self.lookAgain()
-            cluster.lookAgain()
+            cluster.lookInBatch()
           },
         })
       : undefined
