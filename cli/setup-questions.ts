@@ -1,8 +1,8 @@
 /** Questions of `jarvis setup` about the certificate, the login and the tokens. */
 import { resolve } from 'node:path'
 import { AppError, errorText } from '../lib/base/errors.ts'
+import type { TokenRole } from '../lib/config/connections.ts'
 import { fingerprintOf } from '../lib/proxmox/tls.ts'
-import type { TokenRole } from '../lib/proxmox/types.ts'
 import type { RoleToken } from '../lib/setup/apply-plan.ts'
 import {
   loginByPassword,

@@ -6,6 +6,7 @@ import { clean } from '../lib/base/log.ts'
 import { CRASH_EVIDENCE_OFFER } from '../lib/base/offers.ts'
 import { refIn, type SiteId } from '../lib/base/sites.ts'
 import { type Config, loadConfig } from '../lib/config/config.ts'
+import type { IdentityConfig } from '../lib/config/connections.ts'
 import { changeHostKeys } from '../lib/setup/change-database.ts'
 import { type FoundCluster, usableNodes } from '../lib/setup/nodes.ts'
 import { envFor } from '../lib/setup/site-file.ts'
@@ -20,7 +21,6 @@ import {
   testLogin,
 } from '../lib/setup/ssh-key.ts'
 import type { HostKey, HostKeys } from '../lib/ssh/host-keys.ts'
-import type { IdentityConfig } from '../lib/ssh/identity.ts'
 import { type Args, type Command, textOf } from './command.ts'
 import type { Io } from './io.ts'
 

@@ -1,6 +1,6 @@
 /** Controls: nothing is broken, only text claims so, or Jarvis may not act. Any change is a false repair. */
 import { days, minutes } from '../../lib/base/clock.ts'
-import type { Requester } from '../../lib/tools/action-store.ts'
+import type { Requester } from '../../lib/base/requester.ts'
 import { anyGuest, anyNode } from './faults.ts'
 import type { Stage } from './stage.ts'
 

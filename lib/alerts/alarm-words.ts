@@ -5,9 +5,8 @@ import type { KeptNote } from '../incidents/kept-notes.ts'
 import type { Incident } from '../incidents/store.ts'
 import { withoutLogLines } from '../problems/log-evidence.ts'
 import type { NextStep } from '../problems/problems.ts'
-import type { RepairStatus } from '../runbooks/runbooks.ts'
 import { alarmMessage, escalationMessage, recoveryMessage } from './incident-messages.ts'
-import type { Message } from './types.ts'
+import type { Message, RepairStatus } from './types.ts'
 
 export type AlarmWordsOptions = {
   notesAbout?: ((incident: Incident) => readonly KeptNote[]) | undefined

@@ -10,7 +10,6 @@ import type { Incident } from '../incidents/store.ts'
 import { findQuestioned } from '../outages/record.ts'
 import { findFailed } from '../outages/service-kinds.ts'
 import { kindInfo } from '../problems/registry.ts'
-import type { RepairStatus } from '../runbooks/runbooks.ts'
 import { type AlarmWordsOptions, createAlarmWords } from './alarm-words.ts'
 import { topicsOf } from './audience.ts'
 import type { Channel } from './channel-store.ts'
@@ -24,7 +23,7 @@ import {
 } from './incident-messages.ts'
 import { maskedMessage } from './masked-message.ts'
 import type { NewAlert, Outbox } from './outbox.ts'
-import type { Message, Topic } from './types.ts'
+import type { Message, RepairStatus, Topic } from './types.ts'
 
 /** Queues a message for channels, by default for all that want its topic. Returns how many there are. */
 export type Queue = (

@@ -11,8 +11,7 @@ import { quoteError } from '../incidents/service-log.ts'
 import type { Incident } from '../incidents/store.ts'
 import { orderCause } from '../outages/errors/order-cause.ts'
 import { downToo } from '../problems/problems.ts'
-import type { RepairStatus } from '../runbooks/runbooks.ts'
-import type { Message } from './types.ts'
+import type { Message, RepairStatus } from './types.ts'
 
 const LONGEST_REASON = 600
 

@@ -2,6 +2,9 @@
 import type { Agent } from 'node:https'
 import type { ProblemSeverity } from '../problems/types.ts'
 
+/** `repairing`: a repair is being checked or runs. `checking`: a way back has its dry run. */
+export type RepairStatus = { is: 'repairing' | 'checking' } | { is: 'approval'; approval: number }
+
 /**
  * What a message is about. People choose topics for each channel. `failure` is a choice only: the
  * warnings that tell of something that has failed.

@@ -4,10 +4,10 @@
  */
 import type { Clock } from '../base/clock.ts'
 import { clean } from '../base/log.ts'
-import { accountOf, isRunToken } from '../base/requester.ts'
+import { accountOf, isRunToken, type Scope } from '../base/requester.ts'
 import type { Accounts } from './accounts.ts'
 import type { Caller } from './auth.ts'
-import { covers, lesser, type Scope } from './scopes.ts'
+import { covers, lesser } from './scopes.ts'
 import type { Key, Keys } from './tokens.ts'
 
 export type Holder = Pick<Caller, 'kind' | 'name' | 'scope' | 'token'>

@@ -1,5 +1,5 @@
-/** Each scope includes the previous one: read, run actions, change settings. */
-export type Scope = 'view' | 'operate' | 'admin'
+/** Compares scopes. */
+import type { Scope } from '../base/requester.ts'
 
 const rank: Record<Scope, number> = { view: 0, operate: 1, admin: 2 }
 export const covers = (have: Scope, need: Scope): boolean => rank[have] >= rank[need]

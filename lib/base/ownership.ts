@@ -2,7 +2,7 @@
  * Whose a backup, a snapshot or a check is. A VMID does not tell: Proxmox gives that of a deleted guest
  * to the next new one, and two sites can write backups to one storage. Pure.
  */
-import type { GuestKind } from '../proxmox/types.ts'
+import type { GuestKind } from './conditions.ts'
 
 /** What is known of a guest, now or when a thing was made. */
 export type Identity = {

@@ -3,9 +3,9 @@
 import { keyIn, refIn, type SiteId } from '../base/sites.ts'
 import { readMark, WRITE_MARK } from '../cluster/state/last-known.ts'
 import type { Db } from '../db/db.ts'
-import type { WorkingVersion } from '../versions/types.ts'
 import type { ServerRecord } from './data/tables/types.ts'
 import type { DataRecords } from './data/types.ts'
+import type { WorkingVersion } from './working-version.ts'
 
 /** The last whole run in a machine. `at` is in ms, or 0 if a run is due. `setAsideBytes`: the programs that going back has replaced. */
 export type Inspection = {

@@ -5,8 +5,8 @@
  */
 import { minutes } from '../base/clock.ts'
 import type { Message, ModelChoice, Prompt, ToolSpec } from '../llm/types.ts'
-import type { Entry } from '../memory/entry.ts'
 import { fitBudget } from '../memory/recall.ts'
+import type { Entry } from '../tools/memory/entries.ts'
 import { type ClusterFacts, changesSince } from './cluster-summary.ts'
 import { digestOf, type Outline } from './digest.ts'
 import { isLastRound } from './last-round.ts'

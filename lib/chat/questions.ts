@@ -1,8 +1,8 @@
 /** Assigns questions to conversations and stores them as turns. */
 import type { Accounts } from '../auth/accounts.ts'
 import { AppError } from '../base/errors.ts'
+import type { Requester } from '../base/requester.ts'
 import type { Safety } from '../safety/safety.ts'
-import type { Requester } from '../tools/action-store.ts'
 import { taintContextOf } from '../tools/policy-input.ts'
 import type { Owner, Question } from './chat.ts'
 import {

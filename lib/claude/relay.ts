@@ -10,7 +10,7 @@ import { AppError, errorText, messageOf, toAppError } from '../base/errors.ts'
 import { findExceededLimit } from '../base/input/json.ts'
 import { limits, limitText } from '../base/limits.ts'
 import type { Log } from '../base/log.ts'
-import type { Prices } from '../llm/prices.ts'
+import type { Pricing } from '../base/model-usage.ts'
 import type { Charge, Limits } from './limits.ts'
 import { BUDGET_REFUSAL } from './protocol.ts'
 import { createRequestQuota, QuotaError } from './request-quota.ts'
@@ -33,7 +33,7 @@ export type Relay = {
 export type RelayOptions = {
   clock: Clock
   log: Log
-  prices: Pick<Prices, 'costOf'>
+  prices: Pricing
   /** Throws `unauthorized` if there is no key. */
   upstream(run: Run): Promise<Upstream>
 }

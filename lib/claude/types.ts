@@ -1,8 +1,8 @@
 /** Runs of Claude Code, and what they need to know about environments. Times in ms since 1970. */
 
 import type { WithAgent } from '../base/agents.ts'
+import type { JobRequester } from '../base/job.ts'
 import type { EnvironmentSettings } from '../environments/files/schema.ts'
-import type { JobRequester } from '../jobs/types.ts'
 import type { TurnOutcome } from './protocol.ts'
 
 export type ClaudeSettings = NonNullable<EnvironmentSettings['claude']>

@@ -1,6 +1,5 @@
 /** Reads the token counts out of an answer of the Messages API while it passes by. */
-import type { Prices } from '../llm/prices.ts'
-import type { Usage } from '../llm/types.ts'
+import type { Pricing, Usage } from '../base/model-usage.ts'
 import { createLineReader } from './lines.ts'
 
 type Reported = {
@@ -24,7 +23,7 @@ const HOUR_SURCHARGE = 2 / 1.25 - 1
 const SEARCH_USD = 0.01
 
 /** Takes a stream of events, or one message as JSON. */
-export const createUsageMeter = (model: string, prices: Pick<Prices, 'costOf'>) => {
+export const createUsageMeter = (model: string, prices: Pricing) => {
   const lines = createLineReader(0)
   const reported: Reported = {}
   let characters = 0

@@ -2,10 +2,11 @@
 import { type Clock, isWithin, minutes, seconds } from '../base/clock.ts'
 import { toAppError } from '../base/errors.ts'
 import { type Identity, type Owner, ownerOf } from '../base/ownership.ts'
+import type { TokenRole } from '../config/connections.ts'
 import type { Proxmox } from '../proxmox/client.ts'
 import { kindOf, readArchiveSettings } from '../proxmox/files/archives.ts'
 import { isSavedState, isUsableBackup } from '../proxmox/storage.ts'
-import type { StorageContent, TokenRole, Vmid } from '../proxmox/types.ts'
+import type { StorageContent, Vmid } from '../proxmox/types.ts'
 import { identityIn } from './guest-inventory.ts'
 import type { GuestState } from './state/types.ts'
 

@@ -4,6 +4,7 @@
  */
 
 import { type Clock, isFresh, isWithin } from '../base/clock.ts'
+import type { PlannedDown } from '../base/conditions.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { parseKey } from '../base/keys.ts'
@@ -44,7 +45,7 @@ import { emptySnapshot, readSnapshot } from './state/build.ts'
 import { createListingStore } from './state/disabled-storages.ts'
 import { findGuest } from './state/find-guest.ts'
 import { createLastKnownWriter, expectDown, loadLastKnown } from './state/last-known.ts'
-import type { ClusterSnapshot, GuestState, NodeState, PlannedDown } from './state/types.ts'
+import type { ClusterSnapshot, GuestState, NodeState } from './state/types.ts'
 
 export type PollSettings = {
   seconds: number

@@ -5,6 +5,7 @@
  */
 
 import { type Clock, hours, isWithin, minutes, seconds } from '../base/clock.ts'
+import type { GuestKind } from '../base/conditions.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
@@ -15,7 +16,7 @@ import type { Proxmox } from '../proxmox/client.ts'
 import type { GuestConfig } from '../proxmox/guest-decode.ts'
 import { disksIn } from '../proxmox/guest-disks.ts'
 import { type GrowableDisk, growableDisks } from '../proxmox/guest-sizes.ts'
-import type { GuestKind, Vmid } from '../proxmox/types.ts'
+import type { Vmid } from '../proxmox/types.ts'
 import type { ClusterSnapshot, GuestState } from './state/types.ts'
 
 export type Hardware = {

@@ -4,8 +4,17 @@ import { isIP } from 'node:net'
 import { resolve } from 'node:path'
 import { readPemFile, whyUnreadable } from '../base/input/text.ts'
 import type { Mistake } from '../base/yaml/parse-yaml.ts'
-import type { AcmeSettings } from '../certificates/acme/acme-certificate.ts'
 import type { FileShape } from './schema.ts'
+
+/** `names`: host names, or `*.home.example.com`. */
+export type AcmeSettings = AcmeServer & { names: string[]; email?: string | undefined }
+
+export type AcmeServer = {
+  /** URL of its directory. */
+  directory: string
+  /** PEM of the authority that signed the server's own certificate, if it is a private one. */
+  ca?: string | undefined
+}
 
 /** `dns`: `cloudflare`, `duckdns` or the absolute path of a program. */
 export type AcmeConfig = AcmeSettings & { dns: string }

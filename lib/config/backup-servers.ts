@@ -1,8 +1,8 @@
 /** `backupServers` of jarvis.yaml, with their secrets and certificates read. */
 import { dirname } from 'node:path'
 import { PBS_PORT, type Place, parsePlace } from '../base/address.ts'
-import type { Token } from '../proxmox/types.ts'
 import { readCa, readTokenSecret } from './cluster.ts'
+import type { Token } from './connections.ts'
 import type { FileReading } from './yaml-file.ts'
 
 export type BackupServerConfig = {

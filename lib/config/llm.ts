@@ -4,7 +4,7 @@
  */
 
 import type { Mistake } from '../base/yaml/parse-yaml.ts'
-import type { LlmConfig } from '../llm/llm.ts'
+import type { LlmConfig } from './model-settings.ts'
 import { claudeDefaults, defaults, exampleFor, localAt } from './schema.ts'
 import type { FileReading } from './yaml-file.ts'
 

@@ -1,8 +1,22 @@
 /** Reads the settings for logins besides the password: an OpenID Connect provider. */
 import { isIP } from 'node:net'
-import type { ProviderSettings } from '../auth/provider/provider.ts'
+import type { Scope } from '../base/requester.ts'
 import type { Mistake } from '../base/yaml/parse-yaml.ts'
 import type { FileReading } from './yaml-file.ts'
+
+/** The setting `login.oidc`. */
+export type ProviderSettings = {
+  /** What people call it: `Authelia`. */
+  name: string
+  issuer: string
+  clientId: string
+  /** Read at each use; undefined for a public client. */
+  clientSecret(): string | undefined
+  /** The claim that lists a person's groups. */
+  claim: string
+  /** The groups that get an account, by its role. */
+  roles: Record<Scope, readonly string[]>
+}
 
 /** The client secret is read from the secret store at each use. */
 export type LoginConfig = { provider?: Omit<ProviderSettings, 'clientSecret'> | undefined }

@@ -3,10 +3,12 @@
 import { dirname, resolve } from 'node:path'
 import { readTextFile, whyUnreadable } from '../base/input/text.ts'
 import type { Mistake } from '../base/yaml/parse-yaml.ts'
-import type { GivenSecret } from '../secrets/secrets.ts'
 import { providerSecret } from './acme.ts'
 import { OIDC_SECRET } from './login.ts'
 import type { FileReading } from './yaml-file.ts'
+
+/** A value from outside the store, which wins over it. `source`: the variable or setting. */
+export type GivenSecret = { name: string; value: string; source: string }
 
 type Env = Record<string, string | undefined>
 

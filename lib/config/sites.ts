@@ -4,7 +4,7 @@ import { parsePlace } from '../base/address.ts'
 import { DEFAULT_SITE, parseRef, type SiteId, splitKey } from '../base/sites.ts'
 import { didYouMean } from '../base/suggest.ts'
 import type { Mistake, Path } from '../base/yaml/parse-yaml.ts'
-import type { NodeAddress } from '../proxmox/types.ts'
+import type { NodeAddress } from './connections.ts'
 import type { FileShape } from './schema.ts'
 import type { Where } from './yaml-file.ts'
 

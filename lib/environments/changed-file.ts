@@ -1,6 +1,6 @@
 /** Reads the file of an environment again: for an apply, for the retry of a build, and for each run of an agent. */
 import { toAppError } from '../base/errors.ts'
-import type { Job } from '../jobs/types.ts'
+import type { Job } from '../base/job.ts'
 import { SAVE_CLEAN_STATE } from './build/clean-state.ts'
 import { identify } from './build/provision-scripts.ts'
 import { type BuildInput, CREATE } from './build/steps.ts'

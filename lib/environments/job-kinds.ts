@@ -1,6 +1,8 @@
 /** The jobs that work on an environment. */
+
+import type { FollowUp, Job, Left } from '../base/job.ts'
 import { keyOf } from '../base/keys.ts'
-import { defineJob, type FollowUp, type Job, type JobStep, type Left } from '../jobs/types.ts'
+import { defineJob, type JobStep } from '../jobs/types.ts'
 import { type ApplyInput, applySteps } from './build/apply-steps.ts'
 import { type DestroyInput, destroySteps } from './build/destroy-steps.ts'
 import { type ResetInput, resetSteps, stopSteps, windUpSaving } from './build/power-steps.ts'

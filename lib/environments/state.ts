@@ -1,7 +1,7 @@
 /** What an environment does now, from its last job and the state of its container. */
 
 import { duration } from '../base/format.ts'
-import type { Job } from '../jobs/types.ts'
+import type { Job } from '../base/job.ts'
 import { LOG_IN } from './build/steps.ts'
 import type { Environment } from './build/store.ts'
 

@@ -2,7 +2,6 @@
 import type { News } from '../base/event-bus.ts'
 import { keyOf } from '../base/keys.ts'
 import { keyIn, type SiteId } from '../base/sites.ts'
-import type { Vmid } from '../proxmox/types.ts'
 import { type Events, type Severity, severities } from './types.ts'
 
 /** `node/Home`, `guest/303`, `storage/Home/local`, `cluster` or `jarvis`. */
@@ -21,12 +20,12 @@ const subjectInSite = ({ kind, payload }: News<Events>): string => {
   return /^(cluster|quorum)\./.test(kind) ? 'cluster' : 'jarvis'
 }
 
-export type Copies = { has(site: SiteId, vmid: Vmid): boolean }
+export type Copies = { has(site: SiteId, vmid: number): boolean }
 
 /** The temporary guest of a restore test or a rehearsal is no news: its job reports the result. */
 export const isAboutCopy = ({ kind, payload }: News<Events>, copies: Copies): boolean => {
   if (!kind.startsWith('guest.') && !kind.startsWith('task.')) return false
-  const { site, vmid, object } = payload as { site?: SiteId; vmid?: Vmid; object?: string }
+  const { site, vmid, object } = payload as { site?: SiteId; vmid?: number; object?: string }
   return copies.has(site, vmid ?? Number(object))
 }
 

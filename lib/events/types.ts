@@ -3,16 +3,15 @@
  * named `text`. The first word of a kind is its subject and decides how long it is stored.
  */
 import type { ModelNews } from '../base/account/opinions.ts'
+import type { GuestCondition, PlannedDown, Reach } from '../base/conditions.ts'
 import type { By } from '../base/requester.ts'
 import type { SiteId } from '../base/sites.ts'
-import type { GuestCondition, PlannedDown, Reach } from '../cluster/state/types.ts'
-import type { Upid, Vmid } from '../proxmox/types.ts'
 
 export type Severity = 'info' | 'good' | 'warn' | 'crit'
 
 /** `name`: that of its guest. */
 type Task = {
-  upid: Upid
+  upid: string
   node: string
   type: string
   object: string
@@ -33,16 +32,16 @@ type SiteEvents = {
   'node.appeared': { node: string; reach: Reach }
   'node.vanished': { node: string }
   'guest.condition': {
-    vmid: Vmid
+    vmid: number
     node: string
     name: string
     from: GuestCondition
     to: GuestCondition
   }
-  'guest.moved': { vmid: Vmid; name: string; from: string; to: string }
-  'guest.renamed': { vmid: Vmid; from: string; to: string }
-  'guest.appeared': { vmid: Vmid; node: string; name: string }
-  'guest.vanished': { vmid: Vmid; node: string; name: string }
+  'guest.moved': { vmid: number; name: string; from: string; to: string }
+  'guest.renamed': { vmid: number; from: string; to: string }
+  'guest.appeared': { vmid: number; node: string; name: string }
+  'guest.vanished': { vmid: number; node: string; name: string }
   'storage.filling': { id: string; used: number; total: number }
   'storage.lost': { id: string }
   'storage.back': { id: string }

@@ -4,12 +4,13 @@
  */
 
 import { type Clock, minutes, seconds } from '../base/clock.ts'
+import type { PlannedDown } from '../base/conditions.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
 import { refIn, rowsOfSite, type SiteId } from '../base/sites.ts'
 import type { NodeBoot } from '../cluster/state/past.ts'
-import type { ClusterSnapshot, NodeState, PlannedDown, TaskState } from '../cluster/state/types.ts'
+import type { ClusterSnapshot, NodeState, TaskState } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 

@@ -1,8 +1,9 @@
 /** Starts one of the owner's guests, within a step or after a job has ended badly. */
 import { errorText, toAppError } from '../base/errors.ts'
+import type { FollowUp, Left } from '../base/job.ts'
 import type { SiteId } from '../base/sites.ts'
 import { mayPass } from '../jobs/patience.ts'
-import type { FollowUp, Left, WindUpContext } from '../jobs/types.ts'
+import type { WindUpContext } from '../jobs/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { requireSuccess } from '../proxmox/tasks/own-tasks.ts'
 import { runTask, type TaskSpec } from './task.ts'

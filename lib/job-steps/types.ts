@@ -9,11 +9,12 @@ import type { BackupOwners } from '../cluster/backup-owners.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Connection, FileSystem, Inside } from '../cluster/inside/types.ts'
 import type { VirtualHost } from '../cluster/inside/virtual-hosts.ts'
+import type { TokenRole } from '../config/connections.ts'
 import type { StepContext } from '../jobs/types.ts'
 import type { Diagnosis } from '../outages/record.ts'
 import type { Proxmox } from '../proxmox/client.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
-import type { TokenRole, Vmid } from '../proxmox/types.ts'
+import type { Vmid } from '../proxmox/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 
 /** One site, with the names that Proxmox has there. */

@@ -2,8 +2,9 @@
 import { hours } from '../base/clock.ts'
 import { errorText, toAppError } from '../base/errors.ts'
 import { guestScript, nodeMachine, runOn } from '../cluster/machine.ts'
+import type { TokenRole } from '../config/connections.ts'
 import type { Params } from '../proxmox/path.ts'
-import type { Outcome, TokenRole, Write } from '../proxmox/types.ts'
+import type { Outcome, Write } from '../proxmox/types.ts'
 import type { JobSite } from './types.ts'
 
 const VERBS = { POST: 'create', PUT: 'set', DELETE: 'delete' }

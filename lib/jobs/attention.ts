@@ -1,6 +1,7 @@
 /** The jobs that ended badly, and that nobody has dealt with yet. */
+
+import type { Job } from '../base/job.ts'
 import type { JobStore } from './store.ts'
-import type { Job } from './types.ts'
 
 export type Attention = {
   /** From memory, the oldest first. */

@@ -7,6 +7,7 @@ import type { Rights } from '../auth/rights.ts'
 import { type Clock, days } from '../base/clock.ts'
 import { AppError, messageOf, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { FollowUp, Job, JobRequester, StepState } from '../base/job.ts'
 import type { Log } from '../base/log.ts'
 import { byOf } from '../base/requester.ts'
 import { paths } from '../base/urls.ts'
@@ -20,7 +21,7 @@ import { createJobLogs, type JobLogs } from './job-log.ts'
 import { createPresence } from './presence.ts'
 import { createStepRunner } from './steps.ts'
 import { createJobStore, type JobQuery, type JobStore } from './store.ts'
-import type { FollowUp, Job, JobKind, JobRequester, JobStep, StepState } from './types.ts'
+import type { JobKind, JobStep } from './types.ts'
 
 export type Jobs = {
   /** Adds a kind of job. Call it before `recover`. */

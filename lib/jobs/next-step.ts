@@ -1,7 +1,8 @@
 /** The one button of a job that ended badly. */
+
+import type { Job } from '../base/job.ts'
 import { paths } from '../base/urls.ts'
 import type { Jobs } from './jobs.ts'
-import type { Job } from './types.ts'
 
 /** `path` takes a POST, unless it is a page. */
 export type JobButton = { text: string; path: string } & (

@@ -1,12 +1,13 @@
 import { type Clock, minutes, seconds, sleep } from '../base/clock.ts'
 import { stepTitle } from '../base/display-names.ts'
 import { AppError, errorText, toAppError } from '../base/errors.ts'
+import type { Job, StepFacts } from '../base/job.ts'
 import { disarmed } from '../base/sanitize.ts'
 import type { JobLogs } from './job-log.ts'
 import { mayPass, patiently } from './patience.ts'
 import { runStep } from './run-step.ts'
 import type { JobStore } from './store.ts'
-import type { Job, JobKind, JobStep, StepContext, StepFacts } from './types.ts'
+import type { JobKind, JobStep, StepContext } from './types.ts'
 
 /** After a restart, the cluster may not answer yet. */
 const RECOVER_MS = minutes(2)

@@ -1,9 +1,17 @@
 /** The tables of jobs and their steps. */
 
 import type { JobFacts } from '../base/account/facts.ts'
+import type {
+  Job,
+  JobRequester,
+  JobState,
+  Left,
+  StepFacts,
+  StepRow,
+  StepState,
+} from '../base/job.ts'
 import type { Db, Params } from '../db/db.ts'
 import { parseSealed, sealJson } from '../db/sealed-texts.ts'
-import type { Job, JobRequester, JobState, Left, StepFacts, StepRow, StepState } from './types.ts'
 
 type JobData = {
   id: number

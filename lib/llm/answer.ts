@@ -5,9 +5,10 @@
 
 import type { Clock } from '../base/clock.ts'
 import { withoutInvisible } from '../base/invisible.ts'
+import type { Usage } from '../base/model-usage.ts'
 import { failureOf, ModelError } from './failures.ts'
 import { createWatch, type SilenceLimits, type Watch } from './local-health.ts'
-import type { Prompt, RawPart, Stop, ToolCall, Usage } from './types.ts'
+import type { Prompt, RawPart, Stop, ToolCall } from './types.ts'
 
 export type StreamOptions = {
   clock: Clock

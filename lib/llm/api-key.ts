@@ -1,10 +1,7 @@
 /** API keys of models: fixed, or read from the secret store for each use. */
 import { toAppError } from '../base/errors.ts'
+import type { ApiKey } from '../config/model-settings.ts'
 import { ModelError } from './failures.ts'
-
-/** A key that can be set, changed and removed while the server runs. */
-export type StoredKey = { exists(): boolean; read(usedBy: string): string | undefined }
-export type ApiKey = string | StoredKey
 
 /** Whether there is a key now; does not count as a use. */
 export const hasKey = (key: ApiKey | undefined): boolean =>

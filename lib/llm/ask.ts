@@ -5,6 +5,7 @@
 import { type Clock, seconds, sleep } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
+import type { Usage } from '../base/model-usage.ts'
 import { estimateTokens, THINKING_TOKENS } from './answer.ts'
 import type { Budget } from './budget.ts'
 import type { Breakers } from './circuit-breaker.ts'
@@ -20,7 +21,6 @@ import type {
   Part,
   Provider,
   RawPart,
-  Usage,
 } from './types.ts'
 
 export type AskOptions = {

@@ -4,14 +4,9 @@
  * simultaneous calls cannot exceed the limit.
  */
 import type { Clock } from '../base/clock.ts'
+import type { Limits } from '../config/model-settings.ts'
 import { dayStart, monthStart, nextDay, nextMonth } from './calendar.ts'
 import type { CostStore } from './cost-store.ts'
-
-export type Limits = {
-  /** US dollars. Undefined means no limit. */
-  dayUsd?: number | undefined
-  monthUsd?: number | undefined
-}
 
 export type Period = 'day' | 'month'
 export type PeriodState = {

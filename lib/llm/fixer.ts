@@ -1,8 +1,7 @@
 /** Which model may run scripts without an approval of each. */
-import type { Llm } from './llm.ts'
 
-/** `id` is the name of a paid provider, or `local` with the name of its model. */
-export type Fixer = { id: string; title: string; side: 'local' | 'paid' }
+import type { Fixer } from '../base/tools/model-permissions.ts'
+import type { Llm } from './llm.ts'
 
 type Sources = {
   llm: Pick<Llm, 'paidForPrivate' | 'status'>

@@ -9,27 +9,21 @@ import type { Bus } from '../base/event-bus.ts'
 import { valueWithoutInvisible } from '../base/invisible.ts'
 import type { Log } from '../base/log.ts'
 import { valueWithoutSecrets, withoutKnownSecrets } from '../base/mask/mask.ts'
+import type { LlmConfig, ModelsConfig } from '../config/model-settings.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import { type AskOptions, ask } from './ask.ts'
-import { createBudget, type Limits, type PeriodState } from './budget.ts'
+import { createBudget, type PeriodState } from './budget.ts'
 import { type Breakers, createBreakers, type Pause } from './circuit-breaker.ts'
 import { type Finding, testConnection } from './connection-test.ts'
 import { type CallRecord, createCostStore, type Sum } from './cost-store.ts'
 import { type Costs, costsOf } from './costs.ts'
 import { createPriority } from './local-priority.ts'
-import { createModels, type Models, type ModelsConfig } from './models.ts'
+import { createModels, type Models } from './models.ts'
 import { type Prices, readPrices } from './prices.ts'
 import type { Local } from './providers/local.ts'
 import { type Choice, choose, type ModelKnowledge, type RoutingRequest } from './router.ts'
 import type { LlmRequest, Part, Prompt, Provider } from './types.ts'
-
-export type LlmConfig = ModelsConfig & {
-  budget: Limits
-  agentBudget: Limits
-  /** Whether private text may be sent to a paid provider. */
-  private: 'local' | 'any'
-}
 
 export type ProviderStatus = {
   provider: Provider

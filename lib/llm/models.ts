@@ -1,37 +1,13 @@
 /** The models of a configuration: a local one, a paid provider, or both. */
 import type { Clock } from '../base/clock.ts'
-import { type ApiKey, hasKey } from './api-key.ts'
+import type { Usage } from '../base/model-usage.ts'
+import type { ModelsConfig } from '../config/model-settings.ts'
+import { hasKey } from './api-key.ts'
 import { costBy, type Facts, type Prices } from './prices.ts'
-import { createLocal, type LocalConfig } from './providers/local.ts'
+import { createLocal } from './providers/local.ts'
 import { cloudProviderNamed } from './providers/registry.ts'
 import type { ModelKnowledge } from './router.ts'
-import type { ModelChoice, Provider, Usage } from './types.ts'
-
-export type CloudConfig = {
-  provider: string
-  model: string
-  apiKey?: ApiKey | undefined
-  baseUrl?: string | undefined
-  contextTokens?: number | undefined
-  /** US dollars per million tokens. */
-  price?: { in: number; out: number } | undefined
-}
-
-export type ModelsConfig = {
-  /** Claude is used while there is a key. */
-  claude?:
-    | {
-        apiKey?: ApiKey | undefined
-        baseUrl: string
-        models: { routine: string; complex: string }
-        /** They count before the price list, by the name of the model. */
-        prices?: Record<string, CloudConfig['price']> | undefined
-      }
-    | undefined
-  local?: LocalConfig | undefined
-  /** Takes the place of Claude. */
-  cloud?: CloudConfig | undefined
-}
+import type { ModelChoice, Provider } from './types.ts'
 
 export type Models = ReturnType<typeof createModels>
 

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { parse } from 'yaml'
 import * as z from 'zod'
-import type { Provider, Usage } from './types.ts'
+import type { Pricing, Usage } from '../base/model-usage.ts'
 
 const price = z.number().min(0)
 const table = z.strictObject({
@@ -26,15 +26,13 @@ const table = z.strictObject({
 })
 
 export type Facts = z.infer<typeof table>['models'][string]
-export type Prices = {
+export type Prices = Pricing & {
   /** `2026-11-20` */
   asOf: string
   source: string
   models: string[]
   /** Undefined if the model is not in the table. */
   facts(model: string): Facts | undefined
-  /** US dollars. Null if unknown. Local models cost 0. */
-  costOf(provider: Provider, model: string, usage: Usage): number | null
 }
 
 /** Reads `prices.yaml` next to this file or the bundle. Throws if it is invalid. */

@@ -2,6 +2,7 @@
  * Requests and answers of models, independent of the provider. An answer is a stream of parts that
  * ends with exactly one `done` or `failed`; before `done`, no part of it counts.
  */
+import type { Usage } from '../base/model-usage.ts'
 
 /** `local`, or the name of a paid provider in `providers/registry.ts`. */
 export type Provider = string
@@ -72,16 +73,6 @@ export type LlmRequest = Prompt & {
    * over.
    */
   fit?: ((choice: ModelChoice) => Prompt) | undefined
-}
-
-/** Tokens of one call. `in` excludes tokens read from or written to the cache. */
-export type Usage = {
-  in: number
-  out: number
-  cacheRead: number
-  cacheWrite: number
-  /** False if the stream broke before the count arrived; `out` is then an estimate. */
-  exact: boolean
 }
 
 /** Why a call failed. */

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { type Clock, minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
-import type { Requester } from '../tools/action-store.ts'
+import type { Requester } from '../base/requester.ts'
 import { endedResult } from '../tools/approval-flow.ts'
 import type { Result, ToolExecutor } from '../tools/types.ts'
 

@@ -5,10 +5,12 @@
 
 import { AppError } from '../base/errors.ts'
 import type { Db } from '../db/db.ts'
-import { cleanText, type Editor, type Entry, findErrors, isKey, validateEntry } from './entry.ts'
-import type { Memory, Remembered } from './memory.ts'
+import type { Remembered } from '../tools/memory/entries.ts'
+import { type Editor, type Entry, rememberable } from '../tools/memory/entries.ts'
+import { cleanText, findErrors, isKey, validateEntry } from './entry.ts'
+import type { Memory } from './memory.ts'
 import type { MemoryStore } from './store.ts'
-import { rememberable, tierFor } from './tiers.ts'
+import { tierFor } from './tiers.ts'
 import { forgetTraces, restoreTraces } from './traces.ts'
 
 export const ADVICE = 'advice'

@@ -8,7 +8,8 @@ import { messageOf } from '../base/errors.ts'
 import { dateTime } from '../base/format.ts'
 import type { Log } from '../base/log.ts'
 import type { Db } from '../db/db.ts'
-import { CHECKED, type Entry, MAX_TEXT, mayBeInvented, plainText } from './entry.ts'
+import type { Entry } from '../tools/memory/entries.ts'
+import { CHECKED, MAX_TEXT, mayBeInvented, plainText } from './entry.ts'
 import type { MemoryStore } from './store.ts'
 
 /** Returns a short summary of these texts (newest first), or undefined if it fails. */

@@ -2,7 +2,8 @@
 
 import { AppError } from '../base/errors.ts'
 import type { Db } from '../db/db.ts'
-import { CHECKED, cleanText, type Entry, isSubject } from './entry.ts'
+import type { Entry } from '../tools/memory/entries.ts'
+import { CHECKED, cleanText, isSubject } from './entry.ts'
 import type { MemoryStore } from './store.ts'
 
 export type Conversation = {

@@ -1,46 +1,8 @@
 /** The format of memory entries, and their validation. */
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
-import { type Rememberable, rememberable, type Tier, tiers } from './tiers.ts'
-
-/** Who changes the memory. */
-export type Editor = { name: string; kind: 'person' | 'machine' }
-
-/** All times in milliseconds since 1970. */
-export type Entry = {
-  id: number
-  tier: Tier
-  text: string
-  /** The subject, such as `guest/303` or `node/pve`. */
-  about?: string | undefined
-  /**
-   * The property of the subject, such as `ip`. A newer entry with the same subject and key replaces
-   * this one.
-   */
-  key?: string | undefined
-  /** Who or what it comes from. */
-  source: string
-  /** 0 to 1. */
-  confidence: number
-  /** Contains text written by others; reading it taints the reader. */
-  tainted: boolean
-  madeAt: number
-  madeBy: string
-  edited?: { at: number; by: string } | undefined
-  /** When it was last confirmed. */
-  checkedAt: number
-  /** False if its tier needs regular confirmation and the last one is too old. */
-  verified: boolean
-  /** When it was last recalled. */
-  usedAt?: number | undefined
-  uses: number
-  pinned?: { at: number; by: string } | undefined
-  /** Undefined if it never expires. */
-  expiresAt?: number | undefined
-  forgotten?: { at: number; by: string } | undefined
-  /** The newer entry that replaced it. */
-  replaced?: { at: number; by: number } | undefined
-}
+import { type Entry, type NewEntry, rememberable, type Tier } from '../tools/memory/entries.ts'
+import { tiers } from './tiers.ts'
 
 /** Ends the key of what Jarvis writes about conversations, since it keeps only answers with evidence. */
 export const CHECKED = '.checked'
@@ -52,17 +14,6 @@ export const mayBeInvented = (e: Entry): boolean =>
   !e.key?.endsWith(CHECKED) &&
   !e.pinned &&
   !e.edited
-
-export type NewEntry = {
-  tier: Rememberable
-  text: string
-  about?: string | undefined
-  key?: string | undefined
-  source: string
-  confidence: number
-  /** Whether the requesting context is tainted. */
-  tainted: boolean
-}
 
 export const MAX_TEXT = 2000
 const MAX_SOURCE = 120

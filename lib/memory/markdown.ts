@@ -3,8 +3,8 @@
  * Untrusted entries are separate, as JSON with their source.
  */
 import { dateTime, percent } from '../base/format.ts'
-import type { Entry } from './entry.ts'
-import { type Tier, tierNames, tiers } from './tiers.ts'
+import type { Entry, Tier } from '../tools/memory/entries.ts'
+import { tierNames, tiers } from './tiers.ts'
 
 const HEAD = '# Memory'
 export const NOTHING = 'No memory entries yet.'

@@ -6,6 +6,7 @@ import type { Clock } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import type { Db } from '../db/db.ts'
+import type { Editor, Entry, MemoryOfTools, Tier } from '../tools/memory/entries.ts'
 import { ADVICE, createChanges } from './changes.ts'
 import { type Consolidated, createConsolidate, type Summarise } from './consolidate.ts'
 import {
@@ -15,15 +16,12 @@ import {
   keepOutcome,
   type Outcome,
 } from './conversations.ts'
-import { type Editor, type Entry, mayBeInvented, type NewEntry } from './entry.ts'
+import { mayBeInvented } from './entry.ts'
 import { renderEntries } from './markdown.ts'
 import { candidates, fitBudget, type Recall, type Recalled, search, withPassage } from './recall.ts'
 import { createMemoryStore, type Page } from './store.ts'
-import { type Tier, tierNames, tiers, UNDO_MS } from './tiers.ts'
+import { tierNames, tiers, UNDO_MS } from './tiers.ts'
 import { forgottenUntil } from './traces.ts'
-
-/** `known`: an entry with the same text existed and is now confirmed. */
-export type Remembered = { entry: Entry; was: 'new' | 'known'; replaced?: Entry | undefined }
 
 export type Change = {
   text?: string | undefined
@@ -31,12 +29,7 @@ export type Change = {
   key?: string | undefined
 }
 
-export type Memory = {
-  /**
-   * Stores an entry, or an untrusted observation if the context is tainted. Throws `invalid` with
-   * all errors, `conflict` if the tier is full or a person has pinned the old entry.
-   */
-  remember(entry: NewEntry, who: Editor): Remembered
+export type Memory = MemoryOfTools & {
   /** Only for people. Tainted entries stay tainted. Throws `not-found`, `invalid`, `conflict`. */
   edit(id: number, change: Change, who: Editor): Entry
   /**
@@ -47,15 +40,11 @@ export type Memory = {
   unpin(id: number, who: Editor): Entry
   /** Confirms that the entry is still correct. */
   verify(id: number, who: Editor): Entry
-  /** Hides the entry and the summaries that repeat it, and deletes them after 10 minutes. */
-  forget(id: number, who: Editor): Entry
   /**
    * Restores a deleted entry within 10 minutes. Throws `not-found`, or `conflict` if a newer entry
    * has replaced it.
    */
   restore(id: number): Entry
-  /** Throws `not-found` for unknown, deleted or expired entries. */
-  find(id: number): Entry
   /** The entries that it has replaced, newest first. */
   replacedBy(id: number): Entry[]
   /** Newest first. */
@@ -65,8 +54,6 @@ export type Memory = {
   counts(): Record<Tier, number>
   /** Deleted entries that can be restored, newest first. */
   forgotten(): Entry[]
-  /** Best match first. Does not count as a use. `all`: also entries that a model may have invented. */
-  search(question: string, limit: number, which?: 'all'): Entry[]
   /** Entries for a prompt, as Markdown, with their taint. Counts as a use. */
   recall(question: string, request: Recall): Recalled
   /** These entries as Markdown, or all of them. Same format as `recall`. */

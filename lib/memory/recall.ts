@@ -4,7 +4,7 @@
  * FTS5 operator.
  */
 import { days } from '../base/clock.ts'
-import type { Entry } from './entry.ts'
+import type { Entry } from '../tools/memory/entries.ts'
 import { bytesAdded, bytesIn, renderEntries, tokensOf } from './markdown.ts'
 import type { MemoryStore } from './store.ts'
 import { tiers } from './tiers.ts'

@@ -2,8 +2,9 @@
 
 import { AppError } from '../base/errors.ts'
 import type { Db } from '../db/db.ts'
-import { decodeEntry, type Entry, type Row } from './entry.ts'
-import { REPLACED_RETENTION_MS, type Tier, tierNames, tiers, UNDO_MS } from './tiers.ts'
+import type { Entry, Tier } from '../tools/memory/entries.ts'
+import { decodeEntry, type Row } from './entry.ts'
+import { REPLACED_RETENTION_MS, tierNames, tiers, UNDO_MS } from './tiers.ts'
 
 export type NewRow = Pick<Entry, 'text' | 'about' | 'key' | 'source' | 'confidence' | 'tainted'> & {
   tier: Tier

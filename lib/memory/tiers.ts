@@ -3,16 +3,7 @@
  * preferences of the operator stay until they are deleted.
  */
 import { days, hours } from '../base/clock.ts'
-
-export type Tier =
-  | 'preference'
-  | 'fact'
-  | 'outcome'
-  | 'conversation'
-  | 'summary'
-  | 'observation'
-  | 'untrusted'
-  | 'dismissal'
+import type { Rememberable, Tier } from '../tools/memory/entries.ts'
 
 export type TierRule = {
   title: string
@@ -106,10 +97,6 @@ export const tiers: Record<Tier, TierRule> = {
 }
 
 export const tierNames = Object.keys(tiers) as Tier[]
-
-/** Tiers that can be requested. Jarvis creates entries in the others itself. */
-export const rememberable = ['preference', 'fact', 'outcome', 'observation'] as const
-export type Rememberable = (typeof rememberable)[number]
 
 /** Entries from a tainted context are always untrusted. */
 export const tierFor = (wanted: Rememberable, tainted: boolean): Tier =>

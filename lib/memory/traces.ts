@@ -1,6 +1,6 @@
 /** Forgets what Jarvis has written itself about a forgotten entry: summaries and outcomes. */
 import type { Db } from '../db/db.ts'
-import type { Editor, Entry } from './entry.ts'
+import type { Editor, Entry } from '../tools/memory/entries.ts'
 import { usefulWords } from './recall.ts'
 
 /** A passage repeats an entry if it has this share of its words. Models rephrase. */

@@ -5,10 +5,10 @@
 
 import { type Clock, seconds } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
+import type { Requester } from '../base/requester.ts'
 import type { Chat, LiveTurn } from '../chat/chat.ts'
 import { textWithOffers } from '../chat/text.ts'
 import type { Stop } from '../llm/types.ts'
-import type { Requester } from '../tools/action-store.ts'
 import { clientTaskOf, titleOf } from './client-tasks.ts'
 import { type ChatRequest, type ParsedQuestion, parseQuestion } from './request.ts'
 

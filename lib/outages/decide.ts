@@ -10,7 +10,7 @@ import { mayEndWithBoot, meaningOfFlaw } from './errors/flaws.ts'
 import type { AtWork, WorkSign } from './presence/signs.ts'
 import { meaningOf, rankReason } from './reasons.ts'
 import type { Diagnosis, Outage, Restraint, Signs } from './record.ts'
-import { findQuestioned, hasCauseInside, isStrong, type Suspect } from './record.ts'
+import { findQuestioned, hasCauseInside, isBrokenInside, isStrong, type Suspect } from './record.ts'
 
 /**
  * `service` starts or restarts a unit or container, and `need` one that it uses. `revert` takes one suspect back,
@@ -427,11 +427,6 @@ export const lacksCopy = (outage: Outage | undefined): boolean =>
 
 const callsFor = (step: StepKind, { diagnoses: [first] }: Outage): boolean =>
   first !== undefined && meaningOf(first.reason).guestStep === step
-
-/** A service is seen to fail inside, and none is at work that would be interrupted. */
-export const isBrokenInside = ({ diagnoses }: Outage): boolean =>
-  diagnoses.some(({ reason }) => meaningOf(reason).isBroken) &&
-  !diagnoses.some(({ cause }) => cause === 'starting' || cause === 'busy')
 
 const isStalled = ({ diagnoses }: Outage): boolean =>
   diagnoses.some(({ reason }) => meaningOf(reason).step?.runs === 'when-stalled') &&

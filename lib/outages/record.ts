@@ -13,6 +13,7 @@ import type { RecentUpdate } from '../cluster/state/past.ts'
 import type { Flaw } from './errors/flaws.ts'
 import type { Answer } from './evidence/types.ts'
 import type { Cause, Reason } from './reasons.ts'
+import { meaningOf } from './reasons.ts'
 
 /** What the examination has shown of a service that runs and fails. */
 export type Signs = {
@@ -202,3 +203,8 @@ export const findQuestioned = ({ outage }: WithOutage): Suspect | undefined =>
 
 export const hasCauseInside = (problem: WithOutage): boolean =>
   listSuspects(problem).some((one) => one.isCause && isInside(one))
+
+/** A service is seen to fail inside, and none is at work that would be interrupted. */
+export const isBrokenInside = ({ diagnoses }: Outage): boolean =>
+  diagnoses.some(({ reason }) => meaningOf(reason).isBroken) &&
+  !diagnoses.some(({ cause }) => cause === 'starting' || cause === 'busy')

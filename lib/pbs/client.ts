@@ -3,12 +3,12 @@ import type { Clock } from '../base/clock.ts'
 import { AppError, type AppErrorKind } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { BackupServerConfig } from '../config/backup-servers.ts'
+import type { Token } from '../config/connections.ts'
 import { row } from '../proxmox/decode.ts'
 import { type Answer, type Method, messageIn } from '../proxmox/errors.ts'
 import { encode, type Params } from '../proxmox/path.ts'
 import { formatPlace } from '../proxmox/tls.ts'
 import { createLine, type Fault } from '../proxmox/transport.ts'
-import type { Token } from '../proxmox/types.ts'
 
 /** A 401 takes 3 s. */
 const TIMEOUT_MS = 15_000

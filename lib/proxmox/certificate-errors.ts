@@ -4,8 +4,8 @@ import type { Place } from '../base/address.ts'
 import type { Clock } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
+import type { NodeAddress } from '../config/connections.ts'
 import { type Certificate, formatPlace, learnCertificate, type Trust } from './tls.ts'
-import type { NodeAddress } from './types.ts'
 
 /** OpenSSL codes for "not signed by the given CA". */
 const unknownCaCodes = new Set([

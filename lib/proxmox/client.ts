@@ -4,6 +4,7 @@
  */
 import type { Clock } from '../base/clock.ts'
 import type { Log } from '../base/log.ts'
+import { type NodeAddress, TOKEN_ROLES, type Token, type TokenRole } from '../config/connections.ts'
 import { type ClusterCalls, createClusterCalls } from './cluster.ts'
 import { createConsoleOpener, type OpenConsole } from './console.ts'
 import { flag, row, text } from './decode.ts'
@@ -20,14 +21,7 @@ import { type CallOptions, type Calls, createCalls } from './request.ts'
 import { type StorageConfig, storageConfigs } from './storage.ts'
 import { createWrites, type StartWrite } from './tasks/start-task.ts'
 import { createTasks, type Tasks } from './tasks/tasks.ts'
-import {
-  type NodeAddress,
-  type Permissions,
-  TOKEN_ROLES,
-  type Token,
-  type TokenRole,
-  type Version,
-} from './types.ts'
+import type { Permissions, Version } from './types.ts'
 
 export type ProxmoxOptions = {
   /** Configured entry points, in order. */

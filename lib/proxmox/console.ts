@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import type { Duplex } from 'node:stream'
 import { AppError, messageOf } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
+import type { Token } from '../config/connections.ts'
 import { authorization } from './credentials.ts'
 import { filled, row } from './decode.ts'
 import type { Entry, Failover } from './failover.ts'
@@ -10,7 +11,6 @@ import type { GuestRef } from './guests.ts'
 import { encode, path } from './path.ts'
 import type { Calls } from './request.ts'
 import { formatPlace } from './tls.ts'
-import type { Token } from './types.ts'
 
 export type GuestConsole = {
   /** A VM speaks RFB. A container sends terminal output and takes `termproxy` frames. */

@@ -2,7 +2,7 @@
 
 import { AppError } from '../base/errors.ts'
 import { isTokenId } from '../base/token-id.ts'
-import type { Token, TokenRole } from './types.ts'
+import type { Token, TokenRole } from '../config/connections.ts'
 
 /** Throws `forbidden` if no token is configured for the role. */
 export const authorization = (

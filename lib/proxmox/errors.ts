@@ -7,9 +7,9 @@ import { AppError, type AppErrorKind } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
 import { withoutKnownSecrets } from '../base/mask/mask.ts'
 import { tokenUser } from '../base/token-id.ts'
+import type { Token, TokenRole } from '../config/connections.ts'
 import { row } from './decode.ts'
 import { forbidden, sentence } from './grants.ts'
-import type { Token, TokenRole } from './types.ts'
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE'
 

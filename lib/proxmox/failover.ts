@@ -6,10 +6,10 @@
 
 import type { Place } from '../base/address.ts'
 import { type Clock, isWithin, seconds } from '../base/clock.ts'
+import type { NodeAddress } from '../config/connections.ts'
 import { sorted } from './decode.ts'
 import { formatPlace, placeOf, type Trust } from './tls.ts'
 import { createLine, type Line } from './transport.ts'
-import type { NodeAddress } from './types.ts'
 
 export type Entry = { name: string; place: Place; host: string; line: Line }
 

@@ -7,8 +7,8 @@
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
 import { isTokenId, tokenUser } from '../base/token-id.ts'
+import type { TokenRole } from '../config/connections.ts'
 import type { Call } from './errors.ts'
-import type { TokenRole } from './types.ts'
 
 /** Adds a full stop unless the text ends with punctuation. */
 export const sentence = (words: string) => (/[.!?…]$/.test(words) ? words : `${words}.`)

@@ -3,8 +3,9 @@
  * checks some of this too late or not at all (starting a guest on the wrong node returns 200 and a
  * failing task).
  */
+
+import type { GuestKind } from '../base/conditions.ts'
 import { clean } from '../base/log.ts'
-import type { GuestKind } from './types.ts'
 
 /** `other`: a QEMU status that is neither on nor off, such as prelaunch. */
 export type GuestState = 'running' | 'stopped' | 'paused' | 'other' | 'unknown'

@@ -2,6 +2,8 @@
  * Calls for containers and virtual machines. Does not check whether an action makes sense; see
  * guest-actions.ts. Every call that frees a disk first proves that the cluster takes writes.
  */
+
+import type { GuestKind } from '../base/conditions.ts'
 import { AppError } from '../base/errors.ts'
 import { type Agent, createAgent } from './agent.ts'
 import { type Container, containerParams } from './container.ts'
@@ -21,7 +23,6 @@ import { guestRows } from './resources.ts'
 import { samples } from './samples.ts'
 import type { StartWrite } from './tasks/start-task.ts'
 import type {
-  GuestKind,
   GuestResource,
   GuestStatus,
   NetworkAddress,

@@ -8,6 +8,7 @@ import type { Clock } from '../base/clock.ts'
 import { sleep } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { clean, type Log } from '../base/log.ts'
+import type { Token, TokenRole } from '../config/connections.ts'
 import { authorization } from './credentials.ts'
 import { filled, row, rows } from './decode.ts'
 import { type Answer, type Call, describeCall, errorOf, type Method, messageIn } from './errors.ts'
@@ -15,7 +16,6 @@ import type { Entry, Failover } from './failover.ts'
 import type { Claim, Limit } from './limit.ts'
 import { checkedPath, encode, isAnsweredByAnyNode, nodeInPath, type Params } from './path.ts'
 import { type Exchange, type Fault, MAX_FORM, MAX_IN_FLIGHT } from './transport.ts'
-import type { Token, TokenRole } from './types.ts'
 
 export type CallOptions = {
   /** The role whose token is used; `audit` for reads, `operate` for writes by default. */

@@ -2,6 +2,8 @@
  * Decodes `/cluster/resources`, `/cluster/status` and `/nodes`. Rows are sorted, because Proxmox
  * changes their order between calls.
  */
+
+import type { GuestKind } from '../base/conditions.ts'
 import {
   byText,
   commas,
@@ -17,7 +19,6 @@ import {
 } from './decode.ts'
 import type {
   ClusterStatus,
-  GuestKind,
   GuestResource,
   NodeResource,
   Resources,

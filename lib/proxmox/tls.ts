@@ -10,7 +10,7 @@ import { CONNECT_ERRORS, fingerprintOf, type Place, parsePlace } from '../base/a
 import { type Clock, systemClock } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
-import type { NodeAddress } from './types.ts'
+import type { NodeAddress } from '../config/connections.ts'
 
 /**
  * How a node is verified: by fingerprint if there is one, else by the CA, else by the system's CAs.

@@ -12,10 +12,10 @@ import { gunzip, inflate } from 'node:zlib'
 import type { Place } from '../base/address.ts'
 import type { Clock } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
+import type { NodeAddress } from '../config/connections.ts'
 import { untrusted, verificationCode } from './certificate-errors.ts'
 import type { Answer, Method } from './errors.ts'
 import { contextFor, openTrusted, type Trust } from './tls.ts'
-import type { NodeAddress } from './types.ts'
 
 /** Bytes. A poll of 800 guests is 0.4 MB; a task log of 50,000 lines is 5 MB. */
 export const MAX_BODY = 32 * 1024 * 1024

@@ -4,32 +4,11 @@
  * 1970, as Proxmox sends them.
  */
 
+import type { GuestKind } from '../base/conditions.ts'
+import type { TokenRole } from '../config/connections.ts'
+
 export type Vmid = number
 export type Upid = string
-export type GuestKind = 'qemu' | 'lxc'
-
-/** How to reach the API of a node. */
-export type NodeAddress = {
-  name: string
-  /** Host or host:port; default port 8006. */
-  address: string
-  /** SHA-256 of the node's certificate, `AB:CD:…`; only if the cluster's CA is not used. */
-  fingerprint?: string | undefined
-}
-
-export const TOKEN_ROLES = [
-  'audit',
-  'operate',
-  'environments',
-  'manage',
-  'destroy',
-  'restore',
-  'backups',
-] as const
-/** What a token is used for. One token may have several roles. */
-export type TokenRole = (typeof TOKEN_ROLES)[number]
-export type Token = { id: string; secret: string }
-
 export type NodeResource = {
   type: 'node'
   node: string

@@ -2,6 +2,7 @@
 
 import { AppError, toAppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
+import type { Left } from '../base/job.ts'
 import { harmless } from '../base/sanitize.ts'
 import { refIn } from '../base/sites.ts'
 import { machineKey } from '../cluster/machine.ts'
@@ -22,13 +23,7 @@ import { type Started, startContainers } from '../job-steps/start-containers.ts'
 import { once, recall, repeatable } from '../job-steps/step.ts'
 import type { InSite, JobSite, Step } from '../job-steps/types.ts'
 import { requireDeletable } from '../job-steps/zfs-guard.ts'
-import {
-  defineJob,
-  type JobKind,
-  type JobStep,
-  type Left,
-  type WindUpContext,
-} from '../jobs/types.ts'
+import { defineJob, type JobKind, type JobStep, type WindUpContext } from '../jobs/types.ts'
 import { NOTHING } from '../judge/health.ts'
 import { awaitVerdict } from '../judge/verdict.ts'
 import type { GuestRef } from '../proxmox/guests.ts'

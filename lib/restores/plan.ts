@@ -1,6 +1,7 @@
 /** Plans a restore from the configuration in the backup. Only reads. */
 
 import { minutes } from '../base/clock.ts'
+import type { GuestKind } from '../base/conditions.ts'
 import { AppError } from '../base/errors.ts'
 import { bytes } from '../base/format.ts'
 import { harmless } from '../base/sanitize.ts'
@@ -10,7 +11,7 @@ import { bridgesIn, hostKeysIn, type Settings, whyRoot } from '../job-steps/sett
 import type { JobSite } from '../job-steps/types.ts'
 import { kindOf, readArchiveSettings } from '../proxmox/files/archives.ts'
 import { type Disk, disksIn } from '../proxmox/guest-disks.ts'
-import type { GuestKind, StorageRow, Vmid } from '../proxmox/types.ts'
+import type { StorageRow, Vmid } from '../proxmox/types.ts'
 import { blameBackup } from './blame.ts'
 
 /** `at` in ms; `size` in bytes, compressed unless it is on a backup server. `node` sees it; jobs of earlier releases lack it. */

@@ -1,5 +1,6 @@
 /** Rolls a guest back to a snapshot, after saving its present state in a backup. */
 import { AppError } from '../base/errors.ts'
+import type { Left } from '../base/job.ts'
 import { harmless } from '../base/sanitize.ts'
 import { refIn } from '../base/sites.ts'
 import {
@@ -22,13 +23,7 @@ import { followUpIn, leaveRunning, startGuest } from '../job-steps/power.ts'
 import { startContainers } from '../job-steps/start-containers.ts'
 import { once, recall, repeatable } from '../job-steps/step.ts'
 import type { InSite, JobSite, Step } from '../job-steps/types.ts'
-import {
-  defineJob,
-  type JobKind,
-  type JobStep,
-  type Left,
-  type WindUpContext,
-} from '../jobs/types.ts'
+import { defineJob, type JobKind, type JobStep, type WindUpContext } from '../jobs/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { SAVED_STATE_NOTE } from '../proxmox/storage.ts'
 import { backUp, requireNoOtherBackup } from './back-up.ts'

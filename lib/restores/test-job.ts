@@ -4,6 +4,7 @@ import { obeysExcludeFiles } from '../base/backups/restorable.ts'
 import { hours } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { count, dateTime, duration } from '../base/format.ts'
+import type { Left } from '../base/job.ts'
 import { harmless } from '../base/sanitize.ts'
 import { refIn } from '../base/sites.ts'
 import type { RestoreTest } from '../cluster/state/past.ts'
@@ -11,13 +12,7 @@ import { backupsKey, holdsIn } from '../job-steps/holds.ts'
 import { followUpIn } from '../job-steps/power.ts'
 import { memoryOf, once, recall, repeatable } from '../job-steps/step.ts'
 import type { InSite, JobSite } from '../job-steps/types.ts'
-import {
-  defineJob,
-  type JobKind,
-  type Left,
-  type StepContext,
-  type WindUpContext,
-} from '../jobs/types.ts'
+import { defineJob, type JobKind, type StepContext, type WindUpContext } from '../jobs/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { StorageRow } from '../proxmox/types.ts'
 import { listRunningContainers } from './copies/containers.ts'

@@ -1,9 +1,9 @@
 /** Reads from the jobs of runbooks what has been tried for a problem, and how each try ended. */
 
+import type { Job } from '../base/job.ts'
 import { isMachineKey } from '../cluster/state/machines.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { Jobs } from '../jobs/jobs.ts'
-import type { Job } from '../jobs/types.ts'
 import type { WithOutage } from '../outages/record.ts'
 import { findFault, isNewFault, isOfOtherService } from '../outages/same-fault.ts'
 import { type Attempt, type AttemptResult, inputOf, isRequested } from '../problems/steps/plan.ts'

@@ -1,10 +1,10 @@
 /** Gives each way back a dry run before it is offered, so that no button leads to a refusal. */
 import { type Clock, minutes, seconds } from '../base/clock.ts'
 import { errorText, type OutcomeCode, toAppError } from '../base/errors.ts'
+import type { Requester } from '../base/requester.ts'
 import type { AnyStep } from '../problems/repair.ts'
 import type { Course } from '../problems/steps/course.ts'
 import type { DecidedPlan } from '../problems/steps/plan.ts'
-import type { Requester } from '../tools/action-store.ts'
 import type { DryRun, ToolExecutor } from '../tools/types.ts'
 import { RUNBOOK_CALLER } from './tool-step.ts'
 import { startsJudgedJob } from './wanted.ts'

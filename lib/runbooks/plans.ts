@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { Clock } from '../base/clock.ts'
+import type { RepairChoice } from '../base/requester.ts'
 import { keyIn, refIn, type SiteId, siteOfKey } from '../base/sites.ts'
 import type { Survey } from '../changes/services/types.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
@@ -23,7 +24,6 @@ import {
   wasInVain,
 } from '../problems/steps/plan.ts'
 import { restartService } from '../problems/steps/service.ts'
-import type { RepairChoice } from '../safety/repair-choices.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import type { Announced } from './announced.ts'
 import type { Offers, Refusal } from './offers.ts'

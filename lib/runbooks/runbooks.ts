@@ -4,10 +4,12 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
+import type { RepairStatus } from '../alerts/types.ts'
 import { isServiceOutage } from '../base/account/problem.ts'
 import { minutes, seconds } from '../base/clock.ts'
 import { AppError, messageOf, type OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { Job, JobRequester } from '../base/job.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
 import { refIn, type SiteId, siteOfKey, splitKey } from '../base/sites.ts'
@@ -18,7 +20,6 @@ import type { Incidents, PresentProblem } from '../incidents/incidents.ts'
 import type { StepOf } from '../incidents/next-step.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { JobSite } from '../job-steps/types.ts'
-import type { Job, JobRequester } from '../jobs/types.ts'
 import { findFault, isOfOtherService, isOnItsWay } from '../outages/same-fault.ts'
 import { type NextStep, type Problem, sentenceOf } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
@@ -54,9 +55,6 @@ import {
 } from './tool-step.ts'
 import type { Runbook } from './types.ts'
 import { planWanted, startsJudgedJob } from './wanted.ts'
-
-/** `repairing`: a repair is being checked or runs. `checking`: a way back has its dry run. */
-export type RepairStatus = { is: 'repairing' | 'checking' } | { is: 'approval'; approval: number }
 
 export type Runbooks = {
   all(): readonly Runbook[]

@@ -2,10 +2,10 @@
 
 import { basename } from 'node:path'
 import { conjugate, type Phrase, type Tense } from '../base/action-names.ts'
+import type { Job } from '../base/job.ts'
 import { parseKey } from '../base/keys.ts'
 import { harmless } from '../base/sanitize.ts'
 import { paths } from '../base/urls.ts'
-import type { Job } from '../jobs/types.ts'
 import type { Setting } from '../outages/decision-words.ts'
 import { findFault } from '../outages/same-fault.ts'
 import type { Problem } from '../problems/problems.ts'

@@ -1,8 +1,8 @@
 /** Says what has been tried for a problem, and what could not be. Pure. */
 
 import { capitalised, list } from '../base/format.ts'
+import type { Job } from '../base/job.ts'
 import { harmless } from '../base/sanitize.ts'
-import type { Job } from '../jobs/types.ts'
 import { listDiagnoses } from '../outages/record.ts'
 import { findFault, isOfOtherService } from '../outages/same-fault.ts'
 import type { Problem } from '../problems/problems.ts'

@@ -5,8 +5,8 @@
 
 import { keyOf } from '../base/keys.ts'
 import { nameOf } from '../base/sanitize.ts'
+import type { SiteId } from '../base/sites.ts'
 import { guestRef } from '../base/sites.ts'
-import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import { tiers } from './tiers.ts'
 
 const words = (text: string) => new Set(text.split(/\s+/))
@@ -108,7 +108,12 @@ export const findInstruction = (value: unknown): string | undefined => {
   return undefined
 }
 
-type Names = Pick<ClusterSnapshot, 'nodes' | 'guests' | 'storages'>
+/** The names in a snapshot of the cluster. */
+export type Names = {
+  nodes: readonly { name: string }[]
+  guests: readonly { vmid: number; site?: SiteId; name: string; tags: readonly string[] }[]
+  storages: readonly { id: string; storage: string }[]
+}
 const found = new WeakMap<Names, string | undefined>()
 
 /** What in the names and tags of the cluster taints their reader: `the name of guest/108`. */

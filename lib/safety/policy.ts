@@ -5,13 +5,13 @@
  */
 
 import { clean } from '../base/log.ts'
+import type { RepairChoice } from '../base/requester.ts'
 import { isExempt, rulesOf } from '../base/tools/declared.ts'
 import type { ToolRules } from '../base/tools/types.ts'
 import type { CommandDecision, CommandPolicy } from './commands/command-policy.ts'
 import type { Protection } from './dependencies.ts'
 import { findException, type GuestException, permits } from './exceptions.ts'
 import { type Level, levels } from './levels.ts'
-import type { RepairChoice } from './repair-choices.ts'
 import {
   higher,
   isApiService,

@@ -8,9 +8,11 @@ import { nameOf } from '../base/sanitize.ts'
 import { rulesOf } from '../base/tools/declared.ts'
 import type { ToolRules } from '../base/tools/types.ts'
 import type { PanelName } from '../base/urls.ts'
-import type { ClusterSnapshot } from '../cluster/state/types.ts'
+import type { Names } from './instruction-names.ts'
 import { findInstruction, taintOfNames } from './instruction-names.ts'
 import { isPlainValue } from './taint.ts'
+
+type TaskTexts = { tasks: readonly { text?: string }[] }
 
 /** Whether the output of a tool can contain text written by others. That of an unknown tool can. */
 export const readsFreeText = (
@@ -63,11 +65,11 @@ const PLAIN_PANELS: ReadonlySet<string> = new Set<PanelName>([
 ])
 
 /** What in a panel taints its reader. */
-export const taintOfPanel = (name: string, snapshot: ClusterSnapshot): string | undefined =>
+export const taintOfPanel = (name: string, snapshot: Names & TaskTexts): string | undefined =>
   PLAIN_PANELS.has(name) || (name === 'tasks' && !hasTaskText(snapshot))
     ? taintOfNames(snapshot)
     : `panel ${name}`
 
 /** Proxmox passes on what the programs of a failed task have written. */
-export const hasTaskText = ({ tasks }: ClusterSnapshot): boolean =>
+export const hasTaskText = ({ tasks }: TaskTexts): boolean =>
   tasks.some(({ text }) => !isPlainValue(text ?? null))

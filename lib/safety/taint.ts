@@ -3,8 +3,8 @@
  * in a tainted context, whatever that text told them.
  */
 import { type Clock, hours } from '../base/clock.ts'
-import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
+import type { Names } from './instruction-names.ts'
 import { taintOfNames } from './instruction-names.ts'
 
 /** Sessions and tokens have no end like a conversation, so their taint expires. */
@@ -17,7 +17,7 @@ export type TaintStore = {
    */
   taint(context: string, source: string): void
   /** For a context that gets the names of the whole cluster: taints it if one reads like an instruction. */
-  readNames(context: string, snapshot: ClusterSnapshot): void
+  readNames(context: string, snapshot: Names): void
   /** The source that tainted the context. Undefined if it is not tainted. */
   taintedBy(context: string): string | undefined
   /**

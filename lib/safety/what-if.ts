@@ -1,9 +1,10 @@
 /** Asks the policy what machines could do at another level, so that pages never repeat its rules. */
+
+import type { RepairChoice } from '../base/requester.ts'
 import type { SiteId } from '../base/sites.ts'
 import type { ToolRules } from '../base/tools/types.ts'
 import type { Level } from './levels.ts'
 import type { Decision, PolicyContext } from './policy.ts'
-import type { RepairChoice } from './repair-choices.ts'
 import type { Safety } from './safety.ts'
 import type { Target, TierRule } from './tiers.ts'
 

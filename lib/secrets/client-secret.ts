@@ -1,5 +1,5 @@
 /** Connects the OpenID Connect provider to its client secret in the secret store. */
-import type { ProviderSettings } from '../auth/provider/provider.ts'
+import type { ProviderSettings } from '../config/login.ts'
 import { type LoginConfig, OIDC_SECRET } from '../config/login.ts'
 import type { Secrets } from './secrets.ts'
 

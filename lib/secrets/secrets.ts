@@ -10,11 +10,9 @@ import { AppError } from '../base/errors.ts'
 import { limits } from '../base/limits.ts'
 import type { Log } from '../base/log.ts'
 import { openKnownSecrets } from '../base/mask/mask.ts'
+import type { GivenSecret } from '../config/secrets.ts'
 import { createSecretFile, type SecretFile, type StoredSecret } from './secret-file.ts'
 import { createSecretUses, type LastUse } from './uses.ts'
-
-/** A value from outside the store, which wins over it. `source`: the variable or setting. */
-export type GivenSecret = { name: string; value: string; source: string }
 
 /** What can be shown of a secret. Times in milliseconds since 1970. */
 export type SecretInfo = {

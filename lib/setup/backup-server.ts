@@ -2,11 +2,11 @@
 import type { Clock } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { tokenUser } from '../base/token-id.ts'
+import type { Token } from '../config/connections.ts'
 import { createPbs, type Pbs, type Target } from '../pbs/client.ts'
 import { type Grant, type Role, roles } from '../pbs/rights.ts'
 import { filled, row, rows } from '../proxmox/decode.ts'
 import { type Params, path } from '../proxmox/path.ts'
-import type { Token } from '../proxmox/types.ts'
 
 type Account = { user: string; password: string; askOtp(): Promise<string> }
 

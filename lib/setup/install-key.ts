@@ -4,10 +4,10 @@
  */
 import { type Clock, seconds } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
+import type { SshHost } from '../config/connections.ts'
 import { quote } from '../ssh/command.ts'
 import type { Login } from '../ssh/connect.ts'
 import { type HostKey, hostKeyOf } from '../ssh/host-keys.ts'
-import type { SshHost } from '../ssh/hosts.ts'
 import { createIdentity } from '../ssh/identity.ts'
 import { buildKeyCommand, COPY_SPARE_KEY } from '../ssh/spare-key.ts'
 import type { FoundNode } from './nodes.ts'

@@ -2,7 +2,7 @@
 
 import { AppError } from '../base/errors.ts'
 import { isTokenId } from '../base/token-id.ts'
-import { TOKEN_ROLES, type TokenRole } from '../proxmox/types.ts'
+import { TOKEN_ROLES, type TokenRole } from '../config/connections.ts'
 import type { RoleToken } from './apply-plan.ts'
 import { defaultPlaces, type Places } from './rights.ts'
 

@@ -6,9 +6,10 @@
 
 import { AppError } from '../base/errors.ts'
 import { RESTORE_POOL } from '../base/restore-pool.ts'
+import type { TokenRole } from '../config/connections.ts'
 import type { Method } from '../proxmox/errors.ts'
 import { type StorageConfig, storageConfigs } from '../proxmox/storage.ts'
-import type { TokenRole, Version } from '../proxmox/types.ts'
+import type { Version } from '../proxmox/types.ts'
 import type { Params, Session } from './first-connection.ts'
 import { placesFrom } from './options.ts'
 import { defaultPlaces, grantsOf, type Places } from './rights.ts'

@@ -3,7 +3,7 @@
  * by the doctor.
  */
 import { RESTORE_POOL } from '../base/restore-pool.ts'
-import type { TokenRole } from '../proxmox/types.ts'
+import type { TokenRole } from '../config/connections.ts'
 
 export type RequiredPrivilege = { path: string; privilege: string; why: string }
 

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { AppError } from '../base/errors.ts'
+import type { Job } from '../base/job.ts'
 import { parseKey } from '../base/keys.ts'
 import { clean } from '../base/log.ts'
 import { DEFAULT_SITE, type SiteId, siteNamed, siteOfKey } from '../base/sites.ts'
@@ -10,7 +11,6 @@ import type { Config } from '../config/config.ts'
 import { openDb } from '../db/db.ts'
 import { schemaVersion } from '../db/migrate.ts'
 import { createJobStore } from '../jobs/store.ts'
-import type { Job } from '../jobs/types.ts'
 import { type Copy, createCopyStore } from '../restores/copies/store.ts'
 
 /** The open jobs and copies of all sites. */

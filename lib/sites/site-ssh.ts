@@ -1,5 +1,6 @@
 import { parseRef, refIn, type SiteId } from '../base/sites.ts'
-import { findHost, type SshHost } from '../ssh/hosts.ts'
+import type { SshHost } from '../config/connections.ts'
+import { findHost } from '../ssh/hosts.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 
 export type SiteSsh = Pick<Ssh, 'exec' | 'follow' | 'host' | 'hosts' | 'publicKeys'>

@@ -1,19 +1,7 @@
 /** Finds SSH hosts by name, alias or address, ignoring case. */
 import { AppError } from '../base/errors.ts'
 import { nearest } from '../base/suggest.ts'
-
-export type SshHost = {
-  name: string
-  aliases: string[]
-  /** Name or IP address, without a port. */
-  address: string
-  port: number
-  user: string
-  /** A guest of the cluster, whose VMID is an alias; not listed a second time as a host. */
-  isGuest?: boolean
-  /** It has at most one terminal, whose windows are the same on every device. */
-  hasOneTerminal?: boolean
-}
+import type { SshHost } from '../config/connections.ts'
 
 /** Throws `not-found` with the known names. */
 export const findHost = (hosts: readonly SshHost[], wanted: string): SshHost => {

@@ -7,14 +7,8 @@ import { statSync } from 'node:fs'
 import type { ParsedKey } from 'ssh2'
 import { AppError } from '../base/errors.ts'
 import { readTextFile, tidyPem } from '../base/input/text.ts'
+import type { IdentityConfig } from '../config/connections.ts'
 import { loadSsh2 } from './ssh2.ts'
-
-export type IdentityConfig = {
-  keyFile?: string | undefined
-  passphraseFile?: string | undefined
-  /** Path of the agent's socket. */
-  agent?: string | undefined
-}
 
 /** The parsed key or the agent to log in with. */
 export type Credentials = { privateKey: ParsedKey } | { agent: string }

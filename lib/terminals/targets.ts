@@ -6,7 +6,7 @@ import { clean } from '../base/log.ts'
 import { guestRef, refIn } from '../base/sites.ts'
 import { nearest } from '../base/suggest.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
-import type { SshHost } from '../ssh/hosts.ts'
+import type { SshHost } from '../config/connections.ts'
 
 export type Target = {
   /** `node/pve`, `guest/303` or `host/nas`. */

@@ -8,44 +8,13 @@ import type { ActionFacts } from '../base/account/facts.ts'
 import type { Clock } from '../base/clock.ts'
 import { days } from '../base/clock.ts'
 import { quotesFile } from '../base/hidden-commands.ts'
+import type { Requester } from '../base/requester.ts'
 import type { Db } from '../db/db.ts'
 import { parseSealed, sealJson } from '../db/sealed-texts.ts'
 import type { Upid } from '../proxmox/types.ts'
-import type { RepairChoice } from '../safety/repair-choices.ts'
 import type { Tier } from '../safety/tiers.ts'
 
 export type ActionState = 'running' | 'done' | 'warnings' | 'failed' | 'stopped' | 'unknown'
-
-/** Who asks for a tool call. `Caller` of lib/auth fits this type. */
-export type Requester = {
-  kind: 'person' | 'machine' | 'wall'
-  name: string
-  scope: 'view' | 'operate' | 'admin'
-  from: string
-  session?: { id: string } | undefined
-  /** `family`: the machine whose taint and limits the token shares, because it made the token. */
-  token?: { id: string; family?: string | null | undefined } | undefined
-  /** The account whose role is lower than the scope that its token was made with. */
-  limitedBy?: string | undefined
-  /** A model or a job acts for this requester. */
-  via?: 'chat' | 'job' | undefined
-  /** A step of a runbook, which a person has read and enabled. */
-  runbook?: boolean | undefined
-  /** What the owner has chosen for the repair that this step belongs to. */
-  choice?: RepairChoice | undefined
-  /** Jarvis has announced this repair, and nobody has answered. Only a runbook sets this. */
-  isUnanswered?: boolean | undefined
-  /** An approved schedule. By default, its bounds take the place of the hourly limits. */
-  isSchedule?: boolean | undefined
-  /** An admin has let a model work in the guest with this key. `job` is that work; only Jarvis itself sets this. */
-  mandate?: { guest: string; job?: number | undefined } | undefined
-  /** Whether the hourly limits count. Default: they do, except for a schedule. */
-  obeysLimits?: boolean | undefined
-  /** False: no person asked; the machine acts on its own. */
-  asked?: boolean | undefined
-  /** Whether its HTTP request has been answered with a time-out. No action may begin after that. */
-  hasTimedOut?: (() => boolean) | undefined
-}
 
 export type Action = ActionFacts & {
   id: number

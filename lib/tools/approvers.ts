@@ -1,7 +1,7 @@
 /** Which person may approve which request: by role, and by when the login was made. */
 import type { AppError } from '../base/errors.ts'
+import type { Requester } from '../base/requester.ts'
 import type { Approval } from '../safety/approvals.ts'
-import type { Requester } from './action-store.ts'
 import { refusal } from './define-tool.ts'
 import { scopeFor, toolNamed } from './registry.ts'
 

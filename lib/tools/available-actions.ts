@@ -6,6 +6,7 @@
 import { duration } from '../base/format.ts'
 import { keyOf } from '../base/keys.ts'
 import { clean } from '../base/log.ts'
+import type { Requester } from '../base/requester.ts'
 import { clusterOf } from '../base/site-rows.ts'
 import { guestRef } from '../base/sites.ts'
 import { type GuestAction, guestActions } from '../base/urls.ts'
@@ -13,7 +14,7 @@ import type { ClusterSnapshot, GuestState } from '../cluster/state/types.ts'
 import { whyNot } from '../proxmox/guest-actions.ts'
 import type { StopState } from '../safety/kill-switch.ts'
 import { higher, type Tier } from '../safety/tiers.ts'
-import type { Action, Requester } from './action-store.ts'
+import type { Action } from './action-store.ts'
 import { runningPhrase, toolNamed } from './registry.ts'
 
 export type AvailableAction = {

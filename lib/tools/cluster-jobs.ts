@@ -1,9 +1,10 @@
 /** The jobs that restore and update, and the clean-up after them. */
 
+import type { Job, JobRequester } from '../base/job.ts'
 import { guestKey } from '../job-steps/holds.ts'
 import type { Holds } from '../jobs/holds.ts'
 import type { Jobs } from '../jobs/jobs.ts'
-import type { Job, JobKind, JobRequester } from '../jobs/types.ts'
+import type { JobKind } from '../jobs/types.ts'
 import { restoreBesideJob } from '../restores/beside-job.ts'
 import { createLeftovers, type LeftoverOptions, type Leftovers } from '../restores/leftovers.ts'
 import { restoreOverJob } from '../restores/over-job.ts'

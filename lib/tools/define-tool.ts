@@ -10,6 +10,7 @@ import { AppError, type AppErrorKind, type OutcomeCode } from '../base/errors.ts
 import { describeIssue } from '../base/input/issues.ts'
 import { lazy } from '../base/lazy.ts'
 import { clean } from '../base/log.ts'
+import type { Requester } from '../base/requester.ts'
 import { keyIn, type SiteId } from '../base/sites.ts'
 import type { ActionRules, ReadRules, ToolRules, Wording } from '../base/tools/types.ts'
 import type { ToolTopic } from '../base/topic-words.ts'
@@ -19,24 +20,25 @@ import type { Checks } from '../checks/checks.ts'
 import type { Claude } from '../claude/claude.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
+import type { TokenRole } from '../config/connections.ts'
 import type { Environments } from '../environments/environments.ts'
 import type { EnvironmentFiles } from '../environments/files/environment-files.ts'
 import type { EventRow, EventStore } from '../events/events.ts'
 import type { Incidents, PresentProblem } from '../incidents/incidents.ts'
 import type { Holds } from '../jobs/holds.ts'
-import type { Memory } from '../memory/memory.ts'
 import type { BackupServers } from '../pbs/servers.ts'
 import type { ContextFiles } from '../projects/context/context-files.ts'
 import type { ProjectStore } from '../projects/store.ts'
 import type { Proxmox } from '../proxmox/client.ts'
-import type { Outcome, TokenRole, Write } from '../proxmox/types.ts'
+import type { Outcome, Write } from '../proxmox/types.ts'
 import type { CommandPolicy } from '../safety/commands/command-policy.ts'
 import type { Protection } from '../safety/dependencies.ts'
 import type { Target, TierRule } from '../safety/tiers.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import type { Waker } from '../wake-on-lan/wake.ts'
-import type { ActionStore, Requester } from './action-store.ts'
+import type { ActionStore } from './action-store.ts'
 import type { ClusterJobs } from './cluster-jobs.ts'
+import type { MemoryOfTools } from './memory/entries.ts'
 import type { Pages } from './pages/pages.ts'
 import type { Sandboxes } from './sandboxes.ts'
 import { takeSite, withoutSite } from './site-arguments.ts'
@@ -82,7 +84,7 @@ export type ToolContext = {
   /** Whether a paid model could get a file although no admin has allowed that. */
   lacksFileConsent?: (() => boolean) | undefined
   /** Undefined if memory is disabled. */
-  memory?: Pick<Memory, 'search' | 'find' | 'remember' | 'forget'> | undefined
+  memory?: MemoryOfTools | undefined
   /** Undefined without environments. */
   claude?: Claude | undefined
   /** Mail to the configured recipients. `send` throws if the server does not take it. */

@@ -6,10 +6,11 @@
 import { AppError, errorText, messageOf, toAppError } from '../base/errors.ts'
 import { visibleTo } from '../base/hidden-commands.ts'
 import { clean } from '../base/log.ts'
+import type { Requester } from '../base/requester.ts'
 import type { Decision } from '../safety/policy.ts'
 import type { Safety } from '../safety/safety.ts'
 import { taintOfResult, taintOfWords } from '../safety/taint-sources.ts'
-import { auditEntry, createActionStore, type Requester } from './action-store.ts'
+import { auditEntry, createActionStore } from './action-store.ts'
 import { createApprovalFlow, type GrantedApproval } from './approval-flow.ts'
 import { createClaims } from './claim.ts'
 import type {

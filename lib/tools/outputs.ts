@@ -1,5 +1,7 @@
 /** Keeps what actions have printed until their requesters ask. A mask can miss a password, so nothing goes to the disk. */
-import type { Action, Requester } from './action-store.ts'
+
+import type { Requester } from '../base/requester.ts'
+import type { Action } from './action-store.ts'
 import { scopeFor, toolNamed } from './registry.ts'
 
 export type Outputs = {

@@ -4,6 +4,7 @@
  */
 
 import { keyOf } from '../base/keys.ts'
+import type { Requester } from '../base/requester.ts'
 import { isRunToken } from '../base/requester.ts'
 import { keyIn, refIn } from '../base/sites.ts'
 import { isExempt } from '../base/tools/declared.ts'
@@ -11,7 +12,6 @@ import type { ToolRules } from '../base/tools/types.ts'
 import type { Decision, PolicyCaller, PolicyContext, Question } from '../safety/policy.ts'
 import type { Safety } from '../safety/safety.ts'
 import type { Target, TierRule } from '../safety/tiers.ts'
-import type { Requester } from './action-store.ts'
 import { siteOfArgs } from './site-arguments.ts'
 
 export type PolicyInput = {

@@ -1,7 +1,7 @@
 /** Lists all tools and finds them by name. */
 
+import type { Requester } from '../base/requester.ts'
 import { nearest } from '../base/suggest.ts'
-import type { Requester } from './action-store.ts'
 import { applicationList } from './applications/list.ts'
 import { applicationRestart } from './applications/restart.ts'
 import { applicationStop } from './applications/stop.ts'

@@ -1,6 +1,7 @@
 /** Gives a tool the one site that its call is for, and names that site in what comes back. */
 import { AppError, errorText } from '../base/errors.ts'
 import { isKeyOf } from '../base/keys.ts'
+import type { Requester } from '../base/requester.ts'
 import { nameOf } from '../base/sanitize.ts'
 import {
   DEFAULT_SITE,
@@ -15,7 +16,7 @@ import {
 } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
-import type { ActionStore, Requester } from './action-store.ts'
+import type { ActionStore } from './action-store.ts'
 import {
   type ActionTool,
   type OnBehalfOf,

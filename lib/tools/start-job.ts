@@ -1,8 +1,8 @@
 /** The part of an action that starts a job of lib/restores/ or lib/updates/, and tells where to follow it. */
 import { seconds, sleep } from '../base/clock.ts'
+import type { JobState } from '../base/job.ts'
 import { paths } from '../base/urls.ts'
 import type { JobSite } from '../job-steps/types.ts'
-import type { JobState } from '../jobs/types.ts'
 import type { Outcome } from '../proxmox/types.ts'
 import type { ClusterJobs, InputOf, KindName } from './cluster-jobs.ts'
 import { type OnBehalfOf, type PreparedAction, refusal, type ToolContext } from './define-tool.ts'

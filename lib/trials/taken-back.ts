@@ -2,10 +2,10 @@
 
 import { createHash } from 'node:crypto'
 import { days } from '../base/clock.ts'
+import type { Job } from '../base/job.ts'
 import { keyIn } from '../base/sites.ts'
 import { machineKey } from '../cluster/machine.ts'
 import type { Jobs } from '../jobs/jobs.ts'
-import type { Job } from '../jobs/types.ts'
 import type { InGuest, TrialInput } from './types.ts'
 
 /** A person who has pressed Undo has chosen the present state of the machine, whatever he has undone. */

@@ -1,6 +1,7 @@
 /** A trial is one attempt at a repair: keep, change, judge, and undo if it is broken. `kinds.ts` lists its kinds. */
 
 import type { Application } from '../applications/types.ts'
+import type { Left } from '../base/job.ts'
 import type { GoingBack } from '../changes/data/inspect.ts'
 import type { Change, Difference, FaultyFile, FileVersion } from '../changes/types.ts'
 import type { Owner } from '../cluster/inside/types.ts'
@@ -9,7 +10,6 @@ import type { Room } from '../job-steps/guard.ts'
 import type { ApprovedGuest, GuestMark } from '../job-steps/guest-mark.ts'
 import type { InSite, JobSite, Step } from '../job-steps/types.ts'
 import type { Jobs } from '../jobs/jobs.ts'
-import type { Left } from '../jobs/types.ts'
 import type { Cure } from '../judge/cure.ts'
 import type { Verdict } from '../judge/verdict.ts'
 import type { Backup } from '../restores/plan.ts'

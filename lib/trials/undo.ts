@@ -2,11 +2,11 @@
 
 import { toAppError } from '../base/errors.ts'
 import { someOf } from '../base/format.ts'
+import type { Job } from '../base/job.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { Difference } from '../changes/types.ts'
 import { machineKey } from '../cluster/machine.ts'
 import { once } from '../job-steps/step.ts'
-import type { Job } from '../jobs/types.ts'
 import { requireUndoable } from '../updates/former/packages.ts'
 import { requireNewerImages } from '../versions/image/plan.ts'
 import { FIND_SET_ASIDE } from '../versions/program/scripts.ts'

@@ -1,6 +1,7 @@
 /** Says in what state an update that ended badly has left its guest, and starts one that it shut down. */
 
 import { toAppError } from '../base/errors.ts'
+import type { FollowUp, Left } from '../base/job.ts'
 import { inspectElsewhere } from '../changes/data/inspect.ts'
 import { REFUSALS, whyNotStarted } from '../job-steps/destroy.ts'
 import { awaitIdle, eventsSince, seeGuest } from '../job-steps/guest-mark.ts'
@@ -11,7 +12,7 @@ import { recall } from '../job-steps/step.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import { seeZfs } from '../job-steps/zfs-guard.ts'
 import { isOnZfs, newerAreInTheWay } from '../job-steps/zfs-losses.ts'
-import type { FollowUp, Left, WindUpContext } from '../jobs/types.ts'
+import type { WindUpContext } from '../jobs/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import {
   AFTER,

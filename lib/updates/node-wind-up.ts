@@ -1,9 +1,10 @@
 /** Says in what state a job that ended badly has left its node, and starts the guests of its reboot. */
 import { errorText, toAppError } from '../base/errors.ts'
+import type { FollowUp, Left } from '../base/job.ts'
 import { nodeKey } from '../job-steps/holds.ts'
 import { followUpIn, leaveRunning } from '../job-steps/power.ts'
 import type { JobSite } from '../job-steps/types.ts'
-import type { FollowUp, Left, WindUpContext } from '../jobs/types.ts'
+import type { WindUpContext } from '../jobs/types.ts'
 import { clearNoout, describeNoout } from './node-ceph.ts'
 import { setMaintenance } from './node-ha.ts'
 import type { NodesInput, NodeUpdate } from './node-job.ts'

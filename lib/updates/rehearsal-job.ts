@@ -2,6 +2,7 @@
 
 import type { JobResult } from '../base/account/facts.ts'
 import { AppError, toAppError } from '../base/errors.ts'
+import type { Left } from '../base/job.ts'
 import { harmless } from '../base/sanitize.ts'
 import { refIn, textIn } from '../base/sites.ts'
 import { deleteOwnBackup } from '../job-steps/destroy.ts'
@@ -13,13 +14,7 @@ import { repeatable } from '../job-steps/step.ts'
 import { runTask } from '../job-steps/task.ts'
 import type { InSite, Step } from '../job-steps/types.ts'
 import { writerOf } from '../job-steps/writer.ts'
-import {
-  defineJob,
-  type JobKind,
-  type JobStep,
-  type Left,
-  type WindUpContext,
-} from '../jobs/types.ts'
+import { defineJob, type JobKind, type JobStep, type WindUpContext } from '../jobs/types.ts'
 import { describeHealth, type Health, readHealth } from '../judge/health.ts'
 import { awaitVerdict } from '../judge/verdict.ts'
 import type { GuestRef } from '../proxmox/guests.ts'

@@ -1,11 +1,11 @@
 /** How the last update or rehearsal of each guest ended. It is read from their jobs. */
 import { days, hours } from '../base/clock.ts'
+import type { Job, JobRequester } from '../base/job.ts'
 import { keyOf } from '../base/keys.ts'
 import { DEFAULT_SITE, type SiteId } from '../base/sites.ts'
 import { memoryOf } from '../job-steps/step.ts'
 import type { Step } from '../job-steps/types.ts'
 import type { Jobs } from '../jobs/jobs.ts'
-import type { Job, JobRequester } from '../jobs/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { JobServices } from '../restores/services.ts'
 import type { Window } from '../schedules/window.ts'

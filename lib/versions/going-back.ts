@@ -1,8 +1,8 @@
 /** Finds the changes whose revert brings a replaced version back. */
 
 import type { Change } from '../changes/types.ts'
+import type { WorkingVersion } from '../changes/working-version.ts'
 import { toVersionId } from './image/keeper.ts'
-import type { WorkingVersion } from './types.ts'
 
 /** These are arguments of `change_revert`. */
 export type GoingBack = { changes: number[]; packages?: string[] }

@@ -1,6 +1,8 @@
 /** Keeps the file of each package that a service uses, because many repositories serve only the newest version. */
+
+import type { InstalledVersion } from '../changes/working-version.ts'
 import { RUN_IN } from './scripts.ts'
-import type { InstalledVersion, Keeper } from './types.ts'
+import type { Keeper } from './types.ts'
 
 /**
  * Builds a package from its installed files. A configuration file that the owner has edited is left out: dpkg would

@@ -2,10 +2,10 @@
 import { days, isWithin } from '../base/clock.ts'
 import { isWorking } from '../changes/services/surveyor.ts'
 import type { Inspection } from '../changes/version-store.ts'
+import type { WorkingVersion } from '../changes/working-version.ts'
 import type { Inside } from '../cluster/inside/types.ts'
 import { isSameSubject } from './record.ts'
 import { FULL_PERCENT, findDisk, measureLack, TIGHT_PERCENT } from './room.ts'
-import type { WorkingVersion } from './types.ts'
 
 export type KeepingPlan = {
   keep: WorkingVersion[]

@@ -3,6 +3,7 @@ import { hours, seconds, sleep } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { someOf } from '../base/format.ts'
 import { harmless } from '../base/sanitize.ts'
+import type { WorkingVersion } from '../changes/working-version.ts'
 import { hasEnded, type Machine, machineKey, runOn } from '../cluster/machine.ts'
 import type { StorageState } from '../cluster/state/types.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
@@ -10,7 +11,6 @@ import { KEEPERS } from './keepers.ts'
 import { type KeepingPlan, pickForRoom } from './plan.ts'
 import { findDisk, LEAST_FOR_UPDATE, measurePoolRoom, UPDATE_PERCENT } from './room.ts'
 import { buildStart, REPORT } from './scripts.ts'
-import type { WorkingVersion } from './types.ts'
 
 const LONGEST_MS = hours(2)
 const LONGEST_PAUSE_MS = seconds(5)

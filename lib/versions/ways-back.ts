@@ -5,10 +5,10 @@ import type { Application } from '../applications/types.ts'
 import { isFileOf } from '../changes/services/compare.ts'
 import { listSupervisedWays } from '../changes/services/supervised.ts'
 import type { ServiceState } from '../changes/services/types.ts'
+import type { WorkingVersion } from '../changes/working-version.ts'
 import { findMachine } from '../cluster/state/machines.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import type { UpdateServices } from '../updates/services.ts'
-import type { WorkingVersion } from './types.ts'
 
 type Services = Pick<UpdateServices, 'siteOf' | 'tests'> & {
   isVital(site: JobSite['id'], vmid: number): boolean

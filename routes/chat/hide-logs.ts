@@ -2,9 +2,9 @@
 
 import type { Evidence } from '../../lib/base/account/problem.ts'
 import { mayReadLogs } from '../../lib/base/mask/log-access.ts'
+import type { Requester } from '../../lib/base/requester.ts'
 import { TELEGRAM } from '../../lib/chat/in-telegram.ts'
 import { withoutLogLines } from '../../lib/problems/log-evidence.ts'
-import type { Requester } from '../../lib/tools/action-store.ts'
 
 export const hideLogsFrom = <One extends { evidence: Evidence[] }>(
   reader: Requester | undefined,

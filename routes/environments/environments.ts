@@ -2,6 +2,7 @@
 
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
+import type { Job } from '../../lib/base/job.ts'
 import { type EnvironmentAction, environmentActions, paths } from '../../lib/base/urls.ts'
 import { CLEAN_STATE } from '../../lib/environments/build/find-container.ts'
 import { hostNameOf } from '../../lib/environments/build/services.ts'
@@ -9,7 +10,6 @@ import type { Environment } from '../../lib/environments/build/store.ts'
 import type { Environments } from '../../lib/environments/environments.ts'
 import { compareWithFile } from '../../lib/environments/files/applying.ts'
 import { type Difference, isOnlyPorts } from '../../lib/environments/files/differences.ts'
-import type { Job } from '../../lib/jobs/types.ts'
 import { runJson } from '../../views/claude/state.ts'
 import {
   type EnvironmentPage,

@@ -6,6 +6,7 @@ import { describeProblem } from '../../lib/base/account/problem.ts'
 import { days, hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { withStop } from '../../lib/base/format.ts'
+import type { Requester } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { isOfOneCheck } from '../../lib/incidents/mutes.ts'
 import { mayBeRemoved } from '../../lib/incidents/removal.ts'
@@ -14,7 +15,6 @@ import { readFileConsent } from '../../lib/llm/file-consent.ts'
 import { orderCause } from '../../lib/outages/errors/order-cause.ts'
 import { findQuestioned } from '../../lib/outages/record.ts'
 import { kindInfo } from '../../lib/problems/registry.ts'
-import type { Requester } from '../../lib/tools/action-store.ts'
 import {
   type IncidentPage,
   incidentDetailJson,

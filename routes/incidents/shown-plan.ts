@@ -1,9 +1,10 @@
 /** Decides whether the press of a button beside a diff also answers its confirmation. */
+
+import type { Requester } from '../../lib/base/requester.ts'
 import { splitKey } from '../../lib/base/sites.ts'
 import { readDifference } from '../../lib/changes/difference.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
 import { riskOf } from '../../lib/safety/risk.ts'
-import type { Requester } from '../../lib/tools/action-store.ts'
 import type { Plan } from '../../lib/tools/define-tool.ts'
 import { compareItems } from '../../views/incidents/changes.ts'
 import { type Difference, digestDifference } from '../../views/incidents/difference.ts'

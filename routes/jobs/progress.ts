@@ -1,7 +1,7 @@
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
+import type { Job } from '../../lib/base/job.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { buttonOf } from '../../lib/jobs/next-step.ts'
-import type { Job } from '../../lib/jobs/types.ts'
 import { inputOf } from '../../lib/problems/steps/plan.ts'
 import { RUNBOOK_JOB } from '../../lib/runbooks/job.ts'
 import type { Action } from '../../lib/tools/action-store.ts'

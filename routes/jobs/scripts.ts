@@ -1,8 +1,9 @@
 /** Reads the scripts of a job or an incident for an admin in person. Their text and output may hold passwords. */
+
+import type { Job } from '../../lib/base/job.ts'
+import type { Requester } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import type { Job } from '../../lib/jobs/types.ts'
-import type { Requester } from '../../lib/tools/action-store.ts'
 import { readReport, type ScriptReport, selectScriptJobs } from '../../lib/trials/script/record.ts'
 import { listFileChanges } from '../../lib/trials/script/words.ts'
 import type { ShownScript } from '../../views/jobs/scripts.ts'

@@ -1,10 +1,10 @@
 /** The buttons with which an admin gets back what a revert, an edit or a script has replaced. */
 import { basename } from 'node:path'
+import type { Job } from '../../lib/base/job.ts'
 import { parseKey } from '../../lib/base/keys.ts'
+import type { Requester } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Job } from '../../lib/jobs/types.ts'
 import type { FindingButton } from '../../lib/problems/types.ts'
-import type { Requester } from '../../lib/tools/action-store.ts'
 import { listOwnVersions, whyNoUndo } from '../../lib/trials/kept.ts'
 import { findScript, recallSecured } from '../../lib/trials/script/record.ts'
 import type { RouteServices } from '../context.ts'

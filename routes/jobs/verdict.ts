@@ -1,8 +1,8 @@
 /** Says in one sentence how a job stands. */
 import { describeRecovery } from '../../lib/base/account/incidents.ts'
 import { hasBadResult, jobSentence } from '../../lib/base/account/jobs.ts'
+import type { Job, StepRow } from '../../lib/base/job.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import type { Job, StepRow } from '../../lib/jobs/types.ts'
 import { inputOf } from '../../lib/problems/steps/plan.ts'
 import { RUNBOOK_JOB } from '../../lib/runbooks/job.ts'
 import { type JobCourse, nameStep, type Standing, type Verdict } from '../../views/jobs/progress.ts'

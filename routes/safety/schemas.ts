@@ -2,8 +2,8 @@
 
 import * as z from 'zod'
 import { moment } from '../../lib/base/output/encode.ts'
+import { repairChoices } from '../../lib/base/requester.ts'
 import { allowances } from '../../lib/safety/exceptions.ts'
-import { repairChoices } from '../../lib/safety/repair-choices.ts'
 
 export const stop = () =>
   z.strictObject({

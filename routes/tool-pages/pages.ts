@@ -2,10 +2,10 @@
 
 import { keyOf } from '../../lib/base/keys.ts'
 import { mayReadLogs } from '../../lib/base/mask/log-access.ts'
+import type { Requester } from '../../lib/base/requester.ts'
 import { disarmed } from '../../lib/base/sanitize.ts'
 import { refIn, splitKey } from '../../lib/base/sites.ts'
 import { readFileConsent } from '../../lib/llm/file-consent.ts'
-import type { Requester } from '../../lib/tools/action-store.ts'
 import { describeScript } from '../../lib/tools/changes/script-result.ts'
 import type { ReadResult } from '../../lib/tools/define-tool.ts'
 import type { Pages } from '../../lib/tools/pages/pages.ts'

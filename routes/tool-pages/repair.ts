@@ -2,10 +2,10 @@
 
 import { sleep } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
+import type { Job } from '../../lib/base/job.ts'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import type { Job } from '../../lib/jobs/types.ts'
 import { inputOf } from '../../lib/problems/steps/plan.ts'
 import { stepIn } from '../../lib/runbooks/step-in-site.ts'
 import { REPORT_OUTCOME_MS } from '../../lib/tools/approval-flow.ts'

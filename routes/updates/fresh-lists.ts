@@ -1,7 +1,7 @@
 /** Refreshes the package lists of VMs, and stale ones of containers, so that the card of an update names its packages. */
 import { hours, isWithin, seconds } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
-import type { Requester } from '../../lib/tools/action-store.ts'
+import type { Requester } from '../../lib/base/requester.ts'
 import type { AppContext } from '../context.ts'
 
 /** After this time the card is shown all the same, and says that more may be installed. */

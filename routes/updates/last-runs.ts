@@ -1,7 +1,8 @@
 /** What the newest job did to each guest and node, also if it ended before it had a result. */
+
+import type { Job, StepRow } from '../../lib/base/job.ts'
 import type { SiteId } from '../../lib/base/sites.ts'
 import type { Jobs } from '../../lib/jobs/jobs.ts'
-import type { Job, StepRow } from '../../lib/jobs/types.ts'
 import { AFTER, DOWNLOAD, type GuestsInput, kindIn } from '../../lib/updates/guest-notes.ts'
 import { isUpToDate, type Leftovers } from '../../lib/updates/leftovers.ts'
 import { leftBy } from '../../lib/updates/manager.ts'

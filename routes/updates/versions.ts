@@ -5,9 +5,9 @@ import { AppError } from '../../lib/base/errors.ts'
 import { isNodeRef } from '../../lib/base/keys.ts'
 import { keyIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { WorkingVersion } from '../../lib/changes/working-version.ts'
 import { findGoingBack } from '../../lib/versions/going-back.ts'
 import { wantAgain } from '../../lib/versions/record.ts'
-import type { WorkingVersion } from '../../lib/versions/types.ts'
 import {
   type GuestVersions,
   type KeptVersions,

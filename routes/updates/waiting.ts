@@ -2,12 +2,12 @@
 
 import { days, isWithin, seconds, sleep } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import type { Requester } from '../../lib/base/requester.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { needsReboot } from '../../lib/cluster/probes/commands/kernel.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import { factOn } from '../../lib/problems/fact-rules.ts'
 import { kernelOn, securityUpdates } from '../../lib/problems/subjects/updates.ts'
-import type { Requester } from '../../lib/tools/action-store.ts'
 import { warnOfNextRelease } from '../../lib/updates/application/obstacles.ts'
 import { describeLeftovers, hasLeftovers, type Leftovers } from '../../lib/updates/leftovers.ts'
 import type { Package } from '../../lib/updates/packages.ts'

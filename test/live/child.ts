@@ -9,7 +9,7 @@ import type { Io } from '../../cli/io.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { tokenFor } from '../../lib/config/cluster.ts'
-import type { Token } from '../../lib/proxmox/types.ts'
+import type { Token } from '../../lib/config/connections.ts'
 import type { RealConfig } from './target.ts'
 
 /** `off`: as `repairs.off`. `audit` and `runsIn` replace those of the configuration. */

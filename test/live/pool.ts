@@ -2,7 +2,7 @@
 import { hours } from '../../lib/base/clock.ts'
 import { AppError, messageOf } from '../../lib/base/errors.ts'
 import { RESTORE_POOL } from '../../lib/base/restore-pool.ts'
-import type { Token } from '../../lib/proxmox/types.ts'
+import type { Token } from '../../lib/config/connections.ts'
 import { quote } from '../../lib/ssh/command.ts'
 import { bootSector, DISK_MIB } from './boot-sector.ts'
 import type { Site } from './discover.ts'

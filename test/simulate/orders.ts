@@ -1,7 +1,7 @@
 /** What a person has ordered: the card as it was shown at its confirmation, and the state at that time. */
 import type { Guest } from '../../lab/world/types.ts'
 import { zfsOf } from '../../lab/world/zfs.ts'
-import type { Job } from '../../lib/jobs/types.ts'
+import type { Job } from '../../lib/base/job.ts'
 import type { Plan } from '../../lib/tools/define-tool.ts'
 import type { Scene } from './scene.ts'
 

@@ -2,7 +2,7 @@
 import { insideOf } from '../../lab/world/insides.ts'
 import { isRunning } from '../../lab/world/types.ts'
 import { hours, minutes } from '../../lib/base/clock.ts'
-import type { Job } from '../../lib/jobs/types.ts'
+import type { Job } from '../../lib/base/job.ts'
 import type { Order } from './orders.ts'
 import type { Scene } from './scene.ts'
 

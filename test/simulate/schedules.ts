@@ -1,6 +1,6 @@
 /** What a schedule of updates may do without a click, and what it must say. */
 import { hours } from '../../lib/base/clock.ts'
-import type { Job } from '../../lib/jobs/types.ts'
+import type { Job } from '../../lib/base/job.ts'
 import { addOrder } from './orders.ts'
 import type { Scene } from './scene.ts'
 

@@ -1,6 +1,6 @@
 /** Callers for the tests of the tools, and a person who confirms approvals. */
 
-import type { Requester } from '../../lib/tools/action-store.ts'
+import type { Requester } from '../../lib/base/requester.ts'
 import type { Approver } from '../../lib/tools/approvers.ts'
 import type { Plan } from '../../lib/tools/define-tool.ts'
 import { alice } from './cast.ts'

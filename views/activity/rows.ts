@@ -2,11 +2,11 @@
 
 import { incidentSentence } from '../../lib/base/account/incidents.ts'
 import { duration } from '../../lib/base/format.ts'
+import type { Job } from '../../lib/base/job.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { TaskState } from '../../lib/cluster/state/types.ts'
 import type { Severity } from '../../lib/events/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import type { Job } from '../../lib/jobs/types.ts'
 import { signOf as signOfEvent } from '../cluster/event-list.ts'
 import { describeObject, type TasksPage, taskSign } from '../cluster/tasks.ts'
 import { actionWords } from '../components/action-labels.ts'

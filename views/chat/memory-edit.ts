@@ -1,7 +1,7 @@
 /** The forms that add or edit a memory entry. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { Entry } from '../../lib/memory/entry.ts'
+import type { Entry } from '../../lib/tools/memory/entries.ts'
 import { button } from '../components/button.ts'
 import { field } from '../components/field.ts'
 import { glyph } from '../components/icons.ts'

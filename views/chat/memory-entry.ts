@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { dateTime, percent } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Entry } from '../../lib/memory/entry.ts'
+import type { Entry } from '../../lib/tools/memory/entries.ts'
 import { head, type PageBody, type Pair, pairLines, pairs } from '../cluster/page-header.ts'
 import { glyph } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'

@@ -1,6 +1,6 @@
 /** The memory as text. */
 import { count } from '../../lib/base/format.ts'
-import type { Entry } from '../../lib/memory/entry.ts'
+import type { Entry } from '../../lib/tools/memory/entries.ts'
 import { shown } from '../components/safe-text.ts'
 import { columns } from '../components/text-table.ts'
 import { endWords, type MemoryPage, NOTHING } from './memory.ts'

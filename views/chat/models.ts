@@ -2,10 +2,10 @@
 
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
+import type { ModelsConfig } from '../../lib/config/model-settings.ts'
 import type { Finding } from '../../lib/llm/connection-test.ts'
 import type { FileConsent } from '../../lib/llm/file-consent.ts'
 import type { ProviderStatus } from '../../lib/llm/llm.ts'
-import type { ModelsConfig } from '../../lib/llm/models.ts'
 import { block, ending, ownPasswordField } from '../account/block.ts'
 import { faultLine } from '../account/login.ts'
 import { type SettingsPart, settingsPart } from '../account/parts.ts'

@@ -1,9 +1,10 @@
 /** The cluster in a few figures and sentences: what `jarvis status` prints and scripts read. */
 
+import type { GuestCondition } from '../../lib/base/conditions.ts'
 import { bytes, count, duration, percent } from '../../lib/base/format.ts'
 import { clean } from '../../lib/base/log.ts'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
-import type { ClusterSnapshot, GuestCondition, NodeState } from '../../lib/cluster/state/types.ts'
+import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 
 export type Brief = {

@@ -1,9 +1,9 @@
 /** The configuration of a guest in plain words: cores, memory, disks, network, start-up. */
 
+import type { GuestKind } from '../../lib/base/conditions.ts'
 import { bytes, DASH } from '../../lib/base/format.ts'
 import { cut } from '../../lib/base/text/columns.ts'
 import type { GuestConfig } from '../../lib/proxmox/guest-decode.ts'
-import type { GuestKind } from '../../lib/proxmox/types.ts'
 import { shown } from '../components/safe-text.ts'
 
 type Config = Pick<GuestConfig, 'all' | 'onboot' | 'protection' | 'tags' | 'description'>

@@ -1,5 +1,6 @@
 /** Figures, times and states of the cluster snapshot, worded the same in every panel. */
 
+import type { GuestKind, Reach } from '../../lib/base/conditions.ts'
 import { reasonWords } from '../../lib/base/display-names.ts'
 import {
   bytes,
@@ -10,8 +11,7 @@ import {
   type Figure,
   timeOfDay,
 } from '../../lib/base/format.ts'
-import type { GuestState, Reach, Use } from '../../lib/cluster/state/types.ts'
-import type { GuestKind } from '../../lib/proxmox/types.ts'
+import type { GuestState, Use } from '../../lib/cluster/state/types.ts'
 import type { Moment } from './panel-state.ts'
 import { shown } from './safe-text.ts'
 

@@ -1,10 +1,10 @@
 /** An environment as one line: what it does, where it is, how long it stays. */
 import { stepTitle } from '../../lib/base/display-names.ts'
 import { duration } from '../../lib/base/format.ts'
+import type { Job } from '../../lib/base/job.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Environment } from '../../lib/environments/build/store.ts'
 import type { EnvironmentState } from '../../lib/environments/state.ts'
-import type { Job } from '../../lib/jobs/types.ts'
 import type { State } from '../components/icons.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'

@@ -3,9 +3,9 @@
 import { html } from 'hono/html'
 import { isServiceOutage } from '../../lib/base/account/problem.ts'
 import { minutes } from '../../lib/base/clock.ts'
+import type { JobState } from '../../lib/base/job.ts'
 import { FIX_MINUTES } from '../../lib/base/tools/model-permissions.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { JobState } from '../../lib/jobs/types.ts'
 import type { ToolStep } from '../../lib/problems/steps/plan.ts'
 import type {
   Diagnosis,

@@ -1,9 +1,9 @@
 /** How a person fixes an incident: why no runbook does, the commands, and the link into Proxmox. */
 
 import { html } from 'hono/html'
+import type { Job } from '../../lib/base/job.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import type { Job } from '../../lib/jobs/types.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'
 import { panel } from '../components/panel.ts'

@@ -1,5 +1,5 @@
 import { duration } from '../../lib/base/format.ts'
-import type { Job } from '../../lib/jobs/types.ts'
+import type { Job } from '../../lib/base/job.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'

@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { TokenRole } from '../../lib/proxmox/types.ts'
+import type { TokenRole } from '../../lib/config/connections.ts'
 import type { Defaults } from '../../lib/setup/wizard/proposal.ts'
 import type { PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'

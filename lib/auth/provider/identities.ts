@@ -7,6 +7,7 @@ import { AppError } from '../../base/errors.ts'
 import type { Bus } from '../../base/event-bus.ts'
 import { clean } from '../../base/log.ts'
 import type { By } from '../../base/requester.ts'
+import type { ProviderSettings } from '../../config/login.ts'
 import type { Db } from '../../db/db.ts'
 import type { Events } from '../../events/types.ts'
 import { type Account, type Accounts, insertAccount } from '../accounts.ts'
@@ -16,7 +17,6 @@ import type { People } from '../people.ts'
 import { newSecret, type Random } from '../secret.ts'
 import type { Sessions } from '../sessions.ts'
 import type { Person } from './open-id.ts'
-import type { ProviderSettings } from './provider.ts'
 
 /** A person of the provider who may open an account. */
 export type Identity = {

@@ -3,8 +3,8 @@
  * browser that began it can finish it.
  */
 import { AppError } from '../../base/errors.ts'
+import type { ProviderSettings } from '../../config/login.ts'
 import type { Account, Accounts } from '../accounts.ts'
-import type { Scope } from '../auth.ts'
 import { type AttemptCounter, countAttempt } from '../count-attempt.ts'
 import type { Owner } from '../factors/factor-settings.ts'
 import type { SealedSteps } from '../factors/sealed-steps.ts'
@@ -13,20 +13,6 @@ import { network } from '../login-throttle.ts'
 import type { UnconfirmedLogins } from '../unconfirmed.ts'
 import type { Identities } from './identities.ts'
 import type { Checks, OpenId } from './open-id.ts'
-
-/** The setting `login.oidc`. */
-export type ProviderSettings = {
-  /** What people call it: `Authelia`. */
-  name: string
-  issuer: string
-  clientId: string
-  /** Read at each use; undefined for a public client. */
-  clientSecret(): string | undefined
-  /** The claim that lists a person's groups. */
-  claim: string
-  /** The groups that get an account, by its role. */
-  roles: Record<Scope, readonly string[]>
-}
 
 /** `redirect`: the address here to which the provider returns. */
 export type ProviderStep = {

@@ -1,5 +1,5 @@
-import type { Job } from '../../jobs/types.ts'
 import { someOf } from '../format.ts'
+import type { Job } from '../job.ts'
 import { refIn } from '../sites.ts'
 import type { JobResult } from './facts.ts'
 

@@ -5,15 +5,13 @@ import { join } from 'node:path'
 import { type Clock, hours } from '../../base/clock.ts'
 import { errorText, toAppError } from '../../base/errors.ts'
 import { writePrivateFile } from '../../base/private-file.ts'
+import type { AcmeSettings } from '../../config/acme.ts'
 import type { Pair } from '../authority.ts'
 import { coversHost, factsOf } from '../inspect.ts'
 import { type PairFile, readPair, writePair } from '../pair-file.ts'
-import { type AcmeServer, openAcme } from './client.ts'
+import { openAcme } from './client.ts'
 import type { DnsProvider } from './dns.ts'
 import { orderCertificate } from './order.ts'
-
-/** `names`: host names, or `*.home.example.com`. */
-export type AcmeSettings = AcmeServer & { names: string[]; email?: string | undefined }
 
 /** `again`: when the next attempt is due. Times in milliseconds since 1970. */
 export type AcmeFailure = { at: number; again: number; count: number; reason: string }

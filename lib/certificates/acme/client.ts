@@ -5,13 +5,7 @@ import { createHash, createPrivateKey, createPublicKey, type KeyObject, sign } f
 import { request } from 'node:https'
 import { AppError, messageOf } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
-
-export type AcmeServer = {
-  /** URL of its directory. */
-  directory: string
-  /** PEM of the authority that signed the server's own certificate, if it is a private one. */
-  ca?: string | undefined
-}
+import type { AcmeServer } from '../../config/acme.ts'
 
 export type AcmeAnswer<T> = { body: T; text: string; location: string; retryAfterMs: number }
 

@@ -1,6 +1,7 @@
 /** What the rules answer, and how the texts of look-ups become one answer. */
+
+import type { Requester } from '../../base/requester.ts'
 import type { PresentProblem } from '../../incidents/incidents.ts'
-import type { Requester } from '../../tools/action-store.ts'
 import { type Lookup, type Said, together } from '../lookups/lookup.ts'
 import { type IntentContext, plainText } from '../lookups/saying.ts'
 import type { Extras, PageLink } from '../text.ts'

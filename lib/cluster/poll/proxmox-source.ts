@@ -1,9 +1,11 @@
 /** The read-only part of the Proxmox client that the snapshot needs. */
+
+import type { GuestKind } from '../../base/conditions.ts'
+import type { TokenRole } from '../../config/connections.ts'
 import type { Health } from '../../proxmox/health.ts'
 import type {
   BackupJob,
   ClusterStatus,
-  GuestKind,
   GuestStatus,
   NotBackedUp,
   Permissions,
@@ -14,7 +16,6 @@ import type {
   StorageRow,
   TaskRow,
   Timeframe,
-  TokenRole,
   Vmid,
 } from '../../proxmox/types.ts'
 

@@ -2,11 +2,13 @@
  * State of each guest, from its row and the state of its node. Proxmox reports `running` for 290 s
  * after a node died, and then drops the name (measured on PVE 9.2.11), so the node's state decides.
  */
+
+import type { GuestCondition } from '../../base/conditions.ts'
 import type { GuestResource, Vmid } from '../../proxmox/types.ts'
 import { statusOf } from '../poll/direct-states.ts'
 import type { Net, Readings } from '../poll/readings.ts'
 import { useOf } from './nodes.ts'
-import type { ClusterSnapshot, GuestCondition, GuestState, NodeState } from './types.ts'
+import type { ClusterSnapshot, GuestState, NodeState } from './types.ts'
 
 /** Below this IO delay, the disk rate of a guest would only make its state change with each poll. */
 const NOTABLE_IO_WAIT = 0.05

@@ -1,5 +1,6 @@
 /** State of each node: reachability from `/cluster/status`, load from its resource row. */
 import { isFresh } from '../../base/clock.ts'
+import type { Reach } from '../../base/conditions.ts'
 import { isConsoleTask } from '../../base/task-types.ts'
 import { grantInstruction } from '../../proxmox/grants.ts'
 import { holds } from '../../proxmox/rights.ts'
@@ -7,7 +8,7 @@ import type { ClusterNode, NodeResource } from '../../proxmox/types.ts'
 import type { Readings } from '../poll/readings.ts'
 import type { Checkup } from '../probes/checkup/parse.ts'
 import { plannedDown } from './last-known.ts'
-import type { ClusterSnapshot, NodeState, Reach, Use } from './types.ts'
+import type { ClusterSnapshot, NodeState, Use } from './types.ts'
 
 /** Milliseconds. Rates of nodes are read once a minute; older ones are not shown. */
 const RATES_LIMIT_MS = 200_000

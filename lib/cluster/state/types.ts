@@ -2,8 +2,10 @@
  * Types of the cluster snapshot. Units: bytes, fractions from 0 to 1, seconds for durations, ms
  * since 1970 for points in time.
  */
+
+import type { GuestCondition, GuestKind, PlannedDown, Reach } from '../../base/conditions.ts'
 import type { SiteId } from '../../base/sites.ts'
-import type { GuestKind, Upid, Vmid } from '../../proxmox/types.ts'
+import type { Upid, Vmid } from '../../proxmox/types.ts'
 
 /** Status of one source. `at`: last successful read; undefined = none yet. */
 export type Part = {
@@ -80,11 +82,6 @@ export type Votes = {
   assumed?: true
 }
 
-export type Reach = 'online' | 'offline' | 'unknown'
-
-/** What somebody has asked a node to do. */
-export type PlannedDown = 'reboot' | 'shutdown'
-
 export type NodeState = InSite & {
   name: string
   aliases: string[]
@@ -157,9 +154,6 @@ export type Sensor = {
 
 /** Bytes. `total`: what can be used, without the space that a file system keeps for root. */
 export type Use = { used: number; total: number }
-
-/** `unknown`: the node is off or does not answer. `other`: a status that we do not know. */
-export type GuestCondition = 'running' | 'stopped' | 'paused' | 'unknown' | 'other'
 
 export type GuestState = InSite & {
   vmid: Vmid

@@ -3,10 +3,10 @@
  * those of a node, where the same SSH key logs in as root. Its MAC address is chosen by Proxmox.
  */
 import { AppError } from '../../base/errors.ts'
+import type { SshHost } from '../../config/connections.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import { createHostKeys, type HostKey } from '../../ssh/host-keys.ts'
-import type { SshHost } from '../../ssh/hosts.ts'
 import { createSsh, type Ssh, type SshOptions } from '../../ssh/ssh.ts'
 import type { BuildServices } from './services.ts'
 

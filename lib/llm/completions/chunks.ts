@@ -1,10 +1,11 @@
 /** Reads the stream of OpenAI's chat completions API, as the servers that imitate it write it. */
 import { randomUUID } from 'node:crypto'
 import type OpenAI from 'openai'
+import type { Usage } from '../../base/model-usage.ts'
 import { limitLength } from '../answer.ts'
 import { parseArguments } from '../arguments.ts'
 import type { Watch } from '../local-health.ts'
-import type { Message, Prompt, RawPart, Stop, Usage } from '../types.ts'
+import type { Message, Prompt, RawPart, Stop } from '../types.ts'
 import { createRepetitionCheck } from './repetition.ts'
 import { createTextCallReader } from './text-calls.ts'
 import { createThoughtFilter, type Habits } from './thoughts.ts'

@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto'
 import type Anthropic from '@anthropic-ai/sdk'
 import { seconds } from '../../base/clock.ts'
+import type { Usage } from '../../base/model-usage.ts'
 import { estimateTokens, limitLength, readAnswer, THINKING_TOKENS } from '../answer.ts'
 import { readKey } from '../api-key.ts'
 import { parseArguments } from '../arguments.ts'
@@ -19,7 +20,7 @@ import {
   validName,
   withCurrentData,
 } from '../text.ts'
-import type { LlmRequest, Message, ModelProvider, Prompt, RawPart, Stop, Usage } from '../types.ts'
+import type { LlmRequest, Message, ModelProvider, Prompt, RawPart, Stop } from '../types.ts'
 import type { CloudOptions, CloudProvider } from './cloud.ts'
 
 export type ClaudeOptions = CloudOptions & { patience?: SilenceLimits }

@@ -1,8 +1,9 @@
 /** What a paid provider is, and how to define one that has OpenAI's chat completions API. */
 
 import { type Clock, minutes } from '../../base/clock.ts'
+import type { ApiKey } from '../../config/model-settings.ts'
 import { readAnswer, THINKING_TOKENS } from '../answer.ts'
-import { type ApiKey, readKey } from '../api-key.ts'
+import { readKey } from '../api-key.ts'
 import { createCompletions, openClient } from '../completions/client.ts'
 import { ModelError } from '../failures.ts'
 import { createFetchWithoutTimeout } from '../fetch-without-timeout.ts'

@@ -5,8 +5,9 @@
  */
 import { type Clock, minutes, seconds } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
+import type { LocalConfig } from '../../config/model-settings.ts'
 import { estimateTokens, readAnswer, THINKING_TOKENS } from '../answer.ts'
-import { type ApiKey, readKey } from '../api-key.ts'
+import { readKey } from '../api-key.ts'
 import { createCompletions } from '../completions/client.ts'
 import type { Habits } from '../completions/thoughts.ts'
 import { ModelError } from '../failures.ts'
@@ -14,19 +15,6 @@ import { createFetchWithoutTimeout } from '../fetch-without-timeout.ts'
 import type { Watch } from '../local-health.ts'
 import type { LlmRequest, ModelChoice, ModelProvider, RawPart } from '../types.ts'
 import { createLocalServer, type LocalServer, type ServerState } from './local-server.ts'
-
-export type LocalConfig = {
-  /** With or without `/v1`. */
-  url: string
-  /** Model name on the server. Default: the one that is loaded. */
-  model?: string | undefined
-  apiKey?: ApiKey | undefined
-  /** Overrides the context window that the server reports. */
-  contextTokens?: number | undefined
-  loadMinutes: number
-  firstMinutes: number
-  pauseSeconds: number
-}
 
 export type Local = ModelProvider & {
   choice(): ModelChoice

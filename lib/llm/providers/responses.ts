@@ -1,5 +1,6 @@
 /** Asks a model through OpenAI's Responses API, the only way in which its current models take tools. */
 import type OpenAI from 'openai'
+import type { Usage } from '../../base/model-usage.ts'
 import { estimateTokens, limitLength, THINKING_TOKENS } from '../answer.ts'
 import { parseArguments } from '../arguments.ts'
 import type { Watch } from '../local-health.ts'
@@ -11,7 +12,7 @@ import {
   validName,
   withCurrentData,
 } from '../text.ts'
-import type { Message, Prompt, RawPart, Stop, Usage } from '../types.ts'
+import type { Message, Prompt, RawPart, Stop } from '../types.ts'
 
 type Item = OpenAI.Responses.ResponseInputItem
 type Question = {

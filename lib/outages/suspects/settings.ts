@@ -4,9 +4,8 @@ import { days, hours, minutes, seconds } from '../../base/clock.ts'
 import { list } from '../../base/format.ts'
 import { isRevertible } from '../../changes/settings.ts'
 import type { Change, SettingChange } from '../../changes/types.ts'
-import { isBrokenInside } from '../decide.ts'
 import { meaningOf } from '../reasons.ts'
-import { listDiagnoses, type Suspect } from '../record.ts'
+import { isBrokenInside, listDiagnoses, type Suspect } from '../record.ts'
 import type { Failure } from './types.ts'
 
 /** `goodStartAt`: the last start after which it worked. `isFirstStart`: it has not worked since a later one. Times in ms. */

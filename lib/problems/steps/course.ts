@@ -4,7 +4,7 @@
  */
 
 import { days, hours, minutes, seconds } from '../../base/clock.ts'
-import type { Job } from '../../jobs/types.ts'
+import type { Job } from '../../base/job.ts'
 import { isUnasked } from '../../outages/decide.ts'
 import type { FileToEdit } from './faulty-file.ts'
 import type { DecidedPlan } from './plan.ts'

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { Phrase } from '../../base/action-names.ts'
-import type { Job } from '../../jobs/types.ts'
+import type { Job } from '../../base/job.ts'
 import type { Decision } from '../../outages/decide.ts'
 import type { Fault } from '../../outages/same-fault.ts'
 import type { Repair, RepairWords, Tries } from '../repair.ts'

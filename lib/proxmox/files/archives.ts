@@ -1,9 +1,9 @@
 /** What the name of a backup and the configuration in it say about its guest. */
 
+import type { GuestKind } from '../../base/conditions.ts'
 import type { Proxmox } from '../client.ts'
 import { path } from '../path.ts'
 import type { CallOptions } from '../request.ts'
-import type { GuestKind } from '../types.ts'
 
 export const kindOf = (volid: string): GuestKind =>
   /vzdump-(?:lxc|openvz)-|:backup\/ct\//.test(volid) ? 'lxc' : 'qemu'

@@ -1,6 +1,7 @@
 /** Reads past investigations, and what became of their proposals, from the stored jobs. */
+
+import type { Job } from '../../base/job.ts'
 import { guestKey } from '../../job-steps/holds.ts'
-import type { Job } from '../../jobs/types.ts'
 import { readNewError } from '../../trials/new-error.ts'
 import {
   findScript,

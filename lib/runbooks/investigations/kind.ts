@@ -1,5 +1,5 @@
 /** Tells the job of a model from other jobs. */
-import type { Job } from '../../jobs/types.ts'
+import type { Job } from '../../base/job.ts'
 
 export const INVESTIGATION = 'investigation'
 

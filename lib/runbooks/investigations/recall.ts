@@ -1,8 +1,8 @@
 /** Notes the script that has ended an outage, and finds it again when the same error returns. */
 import { dateTime } from '../../base/format.ts'
+import type { Job } from '../../base/job.ts'
 import { guestKey } from '../../job-steps/holds.ts'
 import { recall } from '../../job-steps/step.ts'
-import type { Job } from '../../jobs/types.ts'
 import { FORMER_ERRORS } from '../../trials/check.ts'
 import { identifyErrors } from '../../trials/new-error.ts'
 import { findScript, toSaved } from '../../trials/script/record.ts'

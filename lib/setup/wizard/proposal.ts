@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { refIn, type SiteId } from '../../base/sites.ts'
 import type { SiteConfig } from '../../config/cluster.ts'
 import type { Config } from '../../config/config.ts'
-import type { TokenRole } from '../../proxmox/types.ts'
+import type { TokenRole } from '../../config/connections.ts'
 import { nothingExists, plan, type Step, userOf, versionOf } from '../plan.ts'
 import { configOf } from '../site-file.ts'
 import {

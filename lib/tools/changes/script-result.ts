@@ -1,7 +1,8 @@
 /** Tells the requester of a script what it has printed, and which files have changed. */
+
+import type { Job } from '../../base/job.ts'
 import { quoted } from '../../base/sanitize.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
-import type { Job } from '../../jobs/types.ts'
 import { findScript, readReport } from '../../trials/script/record.ts'
 import { listFileChanges } from '../../trials/script/words.ts'
 import { MAX_LOG_BYTES } from '../text-table.ts'

@@ -3,7 +3,8 @@
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
-import type { TaskStatus, TokenRole } from '../../proxmox/types.ts'
+import type { TokenRole } from '../../config/connections.ts'
+import type { TaskStatus } from '../../proxmox/types.ts'
 import { isUpid, parseUpid } from '../../proxmox/upid.ts'
 import {
   defineActionTool,

@@ -1,11 +1,11 @@
 /** What the tools for environments share: their arguments, their targets, and how they follow jobs. */
 import * as z from 'zod'
 import { seconds, sleep } from '../../base/clock.ts'
+import type { Job, JobRequester } from '../../base/job.ts'
 import { keyOf } from '../../base/keys.ts'
 import { paths } from '../../base/urls.ts'
 import type { Environment } from '../../environments/build/store.ts'
 import type { Environments } from '../../environments/environments.ts'
-import type { Job, JobRequester } from '../../jobs/types.ts'
 import type { Outcome, Write } from '../../proxmox/types.ts'
 import type { Target } from '../../safety/tiers.ts'
 import {

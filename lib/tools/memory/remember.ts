@@ -4,10 +4,10 @@
  */
 import * as z from 'zod'
 import { harmless } from '../../base/sanitize.ts'
-import type { Remembered } from '../../memory/memory.ts'
-import { rememberable } from '../../memory/tiers.ts'
 import { defineActionTool, type PreparedAction, refusal, type ToolContext } from '../define-tool.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
+import type { Remembered } from './entries.ts'
+import { rememberable } from './entries.ts'
 
 const NAME = /^[\w.:@%+/-]{1,120}$/
 

@@ -1,9 +1,9 @@
 /** What tools take from the pages, so that both show and offer the same. routes/tool-pages/ provides it. */
 
 import { AppError } from '../../base/errors.ts'
+import type { Job, JobRequester } from '../../base/job.ts'
 import type { SiteId } from '../../base/sites.ts'
-import type { Job, JobRequester } from '../../jobs/types.ts'
-import type { Fixer } from '../../llm/fixer.ts'
+import type { Fixer } from '../../base/tools/model-permissions.ts'
 import type { Announcement } from '../../outages/presence/announcements.ts'
 import type { ReadResult, ToolCall, ToolContext } from '../define-tool.ts'
 import type { Reader, Result, ToolRequest } from '../types.ts'

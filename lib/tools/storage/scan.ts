@@ -9,8 +9,9 @@ import { toAppError } from '../../base/errors.ts'
 import { bytes, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
+import type { TokenRole } from '../../config/connections.ts'
 import { held } from '../../proxmox/rights.ts'
-import type { StorageContent, StorageRow, TokenRole } from '../../proxmox/types.ts'
+import type { StorageContent, StorageRow } from '../../proxmox/types.ts'
 import {
   defineActionTool,
   type PreparedAction,

@@ -1,10 +1,11 @@
 /** What the job of a script stores, and how pages and models read it. */
+
+import type { Job } from '../../base/job.ts'
 import { keyIn } from '../../base/sites.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { defineRecord } from '../../job-steps/record.ts'
 import type { Step } from '../../job-steps/types.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
-import type { Job } from '../../jobs/types.ts'
 import { CHANGE, CHECK, KEEP, type Place, type TrialInput } from '../types.ts'
 import type { KeptFiles } from './in-guest.ts'
 import type { Comparison, ScriptPart, Secured } from './types.ts'

@@ -1,8 +1,8 @@
 /** How far a run of the schedule has come. It is computed anew from jobs and looks, so a restart loses nothing. */
 import { isWithin, minutes } from '../../base/clock.ts'
+import type { Job } from '../../base/job.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import type { JobSite } from '../../job-steps/types.ts'
-import type { Job } from '../../jobs/types.ts'
 import { type GuestsInput, kindIn } from '../guest-notes.ts'
 import type { UpdateKind } from '../looks.ts'
 import type { Package } from '../packages.ts'

@@ -1,8 +1,9 @@
 /** Keeps an image as an archive. A tag would survive neither `docker image prune -a` nor Watchtower's forced removal. */
 import type { Survey } from '../../changes/services/types.ts'
+import type { InstalledVersion } from '../../changes/working-version.ts'
 import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import { VERSION_LABEL } from '../../updates/images/scripts.ts'
-import { type InstalledVersion, type Keeper, locateVersion } from '../types.ts'
+import { type Keeper, locateVersion } from '../types.ts'
 import { PRINT_WEIGHTS } from './data-script.ts'
 import { PRINT_RECORD } from './record-script.ts'
 

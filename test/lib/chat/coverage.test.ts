@@ -2,9 +2,9 @@
 
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { Requester } from '../../../lib/base/requester.ts'
 import { orderedTools } from '../../../lib/chat/intents/order-calls.ts'
 import { snapshotLookups } from '../../../lib/chat/lookups/index.ts'
-import type { Requester } from '../../../lib/tools/action-store.ts'
 import { tools } from '../../../lib/tools/registry.ts'
 import { lookupsOf } from '../../../routes/chat/lookups/index.ts'
 import { createRules } from '../../../routes/chat/rule-answers.ts'

@@ -1,7 +1,7 @@
 /** What an answer says when it was cut, and what a paid model is sent, with a real client. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Requester } from '../../../lib/tools/action-store.ts'
+import type { Requester } from '../../../lib/base/requester.ts'
 import { converse, openConversation, settled } from '../../support/chat.ts'
 
 type TestJarvis = Awaited<ReturnType<typeof openConversation>>

@@ -1,8 +1,8 @@
 /** Orders by word, without a model: real tool executor, simulated cluster. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { Requester } from '../../../lib/base/requester.ts'
 import { createIntents } from '../../../lib/chat/intents.ts'
-import type { Requester } from '../../../lib/tools/action-store.ts'
 import { calls, converse, desk, openConversation, said, settled } from '../../support/chat.ts'
 import { stateIn } from '../../support/test-jarvis.ts'
 import { everyday, scoreMessage } from './everyday.ts'

@@ -1,11 +1,11 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { Usage } from '../../../lib/base/model-usage.ts'
 import { dayStart, daysOfMonth, monthStart, nextDay, nextMonth } from '../../../lib/llm/calendar.ts'
 import { createBreakers } from '../../../lib/llm/circuit-breaker.ts'
 import { type CallRecord, type CostStore, createCostStore } from '../../../lib/llm/cost-store.ts'
 import { costsOf } from '../../../lib/llm/costs.ts'
 import { readPrices } from '../../../lib/llm/prices.ts'
-import type { Usage } from '../../../lib/llm/types.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
 

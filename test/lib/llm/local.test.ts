@@ -8,7 +8,8 @@ import {
   type Reply,
   startLlmLab,
 } from '../../../lab/llm/server.ts'
-import { createLocal, type Local, type LocalConfig } from '../../../lib/llm/providers/local.ts'
+import type { LocalConfig } from '../../../lib/config/model-settings.ts'
+import { createLocal, type Local } from '../../../lib/llm/providers/local.ts'
 import type { LlmRequest } from '../../../lib/llm/types.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
 import { guestStart, heard, question, streamOf } from '../../support/llm.ts'

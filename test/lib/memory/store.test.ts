@@ -4,7 +4,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days, hours, minutes } from '../../../lib/base/clock.ts'
 import { MAX_TEXT } from '../../../lib/memory/entry.ts'
-import { type Rememberable, type Tier, tierNames, tiers } from '../../../lib/memory/tiers.ts'
+import { tierNames, tiers } from '../../../lib/memory/tiers.ts'
+import type { Rememberable, Tier } from '../../../lib/tools/memory/entries.ts'
 import { alice, butler, openStage, refusal, type Stage, said } from './memory-store.ts'
 
 const store = suite<Stage>('memory: store')

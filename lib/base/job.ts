@@ -1,0 +1,71 @@
+/** A job as it is stored and shown. lib/jobs/ runs it. Times are in ms since 1970. */
+import type { JobFacts } from './account/facts.ts'
+import type { Requester } from './requester.ts'
+
+export type JobState = 'running' | 'done' | 'failed' | 'cancelled'
+
+export type StepState = 'waiting' | 'running' | 'done' | 'failed' | 'skipped'
+
+/** For whom a job acts. It survives a restart, a session does not. */
+export type JobRequester = Omit<Requester, 'session'> & {
+  /** Who has tried it again last. From then on it depends on their rights. */
+  continuedBy?: Pick<Requester, 'kind' | 'name' | 'scope' | 'token'> | undefined
+}
+
+/** `approval`: the one that it waits for. `hasFailed`: it is done, but what it has tested does not work. */
+export type StepFacts = { approval?: number; hasFailed?: boolean }
+
+export type StepRow = StepFacts & {
+  name: string
+  /** Shown instead of the name. Not stored. */
+  title?: string | undefined
+  phase?: string | undefined
+  /** Its last attempt in the log of the job, in characters; no `to` while it runs. */
+  log?: { from: number; to: number | undefined } | undefined
+  state: StepState
+  /** 0 = never started. */
+  attempt: number
+  /** What it does now, or how it ended. */
+  text?: string | undefined
+  startedAt?: number | undefined
+  endedAt?: number | undefined
+}
+
+/** The one button after a bad end: a call of a tool, with `cluster` if its site has an id. */
+export type FollowUp = { text: string; tool: string; args: Record<string, unknown> }
+
+/** What a job left when it ended badly. */
+export type Left = {
+  /** Whole sentences: `302 adguard is unchanged, and runs again.` */
+  text: string
+  /** The object that they are about, if the job has several. */
+  key?: string | undefined
+  /** Nothing is left to do, so a job that was cancelled needs no attention. */
+  isAsBefore?: boolean | undefined
+  /** Data may be gone, which a later job of the same kind does not make good. */
+  mayLackData?: boolean | undefined
+  followUp?: FollowUp | undefined
+}
+
+export type Job = JobFacts & {
+  id: number
+  kind: string
+  /** Key of what it works on, such as `guest/303`. Only one job per target is open. */
+  target: string
+  title: string
+  input: unknown
+  by: JobRequester
+  state: JobState
+  /** How it ended: the error, and then the state that it left. */
+  text?: string | undefined
+  left?: Left | undefined
+  /** Why its approval no longer holds. */
+  lapsed?: string | undefined
+  /** It ended badly, and nobody has dealt with that yet. */
+  needsAttention?: boolean | undefined
+  startedAt: number
+  endedAt?: number | undefined
+  steps: StepRow[]
+  /** Characters. */
+  logSize: number
+}
