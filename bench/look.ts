@@ -1,12 +1,12 @@
 /** `npm run bench -- look FILE NODE [VMID…]`: what looking into containers costs a real node. */
 import { resolve } from 'node:path'
 import { minutes, seconds, systemClock } from '../lib/base/clock.ts'
+import { loadConfig } from '../lib/base/config/config.ts'
 import { messageOf } from '../lib/base/errors.ts'
 import { parseLook } from '../lib/cluster/inside/parse.ts'
 import { LOOK } from '../lib/cluster/inside/script.ts'
 import { runOn } from '../lib/cluster/machine.ts'
 import { runProbe } from '../lib/cluster/probes/command.ts'
-import { loadConfig } from '../lib/config/config.ts'
 import { withSsh } from '../lib/setup/doctor/ssh.ts'
 import type { Ssh } from '../lib/ssh/ssh.ts'
 import { pause, root } from './frame.ts'

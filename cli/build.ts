@@ -15,7 +15,7 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { build } from 'esbuild'
 import { COMMON_PASSWORDS } from '../lib/auth/password.ts'
-import { COMMIT_FILE, readCommit } from '../lib/config/build.ts'
+import { COMMIT_FILE, readCommit } from '../lib/base/config/build.ts'
 import { BROWSER_FOLDER, filesOfPackages } from '../routes/http/static-files.ts'
 import { collectLicences, packagesOf, writeLockFile } from './bundled.ts'
 

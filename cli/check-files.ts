@@ -1,9 +1,9 @@
 /** For `jarvis doctor`: mistakes in environment files and runbooks, and names that refer to nothing. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Config } from '../lib/base/config/config.ts'
 import { clean } from '../lib/base/log.ts'
 import type { Mistake } from '../lib/base/yaml/parse-yaml.ts'
-import type { Config } from '../lib/config/config.ts'
 import { createEnvironmentFiles } from '../lib/environments/files/environment-files.ts'
 import { nameWarnings } from '../lib/runbooks/names.ts'
 import { createOwnRunbooks } from '../lib/runbooks/own-runbooks.ts'

@@ -1,4 +1,4 @@
-import { locate } from '../lib/config/locate.ts'
+import { locate } from '../lib/base/config/locate.ts'
 import type { Io } from './io.ts'
 
 /** The data folder that `serve` would use here. Throws if a configuration is named but missing. */

@@ -1,7 +1,8 @@
 /** Picks the command, parses its arguments and turns errors into a message and an exit code. */
+
+import { versionWithCommit } from '../lib/base/config/build.ts'
 import { type AppError, errorText, toAppError } from '../lib/base/errors.ts'
 import { nearest } from '../lib/base/suggest.ts'
-import { versionWithCommit } from '../lib/config/build.ts'
 import { helpOf, readArgs } from './command.ts'
 import { commands } from './commands.ts'
 import { exit, type Io } from './io.ts'

@@ -1,7 +1,7 @@
 /** Questions of `jarvis setup` about the certificate, the login and the tokens. */
 import { resolve } from 'node:path'
+import type { TokenRole } from '../lib/base/config/connections.ts'
 import { AppError, errorText } from '../lib/base/errors.ts'
-import type { TokenRole } from '../lib/config/connections.ts'
 import { fingerprintOf } from '../lib/proxmox/tls.ts'
 import type { RoleToken } from '../lib/setup/apply-plan.ts'
 import {

@@ -1,12 +1,12 @@
 /** Questions of `jarvis setup` about SSH: which key to use, and whether each host key is right. */
 
 import { resolve } from 'node:path'
+import { type Config, loadConfig } from '../lib/base/config/config.ts'
+import type { IdentityConfig } from '../lib/base/config/connections.ts'
 import { AppError } from '../lib/base/errors.ts'
 import { clean } from '../lib/base/log.ts'
 import { CRASH_EVIDENCE_OFFER } from '../lib/base/offers.ts'
 import { refIn, type SiteId } from '../lib/base/sites.ts'
-import { type Config, loadConfig } from '../lib/config/config.ts'
-import type { IdentityConfig } from '../lib/config/connections.ts'
 import { changeHostKeys } from '../lib/setup/change-database.ts'
 import { type FoundCluster, usableNodes } from '../lib/setup/nodes.ts'
 import { envFor } from '../lib/setup/site-file.ts'

@@ -1,9 +1,9 @@
 /** The part of `jarvis setup` that creates tokens, for a new installation or an existing one. */
 
+import { type ClusterConfig, type SiteConfig, tokenFor } from '../lib/base/config/cluster.ts'
+import type { Config } from '../lib/base/config/config.ts'
+import type { TokenRole } from '../lib/base/config/connections.ts'
 import { AppError } from '../lib/base/errors.ts'
-import { type ClusterConfig, type SiteConfig, tokenFor } from '../lib/config/cluster.ts'
-import type { Config } from '../lib/config/config.ts'
-import type { TokenRole } from '../lib/config/connections.ts'
 import { allowDownloads } from '../lib/proxmox/grants.ts'
 import { applyPlan, type RoleToken } from '../lib/setup/apply-plan.ts'
 import type { SiteLabel } from '../lib/setup/config-text.ts'

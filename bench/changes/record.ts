@@ -2,10 +2,10 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { type Db, openDb } from '../../lib/base/db/db.ts'
+import { migrate, readMigrations } from '../../lib/base/db/migrate.ts'
 import { createFileCopies, type FileCopies } from '../../lib/changes/copies.ts'
 import { type ChangeStore, createChangeStore } from '../../lib/changes/store.ts'
-import { type Db, openDb } from '../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 
 export type BenchRecord = { data: string; db: Db; store: ChangeStore; copies: FileCopies }
 

@@ -1,8 +1,8 @@
 /** The product's feed over its real services. Only the snapshots and the time come from the benchmark. */
 import { connectCluster, createServices, openStorage } from '../../jarvis.ts'
+import { loadConfig } from '../../lib/base/config/config.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import { loadConfig } from '../../lib/config/config.ts'
 import { configuredMachines } from '../../lib/wiring/machines.ts'
 import { createRefusalLog } from '../../routes/http/refusals.ts'
 import { createFeed, type Feed, type LiveContext } from '../../routes/live/panel-feed.ts'

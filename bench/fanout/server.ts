@@ -1,7 +1,7 @@
 /** The feed of the product. It sends updates when the benchmark asks for them. */
 import { createServer } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
-import { streamTo, wantOf } from '../../lib/live/stream.ts'
+import { streamTo, wantOf } from '../../lib/base/live/stream.ts'
 import { createReader } from '../cluster.ts'
 import { type Churn, createWorld, resourcesBody } from '../fixtures.ts'
 import { answering, pause, rss } from '../frame.ts'

@@ -1,6 +1,6 @@
+import type { LlmConfig } from '../../lib/base/config/model-settings.ts'
 import type { Usage } from '../../lib/base/model-usage.ts'
 import type { LiveTurn } from '../../lib/chat/chat.ts'
-import type { LlmConfig } from '../../lib/config/model-settings.ts'
 import { readPrices } from '../../lib/llm/prices.ts'
 import { converse, openConversation } from '../../test/support/chat.ts'
 import { player, questions } from '../../test/support/played-models.ts'

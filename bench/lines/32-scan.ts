@@ -1,5 +1,5 @@
 import { systemClock as clock, minutes } from '../../lib/base/clock.ts'
-import { defaults } from '../../lib/config/schema.ts'
+import { defaults } from '../../lib/base/config/schema.ts'
 import { scanHost } from '../../lib/projects/scan/scan.ts'
 import { createProjectStore, type ProjectStore } from '../../lib/projects/store.ts'
 import type { Ssh } from '../../lib/ssh/ssh.ts'

@@ -1,4 +1,4 @@
-import type { Db } from '../../lib/db/db.ts'
+import type { Db } from '../../lib/base/db/db.ts'
 
 const FILL = `with recursive n(i) as (select 1 union all select i + 1 from n where i < ?)
   insert into events (at, kind, severity, subject, payload)

@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { isDiskFull } from '../../lib/base/db/disk-full.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { count } from '../../lib/base/format.ts'
 import { clean } from '../../lib/base/log.ts'
-import { isDiskFull } from '../../lib/db/disk-full.ts'
 import { topsOf } from '../../lib/setup/restore.ts'
 import { backUp } from '../admin.ts'
 import type { Command } from '../command.ts'

@@ -2,9 +2,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Lab } from '../../lab/lab.ts'
+import { placesOf } from '../../lib/base/config/locate.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { createLog } from '../../lib/base/log.ts'
-import { placesOf } from '../../lib/config/locate.ts'
 import { type Command, numberOf, textOf } from '../command.ts'
 import { exit, type Io } from '../io.ts'
 

@@ -1,12 +1,12 @@
 /** `jarvis restore FILE`: puts a backup back, and keeps what it replaces beside it. */
 
 import { join, resolve } from 'node:path'
+import { loadConfig } from '../../lib/base/config/config.ts'
+import { exists, inContainer, locate, placesOf } from '../../lib/base/config/locate.ts'
+import { isOfDemo } from '../../lib/base/db/backup-files.ts'
+import { lockFolder } from '../../lib/base/db/lock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { clean } from '../../lib/base/log.ts'
-import { loadConfig } from '../../lib/config/config.ts'
-import { exists, inContainer, locate, placesOf } from '../../lib/config/locate.ts'
-import { isOfDemo } from '../../lib/db/backup-files.ts'
-import { lockFolder } from '../../lib/db/lock.ts'
 import { planRestore, type RestoreRequest } from '../../lib/setup/restore.ts'
 import type { Command } from '../command.ts'
 import { exit, type Io } from '../io.ts'

@@ -1,9 +1,9 @@
 /** `jarvis update PACKAGE`: updates the service, and goes back if the new version does not work. */
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { versionWithCommit } from '../../lib/base/config/build.ts'
+import { inContainer, isPackage } from '../../lib/base/config/locate.ts'
 import { AppError } from '../../lib/base/errors.ts'
-import { versionWithCommit } from '../../lib/config/build.ts'
-import { inContainer, isPackage } from '../../lib/config/locate.ts'
 import type { Command } from '../command.ts'
 import { exit } from '../io.ts'
 import { CURRENT, requireRootOnSystemd } from '../service/layout.ts'

@@ -3,11 +3,11 @@
 import { actionName } from '../base/action-names.ts'
 import { minutes } from '../base/clock.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import { QUESTION_MS } from '../base/limits.ts'
 import { UPDATE_SCHEDULE } from '../base/requester.ts'
 import { harmless } from '../base/sanitize.ts'
 import { paths } from '../base/urls.ts'
-import type { Events } from '../events/types.ts'
 import { type IncidentAlertsOptions, PAIRING_MS } from './incident-alerts.ts'
 import type { Outbox } from './outbox.ts'
 

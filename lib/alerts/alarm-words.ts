@@ -1,6 +1,6 @@
 /** Gathers what the messages of an incident say: its next step, its notes and its log. */
 
-import type { Opinion } from '../base/account/opinions.ts'
+import type { Opinion } from '../base/sentences/opinions.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
 import type { Incident } from '../incidents/store.ts'
 import { withoutLogLines } from '../problems/log-evidence.ts'

@@ -1,8 +1,8 @@
 /** The channels that people have set up. */
 import { type Clock, hours } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
+import { unlessFull } from '../base/db/disk-full.ts'
 import { AppError } from '../base/errors.ts'
-import type { Db } from '../db/db.ts'
-import { unlessFull } from '../db/disk-full.ts'
 import type { OwnFailure } from '../problems/types.ts'
 import type { ChannelSettings, Topic } from './types.ts'
 

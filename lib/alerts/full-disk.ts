@@ -1,12 +1,13 @@
 /** While the database takes no writes, the outbox does not work, so alerts are sent from memory. */
-import { headlineOf } from '../base/account/problem.ts'
+
 import { type Clock, days, isWithin, minutes } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import type { Log } from '../base/log.ts'
 import { harmless } from '../base/sanitize.ts'
+import { headlineOf } from '../base/sentences/problem.ts'
 import { paths } from '../base/urls.ts'
-import type { Events } from '../events/types.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
 import type { Channel } from './channel-store.ts'
 import type { Outbox } from './outbox.ts'

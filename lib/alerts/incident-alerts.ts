@@ -1,11 +1,11 @@
 /** What people hear of an incident, and when: one message for its cause, then one for the recovery. */
 
-import { hasEndedByItself } from '../base/account/facts.ts'
-import type { ModelNews } from '../base/account/opinions.ts'
 import { type Clock, hours, minutes, seconds } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
+import type { Events } from '../base/events/types.ts'
+import { hasEndedByItself } from '../base/sentences/facts.ts'
+import type { ModelNews } from '../base/sentences/opinions.ts'
 import { paths } from '../base/urls.ts'
-import type { Db } from '../db/db.ts'
-import type { Events } from '../events/types.ts'
 import type { Incident } from '../incidents/store.ts'
 import { findQuestioned } from '../outages/record.ts'
 import { findFailed } from '../outages/service-kinds.ts'

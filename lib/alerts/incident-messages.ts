@@ -1,11 +1,11 @@
 /** The texts of the messages about an incident. Pure. */
 
-import { withoutPaths } from '../base/account/actions.ts'
-import { isClosed } from '../base/account/facts.ts'
-import { describeRecovery } from '../base/account/incidents.ts'
-import { describeOpinion, type ModelNews, type Opinion } from '../base/account/opinions.ts'
-import { describeProblem, findEvidence, headlineOf } from '../base/account/problem.ts'
 import { harmless } from '../base/sanitize.ts'
+import { withoutPaths } from '../base/sentences/actions.ts'
+import { isClosed } from '../base/sentences/facts.ts'
+import { describeRecovery } from '../base/sentences/incidents.ts'
+import { describeOpinion, type ModelNews, type Opinion } from '../base/sentences/opinions.ts'
+import { describeProblem, findEvidence, headlineOf } from '../base/sentences/problem.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
 import { quoteError } from '../incidents/service-log.ts'
 import type { Incident } from '../incidents/store.ts'

@@ -1,5 +1,5 @@
 /** Channels that cannot send because their kind is unknown or their secret is gone, as after restoring a backup without secrets. */
-import type { Db } from '../db/db.ts'
+import type { Db } from '../base/db/db.ts'
 import { PUSH_KEYS } from './alerts.ts'
 import { type Channel, createChannelStore } from './channel-store.ts'
 import { typeOf, unknownKind } from './channels/registry.ts'

@@ -1,5 +1,5 @@
+import type { Events } from '../base/events/types.ts'
 import { harmless } from '../base/sanitize.ts'
-import type { Events } from '../events/types.ts'
 import type { Message } from './types.ts'
 
 /** Critical, because its owner relies on it: a guest that was stopped for a while stays off. */

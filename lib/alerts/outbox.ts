@@ -4,7 +4,7 @@
  * twice, with the same id.
  */
 import { type Clock, minutes } from '../base/clock.ts'
-import type { Db } from '../db/db.ts'
+import type { Db } from '../base/db/db.ts'
 import type { Message, Topic } from './types.ts'
 
 export type AlertState = 'waiting' | 'sending' | 'sent' | 'failed' | 'cancelled'

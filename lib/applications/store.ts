@@ -1,6 +1,6 @@
 /** The table of what Jarvis remembers about the applications of each machine. */
-import type { Db } from '../db/db.ts'
-import type { WriteBuffer } from '../db/write-buffer.ts'
+import type { Db } from '../base/db/db.ts'
+import type { WriteBuffer } from '../base/db/write-buffer.ts'
 import type { Choices } from './choices.ts'
 import type { KnownId } from './ids.ts'
 import type { Member } from './types.ts'

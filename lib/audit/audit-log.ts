@@ -4,10 +4,10 @@
  */
 
 import type { Clock } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { withoutInvisible } from '../base/invisible.ts'
 import type { Log } from '../base/log.ts'
 import type { RequesterKind } from '../base/requester.ts'
-import type { Db } from '../db/db.ts'
 import { canonical, type Json } from './canonical.ts'
 import {
   type Anchor,

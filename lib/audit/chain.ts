@@ -3,7 +3,7 @@
  * inserted.
  */
 import { createHash } from 'node:crypto'
-import type { Db } from '../db/db.ts'
+import type { Db } from '../base/db/db.ts'
 
 export type Stored = { id: number; at: number; entry: string; previous: string; hash: string }
 /** The newest row of a chain. */

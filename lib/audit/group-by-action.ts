@@ -2,7 +2,7 @@
  * Groups audit rows by action: its first row and the rows that complete it. An action appears on
  * the page of its newest matching row.
  */
-import type { Db } from '../db/db.ts'
+import type { Db } from '../base/db/db.ts'
 import type { Entry } from './audit-log.ts'
 import type { Stored } from './chain.ts'
 import { withTodaysFields } from './former-names.ts'

@@ -3,7 +3,7 @@
  * anchor stores the hash that the next row continues, then the rows are deleted.
  */
 import { type Clock, days } from '../base/clock.ts'
-import type { Db } from '../db/db.ts'
+import type { Db } from '../base/db/db.ts'
 import type { Entry } from './audit-log.ts'
 import {
   type AnchorRow,

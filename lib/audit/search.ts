@@ -2,7 +2,7 @@
  * Searches the audit log. The most selective filter uses its index; the other filters are applied
  * to a limited number of its rows, so that no query reads the whole log.
  */
-import type { Db } from '../db/db.ts'
+import type { Db } from '../base/db/db.ts'
 import { forgottenThrough, type Stored } from './chain.ts'
 import { auditNamesOf } from './former-names.ts'
 

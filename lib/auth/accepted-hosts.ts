@@ -1,8 +1,8 @@
 /** The host names and reverse proxies that an admin has accepted, and those that wait for one. */
 import { proxyList } from '../base/address.ts'
 import { type Clock, days, hours, isWithin } from '../base/clock.ts'
-import type { Db } from '../db/db.ts'
-import { unlessFull } from '../db/disk-full.ts'
+import type { Db } from '../base/db/db.ts'
+import { unlessFull } from '../base/db/disk-full.ts'
 
 export type HostEntry = { kind: 'name' | 'proxy'; value: string }
 /** Behind Docker's NAT others may share the address of a proxy, so `tellsVisitors` is a choice of its own. */

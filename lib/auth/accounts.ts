@@ -1,7 +1,7 @@
 /** Accounts of people who may log in, with their roles. */
 import type { Clock } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
-import type { Db } from '../db/db.ts'
 import type { Scope } from './auth.ts'
 import { demandFreeName, isReserved } from './names.ts'
 import { demandGoodPassword, type Passwords } from './password.ts'

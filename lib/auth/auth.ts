@@ -4,11 +4,11 @@
  */
 
 import type { Clock } from '../base/clock.ts'
+import type { ProviderSettings } from '../base/config/login.ts'
+import type { Db } from '../base/db/db.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import type { Scope } from '../base/requester.ts'
-import type { ProviderSettings } from '../config/login.ts'
-import type { Db } from '../db/db.ts'
-import type { Events } from '../events/types.ts'
 import { type AcceptedHosts, createAcceptedHosts } from './accepted-hosts.ts'
 import { type Accounts, createAccounts } from './accounts.ts'
 import {

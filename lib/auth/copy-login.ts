@@ -1,6 +1,6 @@
 /** Copies an account's password, second factors and sessions into another database of the same version. */
-import { openAppSecret, sealAppSecret } from '../db/app-secrets.ts'
-import type { Db, Value } from '../db/db.ts'
+import { openAppSecret, sealAppSecret } from '../base/db/app-secrets.ts'
+import type { Db, Value } from '../base/db/db.ts'
 
 type Row = Record<string, Value>
 

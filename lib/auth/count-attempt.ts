@@ -1,7 +1,7 @@
 /** Counts attempts to log in, whatever is to be proven, as wrong passwords are counted. */
 import { toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
-import type { Events } from '../events/types.ts'
+import type { Events } from '../base/events/types.ts'
 import type { LoginThrottle } from './login-throttle.ts'
 
 export type AttemptCounter = {

@@ -4,10 +4,10 @@
  */
 
 import type { Clock } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
-import type { Db } from '../db/db.ts'
-import type { Events } from '../events/types.ts'
+import type { Events } from '../base/events/types.ts'
 import { type Account, type Accounts, insertAccount, preparedAccount } from './accounts.ts'
 import { type LoginThrottle, network } from './login-throttle.ts'
 import type { Passwords } from './password.ts'

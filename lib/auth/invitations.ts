@@ -1,9 +1,9 @@
 /** One-time links with which an admin lets somebody make an account. */
 import { type Clock, days } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
-import type { Db } from '../db/db.ts'
-import type { Events } from '../events/types.ts'
+import type { Events } from '../base/events/types.ts'
 import { type Account, insertAccount, preparedAccount } from './accounts.ts'
 import type { Scope } from './auth.ts'
 import { type LoginThrottle, network } from './login-throttle.ts'

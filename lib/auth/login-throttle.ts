@@ -4,10 +4,10 @@
  * refused immediately and not counted.
  */
 import { type Clock, days, minutes, seconds } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
+import { unlessFull } from '../base/db/disk-full.ts'
 import { AppError } from '../base/errors.ts'
 import { duration } from '../base/format.ts'
-import type { Db } from '../db/db.ts'
-import { unlessFull } from '../db/disk-full.ts'
 
 export type LoginThrottle = {
   /**

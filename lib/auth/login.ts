@@ -5,10 +5,10 @@
  */
 
 import { type Clock, days } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
-import type { Db } from '../db/db.ts'
-import type { Events } from '../events/types.ts'
+import type { Events } from '../base/events/types.ts'
 import { type Account, type Accounts, storedPassword, storePassword } from './accounts.ts'
 import type { SecondFactors } from './factors/second-factors.ts'
 import { type LoginThrottle, network } from './login-throttle.ts'

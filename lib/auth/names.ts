@@ -2,9 +2,10 @@
  * Names of accounts, tokens and wall keys. The audit log tells requesters apart by them, so a name that
  * reads like another one is taken.
  */
+
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
 import { withoutInvisible } from '../base/invisible.ts'
-import type { Db } from '../db/db.ts'
 
 /** Names that the audit log gives to others than people, tokens and wall keys. */
 const RESERVED = /^(jarvis|somebody|command[ ._-]?line|the file stop|chat \(.*\))$/

@@ -3,11 +3,11 @@
  * whether their viewer may still see them.
  */
 import type { Clock } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import type { By } from '../base/requester.ts'
-import type { Db } from '../db/db.ts'
-import type { Events } from '../events/types.ts'
 import type { Account } from './accounts.ts'
 import type { Scope } from './auth.ts'
 import type { Key, Keys } from './tokens.ts'

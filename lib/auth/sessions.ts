@@ -1,8 +1,8 @@
 /** Sessions of logged-in browsers. They expire after the times of the setting `sessions`. */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { type Clock, days, hours, minutes } from '../base/clock.ts'
-import type { Db } from '../db/db.ts'
-import { unlessFull } from '../db/disk-full.ts'
+import type { Db } from '../base/db/db.ts'
+import { unlessFull } from '../base/db/disk-full.ts'
 import type { Scope } from './auth.ts'
 import { fingerprint, ignoreErrors, newId, newSecret, type Random } from './secret.ts'
 

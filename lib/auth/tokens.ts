@@ -4,12 +4,12 @@
  */
 
 import { type Clock, days, minutes } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import { clean } from '../base/log.ts'
 import { accountOf, type RequesterKind } from '../base/requester.ts'
-import type { Db } from '../db/db.ts'
-import type { Events } from '../events/types.ts'
 import type { Caller, Scope } from './auth.ts'
 import { demandOwnName } from './names.ts'
 import { lesser } from './scopes.ts'

@@ -4,8 +4,8 @@
  * has confirmed them, so that no program with a shell approves its own requests.
  */
 import { type Clock, hours } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
-import type { Db } from '../db/db.ts'
 import { type Account, storePassword } from './accounts.ts'
 import { ignoreErrors } from './secret.ts'
 

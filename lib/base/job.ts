@@ -1,6 +1,7 @@
 /** A job as it is stored and shown. lib/jobs/ runs it. Times are in ms since 1970. */
-import type { JobFacts } from './account/facts.ts'
+
 import type { Requester } from './requester.ts'
+import type { JobFacts } from './sentences/facts.ts'
 
 export type JobState = 'running' | 'done' | 'failed' | 'cancelled'
 

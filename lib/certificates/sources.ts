@@ -1,7 +1,7 @@
 /** Where the certificate comes from: Jarvis' own authority, the owner's files, or an ACME server. */
 import { statSync } from 'node:fs'
+import { readTls, type TlsFiles } from '../base/config/tls.ts'
 import { errorText, toAppError } from '../base/errors.ts'
-import { readTls, type TlsFiles } from '../config/tls.ts'
 import type { AcmeCertificate } from './acme/acme-certificate.ts'
 import type { Pair } from './authority.ts'
 import type { OwnCertificate } from './own-certificate.ts'

@@ -1,7 +1,7 @@
 /** What is on disk of the server's certificate. Changes nothing, for the checks of `jarvis doctor`. */
 import { join } from 'node:path'
-import type { Config } from '../config/config.ts'
-import { readTls } from '../config/tls.ts'
+import type { Config } from '../base/config/config.ts'
+import { readTls } from '../base/config/tls.ts'
 import type { CertificateKind } from './certificates.ts'
 import { readPair } from './pair-file.ts'
 

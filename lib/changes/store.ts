@@ -1,7 +1,7 @@
 /** The tables of changes, and of the last configuration and survey of each guest. */
 
 import { days } from '../base/clock.ts'
-import type { Db } from '../db/db.ts'
+import type { Db } from '../base/db/db.ts'
 import { RUN_GAP_MS } from './dpkg-log.ts'
 import type { OwnPaths, Survey } from './services/types.ts'
 import type { Settings } from './settings.ts'

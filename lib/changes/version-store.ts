@@ -1,8 +1,8 @@
 /** The table of the versions that Jarvis has seen working. */
 
+import type { Db } from '../base/db/db.ts'
 import { keyIn, refIn, type SiteId } from '../base/sites.ts'
 import { readMark, WRITE_MARK } from '../cluster/state/last-known.ts'
-import type { Db } from '../db/db.ts'
 import type { ServerRecord } from './data/tables/types.ts'
 import type { DataRecords } from './data/types.ts'
 import type { WorkingVersion } from './working-version.ts'

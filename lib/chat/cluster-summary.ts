@@ -1,10 +1,10 @@
 /** Summarises the cluster for the prompt of a model, with the most important objects first. */
 
-import { areBackupsListed, isNeverBackedUp } from '../base/backups/condition.ts'
 import { isFresh } from '../base/clock.ts'
 import { age, bytes, percent } from '../base/format.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
 import { DEFAULT_SITE, refIn } from '../base/sites.ts'
+import { areBackupsListed, isNeverBackedUp } from '../cluster/backups/condition.ts'
 import type {
   BackupState,
   ClusterSnapshot,

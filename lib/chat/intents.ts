@@ -3,7 +3,7 @@
  * only if the whole message is that order.
  */
 
-import { isOutage } from '../base/account/problem.ts'
+import { isOutage } from '../base/sentences/problem.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
 import { answered, combined, type IntentAnswer } from './intents/answer.ts'
 import { readBulkOrder } from './intents/bulk-orders.ts'

@@ -3,8 +3,8 @@
  * the answer; no model takes part.
  */
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import type { Requester } from '../base/requester.ts'
-import type { Events } from '../events/types.ts'
 import type { OrderCall } from './intents/order-calls.ts'
 import { createPlannedOrders, type PlanOptions } from './planned-orders.ts'
 import type { Turn } from './store.ts'

@@ -1,7 +1,7 @@
 /** Finds conversations that need a summary: they acted and are idle, acted a lot, or somebody asks. */
 import { type Clock, days, minutes } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
-import type { Db } from '../db/db.ts'
 
 /** What happened in a conversation since its last summary. Times in ms since 1970. */
 export type Session = {

@@ -1,8 +1,8 @@
 /** Stores conversations, turns and steps in the database. */
 import { type Clock, hours } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
+import { FILE_TOOLS, LOST_TEXT, seal, unseal } from '../base/db/sealed-texts.ts'
 import type { Requester } from '../base/requester.ts'
-import type { Db } from '../db/db.ts'
-import { FILE_TOOLS, LOST_TEXT, seal, unseal } from '../db/sealed-texts.ts'
 import type { Outline } from './digest.ts'
 import type { Extras } from './text.ts'
 

@@ -1,5 +1,5 @@
+import { type CheckDefinition, hostAndPort, placeOf, typeOf } from '../base/config/checks.ts'
 import { keyOf } from '../base/keys.ts'
-import { type CheckDefinition, hostAndPort, placeOf, typeOf } from '../config/checks.ts'
 import type { Check } from './types.ts'
 
 export const checkOf = (definition: CheckDefinition, origin: Check['origin']): Check => {

@@ -1,5 +1,5 @@
 /** Gives a check the new address of its guest, or the new port of its service. Pure. */
-import type { CheckDefinition } from '../config/checks.ts'
+import type { CheckDefinition } from '../base/config/checks.ts'
 import type { Check } from './types.ts'
 
 /** A check of a host name follows its DNS record, and only the owner edits jarvis.yaml. */

@@ -1,5 +1,5 @@
 /** Tells when the status 404 shows nothing about an application. Pure. */
-import type { CheckDefinition } from '../config/checks.ts'
+import type { CheckDefinition } from '../base/config/checks.ts'
 import { isWebServer } from './names.ts'
 import type { CheckState } from './types.ts'
 

@@ -1,7 +1,8 @@
 /** The first step of each protocol, for a check and for the question from inside its guest. Bytes are Latin-1 text. Pure. */
 // biome-ignore-all lint/suspicious/noControlCharactersInRegex: These protocols are binary.
+
+import type { Protocol } from '../base/config/checks.ts'
 import type { Owner } from '../cluster/inside/types.ts'
-import type { Protocol } from '../config/checks.ts'
 
 /**
  * A refused login counts as `ready`. A server that is `barred` turns the address away before any login.

@@ -1,6 +1,6 @@
 /** Added checks, what is learnt about each check, its hours and its outages, and the text of the status page. */
-import type { CheckDefinition } from '../config/checks.ts'
-import type { Db } from '../db/db.ts'
+import type { CheckDefinition } from '../base/config/checks.ts'
+import type { Db } from '../base/db/db.ts'
 import type { CheckMemory, Hour, Outage, StatusTexts } from './types.ts'
 
 export const createCheckStore = (db: Db) => ({

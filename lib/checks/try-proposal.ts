@@ -1,7 +1,7 @@
 /** Turns an accepted proposal into a check that fails where a real client would, even if it fails now. */
 import { isIPv6 } from 'node:net'
+import { type CheckDefinition, checkShape } from '../base/config/checks.ts'
 import type { VirtualHost } from '../cluster/inside/virtual-hosts.ts'
-import { type CheckDefinition, checkShape } from '../config/checks.ts'
 import { checkOf } from './define.ts'
 import { isNodeExporter } from './names.ts'
 import { isOfProxy, NOT_FOUND } from './not-found.ts'

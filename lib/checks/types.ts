@@ -1,6 +1,7 @@
 /** Service checks: what is asked, what was answered, and what follows from it. Times in ms since 1970. */
+
+import type { CheckDefinition, CheckType } from '../base/config/checks.ts'
 import type { Owner } from '../cluster/inside/types.ts'
-import type { CheckDefinition, CheckType } from '../config/checks.ts'
 
 export type Check = CheckDefinition & {
   type: CheckType

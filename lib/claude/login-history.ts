@@ -1,6 +1,6 @@
 /** The table of what happened to the subscription logins of environments. Times in ms since 1970. */
 import type { Clock } from '../base/clock.ts'
-import type { Db } from '../db/db.ts'
+import type { Db } from '../base/db/db.ts'
 
 export const loginEvents = [
   'begun',

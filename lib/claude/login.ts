@@ -3,9 +3,9 @@
  * anywhere and brings back a code. No token ever passes through Jarvis.
  */
 import { type Clock, days, minutes, seconds } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
-import type { Db } from '../db/db.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import { createLoginHistory, type LoginEntry } from './login-history.ts'
 import { createRunner, labelled, type ProcessEnd } from './runner.ts'

@@ -1,5 +1,5 @@
 /** Finds the files that look new to git although they are older than a run. */
-import { WITHOUT_SETTINGS } from '../base/plain-git.ts'
+import { WITHOUT_SETTINGS } from '../workspaces/plain-git.ts'
 
 /**
  * The start of a run or of a resume. `at` is in seconds, by the clock of the environment. `unseen` has the

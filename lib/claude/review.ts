@@ -1,8 +1,9 @@
 /** Makes a run a unit of work: it records the state at its start and its end, and keeps the difference. */
+
+import type { Db } from '../base/db/db.ts'
 import { messageOf, toAppError } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import { createMask } from '../base/mask/mask.ts'
-import type { Db } from '../db/db.ts'
 import {
   type ChangeTools,
   MOST_BYTES,

@@ -1,6 +1,7 @@
 /** The tables of runs, their output and their questions. */
+
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
-import type { Db } from '../db/db.ts'
 import type { Charge } from './limits.ts'
 import type { Line } from './lines.ts'
 import type { Answer } from './protocol.ts'

@@ -1,8 +1,8 @@
 /** Remembers the guest in each archive of a site. Archives never change, and reading one costs its node a process. */
 import { type Clock, isWithin, minutes, seconds } from '../base/clock.ts'
+import type { TokenRole } from '../base/config/connections.ts'
 import { toAppError } from '../base/errors.ts'
 import { type Identity, type Owner, ownerOf } from '../base/ownership.ts'
-import type { TokenRole } from '../config/connections.ts'
 import type { Proxmox } from '../proxmox/client.ts'
 import { kindOf, readArchiveSettings } from '../proxmox/files/archives.ts'
 import { isSavedState, isUsableBackup } from '../proxmox/storage.ts'

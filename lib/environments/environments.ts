@@ -4,12 +4,12 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { Clock } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
 import { parseDuration } from '../base/input/values.ts'
 import type { Job, JobRequester } from '../base/job.ts'
 import type { Log } from '../base/log.ts'
 import { nearest } from '../base/suggest.ts'
-import type { Db } from '../db/db.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Write } from '../proxmox/types.ts'
 import { createSlots } from '../ssh/concurrency.ts'

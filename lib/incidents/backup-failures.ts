@@ -1,8 +1,9 @@
 /** Remembers each failed backup of a guest, because a series of them is only one incident. */
+
+import type { Db } from '../base/db/db.ts'
 import { isKeyOf, keyOf } from '../base/keys.ts'
 import { keyIn, type SiteId } from '../base/sites.ts'
 import type { BackupState } from '../cluster/state/types.ts'
-import type { Db } from '../db/db.ts'
 import type { Problem } from '../problems/problems.ts'
 
 /** `object` is the key of the guest, and `at` is the end of the run (ms). */

@@ -1,12 +1,12 @@
 /** Adds the start and the end of each action to the incidents that it works on. */
 
-import type { ActionFacts, Progress } from '../base/account/facts.ts'
 import { actionName, actionPhrase, type NamedAction, type Phrase } from '../base/action-names.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import { repeatsCommand } from '../base/hidden-commands.ts'
 import { isKeyOf } from '../base/keys.ts'
+import type { ActionFacts, Progress } from '../base/sentences/facts.ts'
 import { splitKey } from '../base/sites.ts'
-import type { Events } from '../events/types.ts'
 import type { Scene } from '../problems/types.ts'
 import { isOfOtherApplication } from './other-application.ts'
 import type { Recorder } from './recorder.ts'

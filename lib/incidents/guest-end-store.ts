@@ -1,10 +1,10 @@
 /** How each guest that is off has ended, in memory and in the table `guest_ends`. */
 
+import type { Db } from '../base/db/db.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import type { SiteId } from '../base/sites.ts'
 import type { EndSign, GuestEnd } from '../cluster/state/past.ts'
-import type { Db } from '../db/db.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
 
 export type GuestEndStore = {

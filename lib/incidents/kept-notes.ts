@@ -3,9 +3,9 @@
  * where entries expire and models may replace them.
  */
 import type { Clock } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
-import type { Db } from '../db/db.ts'
 import type { Incident } from './store.ts'
 
 export type KeptNote = Pick<Incident, 'object' | 'kind' | 'name' | 'says'> & {

@@ -1,8 +1,8 @@
 /** Mutes: objects whose problems are not reported for a while, because people work on them. */
 import { type Clock, createDeadline, type Deadline } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { isKeyOf } from '../base/keys.ts'
 import { minutesLeft, type TimeWindow } from '../base/time-window.ts'
-import type { Db } from '../db/db.ts'
 import type { Problem } from '../problems/problems.ts'
 import type { ProblemKind } from '../problems/registry.ts'
 

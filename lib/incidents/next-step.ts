@@ -1,5 +1,5 @@
 /** An incident owns its next step. It is stored with it, so that pages, alerts and answers agree. */
-import { findEvidence } from '../base/account/problem.ts'
+import { findEvidence } from '../base/sentences/problem.ts'
 import { meaningOf } from '../outages/reasons.ts'
 import type { NextStep, Problem } from '../problems/problems.ts'
 import type { Incident } from './store.ts'

@@ -5,14 +5,14 @@
 
 import { type Clock, minutes, seconds } from '../base/clock.ts'
 import type { PlannedDown } from '../base/conditions.ts'
+import type { Db } from '../base/db/db.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import type { Log } from '../base/log.ts'
 import { refIn, rowsOfSite, type SiteId } from '../base/sites.ts'
 import type { NodeBoot } from '../cluster/state/past.ts'
 import type { ClusterSnapshot, NodeState, TaskState } from '../cluster/state/types.ts'
-import type { Db } from '../db/db.ts'
-import type { Events } from '../events/types.ts'
 
 export type NodeBoots = { all(): ReadonlyMap<string, NodeBoot>; close(): void }
 

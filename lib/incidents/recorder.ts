@@ -3,20 +3,20 @@
  * example on a full disk, is stored the next time; pages show it meanwhile.
  */
 
+import { type Clock, isWithin, minutes } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
+import { messageOf } from '../base/errors.ts'
+import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
+import type { Log } from '../base/log.ts'
 import {
   type EndCause,
   type IncidentEnd,
   isClosed,
   type LoggedAction,
   type Progress,
-} from '../base/account/facts.ts'
-import { isServiceOutage } from '../base/account/problem.ts'
-import { type Clock, isWithin, minutes } from '../base/clock.ts'
-import { messageOf } from '../base/errors.ts'
-import type { Bus } from '../base/event-bus.ts'
-import type { Log } from '../base/log.ts'
-import type { Db } from '../db/db.ts'
-import type { Events } from '../events/types.ts'
+} from '../base/sentences/facts.ts'
+import { isServiceOutage } from '../base/sentences/problem.ts'
 import { findFault, isOfOtherService, isOnItsWay } from '../outages/same-fault.ts'
 import { byUrgency, downToo, type Problem, sentenceOf } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'

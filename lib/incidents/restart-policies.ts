@@ -1,9 +1,9 @@
 /** When Jarvis starts a guest again by itself. The names are those of Docker. */
 
 import type { Clock } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { refIn, type SiteId } from '../base/sites.ts'
 import { DEFAULT_POLICY, type RestartPolicy } from '../cluster/state/past.ts'
-import type { Db } from '../db/db.ts'
 import type { Vmid } from '../proxmox/types.ts'
 
 export type RestartPolicies = {

@@ -1,6 +1,7 @@
 /** One site as incidents watch it: what its rules read, and the problems that they have found. */
 
 import { seconds } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import { lazy } from '../base/lazy.ts'
 import { keyIn, refIn, type SiteId, splitKey } from '../base/sites.ts'
@@ -12,7 +13,6 @@ import { createKnownPools, type KnownPools } from '../cluster/state/known-pools.
 import { readMark, WRITE_MARK } from '../cluster/state/last-known.ts'
 import { createOwnDisks, type OwnDisks } from '../cluster/state/own-disks.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
-import type { Db } from '../db/db.ts'
 import { failedServiceOf } from '../problems/failed-service.ts'
 import { detailOf, type Problem } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'

@@ -1,9 +1,9 @@
 /** The tables of incidents and of what happened during them. */
 
-import type { EndCause, IncidentEnd, LoggedAction } from '../base/account/facts.ts'
-import { endedByOf } from '../base/account/incidents.ts'
-import type { ProblemWords } from '../base/account/problem.ts'
-import type { Db } from '../db/db.ts'
+import type { Db } from '../base/db/db.ts'
+import type { EndCause, IncidentEnd, LoggedAction } from '../base/sentences/facts.ts'
+import { endedByOf } from '../base/sentences/incidents.ts'
+import type { ProblemWords } from '../base/sentences/problem.ts'
 import type { Outage } from '../outages/record.ts'
 import { findFault, followsNewChange, isNewFault } from '../outages/same-fault.ts'
 import { detailOf, type Problem } from '../problems/problems.ts'

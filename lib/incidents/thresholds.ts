@@ -1,7 +1,7 @@
 /** The thresholds of problems: defaults, changed by people for all objects or for one. */
 import type { Clock } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
-import type { Db } from '../db/db.ts'
 import { type ThresholdName, thresholds } from '../problems/registry.ts'
 
 export type Thresholds = Record<ThresholdName, number>

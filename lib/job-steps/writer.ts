@@ -1,8 +1,8 @@
 /** Writes to Proxmox with a token, or over SSH for what only root may do. */
 import { hours } from '../base/clock.ts'
+import type { TokenRole } from '../base/config/connections.ts'
 import { errorText, toAppError } from '../base/errors.ts'
 import { guestScript, nodeMachine, runOn } from '../cluster/machine.ts'
-import type { TokenRole } from '../config/connections.ts'
 import type { Params } from '../proxmox/path.ts'
 import type { Outcome, Write } from '../proxmox/types.ts'
 import type { JobSite } from './types.ts'

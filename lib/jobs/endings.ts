@@ -1,15 +1,15 @@
 /** Ends jobs. After a failure or a cancellation, their kind first puts things right and says what it left. */
 
-import { hasPlainResult, jobSentence } from '../base/account/jobs.ts'
 import { type Clock, minutes, seconds } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { type AppError, errorText, messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import { withStop } from '../base/format.ts'
 import type { Job, Left } from '../base/job.ts'
 import type { Log } from '../base/log.ts'
 import { byOf } from '../base/requester.ts'
-import type { Db } from '../db/db.ts'
-import type { Events } from '../events/types.ts'
+import { hasPlainResult, jobSentence } from '../base/sentences/jobs.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import type { Attention } from './attention.ts'
 import type { JobLogs } from './job-log.ts'

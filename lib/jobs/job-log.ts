@@ -1,11 +1,11 @@
 /** The logs of jobs: collects output for a moment, and keeps the beginning and the end of what is too long. */
 
 import type { Clock } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { messageOf } from '../base/errors.ts'
 import { limits } from '../base/limits.ts'
 import type { Log } from '../base/log.ts'
 import { disarmed } from '../base/sanitize.ts'
-import type { Db } from '../db/db.ts'
 import type { JobStore } from './store.ts'
 
 export type JobLogs = {

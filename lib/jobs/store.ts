@@ -1,6 +1,7 @@
 /** The tables of jobs and their steps. */
 
-import type { JobFacts } from '../base/account/facts.ts'
+import type { Db, Params } from '../base/db/db.ts'
+import { parseSealed, sealJson } from '../base/db/sealed-texts.ts'
 import type {
   Job,
   JobRequester,
@@ -10,8 +11,7 @@ import type {
   StepRow,
   StepState,
 } from '../base/job.ts'
-import type { Db, Params } from '../db/db.ts'
-import { parseSealed, sealJson } from '../db/sealed-texts.ts'
+import type { JobFacts } from '../base/sentences/facts.ts'
 
 type JobData = {
   id: number

@@ -3,9 +3,9 @@
  * and runs of agents are jobs. Times in ms since 1970.
  */
 
-import type { JobResult } from '../base/account/facts.ts'
 import type { AppError, OutcomeCode } from '../base/errors.ts'
 import type { FollowUp, Job, JobRequester, Left, StepFacts } from '../base/job.ts'
+import type { JobResult } from '../base/sentences/facts.ts'
 import type { Holds } from './holds.ts'
 
 /** What a step works with. */

@@ -1,6 +1,7 @@
 /** API keys of models: fixed, or read from the secret store for each use. */
+
+import type { ApiKey } from '../base/config/model-settings.ts'
 import { toAppError } from '../base/errors.ts'
-import type { ApiKey } from '../config/model-settings.ts'
 import { ModelError } from './failures.ts'
 
 /** Whether there is a key now; does not count as a use. */

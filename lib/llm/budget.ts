@@ -4,7 +4,7 @@
  * simultaneous calls cannot exceed the limit.
  */
 import type { Clock } from '../base/clock.ts'
-import type { Limits } from '../config/model-settings.ts'
+import type { Limits } from '../base/config/model-settings.ts'
 import { dayStart, monthStart, nextDay, nextMonth } from './calendar.ts'
 import type { CostStore } from './cost-store.ts'
 

@@ -3,8 +3,8 @@
  * with an unknown price are counted separately.
  */
 import { type Clock, days } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import type { Usage } from '../base/model-usage.ts'
-import type { Db } from '../db/db.ts'
 import type { FailureKind, ModelChoice, Provider } from './types.ts'
 
 export type Outcome = 'done' | FailureKind

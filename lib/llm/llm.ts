@@ -4,14 +4,14 @@
  */
 
 import type { Clock } from '../base/clock.ts'
+import type { LlmConfig, ModelsConfig } from '../base/config/model-settings.ts'
+import type { Db } from '../base/db/db.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import { valueWithoutInvisible } from '../base/invisible.ts'
 import type { Log } from '../base/log.ts'
 import { valueWithoutSecrets, withoutKnownSecrets } from '../base/mask/mask.ts'
-import type { LlmConfig, ModelsConfig } from '../config/model-settings.ts'
-import type { Db } from '../db/db.ts'
-import type { Events } from '../events/types.ts'
 import { type AskOptions, ask } from './ask.ts'
 import { createBudget, type PeriodState } from './budget.ts'
 import { type Breakers, createBreakers, type Pause } from './circuit-breaker.ts'

@@ -1,7 +1,7 @@
 /** The models of a configuration: a local one, a paid provider, or both. */
 import type { Clock } from '../base/clock.ts'
+import type { ModelsConfig } from '../base/config/model-settings.ts'
 import type { Usage } from '../base/model-usage.ts'
-import type { ModelsConfig } from '../config/model-settings.ts'
 import { hasKey } from './api-key.ts'
 import { costBy, type Facts, type Prices } from './prices.ts'
 import { createLocal } from './providers/local.ts'

@@ -3,8 +3,8 @@
  * and never change those that a person has pinned.
  */
 
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
-import type { Db } from '../db/db.ts'
 import type { Remembered } from '../tools/memory/entries.ts'
 import { type Editor, type Entry, rememberable } from '../tools/memory/entries.ts'
 import { cleanText, findErrors, isKey, validateEntry } from './entry.ts'

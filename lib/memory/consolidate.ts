@@ -4,10 +4,10 @@
  * transaction.
  */
 import { type Clock, minutes } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { messageOf } from '../base/errors.ts'
 import { dateTime } from '../base/format.ts'
 import type { Log } from '../base/log.ts'
-import type { Db } from '../db/db.ts'
 import type { Entry } from '../tools/memory/entries.ts'
 import { CHECKED, MAX_TEXT, mayBeInvented, plainText } from './entry.ts'
 import type { MemoryStore } from './store.ts'

@@ -1,7 +1,7 @@
 /** Keeps one memory entry per conversation, updated while it continues. */
 
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
-import type { Db } from '../db/db.ts'
 import type { Entry } from '../tools/memory/entries.ts'
 import { CHECKED, cleanText, isSubject } from './entry.ts'
 import type { MemoryStore } from './store.ts'

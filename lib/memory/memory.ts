@@ -3,9 +3,9 @@
  * expiry. A tainted context can store only untrusted observations.
  */
 import type { Clock } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
-import type { Db } from '../db/db.ts'
 import type { Editor, Entry, MemoryOfTools, Tier } from '../tools/memory/entries.ts'
 import { ADVICE, createChanges } from './changes.ts'
 import { type Consolidated, createConsolidate, type Summarise } from './consolidate.ts'

@@ -1,7 +1,7 @@
 /** Stores memory entries in the database. */
 
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
-import type { Db } from '../db/db.ts'
 import type { Entry, Tier } from '../tools/memory/entries.ts'
 import { decodeEntry, type Row } from './entry.ts'
 import { REPLACED_RETENTION_MS, tierNames, tiers, UNDO_MS } from './tiers.ts'

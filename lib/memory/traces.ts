@@ -1,5 +1,5 @@
 /** Forgets what Jarvis has written itself about a forgotten entry: summaries and outcomes. */
-import type { Db } from '../db/db.ts'
+import type { Db } from '../base/db/db.ts'
 import type { Editor, Entry } from '../tools/memory/entries.ts'
 import { usefulWords } from './recall.ts'
 

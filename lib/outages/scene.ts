@@ -1,9 +1,9 @@
 /** What the diagnosis of an outage looks at. The scene of the rules in lib/problems builds on it. */
 
 import type { ApplicationsOf } from '../applications/types.ts'
-import type { Evidence } from '../base/account/problem.ts'
 import { isFresh } from '../base/clock.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
+import type { Evidence } from '../base/sentences/problem.ts'
 import type { Changes } from '../changes/changes.ts'
 import type { Span } from '../changes/types.ts'
 import type { CheckState } from '../checks/types.ts'

@@ -1,9 +1,9 @@
 /** Calls the API of a Proxmox Backup Server over the verified connections of lib/proxmox. */
 import type { Clock } from '../base/clock.ts'
+import type { BackupServerConfig } from '../base/config/backup-servers.ts'
+import type { Token } from '../base/config/connections.ts'
 import { AppError, type AppErrorKind } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
-import type { BackupServerConfig } from '../config/backup-servers.ts'
-import type { Token } from '../config/connections.ts'
 import { row } from '../proxmox/decode.ts'
 import { type Answer, type Method, messageIn } from '../proxmox/errors.ts'
 import { encode, type Params } from '../proxmox/path.ts'

@@ -1,8 +1,8 @@
 /** Polls the configured backup servers, each on its own timer, and starts tasks on them. */
 import type { Clock } from '../base/clock.ts'
+import type { BackupServerConfig } from '../base/config/backup-servers.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
-import type { BackupServerConfig } from '../config/backup-servers.ts'
 import { formatPlace } from '../proxmox/tls.ts'
 import { createPbs, type Pbs, tokenHeader } from './client.ts'
 import { createPoll } from './poll.ts'

@@ -1,10 +1,10 @@
 /** What the incident of failed checks says about their cause, and how urgent it is. Pure. */
 
 import { findByService } from '../applications/find.ts'
-import type { ProblemWords } from '../base/account/problem.ts'
 import { minutes, seconds } from '../base/clock.ts'
 import { timeOfDay, withStop } from '../base/format.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
+import type { ProblemWords } from '../base/sentences/problem.ts'
 import { refIn } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
 import { isMovable } from '../checks/move.ts'

@@ -1,7 +1,7 @@
 /** Failed units of a node. A look judges its applications, and a probe the units of Proxmox. */
 
-import { isServiceOutage } from '../base/account/problem.ts'
 import { nameOf } from '../base/sanitize.ts'
+import { isServiceOutage } from '../base/sentences/problem.ts'
 import { downUnitsOf } from '../cluster/inside/faults.ts'
 import { isOfProxmox } from '../cluster/inside/node-units.ts'
 import { findNameInApi, mountPathOf } from '../cluster/probes/commands/failed-units.ts'

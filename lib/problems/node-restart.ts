@@ -3,10 +3,10 @@
  * and repairs, but the incident of the restart sends the messages: one at the start, and one at the end. Pure.
  */
 
-import { problemSentence } from '../base/account/problem.ts'
 import { minutes } from '../base/clock.ts'
 import { timeOfDay } from '../base/format.ts'
 import { parseKey } from '../base/keys.ts'
+import { problemSentence } from '../base/sentences/problem.ts'
 import type { CheckState } from '../checks/types.ts'
 import { findGuest, guestKey } from '../cluster/state/find-guest.ts'
 import type { GuestState } from '../cluster/state/types.ts'

@@ -1,9 +1,9 @@
 /** A ZFS pool that is full, suspended or missing is one incident, which lists its storages and guests. Pure. */
 
-import { isServiceOutage } from '../base/account/problem.ts'
 import { list } from '../base/format.ts'
 import { keyOf } from '../base/keys.ts'
 import { isBelow, nameOf } from '../base/sanitize.ts'
+import { isServiceOutage } from '../base/sentences/problem.ts'
 import { guestKey } from '../cluster/state/find-guest.ts'
 import type { GuestState, NodeState, StorageState, Use } from '../cluster/state/types.ts'
 import { asPartOf } from './part-of.ts'

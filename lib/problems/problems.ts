@@ -3,11 +3,11 @@
  * metrics, alerts and runbooks all draw from this list.
  */
 
-import { isServiceOutage } from '../base/account/problem.ts'
 import { isFresh } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import { list } from '../base/format.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
+import { isServiceOutage } from '../base/sentences/problem.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import { rewordForNode } from '../outages/node-words.ts'
 import { withoutHarmfulAdvice } from './backup-advice.ts'

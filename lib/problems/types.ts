@@ -3,9 +3,9 @@
  * Texts contain names from the cluster, reduced to harmless characters; they are still untrusted.
  */
 
-import type { Evidence, ProblemWords } from '../base/account/problem.ts'
 import type { SoughtStorage } from '../base/failures/journal.ts'
 import type { Reason } from '../base/failures/reasons.ts'
+import type { Evidence, ProblemWords } from '../base/sentences/problem.ts'
 import type { SiteId } from '../base/sites.ts'
 import type { Remade } from '../changes/services/surveyor.ts'
 import type { Rejection } from '../changes/services/types.ts'

@@ -1,7 +1,8 @@
 /** The lines of evidence and the headlines that several rules share, each with its sentence for messages. */
-import { withoutPaths } from '../base/account/actions.ts'
-import type { Evidence } from '../base/account/problem.ts'
+
 import { capitalised, withStop } from '../base/format.ts'
+import { withoutPaths } from '../base/sentences/actions.ts'
+import type { Evidence } from '../base/sentences/problem.ts'
 
 /** A sentence that begins with a host and its address keeps the case of that name. */
 export const toSentence = (text: string): string => {

@@ -1,5 +1,5 @@
 /** Says where a project belongs, by the owner's rules. It is advice: nothing is moved. */
-import type { Config } from '../config/config.ts'
+import type { Config } from '../base/config/config.ts'
 import type { ProjectFacts, ProjectHost } from './types.ts'
 
 export type PlacementRule = Config['projects']['placement'][number]

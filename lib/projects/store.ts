@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.ts'
-import type { Db } from '../db/db.ts'
+import type { Db } from '../base/db/db.ts'
 import { changesBetween, risksOf } from './changes.ts'
 import { isInFolder } from './paths.ts'
 import type {

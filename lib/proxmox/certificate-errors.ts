@@ -2,9 +2,9 @@
 import { X509Certificate } from 'node:crypto'
 import type { Place } from '../base/address.ts'
 import type { Clock } from '../base/clock.ts'
+import type { NodeAddress } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
-import type { NodeAddress } from '../config/connections.ts'
 import { type Certificate, formatPlace, learnCertificate, type Trust } from './tls.ts'
 
 /** OpenSSL codes for "not signed by the given CA". */

@@ -3,8 +3,13 @@
  * responses.
  */
 import type { Clock } from '../base/clock.ts'
+import {
+  type NodeAddress,
+  TOKEN_ROLES,
+  type Token,
+  type TokenRole,
+} from '../base/config/connections.ts'
 import type { Log } from '../base/log.ts'
-import { type NodeAddress, TOKEN_ROLES, type Token, type TokenRole } from '../config/connections.ts'
 import { type ClusterCalls, createClusterCalls } from './cluster.ts'
 import { createConsoleOpener, type OpenConsole } from './console.ts'
 import { flag, row, text } from './decode.ts'

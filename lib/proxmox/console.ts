@@ -1,9 +1,9 @@
 /** Opens the console of a guest: `vncproxy` or `termproxy`, then `vncwebsocket` on the same node. */
 import { once } from 'node:events'
 import type { Duplex } from 'node:stream'
+import type { Token } from '../base/config/connections.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
-import type { Token } from '../config/connections.ts'
 import { authorization } from './credentials.ts'
 import { filled, row } from './decode.ts'
 import type { Entry, Failover } from './failover.ts'

@@ -1,8 +1,8 @@
 /** Authorization header for API tokens. Secrets never appear in URLs, logs or errors. */
 
+import type { Token, TokenRole } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
 import { isTokenId } from '../base/token-id.ts'
-import type { Token, TokenRole } from '../config/connections.ts'
 
 /** Throws `forbidden` if no token is configured for the role. */
 export const authorization = (

@@ -3,11 +3,11 @@
  * as reason phrase; since January 2025 the body contains the full message. Both are untrusted text.
  */
 
+import type { Token, TokenRole } from '../base/config/connections.ts'
 import { AppError, type AppErrorKind } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
 import { withoutKnownSecrets } from '../base/mask/mask.ts'
 import { tokenUser } from '../base/token-id.ts'
-import type { Token, TokenRole } from '../config/connections.ts'
 import { row } from './decode.ts'
 import { forbidden, sentence } from './grants.ts'
 

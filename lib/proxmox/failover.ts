@@ -6,7 +6,7 @@
 
 import type { Place } from '../base/address.ts'
 import { type Clock, isWithin, seconds } from '../base/clock.ts'
-import type { NodeAddress } from '../config/connections.ts'
+import type { NodeAddress } from '../base/config/connections.ts'
 import { sorted } from './decode.ts'
 import { formatPlace, placeOf, type Trust } from './tls.ts'
 import { createLine, type Line } from './transport.ts'

@@ -4,10 +4,10 @@
  * 9.2.11).
  */
 
+import type { TokenRole } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
 import { isTokenId, tokenUser } from '../base/token-id.ts'
-import type { TokenRole } from '../config/connections.ts'
 import type { Call } from './errors.ts'
 
 /** Adds a full stop unless the text ends with punctuation. */

@@ -6,9 +6,9 @@
 
 import type { Clock } from '../base/clock.ts'
 import { sleep } from '../base/clock.ts'
+import type { Token, TokenRole } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
 import { clean, type Log } from '../base/log.ts'
-import type { Token, TokenRole } from '../config/connections.ts'
 import { authorization } from './credentials.ts'
 import { filled, row, rows } from './decode.ts'
 import { type Answer, type Call, describeCall, errorOf, type Method, messageIn } from './errors.ts'

@@ -8,9 +8,9 @@ import { isIP } from 'node:net'
 import tls from 'node:tls'
 import { CONNECT_ERRORS, fingerprintOf, type Place, parsePlace } from '../base/address.ts'
 import { type Clock, systemClock } from '../base/clock.ts'
+import type { NodeAddress } from '../base/config/connections.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
-import type { NodeAddress } from '../config/connections.ts'
 
 /**
  * How a node is verified: by fingerprint if there is one, else by the CA, else by the system's CAs.

@@ -5,7 +5,7 @@
  */
 
 import type { GuestKind } from '../base/conditions.ts'
-import type { TokenRole } from '../config/connections.ts'
+import type { TokenRole } from '../base/config/connections.ts'
 
 export type Vmid = number
 export type Upid = string

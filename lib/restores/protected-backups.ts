@@ -1,7 +1,7 @@
 /** The backups that Jarvis has protected in Proxmox for a while, and their release. */
 import { minutes } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import type { SiteId } from '../base/sites.ts'
-import type { Db } from '../db/db.ts'
 import { listBackups } from '../job-steps/guard.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import type { Vmid } from '../proxmox/types.ts'

@@ -1,8 +1,8 @@
 /** What the rules of incidents need to know of restores and updates. It exists before the jobs do. */
 
+import type { Db } from '../base/db/db.ts'
 import { keyIn, type SiteId } from '../base/sites.ts'
 import { toMachineKey } from '../cluster/machine.ts'
-import type { Db } from '../db/db.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import { type CopyStore, createCopyStore } from './copies/store.ts'
 import { createProtectionStore, type ProtectionStore } from './protected-backups.ts'

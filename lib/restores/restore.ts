@@ -1,6 +1,5 @@
 /** Restores a backup as a new guest that is cut off from the network and from its node. */
 import { AppError } from '../base/errors.ts'
-import { RESTORE_POOL, RESTORE_POOL_COMMENT } from '../base/restore-pool.ts'
 import { guestScript } from '../cluster/machine.ts'
 import { restoreTaskName } from '../job-steps/destroy.ts'
 import { requireRoom } from '../job-steps/guard.ts'
@@ -24,6 +23,7 @@ import { requireSuccess } from '../proxmox/tasks/own-tasks.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import { blameBackup } from './blame.ts'
 import type { RestorePlan } from './plan.ts'
+import { RESTORE_POOL, RESTORE_POOL_COMMENT } from './restore-pool.ts'
 
 /** Never starts the guest: `unique` would reconnect the cards of a container. */
 export const restoreParams = ({ kind, backup, params }: RestorePlan): Params =>

@@ -1,12 +1,12 @@
 /** The restore test of one backup, and the search for the newest backup that passes it. */
 
-import { obeysExcludeFiles } from '../base/backups/restorable.ts'
 import { hours } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { count, dateTime, duration } from '../base/format.ts'
 import type { Left } from '../base/job.ts'
 import { harmless } from '../base/sanitize.ts'
 import { refIn } from '../base/sites.ts'
+import { obeysExcludeFiles } from '../cluster/backups/restorable.ts'
 import type { RestoreTest } from '../cluster/state/past.ts'
 import { backupsKey, holdsIn } from '../job-steps/holds.ts'
 import { followUpIn } from '../job-steps/power.ts'

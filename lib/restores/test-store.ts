@@ -1,8 +1,8 @@
 /** The results of restore tests, and the approved schedule of each site. Times in ms. */
 
+import type { Db } from '../base/db/db.ts'
 import { guestRef, parseRef, type SiteId } from '../base/sites.ts'
 import type { RestoreTest } from '../cluster/state/past.ts'
-import type { Db } from '../db/db.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { Approved } from '../schedules/approval.ts'
 

@@ -1,8 +1,8 @@
 /** The repairs that Jarvis has announced for the case that nobody answers. An incident has at most one. */
 
 import { type Clock, createDeadline, type Deadline, minutes } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { ANSWER_MINUTES } from '../base/limits.ts'
-import type { Db } from '../db/db.ts'
 import type { AnyStep } from '../problems/repair.ts'
 import { identifyStep, type ToolStep } from '../problems/steps/plan.ts'
 

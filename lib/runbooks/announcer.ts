@@ -1,8 +1,8 @@
 /** Tells the owner which step Jarvis will take unless somebody answers, and when that no longer holds. */
 
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import { ANSWER_MINUTES } from '../base/limits.ts'
-import type { Events } from '../events/types.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { Problem } from '../problems/problems.ts'

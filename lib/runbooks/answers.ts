@@ -1,8 +1,8 @@
 /** Remembers what a person has answered, because Jarvis never reverts such a change unasked. */
 
 import { type Clock, days } from '../base/clock.ts'
-import type { Db } from '../db/db.ts'
-import { unlessFull } from '../db/disk-full.ts'
+import type { Db } from '../base/db/db.ts'
+import { unlessFull } from '../base/db/disk-full.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { ToolStep } from '../problems/steps/plan.ts'
 

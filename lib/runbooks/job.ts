@@ -3,11 +3,11 @@
  * for approvals, and is done when the problem is over and the judge has seen its application work.
  */
 
-import { isMerged } from '../base/account/facts.ts'
 import { hours, minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, type OutcomeCode } from '../base/errors.ts'
 import type { Job } from '../base/job.ts'
 import { isKeyOf } from '../base/keys.ts'
+import { isMerged } from '../base/sentences/facts.ts'
 import { type SiteId, siteOfKey } from '../base/sites.ts'
 import { machineKey } from '../cluster/machine.ts'
 import type { Incidents } from '../incidents/incidents.ts'

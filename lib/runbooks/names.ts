@@ -1,9 +1,10 @@
 /** Names in `jarvis.yaml` and in the owner's runbooks that refer to nothing. */
+
+import type { Config } from '../base/config/config.ts'
 import { DEFAULT_SITE, splitKey } from '../base/sites.ts'
 import { didYouMean, nearest } from '../base/suggest.ts'
+import { lookUp, unknownNames } from '../cluster/config-names.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
-import { lookUp, unknownNames } from '../config/cluster-names.ts'
-import type { Config } from '../config/config.ts'
 import type { Site, Sites } from '../sites/types.ts'
 import type { OwnRunbook } from './own-runbooks.ts'
 import { runbooks } from './registry.ts'

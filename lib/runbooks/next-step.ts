@@ -1,12 +1,12 @@
 /** Puts the course of a repair into a sentence and buttons. Pure. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { isServiceOutage } from '../base/account/problem.ts'
 import { minutes } from '../base/clock.ts'
 import { timeOfDay } from '../base/format.ts'
 import type { Job } from '../base/job.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
 import { harmless } from '../base/sanitize.ts'
+import { isServiceOutage } from '../base/sentences/problem.ts'
 import { paths } from '../base/urls.ts'
 import { explainClick, explainWait, isWorthAnAlert, mayPass } from '../outages/decision-words.ts'
 import { rewordForNode } from '../outages/node-words.ts'

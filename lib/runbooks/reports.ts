@@ -1,10 +1,10 @@
 /** What an incident and its receivers learn when a runbook has ended. */
 
-import { isMerged } from '../base/account/facts.ts'
 import type { OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import type { Job } from '../base/job.ts'
-import type { Events } from '../events/types.ts'
+import { isMerged } from '../base/sentences/facts.ts'
 import { isAccepted } from '../incidents/acknowledged.ts'
 import { publicName, publicPhrase } from '../incidents/follow-actions.ts'
 import type { Incidents } from '../incidents/incidents.ts'

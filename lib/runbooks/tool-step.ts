@@ -1,12 +1,12 @@
 /** One step of a runbook: calls a tool, waits for its approval, and follows the action to its end. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { nameRefusal } from '../base/account/actions.ts'
 import { type Clock, hours, minutes, sleep } from '../base/clock.ts'
 import { AppError, errorText, type OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import type { RepairChoice, Requester } from '../base/requester.ts'
-import type { Events } from '../events/types.ts'
+import { nameRefusal } from '../base/sentences/actions.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import { mayPass, patiently } from '../jobs/patience.ts'

@@ -6,11 +6,11 @@
 
 import { createHash, randomBytes } from 'node:crypto'
 import { type Clock, hours, seconds } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
+import { FILE_TOOLS, parseSealed, sealJson } from '../base/db/sealed-texts.ts'
 import { AppError } from '../base/errors.ts'
 import { QUESTION_MS } from '../base/limits.ts'
 import { clean } from '../base/log.ts'
-import type { Db } from '../db/db.ts'
-import { FILE_TOOLS, parseSealed, sealJson } from '../db/sealed-texts.ts'
 import { rankOf, type Tier } from './tiers.ts'
 
 export type ApprovalState = 'open' | 'approved' | 'used' | 'denied' | 'expired' | 'void'

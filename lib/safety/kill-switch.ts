@@ -4,11 +4,11 @@
  */
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import type { Clock } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import { clean, type Log } from '../base/log.ts'
-import type { Db } from '../db/db.ts'
-import type { Events } from '../events/types.ts'
 
 export type StopState =
   | { pressed: false }

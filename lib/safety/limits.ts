@@ -5,10 +5,10 @@
  */
 
 import { type Clock, hours, minutes } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { isKeyOf } from '../base/keys.ts'
 import { isExempt, rulesOf } from '../base/tools/declared.ts'
 import type { ToolRules } from '../base/tools/types.ts'
-import type { Db } from '../db/db.ts'
 import type { Target, Tier } from './tiers.ts'
 
 /** Default values. The settings can change them. */

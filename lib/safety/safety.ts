@@ -1,7 +1,7 @@
 /** Combines policy, limits, taint tracking and approvals for the tool executor. */
 import { type Clock, hours } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import type { SiteId } from '../base/sites.ts'
-import type { Db } from '../db/db.ts'
 import { type Approvals, createApprovals } from './approvals.ts'
 import { type CommandPolicy, createCommandPolicy } from './commands/command-policy.ts'
 import {

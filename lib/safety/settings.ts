@@ -4,8 +4,8 @@
  */
 
 import type { Clock } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import type { ModelPermissions } from '../base/tools/model-permissions.ts'
-import type { Db } from '../db/db.ts'
 import type { GuestException } from './exceptions.ts'
 import type { Level } from './levels.ts'
 import { LIMITS, type Limits } from './limits.ts'

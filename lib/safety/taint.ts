@@ -3,7 +3,7 @@
  * in a tainted context, whatever that text told them.
  */
 import { type Clock, hours } from '../base/clock.ts'
-import type { Db } from '../db/db.ts'
+import type { Db } from '../base/db/db.ts'
 import type { Names } from './instruction-names.ts'
 import { taintOfNames } from './instruction-names.ts'
 

@@ -1,5 +1,5 @@
 /** Connects the language models to their keys in the secret store. */
-import type { ModelsConfig } from '../config/model-settings.ts'
+import type { ModelsConfig } from '../base/config/model-settings.ts'
 import type { Secrets } from './secrets.ts'
 
 /** The same settings; a key is read for each use, so a new one counts at once. */

@@ -6,11 +6,11 @@
 import { join } from 'node:path'
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { Clock } from '../base/clock.ts'
+import type { GivenSecret } from '../base/config/secrets.ts'
 import { AppError } from '../base/errors.ts'
 import { limits } from '../base/limits.ts'
 import type { Log } from '../base/log.ts'
 import { openKnownSecrets } from '../base/mask/mask.ts'
-import type { GivenSecret } from '../config/secrets.ts'
 import { createSecretFile, type SecretFile, type StoredSecret } from './secret-file.ts'
 import { createSecretUses, type LastUse } from './uses.ts'
 

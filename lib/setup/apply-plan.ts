@@ -1,6 +1,7 @@
 /** Runs the steps of a plan in order and stops at the first failure. */
+
+import type { Token, TokenRole } from '../base/config/connections.ts'
 import { AppError, toAppError } from '../base/errors.ts'
-import type { Token, TokenRole } from '../config/connections.ts'
 import type { Session } from './first-connection.ts'
 import { readExistingAccess, type Step } from './plan.ts'
 

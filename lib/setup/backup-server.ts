@@ -1,8 +1,8 @@
 /** Creates the user and the token of Jarvis on a backup server. The password is used once. */
 import type { Clock } from '../base/clock.ts'
+import type { Token } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
 import { tokenUser } from '../base/token-id.ts'
-import type { Token } from '../config/connections.ts'
 import { createPbs, type Pbs, type Target } from '../pbs/client.ts'
 import { type Grant, type Role, roles } from '../pbs/rights.ts'
 import { filled, row, rows } from '../proxmox/decode.ts'

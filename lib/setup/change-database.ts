@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Clock } from '../base/clock.ts'
-import { type Db, openDb } from '../db/db.ts'
-import { lockFolder } from '../db/lock.ts'
-import { migrate, readMigrations } from '../db/migrate.ts'
+import { type Db, openDb } from '../base/db/db.ts'
+import { lockFolder } from '../base/db/lock.ts'
+import { migrate, readMigrations } from '../base/db/migrate.ts'
 import { createHostKeys, type HostKeys } from '../ssh/host-keys.ts'
 
 type Options = { data: string; root: string; clock: Clock }

@@ -1,13 +1,13 @@
 /** Generates the text of jarvis.yaml. */
 
 import { type Document, isMap, isNode, isScalar, isSeq, stringify } from 'yaml'
+import type { ClusterNodeConfig } from '../base/config/cluster.ts'
+import { type FileShape, fileShape } from '../base/config/schema.ts'
+import { siteEntries } from '../base/config/sites.ts'
 import type { SiteId } from '../base/sites.ts'
 import { documentOf, setSetting, textOfDocument } from '../base/yaml/document.ts'
 import type { Path } from '../base/yaml/parse-yaml.ts'
 import { readSettings } from '../base/yaml/read-settings.ts'
-import type { ClusterNodeConfig } from '../config/cluster.ts'
-import { type FileShape, fileShape } from '../config/schema.ts'
-import { siteEntries } from '../config/sites.ts'
 import type { RoleToken } from './apply-plan.ts'
 import { type FoundCluster, type FoundNode, usableNodes } from './nodes.ts'
 

@@ -5,13 +5,13 @@ import { dirname, join } from 'node:path'
 import { createAcceptedHosts, readAcceptedHosts } from '../auth/accepted-hosts.ts'
 import { copyLogin } from '../auth/copy-login.ts'
 import type { Clock } from '../base/clock.ts'
+import type { Config } from '../base/config/config.ts'
+import { demoChoiceFile } from '../base/config/locate.ts'
+import { type Db, openDb } from '../base/db/db.ts'
+import { lockFolder } from '../base/db/lock.ts'
+import { migrate, readMigrations } from '../base/db/migrate.ts'
 import { AppError } from '../base/errors.ts'
 import { writePrivateFile } from '../base/private-file.ts'
-import type { Config } from '../config/config.ts'
-import { demoChoiceFile } from '../config/locate.ts'
-import { type Db, openDb } from '../db/db.ts'
-import { lockFolder } from '../db/lock.ts'
-import { migrate, readMigrations } from '../db/migrate.ts'
 
 type Running = { config: Config; db: Db; clock: Clock }
 

@@ -5,8 +5,8 @@
 
 import type { Place } from '../base/address.ts'
 import type { Clock } from '../base/clock.ts'
+import type { Token } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
-import type { Token } from '../config/connections.ts'
 import { type Call, errorOf, type Method } from '../proxmox/errors.ts'
 import { formatPlace, type Trust } from '../proxmox/tls.ts'
 import { createLine } from '../proxmox/transport.ts'

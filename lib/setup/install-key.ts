@@ -3,8 +3,8 @@
  * nodes of a cluster share root's `authorized_keys`, so the password goes to no other machine.
  */
 import { type Clock, seconds } from '../base/clock.ts'
+import type { SshHost } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
-import type { SshHost } from '../config/connections.ts'
 import { quote } from '../ssh/command.ts'
 import type { Login } from '../ssh/connect.ts'
 import { type HostKey, hostKeyOf } from '../ssh/host-keys.ts'

@@ -1,8 +1,8 @@
 /** Validates the operator's choices: roles, pool, storages and tokens. */
 
+import { TOKEN_ROLES, type TokenRole } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
 import { isTokenId } from '../base/token-id.ts'
-import { TOKEN_ROLES, type TokenRole } from '../config/connections.ts'
 import type { RoleToken } from './apply-plan.ts'
 import { defaultPlaces, type Places } from './rights.ts'
 

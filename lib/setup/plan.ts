@@ -4,12 +4,12 @@
  * replaces the inherited ones of that user (pveum(1)), so a single user would lose permissions.
  */
 
+import type { TokenRole } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
-import { RESTORE_POOL } from '../base/restore-pool.ts'
-import type { TokenRole } from '../config/connections.ts'
 import type { Method } from '../proxmox/errors.ts'
 import { type StorageConfig, storageConfigs } from '../proxmox/storage.ts'
 import type { Version } from '../proxmox/types.ts'
+import { RESTORE_POOL } from '../restores/restore-pool.ts'
 import type { Params, Session } from './first-connection.ts'
 import { placesFrom } from './options.ts'
 import { defaultPlaces, grantsOf, type Places } from './rights.ts'

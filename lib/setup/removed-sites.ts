@@ -1,12 +1,12 @@
 /** Schedules, checks and history outlive their site under its id, so another cluster must not get that id. */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { SiteConfig } from '../base/config/cluster.ts'
+import type { Config } from '../base/config/config.ts'
+import type { Identifiable } from '../base/config/sites.ts'
 import { AppError } from '../base/errors.ts'
 import { writePrivateFile } from '../base/private-file.ts'
 import { DEFAULT_SITE, type SiteId } from '../base/sites.ts'
-import type { SiteConfig } from '../config/cluster.ts'
-import type { Config } from '../config/config.ts'
-import type { Identifiable } from '../config/sites.ts'
 import type { FoundCluster } from './nodes.ts'
 import { isSameCluster } from './same-cluster.ts'
 

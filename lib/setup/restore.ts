@@ -3,13 +3,17 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { channelsWithoutSecret } from '../alerts/missing-secrets.ts'
+import { listAccountsWithLostApp } from '../base/db/app-secrets.ts'
+import { isOfDemo } from '../base/db/backup-files.ts'
+import {
+  type PreparedRestore,
+  prepareRestore,
+  type RestoreOptions,
+} from '../base/db/backup-restore.ts'
+import { readMigrations } from '../base/db/migrate.ts'
+import { KEY_FILE } from '../base/db/sealed-texts.ts'
 import { AppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
-import { listAccountsWithLostApp } from '../db/app-secrets.ts'
-import { isOfDemo } from '../db/backup-files.ts'
-import { type PreparedRestore, prepareRestore, type RestoreOptions } from '../db/backup-restore.ts'
-import { readMigrations } from '../db/migrate.ts'
-import { KEY_FILE } from '../db/sealed-texts.ts'
 import { storedNames } from '../secrets/secrets.ts'
 
 export type RestoreRequest = Omit<RestoreOptions, 'inspect'> & {

@@ -2,8 +2,9 @@
  * The Proxmox privileges that each role needs, with the reason. Used to plan, to check tokens and
  * by the doctor.
  */
-import { RESTORE_POOL } from '../base/restore-pool.ts'
-import type { TokenRole } from '../config/connections.ts'
+
+import type { TokenRole } from '../base/config/connections.ts'
+import { RESTORE_POOL } from '../restores/restore-pool.ts'
 
 export type RequiredPrivilege = { path: string; privilege: string; why: string }
 

@@ -1,8 +1,9 @@
 /** Recognises a cluster that is connected already. New tokens for it would replace those of its site. */
+
+import type { SiteConfig } from '../base/config/cluster.ts'
+import { type Identifiable, sharedSign } from '../base/config/sites.ts'
 import { AppError } from '../base/errors.ts'
 import { DEFAULT_SITE, type SiteId } from '../base/sites.ts'
-import type { SiteConfig } from '../config/cluster.ts'
-import { type Identifiable, sharedSign } from '../config/sites.ts'
 import { formatPlace, type Learned } from '../proxmox/tls.ts'
 import { type FoundCluster, isSignedBy } from './nodes.ts'
 

@@ -1,15 +1,15 @@
 /** A site cannot be removed while Jarvis still has work there: nobody would finish it. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Config } from '../base/config/config.ts'
+import { openDb } from '../base/db/db.ts'
+import { schemaVersion } from '../base/db/migrate.ts'
 import { AppError } from '../base/errors.ts'
 import type { Job } from '../base/job.ts'
 import { parseKey } from '../base/keys.ts'
 import { clean } from '../base/log.ts'
 import { DEFAULT_SITE, type SiteId, siteNamed, siteOfKey } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
-import type { Config } from '../config/config.ts'
-import { openDb } from '../db/db.ts'
-import { schemaVersion } from '../db/migrate.ts'
 import { createJobStore } from '../jobs/store.ts'
 import { type Copy, createCopyStore } from '../restores/copies/store.ts'
 

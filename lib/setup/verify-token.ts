@@ -1,6 +1,6 @@
 /** Compares the privileges of a token with what its roles need. */
 
-import type { Token, TokenRole } from '../config/connections.ts'
+import type { Token, TokenRole } from '../base/config/connections.ts'
 import { grantRole } from '../proxmox/grants.ts'
 import { held } from '../proxmox/rights.ts'
 import type { Permissions } from '../proxmox/types.ts'

@@ -12,9 +12,9 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { basename, dirname } from 'node:path'
+import { type Environment, loadConfig } from '../base/config/config.ts'
 import { AppError } from '../base/errors.ts'
 import { writePrivateFile } from '../base/private-file.ts'
-import { type Environment, loadConfig } from '../config/config.ts'
 
 export type WriteOptions = {
   root: string

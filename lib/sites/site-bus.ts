@@ -1,6 +1,6 @@
 import type { Bus, News } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import { type SiteId, splitKey } from '../base/sites.ts'
-import type { Events } from '../events/types.ts'
 
 /** The bus as one site sees it: what it emits names the site, and it hears nothing about others. */
 export const busOfSite = (bus: Bus<Events>, site: SiteId): Bus<Events> => {

@@ -1,5 +1,5 @@
+import type { SshHost } from '../base/config/connections.ts'
 import { parseRef, refIn, type SiteId } from '../base/sites.ts'
-import type { SshHost } from '../config/connections.ts'
 import { findHost } from '../ssh/hosts.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 

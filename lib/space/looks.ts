@@ -1,6 +1,6 @@
 /** Earlier looks at a disk, which tell what has grown. */
 import { type Clock, days, hours } from '../base/clock.ts'
-import type { Db } from '../db/db.ts'
+import type { Db } from '../base/db/db.ts'
 import type { Parts } from './parts.ts'
 import type { Part } from './types.ts'
 

@@ -3,8 +3,8 @@
  */
 import { createHash } from 'node:crypto'
 import type { Clock } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
-import type { Db } from '../db/db.ts'
 
 /** `fingerprint` as printed by `ssh-keygen -l`: `SHA256:` and base64. */
 export type HostKey = { fingerprint: string; algorithm: string }

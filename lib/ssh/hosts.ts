@@ -1,7 +1,8 @@
 /** Finds SSH hosts by name, alias or address, ignoring case. */
+
+import type { SshHost } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
 import { nearest } from '../base/suggest.ts'
-import type { SshHost } from '../config/connections.ts'
 
 /** Throws `not-found` with the known names. */
 export const findHost = (hosts: readonly SshHost[], wanted: string): SshHost => {

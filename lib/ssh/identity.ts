@@ -5,9 +5,9 @@
 
 import { statSync } from 'node:fs'
 import type { ParsedKey } from 'ssh2'
+import type { IdentityConfig } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
 import { readTextFile, tidyPem } from '../base/input/text.ts'
-import type { IdentityConfig } from '../config/connections.ts'
 import { loadSsh2 } from './ssh2.ts'
 
 /** The parsed key or the agent to log in with. */

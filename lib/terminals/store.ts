@@ -1,7 +1,7 @@
 /** The table of terminals. It survives restarts of the server. */
 import { randomBytes } from 'node:crypto'
 import { type Clock, days } from '../base/clock.ts'
-import type { Db } from '../db/db.ts'
+import type { Db } from '../base/db/db.ts'
 import type { Target } from './targets.ts'
 
 export type Terminal = {

@@ -1,12 +1,12 @@
 /** The nodes, guests and hosts on which a terminal can be opened. */
 
+import type { SshHost } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
 import { keyOf } from '../base/keys.ts'
 import { clean } from '../base/log.ts'
 import { guestRef, refIn } from '../base/sites.ts'
 import { nearest } from '../base/suggest.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
-import type { SshHost } from '../config/connections.ts'
 
 export type Target = {
   /** `node/pve`, `guest/303` or `host/nas`. */

@@ -4,13 +4,13 @@
  */
 
 import type { AuditLog } from '../audit/audit-log.ts'
-import type { ActionFacts } from '../base/account/facts.ts'
 import type { Clock } from '../base/clock.ts'
 import { days } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
+import { parseSealed, sealJson } from '../base/db/sealed-texts.ts'
 import { quotesFile } from '../base/hidden-commands.ts'
 import type { Requester } from '../base/requester.ts'
-import type { Db } from '../db/db.ts'
-import { parseSealed, sealJson } from '../db/sealed-texts.ts'
+import type { ActionFacts } from '../base/sentences/facts.ts'
 import type { Upid } from '../proxmox/types.ts'
 import type { Tier } from '../safety/tiers.ts'
 

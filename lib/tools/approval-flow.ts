@@ -5,14 +5,14 @@
 
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { Rights } from '../auth/rights.ts'
-import { jobSentence } from '../base/account/jobs.ts'
 import { type Clock, hours } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import { clean } from '../base/log.ts'
 import type { Requester } from '../base/requester.ts'
+import { jobSentence } from '../base/sentences/jobs.ts'
 import { paths } from '../base/urls.ts'
-import type { Events } from '../events/types.ts'
 import type {
   Approval,
   CardAnswer,

@@ -1,7 +1,7 @@
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import { keyOf } from '../base/keys.ts'
 import { refIn } from '../base/sites.ts'
-import type { Events } from '../events/types.ts'
 import type { Approvals } from '../safety/approvals.ts'
 
 type Options = {

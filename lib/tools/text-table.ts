@@ -6,8 +6,8 @@
 import { isFresh } from '../base/clock.ts'
 import { age, bytes, percent } from '../base/format.ts'
 import { maskOutput } from '../base/mask/file.ts'
+import { alignColumns, cut } from '../base/output/columns.ts'
 import { harmless, quoted } from '../base/sanitize.ts'
-import { alignColumns, cut } from '../base/text/columns.ts'
 import type { Part, Use } from '../cluster/state/types.ts'
 import type { ReadResult } from './define-tool.ts'
 

@@ -1,8 +1,8 @@
 /** The end of the update of one guest: clears up what is no longer needed, and says how it went. */
 
-import type { JobResult } from '../base/account/facts.ts'
 import { dateTime } from '../base/format.ts'
 import { harmless } from '../base/sanitize.ts'
+import type { JobResult } from '../base/sentences/facts.ts'
 import { refIn } from '../base/sites.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import { requireNotReplaced } from '../restores/overwrite.ts'

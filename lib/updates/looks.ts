@@ -1,6 +1,7 @@
 /** What Jarvis last found out about the updates of each guest, and since when each version has waited. */
+
+import type { Db } from '../base/db/db.ts'
 import { guestRef, type SiteId } from '../base/sites.ts'
-import type { Db } from '../db/db.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { Advisory } from './application/advisories.ts'
 import type { ApplicationLook } from './application/look.ts'

@@ -1,9 +1,9 @@
 /** Tries the update of a container in a copy. The copy has no network, so the original downloads. */
 
-import type { JobResult } from '../base/account/facts.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import type { Left } from '../base/job.ts'
 import { harmless } from '../base/sanitize.ts'
+import type { JobResult } from '../base/sentences/facts.ts'
 import { refIn, textIn } from '../base/sites.ts'
 import { deleteOwnBackup } from '../job-steps/destroy.ts'
 import { guestKey, holdsIn } from '../job-steps/holds.ts'

@@ -1,8 +1,9 @@
 /** What people call an update: an application with its versions, or a number of packages. Pure. */
-import type { JobResult } from '../base/account/facts.ts'
+
 import { nameApplicationOf } from '../base/display-names.ts'
 import { someOf } from '../base/format.ts'
 import { harmless } from '../base/sanitize.ts'
+import type { JobResult } from '../base/sentences/facts.ts'
 import { countUpdates, type GuestsInput } from './guest-notes.ts'
 import type { Image } from './images/types.ts'
 

@@ -1,7 +1,7 @@
 /** Turns text into sound and recordings into text, with the configured speech servers. Stores neither. */
 import { type Clock, minutes } from '../base/clock.ts'
+import type { Config } from '../base/config/config.ts'
 import { AppError } from '../base/errors.ts'
-import type { Config } from '../config/config.ts'
 import type { Secrets } from '../secrets/secrets.ts'
 import { promptWith, withNamesJoined } from './names.ts'
 import { askSpeechServer, type Bytes, type Endpoint } from './speech-server.ts'

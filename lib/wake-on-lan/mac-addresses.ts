@@ -4,14 +4,14 @@
  */
 
 import { type Clock, hours, isWithin, minutes } from '../base/clock.ts'
+import type { Db } from '../base/db/db.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../base/events/types.ts'
 import type { Log } from '../base/log.ts'
 import { refIn, rowsOfSite, type SiteId } from '../base/sites.ts'
 import type { KnownNode } from '../cluster/poll/readings.ts'
 import type { NodeState } from '../cluster/state/types.ts'
-import type { Db } from '../db/db.ts'
-import type { Events } from '../events/types.ts'
 import type { Proxmox } from '../proxmox/client.ts'
 import { neighbourMac } from './neighbours.ts'
 

@@ -1,6 +1,6 @@
 import type { OnStop } from '../base/cleanup.ts'
+import type { Db } from '../base/db/db.ts'
 import { paths } from '../base/urls.ts'
-import type { Db } from '../db/db.ts'
 import type { ApplyInput } from '../environments/build/apply-steps.ts'
 import { OWN_TAG } from '../environments/build/ownership.ts'
 import { createEnvironmentStore } from '../environments/build/store.ts'

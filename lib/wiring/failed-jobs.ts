@@ -1,7 +1,5 @@
 /** Makes an incident of each job that needs attention, and ends it when nothing is left to do. */
 
-import type { EndCause, JobResult } from '../base/account/facts.ts'
-import { jobSentence, nameUpdate } from '../base/account/jobs.ts'
 import { actionPhrase, type Phrase } from '../base/action-names.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { isWithin, minutes, seconds } from '../base/clock.ts'
@@ -9,6 +7,8 @@ import { withStop } from '../base/format.ts'
 import type { Job } from '../base/job.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import { harmless } from '../base/sanitize.ts'
+import type { EndCause, JobResult } from '../base/sentences/facts.ts'
+import { jobSentence, nameUpdate } from '../base/sentences/jobs.ts'
 import { siteNamed, siteOfKey, splitKey } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
 import { failureOf } from '../claude/alerts.ts'

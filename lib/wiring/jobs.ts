@@ -1,5 +1,5 @@
 import type { OnStop } from '../base/cleanup.ts'
-import { forgetRestored, isRestored } from '../db/restored-mark.ts'
+import { forgetRestored, isRestored } from '../base/db/restored-mark.ts'
 import { createJobs, type Jobs } from '../jobs/jobs.ts'
 import type { Needs } from './services.ts'
 

@@ -2,9 +2,9 @@
 
 import { HEARTBEAT, HEARTBEAT_URL, outageMessage, sendHeartbeat } from '../alerts/heartbeat.ts'
 import { isWithin, minutes } from '../base/clock.ts'
-import { backUpIfDue, NIGHTLY_BACKUP } from '../db/backup-nightly.ts'
-import { unlessFull } from '../db/disk-full.ts'
-import { lastOf } from '../periodic/schedule.ts'
+import { backUpIfDue, NIGHTLY_BACKUP } from '../base/db/backup-nightly.ts'
+import { unlessFull } from '../base/db/disk-full.ts'
+import { lastOf } from '../base/periodic/timer.ts'
 import type { OwnFailure } from '../problems/types.ts'
 import type { Needs } from './services.ts'
 

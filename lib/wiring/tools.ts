@@ -1,6 +1,6 @@
 import type { OnStop } from '../base/cleanup.ts'
 import { seconds } from '../base/clock.ts'
-import { tokenFor } from '../config/cluster.ts'
+import { tokenFor } from '../base/config/cluster.ts'
 import { readFileConsent } from '../llm/file-consent.ts'
 import { sshOfSite } from '../sites/site-ssh.ts'
 import type { Site } from '../sites/types.ts'

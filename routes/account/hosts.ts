@@ -2,10 +2,10 @@
 
 import * as z from 'zod'
 import { type HostEntry, isSameHost } from '../../lib/auth/accepted-hosts.ts'
+import { singleValues } from '../../lib/base/config/schema.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { configuredHosts } from '../../lib/certificates/certificates.ts'
-import { singleValues } from '../../lib/config/schema.ts'
 import { type HostsPage, hostsJson, hostsPage, hostsText } from '../../views/account/hosts.ts'
 import { toPart } from '../../views/account/parts.ts'
 import type { AppContext } from '../context.ts'

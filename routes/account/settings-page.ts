@@ -2,9 +2,9 @@
 
 import { getCookie } from 'hono/cookie'
 import { MIN_LENGTH } from '../../lib/auth/password.ts'
+import { versionWithCommit } from '../../lib/base/config/build.ts'
 import { errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { versionWithCommit } from '../../lib/config/build.ts'
 import {
   type Section,
   type SettingsPage,

@@ -1,8 +1,8 @@
 /** A few counts for the tile of a start page, which cannot count the rows of `/api/state`. */
 import * as z from 'zod'
 import { isFresh } from '../../lib/base/clock.ts'
-import { eachSite } from '../../lib/base/site-rows.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { eachSite } from '../../lib/sites/rows.ts'
 import { judgeBackupAges } from '../backups/metrics.ts'
 import { sendJson } from '../http/respond.ts'
 import { route } from '../http/route.ts'

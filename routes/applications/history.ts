@@ -1,8 +1,8 @@
 /** Finds the incidents, outages, changes and actions of an application. */
 import type { JudgedApplication } from '../../lib/applications/types.ts'
-import { isMerged } from '../../lib/base/account/facts.ts'
 import { days } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { isMerged } from '../../lib/base/sentences/facts.ts'
 import { keyIn } from '../../lib/base/sites.ts'
 import { findRepaired } from '../../lib/incidents/application-mutes.ts'
 import type { Incident } from '../../lib/incidents/store.ts'

@@ -1,4 +1,4 @@
-import { totalsOf } from '../../lib/base/backup-words.ts'
+import { totalsOf } from '../../lib/cluster/backups/words.ts'
 import type { BackupServerState, Datastore, Job } from '../../lib/pbs/types.ts'
 import { type Metric, metric, type Sample } from '../api/prometheus-format.ts'
 

@@ -1,6 +1,6 @@
 import * as z from 'zod'
-import { jobKinds } from '../../lib/base/backup-words.ts'
 import { moment } from '../../lib/base/output/encode.ts'
+import { jobKinds } from '../../lib/cluster/backups/words.ts'
 
 const group = () =>
   z.strictObject({

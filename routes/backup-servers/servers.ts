@@ -1,9 +1,9 @@
 /** `/backup-servers`: shows the last poll, and starts jobs through the tool executor. */
 import * as z from 'zod'
 import { type Caller, covers } from '../../lib/auth/auth.ts'
-import { jobKinds } from '../../lib/base/backup-words.ts'
 import { errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { jobKinds } from '../../lib/cluster/backups/words.ts'
 import { roleToRun } from '../../lib/pbs/rights.ts'
 import {
   type ServersPage,

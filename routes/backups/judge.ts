@@ -1,6 +1,7 @@
 /** Gathers what "Can I get it back?" depends on, for the pages and the chat. */
-import { type Restorable, restorable } from '../../lib/base/backups/restorable.ts'
+
 import { guestRef } from '../../lib/base/sites.ts'
+import { type Restorable, restorable } from '../../lib/cluster/backups/restorable.ts'
 import type { BackupState } from '../../lib/cluster/state/types.ts'
 import { standardOf } from '../../views/panels/backups.ts'
 import { extraOf, type PanelContext } from '../cluster/panel-data.ts'

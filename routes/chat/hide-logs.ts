@@ -1,8 +1,8 @@
 /** A viewer and the chat in Telegram get no log, and so no line of a log that an incident quotes. */
 
-import type { Evidence } from '../../lib/base/account/problem.ts'
 import { mayReadLogs } from '../../lib/base/mask/log-access.ts'
 import type { Requester } from '../../lib/base/requester.ts'
+import type { Evidence } from '../../lib/base/sentences/problem.ts'
 import { TELEGRAM } from '../../lib/chat/in-telegram.ts'
 import { withoutLogLines } from '../../lib/problems/log-evidence.ts'
 

@@ -1,10 +1,10 @@
 /** An incident as the chat shows it, with the sentences and the buttons of its page. */
 
-import { describeOpinion } from '../../lib/base/account/opinions.ts'
-import { describeProblem } from '../../lib/base/account/problem.ts'
 import { age, count } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import type { Requester } from '../../lib/base/requester.ts'
+import { describeOpinion } from '../../lib/base/sentences/opinions.ts'
+import { describeProblem } from '../../lib/base/sentences/problem.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { asLines, type IncidentCard, inFull, plainText } from '../../lib/chat/lookups/saying.ts'

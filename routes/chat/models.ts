@@ -1,9 +1,9 @@
 /** `/settings/models`: tests, connects and disconnects language models. */
 
 import * as z from 'zod'
+import { type Changes, editConfigFile } from '../../lib/base/config/edit-file.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { type Changes, editConfigFile } from '../../lib/config/edit-file.ts'
 import { readFileConsent } from '../../lib/llm/file-consent.ts'
 import { withStoredKeys } from '../../lib/secrets/model-keys.ts'
 import type { Secrets } from '../../lib/secrets/secrets.ts'

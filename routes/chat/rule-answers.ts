@@ -1,9 +1,9 @@
 /** Answers without a model: slash commands, orders, and questions by topic and object. */
 
 import type { Scope } from '../../lib/auth/auth.ts'
-import { isOutage } from '../../lib/base/account/problem.ts'
 import { minutes } from '../../lib/base/clock.ts'
 import { lazy } from '../../lib/base/lazy.ts'
+import { isOutage } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { RuleRequest, Rules } from '../../lib/chat/chat.ts'
 import { createCommands } from '../../lib/chat/commands.ts'

@@ -2,6 +2,12 @@
 
 import { isIP } from 'node:net'
 import * as z from 'zod'
+import {
+  type CheckDefinition,
+  checkShape,
+  checkTypes,
+  placeOf,
+} from '../../lib/base/config/checks.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
 import { parseJson } from '../../lib/base/input/json.ts'
 import { keyOf } from '../../lib/base/keys.ts'
@@ -11,7 +17,6 @@ import { guessProtocol } from '../../lib/checks/protocols.ts'
 import { mistakeInQuery } from '../../lib/checks/run/content.ts'
 import type { Check } from '../../lib/checks/types.ts'
 import type { NodeState } from '../../lib/cluster/state/types.ts'
-import { type CheckDefinition, checkShape, checkTypes, placeOf } from '../../lib/config/checks.ts'
 import { ASKED_FOR, BY_PORT, type CheckForm } from '../../views/checks/form.ts'
 import type { AppContext } from '../context.ts'
 import { maybe } from '../http/fields.ts'

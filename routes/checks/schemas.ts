@@ -1,7 +1,7 @@
 /** JSON responses of the routes for service checks. */
 import * as z from 'zod'
+import { checkTypes, protocols } from '../../lib/base/config/checks.ts'
 import { moment } from '../../lib/base/output/encode.ts'
-import { checkTypes, protocols } from '../../lib/config/checks.ts'
 
 export const checkRow = () =>
   z.strictObject({

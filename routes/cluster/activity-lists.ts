@@ -1,8 +1,9 @@
 /** Reads the rows of Activity: each record from its own source, narrowed by the same filters. */
-import { isMerged } from '../../lib/base/account/facts.ts'
+
+import type { EventQuery } from '../../lib/base/events/events.ts'
 import { parseKey } from '../../lib/base/keys.ts'
+import { isMerged } from '../../lib/base/sentences/facts.ts'
 import { refIn, splitKey } from '../../lib/base/sites.ts'
-import type { EventQuery } from '../../lib/events/events.ts'
 import type {
   ActivityFilters,
   ActivityList,

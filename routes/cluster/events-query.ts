@@ -2,9 +2,9 @@
 
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
+import type { EventQuery } from '../../lib/base/events/events.ts'
+import type { EventKind, Severity } from '../../lib/base/events/types.ts'
 import { edits } from '../../lib/base/suggest.ts'
-import type { EventQuery } from '../../lib/events/events.ts'
-import type { EventKind, Severity } from '../../lib/events/types.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import { eventKinds } from '../../views/panels/event-sentences.ts'
 

@@ -5,8 +5,8 @@
 
 import { randomBytes } from 'node:crypto'
 import * as z from 'zod'
-import { guestByRef } from '../../lib/base/site-rows.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { guestByRef } from '../../lib/sites/rows.ts'
 import type { Result } from '../../lib/tools/types.ts'
 import {
   MOST_TOGETHER,

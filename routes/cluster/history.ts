@@ -1,8 +1,8 @@
 /** Reads events with the job, incident or action that each belongs to. */
 
+import type { EventQuery } from '../../lib/base/events/events.ts'
 import { parseRef } from '../../lib/base/sites.ts'
-import { withEpisodes } from '../../lib/events/episodes.ts'
-import type { EventQuery } from '../../lib/events/events.ts'
+import { withEpisodes } from '../../lib/tools/episodes.ts'
 import type { EventLine } from '../../views/panels/types.ts'
 import type { AppContext } from '../context.ts'
 

@@ -2,10 +2,10 @@
 
 import { isFresh } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
-import { clusterOf, onlySite } from '../../lib/base/site-rows.ts'
 import { splitKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { NodeState } from '../../lib/cluster/state/types.ts'
+import { clusterOf, onlySite } from '../../lib/sites/rows.ts'
 import { listTiles } from '../../views/applications/tiles.ts'
 import { type NodePage, nodePage } from '../../views/cluster/node.ts'
 import { nodePageJson, nodeText } from '../../views/cluster/node-text.ts'

@@ -6,12 +6,12 @@
 import { html } from 'hono/html'
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
+import { isOpenEvent } from '../../lib/base/events/open-events.ts'
 import { timeOfDay } from '../../lib/base/format.ts'
 import { parseBoolean, parseTimeRange } from '../../lib/base/input/values.ts'
+import { liveBlock } from '../../lib/base/live/list.ts'
 import { isForHall, isPanel, paths, type WallPanel, wallPanels } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import { isOpenEvent } from '../../lib/events/open-events.ts'
-import { liveBlock } from '../../lib/live/list.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import {
   type WallDevice,

@@ -1,7 +1,7 @@
 /** Under which name and through which proxy a request has come. */
 import { isIP } from 'node:net'
 import { proxyList } from '../../lib/base/address.ts'
-import { singleValues } from '../../lib/config/schema.ts'
+import { singleValues } from '../../lib/base/config/schema.ts'
 import type { AppContext } from '../context.ts'
 import { type Client, claimsHttps, isExposed, peerOf, proxiesOf, seenByProxy } from './client.ts'
 import { bareName, createHostRule, isPublicName } from './origin.ts'

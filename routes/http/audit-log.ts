@@ -1,7 +1,8 @@
 /** Records logins and changes of keys and passwords in the audit log. */
+
+import { unlessFull } from '../../lib/base/db/disk-full.ts'
 import type { AppError } from '../../lib/base/errors.ts'
 import { clean } from '../../lib/base/log.ts'
-import { unlessFull } from '../../lib/db/disk-full.ts'
 import type { AppContext } from '../context.ts'
 import type { Ctx } from './respond.ts'
 

@@ -5,8 +5,8 @@
 
 import { randomBytes } from 'node:crypto'
 import { HTTPException } from 'hono/http-exception'
+import { diskFullError, isDiskFull } from '../../lib/base/db/disk-full.ts'
 import { AppError, type AppErrorKind, errorText, toAppError } from '../../lib/base/errors.ts'
-import { diskFullError, isDiskFull } from '../../lib/db/disk-full.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import { failurePage, type NearLink } from '../../views/error.ts'
 import { openAiError } from '../chat/openai-error.ts'

@@ -1,7 +1,6 @@
 /** Finds the object of a page in the cluster snapshot. Errors suggest the most similar name. */
 
 import { AppError } from '../../lib/base/errors.ts'
-import { guestByRef, onlySite } from '../../lib/base/site-rows.ts'
 import { guestRef, parseRef, refIn } from '../../lib/base/sites.ts'
 import { nearest } from '../../lib/base/suggest.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -11,6 +10,7 @@ import type {
   NodeState,
   StorageState,
 } from '../../lib/cluster/state/types.ts'
+import { guestByRef, onlySite } from '../../lib/sites/rows.ts'
 import type { Guarded } from '../../views/cluster/protected-badge.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import type { AppContext } from '../context.ts'

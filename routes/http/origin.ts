@@ -6,10 +6,10 @@
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import type { Context } from 'hono'
+import type { Config } from '../../lib/base/config/config.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { clean } from '../../lib/base/log.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Config } from '../../lib/config/config.ts'
 import type { Env } from '../context.ts'
 import type { Client } from './client.ts'
 

@@ -1,10 +1,10 @@
 /** The changes before an incident, and the revert of one of them. */
 
 import * as z from 'zod'
-import { isServiceOutage } from '../../lib/base/account/problem.ts'
 import { minutes } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { keyOf, parseKey } from '../../lib/base/keys.ts'
+import { isServiceOutage } from '../../lib/base/sentences/problem.ts'
 import { guestRef, splitKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Changes } from '../../lib/changes/changes.ts'

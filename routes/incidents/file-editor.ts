@@ -1,9 +1,9 @@
 /** An admin edits a file by hand, through the same tools and card as a model. */
 
 import * as z from 'zod'
-import { isServiceOutage } from '../../lib/base/account/problem.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { isNodeRef, parseKey } from '../../lib/base/keys.ts'
+import { isServiceOutage } from '../../lib/base/sentences/problem.ts'
 import { keyIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { quoteError, readServiceError } from '../../lib/incidents/service-log.ts'

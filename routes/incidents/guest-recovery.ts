@@ -2,11 +2,11 @@
 
 import * as z from 'zod'
 import { keyOf, parseKey } from '../../lib/base/keys.ts'
-import { guestByRef } from '../../lib/base/site-rows.ts'
 import { guestRef, refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { hasStaleLock } from '../../lib/cluster/state/locks.ts'
 import { restartPolicies } from '../../lib/cluster/state/past.ts'
+import { guestByRef } from '../../lib/sites/rows.ts'
 import type { GuestRecovery } from '../../views/incidents/guest-recovery.ts'
 import { actionOutcomes, answerAction, guestArgs, patienceFor } from '../cluster/actions.ts'
 import { actionDone } from '../cluster/schemas.ts'

@@ -2,11 +2,11 @@
 
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
-import { describeProblem } from '../../lib/base/account/problem.ts'
 import { days, hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { withStop } from '../../lib/base/format.ts'
 import type { Requester } from '../../lib/base/requester.ts'
+import { describeProblem } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { isOfOneCheck } from '../../lib/incidents/mutes.ts'
 import { mayBeRemoved } from '../../lib/incidents/removal.ts'

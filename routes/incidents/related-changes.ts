@@ -1,7 +1,7 @@
 /** Selects the changes that have to do with an incident. The pages of its guest and node have the others. */
 
-import { isServiceOutage } from '../../lib/base/account/problem.ts'
 import { minutes } from '../../lib/base/clock.ts'
+import { isServiceOutage } from '../../lib/base/sentences/problem.ts'
 import type { Changes } from '../../lib/changes/changes.ts'
 import type { Change } from '../../lib/changes/types.ts'
 import { machineKey } from '../../lib/cluster/machine.ts'

@@ -1,9 +1,9 @@
 /** Ties a job to its repair and to its incident. */
 
-import { isServiceOutage } from '../../lib/base/account/problem.ts'
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
 import type { Job } from '../../lib/base/job.ts'
 import type { Requester } from '../../lib/base/requester.ts'
+import { isServiceOutage } from '../../lib/base/sentences/problem.ts'
 import { splitKey } from '../../lib/base/sites.ts'
 import { isOfOtherApplication } from '../../lib/incidents/other-application.ts'
 import type { Incident } from '../../lib/incidents/store.ts'

@@ -1,7 +1,8 @@
 /** Says in one sentence how a job stands. */
-import { describeRecovery } from '../../lib/base/account/incidents.ts'
-import { hasBadResult, jobSentence } from '../../lib/base/account/jobs.ts'
+
 import type { Job, StepRow } from '../../lib/base/job.ts'
+import { describeRecovery } from '../../lib/base/sentences/incidents.ts'
+import { hasBadResult, jobSentence } from '../../lib/base/sentences/jobs.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { inputOf } from '../../lib/problems/steps/plan.ts'
 import { RUNBOOK_JOB } from '../../lib/runbooks/job.ts'

@@ -3,8 +3,8 @@
  * node lost, quorum lost, STOP, a new approval.
  */
 import type { News } from '../../lib/base/event-bus.ts'
+import type { EventKind, Events } from '../../lib/base/events/types.ts'
 import { hideCommand } from '../../lib/base/hidden-commands.ts'
-import type { EventKind, Events } from '../../lib/events/types.ts'
 import { wordsOf } from '../../views/panels/event-sentences.ts'
 
 export type Announcement = { loud: boolean; text: string }

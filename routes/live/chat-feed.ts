@@ -5,12 +5,12 @@
 
 import { type Caller, covers } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
+import type { Hub } from '../../lib/base/live/hub.ts'
+import { liveList } from '../../lib/base/live/list.ts'
+import { liveLog } from '../../lib/base/live/log.ts'
+import { createTopics, type Topic } from '../../lib/base/live/topics.ts'
 import type { Owner } from '../../lib/chat/chat.ts'
 import { ownerOf } from '../../lib/chat/questions.ts'
-import type { Hub } from '../../lib/live/hub.ts'
-import { liveList } from '../../lib/live/list.ts'
-import { liveLog } from '../../lib/live/log.ts'
-import { createTopics, type Topic } from '../../lib/live/topics.ts'
 import {
   conversationLog,
   endLine,

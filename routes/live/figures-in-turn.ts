@@ -1,5 +1,5 @@
 /** Keeps the size of an update of the dashboard's guests independent of the number of its rows. */
-import { isSame } from '../../lib/live/list.ts'
+import { isSame } from '../../lib/base/live/list.ts'
 import type { GuestRow } from '../../views/panels/guest-row.ts'
 import type { Model, Panel } from '../../views/panels/types.ts'
 

@@ -6,8 +6,8 @@
 
 import type { MiddlewareHandler } from 'hono'
 import { AppError } from '../../lib/base/errors.ts'
+import type { Counts } from '../../lib/base/live/hub.ts'
 import { panels } from '../../lib/base/urls.ts'
-import type { Counts } from '../../lib/live/hub.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import type { PageEvent } from '../../views/live/updating.ts'
 import type { Env } from '../context.ts'

@@ -1,7 +1,7 @@
 /** Events without data, after which pages fetch themselves again (`views/live/updating.ts`). */
 import { seconds } from '../../lib/base/clock.ts'
+import type { Hub } from '../../lib/base/live/hub.ts'
 import type { SiteId } from '../../lib/base/sites.ts'
-import type { Hub } from '../../lib/live/hub.ts'
 import { versionOf } from '../../views/claude/state.ts'
 import type { PageEvent } from '../../views/live/updating.ts'
 import type { LiveContext } from './panel-feed.ts'

@@ -4,12 +4,12 @@
  */
 
 import { messageOf } from '../../lib/base/errors.ts'
+import { isOpenEvent } from '../../lib/base/events/open-events.ts'
+import { isAboutCopy } from '../../lib/base/events/severity.ts'
 import { hideCommand } from '../../lib/base/hidden-commands.ts'
+import { createHub, type Hub } from '../../lib/base/live/hub.ts'
 import { DEFAULT_SITE, type SiteId } from '../../lib/base/sites.ts'
 import type { HudBlock, PanelName } from '../../lib/base/urls.ts'
-import { isOpenEvent } from '../../lib/events/open-events.ts'
-import { isAboutCopy } from '../../lib/events/severity.ts'
-import { createHub, type Hub } from '../../lib/live/hub.ts'
 import { appsSummary } from '../../views/applications/summary.ts'
 import { appsRevision } from '../../views/applications/tiles.ts'
 import { servicesRevision } from '../../views/checks/list.ts'

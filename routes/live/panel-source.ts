@@ -1,8 +1,9 @@
 /** The panels of the cluster as live lists. Only rows whose data changed are rendered. */
+
+import type { Change } from '../../lib/base/live/hub.ts'
+import { liveBlock, liveList } from '../../lib/base/live/list.ts'
+import type { LivePanel } from '../../lib/base/live/render.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import type { Change } from '../../lib/live/hub.ts'
-import { liveBlock, liveList } from '../../lib/live/list.ts'
-import type { LivePanel } from '../../lib/live/render.ts'
 import { countLine } from '../../views/components/panel.ts'
 import type { Html } from '../../views/layout.ts'
 import type { Model, Panel, PanelData, PanelRow } from '../../views/panels/types.ts'

@@ -5,9 +5,9 @@
 import { isWithin, seconds } from '../../lib/base/clock.ts'
 import { toAppError } from '../../lib/base/errors.ts'
 import { timeOfDay } from '../../lib/base/format.ts'
-import { createHub } from '../../lib/live/hub.ts'
-import { liveBlock } from '../../lib/live/list.ts'
-import { createTopics, type Topic } from '../../lib/live/topics.ts'
+import { createHub } from '../../lib/base/live/hub.ts'
+import { liveBlock } from '../../lib/base/live/list.ts'
+import { createTopics, type Topic } from '../../lib/base/live/topics.ts'
 import { plainScreen } from '../../views/terminals/terminal.ts'
 import {
   type ScreenView,

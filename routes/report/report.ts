@@ -1,8 +1,8 @@
 /** The daily report of this moment. The same report is sent once a day. */
 
 import { days } from '../../lib/base/clock.ts'
+import type { EventKind } from '../../lib/base/events/types.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { EventKind } from '../../lib/events/types.ts'
 import { selectDown } from '../../views/checks/down.ts'
 import { wordsOf } from '../../views/panels/event-sentences.ts'
 import { type Report, reportOf, reportText } from '../../views/report/daily.ts'

@@ -1,14 +1,14 @@
 /** Facts for an approval: the plan, dependants of the target, the last backup. */
 
-import { ownerCaveat } from '../../lib/base/backups/condition.ts'
 import { isFresh } from '../../lib/base/clock.ts'
-import { onlySite } from '../../lib/base/site-rows.ts'
 import { guestRef, siteOfKey, splitKey } from '../../lib/base/sites.ts'
 import { readDifference, readFaultyPassage } from '../../lib/changes/difference.ts'
+import { ownerCaveat } from '../../lib/cluster/backups/condition.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
 import { riskOf } from '../../lib/safety/risk.ts'
 import type { Safety } from '../../lib/safety/safety.ts'
+import { onlySite } from '../../lib/sites/rows.ts'
 import type { Listing, Plan } from '../../lib/tools/define-tool.ts'
 import { toolNamed } from '../../lib/tools/registry.ts'
 import { whenOf } from '../../views/cluster/time-range.ts'

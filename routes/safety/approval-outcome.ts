@@ -1,6 +1,6 @@
-import { nameRefusal } from '../../lib/base/account/actions.ts'
-import { jobSentence } from '../../lib/base/account/jobs.ts'
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
+import { nameRefusal } from '../../lib/base/sentences/actions.ts'
+import { jobSentence } from '../../lib/base/sentences/jobs.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
 import type { Action } from '../../lib/tools/action-store.ts'

@@ -1,8 +1,8 @@
 /** `/setup/demo`: switches between the set-up and the demo. */
 import * as z from 'zod'
+import { isBlank } from '../../lib/base/config/locate.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { isBlank } from '../../lib/config/locate.ts'
 import { isChosenDemo } from '../../lib/setup/demo.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'

@@ -1,10 +1,10 @@
 /** `/settings/ssh`: creates the SSH key, tests it, and pins the host keys that a person confirms. */
 
 import * as z from 'zod'
+import { editConfigFile } from '../../lib/base/config/edit-file.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
 import { refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { editConfigFile } from '../../lib/config/edit-file.ts'
 import { checkSsh } from '../../lib/setup/check-ssh.ts'
 import { keyFileFrom, keyFor, loginFrom } from '../../lib/setup/ssh-key.ts'
 import { createIdentity } from '../../lib/ssh/identity.ts'

@@ -1,8 +1,8 @@
 /** The set-up page of a connected cluster: connections and checks. */
 
 import { join } from 'node:path'
+import { readMigrations } from '../../lib/base/db/migrate.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { readMigrations } from '../../lib/db/migrate.ts'
 import { levels } from '../../lib/safety/levels.ts'
 import { newestBackup, runChecks, runtime } from '../../lib/setup/doctor/doctor.ts'
 import { checksPage, connectionPage } from '../../views/setup/status.ts'

@@ -1,9 +1,9 @@
 /** Reads how the subject of a message stands now: its sentence, and the buttons that fit. */
 import type { Card, CardButton } from '../../lib/alerts/pairings.ts'
 import { DO_IT_NOW, LEAVE_IT_ALONE } from '../../lib/alerts/types.ts'
-import { withoutPaths } from '../../lib/base/account/actions.ts'
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
 import type { Job } from '../../lib/base/job.ts'
+import { withoutPaths } from '../../lib/base/sentences/actions.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'

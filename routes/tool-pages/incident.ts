@@ -1,6 +1,7 @@
 /** The page of an incident as the result of `incident_status`. */
-import { describeOpinion } from '../../lib/base/account/opinions.ts'
+
 import { harmless } from '../../lib/base/sanitize.ts'
+import { describeOpinion } from '../../lib/base/sentences/opinions.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { SpaceLook } from '../../lib/space/types.ts'

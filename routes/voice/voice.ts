@@ -2,10 +2,10 @@
 
 import * as z from 'zod'
 import { seconds } from '../../lib/base/clock.ts'
+import { MAX_VOICE_SECONDS } from '../../lib/base/config/schema.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { limits } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { MAX_VOICE_SECONDS } from '../../lib/config/schema.ts'
 import { headOf } from '../../views/wall/wall.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import { forHall } from '../cluster/wall.ts'

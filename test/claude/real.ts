@@ -5,8 +5,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { WebSocket } from 'ws'
 import type { Reply } from '../../lab/llm/server.ts'
+import { type Db, openDb } from '../../lib/base/db/db.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { type Db, openDb } from '../../lib/db/db.ts'
 import {
   counted,
   ENVIRONMENT,

@@ -6,10 +6,10 @@ import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Io } from '../../cli/io.ts'
+import { tokenFor } from '../../lib/base/config/cluster.ts'
+import type { Token } from '../../lib/base/config/connections.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { tokenFor } from '../../lib/config/cluster.ts'
-import type { Token } from '../../lib/config/connections.ts'
 import type { RealConfig } from './target.ts'
 
 /** `off`: as `repairs.off`. `audit` and `runsIn` replace those of the configuration. */

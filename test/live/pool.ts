@@ -1,8 +1,8 @@
 /** Creates and removes what a drill needs on the cluster: a pool, a token for it, storages and guests. */
 import { hours } from '../../lib/base/clock.ts'
+import type { Token } from '../../lib/base/config/connections.ts'
 import { AppError, messageOf } from '../../lib/base/errors.ts'
-import { RESTORE_POOL } from '../../lib/base/restore-pool.ts'
-import type { Token } from '../../lib/config/connections.ts'
+import { RESTORE_POOL } from '../../lib/restores/restore-pool.ts'
 import { quote } from '../../lib/ssh/command.ts'
 import { bootSector, DISK_MIB } from './boot-sector.ts'
 import type { Site } from './discover.ts'

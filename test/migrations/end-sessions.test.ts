@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { migrate, readMigrations } from '../../lib/db/migrate.ts'
+import { migrate, readMigrations } from '../../lib/base/db/migrate.ts'
 import { root } from '../cli/driver.ts'
 import { dbOf } from '../releases/upgraded.ts'
 

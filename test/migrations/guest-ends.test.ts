@@ -2,9 +2,9 @@
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { openDb } from '../../lib/base/db/db.ts'
+import { migrate, readMigrations } from '../../lib/base/db/migrate.ts'
 import { silentLog as log } from '../../lib/base/log.ts'
-import { openDb } from '../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import { createGuestEndStore } from '../../lib/incidents/guest-end-store.ts'
 
 const migration = suite('migration of the ends of guests')

@@ -2,8 +2,8 @@
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openDb } from '../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../lib/db/migrate.ts'
+import { openDb } from '../../lib/base/db/db.ts'
+import { migrate, readMigrations } from '../../lib/base/db/migrate.ts'
 import { createTestStore } from '../../lib/restores/test-store.ts'
 import { root, withFolder } from '../cli/driver.ts'
 

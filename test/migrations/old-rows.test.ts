@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { canonical } from '../../lib/audit/canonical.ts'
-import { endText } from '../../lib/base/account/incidents.ts'
-import { type Db, openDb } from '../../lib/db/db.ts'
-import { migrate, readMigrations, schemaVersion } from '../../lib/db/migrate.ts'
-import { migrationSteps } from '../../lib/db/migration-steps/steps.ts'
+import { type Db, openDb } from '../../lib/base/db/db.ts'
+import { migrate, readMigrations, schemaVersion } from '../../lib/base/db/migrate.ts'
+import { migrationSteps } from '../../lib/base/db/migration-steps/steps.ts'
+import { endText } from '../../lib/base/sentences/incidents.ts'
 import { createIncidentStore } from '../../lib/incidents/store.ts'
 import { createAnnounced } from '../../lib/runbooks/announced.ts'
 import { createApprovals } from '../../lib/safety/approvals.ts'
@@ -190,7 +190,7 @@ test('a step that fails takes back all migrations of its update', async () => {
 
 test('each step has its migration, and imports no code of the product', () => {
   assert.is(all.filter(({ step }) => step).length, Object.keys(migrationSteps).length)
-  const folder = join(ROOT, 'lib/db/migration-steps')
+  const folder = join(ROOT, 'lib/base/db/migration-steps')
   for (const file of readdirSync(folder))
     for (const [line] of readFileSync(join(folder, file), 'utf8').matchAll(/^.*from '\.\.\/.*/gm))
       assert.is(line, "import type { Db } from '../db.ts'", file)

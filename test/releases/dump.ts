@@ -2,8 +2,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
-import { type Db, openDb, removeDb } from '../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../lib/db/migrate.ts'
+import { type Db, openDb, removeDb } from '../../lib/base/db/db.ts'
+import { migrate, readMigrations } from '../../lib/base/db/migrate.ts'
 
 export const listRows = (db: Db, table: string, limit = -1): string[] => {
   const columns = db.all<{ name: string }>(`select name from pragma_table_info('${table}')`)

@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { openDb } from '../../lib/db/db.ts'
+import { openDb } from '../../lib/base/db/db.ts'
 import { KILLED } from '../simulate/database.ts'
 import { listRows } from './dump.ts'
 

@@ -2,8 +2,8 @@
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { minutes } from '../../lib/base/clock.ts'
-import { openDb } from '../../lib/db/db.ts'
-import { rewriteOldIncidents } from '../../lib/db/migration-steps/0074-old-incidents.ts'
+import { openDb } from '../../lib/base/db/db.ts'
+import { rewriteOldIncidents } from '../../lib/base/db/migration-steps/0074-old-incidents.ts'
 import { updateSuite } from '../support/update-scene.ts'
 import { recorded } from './upgraded.ts'
 

@@ -19,7 +19,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
-import { type Db, openDb } from '../../lib/db/db.ts'
+import { type Db, openDb } from '../../lib/base/db/db.ts'
 import { alice } from '../support/cast.ts'
 import { listRows } from './dump.ts'
 import { type Access, type Product, request } from './request.ts'

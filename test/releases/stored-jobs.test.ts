@@ -5,7 +5,7 @@
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../lab/world/insides.ts'
-import { openDb } from '../../lib/db/db.ts'
+import { openDb } from '../../lib/base/db/db.ts'
 import { jobSuite } from '../support/job-scene.ts'
 import { recorded } from './upgraded.ts'
 

@@ -1,5 +1,5 @@
 /** Fills the disk under the database of Jarvis, or cuts a killed process off from it. */
-import type { Db } from '../../lib/db/db.ts'
+import type { Db } from '../../lib/base/db/db.ts'
 
 export const KILLED = 'The process was killed.'
 const WRITES = /^\s*(?:insert|update|delete|replace)\b/i

@@ -2,7 +2,7 @@
 import { createCast } from '../../lab/world/default-cluster.ts'
 import { insideOf } from '../../lab/world/insides.ts'
 import { minutes, seconds } from '../../lib/base/clock.ts'
-import { checkShape } from '../../lib/config/checks.ts'
+import { checkShape } from '../../lib/base/config/checks.ts'
 import { openStage } from '../support/stage.ts'
 
 const SIZES = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [30, 300]

@@ -2,7 +2,7 @@
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../lab/world/insides.ts'
 import { minutes, seconds } from '../../lib/base/clock.ts'
-import { checkShape } from '../../lib/config/checks.ts'
+import { checkShape } from '../../lib/base/config/checks.ts'
 import { listenForAlerts } from './alerts-on-stage.ts'
 import { browserOf } from './people-on-stage.ts'
 

@@ -2,8 +2,8 @@
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { type Db, openDb } from '../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../lib/db/migrate.ts'
+import { type Db, openDb } from '../../lib/base/db/db.ts'
+import { migrate, readMigrations } from '../../lib/base/db/migrate.ts'
 
 let template: Promise<string> | undefined
 let copies = 0

@@ -1,6 +1,6 @@
 import { canonical } from '../../lib/audit/canonical.ts'
 import { systemClock } from '../../lib/base/clock.ts'
-import type { Db } from '../../lib/db/db.ts'
+import type { Db } from '../../lib/base/db/db.ts'
 import { createApprovals } from '../../lib/safety/approvals.ts'
 
 /** Stores open requests, each from another script. */

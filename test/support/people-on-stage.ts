@@ -1,7 +1,7 @@
 /** People in their browsers, and the checks that they have added, for the cluster of a stage. */
 import { DOCKER_IN, insideOf } from '../../lab/world/insides.ts'
 import { hours, minutes, seconds } from '../../lib/base/clock.ts'
-import { checkShape } from '../../lib/config/checks.ts'
+import { checkShape } from '../../lib/base/config/checks.ts'
 import { alice } from './cast.ts'
 import { followMoved } from './moved.ts'
 import type { Stage } from './stage.ts'

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
-import type { Config } from '../../lib/config/config.ts'
+import type { Config } from '../../lib/base/config/config.ts'
 
 /** Silence as a WAV file: 16 kHz, one channel, 16 bits. */
 export const silence = (seconds: number) => {

@@ -1,8 +1,8 @@
 /** Jarvis with terminals on a real sshd, and a client for the terminal socket. */
 import { WebSocket } from 'ws'
 import { type Clock, systemClock } from '../../lib/base/clock.ts'
+import type { SshConfig } from '../../lib/base/config/ssh.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { SshConfig } from '../../lib/config/ssh.ts'
 import type { Meta } from '../../lib/terminals/protocol.ts'
 import { noSshd, type Sshd, startSshd } from '../sshd/servers.ts'
 import { missing } from './requirements.ts'

@@ -1,7 +1,7 @@
 /** Simulated clusters for tests. They all have the same node names and VMIDs. */
 import { type Lab, type LabOptions, startLab } from '../../lab/lab.ts'
 import { seeded } from '../../lab/world/random.ts'
-import type { SiteConfig } from '../../lib/config/cluster.ts'
+import type { SiteConfig } from '../../lib/base/config/cluster.ts'
 import { inMemory } from './memory-network.ts'
 import { scenario } from './scenario.ts'
 

@@ -3,7 +3,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { withoutInvisible } from '../../lib/base/invisible.ts'
-import { cut, width } from '../../lib/base/text/columns.ts'
+import { cut, width } from '../../lib/base/output/columns.ts'
 import { type PanelName, panels } from '../../lib/base/urls.ts'
 import { DEFAULTS } from '../../lib/incidents/thresholds.ts'
 import { panelShapes } from '../../routes/cluster/schemas.ts'

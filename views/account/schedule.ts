@@ -1,5 +1,5 @@
 import { dateTime, duration } from '../../lib/base/format.ts'
-import type { Interval, ScheduledTaskState } from '../../lib/periodic/schedule.ts'
+import type { Interval, ScheduledTaskState } from '../../lib/base/periodic/timer.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 

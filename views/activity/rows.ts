@@ -1,11 +1,11 @@
 /** Turns each record that Activity lists into the same kind of row. */
 
-import { incidentSentence } from '../../lib/base/account/incidents.ts'
+import type { Severity } from '../../lib/base/events/types.ts'
 import { duration } from '../../lib/base/format.ts'
 import type { Job } from '../../lib/base/job.ts'
+import { incidentSentence } from '../../lib/base/sentences/incidents.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { TaskState } from '../../lib/cluster/state/types.ts'
-import type { Severity } from '../../lib/events/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { signOf as signOfEvent } from '../cluster/event-list.ts'
 import { describeObject, type TasksPage, taskSign } from '../cluster/tasks.ts'

@@ -1,10 +1,10 @@
 /** What has happened to an application: its outages, its stops and starts, and the changes of its files and versions. */
 import { html } from 'hono/html'
-import { actionSentence } from '../../lib/base/account/actions.ts'
-import { describeRecovery } from '../../lib/base/account/incidents.ts'
-import { headlineOf } from '../../lib/base/account/problem.ts'
 import { duration, someOf, withStop } from '../../lib/base/format.ts'
 import type { Job } from '../../lib/base/job.ts'
+import { actionSentence } from '../../lib/base/sentences/actions.ts'
+import { describeRecovery } from '../../lib/base/sentences/incidents.ts'
+import { headlineOf } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Change } from '../../lib/changes/types.ts'
 import type { Outage } from '../../lib/checks/types.ts'

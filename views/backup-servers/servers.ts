@@ -1,6 +1,9 @@
 /** `/backup-servers`: the datastores, jobs and groups of each Proxmox Backup Server. */
 
 import { html } from 'hono/html'
+import { age, count, DASH, duration } from '../../lib/base/format.ts'
+import { keyOf } from '../../lib/base/keys.ts'
+import { paths } from '../../lib/base/urls.ts'
 import {
   contentsText,
   groupName,
@@ -8,10 +11,7 @@ import {
   lastRunText,
   totalsOf,
   useText,
-} from '../../lib/base/backup-words.ts'
-import { age, count, DASH, duration } from '../../lib/base/format.ts'
-import { keyOf } from '../../lib/base/keys.ts'
-import { paths } from '../../lib/base/urls.ts'
+} from '../../lib/cluster/backups/words.ts'
 import type { Thresholds, ThresholdsOf } from '../../lib/incidents/thresholds.ts'
 import type { BackupServerState, Datastore, Group, Job } from '../../lib/pbs/types.ts'
 import { faultLine } from '../account/login.ts'

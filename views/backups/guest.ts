@@ -1,9 +1,9 @@
 /** `/backups/:vmid`: the backups of one guest, and what can be done with them. */
 import { html } from 'hono/html'
-import { jobStatus } from '../../lib/base/backups/condition.ts'
-import type { Restorable } from '../../lib/base/backups/restorable.ts'
 import { bytes, DASH } from '../../lib/base/format.ts'
 import { type BackupAction, paths } from '../../lib/base/urls.ts'
+import { jobStatus } from '../../lib/cluster/backups/condition.ts'
+import type { Restorable } from '../../lib/cluster/backups/restorable.ts'
 import type { RestoreTest } from '../../lib/cluster/state/past.ts'
 import type { BackupState } from '../../lib/cluster/state/types.ts'
 import type { BackupJob } from '../../lib/proxmox/types.ts'

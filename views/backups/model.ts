@@ -1,7 +1,8 @@
 /** What the pages of backups show, and the words that they share. */
-import { jobStatus, jobWords } from '../../lib/base/backups/condition.ts'
-import type { Restorable } from '../../lib/base/backups/restorable.ts'
+
 import { age, duration } from '../../lib/base/format.ts'
+import { jobStatus, jobWords } from '../../lib/cluster/backups/condition.ts'
+import type { Restorable } from '../../lib/cluster/backups/restorable.ts'
 import type { RestoreTest } from '../../lib/cluster/state/past.ts'
 import type { BackupState } from '../../lib/cluster/state/types.ts'
 import { isoOr } from '../components/panel-frame.ts'

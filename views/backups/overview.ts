@@ -1,14 +1,14 @@
 /** `/backups`: for each guest, whether it can be got back. */
 
 import { html } from 'hono/html'
+import { age, count, DASH } from '../../lib/base/format.ts'
+import { guestRef } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
 import {
   type Answer,
   isOnDisabledStorage,
   type Restorable,
-} from '../../lib/base/backups/restorable.ts'
-import { age, count, DASH } from '../../lib/base/format.ts'
-import { guestRef } from '../../lib/base/sites.ts'
-import { paths } from '../../lib/base/urls.ts'
+} from '../../lib/cluster/backups/restorable.ts'
 import type { RestoreTest } from '../../lib/cluster/state/past.ts'
 import type { TestPlan } from '../../lib/restores/test-store.ts'
 import { storedPanel } from '../checks/form.ts'

@@ -1,7 +1,7 @@
 /** The page of a conversation: its messages, the input field, and a menu to rename, export or delete it. */
 import { html } from 'hono/html'
 import { age, dollars } from '../../lib/base/format.ts'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Conversation } from '../../lib/chat/store.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'

@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import { age, count, dateTime } from '../../lib/base/format.ts'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Conversation } from '../../lib/chat/store.ts'
 import { filterForm } from '../cluster/filters.ts'

@@ -1,7 +1,7 @@
 /** The memory page: entries by tier, search, and forms to add, pin, forget and restore them. */
 import { html } from 'hono/html'
 import { age, count, duration, percent } from '../../lib/base/format.ts'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Entry, Tier } from '../../lib/tools/memory/entries.ts'
 import { type Filter, filterForm, formLinks } from '../cluster/filters.ts'

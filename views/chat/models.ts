@@ -1,8 +1,8 @@
 /** The connected language models, and the form that tests and connects one. */
 
 import { html } from 'hono/html'
+import type { ModelsConfig } from '../../lib/base/config/model-settings.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { ModelsConfig } from '../../lib/config/model-settings.ts'
 import type { Finding } from '../../lib/llm/connection-test.ts'
 import type { FileConsent } from '../../lib/llm/file-consent.ts'
 import type { ProviderStatus } from '../../lib/llm/llm.ts'

@@ -1,8 +1,5 @@
 /** The form of a check, and the page that adds one or imports those of Uptime Kuma. */
 import { html } from 'hono/html'
-import { count } from '../../lib/base/format.ts'
-import { paths } from '../../lib/base/urls.ts'
-import type { Remark } from '../../lib/checks/kuma/import.ts'
 import {
   type CheckDefinition,
   checkTypes,
@@ -12,7 +9,10 @@ import {
   recordTypes,
   starttlsProtocols,
   WITH_ADDRESS,
-} from '../../lib/config/checks.ts'
+} from '../../lib/base/config/checks.ts'
+import { count } from '../../lib/base/format.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { Remark } from '../../lib/checks/kuma/import.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'
 import { type Choice, check, field } from '../components/field.ts'

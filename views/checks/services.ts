@@ -2,10 +2,10 @@
 
 import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
-import { guestByRef } from '../../lib/base/site-rows.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Proposal } from '../../lib/checks/proposals.ts'
 import type { CheckState, StatusTexts } from '../../lib/checks/types.ts'
+import { guestByRef } from '../../lib/sites/rows.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'

@@ -1,7 +1,7 @@
 /** The events of one object, newest first, as a list and as marks in the graphs. */
 import { html } from 'hono/html'
+import type { Events, Severity } from '../../lib/base/events/types.ts'
 import { timeOfDay } from '../../lib/base/format.ts'
-import type { Events, Severity } from '../../lib/events/types.ts'
 import { glyph, type Icon, icon } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'

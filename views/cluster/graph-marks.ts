@@ -1,6 +1,6 @@
 /** Gaps and event marks of a graph, as fractions of its width. */
 
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Points } from '../components/sparkline.ts'
 import type { Mark, Past } from './graphs.ts'

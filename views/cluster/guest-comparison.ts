@@ -1,8 +1,8 @@
 /** Two guests in the same graphs. */
 
 import { html } from 'hono/html'
+import { cut } from '../../lib/base/output/columns.ts'
 import { guestRef } from '../../lib/base/sites.ts'
-import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import { button } from '../components/button.ts'

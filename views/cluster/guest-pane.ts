@@ -1,8 +1,8 @@
 /** One guest beside the list: problems, actions, load and events. Nothing here asks Proxmox. */
 
 import { html } from 'hono/html'
-import { problemSentence } from '../../lib/base/account/problem.ts'
 import { count } from '../../lib/base/format.ts'
+import { problemSentence } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { linkButton } from '../components/button.ts'

@@ -1,13 +1,13 @@
 /** The page of a guest: power buttons and problems first, then services, load, log and settings. */
 
 import { html } from 'hono/html'
-import { jobWords } from '../../lib/base/backups/condition.ts'
 import { age, bytes, count, duration } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import type { Owner } from '../../lib/base/ownership.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Proposal } from '../../lib/checks/proposals.ts'
+import { jobWords } from '../../lib/cluster/backups/condition.ts'
 import type {
   BackupState,
   GuestState,

@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Result } from '../../lib/tools/types.ts'
 import { button } from '../components/button.ts'

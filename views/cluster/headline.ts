@@ -3,10 +3,10 @@
  * the second line. Pure: the same data at the same time gives the same headline.
  */
 
-import { describeProblem, problemSentences } from '../../lib/base/account/problem.ts'
 import { isFresh } from '../../lib/base/clock.ts'
 import { age, capitalised, count, timeOfDay, withStop } from '../../lib/base/format.ts'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
+import { describeProblem, problemSentences } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { CheckState } from '../../lib/checks/types.ts'
 import type { ClusterSnapshot, NodeState, Part } from '../../lib/cluster/state/types.ts'

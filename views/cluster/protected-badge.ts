@@ -1,6 +1,6 @@
 /** Shows on the page of a guest or a node that it is protected, and why. */
 import { html } from 'hono/html'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ProtectedObject } from '../../lib/safety/dependencies.ts'
 import { icon } from '../components/icons.ts'

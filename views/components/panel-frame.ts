@@ -1,6 +1,6 @@
 /** A panel's frame as HTML, as lines for a terminal, and as the head of its JSON. */
 import { html } from 'hono/html'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import type { Html } from '../layout.ts'
 import { panel, says } from './panel.ts'
 import type { Frame } from './panel-state.ts'

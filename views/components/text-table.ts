@@ -1,5 +1,5 @@
 /** Tables as text: aligned columns for terminals, and CSV for spreadsheets. */
-import { alignColumns, cut, width } from '../../lib/base/text/columns.ts'
+import { alignColumns, cut, width } from '../../lib/base/output/columns.ts'
 
 export type TextColumn<Row> = {
   head: string

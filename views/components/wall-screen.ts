@@ -6,7 +6,7 @@
 
 import { html } from 'hono/html'
 import { age, DASH } from '../../lib/base/format.ts'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import type { Html } from '../layout.ts'
 import { chooseGrid } from '../wall/grid.ts'
 import type { State } from './icons.ts'

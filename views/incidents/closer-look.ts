@@ -1,7 +1,7 @@
 /** Panels of an incident that need a slow read: the log of its service, or what fills its disk. */
 import { html } from 'hono/html'
-import { headlineOf } from '../../lib/base/account/problem.ts'
 import { bytes, count } from '../../lib/base/format.ts'
+import { headlineOf } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Owner } from '../../lib/cluster/inside/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'

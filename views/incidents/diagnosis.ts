@@ -1,9 +1,9 @@
 /** What a model found out about an incident: its words, the readings behind them, and its plan. */
 
 import { html } from 'hono/html'
-import { isServiceOutage } from '../../lib/base/account/problem.ts'
 import { minutes } from '../../lib/base/clock.ts'
 import type { JobState } from '../../lib/base/job.ts'
+import { isServiceOutage } from '../../lib/base/sentences/problem.ts'
 import { FIX_MINUTES } from '../../lib/base/tools/model-permissions.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ToolStep } from '../../lib/problems/steps/plan.ts'

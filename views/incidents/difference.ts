@@ -1,7 +1,7 @@
 /** The lines that "worked" and those of "now", which stand beside the button that puts them back. */
 import { createHash } from 'node:crypto'
 import { html } from 'hono/html'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import type { Html } from '../layout.ts'
 import { shownListing } from '../safety/listings.ts'
 import { withPathBreaks } from './path-breaks.ts'

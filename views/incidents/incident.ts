@@ -1,9 +1,9 @@
 /** One incident: what is wrong, how it is known, what was done, and what one can do. */
 
 import { html } from 'hono/html'
-import { describeRecovery, incidentSentence, titleOf } from '../../lib/base/account/incidents.ts'
-import { describeProblem, headlineOf, isServiceOutage } from '../../lib/base/account/problem.ts'
 import { duration } from '../../lib/base/format.ts'
+import { describeRecovery, incidentSentence, titleOf } from '../../lib/base/sentences/incidents.ts'
+import { describeProblem, headlineOf, isServiceOutage } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'

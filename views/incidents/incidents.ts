@@ -1,8 +1,8 @@
 /** `/incidents`: what is wrong, with one button each. Text and JSON also have what is resolved. */
 import { html } from 'hono/html'
-import { isMerged } from '../../lib/base/account/facts.ts'
-import { incidentSentence, titleOf } from '../../lib/base/account/incidents.ts'
 import { count, duration } from '../../lib/base/format.ts'
+import { isMerged } from '../../lib/base/sentences/facts.ts'
+import { incidentSentence, titleOf } from '../../lib/base/sentences/incidents.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { formLinks } from '../cluster/filters.ts'

@@ -1,9 +1,9 @@
 /** How an open incident begins on every page: a sentence, the evidence and the main button. */
 import { html } from 'hono/html'
-import { describeProblem, findEvidence } from '../../lib/base/account/problem.ts'
 import { withStop } from '../../lib/base/format.ts'
 import type { Job } from '../../lib/base/job.ts'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
+import { describeProblem, findEvidence } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { NextStep } from '../../lib/problems/problems.ts'

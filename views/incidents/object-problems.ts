@@ -1,6 +1,6 @@
 /** Problems of one guest, node or storage on its own page, with limits for it alone. */
 import { html } from 'hono/html'
-import { titleOf } from '../../lib/base/account/incidents.ts'
+import { titleOf } from '../../lib/base/sentences/incidents.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
 import type { Incident } from '../../lib/incidents/store.ts'

@@ -1,10 +1,10 @@
 /** What happened during an incident, as steps with their times. */
 
 import { html } from 'hono/html'
-import { actionSentence, withoutPaths, YOU } from '../../lib/base/account/actions.ts'
-import { joinActions, type Progress } from '../../lib/base/account/facts.ts'
-import { endText } from '../../lib/base/account/incidents.ts'
 import { capitalised, withStop } from '../../lib/base/format.ts'
+import { actionSentence, withoutPaths, YOU } from '../../lib/base/sentences/actions.ts'
+import { joinActions, type Progress } from '../../lib/base/sentences/facts.ts'
+import { endText } from '../../lib/base/sentences/incidents.ts'
 import type { LogEntry } from '../../lib/incidents/store.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { glyph, type State } from '../components/icons.ts'

@@ -1,9 +1,9 @@
 /** The incidents of a week: who ended them, and at which hours they began. */
 
 import { html } from 'hono/html'
-import { hasEndedByItself, isMerged } from '../../lib/base/account/facts.ts'
 import { days } from '../../lib/base/clock.ts'
 import { timeOfDay } from '../../lib/base/format.ts'
+import { hasEndedByItself, isMerged } from '../../lib/base/sentences/facts.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { shares } from '../components/meter.ts'
 import { panel } from '../components/panel.ts'

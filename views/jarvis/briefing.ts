@@ -1,15 +1,15 @@
 /** What Jarvis says unasked: what is so, what he has done since the reader last looked, and what he needs. */
 
 import { createHash } from 'node:crypto'
-import { isClosed, isMerged } from '../../lib/base/account/facts.ts'
-import { putInFirstPerson } from '../../lib/base/account/first-person.ts'
+import { days } from '../../lib/base/clock.ts'
+import { count, namePartOfDay } from '../../lib/base/format.ts'
+import { isClosed, isMerged } from '../../lib/base/sentences/facts.ts'
+import { putInFirstPerson } from '../../lib/base/sentences/first-person.ts'
 import {
   describeLiberty,
   describeRecovery,
   incidentSentence,
-} from '../../lib/base/account/incidents.ts'
-import { days } from '../../lib/base/clock.ts'
-import { count, namePartOfDay } from '../../lib/base/format.ts'
+} from '../../lib/base/sentences/incidents.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'

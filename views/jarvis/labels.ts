@@ -1,6 +1,6 @@
 /** Places the names around the ring so that no two overlap. Lengths are in the units of the ring, from its centre. */
 
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import { shown } from '../components/safe-text.ts'
 import { groupBy } from './group-by.ts'
 import { isDown } from './readings.ts'

@@ -1,8 +1,8 @@
 /** What the outer ring stands for: each application, each other check, each guest with neither, and each cause of an outage. */
 
 import type { JudgedApplication, State } from '../../lib/applications/types.ts'
-import { isOutage, isServiceOutage, nameSubject } from '../../lib/base/account/problem.ts'
 import { isKeyOf, keyOf } from '../../lib/base/keys.ts'
+import { isOutage, isServiceOutage, nameSubject } from '../../lib/base/sentences/problem.ts'
 import { guestRef, keyIn, refIn, siteOfKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, GuestState, NodeState } from '../../lib/cluster/state/types.ts'

@@ -4,12 +4,12 @@
  */
 
 import { html } from 'hono/html'
-import { titleOf } from '../../lib/base/account/incidents.ts'
-import { isOutage } from '../../lib/base/account/problem.ts'
 import { count, percent, timeOfDay } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { cut } from '../../lib/base/output/columns.ts'
+import { titleOf } from '../../lib/base/sentences/incidents.ts'
+import { isOutage } from '../../lib/base/sentences/problem.ts'
 import { guestRef } from '../../lib/base/sites.ts'
-import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'

@@ -1,8 +1,8 @@
 /** Jarvis beside his ring: as a panel of the dashboard, and on his own screen. */
 import { html } from 'hono/html'
-import { putInFirstPerson } from '../../lib/base/account/first-person.ts'
-import { headlineOf } from '../../lib/base/account/problem.ts'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
+import { putInFirstPerson } from '../../lib/base/sentences/first-person.ts'
+import { headlineOf } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import { whenOf } from '../cluster/time-range.ts'

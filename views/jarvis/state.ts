@@ -1,7 +1,7 @@
 /** Jarvis' own state, and the problem that it is about. */
 
-import { isOutage, isServiceOutage } from '../../lib/base/account/problem.ts'
 import { isFresh, minutes } from '../../lib/base/clock.ts'
+import { isOutage, isServiceOutage } from '../../lib/base/sentences/problem.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { PanelData, RepairProgress } from '../panels/types.ts'

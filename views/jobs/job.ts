@@ -1,9 +1,9 @@
 /** One job: its steps with their state, what a person can do, and its log. */
 
 import { html } from 'hono/html'
-import { titleOf } from '../../lib/base/account/incidents.ts'
 import { stepTitle } from '../../lib/base/display-names.ts'
 import { parseKey } from '../../lib/base/keys.ts'
+import { titleOf } from '../../lib/base/sentences/incidents.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { head, type PageBody, type Pair, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'

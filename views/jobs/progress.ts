@@ -1,9 +1,9 @@
 /** What follows a click: the steps, the result, and the next button. */
 import { html } from 'hono/html'
-import { nameRefusal, withoutPaths } from '../../lib/base/account/actions.ts'
-import { titleOf } from '../../lib/base/account/incidents.ts'
 import { stepTitle } from '../../lib/base/display-names.ts'
 import type { Job, StepRow } from '../../lib/base/job.ts'
+import { nameRefusal, withoutPaths } from '../../lib/base/sentences/actions.ts'
+import { titleOf } from '../../lib/base/sentences/incidents.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { NextStep } from '../../lib/problems/problems.ts'

@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { Risk } from '../../lib/base/display-names.ts'
 import { dateTime } from '../../lib/base/format.ts'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { actionWords } from '../components/action-labels.ts'

@@ -1,6 +1,10 @@
 /** The newest backup of each guest, and guests without one. */
 
 import { html } from 'hono/html'
+import { age, bytes, count, DASH } from '../../lib/base/format.ts'
+import { keyOf } from '../../lib/base/keys.ts'
+import { guestFields, guestRef } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
 import {
   areBackupsListed,
   type BackupCondition,
@@ -10,13 +14,9 @@ import {
   jobStatus,
   jobWords,
   type Standard,
-} from '../../lib/base/backups/condition.ts'
-import { age, bytes, count, DASH } from '../../lib/base/format.ts'
-import { keyOf } from '../../lib/base/keys.ts'
-import { partsOf } from '../../lib/base/site-rows.ts'
-import { guestFields, guestRef } from '../../lib/base/sites.ts'
-import { paths } from '../../lib/base/urls.ts'
+} from '../../lib/cluster/backups/condition.ts'
 import type { BackupState, ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import { partsOf } from '../../lib/sites/rows.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { listed } from '../components/labels.ts'
 import { further, iso, jsonOf, named, section, textOf } from '../components/panel-frame.ts'

@@ -1,13 +1,13 @@
 /** One sentence for each kind of event. The record is complete, so it is also the list of kinds. */
 
-import { actionSentence, withoutPaths } from '../../lib/base/account/actions.ts'
 import { actionName, actionPhrase, type NamedAction } from '../../lib/base/action-names.ts'
+import type { EventKind, Events } from '../../lib/base/events/types.ts'
 import { bytes, dollars, duration } from '../../lib/base/format.ts'
 import { HIDDEN_LABEL } from '../../lib/base/hidden-commands.ts'
 import { isKeyOf } from '../../lib/base/keys.ts'
+import { actionSentence, withoutPaths } from '../../lib/base/sentences/actions.ts'
 import { type SiteId, textIn } from '../../lib/base/sites.ts'
 import { wordingOf } from '../../lib/base/tools/declared.ts'
-import type { EventKind, Events } from '../../lib/events/types.ts'
 import { shown } from '../components/safe-text.ts'
 import { taskTypeWords } from '../components/task-types.ts'
 

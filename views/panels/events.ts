@@ -1,9 +1,9 @@
 /** What happened, newest first, in one sentence each. */
 import { html } from 'hono/html'
+import type { Severity } from '../../lib/base/events/types.ts'
 import { dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import type { Severity } from '../../lib/events/types.ts'
 import { signOf } from '../cluster/event-list.ts'
 import { moment } from '../components/labels.ts'
 import { iso, jsonOf, section, textOf } from '../components/panel-frame.ts'

@@ -1,11 +1,11 @@
 /** What the row of a guest shows, as plain values. */
 
-import { backupCondition } from '../../lib/base/backups/condition.ts'
 import { DASH, duration, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import { guestRef } from '../../lib/base/sites.ts'
-import { cut } from '../../lib/base/text/columns.ts'
 import type { CheckState } from '../../lib/checks/types.ts'
+import { backupCondition } from '../../lib/cluster/backups/condition.ts'
 import type { BackupState, ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { State } from '../components/icons.ts'

@@ -1,11 +1,12 @@
 /** One row for each job, incident or action, with its result first and its events as steps. */
-import { actionSentence, withoutPaths } from '../../lib/base/account/actions.ts'
-import { incidentSentence } from '../../lib/base/account/incidents.ts'
-import { jobSentence } from '../../lib/base/account/jobs.ts'
+
 import { actionPhrase } from '../../lib/base/action-names.ts'
+import type { Severity } from '../../lib/base/events/types.ts'
 import { hideCommand } from '../../lib/base/hidden-commands.ts'
+import { actionSentence, withoutPaths } from '../../lib/base/sentences/actions.ts'
+import { incidentSentence } from '../../lib/base/sentences/incidents.ts'
+import { jobSentence } from '../../lib/base/sentences/jobs.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Severity } from '../../lib/events/types.ts'
 import { shown } from '../components/safe-text.ts'
 import { wordsOf } from './event-sentences.ts'
 import type { EventLine } from './types.ts'

@@ -1,12 +1,12 @@
 /** What Jarvis is doing: its level, its actions and its costs. */
 
 import { html } from 'hono/html'
-import { actionSentence } from '../../lib/base/account/actions.ts'
-import { jobSentence } from '../../lib/base/account/jobs.ts'
 import { actionPhrase } from '../../lib/base/action-names.ts'
+import type { Events } from '../../lib/base/events/types.ts'
 import { count, dollars, percent } from '../../lib/base/format.ts'
+import { actionSentence } from '../../lib/base/sentences/actions.ts'
+import { jobSentence } from '../../lib/base/sentences/jobs.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import type { Events } from '../../lib/events/types.ts'
 import { levelWords, type Safety } from '../components/automation-badge.ts'
 import { moment } from '../components/labels.ts'
 import { jsonOf, section, textOf } from '../components/panel-frame.ts'

@@ -11,9 +11,9 @@ import {
   rate,
 } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import { type Encoded, encode } from '../../lib/base/output/encode.ts'
 import { siteField } from '../../lib/base/sites.ts'
-import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'

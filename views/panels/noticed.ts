@@ -1,7 +1,7 @@
 /** What Jarvis noticed within the last day that is not urgent; nearly all of it on the first day. */
 import { html } from 'hono/html'
-import { headlineOf, problemSentence } from '../../lib/base/account/problem.ts'
 import { days } from '../../lib/base/clock.ts'
+import { headlineOf, problemSentence } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { ProblemKind } from '../../lib/problems/registry.ts'

@@ -2,9 +2,9 @@
 
 import { html } from 'hono/html'
 import { duration } from '../../lib/base/format.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import { type Encoded, encode } from '../../lib/base/output/encode.ts'
 import { guestRef, siteField } from '../../lib/base/sites.ts'
-import { cut } from '../../lib/base/text/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, TaskState } from '../../lib/cluster/state/types.ts'
 import * as schemas from '../cluster/schemas.ts'

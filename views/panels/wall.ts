@@ -1,9 +1,9 @@
 /** Each panel as rows for the wall: a sign, a name, a few words, two figures at most. */
 
-import { titleOf } from '../../lib/base/account/incidents.ts'
-import { fillBesideName, nameSubject } from '../../lib/base/account/problem.ts'
 import { DASH, duration, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { titleOf } from '../../lib/base/sentences/incidents.ts'
+import { fillBesideName, nameSubject } from '../../lib/base/sentences/problem.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import type { WallPanel as WallPanelName } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'

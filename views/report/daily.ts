@@ -3,18 +3,18 @@
  * lines before the figures.
  */
 
-import { incidentSentence, titleOf } from '../../lib/base/account/incidents.ts'
-import { problemSentence, type Told } from '../../lib/base/account/problem.ts'
 import { isFresh } from '../../lib/base/clock.ts'
 import { count, dollars, percent, withStop } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
-import { hasSeveralSites } from '../../lib/base/site-rows.ts'
+import { incidentSentence, titleOf } from '../../lib/base/sentences/incidents.ts'
+import { problemSentence, type Told } from '../../lib/base/sentences/problem.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import type { CheckState } from '../../lib/checks/types.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { ProjectChange } from '../../lib/projects/types.ts'
+import { hasSeveralSites } from '../../lib/sites/rows.ts'
 import { describeDown } from '../checks/down.ts'
 import { part } from '../components/labels.ts'
 import { shown } from '../components/safe-text.ts'

@@ -1,7 +1,7 @@
 /** The summary of a conversation that changed something: as a mail with text and HTML, by rules alone. */
 import { html } from 'hono/html'
 import { count, dateTime, duration, timeOfDay } from '../../lib/base/format.ts'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Session } from '../../lib/chat/sessions.ts'
 import type { Incident } from '../../lib/incidents/store.ts'

@@ -1,6 +1,6 @@
 /** Beside a pending approval: how busy its target is, and what has happened to it. */
 import { html } from 'hono/html'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import { feedOf } from '../cluster/event-list.ts'
 import { type Curve, curvePanel, networkCurve, type Past } from '../cluster/graphs.ts'
 import { panel } from '../components/panel.ts'

@@ -3,7 +3,7 @@
  * objects have a double frame and show the reason.
  */
 import { html } from 'hono/html'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import { shown } from '../components/safe-text.ts'
 import { short } from '../components/svg-arc.ts'
 import type { Html } from '../layout.ts'

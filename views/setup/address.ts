@@ -1,8 +1,8 @@
 /** The screen that asks for the address and the login of a node. */
 import { html } from 'hono/html'
+import type { TokenRole } from '../../lib/base/config/connections.ts'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { TokenRole } from '../../lib/config/connections.ts'
 import type { Defaults } from '../../lib/setup/wizard/proposal.ts'
 import type { PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'

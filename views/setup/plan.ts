@@ -1,8 +1,8 @@
 /** The screen with the one plan that the owner accepts. */
 import { html } from 'hono/html'
+import type { TokenRole } from '../../lib/base/config/connections.ts'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { TokenRole } from '../../lib/config/connections.ts'
 import type { Learned } from '../../lib/proxmox/tls.ts'
 import type { Proposal } from '../../lib/setup/wizard/proposal.ts'
 import type { PageBody } from '../cluster/page-header.ts'

@@ -1,4 +1,4 @@
-import type { TokenRole } from '../../lib/config/connections.ts'
+import type { TokenRole } from '../../lib/base/config/connections.ts'
 
 /** These words say what each role allows. */
 export const ROLE_WORDS: Record<TokenRole, string> = {

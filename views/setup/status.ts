@@ -1,9 +1,9 @@
 /** The set-up page of a connected cluster, the results of the doctor, and how to leave demo mode. */
 import { html } from 'hono/html'
+import type { TokenRole } from '../../lib/base/config/connections.ts'
 import { count } from '../../lib/base/format.ts'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { TokenRole } from '../../lib/config/connections.ts'
 import type { Finding } from '../../lib/setup/doctor/finding.ts'
 import { button, linkButton } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'

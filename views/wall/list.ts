@@ -1,7 +1,7 @@
 /** One panel as a list for the wall; when not all rows fit, problems come first. */
 
 import { timeOfDay } from '../../lib/base/format.ts'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import type { WallPanel } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Frame } from '../components/panel-state.ts'

@@ -2,7 +2,7 @@
 import { isFresh } from '../../lib/base/clock.ts'
 import { DASH } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
-import { cut } from '../../lib/base/text/columns.ts'
+import { cut } from '../../lib/base/output/columns.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import { part } from '../components/labels.ts'
 import { shown } from '../components/safe-text.ts'

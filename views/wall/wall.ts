@@ -5,8 +5,8 @@
 
 import { DASH, percent, timeOfDay } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { cut, width } from '../../lib/base/output/columns.ts'
 import { guestRef } from '../../lib/base/sites.ts'
-import { cut, width } from '../../lib/base/text/columns.ts'
 import type { ClusterSnapshot, GuestState, StorageState } from '../../lib/cluster/state/types.ts'
 import { judged } from '../checks/state.ts'
 import { partsOf, sentenceOf, stepWords, type Tone } from '../cluster/headline.ts'

@@ -1,7 +1,7 @@
 /** Changes to the factors of an account, by its owner. All of them need the password. */
 import { AppError } from '../../base/errors.ts'
 import type { Bus } from '../../base/event-bus.ts'
-import type { Events } from '../../events/types.ts'
+import type { Events } from '../../base/events/types.ts'
 import type { Account } from '../accounts.ts'
 import type { Random } from '../secret.ts'
 import type { Passkey, PasskeyOptions, Passkeys } from './passkeys.ts'

@@ -1,9 +1,9 @@
 /** Second factors, passkeys and the provider: how they are built, and what `auth` offers of them. */
 import type { Clock } from '../../base/clock.ts'
+import type { ProviderSettings } from '../../base/config/login.ts'
+import type { Db } from '../../base/db/db.ts'
 import type { Bus } from '../../base/event-bus.ts'
-import type { ProviderSettings } from '../../config/login.ts'
-import type { Db } from '../../db/db.ts'
-import type { Events } from '../../events/types.ts'
+import type { Events } from '../../base/events/types.ts'
 import type { Accounts } from '../accounts.ts'
 import type { Logins } from '../login.ts'
 import type { LoginThrottle } from '../login-throttle.ts'

@@ -2,8 +2,9 @@
  * From a proven password to a session: asks for the second factor where the account has one. Logins with a
  * passkey or at a provider end here too, so that all of them follow the same rules.
  */
+
+import type { Db } from '../../base/db/db.ts'
 import { AppError } from '../../base/errors.ts'
-import type { Db } from '../../db/db.ts'
 import type { Account, Accounts } from '../accounts.ts'
 import { type AttemptCounter, countAttempt } from '../count-attempt.ts'
 import { type Login, type Logins, type Opened, type Proven, throttleKeys } from '../login.ts'

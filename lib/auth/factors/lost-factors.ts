@@ -1,7 +1,7 @@
 /** Takes a lost second factor away, on the host. Needs a password, like every decision of a person there. */
 import { AppError } from '../../base/errors.ts'
 import type { Bus } from '../../base/event-bus.ts'
-import type { Events } from '../../events/types.ts'
+import type { Events } from '../../base/events/types.ts'
 import type { Account, Accounts } from '../accounts.ts'
 import { type Login, type Logins, type Proven, unconfirmedLogin } from '../login.ts'
 import type { SecondFactors } from './second-factors.ts'

@@ -1,8 +1,8 @@
 /** Passkeys of the accounts. Each belongs to one host name and works only there. */
 import type { Clock } from '../../base/clock.ts'
+import type { Db } from '../../base/db/db.ts'
 import { AppError } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
-import type { Db } from '../../db/db.ts'
 import type { Account } from '../accounts.ts'
 import type { Answer, PasskeySite } from './web-authn.ts'
 

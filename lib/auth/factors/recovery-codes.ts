@@ -1,5 +1,5 @@
 /** Recovery codes: ten for each account, shown once, each good for one login. */
-import type { Db } from '../../db/db.ts'
+import type { Db } from '../../base/db/db.ts'
 import type { Passwords } from '../password.ts'
 import type { Random } from '../secret.ts'
 

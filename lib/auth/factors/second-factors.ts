@@ -3,8 +3,8 @@
  * recovery code replaces both.
  */
 import type { Clock } from '../../base/clock.ts'
-import { openAppSecret, sealAppSecret } from '../../db/app-secrets.ts'
-import type { Db } from '../../db/db.ts'
+import { openAppSecret, sealAppSecret } from '../../base/db/app-secrets.ts'
+import type { Db } from '../../base/db/db.ts'
 import { isRecoveryCode, type RecoveryCodes } from './recovery-codes.ts'
 import { matchingStep } from './totp.ts'
 

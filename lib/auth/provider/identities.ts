@@ -3,13 +3,13 @@
  * them. Never one that merely has the same name or e-mail address.
  */
 import type { Clock } from '../../base/clock.ts'
+import type { ProviderSettings } from '../../base/config/login.ts'
+import type { Db } from '../../base/db/db.ts'
 import { AppError } from '../../base/errors.ts'
 import type { Bus } from '../../base/event-bus.ts'
+import type { Events } from '../../base/events/types.ts'
 import { clean } from '../../base/log.ts'
 import type { By } from '../../base/requester.ts'
-import type { ProviderSettings } from '../../config/login.ts'
-import type { Db } from '../../db/db.ts'
-import type { Events } from '../../events/types.ts'
 import { type Account, type Accounts, insertAccount } from '../accounts.ts'
 import type { Scope } from '../auth.ts'
 import type { Passwords } from '../password.ts'

@@ -18,7 +18,7 @@ import {
   randomPKCECodeVerifier,
   randomState,
 } from 'openid-client'
-import type { ProviderSettings } from '../../config/login.ts'
+import type { ProviderSettings } from '../../base/config/login.ts'
 import { explained } from './provider-errors.ts'
 
 /** What the answer of the provider must match. Only the browser that began the login keeps it. */

@@ -2,8 +2,9 @@
  * Logins at an OpenID Connect provider. The browser keeps the unfinished login, sealed, so that only the
  * browser that began it can finish it.
  */
+
+import type { ProviderSettings } from '../../base/config/login.ts'
 import { AppError } from '../../base/errors.ts'
-import type { ProviderSettings } from '../../config/login.ts'
 import type { Account, Accounts } from '../accounts.ts'
 import { type AttemptCounter, countAttempt } from '../count-attempt.ts'
 import type { Owner } from '../factors/factor-settings.ts'

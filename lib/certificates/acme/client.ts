@@ -3,9 +3,9 @@
  */
 import { createHash, createPrivateKey, createPublicKey, type KeyObject, sign } from 'node:crypto'
 import { request } from 'node:https'
+import type { AcmeServer } from '../../base/config/acme.ts'
 import { AppError, messageOf } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
-import type { AcmeServer } from '../../config/acme.ts'
 
 export type AcmeAnswer<T> = { body: T; text: string; location: string; retryAfterMs: number }
 

@@ -1,8 +1,8 @@
 /** The open incidents of what a message names, with the buttons of their pages. */
 
-import { isOutage } from '../../base/account/problem.ts'
 import { days } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
+import { isOutage } from '../../base/sentences/problem.ts'
 import { guestRef, siteOfKey } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
 import type { GuestState } from '../../cluster/state/types.ts'

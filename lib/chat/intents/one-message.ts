@@ -1,5 +1,5 @@
 /** Answers one question, loose order or search for a page. None of it acts. */
-import { isOutage } from '../../base/account/problem.ts'
+import { isOutage } from '../../base/sentences/problem.ts'
 import type { Lookup } from '../lookups/lookup.ts'
 import type { IntentContext } from '../lookups/saying.ts'
 import { answered, type IntentAnswer, withCaveat } from './answer.ts'

@@ -4,10 +4,10 @@
  */
 
 import { keyOf } from '../../base/keys.ts'
-import { onlySite } from '../../base/site-rows.ts'
 import { guestRef } from '../../base/sites.ts'
 import { findSpelling, squeeze } from '../../checks/names.ts'
 import type { ClusterSnapshot, GuestState } from '../../cluster/state/types.ts'
+import { onlySite } from '../../sites/rows.ts'
 import { snapshotLookups } from '../lookups/index.ts'
 import type { Service } from '../lookups/saying.ts'
 import { en } from './languages/en.ts'

@@ -1,6 +1,6 @@
 /** Finds the question in a message, and completes it from the messages before: "it", "and pve?". */
 
-import { isOutage } from '../../base/account/problem.ts'
+import { isOutage } from '../../base/sentences/problem.ts'
 import { guestRef, type SiteId } from '../../base/sites.ts'
 import type { PresentProblem } from '../../incidents/incidents.ts'
 import type { IntentContext } from '../lookups/saying.ts'

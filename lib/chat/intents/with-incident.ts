@@ -1,6 +1,6 @@
 /** Adds the incident that a message is about to its answer. */
 
-import { isOutage } from '../../base/account/problem.ts'
+import { isOutage } from '../../base/sentences/problem.ts'
 import { paths } from '../../base/urls.ts'
 import type { PresentProblem } from '../../incidents/incidents.ts'
 import { together } from '../lookups/lookup.ts'

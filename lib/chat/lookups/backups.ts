@@ -1,14 +1,14 @@
 /** The backups of guests, and the tasks that made them. */
 
+import { age, bytes } from '../../base/format.ts'
+import { guestRef } from '../../base/sites.ts'
+import { paths } from '../../base/urls.ts'
 import {
   isNeverBackedUp,
   type JobStatus,
   jobStatus,
   ownerCaveat,
-} from '../../base/backups/condition.ts'
-import { age, bytes } from '../../base/format.ts'
-import { guestRef } from '../../base/sites.ts'
-import { paths } from '../../base/urls.ts'
+} from '../../cluster/backups/condition.ts'
 import type { BackupState, GuestState } from '../../cluster/state/types.ts'
 import { isIn } from '../intents/spans.ts'
 import { guestLabel } from './guests.ts'

@@ -1,6 +1,7 @@
 /** Turns monitors of Uptime Kuma into checks that behave as they did, and says where one does not. */
+
+import { checkShape, LONGEST_S } from '../../base/config/checks.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { checkShape, LONGEST_S } from '../../config/checks.ts'
 import type { NewCheck } from '../checks.ts'
 import { idOf } from '../define.ts'
 import { answerOf, isHttp, listIn, protocolOf, questionOf, serversOf } from './question.ts'

@@ -1,8 +1,8 @@
 /** What a monitor of Uptime Kuma asks, in the settings of a check. Its behaviour: server/model/monitor.js of 2.5. */
 
 import { isIPv6 } from 'node:net'
+import type { Protocol } from '../../base/config/checks.ts'
 import { parseJson } from '../../base/input/json.ts'
-import type { Protocol } from '../../config/checks.ts'
 import { guessProtocol } from '../protocols.ts'
 import { REDIRECTS } from '../run/redirects.ts'
 import type { Monitor } from './read.ts'

@@ -6,11 +6,11 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { MOST_CHECKS } from '../../base/config/checks.ts'
+import { openDb } from '../../base/db/db.ts'
 import { AppError, messageOf } from '../../base/errors.ts'
 import { parseJson } from '../../base/input/json.ts'
 import { decodeText, whyNotText } from '../../base/input/text.ts'
-import { MOST_CHECKS } from '../../config/checks.ts'
-import { openDb } from '../../db/db.ts'
 
 export type Monitor = Record<string, unknown>
 

@@ -3,7 +3,7 @@
  * hour), with all metrics as 32-bit floats (NaN = gap). 800 guests with 24 h of minutes and 30 d of
  * quarters are 43,200 rows and at most 55 MB; one row per sample would be 4.6 million rows a day.
  */
-import type { Db } from '../../db/db.ts'
+import type { Db } from '../../base/db/db.ts'
 
 /** Length of a slot in seconds. */
 export type Step = 60 | 900

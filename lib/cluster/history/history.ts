@@ -4,11 +4,11 @@
  */
 
 import { type Clock, days, hours, isWithin, minutes } from '../../base/clock.ts'
+import type { Db } from '../../base/db/db.ts'
 import { messageOf } from '../../base/errors.ts'
 import { isKeyOf, keyOf } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
 import type { SiteId } from '../../base/sites.ts'
-import type { Db } from '../../db/db.ts'
 import type { Sample, Timeframe, Vmid } from '../../proxmox/types.ts'
 import type { ProxmoxSource } from '../poll/proxmox-source.ts'
 import type { Net } from '../poll/readings.ts'

@@ -2,8 +2,9 @@
  * The newest minutes of all subjects of a site as one row, so that a crash loses few of them and
  * blocks need to be written only once an hour.
  */
+
+import type { Db } from '../../base/db/db.ts'
 import type { SiteId } from '../../base/sites.ts'
-import type { Db } from '../../db/db.ts'
 import { type Block, indexOf, MINUTE, metricsIn } from './blocks.ts'
 
 /** Slots `first` to `last` of the hour that begins at `start` (ms). */

@@ -1,11 +1,11 @@
 /** The current hour and day of each subject, kept in memory and written seldom. */
 
 import { type Clock, days, hours } from '../../base/clock.ts'
+import type { Db } from '../../base/db/db.ts'
 import { messageOf } from '../../base/errors.ts'
 import { isKeyOf } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
 import { keyIn, type SiteId } from '../../base/sites.ts'
-import type { Db } from '../../db/db.ts'
 import {
   addHourToDay,
   type Block,

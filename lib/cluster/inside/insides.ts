@@ -1,13 +1,13 @@
 /** Looks into each running guest and node at intervals, soon after its start, and on request. */
 
 import { type Clock, hours, isWithin, minutes } from '../../base/clock.ts'
+import type { Db } from '../../base/db/db.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Bus } from '../../base/event-bus.ts'
+import type { Events } from '../../base/events/types.ts'
 import { keyOf } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
 import { type SiteId, splitKey } from '../../base/sites.ts'
-import type { Db } from '../../db/db.ts'
-import type { Events } from '../../events/types.ts'
 import type { Proxmox } from '../../proxmox/client.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import type { Ssh } from '../../ssh/ssh.ts'

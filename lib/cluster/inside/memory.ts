@@ -1,8 +1,8 @@
 /** Remembers what has listened in each guest and what has talked to what, because that is gone by the time of a failure. */
 
 import { days } from '../../base/clock.ts'
+import type { Db } from '../../base/db/db.ts'
 import { refIn, type SiteId } from '../../base/sites.ts'
-import type { Db } from '../../db/db.ts'
 import { readMark, WRITE_MARK } from '../state/last-known.ts'
 import { isPlumbing } from './home-assistant.ts'
 import type { Binding, Connection, Inside, Owner, Server } from './types.ts'

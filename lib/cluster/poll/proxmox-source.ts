@@ -1,7 +1,7 @@
 /** The read-only part of the Proxmox client that the snapshot needs. */
 
 import type { GuestKind } from '../../base/conditions.ts'
-import type { TokenRole } from '../../config/connections.ts'
+import type { TokenRole } from '../../base/config/connections.ts'
 import type { Health } from '../../proxmox/health.ts'
 import type {
   BackupJob,

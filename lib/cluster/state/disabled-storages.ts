@@ -2,8 +2,9 @@
  * Backup storages that are disabled, as some owners keep them between two backup jobs. Proxmox leaves them
  * out of `/cluster/resources` (pve-manager, PVE/API2/Cluster.pm), and refuses to list their content.
  */
+
+import type { Db } from '../../base/db/db.ts'
 import { refIn, type SiteId } from '../../base/sites.ts'
-import type { Db } from '../../db/db.ts'
 import { includes } from '../../proxmox/backup-jobs.ts'
 import type { StorageConfig } from '../../proxmox/storage.ts'
 import type { BackupReading } from '../poll/readings.ts'

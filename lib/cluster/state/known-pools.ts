@@ -1,6 +1,7 @@
 /** The ZFS pools that each node has had, so that one that vanishes is missed, also after a restart. */
+
+import type { Db } from '../../base/db/db.ts'
 import { refIn, type SiteId } from '../../base/sites.ts'
-import type { Db } from '../../db/db.ts'
 import type { ProbeResults } from '../probes/results.ts'
 import { readMark, WRITE_MARK } from './last-known.ts'
 import type { NodeState } from './types.ts'

@@ -5,10 +5,10 @@
 
 import { minutes } from '../../base/clock.ts'
 import type { GuestCondition, PlannedDown } from '../../base/conditions.ts'
+import type { Db } from '../../base/db/db.ts'
+import type { WriteBuffer } from '../../base/db/write-buffer.ts'
+import { announcedTasks } from '../../base/events/events.ts'
 import { refIn, type SiteId } from '../../base/sites.ts'
-import type { Db } from '../../db/db.ts'
-import type { WriteBuffer } from '../../db/write-buffer.ts'
-import { announcedTasks } from '../../events/events.ts'
 import type { Upid, Vmid } from '../../proxmox/types.ts'
 
 export type KnownGuest = {

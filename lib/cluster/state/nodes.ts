@@ -1,9 +1,9 @@
 /** State of each node: reachability from `/cluster/status`, load from its resource row. */
 import { isFresh } from '../../base/clock.ts'
 import type { Reach } from '../../base/conditions.ts'
-import { isConsoleTask } from '../../base/task-types.ts'
 import { grantInstruction } from '../../proxmox/grants.ts'
 import { holds } from '../../proxmox/rights.ts'
+import { isConsoleTask } from '../../proxmox/tasks/task-types.ts'
 import type { ClusterNode, NodeResource } from '../../proxmox/types.ts'
 import type { Readings } from '../poll/readings.ts'
 import type { Checkup } from '../probes/checkup/parse.ts'

@@ -1,6 +1,7 @@
 /** The directory storages that have had a disk of their own, so that its loss shows, also after a restart. */
+
+import type { Db } from '../../base/db/db.ts'
 import { refIn, type SiteId } from '../../base/sites.ts'
-import type { Db } from '../../db/db.ts'
 import { readMark, WRITE_MARK } from './last-known.ts'
 import type { ClusterSnapshot, StorageState, Use } from './types.ts'
 

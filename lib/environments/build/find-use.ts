@@ -2,8 +2,8 @@
 import { AppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
 import { clean } from '../../base/log.ts'
-import { WITHOUT_SETTINGS } from '../../base/plain-git.ts'
 import { quote } from '../../ssh/command.ts'
+import { WITHOUT_SETTINGS } from '../../workspaces/plain-git.ts'
 import type { GuestShell } from './guest-script.ts'
 
 export type Use = {

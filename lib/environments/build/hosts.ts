@@ -1,5 +1,5 @@
 /** Environments as SSH hosts: for terminals, for commands, and for the build itself. */
-import type { SshHost } from '../../config/connections.ts'
+import type { SshHost } from '../../base/config/connections.ts'
 import { hostNameOf } from './services.ts'
 import type { Environment, EnvironmentStore } from './store.ts'
 

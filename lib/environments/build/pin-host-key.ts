@@ -2,8 +2,9 @@
  * Pins the host key of a container. The container chooses its address and its key files, and could name
  * those of a node, where the same SSH key logs in as root. Its MAC address is chosen by Proxmox.
  */
+
+import type { SshHost } from '../../base/config/connections.ts'
 import { AppError } from '../../base/errors.ts'
-import type { SshHost } from '../../config/connections.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import { createHostKeys, type HostKey } from '../../ssh/host-keys.ts'

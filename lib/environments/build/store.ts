@@ -1,5 +1,5 @@
 /** The table of environments. */
-import type { Db, Params } from '../../db/db.ts'
+import type { Db, Params } from '../../base/db/db.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
 
 export type Environment = {

@@ -1,5 +1,5 @@
 /** The community scripts that a person has approved, each at one commit and with one library. */
-import type { Db } from '../../db/db.ts'
+import type { Db } from '../../base/db/db.ts'
 import type { HelperScript } from '../files/schema.ts'
 
 const keyOf = ({ name, ref, core_ref }: HelperScript) => [

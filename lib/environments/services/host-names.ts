@@ -1,8 +1,8 @@
 /** The host names of services: `<service>-<environment>.<domain>`. */
 import { isIP } from 'node:net'
 import { hostOf } from '../../base/address.ts'
+import type { Config } from '../../base/config/config.ts'
 import { AppError } from '../../base/errors.ts'
-import type { Config } from '../../config/config.ts'
 import type { ResolvedEnvironment, Service } from '../files/schema.ts'
 
 type Named = Pick<ResolvedEnvironment, 'name' | 'services'>

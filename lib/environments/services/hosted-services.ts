@@ -4,11 +4,11 @@
  */
 import type { Duplex } from 'node:stream'
 import { type Clock, isWithin, minutes } from '../../base/clock.ts'
+import { unlessFull } from '../../base/db/disk-full.ts'
 import { AppError } from '../../base/errors.ts'
 import type { ProvidedCheck } from '../../checks/checks.ts'
 import { checkOf } from '../../checks/define.ts'
 import { runCheck } from '../../checks/run/run.ts'
-import { unlessFull } from '../../db/disk-full.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import { hostNameOf } from '../build/services.ts'
 import type { Environment, EnvironmentStore } from '../build/store.ts'

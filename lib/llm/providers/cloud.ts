@@ -1,7 +1,7 @@
 /** What a paid provider is, and how to define one that has OpenAI's chat completions API. */
 
 import { type Clock, minutes } from '../../base/clock.ts'
-import type { ApiKey } from '../../config/model-settings.ts'
+import type { ApiKey } from '../../base/config/model-settings.ts'
 import { readAnswer, THINKING_TOKENS } from '../answer.ts'
 import { readKey } from '../api-key.ts'
 import { createCompletions, openClient } from '../completions/client.ts'

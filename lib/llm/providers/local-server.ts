@@ -3,7 +3,7 @@
  * for an answer or a page, never on a timer, so that nothing keeps a model in memory.
  */
 import { type Clock, isWithin, minutes, seconds, sleep } from '../../base/clock.ts'
-import type { ApiKey } from '../../config/model-settings.ts'
+import type { ApiKey } from '../../base/config/model-settings.ts'
 import { readKey } from '../api-key.ts'
 import { failureOf, ModelError } from '../failures.ts'
 import type { Fetch } from '../fetch-without-timeout.ts'

@@ -4,8 +4,8 @@
  * (ggml-org/llama.cpp#14101, #28522).
  */
 import { type Clock, minutes, seconds } from '../../base/clock.ts'
+import type { LocalConfig } from '../../base/config/model-settings.ts'
 import { messageOf } from '../../base/errors.ts'
-import type { LocalConfig } from '../../config/model-settings.ts'
 import { estimateTokens, readAnswer, THINKING_TOKENS } from '../answer.ts'
 import { readKey } from '../api-key.ts'
 import { createCompletions } from '../completions/client.ts'

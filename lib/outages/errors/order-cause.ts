@@ -1,6 +1,6 @@
 /** Orders the sentences that explain an incident, for its alert and its page. Pure. */
 
-import type { Told } from '../../base/account/problem.ts'
+import type { Told } from '../../base/sentences/problem.ts'
 import type { WithOutage } from '../record.ts'
 import { describeFlaw } from './flaws.ts'
 

@@ -1,11 +1,11 @@
 /** Which checks fail, whose outage that is, and how they are named together. Pure. */
 
 import { isIP } from 'node:net'
-import type { Evidence } from '../../base/account/problem.ts'
 import { minutes, seconds } from '../../base/clock.ts'
 import { list } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
+import type { Evidence } from '../../base/sentences/problem.ts'
 import { machineOf } from '../../checks/define.ts'
 import { byApplication, withParts } from '../../checks/names.ts'
 import type { CheckState } from '../../checks/types.ts'

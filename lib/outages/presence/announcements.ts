@@ -1,6 +1,6 @@
 /** Stores who has announced work, by the key of the guest. */
 import { type Clock, createDeadline, type Deadline, DRIFT_MS, hours } from '../../base/clock.ts'
-import type { Db } from '../../db/db.ts'
+import type { Db } from '../../base/db/db.ts'
 
 /** The end is told as a time of day, which a longer span would make ambiguous. */
 export const MOST_HOURS = 12

@@ -1,7 +1,8 @@
 /** Finds the settings of a guest that have changed since it last started and worked. Pure. */
-import { findEvidence } from '../../base/account/problem.ts'
+
 import { days, hours, minutes, seconds } from '../../base/clock.ts'
 import { list } from '../../base/format.ts'
+import { findEvidence } from '../../base/sentences/problem.ts'
 import { isRevertible } from '../../changes/settings.ts'
 import type { Change, SettingChange } from '../../changes/types.ts'
 import { meaningOf } from '../reasons.ts'

@@ -1,5 +1,5 @@
-import type { Evidence } from '../../base/account/problem.ts'
 import type { Reason } from '../../base/failures/reasons.ts'
+import type { Evidence } from '../../base/sentences/problem.ts'
 import type { Suspect, WithOutage } from '../record.ts'
 
 /** The fields of a problem by which its suspects are found. `Finding` and `Problem` describe them. */

@@ -1,7 +1,7 @@
 /** Passes each repair of a problem through `decideStep`. Pure. */
 
-import { isServiceOutage } from '../../base/account/problem.ts'
 import { isKeyOf } from '../../base/keys.ts'
+import { isServiceOutage } from '../../base/sentences/problem.ts'
 import { findGuestByKey } from '../../cluster/state/find-guest.ts'
 import { isMachineKey } from '../../cluster/state/machines.ts'
 import { decideStep, type Facts, isUnasked, type StepKind } from '../../outages/decide.ts'

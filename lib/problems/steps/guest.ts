@@ -1,10 +1,10 @@
 /** The steps after the first repair of a guest: a revert, a reboot, and the ways back. */
 
-import { isNeverBackedUp } from '../../base/backups/condition.ts'
 import { hours, minutes } from '../../base/clock.ts'
 import { dateTime, dayName, lostTime, someOf, timeOfDay } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { isNeverBackedUp } from '../../cluster/backups/condition.ts'
 import { findGuest, guestName } from '../../cluster/state/find-guest.ts'
 import type { RecentUpdate } from '../../cluster/state/past.ts'
 import { meaningOf } from '../../outages/reasons.ts'

@@ -1,9 +1,9 @@
 /** The mildest repair of a service: its unit or container is started or restarted. */
 
-import { isServiceOutage } from '../../base/account/problem.ts'
 import { minutes, seconds } from '../../base/clock.ts'
 import { list } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import { isServiceOutage } from '../../base/sentences/problem.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import { lacksCopy, selectToRepair } from '../../outages/decide.ts'

@@ -1,11 +1,11 @@
 /** Guests that no job backs up any more. */
 
-import { areBackupsListed } from '../../base/backups/condition.ts'
 import { isFresh, minutes } from '../../base/clock.ts'
 import { age, list } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
+import { areBackupsListed } from '../../cluster/backups/condition.ts'
 import { findGuest, guestName } from '../../cluster/state/find-guest.ts'
 import type { BackupState } from '../../cluster/state/types.ts'
 import { FACT, failure, lasting, subject } from '../define.ts'

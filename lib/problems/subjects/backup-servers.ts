@@ -1,10 +1,11 @@
 /** Proxmox Backup Servers. Objects are `backup-server/NAME`, then `/DATASTORE` or `/KIND/JOB`. */
-import { groupName, jobKinds, jobName, useText } from '../../base/backup-words.ts'
+
 import { hours, minutes, seconds } from '../../base/clock.ts'
 import { count, dateTime, list, percent } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { tokenUser } from '../../base/token-id.ts'
+import { groupName, jobKinds, jobName, useText } from '../../cluster/backups/words.ts'
 import { shareOf } from '../../outages/scene.ts'
 import type { BackupServerState, Datastore, Job, Reading } from '../../pbs/types.ts'
 import { advice, FACT, failure, lasting, STATE, subject } from '../define.ts'

@@ -1,16 +1,16 @@
 /** Backups and copies of guests: missing, old, failed. Templates are not counted. */
 
-import {
-  areBackupsListed,
-  backupCondition,
-  hasMissedRun,
-  USUAL_BACKUP_DAYS,
-} from '../../base/backups/condition.ts'
 import { days, isFresh, minutes } from '../../base/clock.ts'
 import { isLasting, type Reason } from '../../base/failures/reasons.ts'
 import { age, dateTime } from '../../base/format.ts'
 import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import {
+  areBackupsListed,
+  backupCondition,
+  hasMissedRun,
+  USUAL_BACKUP_DAYS,
+} from '../../cluster/backups/condition.ts'
 import { findGuest, guestKey, guestName } from '../../cluster/state/find-guest.ts'
 import { reportOf } from '../../cluster/state/past.ts'
 import type { BackupState, GuestState, NodeState } from '../../cluster/state/types.ts'

@@ -1,8 +1,8 @@
 /** Jobs that ended badly. */
 
-import { withoutPaths } from '../../base/account/actions.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { withoutPaths } from '../../base/sentences/actions.ts'
 import { failure, ONE_OFF, subject } from '../define.ts'
 import type { Reasoned } from '../manual.ts'
 import type { Evidence, Rule } from '../types.ts'

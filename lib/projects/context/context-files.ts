@@ -1,5 +1,5 @@
 /** The context files that the owner has configured. Only the tool `publish_context` writes them. */
-import type { Config } from '../../config/config.ts'
+import type { Config } from '../../base/config/config.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import type { ProjectStore } from '../store.ts'
 import {

@@ -2,7 +2,7 @@
  * The program that searches a host. It needs only perl-base, which every Debian and Ubuntu has.
  * It prints lines of `kind key=value&key=value` with percent escapes, and `end` last.
  */
-import type { Config } from '../../config/config.ts'
+import type { Config } from '../../base/config/config.ts'
 import { EXTENSIONS, MARKERS } from '../markers.ts'
 import { GIT_SCRIPT } from './git-script.ts'
 

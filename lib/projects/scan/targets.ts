@@ -1,7 +1,8 @@
 /** Which hosts are scanned, how each is reached, and what its backups hold. */
-import { isNeverBackedUp } from '../../base/backups/condition.ts'
+
+import type { SshHost } from '../../base/config/connections.ts'
+import { isNeverBackedUp } from '../../cluster/backups/condition.ts'
 import type { ClusterSnapshot, GuestState } from '../../cluster/state/types.ts'
-import type { SshHost } from '../../config/connections.ts'
 import { isInFolder } from '../paths.ts'
 import type { ProjectFacts, ProjectHost } from '../types.ts'
 import type { ScanSettings } from './script.ts'

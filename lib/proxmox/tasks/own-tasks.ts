@@ -1,7 +1,8 @@
 /** The tasks that Jarvis has started: finding one whose answer was lost, stopping it, and judging its end. */
+
+import type { TokenRole } from '../../base/config/connections.ts'
 import { AppError } from '../../base/errors.ts'
 import { harmless } from '../../base/sanitize.ts'
-import type { TokenRole } from '../../config/connections.ts'
 import type { Outcome, TaskRow, Upid, Write } from '../types.ts'
 import type { Tasks } from './tasks.ts'
 

@@ -1,6 +1,7 @@
 /** The guests that exist only to be tried. Rows outlive them, because their failed tasks do. */
+
+import type { Db } from '../../base/db/db.ts'
 import { guestRef, type SiteId } from '../../base/sites.ts'
-import type { Db } from '../../db/db.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 

@@ -1,7 +1,7 @@
 /** What Jarvis knows about an incident before a model looks at it. */
 
-import { isServiceOutage } from '../../base/account/problem.ts'
 import { isKeyOf, parseKey } from '../../base/keys.ts'
+import { isServiceOutage } from '../../base/sentences/problem.ts'
 import { type SiteId, splitKey } from '../../base/sites.ts'
 import { isFileOf } from '../../changes/services/compare.ts'
 import { quoteError, readServiceError } from '../../incidents/service-log.ts'

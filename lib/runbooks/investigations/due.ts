@@ -1,8 +1,9 @@
 /** Decides which incident gets a model without being asked, and for what. */
-import { isOutage, isServiceOutage } from '../../base/account/problem.ts'
+
 import { days, hours, isWithin, minutes } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
 import type { Job } from '../../base/job.ts'
+import { isOutage, isServiceOutage } from '../../base/sentences/problem.ts'
 import type { PresentProblem } from '../../incidents/incidents.ts'
 import { guestKey } from '../../job-steps/holds.ts'
 import { listSuspects } from '../../outages/record.ts'

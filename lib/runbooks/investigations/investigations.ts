@@ -1,10 +1,10 @@
 /** A model looks for the cause of an outage that lasts, and under a mandate also cures it. Each search is a job. */
 
-import { isOutage } from '../../base/account/problem.ts'
 import { isWithin, minutes, seconds } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import type { Job, JobRequester } from '../../base/job.ts'
 import { parseKey } from '../../base/keys.ts'
+import { isOutage } from '../../base/sentences/problem.ts'
 import { type SiteId, splitKey } from '../../base/sites.ts'
 import type { Fixer } from '../../base/tools/model-permissions.ts'
 import { paths } from '../../base/urls.ts'

@@ -1,9 +1,10 @@
 /** An investigation as a job, and what its incident is told at its end. */
-import type { ModelNews } from '../../base/account/opinions.ts'
-import { isServiceOutage } from '../../base/account/problem.ts'
+
 import { minutes, sleep } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import type { Job } from '../../base/job.ts'
+import type { ModelNews } from '../../base/sentences/opinions.ts'
+import { isServiceOutage } from '../../base/sentences/problem.ts'
 import { siteOfKey } from '../../base/sites.ts'
 import { defineJob, type JobKind, type StepContext } from '../../jobs/types.ts'
 import { findHarmful } from '../../trials/script/record.ts'

@@ -1,8 +1,9 @@
 /** Tells whether the applications of a guest may keep data on other machines, which no way back of a script reaches. */
-import { isServiceOutage } from '../../base/account/problem.ts'
+
 import { someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import { isServiceOutage } from '../../base/sentences/problem.ts'
 import type { SiteId } from '../../base/sites.ts'
 import { machineKey, runOn } from '../../cluster/machine.ts'
 import { findAddress, listMachines } from '../../cluster/state/machines.ts'

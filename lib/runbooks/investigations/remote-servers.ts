@@ -4,9 +4,9 @@
  */
 import { BlockList, isIPv4, SocketAddress } from 'node:net'
 import { days } from '../../base/clock.ts'
+import type { Db } from '../../base/db/db.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import { readMark, WRITE_MARK } from '../../cluster/state/last-known.ts'
-import type { Db } from '../../db/db.ts'
 
 export type RemoteServer = { address: string; port: number }
 

@@ -1,10 +1,10 @@
 /** What the parts of investigations share. */
 import type { Clock } from '../../base/clock.ts'
 import type { Bus } from '../../base/event-bus.ts'
+import type { Events } from '../../base/events/types.ts'
 import type { Job } from '../../base/job.ts'
 import type { SiteId } from '../../base/sites.ts'
 import type { Fixer } from '../../base/tools/model-permissions.ts'
-import type { Events } from '../../events/types.ts'
 import type { Incidents } from '../../incidents/incidents.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import type { Jobs } from '../../jobs/jobs.ts'

@@ -1,7 +1,7 @@
 /** Checks the audit log: whether it is intact, and which rows were deleted or only counted. */
 import type { ChainResult } from '../../audit/chain.ts'
+import type { Config } from '../../base/config/config.ts'
 import { dateTime } from '../../base/format.ts'
-import type { Config } from '../../config/config.ts'
 import type { DoctorOptions } from './doctor.ts'
 import { bad, type Finding, ok } from './finding.ts'
 

@@ -1,10 +1,10 @@
 /** Checks the certificate of this server: whether there is one, its names, and when it expires. */
 
 import { days } from '../../base/clock.ts'
+import type { Config } from '../../base/config/config.ts'
 import { configuredHosts } from '../../certificates/certificates.ts'
 import { factsOf, problemsOf } from '../../certificates/inspect.ts'
 import { type StoredCertificate, storedCertificate } from '../../certificates/stored.ts'
-import type { Config } from '../../config/config.ts'
 import { bad, type Finding, ok, warn } from './finding.ts'
 import { checkUsedProxy, type ProxyFacts, readProxyFacts, warnOfUnusedProxy } from './proxy.ts'
 

@@ -3,11 +3,11 @@
  * A node that answers 403 counts as reachable.
  */
 import type { Clock } from '../../base/clock.ts'
+import { type ClusterConfig, tokenFor } from '../../base/config/cluster.ts'
+import type { Config } from '../../base/config/config.ts'
 import { toAppError } from '../../base/errors.ts'
 import { count, duration } from '../../base/format.ts'
 import { DEFAULT_SITE } from '../../base/sites.ts'
-import { type ClusterConfig, tokenFor } from '../../config/cluster.ts'
-import type { Config } from '../../config/config.ts'
 import { optionsFor } from '../configured-nodes.ts'
 import { loginByToken, type Session, type SessionOptions } from '../first-connection.ts'
 import { checkToken, type Missing } from '../verify-token.ts'

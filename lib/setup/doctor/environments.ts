@@ -1,6 +1,7 @@
 /** Checks that the token for environments finds a storage and a template. */
+
+import { type ClusterConfig, tokenFor } from '../../base/config/cluster.ts'
 import { clean } from '../../base/log.ts'
-import { type ClusterConfig, tokenFor } from '../../config/cluster.ts'
 import { allowDownloads, DOWNLOAD_PRIVILEGE } from '../../proxmox/grants.ts'
 import { path } from '../../proxmox/path.ts'
 import { holds } from '../../proxmox/rights.ts'

@@ -1,13 +1,13 @@
 /** Runs the probes once. Jarvis finds no problem of a kind whose probe it cannot read. */
 
 import type { Clock } from '../../base/clock.ts'
+import { type ClusterConfig, tokenFor } from '../../base/config/cluster.ts'
 import { toAppError } from '../../base/errors.ts'
 import { silentLog } from '../../base/log.ts'
 import { runProbe, type SshAccess } from '../../cluster/probes/command.ts'
 import { CONTAINER_PROBE, hostContainers } from '../../cluster/probes/containers.ts'
 import { sensorProbe } from '../../cluster/probes/parse-sensors.ts'
 import { sharedCommands } from '../../cluster/probes/topics.ts'
-import { type ClusterConfig, tokenFor } from '../../config/cluster.ts'
 import { ownProbes } from '../../problems/registry.ts'
 import { createProxmox } from '../../proxmox/client.ts'
 import { type Finding, ok, warn } from './finding.ts'

@@ -9,9 +9,9 @@ import {
 } from '../../auth/accepted-hosts.ts'
 import { proxyList } from '../../base/address.ts'
 import { days } from '../../base/clock.ts'
-import type { Config } from '../../config/config.ts'
-import { inCopy } from '../../db/attachments.ts'
-import type { Db } from '../../db/db.ts'
+import type { Config } from '../../base/config/config.ts'
+import { inCopy } from '../../base/db/attachments.ts'
+import type { Db } from '../../base/db/db.ts'
 import { type Finding, ok, warn } from './finding.ts'
 
 export type ProxyFacts = { accepted: string[]; last?: LastProxy | undefined }

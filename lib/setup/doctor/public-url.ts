@@ -1,5 +1,5 @@
 /** Checks `server.url` for a path. A proxy that strips it serves the API, so it is no reason not to start. */
-import type { Config } from '../../config/config.ts'
+import type { Config } from '../../base/config/config.ts'
 import { type Finding, warn } from './finding.ts'
 
 export const checkPublicUrl = ({ url }: Pick<Config['server'], 'url'>): Finding[] => {

@@ -1,6 +1,6 @@
 /** Checks the level, the circuit breaker, protected objects and where Jarvis runs. */
 
-import type { Config } from '../../config/config.ts'
+import type { Config } from '../../base/config/config.ts'
 import type { DoctorOptions } from './doctor.ts'
 import { bad, type Finding, ok, warn } from './finding.ts'
 

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { channelsWithoutSecret } from '../../alerts/missing-secrets.ts'
-import type { Config } from '../../config/config.ts'
-import { inCopy } from '../../db/attachments.ts'
+import type { Config } from '../../base/config/config.ts'
+import { inCopy } from '../../base/db/attachments.ts'
 import { storedNames } from '../../secrets/secrets.ts'
 import { bad, type Finding, ok, warn } from './finding.ts'
 

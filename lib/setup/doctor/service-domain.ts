@@ -1,8 +1,8 @@
 /** Checks that the scripts of a service cannot set cookies for Jarvis. */
 import { isIP } from 'node:net'
 import { hostOf } from '../../base/address.ts'
-import { tokenFor } from '../../config/cluster.ts'
-import type { Config } from '../../config/config.ts'
+import { tokenFor } from '../../base/config/cluster.ts'
+import type { Config } from '../../base/config/config.ts'
 import { serviceDomainOf } from '../../environments/services/host-names.ts'
 import { type Finding, warn } from './finding.ts'
 

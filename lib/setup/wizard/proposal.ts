@@ -1,9 +1,9 @@
 /** Makes the plan that the owner accepts. It needs only handshakes, so no password is sent for it. */
 import { randomBytes } from 'node:crypto'
+import type { SiteConfig } from '../../base/config/cluster.ts'
+import type { Config } from '../../base/config/config.ts'
+import type { TokenRole } from '../../base/config/connections.ts'
 import { refIn, type SiteId } from '../../base/sites.ts'
-import type { SiteConfig } from '../../config/cluster.ts'
-import type { Config } from '../../config/config.ts'
-import type { TokenRole } from '../../config/connections.ts'
 import { nothingExists, plan, type Step, userOf, versionOf } from '../plan.ts'
 import { configOf } from '../site-file.ts'
 import {

@@ -4,10 +4,10 @@
  */
 
 import { minutes } from '../../base/clock.ts'
+import type { Config } from '../../base/config/config.ts'
 import { AppError } from '../../base/errors.ts'
 import { duration } from '../../base/format.ts'
 import type { SiteId } from '../../base/sites.ts'
-import type { Config } from '../../config/config.ts'
 import { createHostKeys } from '../../ssh/host-keys.ts'
 import { enterDemo, leaveDemo } from '../demo.ts'
 import { forgetHostKeys, type RemovedSite, removeSite } from '../site-file.ts'

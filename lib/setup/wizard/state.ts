@@ -1,10 +1,10 @@
 /** State of a running set-up wizard: confirmed values, and the login while it is needed. */
 
 import type { Clock } from '../../base/clock.ts'
+import type { Environment } from '../../base/config/config.ts'
+import type { TokenRole } from '../../base/config/connections.ts'
+import type { Db } from '../../base/db/db.ts'
 import { AppError } from '../../base/errors.ts'
-import type { Environment } from '../../config/config.ts'
-import type { TokenRole } from '../../config/connections.ts'
-import type { Db } from '../../db/db.ts'
 import { type Learned, learnCertificate } from '../../proxmox/tls.ts'
 import { demandNode, type Lookup } from '../address.ts'
 import type { RoleToken } from '../apply-plan.ts'

@@ -1,10 +1,10 @@
 /** The steps of the set-up wizard. Each throws an AppError and then changes nothing. */
 
 import { existsSync } from 'node:fs'
+import type { Config } from '../../base/config/config.ts'
 import { AppError, messageOf } from '../../base/errors.ts'
 import { readTextFile } from '../../base/input/text.ts'
 import { DEFAULT_SITE, refIn } from '../../base/sites.ts'
-import type { Config } from '../../config/config.ts'
 import { fingerprintOf, type Learned } from '../../proxmox/tls.ts'
 import { createHostKeys } from '../../ssh/host-keys.ts'
 import { demandNode } from '../address.ts'

@@ -1,11 +1,11 @@
 /** Starts jobs and verifications on a backup server, and follows their tasks. */
 
 import * as z from 'zod'
-import { groupName, jobKinds, jobName, lastRunText, totalsOf } from '../../base/backup-words.ts'
 import { seconds, sleep } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import { count, someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
+import { groupName, jobKinds, jobName, lastRunText, totalsOf } from '../../cluster/backups/words.ts'
 import { ALL_BACKUPS } from '../../job-steps/holds.ts'
 import { SET_UP } from '../../pbs/client.ts'
 import { previewPrune } from '../../pbs/jobs.ts'

@@ -1,7 +1,7 @@
 import * as z from 'zod'
-import { contentsText, jobName, lastRunText, useText } from '../../base/backup-words.ts'
 import { age } from '../../base/format.ts'
 import { paths } from '../../base/urls.ts'
+import { contentsText, jobName, lastRunText, useText } from '../../cluster/backups/words.ts'
 import { SET_UP } from '../../pbs/client.ts'
 import type { BackupServerState, Datastore } from '../../pbs/types.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'

@@ -4,12 +4,12 @@
  */
 import { messageOf } from '../../base/errors.ts'
 import type { Bus } from '../../base/event-bus.ts'
+import type { Events } from '../../base/events/types.ts'
 import type { Log } from '../../base/log.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { Claude } from '../../claude/claude.ts'
 import { refuse } from '../../claude/questions.ts'
 import type { Question } from '../../claude/types.ts'
-import type { Events } from '../../events/types.ts'
 import type { Approval, Approvals } from '../../safety/approvals.ts'
 import type { ToolExecutor } from '../types.ts'
 

@@ -1,9 +1,9 @@
 /** Cancels a Proxmox task. Tasks that Jarvis did not start require an approval. */
 
 import * as z from 'zod'
+import type { TokenRole } from '../../base/config/connections.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
-import type { TokenRole } from '../../config/connections.ts'
 import type { TaskStatus } from '../../proxmox/types.ts'
 import { isUpid, parseUpid } from '../../proxmox/upid.ts'
 import {

@@ -3,11 +3,11 @@
  * this tool must not taint its caller.
  */
 import * as z from 'zod'
-import { isNeverBackedUp, jobWords, ownerCaveat } from '../../base/backups/condition.ts'
 import { seconds } from '../../base/clock.ts'
 import { age, bytes, count, duration, rate } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
+import { isNeverBackedUp, jobWords, ownerCaveat } from '../../cluster/backups/condition.ts'
 import type { ClusterSnapshot, GuestState } from '../../cluster/state/types.ts'
 import { sentenceOf } from '../../problems/problems.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'

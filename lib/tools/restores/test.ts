@@ -3,10 +3,10 @@ import * as z from 'zod'
 import { toAppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
-import { RESTORE_POOL } from '../../base/restore-pool.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { insideChecks } from '../../restores/copies/try-out.ts'
 import { restoreCall } from '../../restores/plan.ts'
+import { RESTORE_POOL } from '../../restores/restore-pool.ts'
 import { planTest } from '../../restores/test-job.ts'
 import {
   defineActionTool,

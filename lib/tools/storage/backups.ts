@@ -1,13 +1,13 @@
 import * as z from 'zod'
+import { age, bytes, count } from '../../base/format.ts'
+import { nameOf } from '../../base/sanitize.ts'
 import {
   areBackupsListed,
   isNeverBackedUp,
   jobStatus,
   jobWords,
   ownerCaveat,
-} from '../../base/backups/condition.ts'
-import { age, bytes, count } from '../../base/format.ts'
-import { nameOf } from '../../base/sanitize.ts'
+} from '../../cluster/backups/condition.ts'
 import type { BackupState } from '../../cluster/state/types.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { unknownName } from '../find-target.ts'

@@ -5,11 +5,11 @@
 
 import * as z from 'zod'
 import { days } from '../../base/clock.ts'
+import type { TokenRole } from '../../base/config/connections.ts'
 import { toAppError } from '../../base/errors.ts'
 import { bytes, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
-import type { TokenRole } from '../../config/connections.ts'
 import { held } from '../../proxmox/rights.ts'
 import type { StorageContent, StorageRow } from '../../proxmox/types.ts'
 import {

@@ -1,7 +1,7 @@
 /** The part of the card of an update that is about an application with an updater of its own. */
 import { minutes } from '../../base/clock.ts'
+import { unlessFull } from '../../base/db/disk-full.ts'
 import { count } from '../../base/format.ts'
-import { unlessFull } from '../../db/disk-full.ts'
 import { describeAdvisory } from '../../updates/application/advisories.ts'
 import { asPackage, readApplication } from '../../updates/application/look.ts'
 import { isDowngrade, isNewMajor } from '../../updates/application/updater.ts'

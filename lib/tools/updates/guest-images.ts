@@ -1,8 +1,8 @@
 /** The part of the card of an update that is about Docker images. */
 
 import { days, isWithin, seconds, sleep } from '../../base/clock.ts'
+import { unlessFull } from '../../base/db/disk-full.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { unlessFull } from '../../db/disk-full.ts'
 import { dataOutside, placeOf } from '../../updates/images/data.ts'
 import { listAsFiled } from '../../updates/images/look.ts'
 import { partsOf } from '../../updates/images/registry.ts'

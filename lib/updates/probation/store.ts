@@ -1,8 +1,8 @@
 /** Updates that are installed, and may still turn out bad. Times in ms. */
 import { hours } from '../../base/clock.ts'
+import type { Db } from '../../base/db/db.ts'
 import type { SiteId } from '../../base/sites.ts'
 import type { RecentUpdate } from '../../cluster/state/past.ts'
-import type { Db } from '../../db/db.ts'
 import type { Health } from '../../judge/health.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import type { Recreation } from '../images/images.ts'

@@ -1,6 +1,7 @@
 /** The approved schedule of updates of each site, and its newest run. Times in ms. */
+
+import type { Db } from '../../base/db/db.ts'
 import type { SiteId } from '../../base/sites.ts'
-import type { Db } from '../../db/db.ts'
 import type { Approved } from '../../schedules/approval.ts'
 import type { Times, Window } from '../../schedules/window.ts'
 

@@ -1,9 +1,9 @@
 /** Incidents, and the repairs that Jarvis made. */
 
-import { endText, incidentSentence } from '../../../lib/base/account/incidents.ts'
-import { isServiceOutage } from '../../../lib/base/account/problem.ts'
 import { age, count } from '../../../lib/base/format.ts'
 import { keyOf } from '../../../lib/base/keys.ts'
+import { endText, incidentSentence } from '../../../lib/base/sentences/incidents.ts'
+import { isServiceOutage } from '../../../lib/base/sentences/problem.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { listUrgentButtons } from '../../../lib/chat/intents/incidents.ts'

@@ -5,7 +5,7 @@ import { insideOf } from '../../../lab/world/insides.ts'
 import { HEARTBEAT_URL } from '../../../lib/alerts/heartbeat.ts'
 import { secretNameOf } from '../../../lib/alerts/secret-fields.ts'
 import { hours, minutes } from '../../../lib/base/clock.ts'
-import type { Db } from '../../../lib/db/db.ts'
+import type { Db } from '../../../lib/base/db/db.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 
 const { test, open: openScene } = jobSuite('failures of Jarvis itself')

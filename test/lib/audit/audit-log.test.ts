@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { type AuditLog, createAuditLog } from '../../../lib/audit/audit-log.ts'
 import { canonical } from '../../../lib/audit/canonical.ts'
 import { hashOf, type Stored } from '../../../lib/audit/chain.ts'
-import type { Db } from '../../../lib/db/db.ts'
+import type { Db } from '../../../lib/base/db/db.ts'
 import { type FakeClock, fakeClock, NOON } from '../../support/clock.ts'
 import { freshDb } from '../cluster/fake-cluster.ts'
 

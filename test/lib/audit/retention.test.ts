@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { type AuditLog, createAuditLog } from '../../../lib/audit/audit-log.ts'
 import { anchorHash, NO_HASH } from '../../../lib/audit/chain.ts'
 import { days } from '../../../lib/base/clock.ts'
-import type { Db } from '../../../lib/db/db.ts'
+import type { Db } from '../../../lib/base/db/db.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
 import { freshDb } from '../cluster/fake-cluster.ts'
 

@@ -9,7 +9,7 @@ import {
 } from '../../../lib/audit/audit-log.ts'
 import type { AuditFilter } from '../../../lib/audit/search.ts'
 import { hours } from '../../../lib/base/clock.ts'
-import type { Db } from '../../../lib/db/db.ts'
+import type { Db } from '../../../lib/base/db/db.ts'
 import { type FakeClock, fakeClock, NOON } from '../../support/clock.ts'
 import { freshDb } from '../cluster/fake-cluster.ts'
 

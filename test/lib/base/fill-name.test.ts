@@ -1,7 +1,7 @@
 /** The name of its subject in the headline of a problem or a recovery. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { fillName } from '../../../lib/base/account/problem.ts'
+import { fillName } from '../../../lib/base/sentences/problem.ts'
 
 const fill = (words: string, name: string, evidence = []): string =>
   fillName(words, { object: 'guest/101', name, says: '', evidence })

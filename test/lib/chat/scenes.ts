@@ -3,8 +3,8 @@
  * cluster, a night with an incident. Variants: one node offline, an old snapshot, no snapshot.
  */
 
+import type { Severity } from '../../../lib/base/events/types.ts'
 import type { ClusterSnapshot, StorageState, TaskState } from '../../../lib/cluster/state/types.ts'
-import type { Severity } from '../../../lib/events/types.ts'
 import { DEFAULTS, type ThresholdsOf } from '../../../lib/incidents/thresholds.ts'
 import { NOON } from '../../support/clock.ts'
 import { calmEvening, nothingYet, oneNodeOff, staleEvening } from '../../support/snapshots.ts'

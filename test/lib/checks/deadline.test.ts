@@ -1,9 +1,9 @@
 /** Push checks with a schedule, in Berlin. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { checkShape } from '../../../lib/base/config/checks.ts'
 import { silentLog } from '../../../lib/base/log.ts'
 import { createChecks } from '../../../lib/checks/checks.ts'
-import { checkShape } from '../../../lib/config/checks.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
 

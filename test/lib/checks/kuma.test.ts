@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { openDb } from '../../../lib/base/db/db.ts'
 import { checksOf } from '../../../lib/checks/kuma/import.ts'
 import { readMonitors } from '../../../lib/checks/kuma/read.ts'
-import { openDb } from '../../../lib/db/db.ts'
 
 const recorded = readFileSync(
   join(import.meta.dirname, '../../recordings/uptime-kuma/monitors.txt'),

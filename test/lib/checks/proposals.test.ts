@@ -1,10 +1,10 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { checkList } from '../../../lib/base/config/checks.ts'
 import { checkOf } from '../../../lib/checks/define.ts'
 import { proposalsFor } from '../../../lib/checks/proposals.ts'
 import { definitionFor, improveCheck } from '../../../lib/checks/try-proposal.ts'
 import { parseVirtualHosts } from '../../../lib/cluster/inside/virtual-hosts.ts'
-import { checkList } from '../../../lib/config/checks.ts'
 
 const proposals = suite('proposed checks')
 

@@ -1,7 +1,7 @@
 /** Backups are judged by their job. The stage begins at noon, and its job runs at 02:00. */
 import * as assert from 'uvu/assert'
-import { jobStatus } from '../../../lib/base/backups/condition.ts'
 import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
+import { jobStatus } from '../../../lib/cluster/backups/condition.ts'
 import { jobState } from '../../../lib/cluster/state/backup-jobs.ts'
 import { type Stage, stageSuite } from '../../support/stage.ts'
 

@@ -1,9 +1,9 @@
 /** Rows as schema 50 stored them, with their facts only in sentences, are read after their migration. */
 import * as assert from 'uvu/assert'
-import { incidentSentence } from '../../../lib/base/account/incidents.ts'
-import { jobSentence } from '../../../lib/base/account/jobs.ts'
-import { rewriteOldIncidents } from '../../../lib/db/migration-steps/0074-old-incidents.ts'
-import { rewriteOldWork } from '../../../lib/db/migration-steps/0075-old-work.ts'
+import { rewriteOldIncidents } from '../../../lib/base/db/migration-steps/0074-old-incidents.ts'
+import { rewriteOldWork } from '../../../lib/base/db/migration-steps/0075-old-work.ts'
+import { incidentSentence } from '../../../lib/base/sentences/incidents.ts'
+import { jobSentence } from '../../../lib/base/sentences/jobs.ts'
 import { createIncidentStore } from '../../../lib/incidents/store.ts'
 import { timelineOf } from '../../../views/incidents/story.ts'
 import { stageSuite } from '../../support/stage.ts'

@@ -1,9 +1,9 @@
 /** A guest that should run and does not is critical, whatever stopped it; only intent excuses it. */
 import * as assert from 'uvu/assert'
 import { changesIn } from '../../../cli/drills/judge.ts'
-import { incidentSentence } from '../../../lib/base/account/incidents.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
+import { incidentSentence } from '../../../lib/base/sentences/incidents.ts'
 import type { Stage } from '../../support/stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 

@@ -1,9 +1,9 @@
 /** What the timeline of an incident tells, and whom its end is credited to. */
 
 import * as assert from 'uvu/assert'
-import { endText } from '../../../lib/base/account/incidents.ts'
 import { actionPhrase, conjugate } from '../../../lib/base/action-names.ts'
 import { minutes } from '../../../lib/base/clock.ts'
+import { endText } from '../../../lib/base/sentences/incidents.ts'
 import { canEnd, isRelated } from '../../../lib/incidents/related-actions.ts'
 import { storageKey } from '../../../lib/problems/scene.ts'
 import { tools } from '../../../lib/tools/registry.ts'

@@ -8,7 +8,7 @@ import {
   type Reply,
   startLlmLab,
 } from '../../../lab/llm/server.ts'
-import type { LocalConfig } from '../../../lib/config/model-settings.ts'
+import type { LocalConfig } from '../../../lib/base/config/model-settings.ts'
 import { createLocal, type Local } from '../../../lib/llm/providers/local.ts'
 import type { LlmRequest } from '../../../lib/llm/types.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'

@@ -1,8 +1,8 @@
 /** One night of the memory in a process of its own, so that it can be killed: a line as each summary is asked for. */
 import { writeSync } from 'node:fs'
 import { systemClock } from '../../../lib/base/clock.ts'
+import { openDb } from '../../../lib/base/db/db.ts'
 import { silentLog } from '../../../lib/base/log.ts'
-import { openDb } from '../../../lib/db/db.ts'
 import { createMemory } from '../../../lib/memory/memory.ts'
 
 const sleepless = async (file: string, now: number) => {

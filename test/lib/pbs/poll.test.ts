@@ -2,7 +2,7 @@
 import * as assert from 'uvu/assert'
 import { type LabPbs, startPbs } from '../../../lab/pbs/server.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
-import type { BackupServerConfig } from '../../../lib/config/backup-servers.ts'
+import type { BackupServerConfig } from '../../../lib/base/config/backup-servers.ts'
 import { holds } from '../../../lib/pbs/rights.ts'
 import { createBackupServers } from '../../../lib/pbs/servers.ts'
 import { lookForProblems } from '../../../lib/problems/problems.ts'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { owner } from '../../../cli/drills/owner.ts'
 import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
-import { markRestored } from '../../../lib/db/restored-mark.ts'
+import { markRestored } from '../../../lib/base/db/restored-mark.ts'
 import { BACKUPS } from '../../simulate/cluster.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 

@@ -1,9 +1,9 @@
 /** A VMID does not tell whose a backup, a snapshot or a check is. */
 import * as assert from 'uvu/assert'
-import { restorable } from '../../../lib/base/backups/restorable.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import { ownerOf } from '../../../lib/base/ownership.ts'
 import { createBackupOwners } from '../../../lib/cluster/backup-owners.ts'
+import { restorable } from '../../../lib/cluster/backups/restorable.ts'
 import { guard } from '../../../lib/job-steps/guard.ts'
 import { seeGuest } from '../../../lib/job-steps/guest-mark.ts'
 import { backupsOf, describeBackups, describeRestore } from '../../../lib/tools/guests/impact.ts'

@@ -1,8 +1,8 @@
 /** "Yes" and `tested` need checks that have passed in a recent copy, of a backup that leaves nothing out. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { restorable } from '../../../lib/base/backups/restorable.ts'
 import { days } from '../../../lib/base/clock.ts'
+import { restorable } from '../../../lib/cluster/backups/restorable.ts'
 
 const test = suite('whether a guest can be restored')
 const now = Date.parse('2026-11-20T12:00:00Z')

@@ -3,8 +3,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { canonical, type Json } from '../../../lib/audit/canonical.ts'
 import { hours, seconds } from '../../../lib/base/clock.ts'
+import type { Db } from '../../../lib/base/db/db.ts'
 import { AppError } from '../../../lib/base/errors.ts'
-import type { Db } from '../../../lib/db/db.ts'
 import {
   type Approval,
   type Approvals,

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Db } from '../../../lib/db/db.ts'
+import type { Db } from '../../../lib/base/db/db.ts'
 import { openTestDb } from '../../support/database.ts'
 
 export const freshDb = async (): Promise<{ db: Db; drop(): void }> => {

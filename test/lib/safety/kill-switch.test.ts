@@ -3,11 +3,11 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { Db } from '../../../lib/base/db/db.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { createBus } from '../../../lib/base/event-bus.ts'
+import type { Events } from '../../../lib/base/events/types.ts'
 import { silentLog } from '../../../lib/base/log.ts'
-import type { Db } from '../../../lib/db/db.ts'
-import type { Events } from '../../../lib/events/types.ts'
 import {
   createKillSwitch,
   type KillSwitch,

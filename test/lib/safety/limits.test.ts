@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hours, minutes } from '../../../lib/base/clock.ts'
-import type { Db } from '../../../lib/db/db.ts'
+import type { Db } from '../../../lib/base/db/db.ts'
 import { buildProtection, type ClusterObjects } from '../../../lib/safety/dependencies.ts'
 import { createLimits, LIMITS, type MachineAction } from '../../../lib/safety/limits.ts'
 import { createTaintStore, isPlainValue } from '../../../lib/safety/taint.ts'

@@ -1,7 +1,7 @@
 /** The doctor warns where a service can set cookies for Jarvis. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Config } from '../../../lib/config/config.ts'
+import type { Config } from '../../../lib/base/config/config.ts'
 import { checkServiceDomain } from '../../../lib/setup/doctor/service-domain.ts'
 
 const domains = suite('the domain of services')

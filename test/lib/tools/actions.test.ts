@@ -5,7 +5,7 @@
 
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { checkShape } from '../../../lib/config/checks.ts'
+import { checkShape } from '../../../lib/base/config/checks.ts'
 import { toolNamed, tools } from '../../../lib/tools/registry.ts'
 import { ARGS, addEnvironments } from '../../support/action-arguments.ts'
 import { butler, call, person } from '../../support/actions.ts'

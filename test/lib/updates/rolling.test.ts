@@ -10,7 +10,7 @@ import { systemOf } from '../../../lab/world/insides.ts'
 import { kernelOf } from '../../../lab/world/kernels.ts'
 import { GiB } from '../../../lab/world/types.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
-import { openDb } from '../../../lib/db/db.ts'
+import { openDb } from '../../../lib/base/db/db.ts'
 import { findingsOf } from '../../support/actions.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 

@@ -2,7 +2,7 @@
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
-import { checkShape } from '../../../lib/config/checks.ts'
+import { checkShape } from '../../../lib/base/config/checks.ts'
 import { person } from '../../support/actions.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { approveIn } from '../../support/people-on-stage.ts'

@@ -5,7 +5,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type LlmLab, startLlmLab } from '../../../lab/llm/server.ts'
 import { costs as costsShape } from '../../../routes/chat/schemas.ts'
-import { reader } from '../../lib/live/live-server.ts'
+import { reader } from '../../lib/base/live/live-server.ts'
 import { heard, question } from '../../support/llm.ts'
 import { openSite, type Site } from '../../support/site.ts'
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { readConfigFile } from '../../../lib/config/yaml-file.ts'
+import { readConfigFile } from '../../../lib/base/config/yaml-file.ts'
 import { alice } from '../../support/cast.ts'
 import { calls, converse, openConversation } from '../../support/chat.ts'
 

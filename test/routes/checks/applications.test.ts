@@ -2,7 +2,7 @@
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { minutes } from '../../../lib/base/clock.ts'
-import { checkShape } from '../../../lib/config/checks.ts'
+import { checkShape } from '../../../lib/base/config/checks.ts'
 import { createRules } from '../../../routes/chat/rule-answers.ts'
 import { extraOf } from '../../../routes/cluster/panel-data.ts'
 import { listReadings } from '../../../views/jarvis/readings.ts'

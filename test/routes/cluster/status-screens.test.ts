@@ -1,7 +1,7 @@
 /** Status screens say what is so: beside a failing check, without JavaScript, and in a terminal. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { width } from '../../../lib/base/text/columns.ts'
+import { width } from '../../../lib/base/output/columns.ts'
 import { openSite, type Site } from '../../support/site.ts'
 import { eightHundred, hostileNames, oneNodeOff } from '../../support/snapshots.ts'
 

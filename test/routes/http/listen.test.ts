@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import type { TLSSocket } from 'node:tls'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { loadConfig } from '../../../lib/base/config/config.ts'
 import { createAuthority, issueCertificate } from '../../../lib/certificates/authority.ts'
-import { loadConfig } from '../../../lib/config/config.ts'
 import { listen, type Patience, usualPatience } from '../../../routes/http/listen.ts'
 
 const listener = suite('HTTP listener')

@@ -1,8 +1,8 @@
 /** Plays the commonest situations through the whole server, and keeps what their owner reads in messages.md. */
 import * as assert from 'uvu/assert'
 import { CONDUCTS } from '../../../lab/world/conduct.ts'
-import { headlineOf } from '../../../lib/base/account/problem.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { headlineOf } from '../../../lib/base/sentences/problem.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { keepCurrent } from '../../support/generated.ts'
 import { approveIn } from '../../support/people-on-stage.ts'

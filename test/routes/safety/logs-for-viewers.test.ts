@@ -1,6 +1,6 @@
 /** Any log may hold a password, so a viewer gets none, on whichever way. */
 import * as assert from 'uvu/assert'
-import { findEvidence } from '../../../lib/base/account/problem.ts'
+import { findEvidence } from '../../../lib/base/sentences/problem.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { defineJob } from '../../../lib/jobs/types.ts'
 import { scopeFor, tools } from '../../../lib/tools/registry.ts'

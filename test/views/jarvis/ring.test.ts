@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { putInFirstPerson } from '../../../lib/base/account/first-person.ts'
+import { putInFirstPerson } from '../../../lib/base/sentences/first-person.ts'
 import { writeBriefing } from '../../../views/jarvis/briefing.ts'
 import { listReadings } from '../../../views/jarvis/readings.ts'
 import { drawRing } from '../../../views/jarvis/ring.ts'
