@@ -1,7 +1,8 @@
 /** What commands use of the process: streams, environment, clock, signals. Tests pass their own. */
-import type { Cost } from '../lib/auth/password.ts'
+
 import type { Clock } from '../lib/base/clock.ts'
 import type { Environment } from '../lib/base/config/config.ts'
+import type { Cost } from '../lib/safety/accounts/password.ts'
 
 export type Io = {
   /** Prints lines to standard output. */

@@ -2,11 +2,11 @@
 
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Auth } from '../lib/auth/auth.ts'
 import type { Clock } from '../lib/base/clock.ts'
 import type { ClusterConfig } from '../lib/base/config/cluster.ts'
 import type { Log } from '../lib/base/log.ts'
 import type { Check } from '../lib/checks/types.ts'
+import type { Auth } from '../lib/safety/accounts/auth.ts'
 import type { ProtectionSettings } from '../lib/safety/dependencies.ts'
 import type { Wol } from '../lib/wake-on-lan/magic-packet.ts'
 import type { LabControl } from '../routes/context.ts'

@@ -1,7 +1,7 @@
 /** `jarvis secret`: the secret store. A value comes from a hidden prompt, a pipe or a file, never from an argument. */
 import { AppError } from '../../lib/base/errors.ts'
 import { clean } from '../../lib/base/log.ts'
-import { secretJson, secretsText } from '../../lib/secrets/describe.ts'
+import { secretJson, secretsText } from '../../lib/safety/secrets/describe.ts'
 import { withAdmin } from '../admin.ts'
 import type { Args, Command } from '../command.ts'
 import { exit, type Io } from '../io.ts'

@@ -1,11 +1,11 @@
 /** `jarvis token`: bearer tokens for scripts. Standard output holds only the new token. */
 
-import type { Scope } from '../../lib/auth/auth.ts'
-import { parseLifetime } from '../../lib/auth/parse-expiry.ts'
-import type { Key } from '../../lib/auth/tokens.ts'
 import type { Clock } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { clean } from '../../lib/base/log.ts'
+import type { Scope } from '../../lib/safety/accounts/auth.ts'
+import { parseLifetime } from '../../lib/safety/accounts/parse-expiry.ts'
+import type { Key } from '../../lib/safety/accounts/tokens.ts'
 import { withAdmin } from '../admin.ts'
 import { accountNames, accountOption, askProof } from '../ask-proof.ts'
 import { type Args, type Command, requiredText, textOf } from '../command.ts'

@@ -1,6 +1,7 @@
 /** `jarvis user`: adds and removes accounts and sets new passwords, also after a forgotten one. */
-import type { Scope } from '../../lib/auth/auth.ts'
+
 import { AppError } from '../../lib/base/errors.ts'
+import type { Scope } from '../../lib/safety/accounts/auth.ts'
 import { withAdmin } from '../admin.ts'
 import { accountNames, accountOption, askProof } from '../ask-proof.ts'
 import { type Args, type Command, textOf } from '../command.ts'

@@ -1,7 +1,7 @@
-import type { AuditLog } from '../audit/audit-log.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Events } from '../base/events/types.ts'
-import type { Secrets } from '../secrets/secrets.ts'
+import type { AuditLog } from '../safety/audit/audit-log.ts'
+import type { Secrets } from '../safety/secrets/secrets.ts'
 import type { Alerts } from './alerts.ts'
 import { secretNameOf } from './secret-fields.ts'
 

@@ -50,7 +50,7 @@ export const repairChoices = ['by-itself', 'ask', 'never'] as const
 
 export type RepairChoice = (typeof repairChoices)[number]
 
-/** Who asks for a tool call. `Caller` of lib/auth fits this type. */
+/** Who asks for a tool call. `Caller` of lib/safety/accounts fits this type. */
 export type Requester = {
   kind: 'person' | 'machine' | 'wall'
   name: string

@@ -3,8 +3,6 @@
  * server restarts, and pauses while an approval is pending. Changes go through the tool executor.
  */
 
-import type { AuditLog } from '../audit/audit-log.ts'
-import type { Rights } from '../auth/rights.ts'
 import { days } from '../base/clock.ts'
 import { AppError, messageOf, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
@@ -16,6 +14,8 @@ import type { PresentProblem } from '../incidents/incidents.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Llm } from '../llm/llm.ts'
 import type { Memory } from '../memory/memory.ts'
+import type { Rights } from '../safety/accounts/rights.ts'
+import type { AuditLog } from '../safety/audit/audit-log.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import type { Safety } from '../safety/safety.ts'
 import { auditEntry } from '../tools/action-store.ts'

@@ -1,13 +1,13 @@
 /** Builds the request to the model for a turn: prompt, tools and the kind of model it needs. */
 
 import { readFileSync } from 'node:fs'
-import type { Accounts } from '../auth/accounts.ts'
 import { type Clock, isWithin } from '../base/clock.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
 import type { LlmRequest, ModelChoice, ToolSpec } from '../llm/types.ts'
 import type { Memory } from '../memory/memory.ts'
 import { usefulWords } from '../memory/recall.ts'
+import type { Accounts } from '../safety/accounts/accounts.ts'
 import type { Safety } from '../safety/safety.ts'
 import type { Tool } from '../tools/define-tool.ts'
 import { foundTools, namedTools, schemaForModels, selectTools } from '../tools/find-tools.ts'

@@ -1,6 +1,5 @@
 /** Keeps orders until their time has come, also across a restart, and checks them again then. */
 
-import type { Accounts } from '../auth/accounts.ts'
 import { type Clock, minutes } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import { dateTime } from '../base/format.ts'
@@ -8,6 +7,7 @@ import type { Requester } from '../base/requester.ts'
 import { harmless } from '../base/sanitize.ts'
 import { refIn, type SiteId, siteNamed } from '../base/sites.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
+import type { Accounts } from '../safety/accounts/accounts.ts'
 import { guestByRef } from '../sites/rows.ts'
 import { toolNamed } from '../tools/registry.ts'
 import type { OrderCall } from './intents/order-calls.ts'

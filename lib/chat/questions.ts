@@ -1,7 +1,8 @@
 /** Assigns questions to conversations and stores them as turns. */
-import type { Accounts } from '../auth/accounts.ts'
+
 import { AppError } from '../base/errors.ts'
 import type { Requester } from '../base/requester.ts'
+import type { Accounts } from '../safety/accounts/accounts.ts'
 import type { Safety } from '../safety/safety.ts'
 import { taintContextOf } from '../tools/policy-input.ts'
 import type { Owner, Question } from './chat.ts'

@@ -1,9 +1,10 @@
 /** What a run may reach: its login at Anthropic, its MCP servers, and Jarvis itself. */
-import type { Keys, NewKey } from '../auth/tokens.ts'
+
 import { agentOf } from '../base/agents.ts'
 import { AppError } from '../base/errors.ts'
 import { runFamilyOf } from '../base/requester.ts'
 import { paths } from '../base/urls.ts'
+import type { Keys, NewKey } from '../safety/accounts/tokens.ts'
 import type { TaintStore } from '../safety/taint.ts'
 import { LONGEST_RUN_MS } from './limits.ts'
 import type { ClaudeTarget, Run } from './types.ts'

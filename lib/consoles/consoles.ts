@@ -1,7 +1,6 @@
 /** Consoles of guests for people in a browser: tickets, a limit, and two audit rows per visit. */
 
 import type { WebSocket } from 'ws'
-import type { AuditLog } from '../audit/audit-log.ts'
 import { type Clock, seconds } from '../base/clock.ts'
 import { AppError, messageOf, toAppError } from '../base/errors.ts'
 import { duration } from '../base/format.ts'
@@ -10,6 +9,7 @@ import type { Log } from '../base/log.ts'
 import { guestRef, refIn, type SiteId } from '../base/sites.ts'
 import type { Proxmox } from '../proxmox/client.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
+import type { AuditLog } from '../safety/audit/audit-log.ts'
 import { createTickets } from '../terminals/tickets.ts'
 import { type ConsoleEnd, type ConsoleStatus, relay } from './relay.ts'
 

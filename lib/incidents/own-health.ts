@@ -1,10 +1,10 @@
 /** Failures of Jarvis itself, from what its modules know. */
 import { getHeapStatistics } from 'node:v8'
-import type { Check } from '../audit/audit-log.ts'
 import { type Clock, minutes } from '../base/clock.ts'
 import { bytes } from '../base/format.ts'
 import type { Use } from '../cluster/state/types.ts'
 import type { OwnFailure } from '../problems/types.ts'
+import type { Check } from '../safety/audit/audit-log.ts'
 
 const NEARLY_FULL = 0.9
 

@@ -2,8 +2,7 @@
  * Runs jobs: one step after the other, each recorded before it has an effect. After a restart, a job
  * goes on where it was.
  */
-import type { AuditLog, Entry } from '../audit/audit-log.ts'
-import type { Rights } from '../auth/rights.ts'
+
 import { type Clock, days } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import { AppError, messageOf, toAppError } from '../base/errors.ts'
@@ -13,6 +12,8 @@ import type { FollowUp, Job, JobRequester, StepState } from '../base/job.ts'
 import type { Log } from '../base/log.ts'
 import { byOf } from '../base/requester.ts'
 import { paths } from '../base/urls.ts'
+import type { Rights } from '../safety/accounts/rights.ts'
+import type { AuditLog, Entry } from '../safety/audit/audit-log.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import { createAttention } from './attention.ts'
 import { createEndings, RESTORED } from './endings.ts'

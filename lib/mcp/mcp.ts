@@ -2,13 +2,14 @@
  * MCP over HTTP, for clients such as Claude. They use the same tools as everyone, with the rights
  * of their token. The MCP SDK is loaded with the first client.
  */
-import type { Auth } from '../auth/auth.ts'
+
 import type { Clock } from '../base/clock.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Events } from '../base/events/types.ts'
 import type { Log } from '../base/log.ts'
 import type { Requester } from '../base/requester.ts'
 import type { PanelName } from '../base/urls.ts'
+import type { Auth } from '../safety/accounts/auth.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import type { Names } from './prompts.ts'
 import type { McpClient } from './server.ts'

@@ -1,11 +1,12 @@
 /** Finishes what approved jobs have left: deletes their copies, and lifts the protection of their backups. */
-import type { AuditLog } from '../audit/audit-log.ts'
+
 import { days, minutes, stopwatch } from '../base/clock.ts'
 import { errorText, toAppError } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import { textIn } from '../base/sites.ts'
 import { backupsKey } from '../job-steps/holds.ts'
 import type { Jobs } from '../jobs/jobs.ts'
+import type { AuditLog } from '../safety/audit/audit-log.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import { removeCopy } from './copies/copies.ts'
 import type { Copy } from './copies/store.ts'

@@ -143,7 +143,7 @@ const REDEEM_TIMEOUT_MS = seconds(30)
 type Options = {
   db: Db
   clock: Pick<Clock, 'now'>
-  /** Serialises a value with sorted keys: lib/audit. */
+  /** Serialises a value with sorted keys: lib/safety/audit. */
   canonical(value: unknown): string
 }
 

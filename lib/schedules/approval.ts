@@ -1,5 +1,5 @@
 /** A person approves a schedule once. This says as whom it then acts, and when it pauses. */
-import type { Rights } from '../auth/rights.ts'
+import type { Rights } from '../safety/accounts/rights.ts'
 import { levels } from '../safety/levels.ts'
 import type { Safety } from '../safety/safety.ts'
 

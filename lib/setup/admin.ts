@@ -3,11 +3,6 @@
  * directly.
  */
 
-import type { AuditLog } from '../audit/audit-log.ts'
-import type { Account } from '../auth/accounts.ts'
-import { type Auth, covers, type Scope } from '../auth/auth.ts'
-import { type Proven, unconfirmedLogin } from '../auth/login.ts'
-import type { Key } from '../auth/tokens.ts'
 import type { Config } from '../base/config/config.ts'
 import { type BackupContents, backup } from '../base/db/backup.ts'
 import type { Db } from '../base/db/db.ts'
@@ -15,7 +10,12 @@ import { AppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Events } from '../base/events/types.ts'
 import type { By } from '../base/requester.ts'
-import type { SecretInfo, Secrets } from '../secrets/secrets.ts'
+import type { Account } from '../safety/accounts/accounts.ts'
+import { type Auth, covers, type Scope } from '../safety/accounts/auth.ts'
+import { type Proven, unconfirmedLogin } from '../safety/accounts/login.ts'
+import type { Key } from '../safety/accounts/tokens.ts'
+import type { AuditLog } from '../safety/audit/audit-log.ts'
+import type { SecretInfo, Secrets } from '../safety/secrets/secrets.ts'
 
 /** The password of an existing account; the name can be left out if there is only one. */
 export type Proof = { name?: string | undefined; password: string }

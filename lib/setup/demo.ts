@@ -2,8 +2,6 @@
 
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { createAcceptedHosts, readAcceptedHosts } from '../auth/accepted-hosts.ts'
-import { copyLogin } from '../auth/copy-login.ts'
 import type { Clock } from '../base/clock.ts'
 import type { Config } from '../base/config/config.ts'
 import { demoChoiceFile } from '../base/config/locate.ts'
@@ -12,6 +10,8 @@ import { lockFolder } from '../base/db/lock.ts'
 import { migrate, readMigrations } from '../base/db/migrate.ts'
 import { AppError } from '../base/errors.ts'
 import { writePrivateFile } from '../base/private-file.ts'
+import { createAcceptedHosts, readAcceptedHosts } from '../safety/accounts/accepted-hosts.ts'
+import { copyLogin } from '../safety/accounts/copy-login.ts'
 
 type Running = { config: Config; db: Db; clock: Clock }
 

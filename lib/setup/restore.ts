@@ -14,7 +14,7 @@ import { readMigrations } from '../base/db/migrate.ts'
 import { KEY_FILE } from '../base/db/sealed-texts.ts'
 import { AppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
-import { storedNames } from '../secrets/secrets.ts'
+import { storedNames } from '../safety/secrets/secrets.ts'
 
 export type RestoreRequest = Omit<RestoreOptions, 'inspect'> & {
   file: string

@@ -1,9 +1,10 @@
 /** Writes two audit rows per viewer of a terminal: when it connects and when it leaves. */
-import type { AuditLog } from '../audit/audit-log.ts'
+
 import type { Clock } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import { duration } from '../base/format.ts'
 import type { Log } from '../base/log.ts'
+import type { AuditLog } from '../safety/audit/audit-log.ts'
 import type { Terminal } from './store.ts'
 import type { Mode } from './tickets.ts'
 

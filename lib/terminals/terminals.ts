@@ -4,11 +4,11 @@
  * policy applies; every visit is audited.
  */
 
-import type { AuditLog } from '../audit/audit-log.ts'
 import type { Clock } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
 import { clean, type Log } from '../base/log.ts'
+import type { AuditLog } from '../safety/audit/audit-log.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import { auditVisit } from './audit-visits.ts'
 import type { SocketHandler } from './browser-connection.ts'

@@ -3,7 +3,6 @@
  * locks its target, so two actions on one guest cannot run at once.
  */
 
-import type { AuditLog } from '../audit/audit-log.ts'
 import type { Clock } from '../base/clock.ts'
 import { days } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
@@ -12,6 +11,7 @@ import { quotesFile } from '../base/hidden-commands.ts'
 import type { Requester } from '../base/requester.ts'
 import type { ActionFacts } from '../base/sentences/facts.ts'
 import type { Upid } from '../proxmox/types.ts'
+import type { AuditLog } from '../safety/audit/audit-log.ts'
 import type { Tier } from '../safety/tiers.ts'
 
 export type ActionState = 'running' | 'done' | 'warnings' | 'failed' | 'stopped' | 'unknown'

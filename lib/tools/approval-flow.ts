@@ -3,8 +3,6 @@
  * and reports the outcome to the requester once.
  */
 
-import type { AuditLog } from '../audit/audit-log.ts'
-import type { Rights } from '../auth/rights.ts'
 import { type Clock, hours } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
@@ -13,6 +11,7 @@ import { clean } from '../base/log.ts'
 import type { Requester } from '../base/requester.ts'
 import { jobSentence } from '../base/sentences/jobs.ts'
 import { paths } from '../base/urls.ts'
+import type { Rights } from '../safety/accounts/rights.ts'
 import type {
   Approval,
   CardAnswer,
@@ -21,6 +20,7 @@ import type {
   Recheck,
   Rechecked,
 } from '../safety/approvals.ts'
+import type { AuditLog } from '../safety/audit/audit-log.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import type { Decision } from '../safety/policy.ts'
 import type { Safety } from '../safety/safety.ts'

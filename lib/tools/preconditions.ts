@@ -1,5 +1,5 @@
 /** Checks before a tool call runs. Each throws an error with the id of its rule. */
-import type { Rights } from '../auth/rights.ts'
+
 import { AppError, type AppErrorKind } from '../base/errors.ts'
 import { duration } from '../base/format.ts'
 import { clean } from '../base/log.ts'
@@ -7,6 +7,7 @@ import type { Requester } from '../base/requester.ts'
 import { limitAdvice } from '../base/requester.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Proxmox } from '../proxmox/client.ts'
+import type { Rights } from '../safety/accounts/rights.ts'
 import { type KillSwitch, stopError } from '../safety/kill-switch.ts'
 import type { Decision } from '../safety/policy.ts'
 import { rankOf } from '../safety/tiers.ts'

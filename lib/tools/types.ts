@@ -1,6 +1,5 @@
 /** The types of tool requests and results, and the interface of the tool executor. */
-import type { AuditLog } from '../audit/audit-log.ts'
-import type { Rights } from '../auth/rights.ts'
+
 import type { Clock } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import type { AppError, OutcomeCode } from '../base/errors.ts'
@@ -12,7 +11,9 @@ import type { SiteId } from '../base/sites.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { Proxmox } from '../proxmox/client.ts'
+import type { Rights } from '../safety/accounts/rights.ts'
 import type { CardAnswer, OpenedCard, Person } from '../safety/approvals.ts'
+import type { AuditLog } from '../safety/audit/audit-log.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import type { Decision } from '../safety/policy.ts'
 import type { Safety } from '../safety/safety.ts'

@@ -2,7 +2,7 @@
 import { type Clock, minutes } from '../base/clock.ts'
 import type { Config } from '../base/config/config.ts'
 import { AppError } from '../base/errors.ts'
-import type { Secrets } from '../secrets/secrets.ts'
+import type { Secrets } from '../safety/secrets/secrets.ts'
 import { promptWith, withNamesJoined } from './names.ts'
 import { askSpeechServer, type Bytes, type Endpoint } from './speech-server.ts'
 

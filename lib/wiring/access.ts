@@ -1,9 +1,9 @@
 import { hostname, networkInterfaces } from 'node:os'
-import { createAuth } from '../auth/auth.ts'
 import type { OnStop } from '../base/cleanup.ts'
-import { createCertificates } from '../certificates/certificates.ts'
-import { withClientSecret } from '../secrets/client-secret.ts'
-import { createSecrets } from '../secrets/secrets.ts'
+import { createAuth } from '../safety/accounts/auth.ts'
+import { createCertificates } from '../safety/certificates/certificates.ts'
+import { withClientSecret } from '../safety/secrets/client-secret.ts'
+import { createSecrets } from '../safety/secrets/secrets.ts'
 import type { Needs } from './services.ts'
 
 /** scrypt parameters; tests use cheaper ones. */

@@ -1,6 +1,5 @@
 import { isIPv6 } from 'node:net'
 import { AppError } from '../base/errors.ts'
-import { leadsToProxy } from '../certificates/certificates.ts'
 import type { OwnUrl } from '../claude/access.ts'
 import { API_KEY, createAccess } from '../claude/access.ts'
 import { type Claude, createClaude } from '../claude/claude.ts'
@@ -13,6 +12,7 @@ import { fillSecrets } from '../environments/files/secret-references.ts'
 import { dayStart, monthStart } from '../llm/calendar.ts'
 import { AGENT_PURPOSE } from '../llm/cost-store.ts'
 import { type Prices, readPrices } from '../llm/prices.ts'
+import { leadsToProxy } from '../safety/certificates/certificates.ts'
 import type { Needs } from './services.ts'
 
 type ForClaude = Needs<'config' | 'db' | 'clock' | 'log' | 'schedule' | 'secrets' | 'auth'> &

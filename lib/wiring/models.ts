@@ -5,7 +5,7 @@ import { mayReadLogs } from '../llm/file-consent.ts'
 import { createLlm } from '../llm/llm.ts'
 import { summariseWith } from '../llm/summarise.ts'
 import { createMemory } from '../memory/memory.ts'
-import { withStoredKeys } from '../secrets/model-keys.ts'
+import { withStoredKeys } from '../safety/secrets/model-keys.ts'
 import type { Needs } from './services.ts'
 
 type ForModels = Needs<'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'secrets'> &

@@ -1,9 +1,9 @@
-import type { Auth } from '../auth/auth.ts'
 import { type Clock, minutes } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Events } from '../base/events/types.ts'
 import type { Log } from '../base/log.ts'
+import type { Auth } from '../safety/accounts/auth.ts'
 
 type Options = {
   auth: Pick<Auth, 'tokens'>

@@ -1,5 +1,4 @@
 import { join } from 'node:path'
-import { createAuditLog } from '../audit/audit-log.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { sealFormerAppSecrets } from '../base/db/app-secrets.ts'
 import { markMode } from '../base/db/backup-files.ts'
@@ -15,6 +14,7 @@ import { createBus } from '../base/event-bus.ts'
 import { createEvents } from '../base/events/events.ts'
 import type { Events } from '../base/events/types.ts'
 import { createSchedule } from '../base/periodic/timer.ts'
+import { createAuditLog } from '../safety/audit/audit-log.ts'
 import type { Needs } from './services.ts'
 
 /** Locks the data folder and opens the database, with the bus and the schedule. */

@@ -1,6 +1,7 @@
 /** Asks people for their password again before what a stolen session must not do. */
-import { unconfirmedLogin } from '../../lib/auth/login.ts'
+
 import { AppError } from '../../lib/base/errors.ts'
+import { unconfirmedLogin } from '../../lib/safety/accounts/login.ts'
 import type { AppContext } from '../context.ts'
 import { recordRefusal } from '../http/audit-log.ts'
 import { maybe } from '../http/fields.ts'

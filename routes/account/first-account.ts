@@ -1,9 +1,9 @@
 /** Creates the first account with the code that the console printed. */
 import * as z from 'zod'
-import { MIN_LENGTH } from '../../lib/auth/password.ts'
-import { browserName } from '../../lib/auth/sessions.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { MIN_LENGTH } from '../../lib/safety/accounts/password.ts'
+import { browserName } from '../../lib/safety/accounts/sessions.ts'
 import { type WelcomePage, welcomePage } from '../../views/account/first-account.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'

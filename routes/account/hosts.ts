@@ -1,11 +1,11 @@
 /** `/settings/names`: accepts and removes host names and reverse proxies. */
 
 import * as z from 'zod'
-import { type HostEntry, isSameHost } from '../../lib/auth/accepted-hosts.ts'
 import { singleValues } from '../../lib/base/config/schema.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { configuredHosts } from '../../lib/certificates/certificates.ts'
+import { type HostEntry, isSameHost } from '../../lib/safety/accounts/accepted-hosts.ts'
+import { configuredHosts } from '../../lib/safety/certificates/certificates.ts'
 import { type HostsPage, hostsJson, hostsPage, hostsText } from '../../views/account/hosts.ts'
 import { toPart } from '../../views/account/parts.ts'
 import type { AppContext } from '../context.ts'

@@ -1,9 +1,9 @@
 /** Makes an account with an invitation and logs its owner in. */
 import * as z from 'zod'
-import { MIN_LENGTH } from '../../lib/auth/password.ts'
-import { browserName } from '../../lib/auth/sessions.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { MIN_LENGTH } from '../../lib/safety/accounts/password.ts'
+import { browserName } from '../../lib/safety/accounts/sessions.ts'
 import { type InvitationPage, invitationPage } from '../../views/account/invitation.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'

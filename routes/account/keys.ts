@@ -1,12 +1,12 @@
 /** API tokens and wall keys: created, shown once, and revoked. */
 import * as z from 'zod'
-import type { Caller } from '../../lib/auth/auth.ts'
-import { qrCode } from '../../lib/auth/factors/qr-code.ts'
-import { parseLifetime } from '../../lib/auth/parse-expiry.ts'
-import type { Key, Keys } from '../../lib/auth/tokens.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { requesterKind } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
+import { qrCode } from '../../lib/safety/accounts/factors/qr-code.ts'
+import { parseLifetime } from '../../lib/safety/accounts/parse-expiry.ts'
+import type { Key, Keys } from '../../lib/safety/accounts/tokens.ts'
 import type { Fresh } from '../../views/account/tokens.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
@@ -120,7 +120,7 @@ const onlyPeople = () =>
     next: 'Log in with a browser, or run on the host: jarvis token create --name NAME --scope admin',
   })
 
-/** What a token makes shares its taint and its limits; see lib/auth/tokens.ts. */
+/** What a token makes shares its taint and its limits; see lib/safety/accounts/tokens.ts. */
 const familyOf = ({ token }: Caller): string | undefined => token?.family ?? token?.id
 
 const revokeKey = (kind: Kind) =>

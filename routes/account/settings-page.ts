@@ -1,10 +1,10 @@
 /** The settings page, which every form of it shows again: with a mistake, or with what was done. */
 
 import { getCookie } from 'hono/cookie'
-import { MIN_LENGTH } from '../../lib/auth/password.ts'
 import { versionWithCommit } from '../../lib/base/config/build.ts'
 import { errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { MIN_LENGTH } from '../../lib/safety/accounts/password.ts'
 import {
   type Section,
   type SettingsPage,

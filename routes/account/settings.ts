@@ -1,9 +1,9 @@
 /** Account settings: sessions, password and appearance. */
 
 import * as z from 'zod'
-import { addresses } from '../../lib/auth/accounts.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { addresses } from '../../lib/safety/accounts/accounts.ts'
 import { joinParts, toPart } from '../../views/account/parts.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'

@@ -1,10 +1,10 @@
 /** The page of the accounts: their roles, invitations, and logins that wait for a confirmation. */
 
 import * as z from 'zod'
-import type { Account } from '../../lib/auth/accounts.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
 import type { By } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Account } from '../../lib/safety/accounts/accounts.ts'
 import { joinParts } from '../../views/account/parts.ts'
 import { type UsersPage, usersJson, usersPage, usersText } from '../../views/account/users.ts'
 import { neverCompress } from '../compress.ts'

@@ -2,8 +2,8 @@
 
 import { PUSH_KEYS } from '../../lib/alerts/alerts.ts'
 import type { PushKeys } from '../../lib/alerts/types.ts'
-import { browserName } from '../../lib/auth/sessions.ts'
 import { exportsOf } from '../../lib/base/exports-of.ts'
+import { browserName } from '../../lib/safety/accounts/sessions.ts'
 import type { ThisDevice } from '../../views/alerts/this-device.ts'
 import type { AppContext } from '../context.ts'
 import type { Ctx } from '../http/respond.ts'

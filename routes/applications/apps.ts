@@ -1,7 +1,7 @@
 /** `GET /apps`: all applications. */
 import * as z from 'zod'
-import type { Caller } from '../../lib/auth/auth.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import {
   type AppList,
   appListParts,

@@ -1,10 +1,10 @@
 /** `/backup-servers`: shows the last poll, and starts jobs through the tool executor. */
 import * as z from 'zod'
-import { type Caller, covers } from '../../lib/auth/auth.ts'
 import { errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { jobKinds } from '../../lib/cluster/backups/words.ts'
 import { roleToRun } from '../../lib/pbs/rights.ts'
+import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'
 import {
   type ServersPage,
   serversJson,

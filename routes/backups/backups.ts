@@ -1,7 +1,6 @@
 /** `/backups` and `/backups/:vmid`. */
 
 import * as z from 'zod'
-import { covers, type Scope } from '../../lib/auth/auth.ts'
 import { days } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
@@ -16,6 +15,7 @@ import type { BackupJob } from '../../lib/proxmox/types.ts'
 import { coveredBy, proposeHour } from '../../lib/restores/due-tests.ts'
 import type { TestStore } from '../../lib/restores/test-store.ts'
 import { FIRST_VMID } from '../../lib/restores/vmids.ts'
+import { covers, type Scope } from '../../lib/safety/accounts/auth.ts'
 import { partsOf } from '../../lib/sites/rows.ts'
 import { whyTestsPause } from '../../lib/tools/restores/scheduled.ts'
 import { serversFold } from '../../views/backup-servers/servers.ts'

@@ -1,8 +1,8 @@
 /** The last turns of a conversation, and the text of an empty one. */
 
 import { html } from 'hono/html'
-import { type Caller, covers } from '../../lib/auth/auth.ts'
 import type { Owner } from '../../lib/chat/chat.ts'
+import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'
 import type { LogView } from '../../views/components/chat-turn.ts'
 import { says } from '../../views/components/panel.ts'
 import type { Html } from '../../views/layout.ts'

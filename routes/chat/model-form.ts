@@ -7,7 +7,7 @@ import { claudeDefaults, localAt } from '../../lib/base/config/schema.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { parseAmount, whyUnclear } from '../../lib/base/input/values.ts'
 import { cloudProviders, localPresets } from '../../lib/llm/providers/registry.ts'
-import { LONGEST_SECRET } from '../../lib/secrets/secrets.ts'
+import { LONGEST_SECRET } from '../../lib/safety/secrets/secrets.ts'
 import { ownPassword } from '../account/demand-password.ts'
 import { maybe, maybeWhole } from '../http/fields.ts'
 

@@ -1,6 +1,5 @@
 /** Answers without a model: slash commands, orders, and questions by topic and object. */
 
-import type { Scope } from '../../lib/auth/auth.ts'
 import { minutes } from '../../lib/base/clock.ts'
 import { lazy } from '../../lib/base/lazy.ts'
 import { isOutage } from '../../lib/base/sentences/problem.ts'
@@ -12,6 +11,7 @@ import { listProjects } from '../../lib/chat/lookups/projects.ts'
 import { asTable, type IntentContext } from '../../lib/chat/lookups/saying.ts'
 import { addressOf } from '../../lib/chat/questions.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
+import type { Scope } from '../../lib/safety/accounts/auth.ts'
 import { brief, briefText } from '../../views/cluster/brief.ts'
 import { historyOf } from '../../views/panels/history.ts'
 import { shownPanels } from '../../views/panels/index.ts'

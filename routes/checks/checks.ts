@@ -1,7 +1,6 @@
 /** `/services` and `/checks/:name`: the pages of service checks. */
 
 import { findByService } from '../../lib/applications/find.ts'
-import { covers } from '../../lib/auth/auth.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -10,6 +9,7 @@ import { type Proposal, proposalsFor } from '../../lib/checks/proposals.ts'
 import type { Owner } from '../../lib/cluster/inside/types.ts'
 import { machineKey } from '../../lib/cluster/machine.ts'
 import { listMachines, type MachineState } from '../../lib/cluster/state/machines.ts'
+import { covers } from '../../lib/safety/accounts/auth.ts'
 import { type CheckPage, checkPage, checkPageJson, checkText } from '../../views/checks/check.ts'
 import { serviceList } from '../../views/checks/list.ts'
 import { type ServicesAdmin, servicesPage } from '../../views/checks/services.ts'

@@ -1,11 +1,11 @@
 /** `/claude`: runs of Claude Code. Everything that acts goes through its tools. */
 
 import * as z from 'zod'
-import { covers } from '../../lib/auth/auth.ts'
 import { days } from '../../lib/base/clock.ts'
 import { errorText } from '../../lib/base/errors.ts'
 import { limits } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { covers } from '../../lib/safety/accounts/auth.ts'
 import { type RunsPage, runsJson, runsPage, runsText } from '../../views/claude/runs.ts'
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
 import * as actionSchemas from '../cluster/schemas.ts'

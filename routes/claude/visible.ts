@@ -1,8 +1,9 @@
 /** Runs, questions and steps as the caller may see them. */
-import { covers } from '../../lib/auth/auth.ts'
+
 import { questionForViewers, runForViewers, stepForViewers } from '../../lib/claude/for-viewers.ts'
 import { type AskedQuestion, describeQuestion, type Step } from '../../lib/claude/steps.ts'
 import type { Question, Run } from '../../lib/claude/types.ts'
+import { covers } from '../../lib/safety/accounts/auth.ts'
 import type { Ctx } from '../http/respond.ts'
 
 const seesCommands = (c: Ctx): boolean => covers(c.get('caller')?.scope ?? 'view', 'operate')

@@ -1,10 +1,10 @@
 /** `/activity`: the history with its filters. Text and JSON also have the four lists behind it. */
 import * as z from 'zod'
-import { covers } from '../../lib/auth/auth.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import { covers } from '../../lib/safety/accounts/auth.ts'
 import {
   type ActivityPage,
   activityPage,

@@ -1,8 +1,8 @@
 /** `GET /events`: the event log with filters and pages; also as CSV. */
 
 import * as z from 'zod'
-import type { Caller } from '../../lib/auth/auth.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import { type EventsPage, eventsCsv, eventsJson, eventsText } from '../../views/cluster/events.ts'
 import type { AppContext } from '../context.ts'
 import { type Ctx, sendFile, varies } from '../http/respond.ts'

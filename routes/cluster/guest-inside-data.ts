@@ -1,4 +1,3 @@
-import type { Caller } from '../../lib/auth/auth.ts'
 import { seconds } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
@@ -6,6 +5,7 @@ import { downUnitsOf, missingMountsOf } from '../../lib/cluster/inside/faults.ts
 import { OBSTACLES } from '../../lib/cluster/inside/obstacles.ts'
 import { machineKey } from '../../lib/cluster/machine.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import type { InsideView } from '../../views/cluster/guest-inside.ts'
 import type { RouteServices } from '../context.ts'
 

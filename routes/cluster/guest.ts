@@ -1,7 +1,6 @@
 /** `GET /guests/:vmid`: one guest, with details that are read from its node in parallel. */
 
 import * as z from 'zod'
-import type { Caller } from '../../lib/auth/auth.ts'
 import { isFresh } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
@@ -11,6 +10,7 @@ import type { GuestState, NodeState } from '../../lib/cluster/state/types.ts'
 import type { GuestRef } from '../../lib/proxmox/guests.ts'
 import { isSavedState } from '../../lib/proxmox/storage.ts'
 import type { Sample, Snapshot } from '../../lib/proxmox/types.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import { onlySite } from '../../lib/sites/rows.ts'
 import { availableActions } from '../../lib/tools/available-actions.ts'
 import { isOpen } from '../../lib/updates/probation/store.ts'

@@ -1,10 +1,10 @@
 /** Pages around one panel: `/guests` and `/nodes`. */
 
 import * as z from 'zod'
-import type { Caller } from '../../lib/auth/auth.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { type PanelName, paths } from '../../lib/base/urls.ts'
 import type { NodeState } from '../../lib/cluster/state/types.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import { graphAssets } from '../../views/cluster/graphs.ts'
 import { guestList, guestListPage } from '../../views/cluster/guest-list.ts'
 import { guestPane, missingPane } from '../../views/cluster/guest-pane.ts'

@@ -2,9 +2,9 @@
 
 import { randomBytes } from 'node:crypto'
 import * as z from 'zod'
-import { type Caller, covers } from '../../lib/auth/auth.ts'
 import { days } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'
 import { isChosenDemo } from '../../lib/setup/demo.ts'
 import { hudBlocks, hudPage, hudText, narrowedBlocks } from '../../views/cluster/hud.ts'
 import { terminalStrip } from '../../views/components/terminal-strip.ts'

@@ -1,7 +1,6 @@
 /** What uses the memory and the disk of a guest or node, for its page. */
 
 import * as z from 'zod'
-import type { Caller } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef, parseRef } from '../../lib/base/sites.ts'
@@ -9,6 +8,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { Usage } from '../../lib/cluster/inside/types.ts'
 import type { GuestState, NodeState, Use } from '../../lib/cluster/state/types.ts'
 import { placeInProxmox } from '../../lib/problems/manual.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import { sizeOf } from '../../lib/space/parts.ts'
 import type { SpaceLook } from '../../lib/space/types.ts'
 import type { MachineUsage, MemoryPart } from '../../views/usage/machine.ts'

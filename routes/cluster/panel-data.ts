@@ -1,6 +1,5 @@
 /** The data of the panels: cluster snapshot, time, load history, running actions. */
 
-import type { Caller } from '../../lib/auth/auth.ts'
 import { days } from '../../lib/base/clock.ts'
 import { hideCommand } from '../../lib/base/hidden-commands.ts'
 import { keyOf } from '../../lib/base/keys.ts'
@@ -11,6 +10,7 @@ import { runForViewers } from '../../lib/claude/for-viewers.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import { OWN_TAG } from '../../lib/environments/build/ownership.ts'
 import { whyNot } from '../../lib/proxmox/guest-actions.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
 import { isOpenQuestion } from '../../lib/safety/questions.ts'
 import { riskOf } from '../../lib/safety/risk.ts'

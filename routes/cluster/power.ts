@@ -4,11 +4,11 @@
  */
 
 import * as z from 'zod'
-import type { Caller } from '../../lib/auth/auth.ts'
 import { seconds } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { NodeState } from '../../lib/cluster/state/types.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import { MAX_WAIT_MS, type Result } from '../../lib/tools/types.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import { power, powerRow } from '../../views/panels/power.ts'

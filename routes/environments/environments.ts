@@ -1,7 +1,6 @@
 /** `/environments/:name`: an environment, and its actions by the tools of lib/tools/environments. */
 
 import * as z from 'zod'
-import { covers } from '../../lib/auth/auth.ts'
 import type { Job } from '../../lib/base/job.ts'
 import { type EnvironmentAction, environmentActions, paths } from '../../lib/base/urls.ts'
 import { CLEAN_STATE } from '../../lib/environments/build/find-container.ts'
@@ -10,6 +9,7 @@ import type { Environment } from '../../lib/environments/build/store.ts'
 import type { Environments } from '../../lib/environments/environments.ts'
 import { compareWithFile } from '../../lib/environments/files/applying.ts'
 import { type Difference, isOnlyPorts } from '../../lib/environments/files/differences.ts'
+import { covers } from '../../lib/safety/accounts/auth.ts'
 import { runJson } from '../../views/claude/state.ts'
 import {
   type EnvironmentPage,

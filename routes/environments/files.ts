@@ -1,7 +1,6 @@
 /** Environment files over HTTP: list, editor, check while one types, copy, rename, delete. */
 
 import * as z from 'zod'
-import { covers } from '../../lib/auth/auth.ts'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { limits, limitText } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -10,6 +9,7 @@ import { newFileText } from '../../lib/environments/files/new-file.ts'
 import { redPartsOf, unreviewedPart } from '../../lib/environments/files/red-parts.ts'
 import type { Reading } from '../../lib/environments/files/resolve.ts'
 import { secretsOf } from '../../lib/environments/files/secret-references.ts'
+import { covers } from '../../lib/safety/accounts/auth.ts'
 import { taintOfWords } from '../../lib/safety/taint-sources.ts'
 import {
   checkJson,

@@ -1,5 +1,5 @@
-import type { Caller } from '../../lib/auth/auth.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import type { Menu } from '../../views/help/more.ts'
 import { placesOf } from '../../views/places.ts'
 import { lookOf } from '../account/appearance.ts'

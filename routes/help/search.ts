@@ -1,8 +1,8 @@
 /** `/search` only lists actions; each one runs through its own route. */
 
 import * as z from 'zod'
-import { type Caller, covers } from '../../lib/auth/auth.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'
 import { taintOfNames } from '../../lib/safety/instruction-names.ts'
 import { menuOf } from '../../views/help/more.ts'
 import { MAX_QUERY } from '../../views/help/palette.ts'

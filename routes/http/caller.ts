@@ -1,10 +1,11 @@
 /** Identifies the caller: control socket, bearer token, session cookie or wall cookie. */
-import { type Caller, personCaller } from '../../lib/auth/auth.ts'
-import type { Session } from '../../lib/auth/sessions.ts'
-import type { Key } from '../../lib/auth/tokens.ts'
+
 import { days } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { type Caller, personCaller } from '../../lib/safety/accounts/auth.ts'
+import type { Session } from '../../lib/safety/accounts/sessions.ts'
+import type { Key } from '../../lib/safety/accounts/tokens.ts'
 import type { AppContext } from '../context.ts'
 import type { Client } from './client.ts'
 import { keepCookie, readCookies } from './cookies.ts'

@@ -8,7 +8,7 @@ import { isIP } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { Context } from 'hono'
 import { proxyList } from '../../lib/base/address.ts'
-import { isLoopbackHost } from '../../lib/certificates/names.ts'
+import { isLoopbackHost } from '../../lib/safety/certificates/names.ts'
 import type { AppContext, Env } from '../context.ts'
 
 export type Client = {

@@ -3,7 +3,7 @@
 import { isIPv6 } from 'node:net'
 import type { networkInterfaces } from 'node:os'
 import type { Config } from '../../lib/base/config/config.ts'
-import { isLoopbackHost, isPrivateAddress } from '../../lib/certificates/names.ts'
+import { isLoopbackHost, isPrivateAddress } from '../../lib/safety/certificates/names.ts'
 import type { AppContext } from '../context.ts'
 import type { Ctx } from './respond.ts'
 

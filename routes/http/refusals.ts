@@ -1,7 +1,8 @@
 /** Writes refused requests of known callers into the audit log: one row per caller and minute. */
-import type { Caller } from '../../lib/auth/auth.ts'
+
 import { minutes } from '../../lib/base/clock.ts'
 import { type AppError, messageOf } from '../../lib/base/errors.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import type { AppContext } from '../context.ts'
 
 type Refused = { caller: Caller; method: string; route: { path: string }; error: AppError }

@@ -1,8 +1,9 @@
 /** Who sent a request, what it names, and the page that it came from. */
-import type { Caller } from '../../lib/auth/auth.ts'
-import { unconfirmedLogin } from '../../lib/auth/login.ts'
+
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
+import { unconfirmedLogin } from '../../lib/safety/accounts/login.ts'
 import type { Ctx } from './respond.ts'
 import { safeNext } from './safe-redirect.ts'
 

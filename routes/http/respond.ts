@@ -2,11 +2,11 @@
 
 import type { Context } from 'hono'
 import type * as z from 'zod'
-import type { Caller } from '../../lib/auth/auth.ts'
 import { withoutInvisible } from '../../lib/base/invisible.ts'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import { safeJson, shown } from '../../views/components/safe-text.ts'
 import { page as drawn, type Html, type Page, type Surroundings } from '../../views/layout.ts'
 import { isDense, lookOf } from '../account/appearance.ts'

@@ -1,7 +1,6 @@
 /** `/incidents`: what is wrong, what was, and what a person says about it. */
 
 import * as z from 'zod'
-import { covers } from '../../lib/auth/auth.ts'
 import { days, hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { withStop } from '../../lib/base/format.ts'
@@ -15,6 +14,7 @@ import { readFileConsent } from '../../lib/llm/file-consent.ts'
 import { orderCause } from '../../lib/outages/errors/order-cause.ts'
 import { findQuestioned } from '../../lib/outages/record.ts'
 import { kindInfo } from '../../lib/problems/registry.ts'
+import { covers } from '../../lib/safety/accounts/auth.ts'
 import {
   type IncidentPage,
   incidentDetailJson,

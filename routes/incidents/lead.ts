@@ -1,10 +1,10 @@
 /** Reads what the beginning of an incident shows, as far as its reader may see it. */
 
-import { covers } from '../../lib/auth/auth.ts'
 import type { Requester } from '../../lib/base/requester.ts'
 import { isOptional } from '../../lib/incidents/acknowledged.ts'
 import { quoteError, readServiceError } from '../../lib/incidents/service-log.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
+import { covers } from '../../lib/safety/accounts/auth.ts'
 import type { Lead } from '../../views/incidents/lead.ts'
 import { hideLogsFrom } from '../chat/hide-logs.ts'
 import type { RouteServices } from '../context.ts'

@@ -1,10 +1,10 @@
 /** What "I removed it" does to the applications of an incident, and to their checks. */
 import type { Application } from '../../lib/applications/types.ts'
-import { covers } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { splitKey } from '../../lib/base/sites.ts'
 import type { Check } from '../../lib/checks/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
+import { covers } from '../../lib/safety/accounts/auth.ts'
 import { auditDetailsOf } from '../checks/audit-details.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'

@@ -1,7 +1,6 @@
 /** `/jobs`: work in steps, as a page, text or JSON, and what a person can do with it. */
 
 import * as z from 'zod'
-import { covers } from '../../lib/auth/auth.ts'
 import { stepTitle } from '../../lib/base/display-names.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import type { Job } from '../../lib/base/job.ts'
@@ -9,6 +8,7 @@ import { parseKey } from '../../lib/base/keys.ts'
 import { LOG_HIDDEN, type LogReader, mayReadLogs } from '../../lib/base/mask/log-access.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { leftOut } from '../../lib/jobs/job-log.ts'
+import { covers } from '../../lib/safety/accounts/auth.ts'
 import { whyNoUndo } from '../../lib/trials/kept.ts'
 import { jobJson, jobPage, jobText, type ShownLog } from '../../views/jobs/job.ts'
 import { type JobsPage, jobsJson, jobsText } from '../../views/jobs/jobs.ts'

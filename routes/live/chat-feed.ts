@@ -3,7 +3,6 @@
  * scripts. For everybody but its owner, a conversation does not exist.
  */
 
-import { type Caller, covers } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import type { Hub } from '../../lib/base/live/hub.ts'
 import { liveList } from '../../lib/base/live/list.ts'
@@ -11,6 +10,7 @@ import { liveLog } from '../../lib/base/live/log.ts'
 import { createTopics, type Topic } from '../../lib/base/live/topics.ts'
 import type { Owner } from '../../lib/chat/chat.ts'
 import { ownerOf } from '../../lib/chat/questions.ts'
+import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'
 import {
   conversationLog,
   endLine,

@@ -1,12 +1,12 @@
 /** Live updates of a job: its steps as a whole, its log as it grows. */
 
-import type { Caller } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import type { Hub } from '../../lib/base/live/hub.ts'
 import { liveBlock } from '../../lib/base/live/list.ts'
 import { liveLog } from '../../lib/base/live/log.ts'
 import { createTopics, type Topic } from '../../lib/base/live/topics.ts'
 import { LOG_HIDDEN, mayReadLogs } from '../../lib/base/mask/log-access.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import { shownLines } from '../../views/components/safe-text.ts'
 import { jobJson, jobText, logFrame } from '../../views/jobs/job.ts'
 import { type JobView, jobSteps, stepsId } from '../../views/jobs/steps.ts'

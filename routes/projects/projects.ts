@@ -1,12 +1,12 @@
 /** `/projects`: the registry, its scan, and environments for projects. */
 import * as z from 'zod'
-import { covers } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { API_KEY } from '../../lib/claude/access.ts'
 import { TESTED_VERSIONS } from '../../lib/claude/protocol.ts'
 import { adviceText, findAdvice, ruleText } from '../../lib/projects/placement.ts'
 import type { Project } from '../../lib/projects/types.ts'
+import { covers } from '../../lib/safety/accounts/auth.ts'
 import { taintContextOf } from '../../lib/tools/policy-input.ts'
 import { jobJson } from '../../views/jobs/job.ts'
 import { changeJson, projectJson, registryJson } from '../../views/projects/json.ts'

@@ -1,10 +1,11 @@
 /** The runbooks that the owner has written, and what their steps would do now. */
-import type { Caller } from '../../lib/auth/auth.ts'
+
 import { errorText, toAppError } from '../../lib/base/errors.ts'
 import type { ToolStep } from '../../lib/problems/steps/plan.ts'
 import { whyNoObject } from '../../lib/runbooks/names.ts'
 import type { OwnRunbook } from '../../lib/runbooks/own-runbooks.ts'
 import { RUNBOOK_CALLER } from '../../lib/runbooks/tool-step.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import { findChoice } from '../../lib/safety/repair-choices.ts'
 import type { DryRun, StepTry } from '../../views/runbooks/own-runbook.ts'
 import type { AppContext } from '../context.ts'

@@ -1,7 +1,7 @@
-import type { Caller } from '../../lib/auth/auth.ts'
 import { hours, isFresh } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
+import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
 import type { Evidence } from '../../views/safety/approval-evidence.ts'
 import { pastOf } from '../cluster/graph-data.ts'

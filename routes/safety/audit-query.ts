@@ -1,7 +1,7 @@
 /** Filters of the audit log: fields, time and words. Reports all mistakes at once. */
 import * as z from 'zod'
-import { type AuditFilter, facets, phrase } from '../../lib/audit/search.ts'
 import { AppError } from '../../lib/base/errors.ts'
+import { type AuditFilter, facets, phrase } from '../../lib/safety/audit/search.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import { momentIn, whole } from '../cluster/events-query.ts'
 

@@ -3,10 +3,10 @@
  * chain.
  */
 
-import type { Check } from '../../lib/audit/audit-log.ts'
-import { facets } from '../../lib/audit/search.ts'
 import { encode } from '../../lib/base/output/encode.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Check } from '../../lib/safety/audit/audit-log.ts'
+import { facets } from '../../lib/safety/audit/search.ts'
 import { type AuditPage, auditPage } from '../../views/safety/audit.ts'
 import { chainWords } from '../../views/safety/audit-check.ts'
 import { auditText, csvHead, csvOf, jsonLine } from '../../views/safety/audit-text.ts'

@@ -1,7 +1,7 @@
 /** STOP: everybody who may act can press it; only a person can release it. */
 import * as z from 'zod'
-import { unconfirmedLogin } from '../../lib/auth/login.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { unconfirmedLogin } from '../../lib/safety/accounts/login.ts'
 import type { StopState } from '../../lib/safety/kill-switch.ts'
 import { isoOr } from '../../views/components/panel-frame.ts'
 import { shown } from '../../views/components/safe-text.ts'

@@ -1,13 +1,13 @@
 /** Writes to the database of a folder without end, and prints each row number once it is stored. */
 import { writeSync } from 'node:fs'
 import { join } from 'node:path'
-import { createAuditLog } from '../../lib/audit/audit-log.ts'
-import { createAuth } from '../../lib/auth/auth.ts'
 import { systemClock } from '../../lib/base/clock.ts'
 import { openDb } from '../../lib/base/db/db.ts'
 import { lockFolder } from '../../lib/base/db/lock.ts'
 import { migrate, readMigrations } from '../../lib/base/db/migrate.ts'
 import { createWriteBuffer } from '../../lib/base/db/write-buffer.ts'
+import { createAuth } from '../../lib/safety/accounts/auth.ts'
+import { createAuditLog } from '../../lib/safety/audit/audit-log.ts'
 import { createAdmin } from '../../lib/setup/admin.ts'
 import { testSecrets } from '../support/secrets.ts'
 

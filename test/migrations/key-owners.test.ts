@@ -2,11 +2,11 @@
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { strongRandom as random } from '../../lib/auth/secret.ts'
-import { createKeys } from '../../lib/auth/tokens.ts'
 import { systemClock as clock, days } from '../../lib/base/clock.ts'
 import { openDb } from '../../lib/base/db/db.ts'
 import { migrate, readMigrations } from '../../lib/base/db/migrate.ts'
+import { strongRandom as random } from '../../lib/safety/accounts/secret.ts'
+import { createKeys } from '../../lib/safety/accounts/tokens.ts'
 
 const migration = suite('migration of tokens')
 const all = readMigrations(join(import.meta.dirname, '../../migrations'))

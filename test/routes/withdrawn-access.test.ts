@@ -2,9 +2,9 @@
 
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { personCaller } from '../../lib/auth/auth.ts'
 import type { Requester } from '../../lib/base/requester.ts'
 import { defineJob } from '../../lib/jobs/types.ts'
+import { personCaller } from '../../lib/safety/accounts/auth.ts'
 import { LIMITS } from '../../lib/safety/limits.ts'
 import { allRoutes } from '../../routes/index.ts'
 import { allow, call } from '../support/actions.ts'

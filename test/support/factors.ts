@@ -1,7 +1,7 @@
 /** Alice sets up second factors through the pages, as a browser does. */
 import * as assert from 'uvu/assert'
-import { codeAt, stepAt } from '../../lib/auth/factors/totp.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { codeAt, stepAt } from '../../lib/safety/accounts/factors/totp.ts'
 import * as factors from '../../routes/account/factors/change-settings.ts'
 import * as passkeys from '../../routes/account/factors/passkeys.ts'
 import * as atProvider from '../../routes/account/factors/provider-login.ts'

@@ -1,7 +1,7 @@
-import { canonical } from '../../lib/audit/canonical.ts'
 import { systemClock } from '../../lib/base/clock.ts'
 import type { Db } from '../../lib/base/db/db.ts'
 import { createApprovals } from '../../lib/safety/approvals.ts'
+import { canonical } from '../../lib/safety/audit/canonical.ts'
 
 /** Stores open requests, each from another script. */
 export const seedApprovals = (db: Db, count: number, clock = systemClock): void => {

@@ -1,7 +1,7 @@
 /** Connects the client of the official MCP SDK to Jarvis. */
 import { Client } from '@modelcontextprotocol/sdk/client/index.js'
 import { StreamableHTTPClientTransport } from '@modelcontextprotocol/sdk/client/streamableHttp.js'
-import type { Scope } from '../../lib/auth/auth.ts'
+import type { Scope } from '../../lib/safety/accounts/auth.ts'
 import type { TestJarvis } from './test-jarvis.ts'
 
 type App = Pick<TestJarvis['app'], 'request'>

@@ -1,8 +1,9 @@
 /** The safety module under test: protection only by names, level 4. */
-import { canonical, type Json } from '../../lib/audit/canonical.ts'
+
 import type { Clock } from '../../lib/base/clock.ts'
 import type { Db } from '../../lib/base/db/db.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import { canonical, type Json } from '../../lib/safety/audit/canonical.ts'
 import { createCommandPolicy } from '../../lib/safety/commands/command-policy.ts'
 import type { ProtectionSettings } from '../../lib/safety/dependencies.ts'
 import { createSafety, type Safety } from '../../lib/safety/safety.ts'

@@ -2,11 +2,11 @@
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createAuditLog } from '../../lib/audit/audit-log.ts'
 import type { Clock } from '../../lib/base/clock.ts'
 import type { Db } from '../../lib/base/db/db.ts'
 import { silentLog } from '../../lib/base/log.ts'
-import { createSecrets, type SecretsOptions } from '../../lib/secrets/secrets.ts'
+import { createAuditLog } from '../../lib/safety/audit/audit-log.ts'
+import { createSecrets, type SecretsOptions } from '../../lib/safety/secrets/secrets.ts'
 
 type Given = { db: Db; clock: Clock } & Partial<SecretsOptions>
 

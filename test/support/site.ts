@@ -2,9 +2,9 @@
 
 import { rmSync } from 'node:fs'
 import type { Connected } from '../../jarvis.ts'
-import { createAuth, type Scope } from '../../lib/auth/auth.ts'
 import type { LlmConfig } from '../../lib/base/config/model-settings.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import { createAuth, type Scope } from '../../lib/safety/accounts/auth.ts'
 import type { Machines } from '../../lib/wiring/machines.ts'
 import type { LabControl } from '../../routes/context.ts'
 import { fakeClock } from './clock.ts'

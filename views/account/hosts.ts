@@ -1,7 +1,7 @@
 /** The settings of host names and reverse proxies. */
 import { html } from 'hono/html'
-import type { AcceptedHost, HostEntry, SeenHost } from '../../lib/auth/accepted-hosts.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { AcceptedHost, HostEntry, SeenHost } from '../../lib/safety/accounts/accepted-hosts.ts'
 import { button } from '../components/button.ts'
 import { check, field } from '../components/field.ts'
 import { shown } from '../components/safe-text.ts'

@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import type { QrCode } from '../../lib/auth/factors/qr-code.ts'
+import type { QrCode } from '../../lib/safety/accounts/factors/qr-code.ts'
 import type { Html } from '../layout.ts'
 
 /** Modules of white that readers need around a QR code (ISO 18004). */

@@ -1,7 +1,7 @@
 /** The secret store: what is set, since when and what for. Values are only ever entered. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { SecretInfo } from '../../lib/secrets/secrets.ts'
+import type { SecretInfo } from '../../lib/safety/secrets/secrets.ts'
 import { button } from '../components/button.ts'
 import { field } from '../components/field.ts'
 import { shown } from '../components/safe-text.ts'

@@ -1,7 +1,7 @@
 /** API tokens and wall keys: created, shown once, listed and revoked. */
 import { html } from 'hono/html'
-import type { QrCode } from '../../lib/auth/factors/qr-code.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { QrCode } from '../../lib/safety/accounts/factors/qr-code.ts'
 import { button } from '../components/button.ts'
 import { check } from '../components/field.ts'
 import { shown } from '../components/safe-text.ts'

@@ -1,7 +1,7 @@
 /** The part of a Telegram channel in which people pair their accounts with its bot. */
 import { html } from 'hono/html'
-import type { QrCode } from '../../lib/auth/factors/qr-code.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { QrCode } from '../../lib/safety/accounts/factors/qr-code.ts'
 import { qrDrawing } from '../account/qr-drawing.ts'
 import { button } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'

@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { CertificateKind, HttpsState } from '../../lib/certificates/certificates.ts'
+import type { CertificateKind, HttpsState } from '../../lib/safety/certificates/certificates.ts'
 import { block } from '../account/block.ts'
 import { faultLine } from '../account/login.ts'
 import { type SettingsPart, settingsPart } from '../account/parts.ts'

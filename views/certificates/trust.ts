@@ -1,7 +1,7 @@
 /** The page that helps a device to trust Jarvis' own authority. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { CertificateFacts } from '../../lib/certificates/inspect.ts'
+import type { CertificateFacts } from '../../lib/safety/certificates/inspect.ts'
 import { block } from '../account/block.ts'
 import { head, type PageBody, pairLines, pairs } from '../cluster/page-header.ts'
 import { linkButton } from '../components/button.ts'

@@ -1,8 +1,8 @@
 /** The result of the last check of the audit log's hash chain, in words. */
 
-import type { Check } from '../../lib/audit/audit-log.ts'
-import type { Anchor, ChainResult } from '../../lib/audit/chain.ts'
 import { count, dateTime, duration } from '../../lib/base/format.ts'
+import type { Check } from '../../lib/safety/audit/audit-log.ts'
+import type { Anchor, ChainResult } from '../../lib/safety/audit/chain.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { shown } from '../components/safe-text.ts'
 

@@ -1,10 +1,10 @@
 /** The details of an entry of the audit log: origin, rule, arguments, state before and after, hashes. */
 
 import { html } from 'hono/html'
-import type { AuditAction, AuditRow } from '../../lib/audit/audit-log.ts'
 import { dateTime, duration } from '../../lib/base/format.ts'
 import { refIn, siteOfKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { AuditAction, AuditRow } from '../../lib/safety/audit/audit-log.ts'
 import { type Pair, pairs } from '../cluster/page-header.ts'
 import { glyph } from '../components/icons.ts'
 import { safeJson, shown } from '../components/safe-text.ts'

@@ -1,10 +1,10 @@
 /** The columns of the audit log, as a page and as text. */
 
 import { html } from 'hono/html'
-import type { AuditAction, AuditRow } from '../../lib/audit/audit-log.ts'
 import { withoutPlan } from '../../lib/base/display-names.ts'
 import { dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { AuditAction, AuditRow } from '../../lib/safety/audit/audit-log.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { type TierName, tierBadge } from '../components/badge.ts'
 import { glyph, type State } from '../components/icons.ts'

@@ -1,8 +1,8 @@
 /** The audit log for scripts: aligned text, CSV, JSON lines. */
 
-import type { AuditActions, AuditRow, WholeRow } from '../../lib/audit/audit-log.ts'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { AuditActions, AuditRow, WholeRow } from '../../lib/safety/audit/audit-log.ts'
 import { iso } from '../components/panel-frame.ts'
 import { safeJson, shown } from '../components/safe-text.ts'
 import { csv } from '../components/text-table.ts'

@@ -1,9 +1,9 @@
 /** The audit log: who did what, with which permission and outcome; filters, and the state of its chain. */
 
 import { html } from 'hono/html'
-import type { AuditAction, AuditActions, Check } from '../../lib/audit/audit-log.ts'
-import type { Anchor } from '../../lib/audit/chain.ts'
 import { paths, type Query } from '../../lib/base/urls.ts'
+import type { AuditAction, AuditActions, Check } from '../../lib/safety/audit/audit-log.ts'
+import type { Anchor } from '../../lib/safety/audit/chain.ts'
 import { filterForm, formLinks } from '../cluster/filters.ts'
 import { listLayout } from '../cluster/list-layout.ts'
 import { PAGE_LIMIT_MS } from '../cluster/loaded.ts'

@@ -3,8 +3,8 @@
  * cookie there. Neither opens Jarvis or another service. Both are kept in memory only.
  */
 import { randomBytes } from 'node:crypto'
-import type { Caller } from '../../auth/auth.ts'
 import { type Clock, isWithin, seconds } from '../../base/clock.ts'
+import type { Caller } from '../../safety/accounts/auth.ts'
 
 /** `service`: the `key` of a hosted service. `next`: the path to open after the login. */
 type Login = { service: string; caller: Caller; next: string }

@@ -1,7 +1,8 @@
 /** Checks the audit log: whether it is intact, and which rows were deleted or only counted. */
-import type { ChainResult } from '../../audit/chain.ts'
+
 import type { Config } from '../../base/config/config.ts'
 import { dateTime } from '../../base/format.ts'
+import type { ChainResult } from '../../safety/audit/chain.ts'
 import type { DoctorOptions } from './doctor.ts'
 import { bad, type Finding, ok } from './finding.ts'
 

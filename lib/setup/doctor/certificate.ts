@@ -2,9 +2,9 @@
 
 import { days } from '../../base/clock.ts'
 import type { Config } from '../../base/config/config.ts'
-import { configuredHosts } from '../../certificates/certificates.ts'
-import { factsOf, problemsOf } from '../../certificates/inspect.ts'
-import { type StoredCertificate, storedCertificate } from '../../certificates/stored.ts'
+import { configuredHosts } from '../../safety/certificates/certificates.ts'
+import { factsOf, problemsOf } from '../../safety/certificates/inspect.ts'
+import { type StoredCertificate, storedCertificate } from '../../safety/certificates/stored.ts'
 import { bad, type Finding, ok, warn } from './finding.ts'
 import { checkUsedProxy, type ProxyFacts, readProxyFacts, warnOfUnusedProxy } from './proxy.ts'
 

@@ -3,11 +3,11 @@
  * nothing.
  */
 
-import type { AuditLog } from '../../audit/audit-log.ts'
-import type { ChainResult } from '../../audit/chain.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Config } from '../../base/config/config.ts'
 import { type AppError, toAppError } from '../../base/errors.ts'
+import type { AuditLog } from '../../safety/audit/audit-log.ts'
+import type { ChainResult } from '../../safety/audit/chain.ts'
 import { checkBackupServer } from './backup-servers.ts'
 import { checkCertificate } from './certificate.ts'
 import { checkClusters } from './cluster.ts'

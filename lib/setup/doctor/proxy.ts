@@ -1,17 +1,17 @@
 /** Checks HTTPS through a reverse proxy. Session cookies are marked Secure only behind a trusted one. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import {
-  type LastProxy,
-  proxiesAmong,
-  readAcceptedHosts,
-  readLastProxy,
-} from '../../auth/accepted-hosts.ts'
 import { proxyList } from '../../base/address.ts'
 import { days } from '../../base/clock.ts'
 import type { Config } from '../../base/config/config.ts'
 import { inCopy } from '../../base/db/attachments.ts'
 import type { Db } from '../../base/db/db.ts'
+import {
+  type LastProxy,
+  proxiesAmong,
+  readAcceptedHosts,
+  readLastProxy,
+} from '../../safety/accounts/accepted-hosts.ts'
 import { type Finding, ok, warn } from './finding.ts'
 
 export type ProxyFacts = { accepted: string[]; last?: LastProxy | undefined }

@@ -8,7 +8,7 @@ import type { Config } from '../../base/config/config.ts'
 import { inCopy } from '../../base/db/attachments.ts'
 import { bytes } from '../../base/format.ts'
 import { withoutSecrets } from '../../base/mask/mask.ts'
-import { createSecretFile } from '../../secrets/secret-file.ts'
+import { createSecretFile } from '../../safety/secrets/secret-file.ts'
 import type { Finding } from './finding.ts'
 
 type Hidden = { secrets: string[]; names: string[] }

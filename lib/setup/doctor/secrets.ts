@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { channelsWithoutSecret } from '../../alerts/missing-secrets.ts'
 import type { Config } from '../../base/config/config.ts'
 import { inCopy } from '../../base/db/attachments.ts'
-import { storedNames } from '../../secrets/secrets.ts'
+import { storedNames } from '../../safety/secrets/secrets.ts'
 import { bad, type Finding, ok, warn } from './finding.ts'
 
 export const checkSecrets = async ({ data, secrets }: Config): Promise<Finding[]> => {

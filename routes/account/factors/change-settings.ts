@@ -1,9 +1,9 @@
 /** Changes what is asked for after the password: an authenticator app, a passkey, recovery codes. */
 import * as z from 'zod'
-import { qrCode } from '../../../lib/auth/factors/qr-code.ts'
-import { appLink, base32 } from '../../../lib/auth/factors/totp.ts'
 import { errorText } from '../../../lib/base/errors.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import { qrCode } from '../../../lib/safety/accounts/factors/qr-code.ts'
+import { appLink, base32 } from '../../../lib/safety/accounts/factors/totp.ts'
 import { appSetUpPage } from '../../../views/account/factors/authenticator-app.ts'
 import { recoveryCodesPage } from '../../../views/account/factors/recovery-codes.ts'
 import { neverCompress } from '../../compress.ts'

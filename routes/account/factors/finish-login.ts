@@ -1,10 +1,10 @@
 /** Ends every login in the same way, whatever was proven: audit row, new cookie, the page that was asked for. */
 import * as z from 'zod'
-import type { Finished } from '../../../lib/auth/factors/login-steps.ts'
-import { STEP_LASTS } from '../../../lib/auth/factors/sealed-steps.ts'
-import { browserName } from '../../../lib/auth/sessions.ts'
 import { unlessFull } from '../../../lib/base/db/disk-full.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import type { Finished } from '../../../lib/safety/accounts/factors/login-steps.ts'
+import { STEP_LASTS } from '../../../lib/safety/accounts/factors/sealed-steps.ts'
+import { browserName } from '../../../lib/safety/accounts/sessions.ts'
 import type { AppContext } from '../../context.ts'
 import { record } from '../../http/audit-log.ts'
 import { dropCookie, keepCookie, readCookies } from '../../http/cookies.ts'

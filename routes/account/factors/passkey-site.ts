@@ -1,8 +1,8 @@
 /** Whether passkeys work at the address that the browser shows, and what would help if not. */
 import { isIP } from 'node:net'
-import type { PasskeySite } from '../../../lib/auth/factors/web-authn.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import type { PasskeySite } from '../../../lib/safety/accounts/factors/web-authn.ts'
 import type { AppContext } from '../../context.ts'
 import type { Ctx } from '../../http/respond.ts'
 import { assetsOf } from '../../http/static-files.ts'

@@ -1,8 +1,8 @@
 /** The second step of a login, and logins with a passkey alone. */
 import * as z from 'zod'
-import type { Finished } from '../../../lib/auth/factors/login-steps.ts'
 import { errorText } from '../../../lib/base/errors.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import type { Finished } from '../../../lib/safety/accounts/factors/login-steps.ts'
 import { secondStepPage } from '../../../views/account/factors/second-step.ts'
 import { neverCompress } from '../../compress.ts'
 import type { AppContext } from '../../context.ts'

@@ -1,9 +1,9 @@
 /** The settings tab "Login": second factor, recovery codes, passkeys, and the provider. */
 
 import * as z from 'zod'
-import type { Owner } from '../../../lib/auth/factors/factor-settings.ts'
 import { errorText } from '../../../lib/base/errors.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import type { Owner } from '../../../lib/safety/accounts/factors/factor-settings.ts'
 import {
   type LoginSettingsForm,
   type LoginSettingsPage,

@@ -1,7 +1,8 @@
 /** Sends the browser to the OpenID Connect provider, to log in or to connect an account. */
-import type { Provider } from '../../../lib/auth/provider/provider.ts'
+
 import { AppError } from '../../../lib/base/errors.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import type { Provider } from '../../../lib/safety/accounts/provider/provider.ts'
 import { toProviderPage } from '../../../views/account/factors/to-provider.ts'
 import type { AppContext } from '../../context.ts'
 import { type Ctx, sendPage } from '../../http/respond.ts'

@@ -4,17 +4,17 @@
  */
 import type { ServerResponse } from 'node:http'
 import { addAbortSignal } from 'node:stream'
-import type { Caller } from '../../../lib/auth/auth.ts'
 import { seconds, sleep } from '../../../lib/base/clock.ts'
 import { AppError, errorText, toAppError } from '../../../lib/base/errors.ts'
 import { paths, SERVICE_LOGIN } from '../../../lib/base/urls.ts'
-import { configuredHosts } from '../../../lib/certificates/certificates.ts'
-import { bareHost } from '../../../lib/certificates/names.ts'
 import { serviceDomainOf } from '../../../lib/environments/services/host-names.ts'
 import type {
   HostedService,
   HostedServices,
 } from '../../../lib/environments/services/hosted-services.ts'
+import type { Caller } from '../../../lib/safety/accounts/auth.ts'
+import { configuredHosts } from '../../../lib/safety/certificates/certificates.ts'
+import { bareHost } from '../../../lib/safety/certificates/names.ts'
 import type { AppContext } from '../../context.ts'
 import { clientOfMessage, isExposed, proxiesOf } from '../../http/client.ts'
 import { cookieLine } from '../../http/cookies.ts'

@@ -1,7 +1,6 @@
 /** Approvals: checked three times, used once, by one session, within two minutes. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { canonical, type Json } from '../../../lib/audit/canonical.ts'
 import { hours, seconds } from '../../../lib/base/clock.ts'
 import type { Db } from '../../../lib/base/db/db.ts'
 import { AppError } from '../../../lib/base/errors.ts'
@@ -12,6 +11,7 @@ import {
   type NewApproval,
   type Rechecked,
 } from '../../../lib/safety/approvals.ts'
+import { canonical, type Json } from '../../../lib/safety/audit/canonical.ts'
 import { desk } from '../../support/cast.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
 import { freshDb } from './fresh-db.ts'

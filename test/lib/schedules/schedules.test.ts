@@ -1,8 +1,8 @@
 /** What the schedules of updates and of restore tests share. The clock starts on a Wednesday at noon. */
 import * as assert from 'uvu/assert'
-import { createRights } from '../../../lib/auth/rights.ts'
 import { hours, minutes } from '../../../lib/base/clock.ts'
 import { timeOfDay } from '../../../lib/base/format.ts'
+import { createRights } from '../../../lib/safety/accounts/rights.ts'
 import { createWhyPaused, scheduleRequester } from '../../../lib/schedules/approval.ts'
 import { describeMissed, windowsAround, windowWithoutRun } from '../../../lib/schedules/window.ts'
 import { roleToApprove } from '../../../lib/tools/approvers.ts'

@@ -2,9 +2,9 @@
 
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createAuditLog } from '../../../lib/audit/audit-log.ts'
 import { systemClock } from '../../../lib/base/clock.ts'
 import { silentLog } from '../../../lib/base/log.ts'
+import { createAuditLog } from '../../../lib/safety/audit/audit-log.ts'
 import type { Meta } from '../../../lib/terminals/protocol.ts'
 import { createTerminals, type Terminals } from '../../../lib/terminals/terminals.ts'
 import { type Cable, layCable } from '../../sshd/cable.ts'

@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createAcceptedHosts, MOST_SEEN } from '../../../lib/auth/accepted-hosts.ts'
+import { createAcceptedHosts, MOST_SEEN } from '../../../lib/safety/accounts/accepted-hosts.ts'
 import { checkUsedProxy, proxyFactsIn } from '../../../lib/setup/doctor/proxy.ts'
 import { acceptHost, hostsPart, removeHost, showHosts } from '../../../routes/account/hosts.ts'
 import { sendPage } from '../../../routes/http/respond.ts'

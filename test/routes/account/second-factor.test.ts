@@ -157,7 +157,7 @@ const aliceMayChangeAgain = (t: AuthSite, cookie: string) =>
 
 second('the secret is shown until the app is confirmed, and never again', async (t) => {
   const { secret, session } = await setUpApp(t)
-  const { base32 } = await import('../../../lib/auth/factors/totp.ts')
+  const { base32 } = await import('../../../lib/safety/accounts/factors/totp.ts')
   const again = await t.ask(paths.loginSetting('app'), { headers: { cookie: session } })
   assert.is(again.headers.get('location'), paths.loginSettings())
   const kept = [

@@ -2,8 +2,8 @@
 import type { NetworkInterfaceInfo } from 'node:os'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { qrCode } from '../../../lib/auth/factors/qr-code.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import { qrCode } from '../../../lib/safety/accounts/factors/qr-code.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 
 const wall = suite<{ jarvis: TestJarvis }>('address of a wall key')

@@ -1,7 +1,7 @@
 /** How requests over http and https are answered, by the kind of certificate. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Certificates } from '../../../lib/certificates/certificates.ts'
+import type { Certificates } from '../../../lib/safety/certificates/certificates.ts'
 import { checkTrust, showTrust } from '../../../routes/certificates/trust.ts'
 import { openAuthSite } from '../../support/auth-site.ts'
 import { alice, oldTablet } from '../../support/cast.ts'

@@ -7,7 +7,7 @@ import type { TLSSocket } from 'node:tls'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { loadConfig } from '../../../lib/base/config/config.ts'
-import { createAuthority, issueCertificate } from '../../../lib/certificates/authority.ts'
+import { createAuthority, issueCertificate } from '../../../lib/safety/certificates/authority.ts'
 import { listen, type Patience, usualPatience } from '../../../routes/http/listen.ts'
 
 const listener = suite('HTTP listener')

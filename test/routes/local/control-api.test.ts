@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createAuditLog } from '../../../lib/audit/audit-log.ts'
 import type { ClusterSnapshot } from '../../../lib/cluster/state/types.ts'
+import { createAuditLog } from '../../../lib/safety/audit/audit-log.ts'
 import { createAdmin } from '../../../lib/setup/admin.ts'
 import { createLocal, isLocal, type LocalContext } from '../../../routes/local/control-api.ts'
 import { brief, briefText } from '../../../views/cluster/brief.ts'

@@ -1,7 +1,7 @@
 /** Who may approve what: by role, by when the account was made, and by whether its login is confirmed. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { NewAccount } from '../../../lib/auth/accounts.ts'
+import type { NewAccount } from '../../../lib/safety/accounts/accounts.ts'
 import { roleToApprove } from '../../../lib/tools/approvers.ts'
 import { tools } from '../../../lib/tools/registry.ts'
 import { bob, firefox } from '../../support/cast.ts'

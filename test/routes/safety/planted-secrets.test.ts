@@ -13,7 +13,6 @@ import * as z from 'zod'
 import { push } from '../../../lib/alerts/channels/push.ts'
 import { channelKinds } from '../../../lib/alerts/channels/registry.ts'
 import { sendHeartbeat } from '../../../lib/alerts/heartbeat.ts'
-import { createOpenId } from '../../../lib/auth/provider/open-id.ts'
 import { parsePlace } from '../../../lib/base/address.ts'
 import { systemClock as clock } from '../../../lib/base/clock.ts'
 import { fileShape } from '../../../lib/base/config/schema.ts'
@@ -22,10 +21,11 @@ import { messageOf } from '../../../lib/base/errors.ts'
 import { silentLog } from '../../../lib/base/log.ts'
 import { createLineMask, createMask } from '../../../lib/base/mask/mask.ts'
 import { panels, paths } from '../../../lib/base/urls.ts'
-import { createCloudflare } from '../../../lib/certificates/acme/cloudflare.ts'
-import { createDuckDns } from '../../../lib/certificates/acme/duckdns.ts'
 import { cloudProviders } from '../../../lib/llm/providers/registry.ts'
 import { createProxmox } from '../../../lib/proxmox/client.ts'
+import { createOpenId } from '../../../lib/safety/accounts/provider/open-id.ts'
+import { createCloudflare } from '../../../lib/safety/certificates/acme/cloudflare.ts'
+import { createDuckDns } from '../../../lib/safety/certificates/acme/duckdns.ts'
 import { createVoice } from '../../../lib/voice/voice.ts'
 import { allRoutes } from '../../../routes/index.ts'
 import { createCall } from '../../../routes/telegram/api.ts'
@@ -202,8 +202,8 @@ const places: Record<string, Place> = {
 const SOURCES: Record<string, string> = {
   'lib/wiring/access.ts': 'cloudflare duckdns',
   'lib/wiring/alerts.ts': 'webhook ntfy telegram mail push',
-  'lib/secrets/client-secret.ts': 'oidc',
-  'lib/secrets/model-keys.ts': 'claude local',
+  'lib/safety/secrets/client-secret.ts': 'oidc',
+  'lib/safety/secrets/model-keys.ts': 'claude local',
   'lib/voice/voice.ts': 'speech transcription',
   'lib/wiring/claude.ts': 'environment claude',
   'lib/wiring/environments.ts': 'environment',

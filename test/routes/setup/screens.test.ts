@@ -11,11 +11,14 @@ import * as assert from 'uvu/assert'
 import type { Lab } from '../../../lab/lab.ts'
 import { LAB_PASSWORD } from '../../../lab/proxmox/access.ts'
 import { createCertificates } from '../../../lab/proxmox/certificates.ts'
-import { createAcceptedHosts, readAcceptedHosts } from '../../../lib/auth/accepted-hosts.ts'
 import { systemClock } from '../../../lib/base/clock.ts'
 import { openDb } from '../../../lib/base/db/db.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { placeOf } from '../../../lib/proxmox/tls.ts'
+import {
+  createAcceptedHosts,
+  readAcceptedHosts,
+} from '../../../lib/safety/accounts/accepted-hosts.ts'
 import { loginByPassword } from '../../../lib/setup/first-connection.ts'
 import { readExistingAccess } from '../../../lib/setup/plan.ts'
 import { readExisting } from '../../../lib/setup/wizard/proposal.ts'
