@@ -1,10 +1,10 @@
 /** Builds cluster snapshots from the simulated world of the benchmarks, one per poll. */
 
 import { emptyReadings, succeeded } from '../lib/cluster/poll/readings.ts'
+import { resources } from '../lib/cluster/proxmox/resources.ts'
 import { emptySnapshot, readSnapshot } from '../lib/cluster/state/build.ts'
 import { emptyLastKnown } from '../lib/cluster/state/last-known.ts'
 import type { ClusterSnapshot } from '../lib/cluster/state/types.ts'
-import { resources } from '../lib/proxmox/resources.ts'
 
 const HOUR = 3_600_000
 const NOON = Date.parse('2026-11-20T12:00:00Z')

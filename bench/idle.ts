@@ -9,7 +9,7 @@ import { buildBundle } from './load/installation.ts'
 const TARGET = 1.25
 
 const measure = async (checkout: string): Promise<number> => {
-  const proposals = pathToFileURL(resolve(checkout, 'lib/checks/try-proposal.ts'))
+  const proposals = pathToFileURL(resolve(checkout, 'lib/cluster/checks/try-proposal.ts'))
   // Releases up to 0.5.0 propose a check of every minute, and export no interval.
   const { PROPOSED_EVERY_S: everySeconds = 60 } = await import(proposals.href)
   const load = { count: 30, everySeconds, settleMs: minutes(3), ms: minutes(5), checkout }

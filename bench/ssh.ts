@@ -6,8 +6,8 @@ import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Ssh } from '../lib/ssh/ssh.ts'
-import { stage } from '../test/lib/ssh/ssh-client.ts'
+import type { Ssh } from '../lib/cluster/ssh/ssh.ts'
+import { stage } from '../test/lib/cluster/ssh/ssh-client.ts'
 import { noSshd, startSshd } from '../test/sshd/servers.ts'
 
 export type Rivals = {

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import type { TokenRole } from '../lib/base/config/connections.ts'
 import { AppError, errorText } from '../lib/base/errors.ts'
-import { fingerprintOf } from '../lib/proxmox/tls.ts'
+import { fingerprintOf } from '../lib/cluster/proxmox/tls.ts'
 import type { RoleToken } from '../lib/setup/apply-plan.ts'
 import {
   loginByPassword,

@@ -7,6 +7,7 @@ import { AppError } from '../lib/base/errors.ts'
 import { clean } from '../lib/base/log.ts'
 import { CRASH_EVIDENCE_OFFER } from '../lib/base/offers.ts'
 import { refIn, type SiteId } from '../lib/base/sites.ts'
+import type { HostKey, HostKeys } from '../lib/cluster/ssh/host-keys.ts'
 import { changeHostKeys } from '../lib/setup/change-database.ts'
 import { type FoundCluster, usableNodes } from '../lib/setup/nodes.ts'
 import { envFor } from '../lib/setup/site-file.ts'
@@ -20,7 +21,6 @@ import {
   sharedIdentity,
   testLogin,
 } from '../lib/setup/ssh-key.ts'
-import type { HostKey, HostKeys } from '../lib/ssh/host-keys.ts'
 import { type Args, type Command, textOf } from './command.ts'
 import type { Io } from './io.ts'
 

@@ -4,7 +4,7 @@ import { type ClusterConfig, type SiteConfig, tokenFor } from '../lib/base/confi
 import type { Config } from '../lib/base/config/config.ts'
 import type { TokenRole } from '../lib/base/config/connections.ts'
 import { AppError } from '../lib/base/errors.ts'
-import { allowDownloads } from '../lib/proxmox/grants.ts'
+import { allowDownloads } from '../lib/cluster/proxmox/grants.ts'
 import { applyPlan, type RoleToken } from '../lib/setup/apply-plan.ts'
 import type { SiteLabel } from '../lib/setup/config-text.ts'
 import { findAnsweringNode } from '../lib/setup/configured-nodes.ts'

@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import type { Clock } from '../lib/base/clock.ts'
 import type { ClusterConfig } from '../lib/base/config/cluster.ts'
 import type { Log } from '../lib/base/log.ts'
-import type { Check } from '../lib/checks/types.ts'
+import type { Check } from '../lib/cluster/checks/types.ts'
+import type { Wol } from '../lib/cluster/wake-on-lan/magic-packet.ts'
 import type { Auth } from '../lib/safety/accounts/auth.ts'
 import type { ProtectionSettings } from '../lib/safety/dependencies.ts'
-import type { Wol } from '../lib/wake-on-lan/magic-packet.ts'
 import type { LabControl } from '../routes/context.ts'
 import { addApplications } from './applications.ts'
 import { simulateCheck } from './checks.ts'
@@ -79,7 +79,7 @@ export const bringUpLab = async ({
     for (const guest of lab.world.guests) giveFiles(guest)
     const host = lab.world.guest(DOCKER_IN)
     if (host) giveDockerFiles(host, lab.world.docker)
-    // This folder is the consent to copies of files (lib/changes/copies.ts).
+    // This folder is the consent to copies of files (lib/cluster/changes/copies.ts).
     mkdirSync(join(data, 'secrets.file-copies'), { recursive: true, mode: 0o700 })
     // This file is the consent to kept versions (lib/versions/consent.ts).
     if (!existsSync(join(data, 'keep-versions')))

@@ -1,6 +1,6 @@
 /** Answers the service checks of simulated guests, which have an address but no servers. */
 
-import type { Check, Result } from '../lib/checks/types.ts'
+import type { Check, Result } from '../lib/cluster/checks/types.ts'
 import { hasLink, insideOf, systemOf } from './world/insides.ts'
 import { answerOn } from './world/listeners.ts'
 import { isCutOff } from './world/node-devices.ts'

@@ -1,5 +1,5 @@
-import { createAppLogs } from '../lib/app-logs/logs.ts'
 import type { OnStop } from '../lib/base/cleanup.ts'
+import { createAppLogs } from '../lib/cluster/applications/logs/logs.ts'
 import { createConsoles } from '../lib/consoles/consoles.ts'
 import { createWizardLock } from '../lib/setup/wizard/session-lock.ts'
 import { createVoice } from '../lib/voice/voice.ts'

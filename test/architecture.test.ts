@@ -347,7 +347,7 @@ architecture('only `ownerOf` says whose a backup, a snapshot or a check is', () 
       'routes/incidents/closer-look.ts',
     ],
   )
-  assert.equal(having(/vzdump\/extractconfig/), ['lib/proxmox/files/archives.ts'])
+  assert.equal(having(/vzdump\/extractconfig/), ['lib/cluster/proxmox/files/archives.ts'])
   assert.equal(having(/\.macs\??\.some\(.*\.macs\b/), ['lib/base/ownership.ts'])
   // Jobs and their tools get the checks of a guest from `JobSite.checksOf`.
   const ofJobs = /^lib\/(?:job-steps|(?:tools\/)?(?:restores|updates))\//

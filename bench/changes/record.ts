@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Db, openDb } from '../../lib/base/db/db.ts'
 import { migrate, readMigrations } from '../../lib/base/db/migrate.ts'
-import { createFileCopies, type FileCopies } from '../../lib/changes/copies.ts'
-import { type ChangeStore, createChangeStore } from '../../lib/changes/store.ts'
+import { createFileCopies, type FileCopies } from '../../lib/cluster/changes/copies.ts'
+import { type ChangeStore, createChangeStore } from '../../lib/cluster/changes/store.ts'
 
 export type BenchRecord = { data: string; db: Db; store: ChangeStore; copies: FileCopies }
 

@@ -8,8 +8,8 @@ import type { World } from '../../lab/world/world.ts'
 import { systemClock } from '../../lib/base/clock.ts'
 import type { Db } from '../../lib/base/db/db.ts'
 import { silentLog } from '../../lib/base/log.ts'
-import { createIdentity } from '../../lib/ssh/identity.ts'
-import { createSsh, type Ssh } from '../../lib/ssh/ssh.ts'
+import { createIdentity } from '../../lib/cluster/ssh/identity.ts'
+import { createSsh, type Ssh } from '../../lib/cluster/ssh/ssh.ts'
 
 const NAME = 'real-sshd'
 

@@ -1,4 +1,4 @@
-/** The files of a simulated guest, as the scripts of lib/changes/ list, read and write them. */
+/** The files of a simulated guest, as the scripts of lib/cluster/changes/ list, read and write them. */
 
 import { createHash } from 'node:crypto'
 import { isBelow } from '../../lib/base/sanitize.ts'

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
-import type { Ssh } from '../ssh/ssh.ts'
+import type { Ssh } from '../cluster/ssh/ssh.ts'
 import { WITHOUT_HOOKS, WITHOUT_SETTINGS, WITHOUT_SUBMODULES } from '../workspaces/plain-git.ts'
 import { EMPTY_TREE, findOlderFiles, joinUnseen, READ_START, type Start } from './older-files.ts'
 import { labelled, quoted, quotedPath } from './runner.ts'

@@ -2,7 +2,7 @@
 import { isIP } from 'node:net'
 import { agentOf } from '../base/agents.ts'
 import { AppError } from '../base/errors.ts'
-import type { Ssh } from '../ssh/ssh.ts'
+import type { Ssh } from '../cluster/ssh/ssh.ts'
 import { driverOf } from './agents/driver.ts'
 import { labelled, quotedPath } from './runner.ts'
 import type { ClaudeTarget } from './types.ts'

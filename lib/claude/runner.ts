@@ -4,8 +4,8 @@
  * repeated.
  */
 import { AppError } from '../base/errors.ts'
-import type { ExecResult } from '../ssh/exec.ts'
-import type { Ssh } from '../ssh/ssh.ts'
+import type { ExecResult } from '../cluster/ssh/exec.ts'
+import type { Ssh } from '../cluster/ssh/ssh.ts'
 
 /** Where a process runs: the SSH host, and a name for its folder. */
 export type ProcessRef = { host: string; name: string }

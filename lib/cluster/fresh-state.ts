@@ -1,6 +1,7 @@
 /** Decides whether the snapshot is recent enough to base a safety decision on. */
-import type { Vmid } from '../proxmox/types.ts'
+
 import type { Hardware } from './guest-inventory.ts'
+import type { Vmid } from './proxmox/types.ts'
 import type { ClusterSnapshot, GuestState, Part } from './state/types.ts'
 
 const isFresh = ({ at, limit }: Part, now: number) => at !== undefined && now - at <= limit

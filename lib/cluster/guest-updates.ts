@@ -2,11 +2,11 @@
 import { type Clock, days, hours, isWithin, seconds } from '../base/clock.ts'
 import { errorText, toAppError } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
-import { enterContainer } from '../proxmox/enter-guest.ts'
-import type { Vmid } from '../proxmox/types.ts'
-import type { Ssh } from '../ssh/ssh.ts'
 import { guestScript, type Machine, nodeMachine, runOn } from './machine.ts'
 import { runProbe, unreadable } from './probes/command.ts'
+import { enterContainer } from './proxmox/enter-guest.ts'
+import type { Vmid } from './proxmox/types.ts'
+import type { Ssh } from './ssh/ssh.ts'
 import type { ClusterSnapshot, GuestState } from './state/types.ts'
 
 type Newer = { name: string; from: string | undefined; to: string; isSecurity?: true }

@@ -2,11 +2,6 @@
 import { seconds } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { keyOf } from '../base/keys.ts'
-import { number, row, text } from '../proxmox/decode.ts'
-import { enterContainer } from '../proxmox/enter-guest.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
-import type { ExecResult } from '../ssh/exec.ts'
-import type { Ssh } from '../ssh/ssh.ts'
 import {
   type AgentError,
   buildAgentCall,
@@ -14,6 +9,11 @@ import {
   parseReply,
   REQUEST_MS,
 } from './inside/agent.ts'
+import { number, row, text } from './proxmox/decode.ts'
+import { enterContainer } from './proxmox/enter-guest.ts'
+import type { GuestRef } from './proxmox/guests.ts'
+import type { ExecResult } from './ssh/exec.ts'
+import type { Ssh } from './ssh/ssh.ts'
 
 export type Machine = GuestRef | { kind: 'node'; node: string; vmid?: undefined }
 

@@ -6,8 +6,8 @@ import type { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
 import * as z from 'zod'
 import { type Clock, seconds } from '../base/clock.ts'
-import { termproxy } from '../proxmox/console.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
+import { termproxy } from '../cluster/proxmox/console.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
 
 export type ConsoleEnd = { state: 'off' | 'closed' | 'failed'; message: string }
 export type ConsoleStatus = { state: 'open'; password?: string | undefined } | ConsoleEnd

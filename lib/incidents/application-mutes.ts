@@ -1,6 +1,6 @@
 /** Tells which problems the mute of an application covers. Pure. */
-import { findByCheck, findByService } from '../applications/find.ts'
-import type { Application } from '../applications/types.ts'
+import { findByCheck, findByService } from '../cluster/applications/find.ts'
+import type { Application } from '../cluster/applications/types.ts'
 import { failedServiceOf } from '../problems/failed-service.ts'
 import { detailOf, type Problem } from '../problems/problems.ts'
 

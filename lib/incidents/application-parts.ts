@@ -3,12 +3,12 @@
  * prove its recovery. One of those problems leads: the incident has its words and its repair. Pure.
  */
 
-import { findByCheck, findByService } from '../applications/find.ts'
-import type { Application } from '../applications/types.ts'
 import { minutes } from '../base/clock.ts'
 import { someOf } from '../base/format.ts'
 import { nameOf } from '../base/sanitize.ts'
 import { splitKey } from '../base/sites.ts'
+import { findByCheck, findByService } from '../cluster/applications/find.ts'
+import type { Application } from '../cluster/applications/types.ts'
 import { CORE, isCoreInDoubt } from '../cluster/inside/home-assistant.ts'
 import { decideStep } from '../outages/decide.ts'
 import { isStore } from '../outages/diagnosis/needs.ts'

@@ -2,10 +2,11 @@
  * Reads from the journal of a node how a guest ended. systemd logs "Deactivated successfully" for a
  * shutdown and for most crashes alike, so that line says nothing (test/recordings/guest-ends/).
  */
+
+import type { Vmid } from '../cluster/proxmox/types.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import type { EndSign } from '../cluster/state/past.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
-import type { Vmid } from '../proxmox/types.ts'
 
 /** `starting`: the guest is rebooting from inside, or is being started. */
 export type JournalSign = EndSign | 'starting'

@@ -1,13 +1,13 @@
 /** What has ended a problem, and whether its object works again. Pure. */
 
-import { findByService } from '../applications/find.ts'
-import { judgeService } from '../applications/state.ts'
-import type { Application } from '../applications/types.ts'
 import { minutes } from '../base/clock.ts'
 import { parseKey } from '../base/keys.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
 import { type EndCause, joinActions, type LoggedAction } from '../base/sentences/facts.ts'
 import { splitKey } from '../base/sites.ts'
+import { findByService } from '../cluster/applications/find.ts'
+import { judgeService } from '../cluster/applications/state.ts'
+import type { Application } from '../cluster/applications/types.ts'
 import type { Owner } from '../cluster/inside/types.ts'
 import { isListedIn } from '../outages/evidence/groups.ts'
 import { failedServiceOf } from '../problems/failed-service.ts'

@@ -4,8 +4,8 @@ import type { Db } from '../base/db/db.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import type { SiteId } from '../base/sites.ts'
+import type { Upid, Vmid } from '../cluster/proxmox/types.ts'
 import type { EndSign, GuestEnd } from '../cluster/state/past.ts'
-import type { Upid, Vmid } from '../proxmox/types.ts'
 
 export type GuestEndStore = {
   all: ReadonlyMap<Vmid, GuestEnd>

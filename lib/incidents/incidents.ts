@@ -3,7 +3,6 @@
  * it. Everything that says what is wrong reads from here.
  */
 
-import type { Application } from '../applications/types.ts'
 import { type Clock, days } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import { messageOf } from '../base/errors.ts'
@@ -14,6 +13,7 @@ import type { Log } from '../base/log.ts'
 import type { EndCause } from '../base/sentences/facts.ts'
 import { isServiceOutage } from '../base/sentences/problem.ts'
 import { keyIn, type SiteId, splitKey } from '../base/sites.ts'
+import type { Application } from '../cluster/applications/types.ts'
 import { isMachineKey } from '../cluster/state/machines.ts'
 import type { RecentUpdate } from '../cluster/state/past.ts'
 import { diagnosisOf } from '../outages/evidence/collect.ts'

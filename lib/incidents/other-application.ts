@@ -1,6 +1,6 @@
 /** Keeps work on one application apart from the problems of its neighbours. Pure. */
-import { findByCheck, findByService, listByName } from '../applications/find.ts'
-import type { Application } from '../applications/types.ts'
+import { findByCheck, findByService, listByName } from '../cluster/applications/find.ts'
+import type { Application } from '../cluster/applications/types.ts'
 import { failedServiceOf } from '../problems/failed-service.ts'
 import type { Problem } from '../problems/problems.ts'
 

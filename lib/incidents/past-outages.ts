@@ -1,5 +1,5 @@
 /** Finds the times in which a service of an object was down, from the timelines of its incidents. */
-import type { Span } from '../changes/types.ts'
+import type { Span } from '../cluster/changes/types.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { IncidentStore } from './store.ts'
 

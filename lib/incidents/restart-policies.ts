@@ -3,8 +3,8 @@
 import type { Clock } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import { refIn, type SiteId } from '../base/sites.ts'
+import type { Vmid } from '../cluster/proxmox/types.ts'
 import { DEFAULT_POLICY, type RestartPolicy } from '../cluster/state/past.ts'
-import type { Vmid } from '../proxmox/types.ts'
 
 export type RestartPolicies = {
   of(vmid: Vmid, site?: SiteId): RestartPolicy

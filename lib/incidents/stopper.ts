@@ -1,8 +1,8 @@
 /** Finds the task of Proxmox that explains why a guest is off. */
 
 import { minutes, seconds } from '../base/clock.ts'
+import { isStartTask } from '../cluster/proxmox/tasks/task-types.ts'
 import type { GuestState, TaskState } from '../cluster/state/types.ts'
-import { isStartTask } from '../proxmox/tasks/task-types.ts'
 
 /**
  * `intended`: somebody stopped the guest, or has never started it. `busy`: a task is about to start it.

@@ -4,8 +4,8 @@ import { type Clock, isWithin, minutes } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import { startHintIn } from '../base/failures/journal.ts'
 import type { Log } from '../base/log.ts'
+import type { Upid } from '../cluster/proxmox/types.ts'
 import { reportOf, type TaskReport } from '../cluster/state/past.ts'
-import type { Upid } from '../proxmox/types.ts'
 import type { SignReaderOptions } from './end-sign.ts'
 
 export type TaskReports = {

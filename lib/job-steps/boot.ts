@@ -1,7 +1,7 @@
 /** Tells a guest that boots slowly from one that gets no further. */
 import { seconds } from '../base/clock.ts'
 import type { Inside } from '../cluster/inside/types.ts'
-import type { Vmid } from '../proxmox/types.ts'
+import type { Vmid } from '../cluster/proxmox/types.ts'
 import type { JobSite } from './types.ts'
 
 /** A system that has stopped booting still reads a few blocks. */

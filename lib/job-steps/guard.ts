@@ -8,9 +8,9 @@ import { AppError, toAppError } from '../base/errors.ts'
 import { bytes } from '../base/format.ts'
 import { ownerOf } from '../base/ownership.ts'
 import { harmless } from '../base/sanitize.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
-import { isUsableBackup, storageOf } from '../proxmox/storage.ts'
-import type { StorageContent } from '../proxmox/types.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
+import { isUsableBackup, storageOf } from '../cluster/proxmox/storage.ts'
+import type { StorageContent } from '../cluster/proxmox/types.ts'
 import {
   type ApprovedGuest,
   changedKeys,

@@ -3,9 +3,9 @@
 import { keyOf } from '../base/keys.ts'
 import { keyIn, type SiteId } from '../base/sites.ts'
 import type { Machine } from '../cluster/machine.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
+import type { Vmid } from '../cluster/proxmox/types.ts'
 import type { Holds } from '../jobs/holds.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
-import type { Vmid } from '../proxmox/types.ts'
 
 export const guestKey = (site: SiteId, vmid: Vmid): string => keyIn(site, keyOf('guest', vmid))
 export const backupsKey = (site: SiteId, vmid: Vmid): string => keyIn(site, keyOf('backup', vmid))

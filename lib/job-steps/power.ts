@@ -2,10 +2,10 @@
 import { errorText, toAppError } from '../base/errors.ts'
 import type { FollowUp, Left } from '../base/job.ts'
 import type { SiteId } from '../base/sites.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
+import { requireSuccess } from '../cluster/proxmox/tasks/own-tasks.ts'
 import { mayPass } from '../jobs/patience.ts'
 import type { WindUpContext } from '../jobs/types.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
-import { requireSuccess } from '../proxmox/tasks/own-tasks.ts'
 import { runTask, type TaskSpec } from './task.ts'
 import type { JobSite, Step } from './types.ts'
 

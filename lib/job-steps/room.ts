@@ -1,7 +1,7 @@
 /** How much of a storage a guest takes, and how much must stay free. */
 
 import type { GuestKind } from '../base/conditions.ts'
-import type { StorageRow } from '../proxmox/types.ts'
+import type { StorageRow } from '../cluster/proxmox/types.ts'
 
 /** A full thin pool stops every guest on it, so this share stays free. */
 export const RESERVE = 0.05

@@ -1,10 +1,10 @@
 /** Reads the configuration of a guest or a backup: what ties it to its node. */
 
 import type { GuestKind } from '../base/conditions.ts'
-import { disksIn } from '../proxmox/guest-disks.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
-import { path } from '../proxmox/path.ts'
-import type { Vmid } from '../proxmox/types.ts'
+import { disksIn } from '../cluster/proxmox/guest-disks.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
+import { path } from '../cluster/proxmox/path.ts'
+import type { Vmid } from '../cluster/proxmox/types.ts'
 import type { JobSite } from './types.ts'
 
 export type Settings = Record<string, string>

@@ -2,8 +2,8 @@
 import { seconds, sleep } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { explain, quoteLine } from '../base/failures/decisive-lines.ts'
-import { findOwnTask, finishOrCancel, requireSuccess } from '../proxmox/tasks/own-tasks.ts'
-import type { Outcome, Upid, Vmid, Write } from '../proxmox/types.ts'
+import { findOwnTask, finishOrCancel, requireSuccess } from '../cluster/proxmox/tasks/own-tasks.ts'
+import type { Outcome, Upid, Vmid, Write } from '../cluster/proxmox/types.ts'
 import { memoryOf } from './step.ts'
 import type { JobSite, Step } from './types.ts'
 

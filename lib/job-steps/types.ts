@@ -1,21 +1,21 @@
 /** What the jobs for restores and updates work with. */
 
-import type { ApplicationsOf } from '../applications/types.ts'
 import type { Clock } from '../base/clock.ts'
 import type { TokenRole } from '../base/config/connections.ts'
 import type { SiteId } from '../base/sites.ts'
-import type { Changes } from '../changes/changes.ts'
-import type { CheckState } from '../checks/types.ts'
+import type { ApplicationsOf } from '../cluster/applications/types.ts'
 import type { BackupOwners } from '../cluster/backup-owners.ts'
+import type { Changes } from '../cluster/changes/changes.ts'
+import type { CheckState } from '../cluster/checks/types.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Connection, FileSystem, Inside } from '../cluster/inside/types.ts'
 import type { VirtualHost } from '../cluster/inside/virtual-hosts.ts'
+import type { Proxmox } from '../cluster/proxmox/client.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
+import type { Vmid } from '../cluster/proxmox/types.ts'
+import type { Ssh } from '../cluster/ssh/ssh.ts'
 import type { StepContext } from '../jobs/types.ts'
 import type { Diagnosis } from '../outages/record.ts'
-import type { Proxmox } from '../proxmox/client.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
-import type { Vmid } from '../proxmox/types.ts'
-import type { Ssh } from '../ssh/ssh.ts'
 
 /** One site, with the names that Proxmox has there. */
 export type JobSite = {

@@ -3,8 +3,8 @@ import { hours } from '../base/clock.ts'
 import type { TokenRole } from '../base/config/connections.ts'
 import { errorText, toAppError } from '../base/errors.ts'
 import { guestScript, nodeMachine, runOn } from '../cluster/machine.ts'
-import type { Params } from '../proxmox/path.ts'
-import type { Outcome, Write } from '../proxmox/types.ts'
+import type { Params } from '../cluster/proxmox/path.ts'
+import type { Outcome, Write } from '../cluster/proxmox/types.ts'
 import type { JobSite } from './types.ts'
 
 const VERBS = { POST: 'create', PUT: 'set', DELETE: 'delete' }

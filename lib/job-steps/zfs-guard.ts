@@ -1,8 +1,8 @@
 /** Proves on ZFS itself, right before a job destroys something, that it may and that ZFS will let it. */
 import { minutes } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
-import { disksIn } from '../proxmox/guest-disks.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
+import { disksIn } from '../cluster/proxmox/guest-disks.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
 import type { ApprovedGuest } from './guest-mark.ts'
 import { readSettings, type Settings } from './settings.ts'
 import type { JobSite } from './types.ts'

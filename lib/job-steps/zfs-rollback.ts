@@ -1,10 +1,10 @@
 /** Follows a rollback on ZFS that an action has begun outside a job. */
 import { minutes } from '../base/clock.ts'
 import { errorText, toAppError } from '../base/errors.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
+import { finishOrCancel, requireSuccess } from '../cluster/proxmox/tasks/own-tasks.ts'
+import type { Outcome, Write } from '../cluster/proxmox/types.ts'
 import { mayPass, patiently } from '../jobs/patience.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
-import { finishOrCancel, requireSuccess } from '../proxmox/tasks/own-tasks.ts'
-import type { Outcome, Write } from '../proxmox/types.ts'
 import { deleteZfsSnapshots, repeatRollback, whyNotStarted } from './destroy.ts'
 import type { ApprovedGuest } from './guest-mark.ts'
 import { leaveRunning } from './power.ts'

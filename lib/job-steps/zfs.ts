@@ -4,9 +4,9 @@ import { AppError, messageOf } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
 import { guestScript, nodeMachine, runOn } from '../cluster/machine.ts'
 import { END } from '../cluster/probes/command.ts'
-import type { Proxmox } from '../proxmox/client.ts'
-import { disksIn } from '../proxmox/guest-disks.ts'
-import type { Ssh } from '../ssh/ssh.ts'
+import type { Proxmox } from '../cluster/proxmox/client.ts'
+import { disksIn } from '../cluster/proxmox/guest-disks.ts'
+import type { Ssh } from '../cluster/ssh/ssh.ts'
 import type { Settings } from './settings.ts'
 
 /** A snapshot, or a bookmark, which is what a replication keeps of one. */

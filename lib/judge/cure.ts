@@ -1,8 +1,8 @@
 /** What a repair is meant to cure, and how that changes the weight of each fault. */
 
-import type { Application } from '../applications/types.ts'
 import { nameOf } from '../base/sanitize.ts'
-import type { CheckState } from '../checks/types.ts'
+import type { Application } from '../cluster/applications/types.ts'
+import type { CheckState } from '../cluster/checks/types.ts'
 import { downUnitsOf, isMissed } from '../cluster/inside/faults.ts'
 import { findMode } from '../cluster/inside/home-assistant.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'

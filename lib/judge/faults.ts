@@ -1,7 +1,7 @@
 /** What does not work after a change, and what each fault says about that change. Pure. */
 import { count } from '../base/format.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
-import type { CheckState } from '../checks/types.ts'
+import type { CheckState } from '../cluster/checks/types.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'
 import { meaningOf } from '../outages/reasons.ts'
 import type { Diagnosis } from '../outages/record.ts'

@@ -3,7 +3,7 @@
 import { seconds, sleep } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
-import type { CheckState } from '../checks/types.ts'
+import type { CheckState } from '../cluster/checks/types.ts'
 import { selectApplications } from '../cluster/inside/node-units.ts'
 import { parseLook } from '../cluster/inside/parse.ts'
 import { LOOK } from '../cluster/inside/script.ts'

@@ -1,5 +1,5 @@
 /** The checks of other guests and hosts that `dependsOn` ties to those of a guest. Pure. */
-import type { CheckState } from '../checks/types.ts'
+import type { CheckState } from '../cluster/checks/types.ts'
 import { parentIn } from '../outages/evidence/target.ts'
 
 const ancestorsOf = (all: readonly CheckState[], state: CheckState): CheckState[] => {

@@ -8,11 +8,11 @@
  * 4. Steps: decide.ts says of each repair in lib/problems/steps/ whether it runs now, at a time, on a click or never.
  */
 
-import { nameService } from '../applications/find.ts'
-import { listRemoved } from '../applications/removed.ts'
 import { harmless } from '../base/sanitize.ts'
-import type { WorkingVersion } from '../changes/working-version.ts'
-import type { CheckState } from '../checks/types.ts'
+import { nameService } from '../cluster/applications/find.ts'
+import { listRemoved } from '../cluster/applications/removed.ts'
+import type { WorkingVersion } from '../cluster/changes/working-version.ts'
+import type { CheckState } from '../cluster/checks/types.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'
 import { machineKey } from '../cluster/machine.ts'
 import type { MachineState } from '../cluster/state/machines.ts'

@@ -7,7 +7,7 @@ import type {
   FileChange,
   SettingChange,
   SmallestRevert,
-} from '../changes/types.ts'
+} from '../cluster/changes/types.ts'
 import type { Owner } from '../cluster/inside/types.ts'
 import type { RecentUpdate } from '../cluster/state/past.ts'
 import type { Flaw } from './errors/flaws.ts'

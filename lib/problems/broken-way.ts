@@ -3,8 +3,8 @@
 import { minutes } from '../base/clock.ts'
 import { isKeyOf, keyOf } from '../base/keys.ts'
 import { harmless } from '../base/sanitize.ts'
-import { machineOf } from '../checks/define.ts'
-import type { CheckState } from '../checks/types.ts'
+import { machineOf } from '../cluster/checks/define.ts'
+import type { CheckState } from '../cluster/checks/types.ts'
 import { diagnosisOf } from '../outages/evidence/collect.ts'
 import {
   applicationsIn,

@@ -5,9 +5,9 @@
 
 import { minutes } from '../base/clock.ts'
 import { harmless } from '../base/sanitize.ts'
-import { machineOf } from '../checks/define.ts'
-import { splitCheckName } from '../checks/names.ts'
-import type { CheckState } from '../checks/types.ts'
+import { machineOf } from '../cluster/checks/define.ts'
+import { splitCheckName } from '../cluster/checks/names.ts'
+import type { CheckState } from '../cluster/checks/types.ts'
 import { diagnosisOf, problemOfService } from '../outages/evidence/collect.ts'
 import { guestOf, isTroubled, namesOf } from '../outages/evidence/failing-checks.ts'
 import { groupFailingChecks } from '../outages/evidence/groups.ts'

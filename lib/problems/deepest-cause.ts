@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { keyOf } from '../base/keys.ts'
-import type { CheckState, ResultCode } from '../checks/types.ts'
+import type { CheckState, ResultCode } from '../cluster/checks/types.ts'
 import { machineKey } from '../cluster/machine.ts'
 import type { MachineState } from '../cluster/state/machines.ts'
 import {

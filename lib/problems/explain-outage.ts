@@ -1,13 +1,13 @@
 /** What the incident of failed checks says about their cause, and how urgent it is. Pure. */
 
-import { findByService } from '../applications/find.ts'
 import { minutes, seconds } from '../base/clock.ts'
 import { timeOfDay, withStop } from '../base/format.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
 import type { ProblemWords } from '../base/sentences/problem.ts'
 import { refIn } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
-import { isMovable } from '../checks/move.ts'
+import { findByService } from '../cluster/applications/find.ts'
+import { isMovable } from '../cluster/checks/move.ts'
 import { machineKey } from '../cluster/machine.ts'
 import { type MachineState, namePlace } from '../cluster/state/machines.ts'
 import type { GuestState } from '../cluster/state/types.ts'

@@ -3,6 +3,9 @@ import { hostOf } from '../base/address.ts'
 import { isFresh } from '../base/clock.ts'
 import { bytes } from '../base/format.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
+import type { Datastore } from '../cluster/pbs/types.ts'
+import type { StorageConfig } from '../cluster/proxmox/storage.ts'
+import type { Upid } from '../cluster/proxmox/types.ts'
 import { guestKey, guestName } from '../cluster/state/find-guest.ts'
 import { reportOf, type TaskReport } from '../cluster/state/past.ts'
 import type {
@@ -13,9 +16,6 @@ import type {
   Use,
 } from '../cluster/state/types.ts'
 import { hasLists, seesGuest } from '../outages/scene.ts'
-import type { Datastore } from '../pbs/types.ts'
-import type { StorageConfig } from '../proxmox/storage.ts'
-import type { Upid } from '../proxmox/types.ts'
 import type { Assessment, Finding, Rule, Scene } from './types.ts'
 
 export const nodeKey = ({ name }: NodeState) => keyOf('node', name)

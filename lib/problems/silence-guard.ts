@@ -1,11 +1,11 @@
 /** The last guard against silence: a check that stays down gets an incident, whatever has excused it. Pure. */
 import { minutes, seconds } from '../base/clock.ts'
 import { harmless } from '../base/sanitize.ts'
-import type { CheckState } from '../checks/types.ts'
+import type { CheckState } from '../cluster/checks/types.ts'
+import { isStartTask } from '../cluster/proxmox/tasks/task-types.ts'
 import { isShutDownOnPurpose, isWorkedOnByTask } from '../outages/evidence/excuses.ts'
 import { applicationsIn, guestOf, namesOf, resultsOf } from '../outages/evidence/failing-checks.ts'
 import { type CheckGroup, groupFailingChecks } from '../outages/evidence/groups.ts'
-import { isStartTask } from '../proxmox/tasks/task-types.ts'
 import type { Problem } from './problems.ts'
 import type { Scene } from './types.ts'
 

@@ -1,7 +1,7 @@
 /** How storages and guests depend on ZFS pools. Sizes in bytes. Pure. */
 import { isCutShortByPool } from '../cluster/guest-inventory.ts'
+import type { ZfsPool } from '../cluster/proxmox/zfs/pools.ts'
 import type { GuestState, StorageState, Use } from '../cluster/state/types.ts'
-import type { ZfsPool } from '../proxmox/zfs/pools.ts'
 import { type Manual, sh } from './manual.ts'
 import { storageConfigOf } from './scene.ts'
 import type { Scene } from './types.ts'

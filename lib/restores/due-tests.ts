@@ -1,9 +1,9 @@
 /** Which guests an approved schedule of restore tests covers, and which are due. Pure. */
 import { days, hours } from '../base/clock.ts'
 import { timeOfDay } from '../base/format.ts'
+import type { Vmid } from '../cluster/proxmox/types.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { JobSite } from '../job-steps/types.ts'
-import type { Vmid } from '../proxmox/types.ts'
 import { type Times, windowsAround } from '../schedules/window.ts'
 import type { JobServices } from './services.ts'
 import type { TestPlan } from './test-store.ts'

@@ -2,10 +2,10 @@
 import { minutes } from '../base/clock.ts'
 import { harmless } from '../base/sanitize.ts'
 import { guestScript, hasEnded, runOn } from '../cluster/machine.ts'
+import { disksIn } from '../cluster/proxmox/guest-disks.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
 import { readSettings } from '../job-steps/settings.ts'
 import type { JobSite } from '../job-steps/types.ts'
-import { disksIn } from '../proxmox/guest-disks.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
 
 const MOST_FILES = 20
 

@@ -3,10 +3,10 @@
 import { AppError } from '../base/errors.ts'
 import { type Identity, type Owner, ownerOf, uidIn } from '../base/ownership.ts'
 import { identityIn } from '../cluster/guest-inventory.ts'
+import { kindOf } from '../cluster/proxmox/files/archives.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
 import { pathOf, readSettings, type Settings } from '../job-steps/settings.ts'
 import type { JobSite } from '../job-steps/types.ts'
-import { kindOf } from '../proxmox/files/archives.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
 
 type PendingRow = { key: string; value?: string; pending?: string }
 

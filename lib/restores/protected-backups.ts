@@ -2,9 +2,9 @@
 import { minutes } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import type { SiteId } from '../base/sites.ts'
+import type { Vmid } from '../cluster/proxmox/types.ts'
 import { listBackups } from '../job-steps/guard.ts'
 import type { JobSite } from '../job-steps/types.ts'
-import type { Vmid } from '../proxmox/types.ts'
 
 /**
  * It is stored before the backup exists, so the sentence `note` in the notes of the backup identifies it.

@@ -2,12 +2,17 @@
 import { minutes } from '../base/clock.ts'
 import { NOT_OWN } from '../base/ownership.ts'
 import { harmless } from '../base/sanitize.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
+import { path } from '../cluster/proxmox/path.ts'
+import {
+  isSavedState,
+  isUnfinished,
+  isUsableBackup,
+  type Retention,
+} from '../cluster/proxmox/storage.ts'
+import type { StorageContent } from '../cluster/proxmox/types.ts'
 import { listBackups } from '../job-steps/guard.ts'
 import type { JobSite } from '../job-steps/types.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
-import { path } from '../proxmox/path.ts'
-import { isSavedState, isUnfinished, isUsableBackup, type Retention } from '../proxmox/storage.ts'
-import type { StorageContent } from '../proxmox/types.ts'
 import { readIdentity } from './ownership.ts'
 import type { PruneInput } from './prune-job.ts'
 import { retained, spared } from './retention.ts'

@@ -3,7 +3,7 @@
 import type { Db } from '../base/db/db.ts'
 import { keyIn, type SiteId } from '../base/sites.ts'
 import { toMachineKey } from '../cluster/machine.ts'
-import type { Vmid } from '../proxmox/types.ts'
+import type { Vmid } from '../cluster/proxmox/types.ts'
 import { type CopyStore, createCopyStore } from './copies/store.ts'
 import { createProtectionStore, type ProtectionStore } from './protected-backups.ts'
 import { createTestStore, type TestStore } from './test-store.ts'

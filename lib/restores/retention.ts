@@ -1,15 +1,15 @@
 /** Which backups a prune keeps. Pure. */
 import { days } from '../base/clock.ts'
 import { dateTime } from '../base/format.ts'
-import type { RestoreTest } from '../cluster/state/past.ts'
 import {
   isSavedState,
   isUnfinished,
   isUsableBackup,
   PERIODS,
   type Retention,
-} from '../proxmox/storage.ts'
-import type { StorageContent } from '../proxmox/types.ts'
+} from '../cluster/proxmox/storage.ts'
+import type { StorageContent } from '../cluster/proxmox/types.ts'
+import type { RestoreTest } from '../cluster/state/past.ts'
 
 export const SAVED_STATE_MS = days(7)
 

@@ -3,6 +3,8 @@ import { AppError } from '../base/errors.ts'
 import type { Left } from '../base/job.ts'
 import { harmless } from '../base/sanitize.ts'
 import { refIn } from '../base/sites.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
+import { SAVED_STATE_NOTE } from '../cluster/proxmox/storage.ts'
 import {
   deleteUpdateSnapshot,
   REFUSALS,
@@ -24,8 +26,6 @@ import { startContainers } from '../job-steps/start-containers.ts'
 import { once, recall, repeatable } from '../job-steps/step.ts'
 import type { InSite, JobSite, Step } from '../job-steps/types.ts'
 import { defineJob, type JobKind, type JobStep, type WindUpContext } from '../jobs/types.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
-import { SAVED_STATE_NOTE } from '../proxmox/storage.ts'
 import { backUp, requireNoOtherBackup } from './back-up.ts'
 import { SAVED_STATE_MS } from './retention.ts'
 import type { JobServices } from './services.ts'

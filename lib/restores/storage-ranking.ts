@@ -1,5 +1,5 @@
 /** Orders the backup storages of a node by what a backup on each would survive. Pure. */
-import type { StorageRow } from '../proxmox/types.ts'
+import type { StorageRow } from '../cluster/proxmox/types.ts'
 
 /** These lists have names of storages. */
 export type Surroundings = {

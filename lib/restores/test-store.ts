@@ -2,8 +2,8 @@
 
 import type { Db } from '../base/db/db.ts'
 import { guestRef, parseRef, type SiteId } from '../base/sites.ts'
+import type { Vmid } from '../cluster/proxmox/types.ts'
 import type { RestoreTest } from '../cluster/state/past.ts'
-import type { Vmid } from '../proxmox/types.ts'
 import type { Approved } from '../schedules/approval.ts'
 
 export type TestPlan = Approved & {

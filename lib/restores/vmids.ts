@@ -1,9 +1,9 @@
 /** Chooses the VMID of a restored guest, within what the datacenter option `next-id` allows. */
 
 import { AppError } from '../base/errors.ts'
+import type { ClusterCalls } from '../cluster/proxmox/cluster.ts'
+import type { Vmid } from '../cluster/proxmox/types.ts'
 import type { JobSite } from '../job-steps/types.ts'
-import type { ClusterCalls } from '../proxmox/cluster.ts'
-import type { Vmid } from '../proxmox/types.ts'
 import type { CopyStore } from './copies/store.ts'
 
 /** Far from the numbers that Proxmox suggests, so that the owner's next guest takes none of them. */

@@ -7,7 +7,7 @@ import { BlockList, isIP } from 'node:net'
 import type { Place } from '../base/address.ts'
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
-import { placeOf } from '../proxmox/tls.ts'
+import { placeOf } from '../cluster/proxmox/tls.ts'
 
 /** Resolves a host name to all its addresses. */
 export type Lookup = (host: string) => Promise<string[]>

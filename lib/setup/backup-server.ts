@@ -3,10 +3,10 @@ import type { Clock } from '../base/clock.ts'
 import type { Token } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
 import { tokenUser } from '../base/token-id.ts'
-import { createPbs, type Pbs, type Target } from '../pbs/client.ts'
-import { type Grant, type Role, roles } from '../pbs/rights.ts'
-import { filled, row, rows } from '../proxmox/decode.ts'
-import { type Params, path } from '../proxmox/path.ts'
+import { createPbs, type Pbs, type Target } from '../cluster/pbs/client.ts'
+import { type Grant, type Role, roles } from '../cluster/pbs/rights.ts'
+import { filled, row, rows } from '../cluster/proxmox/decode.ts'
+import { type Params, path } from '../cluster/proxmox/path.ts'
 
 type Account = { user: string; password: string; askOtp(): Promise<string> }
 

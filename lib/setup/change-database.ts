@@ -5,7 +5,7 @@ import type { Clock } from '../base/clock.ts'
 import { type Db, openDb } from '../base/db/db.ts'
 import { lockFolder } from '../base/db/lock.ts'
 import { migrate, readMigrations } from '../base/db/migrate.ts'
-import { createHostKeys, type HostKeys } from '../ssh/host-keys.ts'
+import { createHostKeys, type HostKeys } from '../cluster/ssh/host-keys.ts'
 
 type Options = { data: string; root: string; clock: Clock }
 

@@ -1,7 +1,7 @@
 /** Tests SSH to the nodes of a running installation. Stores nothing. */
 import type { Clock } from '../base/clock.ts'
 import type { IdentityConfig, SshHost } from '../base/config/connections.ts'
-import type { HostKey } from '../ssh/host-keys.ts'
+import type { HostKey } from '../cluster/ssh/host-keys.ts'
 import { testLogin, tryHostKey } from './ssh-key.ts'
 
 export type SshCheck = {

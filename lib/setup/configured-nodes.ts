@@ -1,7 +1,7 @@
 /** Connections to the nodes of an existing configuration, with the certificates that it trusts. */
 import type { Clock } from '../base/clock.ts'
 import { type ClusterConfig, tokenFor } from '../base/config/cluster.ts'
-import { placeOf } from '../proxmox/tls.ts'
+import { placeOf } from '../cluster/proxmox/tls.ts'
 import { loginByToken, type SessionOptions } from './first-connection.ts'
 
 export const optionsFor = (

@@ -7,9 +7,9 @@ import type { Place } from '../base/address.ts'
 import type { Clock } from '../base/clock.ts'
 import type { Token } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
-import { type Call, errorOf, type Method } from '../proxmox/errors.ts'
-import { formatPlace, type Trust } from '../proxmox/tls.ts'
-import { createLine } from '../proxmox/transport.ts'
+import { type Call, errorOf, type Method } from '../cluster/proxmox/errors.ts'
+import { formatPlace, type Trust } from '../cluster/proxmox/tls.ts'
+import { createLine } from '../cluster/proxmox/transport.ts'
 
 /** Milliseconds. Proxmox delays a refused login by 3 s, and a lock may take 10 s (measured). */
 const READ_MS = 8000

@@ -5,11 +5,11 @@
 import { type Clock, seconds } from '../base/clock.ts'
 import type { SshHost } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
-import { quote } from '../ssh/command.ts'
-import type { Login } from '../ssh/connect.ts'
-import { type HostKey, hostKeyOf } from '../ssh/host-keys.ts'
-import { createIdentity } from '../ssh/identity.ts'
-import { buildKeyCommand, COPY_SPARE_KEY } from '../ssh/spare-key.ts'
+import { quote } from '../cluster/ssh/command.ts'
+import type { Login } from '../cluster/ssh/connect.ts'
+import { type HostKey, hostKeyOf } from '../cluster/ssh/host-keys.ts'
+import { createIdentity } from '../cluster/ssh/identity.ts'
+import { buildKeyCommand, COPY_SPARE_KEY } from '../cluster/ssh/spare-key.ts'
 import type { FoundNode } from './nodes.ts'
 import {
   connectTo,

@@ -5,7 +5,7 @@
 import { X509Certificate } from 'node:crypto'
 import type { Place } from '../base/address.ts'
 import { messageOf } from '../base/errors.ts'
-import { formatPlace, type Learned, learnCertificate } from '../proxmox/tls.ts'
+import { formatPlace, type Learned, learnCertificate } from '../cluster/proxmox/tls.ts'
 import type { Session } from './first-connection.ts'
 
 export type FoundNode = {

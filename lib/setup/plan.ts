@@ -6,9 +6,9 @@
 
 import type { TokenRole } from '../base/config/connections.ts'
 import { AppError } from '../base/errors.ts'
-import type { Method } from '../proxmox/errors.ts'
-import { type StorageConfig, storageConfigs } from '../proxmox/storage.ts'
-import type { Version } from '../proxmox/types.ts'
+import type { Method } from '../cluster/proxmox/errors.ts'
+import { type StorageConfig, storageConfigs } from '../cluster/proxmox/storage.ts'
+import type { Version } from '../cluster/proxmox/types.ts'
 import { RESTORE_POOL } from '../restores/restore-pool.ts'
 import type { Params, Session } from './first-connection.ts'
 import { placesFrom } from './options.ts'

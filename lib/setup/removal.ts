@@ -1,5 +1,5 @@
 /** Plans the removal of what `plan.ts` has made in Proxmox. What anything else still uses stays. */
-import { TEMPLATES_ROLE } from '../proxmox/grants.ts'
+import { TEMPLATES_ROLE } from '../cluster/proxmox/grants.ts'
 import type { Session } from './first-connection.ts'
 import { roles } from './options.ts'
 import { commentOf, deleteWord, readExistingAccess, type Step, step, userOf } from './plan.ts'

@@ -4,7 +4,7 @@ import type { SiteConfig } from '../base/config/cluster.ts'
 import { type Identifiable, sharedSign } from '../base/config/sites.ts'
 import { AppError } from '../base/errors.ts'
 import { DEFAULT_SITE, type SiteId } from '../base/sites.ts'
-import { formatPlace, type Learned } from '../proxmox/tls.ts'
+import { formatPlace, type Learned } from '../cluster/proxmox/tls.ts'
 import { type FoundCluster, isSignedBy } from './nodes.ts'
 
 const signOfCertificate = (site: SiteConfig, { place, leaf }: Learned): string | undefined => {

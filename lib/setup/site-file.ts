@@ -13,7 +13,7 @@ import { writePrivateFile } from '../base/private-file.ts'
 import { DEFAULT_SITE, refIn, type SiteId, siteNamed } from '../base/sites.ts'
 import { didYouMean } from '../base/suggest.ts'
 import { documentOf } from '../base/yaml/document.ts'
-import type { HostKeys } from '../ssh/host-keys.ts'
+import type { HostKeys } from '../cluster/ssh/host-keys.ts'
 import type { RoleToken } from './apply-plan.ts'
 import {
   amendConfig,

@@ -1,6 +1,6 @@
 /** What the datacenter option `token-policy` of Proxmox VE 9.3 demands of a new token. */
 import { days, hours } from '../base/clock.ts'
-import { flag, number, row } from '../proxmox/decode.ts'
+import { flag, number, row } from '../cluster/proxmox/decode.ts'
 
 export type TokenTerms = {
   /** When it must expire, in seconds since the epoch. */

@@ -1,9 +1,9 @@
 /** Compares the privileges of a token with what its roles need. */
 
 import type { Token, TokenRole } from '../base/config/connections.ts'
-import { grantRole } from '../proxmox/grants.ts'
-import { held } from '../proxmox/rights.ts'
-import type { Permissions } from '../proxmox/types.ts'
+import { grantRole } from '../cluster/proxmox/grants.ts'
+import { held } from '../cluster/proxmox/rights.ts'
+import type { Permissions } from '../cluster/proxmox/types.ts'
 import type { RoleToken } from './apply-plan.ts'
 import { loginByToken, type SessionOptions } from './first-connection.ts'
 import {

@@ -1,5 +1,5 @@
 /** The commands that free space on a node. The job that frees a disk and the single tools both run them. */
-import type { GuestRef } from '../proxmox/guests.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
 
 export const CLEAN_PACKAGES = ['apt-get', 'clean']
 

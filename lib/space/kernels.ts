@@ -1,6 +1,6 @@
 /** The kernels that a node no longer needs. */
 import { matches, probeCommand, unreadable } from '../cluster/probes/command.ts'
-import type { ExecResult } from '../ssh/exec.ts'
+import type { ExecResult } from '../cluster/ssh/exec.ts'
 
 type Kernel = { name: string; version: string; size: number; isHeld: boolean }
 type Kernels = { installed: Kernel[]; needed: string[] }

@@ -1,7 +1,8 @@
 /** What takes the space of a disk, and what can be freed on it. Sizes in bytes, times in ms. */
+
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
 import type { StorageState, Use } from '../cluster/state/types.ts'
 import type { ApprovedGuest } from '../job-steps/guest-mark.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
 import type { PruneInput } from '../restores/prune-job.ts'
 
 /** The arguments that name a disk. A node alone means its root disk. */

@@ -3,7 +3,7 @@
  * browser loses nothing. It ends with the server, or 30 minutes after the last viewer left.
  */
 import { type Clock, minutes } from '../base/clock.ts'
-import type { Ssh } from '../ssh/ssh.ts'
+import type { Ssh } from '../cluster/ssh/ssh.ts'
 import { createFlow, type Flow } from './flow-control.ts'
 import { dataFrame, exitFrame } from './protocol.ts'
 import { createScreen } from './screen.ts'

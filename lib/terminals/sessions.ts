@@ -3,7 +3,7 @@
 import type { Clock } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
-import type { Ssh } from '../ssh/ssh.ts'
+import type { Ssh } from '../cluster/ssh/ssh.ts'
 import type { Control } from './protocol.ts'
 import { openServerPty, type ServerPty } from './server-pty.ts'
 import type { Terminal } from './store.ts'

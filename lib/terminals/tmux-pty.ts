@@ -1,5 +1,5 @@
 /** A viewer of a tmux session, with its own tmux client in a PTY. tmux redraws it by itself. */
-import type { Ssh } from '../ssh/ssh.ts'
+import type { Ssh } from '../cluster/ssh/ssh.ts'
 import { createFlow } from './flow-control.ts'
 import { dataFrame } from './protocol.ts'
 import type { Terminal } from './store.ts'

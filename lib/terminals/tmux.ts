@@ -4,7 +4,7 @@
  * same group, because clients of one session share the current window (tmux 3.3a). To attach by
  * hand: `tmux -L jarvis attach`.
  */
-import { quote, WIDER_PATH } from '../ssh/command.ts'
+import { quote, WIDER_PATH } from '../cluster/ssh/command.ts'
 
 /** `-u`: SSH passes no locale, and in the C locale tmux replaces every non-ASCII byte by `_`. */
 const TMUX = ['tmux', '-u', '-L', 'jarvis', '-f', '/dev/null']

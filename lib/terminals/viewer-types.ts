@@ -1,5 +1,5 @@
 /** Types of the connection between a viewer and a terminal. */
-import type { Pty } from '../ssh/ssh.ts'
+import type { Pty } from '../cluster/ssh/ssh.ts'
 import type { Meta } from './protocol.ts'
 import type { Mode } from './tickets.ts'
 

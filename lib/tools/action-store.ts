@@ -10,7 +10,7 @@ import { parseSealed, sealJson } from '../base/db/sealed-texts.ts'
 import { quotesFile } from '../base/hidden-commands.ts'
 import type { Requester } from '../base/requester.ts'
 import type { ActionFacts } from '../base/sentences/facts.ts'
-import type { Upid } from '../proxmox/types.ts'
+import type { Upid } from '../cluster/proxmox/types.ts'
 import type { AuditLog } from '../safety/audit/audit-log.ts'
 import type { Tier } from '../safety/tiers.ts'
 

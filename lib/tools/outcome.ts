@@ -2,7 +2,7 @@
 import { AppError } from '../base/errors.ts'
 import { reasonIn } from '../base/failures/reasons.ts'
 import { clean } from '../base/log.ts'
-import type { Outcome } from '../proxmox/types.ts'
+import type { Outcome } from '../cluster/proxmox/types.ts'
 import type { Action, ActionState } from './action-store.ts'
 import type { ActionTool, ReadBack } from './define-tool.ts'
 
@@ -91,7 +91,7 @@ export const describeFailedStart = (
   back: ReadBack,
 ): Ending => {
   const what = `${tool.words.noun} of ${action.label}`
-  // Proxmox may have run a request that was sent but not answered (lib/proxmox/request.ts).
+  // Proxmox may have run a request that was sent but not answered (lib/cluster/proxmox/request.ts).
   if (why.details?.sent === 'yes') {
     const text = `${what}: outcome unknown. ${why.message} ${back.text}`
     return { state: 'unknown', text, error: failedError(text, why.next) }

@@ -1,7 +1,7 @@
 /** Remembers which hosts and guests can run read-only commands in a sandbox. */
 import { type Clock, isWithin, minutes } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
-import { type Missing, missingFor, SANDBOX_CHECK } from '../ssh/check-sandbox.ts'
+import { type Missing, missingFor, SANDBOX_CHECK } from '../cluster/ssh/check-sandbox.ts'
 import type { CommandResult } from './nodes/command-tool.ts'
 
 export type Sandboxes = {

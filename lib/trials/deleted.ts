@@ -1,8 +1,9 @@
 /** The kind that creates the deleted containers of an application again. It replaces nothing, so they stay even if they fail. */
-import { findByService } from '../applications/find.ts'
+
 import { minutes } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { someOf } from '../base/format.ts'
+import { findByService } from '../cluster/applications/find.ts'
 import type { Owner } from '../cluster/inside/types.ts'
 import { machineKey } from '../cluster/machine.ts'
 import { once } from '../job-steps/step.ts'

@@ -1,7 +1,7 @@
 /** Tells the changes that a job of Jarvis has made from those that somebody made by hand. */
 import { minutes, seconds } from '../base/clock.ts'
 import type { Job } from '../base/job.ts'
-import type { Change, Span } from '../changes/types.ts'
+import type { Change, Span } from '../cluster/changes/types.ts'
 import { CHANGE, RETURN, type TrialInput } from './types.ts'
 
 export type Origin = { is: 'edit' | 'revert' | 'undo'; job: number }

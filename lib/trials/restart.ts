@@ -1,5 +1,5 @@
 /** The kind that changes nothing, so that the job only restarts and judges an application. */
-import { judgeService } from '../applications/state.ts'
+import { judgeService } from '../cluster/applications/state.ts'
 import { machineKey } from '../cluster/machine.ts'
 import type { Start, TrialKind } from './types.ts'
 

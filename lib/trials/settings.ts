@@ -1,14 +1,14 @@
 /** The kind for the settings that a guest has in Proxmox. */
 import { AppError } from '../base/errors.ts'
-import { keysNotSet, paramsOf } from '../changes/settings.ts'
-import type { SettingChange } from '../changes/types.ts'
+import { keysNotSet, paramsOf } from '../cluster/changes/settings.ts'
+import type { SettingChange } from '../cluster/changes/types.ts'
+import { requireSuccess } from '../cluster/proxmox/tasks/own-tasks.ts'
 import { rebootGuest } from '../job-steps/destroy.ts'
 import { eventsSince, seeGuest } from '../job-steps/guest-mark.ts'
 import { isRunning, startGuest } from '../job-steps/power.ts'
 import { pathOf } from '../job-steps/settings.ts'
 import { once } from '../job-steps/step.ts'
 import { writerOf } from '../job-steps/writer.ts'
-import { requireSuccess } from '../proxmox/tasks/own-tasks.ts'
 import { refuse, requireGuest } from './run.ts'
 import { CANNOT_UNDO, type TrialKind, type TrialRun } from './types.ts'
 

@@ -1,9 +1,9 @@
 /** A trial is one attempt at a repair: keep, change, judge, and undo if it is broken. `kinds.ts` lists its kinds. */
 
-import type { Application } from '../applications/types.ts'
 import type { Left } from '../base/job.ts'
-import type { GoingBack } from '../changes/data/inspect.ts'
-import type { Change, Difference, FaultyFile, FileVersion } from '../changes/types.ts'
+import type { Application } from '../cluster/applications/types.ts'
+import type { GoingBack } from '../cluster/changes/data/inspect.ts'
+import type { Change, Difference, FaultyFile, FileVersion } from '../cluster/changes/types.ts'
 import type { Owner } from '../cluster/inside/types.ts'
 import type { Machine } from '../cluster/machine.ts'
 import type { Room } from '../job-steps/guard.ts'

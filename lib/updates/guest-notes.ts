@@ -1,6 +1,6 @@
 /** What the steps of a guest's update store for each other. Stored jobs go by these names. */
 import { count } from '../base/format.ts'
-import type { FoundData } from '../changes/data/inspect.ts'
+import type { FoundData } from '../cluster/changes/data/inspect.ts'
 import { HAD_NEWER, type REFUSALS } from '../job-steps/destroy.ts'
 import type { Room } from '../job-steps/guard.ts'
 import type { ApprovedGuest, GuestMark } from '../job-steps/guest-mark.ts'

@@ -8,7 +8,7 @@ import {
   findEmptyStart,
   inspectData,
   inspectElsewhere,
-} from '../changes/data/inspect.ts'
+} from '../cluster/changes/data/inspect.ts'
 import { guard } from '../job-steps/guard.ts'
 import type { Step } from '../job-steps/types.ts'
 import { awaitVerdict, PROVES_MS } from '../judge/verdict.ts'

@@ -2,7 +2,8 @@
 
 import { toAppError } from '../base/errors.ts'
 import type { FollowUp, Left } from '../base/job.ts'
-import { inspectElsewhere } from '../changes/data/inspect.ts'
+import { inspectElsewhere } from '../cluster/changes/data/inspect.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
 import { REFUSALS, whyNotStarted } from '../job-steps/destroy.ts'
 import { awaitIdle, eventsSince, seeGuest } from '../job-steps/guest-mark.ts'
 import { guestKey } from '../job-steps/holds.ts'
@@ -13,7 +14,6 @@ import type { JobSite } from '../job-steps/types.ts'
 import { seeZfs } from '../job-steps/zfs-guard.ts'
 import { isOnZfs, newerAreInTheWay } from '../job-steps/zfs-losses.ts'
 import type { WindUpContext } from '../jobs/types.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
 import {
   AFTER,
   BACK,

@@ -2,7 +2,7 @@
 
 import type { Db } from '../base/db/db.ts'
 import { guestRef, type SiteId } from '../base/sites.ts'
-import type { Vmid } from '../proxmox/types.ts'
+import type { Vmid } from '../cluster/proxmox/types.ts'
 import type { Advisory } from './application/advisories.ts'
 import type { ApplicationLook } from './application/look.ts'
 import { dropHolds, type Hold, isSuperseded } from './former/holds.ts'

@@ -3,10 +3,10 @@ import { seconds } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
 import { guestScript, nodeMachine, runOn } from '../cluster/machine.ts'
+import { nameDaemons, whyCephNeeds } from '../cluster/proxmox/ceph/daemons.ts'
+import { flag, text } from '../cluster/proxmox/decode.ts'
+import { listOf, needed } from '../cluster/proxmox/decode-strictly.ts'
 import type { JobSite } from '../job-steps/types.ts'
-import { nameDaemons, whyCephNeeds } from '../proxmox/ceph/daemons.ts'
-import { flag, text } from '../proxmox/decode.ts'
-import { listOf, needed } from '../proxmox/decode-strictly.ts'
 
 type Site = Pick<JobSite, 'proxmox' | 'ssh'>
 

@@ -3,6 +3,8 @@
 import { minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { parseStartOrder } from '../cluster/guest-inventory.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
+import type { TaskRow } from '../cluster/proxmox/types.ts'
 import { requireApproval } from '../job-steps/guard.ts'
 import {
   type Mover,
@@ -18,8 +20,6 @@ import { readSettings } from '../job-steps/settings.ts'
 import { runTask } from '../job-steps/task.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import { mayPass } from '../jobs/patience.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
-import type { TaskRow } from '../proxmox/types.ts'
 import { type Moved, nodeRecord } from './node-record.ts'
 import { awaitNode } from './node-safety.ts'
 

@@ -3,10 +3,10 @@ import { minutes } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
 import { guestScript } from '../cluster/machine.ts'
+import type { HaStatus } from '../cluster/proxmox/cluster.ts'
+import type { Vmid } from '../cluster/proxmox/types.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import { writeOnNode } from '../job-steps/writer.ts'
-import type { HaStatus } from '../proxmox/cluster.ts'
-import type { Vmid } from '../proxmox/types.ts'
 import { awaitNode } from './node-safety.ts'
 
 /** The API has no call for it. */

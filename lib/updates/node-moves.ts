@@ -1,9 +1,9 @@
 /** Plans where the running guests of a node go for its reboot. */
 import { AppError } from '../base/errors.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
+import type { Vmid } from '../cluster/proxmox/types.ts'
 import { isOffTarget, type Mover, occupy, readMover, readPlace } from '../job-steps/migration.ts'
 import type { JobSite } from '../job-steps/types.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
-import type { Vmid } from '../proxmox/types.ts'
 import { guestsOn, type Move, whyStays } from './node-guests.ts'
 import { migratesAtShutdown } from './node-ha.ts'
 

@@ -4,9 +4,9 @@
  * again, which would erase them.
  */
 import { minutes, seconds, sleep } from '../base/clock.ts'
+import { cephDaemonsOn, nameDaemons } from '../cluster/proxmox/ceph/daemons.ts'
 import { requireApproval } from '../job-steps/guard.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
-import { cephDaemonsOn, nameDaemons } from '../proxmox/ceph/daemons.ts'
 import { clearNoout, readOsds, setNoout } from './node-ceph.ts'
 import { nodeRecord } from './node-record.ts'
 import { awaitNode } from './node-safety.ts'

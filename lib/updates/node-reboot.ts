@@ -2,11 +2,11 @@
 import { minutes } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
+import type { Vmid } from '../cluster/proxmox/types.ts'
 import { rebootNode } from '../job-steps/destroy.ts'
 import { requireApproval } from '../job-steps/guard.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
-import type { Vmid } from '../proxmox/types.ts'
 import { type Boot, readBoot } from './node-boot.ts'
 import {
   awaitStartall,

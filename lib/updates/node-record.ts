@@ -1,7 +1,8 @@
 /** What the steps of a node's update store for each other. */
+
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
 import type { Sizes } from '../job-steps/migration.ts'
 import { defineRecord } from '../job-steps/record.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
 
 /** The reboot: when it was asked for, the uptime then, and the guests that went down with it. */
 export type Asked = {

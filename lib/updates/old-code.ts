@@ -3,9 +3,9 @@ import { AppError } from '../base/errors.ts'
 import { nameOf } from '../base/sanitize.ts'
 import { HAS_OPENRC } from '../cluster/inside/script.ts'
 import { guestScript, runOn } from '../cluster/machine.ts'
+import type { GuestRef } from '../cluster/proxmox/guests.ts'
 import { once } from '../job-steps/step.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
 import { causeIn, detachedScript, follow, newRunName } from './detached.ts'
 
 /** Logins and jobs, which end by themselves. */

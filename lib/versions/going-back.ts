@@ -1,7 +1,7 @@
 /** Finds the changes whose revert brings a replaced version back. */
 
-import type { Change } from '../changes/types.ts'
-import type { WorkingVersion } from '../changes/working-version.ts'
+import type { Change } from '../cluster/changes/types.ts'
+import type { WorkingVersion } from '../cluster/changes/working-version.ts'
 import { toVersionId } from './image/keeper.ts'
 
 /** These are arguments of `change_revert`. */

@@ -1,4 +1,4 @@
-import type { Version } from '../changes/working-version.ts'
+import type { Version } from '../cluster/changes/working-version.ts'
 import { imageKeeper } from './image/keeper.ts'
 import { packageKeeper } from './packages.ts'
 import { programKeeper } from './program/keeper.ts'

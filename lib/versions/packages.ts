@@ -1,6 +1,6 @@
 /** Keeps the file of each package that a service uses, because many repositories serve only the newest version. */
 
-import type { InstalledVersion } from '../changes/working-version.ts'
+import type { InstalledVersion } from '../cluster/changes/working-version.ts'
 import { RUN_IN } from './scripts.ts'
 import type { Keeper } from './types.ts'
 

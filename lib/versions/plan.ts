@@ -1,8 +1,8 @@
 /** Decides which copies a machine gets, and which it gives up. */
 import { days, isWithin } from '../base/clock.ts'
-import { isWorking } from '../changes/services/surveyor.ts'
-import type { Inspection } from '../changes/version-store.ts'
-import type { WorkingVersion } from '../changes/working-version.ts'
+import { isWorking } from '../cluster/changes/services/surveyor.ts'
+import type { Inspection } from '../cluster/changes/version-store.ts'
+import type { WorkingVersion } from '../cluster/changes/working-version.ts'
 import type { Inside } from '../cluster/inside/types.ts'
 import { isSameSubject } from './record.ts'
 import { FULL_PERCENT, findDisk, measureLack, TIGHT_PERCENT } from './room.ts'

@@ -1,7 +1,11 @@
 /** Decides which installed versions have worked, and notes when they were replaced. */
 import { days, seconds } from '../base/clock.ts'
-import { isUnproved, isWorking, type Sighting } from '../changes/services/surveyor.ts'
-import type { InstalledVersion, Version, WorkingVersion } from '../changes/working-version.ts'
+import { isUnproved, isWorking, type Sighting } from '../cluster/changes/services/surveyor.ts'
+import type {
+  InstalledVersion,
+  Version,
+  WorkingVersion,
+} from '../cluster/changes/working-version.ts'
 
 /** The time of a start varies by this much between surveys. */
 const ROUNDING_MS = seconds(5)

@@ -1,5 +1,5 @@
 /** The run that makes, inspects and deletes the copies in a machine. Sizes in KiB. */
-import { KEPT_IN } from '../changes/types.ts'
+import { KEPT_IN } from '../cluster/changes/types.ts'
 import { KEEPING_MARK } from '../cluster/inside/activity.ts'
 import { guestScript } from '../cluster/machine.ts'
 import { KEEPS_FREE_PERCENT, LARGE_DISK, LEAST_FOR_UPDATE, UPDATE_PERCENT } from './room.ts'

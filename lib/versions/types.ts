@@ -1,7 +1,7 @@
 /** An updater deletes the former version, so Jarvis keeps each version in its machine while it works. */
-import type { Survey } from '../changes/services/types.ts'
-import { KEPT_IN } from '../changes/types.ts'
-import type { InstalledVersion } from '../changes/working-version.ts'
+import type { Survey } from '../cluster/changes/services/types.ts'
+import { KEPT_IN } from '../cluster/changes/types.ts'
+import type { InstalledVersion } from '../cluster/changes/working-version.ts'
 
 export type Keeper = {
   /** Pure. */

@@ -1,11 +1,11 @@
 /** Lists the ways back that an application has before it breaks, the mildest first. */
 
-import type { WayBack } from '../applications/json.ts'
-import type { Application } from '../applications/types.ts'
-import { isFileOf } from '../changes/services/compare.ts'
-import { listSupervisedWays } from '../changes/services/supervised.ts'
-import type { ServiceState } from '../changes/services/types.ts'
-import type { WorkingVersion } from '../changes/working-version.ts'
+import type { WayBack } from '../cluster/applications/json.ts'
+import type { Application } from '../cluster/applications/types.ts'
+import { isFileOf } from '../cluster/changes/services/compare.ts'
+import { listSupervisedWays } from '../cluster/changes/services/supervised.ts'
+import type { ServiceState } from '../cluster/changes/services/types.ts'
+import type { WorkingVersion } from '../cluster/changes/working-version.ts'
 import { findMachine } from '../cluster/state/machines.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import type { UpdateServices } from '../updates/services.ts'

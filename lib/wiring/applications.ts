@@ -1,6 +1,6 @@
-import { type Applications, createApplications } from '../applications/applications.ts'
-import { createApplicationStore } from '../applications/store.ts'
 import type { OnStop } from '../base/cleanup.ts'
+import { type Applications, createApplications } from '../cluster/applications/applications.ts'
+import { createApplicationStore } from '../cluster/applications/store.ts'
 import type { Needs } from './services.ts'
 
 export const openApplications = (

@@ -1,7 +1,7 @@
 import type { OnStop } from '../base/cleanup.ts'
 import { seconds } from '../base/clock.ts'
 import { openKnownSecrets } from '../base/mask/mask.ts'
-import { type BackupServers, createBackupServers } from '../pbs/servers.ts'
+import { type BackupServers, createBackupServers } from '../cluster/pbs/servers.ts'
 import type { Needs } from './services.ts'
 
 /** They are polled after `start()`. */

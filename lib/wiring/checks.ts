@@ -1,12 +1,14 @@
 import type { OnStop } from '../base/cleanup.ts'
 import { parseKey } from '../base/keys.ts'
 import { splitKey } from '../base/sites.ts'
-import { type Checks, createChecks } from '../checks/checks.ts'
-import { machineOf } from '../checks/define.ts'
-import { runCheck } from '../checks/run/run.ts'
-import type { Check, CheckState, GuestSighting } from '../checks/types.ts'
+import { type Checks, createChecks } from '../cluster/checks/checks.ts'
+import { machineOf } from '../cluster/checks/define.ts'
+import { runCheck } from '../cluster/checks/run/run.ts'
+import type { Check, CheckState, GuestSighting } from '../cluster/checks/types.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'
 import { machineKey } from '../cluster/machine.ts'
+import { sshOfSite } from '../cluster/sites/site-ssh.ts'
+import type { Site } from '../cluster/sites/types.ts'
 import { findMachine } from '../cluster/state/machines.ts'
 import { createLockedRedis, type RedisPlace } from '../outages/evidence/locked-redis.ts'
 import {
@@ -16,8 +18,6 @@ import {
   ownerOfPort,
   serviceOf,
 } from '../outages/evidence/target.ts'
-import { sshOfSite } from '../sites/site-ssh.ts'
-import type { Site } from '../sites/types.ts'
 import type { Needs } from './services.ts'
 
 type ForChecks = Needs<

@@ -1,8 +1,8 @@
 /** Gives a new demo a past, so that its first visitor sees Jarvis at work. */
 
 import type { CheckDefinition } from '../base/config/checks.ts'
-import { createCheckStore } from '../checks/store.ts'
-import type { Hour, Outage } from '../checks/types.ts'
+import { createCheckStore } from '../cluster/checks/store.ts'
+import type { Hour, Outage } from '../cluster/checks/types.ts'
 import type { RestoreTest } from '../cluster/state/past.ts'
 import type { Needs } from './services.ts'
 

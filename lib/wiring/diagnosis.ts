@@ -1,15 +1,15 @@
 /** What the rules of one site get for the diagnosis of its failed checks. */
 
-import type { ApplicationsOf } from '../applications/types.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { seconds } from '../base/clock.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import { keyIn } from '../base/sites.ts'
+import type { ApplicationsOf } from '../cluster/applications/types.ts'
 import { OBSTACLES } from '../cluster/inside/obstacles.ts'
+import { sshOfSite } from '../cluster/sites/site-ssh.ts'
+import type { Site } from '../cluster/sites/types.ts'
 import { createExaminer } from '../outages/evidence/examiner.ts'
 import type { DiagnosisReaders } from '../problems/types.ts'
-import { sshOfSite } from '../sites/site-ssh.ts'
-import type { Site } from '../sites/types.ts'
 import { checksIn } from './checks.ts'
 import type { Needs } from './services.ts'
 

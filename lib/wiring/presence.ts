@@ -4,10 +4,10 @@ import { keyOf } from '../base/keys.ts'
 import { keyIn, splitKey } from '../base/sites.ts'
 import { ACTIVITY, type Activity, parseActivity } from '../cluster/inside/activity.ts'
 import { machineKey, runOn } from '../cluster/machine.ts'
+import { sshOfSite } from '../cluster/sites/site-ssh.ts'
 import { findMachine } from '../cluster/state/machines.ts'
 import { createAnnouncements } from '../outages/presence/announcements.ts'
 import { createPresence, type Presence } from '../outages/presence/presence.ts'
-import { sshOfSite } from '../sites/site-ssh.ts'
 import type { Needs } from './services.ts'
 
 const TIME_LIMIT_MS = seconds(15)

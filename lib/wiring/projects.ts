@@ -1,9 +1,9 @@
 import type { OnStop } from '../base/cleanup.ts'
 import { sleep } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
+import { sshOfSite } from '../cluster/sites/site-ssh.ts'
 import { createEnvironmentStore } from '../environments/build/store.ts'
 import { createProjects } from '../projects/projects.ts'
-import { sshOfSite } from '../sites/site-ssh.ts'
 import type { Needs } from './services.ts'
 
 const scheduler = {

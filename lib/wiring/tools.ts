@@ -1,14 +1,14 @@
 import type { OnStop } from '../base/cleanup.ts'
 import { seconds } from '../base/clock.ts'
 import { tokenFor } from '../base/config/cluster.ts'
+import { sshOfSite } from '../cluster/sites/site-ssh.ts'
+import type { Site } from '../cluster/sites/types.ts'
+import { createWaker } from '../cluster/wake-on-lan/wake.ts'
 import { readFileConsent } from '../llm/file-consent.ts'
-import { sshOfSite } from '../sites/site-ssh.ts'
-import type { Site } from '../sites/types.ts'
 import { connectQuestions } from '../tools/claude/question-approvals.ts'
 import { createToolExecutor } from '../tools/execute.ts'
 import { withdrawFulfilled } from '../tools/fulfilled-approvals.ts'
 import type { ToolExecutor, ToolExecutorOptions, ToolSite } from '../tools/types.ts'
-import { createWaker } from '../wake-on-lan/wake.ts'
 import type { Needs } from './services.ts'
 
 type ForAccess = Needs<'config' | 'machines' | 'ssh' | 'hasSshKey'>

@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { isFresh } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { eachSite } from '../../lib/sites/rows.ts'
+import { eachSite } from '../../lib/cluster/sites/rows.ts'
 import { judgeBackupAges } from '../backups/metrics.ts'
 import { sendJson } from '../http/respond.ts'
 import { route } from '../http/route.ts'

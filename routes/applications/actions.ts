@@ -1,10 +1,10 @@
 /** The buttons that restart and stop an application. */
 import * as z from 'zod'
-import type { JudgedApplication } from '../../lib/applications/types.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { parseKey } from '../../lib/base/keys.ts'
 import { refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
 import { machineArgs } from '../cluster/machines.ts'
 import { actionDone } from '../cluster/schemas.ts'

@@ -1,7 +1,8 @@
 /** Gathers what the address of an application follows from. */
-import { findAddress } from '../../lib/applications/address.ts'
-import type { JudgedApplication } from '../../lib/applications/types.ts'
+
 import { keyIn } from '../../lib/base/sites.ts'
+import { findAddress } from '../../lib/cluster/applications/address.ts'
+import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { machineKey } from '../../lib/cluster/machine.ts'
 import { listMachines } from '../../lib/cluster/state/machines.ts'
 import { addressOf } from '../checks/form.ts'

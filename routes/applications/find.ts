@@ -1,6 +1,6 @@
-import type { JudgedApplication } from '../../lib/applications/types.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import type { AppContext } from '../context.ts'
 
 export const APP_PARAMS = { id: 'The id of the application, as /api/applications lists it.' }

@@ -1,9 +1,10 @@
 /** Finds the incidents, outages, changes and actions of an application. */
-import type { JudgedApplication } from '../../lib/applications/types.ts'
+
 import { days } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { isMerged } from '../../lib/base/sentences/facts.ts'
 import { keyIn } from '../../lib/base/sites.ts'
+import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { findRepaired } from '../../lib/incidents/application-mutes.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { findOrigin } from '../../lib/trials/origin.ts'

@@ -1,9 +1,10 @@
 /** Gathers what Jarvis could put back for an application, and which of its data no backup covers. */
-import type { JudgedApplication } from '../../lib/applications/types.ts'
+
 import { parseKey } from '../../lib/base/keys.ts'
 import { isBelow } from '../../lib/base/sanitize.ts'
 import { refIn } from '../../lib/base/sites.ts'
-import type { ServiceState } from '../../lib/changes/services/types.ts'
+import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
+import type { ServiceState } from '../../lib/cluster/changes/services/types.ts'
 import { listWaysBack } from '../../lib/versions/ways-back.ts'
 import type { Protection } from '../../views/applications/protection.ts'
 import { createJudge } from '../backups/judge.ts'

@@ -1,5 +1,5 @@
 import * as z from 'zod'
-import { STATES } from '../../lib/applications/types.ts'
+import { STATES } from '../../lib/cluster/applications/types.ts'
 import type { ListedTile } from '../../views/applications/apps.ts'
 
 export const appRow = () =>

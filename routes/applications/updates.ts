@@ -1,8 +1,9 @@
 /** Selects the rows of /updates that concern an application. */
-import { listByName } from '../../lib/applications/find.ts'
-import type { JudgedApplication } from '../../lib/applications/types.ts'
+
 import { keyOf } from '../../lib/base/keys.ts'
 import { keyIn } from '../../lib/base/sites.ts'
+import { listByName } from '../../lib/cluster/applications/find.ts'
+import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import type { LeftImage } from '../../lib/updates/images/types.ts'
 import type { AppUpdates } from '../../views/applications/update.ts'
 import { groupBy } from '../../views/jarvis/group-by.ts'

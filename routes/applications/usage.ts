@@ -1,5 +1,5 @@
 /** The CPU and memory of an application, from the looks into its machine. It reads nothing anew. */
-import type { JudgedApplication } from '../../lib/applications/types.ts'
+import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import type { Owner, UsageSample } from '../../lib/cluster/inside/types.ts'
 import { findMachine } from '../../lib/cluster/state/machines.ts'
 import type { AppUsage, Measure } from '../../views/applications/usage.ts'

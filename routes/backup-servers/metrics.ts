@@ -1,5 +1,5 @@
 import { totalsOf } from '../../lib/cluster/backups/words.ts'
-import type { BackupServerState, Datastore, Job } from '../../lib/pbs/types.ts'
+import type { BackupServerState, Datastore, Job } from '../../lib/cluster/pbs/types.ts'
 import { type Metric, metric, type Sample } from '../api/prometheus-format.ts'
 
 const gauge = (name: string, help: string, samples: Sample[]): Metric =>

@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { jobKinds } from '../../lib/cluster/backups/words.ts'
-import { roleToRun } from '../../lib/pbs/rights.ts'
+import { roleToRun } from '../../lib/cluster/pbs/rights.ts'
 import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'
 import {
   type ServersPage,

@@ -1,10 +1,10 @@
 /** The applications, checks, Docker containers and units that a message can name. */
 
-import type { Application } from '../../lib/applications/types.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { normalise } from '../../lib/chat/intents/names.ts'
 import type { Service } from '../../lib/chat/lookups/saying.ts'
-import { applicationOf, byApplication, withParts } from '../../lib/checks/names.ts'
+import type { Application } from '../../lib/cluster/applications/types.ts'
+import { applicationOf, byApplication, withParts } from '../../lib/cluster/checks/names.ts'
 import type { Owner } from '../../lib/cluster/inside/types.ts'
 import { machineKey } from '../../lib/cluster/machine.ts'
 import { listMachines, type MachineState } from '../../lib/cluster/state/machines.ts'

@@ -1,4 +1,4 @@
-import type { Check } from '../../lib/checks/types.ts'
+import type { Check } from '../../lib/cluster/checks/types.ts'
 import { targetOf } from '../../views/checks/state.ts'
 
 /** What the audit log keeps of a check that was changed. */

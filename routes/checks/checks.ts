@@ -1,11 +1,11 @@
 /** `/services` and `/checks/:name`: the pages of service checks. */
 
-import { findByService } from '../../lib/applications/find.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { idOf } from '../../lib/checks/define.ts'
-import { type Proposal, proposalsFor } from '../../lib/checks/proposals.ts'
+import { findByService } from '../../lib/cluster/applications/find.ts'
+import { idOf } from '../../lib/cluster/checks/define.ts'
+import { type Proposal, proposalsFor } from '../../lib/cluster/checks/proposals.ts'
 import type { Owner } from '../../lib/cluster/inside/types.ts'
 import { machineKey } from '../../lib/cluster/machine.ts'
 import { listMachines, type MachineState } from '../../lib/cluster/state/machines.ts'

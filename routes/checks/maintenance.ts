@@ -1,6 +1,6 @@
 /** The holds of single checks, for their pages and for the routes that set them. */
 import { keyOf } from '../../lib/base/keys.ts'
-import { idOf } from '../../lib/checks/define.ts'
+import { idOf } from '../../lib/cluster/checks/define.ts'
 import type { CheckMaintenance } from '../../views/checks/maintenance.ts'
 import type { AppContext } from '../context.ts'
 

@@ -1,5 +1,5 @@
-import type { Checks } from '../../lib/checks/checks.ts'
-import type { CheckState } from '../../lib/checks/types.ts'
+import type { Checks } from '../../lib/cluster/checks/checks.ts'
+import type { CheckState } from '../../lib/cluster/checks/types.ts'
 import { type Metric, metric, type Sample } from '../api/prometheus-format.ts'
 
 export const checkMetrics = (checks: Checks): Metric[] => {

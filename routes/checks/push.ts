@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Report } from '../../lib/checks/types.ts'
+import type { Report } from '../../lib/cluster/checks/types.ts'
 import type { AppContext } from '../context.ts'
 import { type Ctx, type JsonOf, sendJson } from '../http/respond.ts'
 import { route } from '../http/route.ts'

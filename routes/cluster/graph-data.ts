@@ -5,7 +5,7 @@
 
 import { errorText } from '../../lib/base/errors.ts'
 import type { Metric } from '../../lib/cluster/history/samples.ts'
-import type { Sample } from '../../lib/proxmox/types.ts'
+import type { Sample } from '../../lib/cluster/proxmox/types.ts'
 import type { Past, PastKey } from '../../views/cluster/graphs.ts'
 import type { Got } from '../../views/cluster/loaded.ts'
 import { type RangeName, ranges } from '../../views/cluster/time-range.ts'

@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import * as z from 'zod'
 import { paths } from '../../lib/base/urls.ts'
-import { guestByRef } from '../../lib/sites/rows.ts'
+import { guestByRef } from '../../lib/cluster/sites/rows.ts'
 import type { Result } from '../../lib/tools/types.ts'
 import {
   MOST_TOGETHER,

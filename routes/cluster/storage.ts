@@ -5,9 +5,9 @@
 import { isFresh } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import type { StorageContent } from '../../lib/cluster/proxmox/types.ts'
+import { onlySite } from '../../lib/cluster/sites/rows.ts'
 import type { StorageState } from '../../lib/cluster/state/types.ts'
-import type { StorageContent } from '../../lib/proxmox/types.ts'
-import { onlySite } from '../../lib/sites/rows.ts'
 import type { Got } from '../../views/cluster/loaded.ts'
 import {
   type StoragePage,

@@ -6,10 +6,10 @@ import { keyOf } from '../../lib/base/keys.ts'
 import { LOG_HIDDEN, mayReadLogs } from '../../lib/base/mask/log-access.ts'
 import { guestRef, parseRef, refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { TaskRow, TaskStatus } from '../../lib/cluster/proxmox/types.ts'
+import { isUpid, parseUpid } from '../../lib/cluster/proxmox/upid.ts'
 import { outcomeOf } from '../../lib/cluster/state/tasks.ts'
 import type { ClusterSnapshot, TaskState } from '../../lib/cluster/state/types.ts'
-import type { TaskRow, TaskStatus } from '../../lib/proxmox/types.ts'
-import { isUpid, parseUpid } from '../../lib/proxmox/upid.ts'
 import type { Got } from '../../views/cluster/loaded.ts'
 import {
   type LogPart,

@@ -4,13 +4,13 @@ import { AppError } from '../../lib/base/errors.ts'
 import { guestRef, parseRef, refIn } from '../../lib/base/sites.ts'
 import { nearest } from '../../lib/base/suggest.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { guestByRef, onlySite } from '../../lib/cluster/sites/rows.ts'
 import type {
   ClusterSnapshot,
   GuestState,
   NodeState,
   StorageState,
 } from '../../lib/cluster/state/types.ts'
-import { guestByRef, onlySite } from '../../lib/sites/rows.ts'
 import type { Guarded } from '../../views/cluster/protected-badge.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import type { AppContext } from '../context.ts'

@@ -1,7 +1,7 @@
 /** The filter by site: `?site=berlin`, or `?site=default` for the one without an id. */
 
 import { type SiteId, siteNamed, siteOfKey } from '../../lib/base/sites.ts'
-import { onlySite } from '../../lib/sites/rows.ts'
+import { onlySite } from '../../lib/cluster/sites/rows.ts'
 import type { AppContext } from '../context.ts'
 
 type Filtered = Pick<AppContext, 'sites' | 'cluster' | 'incidents' | 'events'>

@@ -2,8 +2,8 @@
 
 import { minutes } from '../../lib/base/clock.ts'
 import { isServiceOutage } from '../../lib/base/sentences/problem.ts'
-import type { Changes } from '../../lib/changes/changes.ts'
-import type { Change } from '../../lib/changes/types.ts'
+import type { Changes } from '../../lib/cluster/changes/changes.ts'
+import type { Change } from '../../lib/cluster/changes/types.ts'
 import { machineKey } from '../../lib/cluster/machine.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'

@@ -1,8 +1,9 @@
 /** What "I removed it" does to the applications of an incident, and to their checks. */
-import type { Application } from '../../lib/applications/types.ts'
+
 import { AppError } from '../../lib/base/errors.ts'
 import { splitKey } from '../../lib/base/sites.ts'
-import type { Check } from '../../lib/checks/types.ts'
+import type { Application } from '../../lib/cluster/applications/types.ts'
+import type { Check } from '../../lib/cluster/checks/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
 import { auditDetailsOf } from '../checks/audit-details.ts'

@@ -2,7 +2,7 @@
 
 import type { Requester } from '../../lib/base/requester.ts'
 import { splitKey } from '../../lib/base/sites.ts'
-import { readDifference } from '../../lib/changes/difference.ts'
+import { readDifference } from '../../lib/cluster/changes/difference.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
 import { riskOf } from '../../lib/safety/risk.ts'
 import type { Plan } from '../../lib/tools/define-tool.ts'

@@ -5,7 +5,7 @@ import { AppError } from '../../lib/base/errors.ts'
 import { isNodeRef } from '../../lib/base/keys.ts'
 import { keyIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { WorkingVersion } from '../../lib/changes/working-version.ts'
+import type { WorkingVersion } from '../../lib/cluster/changes/working-version.ts'
 import { findGoingBack } from '../../lib/versions/going-back.ts'
 import { wantAgain } from '../../lib/versions/record.ts'
 import {

@@ -1,7 +1,7 @@
 /** Reads from Jarvis' database what it has done, and writes each change to the trace. */
 
 import type { Db } from '../../lib/base/db/db.ts'
-import type { WorkingVersion } from '../../lib/changes/working-version.ts'
+import type { WorkingVersion } from '../../lib/cluster/changes/working-version.ts'
 import type { Trace } from './trace.ts'
 
 type ActionRow = {

@@ -13,17 +13,17 @@ import { limits } from '../../lib/base/limits.ts'
 import { lineDiff } from '../../lib/base/line-diff.ts'
 import { valueWithoutSecrets, withoutSecrets } from '../../lib/base/mask/mask.ts'
 import { disarmed, harmless } from '../../lib/base/sanitize.ts'
-import { parseDpkg } from '../../lib/changes/dpkg-log.ts'
 import { createCommands } from '../../lib/chat/commands.ts'
 import { excerptOf } from '../../lib/chat/excerpt.ts'
 import { createIntents } from '../../lib/chat/intents.ts'
-import { checksOf } from '../../lib/checks/kuma/import.ts'
-import { readMonitors } from '../../lib/checks/kuma/read.ts'
-import { faultIn } from '../../lib/checks/run/content.ts'
-import type { Response } from '../../lib/checks/run/exchange.ts'
-import type { Check } from '../../lib/checks/types.ts'
 import { readDiff } from '../../lib/claude/diff.ts'
 import { readEvents } from '../../lib/claude/protocol.ts'
+import { parseDpkg } from '../../lib/cluster/changes/dpkg-log.ts'
+import { checksOf } from '../../lib/cluster/checks/kuma/import.ts'
+import { readMonitors } from '../../lib/cluster/checks/kuma/read.ts'
+import { faultIn } from '../../lib/cluster/checks/run/content.ts'
+import type { Response } from '../../lib/cluster/checks/run/exchange.ts'
+import type { Check } from '../../lib/cluster/checks/types.ts'
 import { hintIn } from '../../lib/cluster/hints/journal-lines.ts'
 import { parseReply } from '../../lib/cluster/inside/agent.ts'
 import { parseAgentLook } from '../../lib/cluster/inside/agent-look.ts'
@@ -31,6 +31,7 @@ import { parseLook } from '../../lib/cluster/inside/parse.ts'
 import { END } from '../../lib/cluster/probes/command.ts'
 import { parseSensors } from '../../lib/cluster/probes/parse-sensors.ts'
 import { sharedCommands } from '../../lib/cluster/probes/topics.ts'
+import { agentRunIn } from '../../lib/cluster/proxmox/enter-guest.ts'
 import { readSource } from '../../lib/environments/files/resolve.ts'
 import { parseRestarts } from '../../lib/judge/unit-restarts.ts'
 import { parseArguments } from '../../lib/llm/arguments.ts'
@@ -38,7 +39,6 @@ import { readJsonCalls, readMarkedCalls } from '../../lib/llm/completions/notati
 import { ownProbes } from '../../lib/problems/registry.ts'
 import { parseScan } from '../../lib/projects/scan/parse.ts'
 import type { ScanTarget } from '../../lib/projects/scan/targets.ts'
-import { agentRunIn } from '../../lib/proxmox/enter-guest.ts'
 import { readOwnRunbook } from '../../lib/runbooks/own-runbooks.ts'
 import { parseLifetime } from '../../lib/safety/accounts/parse-expiry.ts'
 import { rules } from '../../lib/safety/commands/allow-list.ts'
@@ -68,7 +68,7 @@ export type Reader = {
   known?: string[]
 }
 
-/** The limits of lib/ssh/ssh.ts and lib/updates/detached.ts. */
+/** The limits of lib/cluster/ssh/ssh.ts and lib/updates/detached.ts. */
 const OUTPUT = 256 * 1024
 const LONG_OUTPUT = 1024 * 1024
 

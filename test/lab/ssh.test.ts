@@ -9,7 +9,7 @@ import * as assert from 'uvu/assert'
 import { type Lab, startLab } from '../../lab/lab.ts'
 import { generateKey } from '../../lab/ssh/server.ts'
 import { parseSensors, sensorCommand } from '../../lib/cluster/probes/parse-sensors.ts'
-import { errorOf, type Stage, stage } from '../lib/ssh/ssh-client.ts'
+import { errorOf, type Stage, stage } from '../lib/cluster/ssh/ssh-client.ts'
 import { until } from '../support/until.ts'
 
 const { utils } = ssh2

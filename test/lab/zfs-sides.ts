@@ -8,7 +8,7 @@ import { replicate } from '../../lab/world/replication.ts'
 import { zfsOf } from '../../lab/world/zfs.ts'
 import { takeForeignSnapshot } from '../../lab/world/zfs-volumes.ts'
 import { seconds } from '../../lib/base/clock.ts'
-import { quote } from '../../lib/ssh/command.ts'
+import { quote } from '../../lib/cluster/ssh/command.ts'
 
 export const simulatedSide = async (s) => {
   const { world, scene } = s

@@ -1,7 +1,7 @@
 /** Finds a template, a storage and free guest numbers on the node. Only reads. */
 import { AppError } from '../../lib/base/errors.ts'
 import { type CrashEvidence, crashEvidence } from '../../lib/cluster/probes/crash-evidence.ts'
-import { quote } from '../../lib/ssh/command.ts'
+import { quote } from '../../lib/cluster/ssh/command.ts'
 import type { Target } from './target.ts'
 
 export type Site = {

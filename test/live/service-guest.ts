@@ -1,7 +1,7 @@
 /** A container with nginx, dnsmasq and a Docker container, and the checks that Jarvis runs on them. */
 import { minutes, seconds } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { quote } from '../../lib/ssh/command.ts'
+import { quote } from '../../lib/cluster/ssh/command.ts'
 import { NAME } from './ownership.ts'
 import { addStorage, type Guest, type GuestSpec } from './pool.ts'
 import type { Trial } from './trial.ts'

@@ -6,10 +6,10 @@ import type { Token } from '../../lib/base/config/connections.ts'
 import type { Db } from '../../lib/base/db/db.ts'
 import { AppError, toAppError } from '../../lib/base/errors.ts'
 import { silentLog } from '../../lib/base/log.ts'
-import { createProxmox } from '../../lib/proxmox/client.ts'
-import type { Params } from '../../lib/proxmox/path.ts'
-import { createIdentity } from '../../lib/ssh/identity.ts'
-import { createSsh } from '../../lib/ssh/ssh.ts'
+import { createProxmox } from '../../lib/cluster/proxmox/client.ts'
+import type { Params } from '../../lib/cluster/proxmox/path.ts'
+import { createIdentity } from '../../lib/cluster/ssh/identity.ts'
+import { createSsh } from '../../lib/cluster/ssh/ssh.ts'
 
 export type RealConfig = Config & { cluster: ClusterConfig }
 

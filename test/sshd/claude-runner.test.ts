@@ -2,7 +2,7 @@
 
 import * as assert from 'uvu/assert'
 import { createRunner, type ProcessEnd, type Runner } from '../../lib/claude/runner.ts'
-import { type Stage, stage } from '../lib/ssh/ssh-client.ts'
+import { type Stage, stage } from '../lib/cluster/ssh/ssh-client.ts'
 import { type Beat, ends, playedClaude, says, start } from '../support/played-claude.ts'
 import { suiteNeeding } from '../support/requirements.ts'
 import { until } from '../support/until.ts'

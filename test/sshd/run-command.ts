@@ -1,5 +1,6 @@
 /** Runs commands on a test server as the tool run_command does, with or without the table of allowed commands. */
 import { systemClock } from '../../lib/base/clock.ts'
+import { quote } from '../../lib/cluster/ssh/command.ts'
 import {
   type CommandPolicy,
   createCommandPolicy,
@@ -7,10 +8,9 @@ import {
 } from '../../lib/safety/commands/command-policy.ts'
 import { readOnly } from '../../lib/safety/commands/read-only-rule.ts'
 import type { Access } from '../../lib/safety/commands/rule.ts'
-import { quote } from '../../lib/ssh/command.ts'
 import { prepareCommand, runOverSsh } from '../../lib/tools/nodes/command-tool.ts'
 import { createSandboxes } from '../../lib/tools/sandboxes.ts'
-import type { Stage } from '../lib/ssh/ssh-client.ts'
+import type { Stage } from '../lib/cluster/ssh/ssh-client.ts'
 
 export const calm = () => {
   const { signal } = new AbortController()

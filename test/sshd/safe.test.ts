@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
 import * as assert from 'uvu/assert'
-import { type Stage, stage } from '../lib/ssh/ssh-client.ts'
+import { type Stage, stage } from '../lib/cluster/ssh/ssh-client.ts'
 import { suiteNeeding } from '../support/requirements.ts'
 import { noSshd, type Sshd, startSshd } from './servers.ts'
 

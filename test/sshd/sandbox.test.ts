@@ -3,11 +3,11 @@
  * allowed commands had a hole: the sandbox must hold without it. Each attack first works as root.
  */
 import * as assert from 'uvu/assert'
+import { sandboxed } from '../../lib/cluster/ssh/sandbox.ts'
 import { createCommandPolicy } from '../../lib/safety/commands/command-policy.ts'
 import { readOnly } from '../../lib/safety/commands/read-only-rule.ts'
-import { sandboxed } from '../../lib/ssh/sandbox.ts'
 import { createNetworkTests } from '../../lib/tools/diagnosis/network-tests.ts'
-import { type Stage, stage } from '../lib/ssh/ssh-client.ts'
+import { type Stage, stage } from '../lib/cluster/ssh/ssh-client.ts'
 import { suiteNeeding } from '../support/requirements.ts'
 import { until } from '../support/until.ts'
 import { asRoot, calm, isolated, prepare, read } from './run-command.ts'

@@ -1,6 +1,6 @@
 /** Services through the sandbox of read-only commands, with a real systemd: they can be read, not changed. */
 import * as assert from 'uvu/assert'
-import { type Stage, stage } from '../lib/ssh/ssh-client.ts'
+import { type Stage, stage } from '../lib/cluster/ssh/ssh-client.ts'
 import { suiteNeeding } from '../support/requirements.ts'
 import { until } from '../support/until.ts'
 import { asRoot, isolated, read } from './run-command.ts'

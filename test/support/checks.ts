@@ -1,4 +1,4 @@
-import { checkOf } from '../../lib/checks/define.ts'
+import { checkOf } from '../../lib/cluster/checks/define.ts'
 import type { ShownCheck } from '../../views/checks/state.ts'
 import { NOON } from './clock.ts'
 

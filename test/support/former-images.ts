@@ -1,8 +1,8 @@
 /** Jarvis' own survey, keeper and way back for images, on the guest of `real-docker.ts`. */
-import { compareSurveys } from '../../lib/changes/services/compare.ts'
-import { parseServiceStates } from '../../lib/changes/services/parse.ts'
-import type { Survey } from '../../lib/changes/services/types.ts'
-import type { ImageChange } from '../../lib/changes/types.ts'
+import { compareSurveys } from '../../lib/cluster/changes/services/compare.ts'
+import { parseServiceStates } from '../../lib/cluster/changes/services/parse.ts'
+import type { Survey } from '../../lib/cluster/changes/services/types.ts'
+import type { ImageChange } from '../../lib/cluster/changes/types.ts'
 import { runOn } from '../../lib/cluster/machine.ts'
 import { follow, newRunName } from '../../lib/updates/detached.ts'
 import { imageKeeper } from '../../lib/versions/image/keeper.ts'

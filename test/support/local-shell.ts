@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process'
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { ExecResult } from '../../lib/ssh/exec.ts'
-import type { Ssh } from '../../lib/ssh/ssh.ts'
+import type { ExecResult } from '../../lib/cluster/ssh/exec.ts'
+import type { Ssh } from '../../lib/cluster/ssh/ssh.ts'
 
 export type LocalShell = {
   exec: Ssh['exec']

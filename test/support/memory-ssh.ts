@@ -7,7 +7,7 @@ import type { Client, ConnectConfig, ParsedKey, SyncHostVerifier } from 'ssh2'
 import { type OpenSshServer, openServer, type ServerOptions } from '../../lab/ssh/server.ts'
 import { type Scene, serveShell } from '../../lab/ssh/shell.ts'
 import { lazy } from '../../lib/base/lazy.ts'
-import { loadSsh2 } from '../../lib/ssh/ssh2.ts'
+import { loadSsh2 } from '../../lib/cluster/ssh/ssh2.ts'
 import { isInMemory, nextPort, socketError } from './memory-ports.ts'
 
 /** A server that speaks the protocol returns the socket for the client. */

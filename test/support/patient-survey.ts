@@ -1,4 +1,4 @@
-import { FIND_FILES } from '../../lib/changes/services/scripts.ts'
+import { FIND_FILES } from '../../lib/cluster/changes/services/scripts.ts'
 
 /** A survey leaves out what takes more than seconds, which on a busy machine may be anything. This one has no limits. */
 export const FIND_FILES_PATIENTLY = FIND_FILES.replace(

@@ -1,7 +1,7 @@
 /** A suite whose tests run the scripts and cures of a node on a Debian with its own systemd. */
 import { rmSync } from 'node:fs'
 import * as assert from 'uvu/assert'
-import { quote } from '../../lib/ssh/command.ts'
+import { quote } from '../../lib/cluster/ssh/command.ts'
 import { suiteNeeding } from './requirements.ts'
 import { calmEvening } from './snapshots.ts'
 import { newFolder } from './start-jarvis.ts'

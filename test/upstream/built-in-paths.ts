@@ -1,6 +1,6 @@
 /** Compares the paths that Jarvis knows for popular applications with the installers of the community scripts. */
 import { existsSync } from 'node:fs'
-import { BUILT_IN } from '../../lib/changes/services/roots.ts'
+import { BUILT_IN } from '../../lib/cluster/changes/services/roots.ts'
 import type { Result } from './results.ts'
 import { findAll, hasWord, readTexts } from './texts.ts'
 

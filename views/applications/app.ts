@@ -1,8 +1,8 @@
 /** `/apps/:id`: all that Jarvis knows of one application. */
 import { html } from 'hono/html'
-import type { JudgedApplication, State } from '../../lib/applications/types.ts'
 import { capitalised, count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { JudgedApplication, State } from '../../lib/cluster/applications/types.ts'
 import { uptimeText } from '../checks/uptime.ts'
 import type { PageBody } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'

@@ -1,6 +1,6 @@
 /** How much of the last 30 days an application was up, by its checks. */
 import { days } from '../../lib/base/clock.ts'
-import type { Hour } from '../../lib/checks/types.ts'
+import type { Hour } from '../../lib/cluster/checks/types.ts'
 import { lettersOf, spansOf, uptimeBars, uptimeOf, uptimeText } from '../checks/uptime.ts'
 import type { Html } from '../layout.ts'
 

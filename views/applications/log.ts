@@ -1,10 +1,10 @@
 /** The live log of an application: as a panel, a page, text and JSON. static/app-log.js fetches the lines. */
 import { html } from 'hono/html'
-import type { LogAnswer } from '../../lib/app-logs/logs.ts'
-import type { LogEntry, LogFilter } from '../../lib/app-logs/types.ts'
-import type { JudgedApplication } from '../../lib/applications/types.ts'
 import { dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { LogAnswer } from '../../lib/cluster/applications/logs/logs.ts'
+import type { LogEntry, LogFilter } from '../../lib/cluster/applications/logs/types.ts'
+import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { panel } from '../components/panel.ts'

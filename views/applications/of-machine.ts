@@ -1,7 +1,7 @@
 /** The applications of one guest or node, on its page. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { Proposal } from '../../lib/checks/proposals.ts'
+import type { Proposal } from '../../lib/cluster/checks/proposals.ts'
 import { storedPanel } from '../checks/form.ts'
 import { proposalsForm } from '../checks/proposals.ts'
 import type { Html } from '../layout.ts'

@@ -1,9 +1,9 @@
 /** The units, containers, checks and files of an application. */
 import { html } from 'hono/html'
-import type { JudgedApplication, Part, PartState } from '../../lib/applications/types.ts'
 import { bytes, count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Proposal } from '../../lib/checks/proposals.ts'
+import type { JudgedApplication, Part, PartState } from '../../lib/cluster/applications/types.ts'
+import type { Proposal } from '../../lib/cluster/checks/proposals.ts'
 import type { GuestContainer } from '../../lib/cluster/inside/types.ts'
 import { storedPanel } from '../checks/form.ts'
 import { proposalsForm } from '../checks/proposals.ts'

@@ -1,7 +1,7 @@
 /** "If it breaks": what Jarvis could put back, and what no backup covers. */
 import { html } from 'hono/html'
-import type { WayBack } from '../../lib/applications/json.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { WayBack } from '../../lib/cluster/applications/json.ts'
 import type { Restorable } from '../../lib/cluster/backups/restorable.ts'
 import { storedPanel } from '../checks/form.ts'
 import { whenOf } from '../cluster/time-range.ts'

@@ -1,7 +1,7 @@
 /** The forms with which an admin renames, hides, joins and splits an application. */
 import { html } from 'hono/html'
-import type { JudgedApplication } from '../../lib/applications/types.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { button } from '../components/button.ts'
 import { type Choice, check, field } from '../components/field.ts'
 import { glyph } from '../components/icons.ts'

@@ -1,9 +1,9 @@
 /** The state in which each application appears in lists. It follows the ring, so that all screens agree. */
 import { html } from 'hono/html'
-import type { JudgedApplication, State } from '../../lib/applications/types.ts'
 import { parseKey } from '../../lib/base/keys.ts'
 import { refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { JudgedApplication, State } from '../../lib/cluster/applications/types.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { State as Sign } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'

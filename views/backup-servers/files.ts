@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { bytes, count, dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { BackupFile } from '../../lib/proxmox/files/file-restore.ts'
+import type { BackupFile } from '../../lib/cluster/proxmox/files/file-restore.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { linkButton } from '../components/button.ts'

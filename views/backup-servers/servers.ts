@@ -12,8 +12,8 @@ import {
   totalsOf,
   useText,
 } from '../../lib/cluster/backups/words.ts'
+import type { BackupServerState, Datastore, Group, Job } from '../../lib/cluster/pbs/types.ts'
 import type { Thresholds, ThresholdsOf } from '../../lib/incidents/thresholds.ts'
-import type { BackupServerState, Datastore, Group, Job } from '../../lib/pbs/types.ts'
 import { faultLine } from '../account/login.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'

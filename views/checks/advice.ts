@@ -1,7 +1,7 @@
 /** What the owner has to do before a check can tell anything, above the rest of its page. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { Proposal } from '../../lib/checks/proposals.ts'
+import type { Proposal } from '../../lib/cluster/checks/proposals.ts'
 import { button } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'

@@ -1,6 +1,6 @@
 /** Names the checks that are down, from their own state: no incident, mute or excuse stands in between. */
 import { someOf } from '../../lib/base/format.ts'
-import type { CheckState } from '../../lib/checks/types.ts'
+import type { CheckState } from '../../lib/cluster/checks/types.ts'
 import { shown } from '../components/safe-text.ts'
 
 const MOST_NAMED = 30

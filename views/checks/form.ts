@@ -12,7 +12,7 @@ import {
 } from '../../lib/base/config/checks.ts'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Remark } from '../../lib/checks/kuma/import.ts'
+import type { Remark } from '../../lib/cluster/checks/kuma/import.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'
 import { type Choice, check, field } from '../components/field.ts'

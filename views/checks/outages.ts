@@ -1,7 +1,7 @@
 /** The outages of a check, the newest first. */
 import { html } from 'hono/html'
 import { age, dateTime } from '../../lib/base/format.ts'
-import type { Outage } from '../../lib/checks/types.ts'
+import type { Outage } from '../../lib/cluster/checks/types.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'

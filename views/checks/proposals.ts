@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { Proposal } from '../../lib/checks/proposals.ts'
+import type { Proposal } from '../../lib/cluster/checks/proposals.ts'
 import { button } from '../components/button.ts'
 import { check } from '../components/field.ts'
 import { shown } from '../components/safe-text.ts'

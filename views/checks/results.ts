@@ -1,13 +1,13 @@
 /** The last results of a check, as a bar, as text and as JSON. */
 import { html } from 'hono/html'
 import { count, dateTime } from '../../lib/base/format.ts'
-import type { PastResult } from '../../lib/checks/types.ts'
+import type { PastResult } from '../../lib/cluster/checks/types.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { responseSeconds, responseText } from './uptime.ts'
 
-/** As many as lib/checks/recent.ts keeps. */
+/** As many as lib/cluster/checks/recent.ts keeps. */
 const SLOTS = 50
 
 /** The class of a bar, and its top: the height tells the same as the colour. */

@@ -1,7 +1,7 @@
 /** Words, sign and JSON for the state of a check. */
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
-import type { Check, CheckState, Hour } from '../../lib/checks/types.ts'
+import type { Check, CheckState, Hour } from '../../lib/cluster/checks/types.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import type { State } from '../components/icons.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'

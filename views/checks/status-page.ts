@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { days } from '../../lib/base/clock.ts'
 import { count, dateTime } from '../../lib/base/format.ts'
-import type { Hour, StatusTexts } from '../../lib/checks/types.ts'
+import type { Hour, StatusTexts } from '../../lib/cluster/checks/types.ts'
 import { shown, shownLines } from '../components/safe-text.ts'
 import { type Band, letterOf, type WallMoment } from '../components/wall-screen.ts'
 import type { Html } from '../layout.ts'

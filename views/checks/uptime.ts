@@ -1,7 +1,7 @@
 /** Uptime as a figure and as bars. */
 import { html } from 'hono/html'
 import { DASH } from '../../lib/base/format.ts'
-import type { Hour } from '../../lib/checks/types.ts'
+import type { Hour } from '../../lib/cluster/checks/types.ts'
 import type { Html } from '../layout.ts'
 
 /** From 0 to 1; undefined without a result. */

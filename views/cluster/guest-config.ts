@@ -3,7 +3,7 @@
 import type { GuestKind } from '../../lib/base/conditions.ts'
 import { bytes, DASH } from '../../lib/base/format.ts'
 import { cut } from '../../lib/base/output/columns.ts'
-import type { GuestConfig } from '../../lib/proxmox/guest-decode.ts'
+import type { GuestConfig } from '../../lib/cluster/proxmox/guest-decode.ts'
 import { shown } from '../components/safe-text.ts'
 
 type Config = Pick<GuestConfig, 'all' | 'onboot' | 'protection' | 'tags' | 'description'>

@@ -6,8 +6,10 @@ import { keyOf } from '../../lib/base/keys.ts'
 import type { Owner } from '../../lib/base/ownership.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Proposal } from '../../lib/checks/proposals.ts'
 import { jobWords } from '../../lib/cluster/backups/condition.ts'
+import type { Proposal } from '../../lib/cluster/checks/proposals.ts'
+import type { GuestConfig } from '../../lib/cluster/proxmox/guest-decode.ts'
+import type { NetworkAddress, Snapshot, StorageContent } from '../../lib/cluster/proxmox/types.ts'
 import type {
   BackupState,
   GuestState,
@@ -15,8 +17,6 @@ import type {
   StorageState,
 } from '../../lib/cluster/state/types.ts'
 import type { Thresholds } from '../../lib/incidents/thresholds.ts'
-import type { GuestConfig } from '../../lib/proxmox/guest-decode.ts'
-import type { NetworkAddress, Snapshot, StorageContent } from '../../lib/proxmox/types.ts'
 import { appsPanel } from '../applications/of-machine.ts'
 import type { Tile } from '../applications/tiles.ts'
 import { SAVED_STATE } from '../backups/model.ts'

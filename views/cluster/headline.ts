@@ -8,7 +8,7 @@ import { age, capitalised, count, timeOfDay, withStop } from '../../lib/base/for
 import { cut } from '../../lib/base/output/columns.ts'
 import { describeProblem, problemSentences } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { CheckState } from '../../lib/checks/types.ts'
+import type { CheckState } from '../../lib/cluster/checks/types.ts'
 import type { ClusterSnapshot, NodeState, Part } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import { describeDown } from '../checks/down.ts'

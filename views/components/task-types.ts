@@ -1,6 +1,6 @@
 /** Names of task types for pages. The raw type stays in tooltips, text and JSON. */
 import { html } from 'hono/html'
-import { taskTypeIn } from '../../lib/proxmox/tasks/task-types.ts'
+import { taskTypeIn } from '../../lib/cluster/proxmox/tasks/task-types.ts'
 import type { Html } from '../layout.ts'
 import { shown } from './safe-text.ts'
 

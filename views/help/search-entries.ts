@@ -1,8 +1,8 @@
 /** What the search can find, and which of it matches a query. */
 
-import type { JudgedApplication } from '../../lib/applications/types.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import { parts } from '../account/parts.ts'
 import { nameHome } from '../applications/tiles.ts'

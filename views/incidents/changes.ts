@@ -9,7 +9,7 @@ import type {
   FileVersion,
   PackageChange,
   SettingChange,
-} from '../../lib/changes/types.ts'
+} from '../../lib/cluster/changes/types.ts'
 import type { Origin } from '../../lib/trials/origin.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button, linkButton } from '../components/button.ts'

@@ -1,10 +1,10 @@
 /** What the outer ring stands for: each application, each other check, each guest with neither, and each cause of an outage. */
 
-import type { JudgedApplication, State } from '../../lib/applications/types.ts'
 import { isKeyOf, keyOf } from '../../lib/base/keys.ts'
 import { isOutage, isServiceOutage, nameSubject } from '../../lib/base/sentences/problem.ts'
 import { guestRef, keyIn, refIn, siteOfKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { JudgedApplication, State } from '../../lib/cluster/applications/types.ts'
 import type { ClusterSnapshot, GuestState, NodeState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import { type JudgedCheck, judged, type Status } from '../checks/state.ts'

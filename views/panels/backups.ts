@@ -15,8 +15,8 @@ import {
   jobWords,
   type Standard,
 } from '../../lib/cluster/backups/condition.ts'
+import { partsOf } from '../../lib/cluster/sites/rows.ts'
 import type { BackupState, ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import { partsOf } from '../../lib/sites/rows.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { listed } from '../components/labels.ts'
 import { further, iso, jsonOf, named, section, textOf } from '../components/panel-frame.ts'

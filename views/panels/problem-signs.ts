@@ -2,7 +2,7 @@
 
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
-import type { CheckState } from '../../lib/checks/types.ts'
+import type { CheckState } from '../../lib/cluster/checks/types.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { WallSign } from '../components/wall-screen.ts'

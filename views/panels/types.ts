@@ -1,13 +1,13 @@
 /** The shape of every panel: one model, rendered as HTML, text and JSON. */
 
-import type { JudgedApplication } from '../../lib/applications/types.ts'
 import type { Risk } from '../../lib/base/display-names.ts'
 import type { EventKind, Severity } from '../../lib/base/events/types.ts'
 import type { RowPart } from '../../lib/base/live/list.ts'
 import type { PanelTopic } from '../../lib/base/topic-words.ts'
 import type { PanelName } from '../../lib/base/urls.ts'
-import type { CheckState } from '../../lib/checks/types.ts'
 import type { Run } from '../../lib/claude/types.ts'
+import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
+import type { CheckState } from '../../lib/cluster/checks/types.ts'
 import type { FileSystem } from '../../lib/cluster/inside/types.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'

@@ -5,9 +5,9 @@
 
 import { keyOf } from '../../base/keys.ts'
 import { guestRef } from '../../base/sites.ts'
-import { findSpelling, squeeze } from '../../checks/names.ts'
+import { findSpelling, squeeze } from '../../cluster/checks/names.ts'
+import { onlySite } from '../../cluster/sites/rows.ts'
 import type { ClusterSnapshot, GuestState } from '../../cluster/state/types.ts'
-import { onlySite } from '../../sites/rows.ts'
 import { snapshotLookups } from '../lookups/index.ts'
 import type { Service } from '../lookups/saying.ts'
 import { en } from './languages/en.ts'

@@ -1,7 +1,7 @@
 /** Chooses the look-ups that fit a question, by the words that they declare. */
 
 import { siteOfKey } from '../../base/sites.ts'
-import { onlySite } from '../../sites/rows.ts'
+import { onlySite } from '../../cluster/sites/rows.ts'
 import { guestLabel, realGuests } from '../lookups/guests.ts'
 import { type Asked, forEach, type Lookup, type Said, together } from '../lookups/lookup.ts'
 import { type IntentContext, plainText, type Service } from '../lookups/saying.ts'

@@ -1,5 +1,5 @@
 /** The interfaces that a node has now, and those that ifupdown2 will create at its next boot. Pure. */
-import { number, row, text } from '../../proxmox/decode.ts'
+import { number, row, text } from '../proxmox/decode.ts'
 import { listRows, type Position } from './types.ts'
 
 export type Setting = { key: string; values: string[]; at: Position }

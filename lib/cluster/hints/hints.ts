@@ -6,7 +6,7 @@ import { setMaxListeners } from 'node:events'
 import { type Clock, minutes, seconds, sleep } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Log } from '../../base/log.ts'
-import type { GuestStatus, Vmid } from '../../proxmox/types.ts'
+import type { GuestStatus, Vmid } from '../proxmox/types.ts'
 import type { GuestState } from '../state/types.ts'
 import { hintIn } from './journal-lines.ts'
 

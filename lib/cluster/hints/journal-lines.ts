@@ -1,5 +1,5 @@
 /** The command that follows the journal of a node, and what its lines hint at. */
-import type { Vmid } from '../../proxmox/types.ts'
+import type { Vmid } from '../proxmox/types.ts'
 
 /**
  * The journal has an index for these fields, so other lines are never read. The ids are those of

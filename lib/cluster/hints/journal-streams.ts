@@ -2,8 +2,8 @@
 import { type Clock, hours, minutes, seconds } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Log } from '../../base/log.ts'
-import type { Ssh } from '../../ssh/ssh.ts'
-import type { Stream } from '../../ssh/stream.ts'
+import type { Ssh } from '../ssh/ssh.ts'
+import type { Stream } from '../ssh/stream.ts'
 import { FOLLOW_JOURNAL } from './journal-lines.ts'
 
 export type JournalStreamsOptions = {

@@ -3,7 +3,7 @@
 import { hours, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import { isKeyOf } from '../../base/keys.ts'
-import type { Timeframe } from '../../proxmox/types.ts'
+import type { Timeframe } from '../proxmox/types.ts'
 import { type BackfillOptions, PAUSE_MS, pause, readGaps } from './backfill.ts'
 import { isDiskSubject } from './disks.ts'
 

@@ -1,5 +1,5 @@
 /** Reads the file systems that the guest agent of a VM tells without running a command. */
-import { number, row, text } from '../../proxmox/decode.ts'
+import { number, row, text } from '../proxmox/decode.ts'
 import { MAX, plainPath } from './parse.ts'
 import { LOCAL_TYPES } from './script.ts'
 import type { FileSystem, Inside } from './types.ts'

@@ -1,9 +1,9 @@
 /** Asks the guest agent of a VM, over SSH on its node. */
 import { seconds } from '../../base/clock.ts'
-import { row, text } from '../../proxmox/decode.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
-import type { ExecResult } from '../../ssh/exec.ts'
-import type { Ssh } from '../../ssh/ssh.ts'
+import { row, text } from '../proxmox/decode.ts'
+import type { GuestRef } from '../proxmox/guests.ts'
+import type { ExecResult } from '../ssh/exec.ts'
+import type { Ssh } from '../ssh/ssh.ts'
 import { AGENT, NO_SOCKET, SIGNS, SILENT } from './agent-scripts.ts'
 
 /**

@@ -1,10 +1,10 @@
 /** Takes one look into a guest, or finds out what stands in the way. */
 
 import { seconds } from '../../base/clock.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
-import type { Ssh } from '../../ssh/ssh.ts'
 import { type Machine, runOn } from '../machine.ts'
 import { END } from '../probes/command.ts'
+import type { GuestRef } from '../proxmox/guests.ts'
+import type { Ssh } from '../ssh/ssh.ts'
 import { type AgentError, askAgent, isFrozen, type NoAnswer } from './agent.ts'
 import { selectApplications } from './node-units.ts'
 import type { Obstacle } from './obstacles.ts'

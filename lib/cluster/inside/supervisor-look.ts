@@ -1,6 +1,6 @@
 /** The part of a look that asks Home Assistant's Supervisor and Core, and its parser. */
 import { harmless } from '../../base/sanitize.ts'
-import { row, text } from '../../proxmox/decode.ts'
+import { row, text } from '../proxmox/decode.ts'
 import { CORE, findSupervised, SUPERVISOR_DATA } from './home-assistant.ts'
 import type { GuestContainer, Supervised, Supervisor, SupervisorWork } from './types.ts'
 

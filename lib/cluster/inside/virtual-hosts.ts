@@ -1,8 +1,8 @@
 /** The sites that the web servers of a guest serve by name. They are read only for a page that needs them. */
 
 import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
-import type { Ssh } from '../../ssh/ssh.ts'
 import { guestScript, type Machine, machineKey, runOn } from '../machine.ts'
+import type { Ssh } from '../ssh/ssh.ts'
 import type { Inside, Owner } from './types.ts'
 import { parseUpstreams, UPSTREAM_FILTERS, type Upstream } from './upstreams.ts'
 

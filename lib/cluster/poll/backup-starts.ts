@@ -3,7 +3,7 @@
  * tells of that, and the list of guests shows it as `running` or `prelaunch`. Such a VM stays off for Jarvis.
  */
 import { seconds } from '../../base/clock.ts'
-import type { GuestResource, TaskRow, Vmid } from '../../proxmox/types.ts'
+import type { GuestResource, TaskRow, Vmid } from '../proxmox/types.ts'
 import { statusOf } from './direct-states.ts'
 import type { Readings } from './readings.ts'
 

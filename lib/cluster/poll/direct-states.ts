@@ -1,6 +1,6 @@
 /** States that were read from the node of a guest, and are preferred to the lagging list for a while. */
 import { isWithin, minutes, seconds } from '../../base/clock.ts'
-import type { GuestResource, Vmid } from '../../proxmox/types.ts'
+import type { GuestResource, Vmid } from '../proxmox/types.ts'
 
 export type DirectState = {
   word: string

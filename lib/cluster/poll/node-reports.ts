@@ -4,7 +4,7 @@
  * its uptime has changed in a way that fits the time.
  */
 import { seconds } from '../../base/clock.ts'
-import type { NodeResource } from '../../proxmox/types.ts'
+import type { NodeResource } from '../proxmox/types.ts'
 import type { Readings } from './readings.ts'
 
 export type NodeReport = {

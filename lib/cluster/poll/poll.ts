@@ -3,7 +3,7 @@
  */
 import type { Clock } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
-import type { Resources } from '../../proxmox/types.ts'
+import type { Resources } from '../proxmox/types.ts'
 import { coarseRate } from '../state/rounding.ts'
 import { dropOldStates } from './direct-states.ts'
 import { updateNodeReports } from './node-reports.ts'

@@ -2,7 +2,7 @@
 
 import type { GuestKind } from '../../base/conditions.ts'
 import type { TokenRole } from '../../base/config/connections.ts'
-import type { Health } from '../../proxmox/health.ts'
+import type { Health } from '../proxmox/health.ts'
 import type {
   BackupJob,
   ClusterStatus,
@@ -17,7 +17,7 @@ import type {
   TaskRow,
   Timeframe,
   Vmid,
-} from '../../proxmox/types.ts'
+} from '../proxmox/types.ts'
 
 export type ProxmoxSource = {
   cluster: {

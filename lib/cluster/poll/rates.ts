@@ -3,7 +3,7 @@
  * clock, because Proxmox updates the list only every 10 s and consecutive polls may return the same
  * values.
  */
-import type { GuestResource, Vmid } from '../../proxmox/types.ts'
+import type { GuestResource, Vmid } from '../proxmox/types.ts'
 import type { GuestRates } from './readings.ts'
 
 type Count = { uptime: number; in: number; out: number; disk: number }

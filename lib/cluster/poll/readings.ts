@@ -4,6 +4,9 @@
  */
 
 import { errorText, toAppError } from '../../base/errors.ts'
+import type { BackupOwners } from '../backup-owners.ts'
+import type { Checkup } from '../probes/checkup/parse.ts'
+import type { ClockOffsets } from '../probes/clocks.ts'
 import type {
   BackupJob,
   ClusterStatus,
@@ -15,10 +18,7 @@ import type {
   StorageRow,
   TaskRow,
   Vmid,
-} from '../../proxmox/types.ts'
-import type { BackupOwners } from '../backup-owners.ts'
-import type { Checkup } from '../probes/checkup/parse.ts'
-import type { ClockOffsets } from '../probes/clocks.ts'
+} from '../proxmox/types.ts'
 import type { StorageOnNode } from '../state/disabled-storages.ts'
 import type { LastKnown } from '../state/last-known.ts'
 import type { Failure, Temperatures, Use } from '../state/types.ts'

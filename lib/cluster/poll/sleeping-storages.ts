@@ -1,8 +1,8 @@
 /** Finds the storages whose backup server is off by design (`sleeps: true`). */
 import { hostOf } from '../../base/address.ts'
 import { minutes } from '../../base/clock.ts'
-import type { BackupServerState } from '../../pbs/types.ts'
-import type { StorageConfig } from '../../proxmox/storage.ts'
+import type { BackupServerState } from '../pbs/types.ts'
+import type { StorageConfig } from '../proxmox/storage.ts'
 import type { Readings } from './readings.ts'
 
 /** Proxmox and Jarvis learn at different times that a server has gone off or come up. */

@@ -5,8 +5,8 @@
 
 import { AppError } from '../../base/errors.ts'
 import { quoteForReport } from '../../base/not-understood.ts'
-import type { Ssh } from '../../ssh/ssh.ts'
 import { nodeMachine, runOn } from '../machine.ts'
+import type { Ssh } from '../ssh/ssh.ts'
 
 export type ProbeCommand<T> = {
   /** A script for `sh`. Ends with an error if the answer would be incomplete. */

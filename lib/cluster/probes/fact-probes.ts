@@ -1,7 +1,7 @@
 /** Makes a probe of every topic. */
 import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
-import type { DiskHealth, Health } from '../../proxmox/health.ts'
+import type { DiskHealth, Health } from '../proxmox/health.ts'
 import { type OwnProbe, runProbe, type SshAccess } from './command.ts'
 import { connectedBridges } from './commands/bridges.ts'
 import { findNameInApi } from './commands/failed-units.ts'

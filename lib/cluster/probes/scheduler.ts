@@ -6,8 +6,8 @@ import { type Clock, isWithin, minutes } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import type { Log } from '../../base/log.ts'
 import type { ScheduledTaskState } from '../../base/periodic/timer.ts'
-import { createSlots, type Slots } from '../../ssh/concurrency.ts'
 import { failureText } from '../poll/readings.ts'
+import { createSlots, type Slots } from '../ssh/concurrency.ts'
 
 export type Probe = {
   name: string

@@ -4,16 +4,16 @@
  */
 import { type Clock, hours, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
-import { held } from '../../proxmox/rights.ts'
+import type { ProxmoxSource } from '../poll/proxmox-source.ts'
+import { failed, type NodeRates, partlyFailed, type Readings, succeeded } from '../poll/readings.ts'
+import { held } from '../proxmox/rights.ts'
 import type {
   Permissions,
   Sample,
   StorageContent,
   StorageResource,
   StorageRow,
-} from '../../proxmox/types.ts'
-import type { ProxmoxSource } from '../poll/proxmox-source.ts'
-import { failed, type NodeRates, partlyFailed, type Readings, succeeded } from '../poll/readings.ts'
+} from '../proxmox/types.ts'
 import {
   type ListingStore,
   listConfigured,

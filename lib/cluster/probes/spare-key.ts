@@ -1,7 +1,7 @@
 /** Asks each node whether the key of Jarvis would work there without pve-cluster. */
 import { hours } from '../../base/clock.ts'
-import type { ExecResult } from '../../ssh/exec.ts'
-import { ASK_SPARE_KEY, buildKeyCommand } from '../../ssh/spare-key.ts'
+import type { ExecResult } from '../ssh/exec.ts'
+import { ASK_SPARE_KEY, buildKeyCommand } from '../ssh/spare-key.ts'
 import { type SshAccess, unreadable } from './command.ts'
 import type { createProbeResults } from './results.ts'
 import type { Probe } from './scheduler.ts'

@@ -4,8 +4,8 @@
  */
 
 import { hours, minutes, seconds } from '../../base/clock.ts'
-import type { ClusterHealth, NodeHealth } from '../../proxmox/health.ts'
 import { BOOT_CHECKS_MS, buildBootChecks } from '../boot/checks.ts'
+import type { ClusterHealth, NodeHealth } from '../proxmox/health.ts'
 import type { Checkup } from './checkup/parse.ts'
 import type { OwnProbe, ProbeCommand } from './command.ts'
 import { failedUnits } from './commands/failed-units.ts'

@@ -7,7 +7,7 @@
 import { isFresh } from '../../base/clock.ts'
 import type { Bus } from '../../base/event-bus.ts'
 import type { Events } from '../../base/events/types.ts'
-import { isConsoleTask, isDeletionTask } from '../../proxmox/tasks/task-types.ts'
+import { isConsoleTask, isDeletionTask } from '../proxmox/tasks/task-types.ts'
 import { type LastKnown, rememberTask } from './last-known.ts'
 import type { ClusterSnapshot, GuestState, StorageState, TaskState } from './types.ts'
 

@@ -2,10 +2,10 @@
 
 import { type CalendarEvent, parseCalendarEvent } from '../../base/calendar-event.ts'
 import { days, hours, isWithin, minutes } from '../../base/clock.ts'
-import { canTake, includes } from '../../proxmox/backup-jobs.ts'
-import { held } from '../../proxmox/rights.ts'
-import type { BackupJob, Vmid } from '../../proxmox/types.ts'
 import type { BackupReading, Readings } from '../poll/readings.ts'
+import { canTake, includes } from '../proxmox/backup-jobs.ts'
+import { held } from '../proxmox/rights.ts'
+import type { BackupJob, Vmid } from '../proxmox/types.ts'
 import type { KnownJobs, LastKnown } from './last-known.ts'
 import type { BackupState, GuestState, JobState, RestorePoint, TaskState } from './types.ts'
 

@@ -1,10 +1,10 @@
 /** The backups of each guest. */
 
 import type { Owner } from '../../base/ownership.ts'
-import { FOR_REHEARSAL, isSavedState, isUnfinished } from '../../proxmox/storage.ts'
-import type { StorageContent, Vmid } from '../../proxmox/types.ts'
 import type { BackupOwners } from '../backup-owners.ts'
 import type { Readings } from '../poll/readings.ts'
+import { FOR_REHEARSAL, isSavedState, isUnfinished } from '../proxmox/storage.ts'
+import type { StorageContent, Vmid } from '../proxmox/types.ts'
 import { findExclusions, type JobScene, jobState } from './backup-jobs.ts'
 import { judgeDisabled } from './disabled-storages.ts'
 import { storageId } from './storages.ts'

@@ -3,10 +3,10 @@
  * snapshot.
  */
 import { isFresh } from '../../base/clock.ts'
-import { grantInstruction } from '../../proxmox/grants.ts'
-import { held, holds } from '../../proxmox/rights.ts'
-import type { Permissions } from '../../proxmox/types.ts'
 import type { Reading, Readings } from '../poll/readings.ts'
+import { grantInstruction } from '../proxmox/grants.ts'
+import { held, holds } from '../proxmox/rights.ts'
+import type { Permissions } from '../proxmox/types.ts'
 import { backupStates, deletedGuests } from './backups.ts'
 import { guestStates } from './guests.ts'
 import { nodeStates } from './nodes.ts'

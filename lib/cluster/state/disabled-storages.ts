@@ -5,9 +5,9 @@
 
 import type { Db } from '../../base/db/db.ts'
 import { refIn, type SiteId } from '../../base/sites.ts'
-import { includes } from '../../proxmox/backup-jobs.ts'
-import type { StorageConfig } from '../../proxmox/storage.ts'
 import type { BackupReading } from '../poll/readings.ts'
+import { includes } from '../proxmox/backup-jobs.ts'
+import type { StorageConfig } from '../proxmox/storage.ts'
 import { readMark, WRITE_MARK } from './last-known.ts'
 import { storageId } from './storages.ts'
 import type { BackupState, GuestState } from './types.ts'

@@ -4,9 +4,9 @@
  */
 
 import type { GuestCondition } from '../../base/conditions.ts'
-import type { GuestResource, Vmid } from '../../proxmox/types.ts'
 import { statusOf } from '../poll/direct-states.ts'
 import type { Net, Readings } from '../poll/readings.ts'
+import type { GuestResource, Vmid } from '../proxmox/types.ts'
 import { useOf } from './nodes.ts'
 import type { ClusterSnapshot, GuestState, NodeState } from './types.ts'
 

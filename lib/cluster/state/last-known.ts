@@ -9,7 +9,7 @@ import type { Db } from '../../base/db/db.ts'
 import type { WriteBuffer } from '../../base/db/write-buffer.ts'
 import { announcedTasks } from '../../base/events/events.ts'
 import { refIn, type SiteId } from '../../base/sites.ts'
-import type { Upid, Vmid } from '../../proxmox/types.ts'
+import type { Upid, Vmid } from '../proxmox/types.ts'
 
 export type KnownGuest = {
   condition: GuestCondition

@@ -1,5 +1,5 @@
 /** Tells a lock that a dead task has left on a guest from one that is in use. */
-import { isConsoleTask } from '../../proxmox/tasks/task-types.ts'
+import { isConsoleTask } from '../proxmox/tasks/task-types.ts'
 import type { GuestState, TaskState } from './types.ts'
 
 /** A hibernated machine and a container under `pct mount` keep their lock without a task. */

@@ -1,12 +1,12 @@
 /** State of each node: reachability from `/cluster/status`, load from its resource row. */
 import { isFresh } from '../../base/clock.ts'
 import type { Reach } from '../../base/conditions.ts'
-import { grantInstruction } from '../../proxmox/grants.ts'
-import { holds } from '../../proxmox/rights.ts'
-import { isConsoleTask } from '../../proxmox/tasks/task-types.ts'
-import type { ClusterNode, NodeResource } from '../../proxmox/types.ts'
 import type { Readings } from '../poll/readings.ts'
 import type { Checkup } from '../probes/checkup/parse.ts'
+import { grantInstruction } from '../proxmox/grants.ts'
+import { holds } from '../proxmox/rights.ts'
+import { isConsoleTask } from '../proxmox/tasks/task-types.ts'
+import type { ClusterNode, NodeResource } from '../proxmox/types.ts'
 import { plannedDown } from './last-known.ts'
 import type { ClusterSnapshot, NodeState, Use } from './types.ts'
 

@@ -1,6 +1,6 @@
 /** What rules know of the past of guests, nodes and tasks. The stores of lib/incidents/ keep it. */
 import { backupResultsIn, type Reason, reasonIn } from '../../base/failures/reasons.ts'
-import type { Upid, Vmid } from '../../proxmox/types.ts'
+import type { Upid, Vmid } from '../proxmox/types.ts'
 
 /**
  * `oom-kill`: it reached its own memory limit. `node-oom`: its node ran out of memory. `inside`: it was

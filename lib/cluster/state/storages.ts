@@ -5,9 +5,9 @@
 
 import { isFresh } from '../../base/clock.ts'
 import type { Reach } from '../../base/conditions.ts'
-import type { StorageResource, StorageRow } from '../../proxmox/types.ts'
 import { daysUntilFull } from '../history/forecast.ts'
 import type { Readings } from '../poll/readings.ts'
+import type { StorageResource, StorageRow } from '../proxmox/types.ts'
 import { useOf } from './nodes.ts'
 import type { NodeState, StorageState } from './types.ts'
 

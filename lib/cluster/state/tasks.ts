@@ -1,7 +1,7 @@
 /** Outcome of each task. */
 
-import type { TaskRow } from '../../proxmox/types.ts'
 import type { Readings } from '../poll/readings.ts'
+import type { TaskRow } from '../proxmox/types.ts'
 import type { ClusterSnapshot, TaskState } from './types.ts'
 
 /** Running tasks first, then the newest. Returns the same array if nothing was read since. */

@@ -5,7 +5,7 @@
 
 import type { GuestCondition, GuestKind, PlannedDown, Reach } from '../../base/conditions.ts'
 import type { SiteId } from '../../base/sites.ts'
-import type { Upid, Vmid } from '../../proxmox/types.ts'
+import type { Upid, Vmid } from '../proxmox/types.ts'
 
 /** Status of one source. `at`: last successful read; undefined = none yet. */
 export type Part = {

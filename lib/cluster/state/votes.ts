@@ -1,5 +1,5 @@
 /** Counts votes as corosync does: those of the nodes and of a QDevice. */
-import type { ClusterStatus, QuorumDevice } from '../../proxmox/types.ts'
+import type { ClusterStatus, QuorumDevice } from '../proxmox/types.ts'
 import type { Votes } from './types.ts'
 
 export type VoteSources = {

@@ -1,7 +1,7 @@
 /** Takes over a container that a person made, by adding both marks of ownership. */
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../base/errors.ts'
-import type { Write } from '../../proxmox/types.ts'
+import type { Write } from '../../cluster/proxmox/types.ts'
 import { resolvedShape } from '../files/schema.ts'
 import type { FoundContainer } from './find-container.ts'
 import { idInNotes, OWN_TAG, ownLine } from './ownership.ts'

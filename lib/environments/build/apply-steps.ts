@@ -1,6 +1,7 @@
 /** The steps that bring a built environment to its changed file. Each can be repeated. */
+
+import { requireSuccess } from '../../cluster/proxmox/tasks/own-tasks.ts'
 import type { JobStep } from '../../jobs/types.ts'
-import { requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
 import { findNewScripts } from '../files/applying.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
 import { findContainer } from './find-container.ts'

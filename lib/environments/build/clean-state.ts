@@ -1,10 +1,10 @@
 /** The snapshot after a build, to which an environment can return. */
 import { minutes } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
+import { findOwnTask, requireSuccess } from '../../cluster/proxmox/tasks/own-tasks.ts'
+import type { Upid } from '../../cluster/proxmox/types.ts'
 import type { JobStep, StepContext } from '../../jobs/types.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
-import { findOwnTask, requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
-import type { Upid } from '../../proxmox/types.ts'
 import { CLEAN_STATE, findContainer, lookUpUnlocked } from './find-container.ts'
 import type { BuildServices } from './services.ts'
 import { shutDown } from './shut-down.ts'

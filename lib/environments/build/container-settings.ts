@@ -1,5 +1,5 @@
 /** Translates the settings of an environment into a container of Proxmox. */
-import type { Container } from '../../proxmox/container.ts'
+import type { Container } from '../../cluster/proxmox/container.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
 import { OWN_TAG, ownLine } from './ownership.ts'
 import type { Placement } from './placement.ts'

@@ -2,10 +2,10 @@
  * Clones a prepared template, or the clean state of another environment, that was built from the same
  * settings. That takes seconds, where a build takes minutes.
  */
-import type { Proxmox } from '../../proxmox/client.ts'
-import type { Container } from '../../proxmox/container.ts'
-import type { Clone } from '../../proxmox/guests.ts'
-import type { Write, WriteOptions } from '../../proxmox/types.ts'
+import type { Proxmox } from '../../cluster/proxmox/client.ts'
+import type { Container } from '../../cluster/proxmox/container.ts'
+import type { Clone } from '../../cluster/proxmox/guests.ts'
+import type { Write, WriteOptions } from '../../cluster/proxmox/types.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
 import { secretsOf } from '../files/secret-references.ts'
 import { hasClosedPorts } from '../services/closed-ports.ts'

@@ -4,9 +4,9 @@
  */
 import { minutes, sleep } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
+import { finishOrCancel, requireSuccess } from '../../cluster/proxmox/tasks/own-tasks.ts'
+import type { Upid, Write, WriteOptions } from '../../cluster/proxmox/types.ts'
 import type { StepContext } from '../../jobs/types.ts'
-import { finishOrCancel, requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
-import type { Upid, Write, WriteOptions } from '../../proxmox/types.ts'
 import { containerOf } from './container-settings.ts'
 import { copyContainer } from './copy-container.ts'
 import { lookUpUnlocked } from './find-container.ts'

@@ -1,11 +1,11 @@
 /** Has a node download a template from the list of Proxmox, which also holds its checksum. */
 import { AppError } from '../../base/errors.ts'
+import type { Proxmox } from '../../cluster/proxmox/client.ts'
+import { sentence } from '../../cluster/proxmox/grants.ts'
+import { path } from '../../cluster/proxmox/path.ts'
+import { finishOrCancel } from '../../cluster/proxmox/tasks/own-tasks.ts'
+import type { Upid } from '../../cluster/proxmox/types.ts'
 import type { StepContext } from '../../jobs/types.ts'
-import type { Proxmox } from '../../proxmox/client.ts'
-import { sentence } from '../../proxmox/grants.ts'
-import { path } from '../../proxmox/path.ts'
-import { finishOrCancel } from '../../proxmox/tasks/own-tasks.ts'
-import type { Upid } from '../../proxmox/types.ts'
 import type { Placement } from './placement.ts'
 import type { BuildServices } from './services.ts'
 

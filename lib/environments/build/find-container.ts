@@ -2,9 +2,9 @@
 
 import { sleep } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
-import type { GuestConfig } from '../../proxmox/guest-decode.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
-import { isConsoleTask } from '../../proxmox/tasks/task-types.ts'
+import type { GuestConfig } from '../../cluster/proxmox/guest-decode.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
+import { isConsoleTask } from '../../cluster/proxmox/tasks/task-types.ts'
 import { idInNotes, requireOwn } from './ownership.ts'
 import type { BuildServices } from './services.ts'
 import type { Environment } from './store.ts'

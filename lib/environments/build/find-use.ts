@@ -2,7 +2,7 @@
 import { AppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
 import { clean } from '../../base/log.ts'
-import { quote } from '../../ssh/command.ts'
+import { quote } from '../../cluster/ssh/command.ts'
 import { WITHOUT_SETTINGS } from '../../workspaces/plain-git.ts'
 import type { GuestShell } from './guest-script.ts'
 

@@ -7,8 +7,8 @@
 import { type Clock, sleep } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { limits } from '../../base/limits.ts'
-import type { ExecResult } from '../../ssh/exec.ts'
-import type { Ssh } from '../../ssh/ssh.ts'
+import type { ExecResult } from '../../cluster/ssh/exec.ts'
+import type { Ssh } from '../../cluster/ssh/ssh.ts'
 
 export type GuestScript = {
   /** Also the name of its folder: letters, digits, hyphens. */

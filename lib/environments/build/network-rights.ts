@@ -1,8 +1,8 @@
 /** Checks that the token for environments may use the SDN network that a file names. */
 import { AppError } from '../../base/errors.ts'
-import type { Proxmox } from '../../proxmox/client.ts'
-import { grantRole } from '../../proxmox/grants.ts'
-import { holds } from '../../proxmox/rights.ts'
+import type { Proxmox } from '../../cluster/proxmox/client.ts'
+import { grantRole } from '../../cluster/proxmox/grants.ts'
+import { holds } from '../../cluster/proxmox/rights.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
 
 type Vnet = { vnet: string; zone?: string }

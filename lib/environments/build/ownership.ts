@@ -3,7 +3,7 @@
  * Nothing without both is ever changed or deleted.
  */
 import { AppError } from '../../base/errors.ts'
-import type { GuestConfig } from '../../proxmox/guest-decode.ts'
+import type { GuestConfig } from '../../cluster/proxmox/guest-decode.ts'
 
 export const OWN_TAG = 'jarvis'
 

@@ -5,10 +5,10 @@
 
 import type { SshHost } from '../../base/config/connections.ts'
 import { AppError } from '../../base/errors.ts'
-import type { GuestConfig } from '../../proxmox/guest-decode.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
-import { createHostKeys, type HostKey } from '../../ssh/host-keys.ts'
-import { createSsh, type Ssh, type SshOptions } from '../../ssh/ssh.ts'
+import type { GuestConfig } from '../../cluster/proxmox/guest-decode.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
+import { createHostKeys, type HostKey } from '../../cluster/ssh/host-keys.ts'
+import { createSsh, type Ssh, type SshOptions } from '../../cluster/ssh/ssh.ts'
 import type { BuildServices } from './services.ts'
 
 type Options = Omit<SshOptions, 'hosts'> & {

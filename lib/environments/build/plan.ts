@@ -2,7 +2,7 @@
 
 import { AppError } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
-import { type Container, containerParams } from '../../proxmox/container.ts'
+import { type Container, containerParams } from '../../cluster/proxmox/container.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
 import {
   changesAfterCreation,

@@ -1,10 +1,10 @@
 /** The steps that stop an environment, and that return it to the state after its build. */
 import { minutes } from '../../base/clock.ts'
 import type { Left } from '../../base/job.ts'
+import { finishOrCancel, requireSuccess } from '../../cluster/proxmox/tasks/own-tasks.ts'
 import { awaitIdle, eventsSince } from '../../job-steps/guest-mark.ts'
 import { leaveRunning } from '../../job-steps/power.ts'
 import type { JobStep, WindUpContext } from '../../jobs/types.ts'
-import { finishOrCancel, requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
 import {
   listSavingSteps,
   requireSavedState,

@@ -1,10 +1,10 @@
 /** What the steps of a build work with. */
 
 import type { Clock } from '../../base/clock.ts'
-import type { Proxmox } from '../../proxmox/client.ts'
+import type { Proxmox } from '../../cluster/proxmox/client.ts'
+import type { Slots } from '../../cluster/ssh/concurrency.ts'
+import type { Ssh } from '../../cluster/ssh/ssh.ts'
 import type { JobServices } from '../../restores/services.ts'
-import type { Slots } from '../../ssh/concurrency.ts'
-import type { Ssh } from '../../ssh/ssh.ts'
 import type { PinHostKey } from './pin-host-key.ts'
 import type { EnvironmentStore } from './store.ts'
 

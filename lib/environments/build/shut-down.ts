@@ -1,5 +1,5 @@
-import type { GuestRef } from '../../proxmox/guests.ts'
-import { finishOrCancel, requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
+import { finishOrCancel, requireSuccess } from '../../cluster/proxmox/tasks/own-tasks.ts'
 import type { BuildServices } from './services.ts'
 
 /** Shuts a container down, by force if it takes too long. False if it was stopped already. */

@@ -1,8 +1,8 @@
 /** Prepares a template: a build that ends with a template of Proxmox, for linked clones. */
 import { sleep } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
+import { requireSuccess } from '../../cluster/proxmox/tasks/own-tasks.ts'
 import type { JobStep } from '../../jobs/types.ts'
-import { requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
 import { SAVE_CLEAN_STATE } from './clean-state.ts'
 import { whyNotCloned } from './copy-container.ts'

@@ -2,7 +2,7 @@
  * Runs an installer of community-scripts inside a container. Their other half, `ct/NAME.sh`, creates
  * a container as root of a node, and is never used.
  */
-import { quote } from '../../ssh/command.ts'
+import { quote } from '../../cluster/ssh/command.ts'
 import type { HelperScript } from '../files/schema.ts'
 
 const REPOSITORY = 'community-scripts/ProxmoxVE'

@@ -1,7 +1,7 @@
 /** The check of one service: its port accepts a connection, and its health path answers below 400. */
 
 import type { CheckDefinition } from '../../base/config/checks.ts'
-import type { Result } from '../../checks/types.ts'
+import type { Result } from '../../cluster/checks/types.ts'
 import type { Service } from '../files/schema.ts'
 
 /** `text` holds nothing that the service wrote. `at`: ms since 1970. */

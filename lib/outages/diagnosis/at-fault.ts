@@ -2,7 +2,7 @@
 
 import { minutes } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import { machineOf } from '../../checks/define.ts'
+import { machineOf } from '../../cluster/checks/define.ts'
 import { findError, type ServiceError } from '../errors/decisive-line.ts'
 import { type Flaw, meaningOfFlaw } from '../errors/flaws.ts'
 import { examinedIn, isSameService, serviceOf } from '../evidence/target.ts'

@@ -2,7 +2,7 @@
 
 import { minutes, seconds } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import { isWebServer } from '../../checks/names.ts'
+import { isWebServer } from '../../cluster/checks/names.ts'
 import {
   faultOf,
   findFailedNeed,

@@ -1,6 +1,6 @@
 /** What the result of a check and the node of its guest tell without a look inside. Pure. */
 import { minutes, seconds } from '../../base/clock.ts'
-import type { ResultCode } from '../../checks/types.ts'
+import type { ResultCode } from '../../cluster/checks/types.ts'
 import type { Evidence, Found } from '../evidence/types.ts'
 
 /** The service gave no answer, or one that a restart could change. */

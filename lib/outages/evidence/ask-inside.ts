@@ -3,12 +3,17 @@
 import { isIPv4 } from 'node:net'
 import { Readable } from 'node:stream'
 import { seconds } from '../../base/clock.ts'
-import { pickDnsName } from '../../checks/define.ts'
-import { DIALOGUES, type Dialogue, MOST_BYTES, type Readiness } from '../../checks/protocols.ts'
-import { faultIn } from '../../checks/run/content.ts'
-import { toCurlSettings } from '../../checks/run/curl-settings.ts'
-import { REDIRECTS } from '../../checks/run/redirects.ts'
-import type { Check } from '../../checks/types.ts'
+import { pickDnsName } from '../../cluster/checks/define.ts'
+import {
+  DIALOGUES,
+  type Dialogue,
+  MOST_BYTES,
+  type Readiness,
+} from '../../cluster/checks/protocols.ts'
+import { faultIn } from '../../cluster/checks/run/content.ts'
+import { toCurlSettings } from '../../cluster/checks/run/curl-settings.ts'
+import { REDIRECTS } from '../../cluster/checks/run/redirects.ts'
+import type { Check } from '../../cluster/checks/types.ts'
 import {
   guestScript,
   type Machine,
@@ -16,7 +21,7 @@ import {
   runOn,
   type ScriptCall,
 } from '../../cluster/machine.ts'
-import type { Ssh } from '../../ssh/ssh.ts'
+import type { Ssh } from '../../cluster/ssh/ssh.ts'
 import type { Answer } from './types.ts'
 
 const NO_PROGRAM = 69

@@ -1,6 +1,6 @@
 /** Lists the faults of the disks of a machine, each with the problem that reports it. Pure. */
 import { keyOf } from '../../base/keys.ts'
-import type { CheckState } from '../../checks/types.ts'
+import type { CheckState } from '../../cluster/checks/types.ts'
 import { isFull, listMountFaults, type MountFault } from '../../cluster/inside/faults.ts'
 import type { Inside } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'

@@ -4,18 +4,18 @@ import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
-import { machineOf } from '../../checks/define.ts'
-import type { CheckState } from '../../checks/types.ts'
+import { machineOf } from '../../cluster/checks/define.ts'
+import type { CheckState } from '../../cluster/checks/types.ts'
 import type { Inside, Insides, Owner } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
+import type { Vmid } from '../../cluster/proxmox/types.ts'
+import type { Ssh } from '../../cluster/ssh/ssh.ts'
 import {
   findAddress,
   findMachine,
   type MachineState,
   type Machines,
 } from '../../cluster/state/machines.ts'
-import type { Vmid } from '../../proxmox/types.ts'
-import type { Ssh } from '../../ssh/ssh.ts'
 import { describeLacks, findApplicationBehind, listCutOff, listNeeded } from '../diagnosis/needs.ts'
 import { diagnoseState } from '../diagnosis/state.ts'
 import { askInside, sendsSecrets } from './ask-inside.ts'

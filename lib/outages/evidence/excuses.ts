@@ -1,7 +1,7 @@
 /** Tells when the failing checks of a guest are no alarm. Pure. */
 
 import { minutes, seconds } from '../../base/clock.ts'
-import type { CheckState } from '../../checks/types.ts'
+import type { CheckState } from '../../cluster/checks/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { hasStaleLock } from '../../cluster/state/locks.ts'
 import type { MachineState } from '../../cluster/state/machines.ts'

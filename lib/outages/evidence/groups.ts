@@ -1,8 +1,8 @@
 /** Splits the failing checks of a guest into outages: one for each application, unless they share a cause. Pure. */
 
-import { findByCheck } from '../../applications/find.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
-import type { CheckState } from '../../checks/types.ts'
+import { findByCheck } from '../../cluster/applications/find.ts'
+import type { CheckState } from '../../cluster/checks/types.ts'
 import { isMachineKey } from '../../cluster/state/machines.ts'
 import { meaningOf } from '../reasons.ts'
 import type { WithOutage } from '../record.ts'

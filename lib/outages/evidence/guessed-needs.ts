@@ -2,8 +2,8 @@
 
 import { minutes, seconds } from '../../base/clock.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { machineOf } from '../../checks/define.ts'
-import type { CheckState } from '../../checks/types.ts'
+import { machineOf } from '../../cluster/checks/define.ts'
+import type { CheckState } from '../../cluster/checks/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { type MachineState, nameMachine } from '../../cluster/state/machines.ts'
 import { type Diagnosis, listDiagnoses } from '../record.ts'

@@ -1,12 +1,12 @@
 /** Tries a write in a Redis that wants a password. That happens inside its machine, which the password never leaves. */
 import { type Clock, minutes, seconds } from '../../base/clock.ts'
-import { DIALOGUES, REDIS_WRITE, type Readiness } from '../../checks/protocols.ts'
-import { RESULTS } from '../../checks/run/tcp.ts'
-import type { Check, Result } from '../../checks/types.ts'
+import { DIALOGUES, REDIS_WRITE, type Readiness } from '../../cluster/checks/protocols.ts'
+import { RESULTS } from '../../cluster/checks/run/tcp.ts'
+import type { Check, Result } from '../../cluster/checks/types.ts'
 import { FIND_REDIS_PASSWORD } from '../../cluster/inside/redis-password.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
 import { guestScript, type Machine, runOn } from '../../cluster/machine.ts'
-import type { Ssh } from '../../ssh/ssh.ts'
+import type { Ssh } from '../../cluster/ssh/ssh.ts'
 
 /** Takes the address, the port and the command, and finds the password in its environment. */
 const SEND = `client=$(command -v redis-cli || command -v valkey-cli) || exit 0

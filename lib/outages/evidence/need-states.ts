@@ -1,8 +1,8 @@
 /** Joins the needs of a failing service with what the looks into their guests show. Pure. */
 
 import { nameOf } from '../../base/sanitize.ts'
-import { machineOf } from '../../checks/define.ts'
-import type { CheckState } from '../../checks/types.ts'
+import { machineOf } from '../../cluster/checks/define.ts'
+import type { CheckState } from '../../cluster/checks/types.ts'
 import { isWhollyFrozen } from '../../cluster/inside/quiet-failures.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
 import { findMachine, namePlace } from '../../cluster/state/machines.ts'

@@ -2,20 +2,20 @@
 
 import { hours } from '../../base/clock.ts'
 import { isKeyOf } from '../../base/keys.ts'
-import { machineOf } from '../../checks/define.ts'
-import { isWebServer } from '../../checks/names.ts'
-import { mayBeHttp } from '../../checks/proposals.ts'
-import type { CheckState } from '../../checks/types.ts'
+import { machineOf } from '../../cluster/checks/define.ts'
+import { isWebServer } from '../../cluster/checks/names.ts'
+import { mayBeHttp } from '../../cluster/checks/proposals.ts'
+import type { CheckState } from '../../cluster/checks/types.ts'
 import { hasFixedAddress } from '../../cluster/inside/memory.ts'
 import type { Connection, Inside, Insides, Owner } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
+import type { Vmid } from '../../cluster/proxmox/types.ts'
 import {
   findAddress,
   findMachine,
   listMachines,
   type Machines,
 } from '../../cluster/state/machines.ts'
-import type { Vmid } from '../../proxmox/types.ts'
 import { findApplicationBehind, findProject, isStore, listNeeded } from '../diagnosis/needs.ts'
 import { findError } from '../errors/decisive-line.ts'
 import { examinedIn, isSameService, isSurelyBefore, parentIn, serviceOf } from './target.ts'

@@ -1,7 +1,7 @@
 /** Which service of a guest stands behind a check, and on which port it can be asked. Pure. */
 import { minutes, seconds } from '../../base/clock.ts'
-import { isService, mayBeHttp } from '../../checks/proposals.ts'
-import type { Check, CheckState } from '../../checks/types.ts'
+import { isService, mayBeHttp } from '../../cluster/checks/proposals.ts'
+import type { Check, CheckState } from '../../cluster/checks/types.ts'
 import type { ExaminedService, Inside, ListeningPort, Owner } from '../../cluster/inside/types.ts'
 
 /** A check sees the end or the start of its service within this time. */

@@ -1,6 +1,6 @@
 /** What is known about a check that fails, and what follows from it. Times in ms since 1970. */
 
-import type { CheckState } from '../../checks/types.ts'
+import type { CheckState } from '../../cluster/checks/types.ts'
 import type { ExaminedService, Inside, Owner } from '../../cluster/inside/types.ts'
 import type { MachineState } from '../../cluster/state/machines.ts'
 import type { Diagnosis, Need } from '../record.ts'

@@ -2,7 +2,7 @@
 
 import { hours, minutes, seconds } from '../../base/clock.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
-import { isRaw } from '../../changes/node-files.ts'
+import { isRaw } from '../../cluster/changes/node-files.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { listDiagnoses, type Suspect } from '../record.ts'

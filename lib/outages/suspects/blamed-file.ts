@@ -1,5 +1,5 @@
 /** Finds the file in which the cause of an outage probably lies. */
-import type { Survey } from '../../changes/services/types.ts'
+import type { Survey } from '../../cluster/changes/services/types.ts'
 import type { Outage } from '../record.ts'
 
 const LINES_BEFORE = 5

@@ -3,7 +3,7 @@
  * does, and never by what the change says. Pure.
  */
 
-import type { CheckState } from '../../checks/types.ts'
+import type { CheckState } from '../../cluster/checks/types.ts'
 import { EPHEMERAL_FROM } from '../../cluster/inside/memory.ts'
 import type { Inside } from '../../cluster/inside/types.ts'
 import { type Flaw, meaningOfFlaw } from '../errors/flaws.ts'

@@ -1,7 +1,12 @@
 /** Finds the changed passages of a file that an error points to. Pure. */
 import { basename } from 'node:path'
-import { type Edition, liesAt, type Passage, takeBack } from '../../changes/passages/passages.ts'
-import { isSetting, isWellFormed } from '../../changes/passages/syntax.ts'
+import {
+  type Edition,
+  liesAt,
+  type Passage,
+  takeBack,
+} from '../../cluster/changes/passages/passages.ts'
+import { isSetting, isWellFormed } from '../../cluster/changes/passages/syntax.ts'
 import { type Clues, DISTINCTIVE, toLetters } from './naming.ts'
 
 /** `line` is the faulty line, from 1. With `isProof`, the file is at fault although the error may not name it. */

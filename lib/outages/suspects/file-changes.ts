@@ -1,8 +1,8 @@
 /** Compares each file of a service with the last version that has worked, however many saves lie between them. */
 import { minutes } from '../../base/clock.ts'
 import { isBelow } from '../../base/sanitize.ts'
-import { compareVersions, type Edition, takeBack } from '../../changes/passages/passages.ts'
-import { isSetting } from '../../changes/passages/syntax.ts'
+import { compareVersions, type Edition, takeBack } from '../../cluster/changes/passages/passages.ts'
+import { isSetting } from '../../cluster/changes/passages/syntax.ts'
 import {
   canRevertFile,
   hasSameContent,
@@ -10,9 +10,9 @@ import {
   isLostFolder,
   isStandIn,
   narrowToPermissions,
-} from '../../changes/services/compare.ts'
-import { differInPlaces } from '../../changes/services/moved-data.ts'
-import type { Change, FileChange } from '../../changes/types.ts'
+} from '../../cluster/changes/services/compare.ts'
+import { differInPlaces } from '../../cluster/changes/services/moved-data.ts'
+import type { Change, FileChange } from '../../cluster/changes/types.ts'
 import type { Suspect } from '../record.ts'
 import { findFaulty, NAMED_WEIGHT } from './faulty-passages.ts'
 import { type Inquiry, isCleared, type OpenChange } from './inquiry.ts'

@@ -1,7 +1,7 @@
 /** What is asked about the changes of one service, and the form of the answer. */
 import { seconds } from '../../base/clock.ts'
-import type { ServiceState } from '../../changes/services/types.ts'
-import type { Change, Span } from '../../changes/types.ts'
+import type { ServiceState } from '../../cluster/changes/services/types.ts'
+import type { Change, Span } from '../../cluster/changes/types.ts'
 import type { Clues } from './naming.ts'
 import type { Candidate } from './types.ts'
 

@@ -1,10 +1,10 @@
 /** Rates how exactly an error points to the change of a file. */
 import { basename, dirname, resolve } from 'node:path'
 import { isBelow } from '../../base/sanitize.ts'
-import type { FileCopies } from '../../changes/copies.ts'
-import { hasSamePermissions } from '../../changes/services/compare.ts'
-import type { Survey } from '../../changes/services/types.ts'
-import type { FileChange } from '../../changes/types.ts'
+import type { FileCopies } from '../../cluster/changes/copies.ts'
+import { hasSamePermissions } from '../../cluster/changes/services/compare.ts'
+import type { Survey } from '../../cluster/changes/services/types.ts'
+import type { FileChange } from '../../cluster/changes/types.ts'
 import type { Flaw } from '../errors/flaws.ts'
 
 /** `error` is the decisive text of the log, and `around` has the lines next to it. */

@@ -1,9 +1,9 @@
 /** Finds the edits of a node's own files that fit a failure. An edit that cannot cause it is never named. Pure. */
 import { hours, minutes } from '../../base/clock.ts'
-import type { FileCopies } from '../../changes/copies.ts'
-import { type Area, findArea, findGuestOf } from '../../changes/node-files.ts'
-import { compareVersions, liesAt } from '../../changes/passages/passages.ts'
-import type { Change, FaultyFile, FileChange } from '../../changes/types.ts'
+import type { FileCopies } from '../../cluster/changes/copies.ts'
+import { type Area, findArea, findGuestOf } from '../../cluster/changes/node-files.ts'
+import { compareVersions, liesAt } from '../../cluster/changes/passages/passages.ts'
+import type { Change, FaultyFile, FileChange } from '../../cluster/changes/types.ts'
 import type { Suspect } from '../record.ts'
 import { type ChangedItem, listStandingItems } from './reverted.ts'
 import { isStartExplained, mayBeCutOff, type Timeline, UNPROVED_MS } from './settings.ts'

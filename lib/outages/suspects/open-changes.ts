@@ -1,7 +1,7 @@
 /** Lists what differs from the state in which a service last worked, and whether an error names it. */
 
 import { basename } from 'node:path'
-import type { Change, PackageChange } from '../../changes/types.ts'
+import type { Change, PackageChange } from '../../cluster/changes/types.ts'
 import { listFileChanges } from './file-changes.ts'
 import { type Inquiry, isCleared, type OpenChange, ROUNDING_MS } from './inquiry.ts'
 import { dropProvedReleases, joinRelease } from './releases.ts'

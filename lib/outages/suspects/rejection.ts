@@ -4,7 +4,7 @@
  */
 
 import { stripVTControlCharacters } from 'node:util'
-import type { FindRejection } from '../../changes/services/surveyor.ts'
+import type { FindRejection } from '../../cluster/changes/services/surveyor.ts'
 import { HAS_DOCKERD, LIMIT } from '../../cluster/inside/script.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import { isMinorLine } from '../errors/decisive-line.ts'

@@ -1,7 +1,7 @@
 /** Makes one change of a new release, with the files and packages that its updater has changed along with it. */
 import { minutes } from '../../base/clock.ts'
 import { isBelow } from '../../base/sanitize.ts'
-import { identifyProgram } from '../../changes/programs/program.ts'
+import { identifyProgram } from '../../cluster/changes/programs/program.ts'
 import { type Inquiry, isCleared, type OpenChange, ROUNDING_MS } from './inquiry.ts'
 
 /** A survey takes these files for settings, although they come with a release. */

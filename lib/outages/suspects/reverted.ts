@@ -1,6 +1,6 @@
 /** Recognises a change that takes an earlier one back, no matter who has made it. Pure. */
-import { hasSameContent, hasSamePermissions } from '../../changes/services/compare.ts'
-import type { Change, FileVersion } from '../../changes/types.ts'
+import { hasSameContent, hasSamePermissions } from '../../cluster/changes/services/compare.ts'
+import type { Change, FileVersion } from '../../cluster/changes/types.ts'
 
 type Item = Change['items'][number]
 

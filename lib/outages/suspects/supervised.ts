@@ -1,9 +1,9 @@
 /** Lists the updates of Core, of an add-on and of custom integrations since a service of Home Assistant OS worked. */
 
 import { basename } from 'node:path'
-import { hasSafeMode, readTagVersion } from '../../changes/services/supervised.ts'
-import type { Survey } from '../../changes/services/types.ts'
-import type { Change } from '../../changes/types.ts'
+import { hasSafeMode, readTagVersion } from '../../cluster/changes/services/supervised.ts'
+import type { Survey } from '../../cluster/changes/services/types.ts'
+import type { Change } from '../../cluster/changes/types.ts'
 import { findSlug } from '../../cluster/inside/home-assistant.ts'
 import { type Inquiry, isCleared, type OpenChange } from './inquiry.ts'
 

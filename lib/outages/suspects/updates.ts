@@ -1,6 +1,6 @@
 /** Finds the updates on probation before which a failed service or guest has worked. Pure. */
 import { keyOf } from '../../base/keys.ts'
-import type { Change } from '../../changes/types.ts'
+import type { Change } from '../../cluster/changes/types.ts'
 import type { RecentUpdate } from '../../cluster/state/past.ts'
 import { groupFailingChecks } from '../evidence/groups.ts'
 import { meaningOf } from '../reasons.ts'

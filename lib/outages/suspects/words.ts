@@ -5,7 +5,7 @@ import type { Phrase } from '../../base/action-names.ts'
 import { hours, minutes } from '../../base/clock.ts'
 import { dateTime, dayName, list, timeOfDay } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
-import type { SettingChange, SmallestRevert } from '../../changes/types.ts'
+import type { SettingChange, SmallestRevert } from '../../cluster/changes/types.ts'
 import type { RecentUpdate } from '../../cluster/state/past.ts'
 import type { Suspect } from '../record.ts'
 

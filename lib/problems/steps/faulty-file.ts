@@ -1,5 +1,5 @@
 /** Says whether a watched file is at fault, so that a start is futile and the editor can help. Pure. */
-import type { Survey } from '../../changes/services/types.ts'
+import type { Survey } from '../../cluster/changes/services/types.ts'
 import type { FlawKind } from '../../outages/errors/flaws.ts'
 import { listDiagnoses, listSuspects, type WithOutage } from '../../outages/record.ts'
 import { findBlamedFile } from '../../outages/suspects/blamed-file.ts'

@@ -1,5 +1,5 @@
 /** Chooses among the snapshots, updates and backups of a guest by what a return to them loses. Pure. */
-import type { PastSnapshot } from '../../changes/types.ts'
+import type { PastSnapshot } from '../../cluster/changes/types.ts'
 import type { RecentUpdate } from '../../cluster/state/past.ts'
 import {
   isInside,

@@ -11,12 +11,12 @@ import {
   hasMissedRun,
   USUAL_BACKUP_DAYS,
 } from '../../cluster/backups/condition.ts'
+import type { BackupRun } from '../../cluster/proxmox/health.ts'
+import type { Vmid } from '../../cluster/proxmox/types.ts'
 import { findGuest, guestKey, guestName } from '../../cluster/state/find-guest.ts'
 import { reportOf } from '../../cluster/state/past.ts'
 import type { BackupState, GuestState, NodeState } from '../../cluster/state/types.ts'
 import { seesGuest } from '../../outages/scene.ts'
-import type { BackupRun } from '../../proxmox/health.ts'
-import type { Vmid } from '../../proxmox/types.ts'
 import { advice, FACT, failure, subject } from '../define.ts'
 import { about, isKnownOn } from '../fact-rules.ts'
 import { logEvidence, withReason } from '../log-evidence.ts'

@@ -2,7 +2,7 @@
 
 import { list } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import type { BridgePorts } from '../../proxmox/network/bridge-ports.ts'
+import type { BridgePorts } from '../../cluster/proxmox/network/bridge-ports.ts'
 import { FACT, failure, subject } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
 import type { Reasoned } from '../manual.ts'

@@ -1,4 +1,4 @@
-import type { CephReading } from '../../proxmox/ceph/health.ts'
+import type { CephReading } from '../../cluster/proxmox/ceph/health.ts'
 import { failure, subject, twice } from '../define.ts'
 import { clusterFactRule } from '../fact-rules.ts'
 import type { Reasoned } from '../manual.ts'

@@ -2,7 +2,7 @@
 import { days } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import type { Certificate } from '../../proxmox/health.ts'
+import type { Certificate } from '../../cluster/proxmox/health.ts'
 import { FACT, failure, subject } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
 import type { ManualFor } from '../manual.ts'

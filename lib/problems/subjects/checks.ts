@@ -6,8 +6,8 @@ import { count, withStop } from '../../base/format.ts'
 import { isKeyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
-import { withParts } from '../../checks/names.ts'
-import type { Check, CheckState, ResultCode } from '../../checks/types.ts'
+import { withParts } from '../../cluster/checks/names.ts'
+import type { Check, CheckState, ResultCode } from '../../cluster/checks/types.ts'
 import { isMachineKey } from '../../cluster/state/machines.ts'
 import {
   applicationsIn,

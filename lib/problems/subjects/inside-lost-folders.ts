@@ -2,7 +2,7 @@
 
 import { minutes } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import type { FileVersion } from '../../changes/types.ts'
+import type { FileVersion } from '../../cluster/changes/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { choosePreposition } from '../../cluster/state/machines.ts'
 import { listDiagnoses, listSuspects, type Suspect } from '../../outages/record.ts'

@@ -1,6 +1,6 @@
 /** The context files that the owner has configured. Only the tool `publish_context` writes them. */
 import type { Config } from '../../base/config/config.ts'
-import type { Ssh } from '../../ssh/ssh.ts'
+import type { Ssh } from '../../cluster/ssh/ssh.ts'
 import type { ProjectStore } from '../store.ts'
 import {
   checkFile,

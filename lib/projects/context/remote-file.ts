@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 import { posix } from 'node:path'
 import { toAppError } from '../../base/errors.ts'
-import type { ExecOptions, Ssh } from '../../ssh/ssh.ts'
+import type { ExecOptions, Ssh } from '../../cluster/ssh/ssh.ts'
 
 /** What can be the case with a file, as the end of a sentence about it. */
 export const FILE_STATES = {

@@ -5,9 +5,9 @@ import { IS_HOME_ASSISTANT_OS } from '../../cluster/inside/home-assistant.ts'
 import { lookInto } from '../../cluster/inside/look.ts'
 import type { Inside } from '../../cluster/inside/types.ts'
 import { guestScript, runOn } from '../../cluster/machine.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import { isRunning } from '../../job-steps/power.ts'
 import type { JobSite } from '../../job-steps/types.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
 
 /** Its arguments are containers. */
 const START = guestScript(

@@ -2,7 +2,7 @@
 import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { parseRef } from '../../base/sites.ts'
-import type { Check, CheckState } from '../../checks/types.ts'
+import type { Check, CheckState } from '../../cluster/checks/types.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import { askInside } from '../../outages/evidence/ask-inside.ts'

@@ -1,8 +1,8 @@
 /** Recognises the check of a proxy's site whose application runs on another machine, which a copy cannot reach. */
 import { keyOf } from '../../base/keys.ts'
-import type { Check } from '../../checks/types.ts'
+import type { Check } from '../../cluster/checks/types.ts'
+import type { Vmid } from '../../cluster/proxmox/types.ts'
 import type { JobSite } from '../../job-steps/types.ts'
-import type { Vmid } from '../../proxmox/types.ts'
 
 const LOOPBACK = /^(?:localhost$|127\.)/
 

@@ -2,8 +2,8 @@
 
 import type { Db } from '../../base/db/db.ts'
 import { guestRef, type SiteId } from '../../base/sites.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
-import type { Vmid } from '../../proxmox/types.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
+import type { Vmid } from '../../cluster/proxmox/types.ts'
 
 /** `marker` stands in its notes. Nothing without it is deleted, except what a failed restore leaves. */
 export type Copy = GuestRef & {

@@ -3,12 +3,12 @@
 import { isKeyOf, parseKey } from '../../base/keys.ts'
 import { isServiceOutage } from '../../base/sentences/problem.ts'
 import { type SiteId, splitKey } from '../../base/sites.ts'
-import { isFileOf } from '../../changes/services/compare.ts'
+import { isFileOf } from '../../cluster/changes/services/compare.ts'
+import type { Sites } from '../../cluster/sites/types.ts'
 import { quoteError, readServiceError } from '../../incidents/service-log.ts'
 import { findBlamedFile } from '../../outages/suspects/blamed-file.ts'
 import { failedServiceOf } from '../../problems/failed-service.ts'
 import type { Problem } from '../../problems/problems.ts'
-import type { Sites } from '../../sites/types.ts'
 import type { Diagnosis } from './diagnosis.ts'
 
 /** `outcome`: how its job has ended, and what the service has logged with it. */

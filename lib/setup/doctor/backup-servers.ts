@@ -3,9 +3,9 @@ import type { BackupServerConfig } from '../../base/config/backup-servers.ts'
 import { toAppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
 import { tokenUser } from '../../base/token-id.ts'
-import { createPbs, tokenHeader } from '../../pbs/client.ts'
-import { readAccess } from '../../pbs/poll.ts'
-import { roleToRun } from '../../pbs/rights.ts'
+import { createPbs, tokenHeader } from '../../cluster/pbs/client.ts'
+import { readAccess } from '../../cluster/pbs/poll.ts'
+import { roleToRun } from '../../cluster/pbs/rights.ts'
 import { bad, type Finding, ok, warn } from './finding.ts'
 
 /** Lists nothing inside a datastore, so that no disk spins up. */

@@ -183,7 +183,7 @@ const quorum = async (session: Session): Promise<Finding[]> => {
   const warnings = off.map((name) => warn('quorum', `Node ${name} is offline.`))
   const row = rows.find((r) => r.type === 'cluster')
   if (!row) return [ok('quorum', 'A single node needs no quorum.'), ...warnings]
-  // The first answer can be stale (lib/proxmox/quorum/status.ts).
+  // The first answer can be stale (lib/cluster/proxmox/quorum/status.ts).
   const ha = await session.call<StatusRow[]>('GET', '/cluster/ha/status/current').catch(() => [])
   return Number((ha.find((r) => r.type === 'quorum') ?? row).quorate) === 1
     ? [ok('quorum', `The cluster of ${count(row.nodes ?? 0, 'node')} is quorate.`), ...warnings]

@@ -8,8 +8,8 @@ import { runProbe, type SshAccess } from '../../cluster/probes/command.ts'
 import { CONTAINER_PROBE, hostContainers } from '../../cluster/probes/containers.ts'
 import { sensorProbe } from '../../cluster/probes/parse-sensors.ts'
 import { sharedCommands } from '../../cluster/probes/topics.ts'
+import { createProxmox } from '../../cluster/proxmox/client.ts'
 import { ownProbes } from '../../problems/registry.ts'
-import { createProxmox } from '../../proxmox/client.ts'
 import { type Finding, ok, warn } from './finding.ts'
 
 type Reads = [topic: string, read: () => Promise<unknown>][]

@@ -2,9 +2,9 @@
 import { seconds } from '../../base/clock.ts'
 import { runOn } from '../../cluster/machine.ts'
 import { END } from '../../cluster/probes/command.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
+import type { Ssh } from '../../cluster/ssh/ssh.ts'
 import type { Use } from '../../cluster/state/types.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
-import type { Ssh } from '../../ssh/ssh.ts'
 import { LAYOUT } from './scripts.ts'
 
 /** `type` is the word of lsblk: disk, part, lvm, crypt, raid1. */

@@ -1,6 +1,6 @@
 /** Proves which disk in the configuration of a VM is a disk that the VM sees. Pure. */
-import type { GuestConfig } from '../../proxmox/guest-decode.ts'
-import { diskIn, type GrowableDisk, growableDisks, MiB } from '../../proxmox/guest-sizes.ts'
+import type { GuestConfig } from '../../cluster/proxmox/guest-decode.ts'
+import { diskIn, type GrowableDisk, growableDisks, MiB } from '../../cluster/proxmox/guest-sizes.ts'
 import type { GuestDisk } from './layout.ts'
 
 type Config = Pick<GuestConfig, 'all'>

@@ -1,5 +1,5 @@
 /** Decides how a file system of a VM gets more room, and who does which part. Pure; sizes in bytes. */
-import { GiB, MiB } from '../../proxmox/guest-sizes.ts'
+import { GiB, MiB } from '../../cluster/proxmox/guest-sizes.ts'
 import { buildFileSystemCommand, findSwapBehind, listCommands, numbersToGrow } from './commands.ts'
 import { diskOf, type Layout, partitionOf, partitionsBehind } from './layout.ts'
 import { ROUNDING } from './match.ts'

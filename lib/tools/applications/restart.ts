@@ -1,9 +1,9 @@
 /** Restarts all units and containers of an application, in the job that also judges reverts and edits. */
 
 import * as z from 'zod'
-import type { JudgedApplication } from '../../applications/types.ts'
 import { someOf } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
+import type { JudgedApplication } from '../../cluster/applications/types.ts'
 import { describePlace, machineKey } from '../../cluster/machine.ts'
 import type { TierRule } from '../../safety/tiers.ts'
 import { readRuns } from '../../trials/services.ts'

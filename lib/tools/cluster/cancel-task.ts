@@ -4,8 +4,8 @@ import * as z from 'zod'
 import type { TokenRole } from '../../base/config/connections.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
-import type { TaskStatus } from '../../proxmox/types.ts'
-import { isUpid, parseUpid } from '../../proxmox/upid.ts'
+import type { TaskStatus } from '../../cluster/proxmox/types.ts'
+import { isUpid, parseUpid } from '../../cluster/proxmox/upid.ts'
 import {
   defineActionTool,
   type PreparedAction,

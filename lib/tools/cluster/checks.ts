@@ -1,7 +1,7 @@
 import * as z from 'zod'
 import { age, count } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
-import type { CheckState } from '../../checks/types.ts'
+import type { CheckState } from '../../cluster/checks/types.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { joinLines } from '../text-table.ts'
 

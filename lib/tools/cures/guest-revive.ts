@@ -4,7 +4,7 @@ import { messageOf } from '../../base/errors.ts'
 import { bytes } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
-import type { Outcome } from '../../proxmox/types.ts'
+import type { Outcome } from '../../cluster/proxmox/types.ts'
 import {
   defineActionTool,
   type PreparedAction,

@@ -7,10 +7,10 @@ import { minutes, seconds } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
-import type { Outcome } from '../../proxmox/types.ts'
+import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { ExecResult } from '../../cluster/ssh/exec.ts'
+import type { ExecOptions } from '../../cluster/ssh/ssh.ts'
 import type { TierRule } from '../../safety/tiers.ts'
-import type { ExecResult } from '../../ssh/exec.ts'
-import type { ExecOptions } from '../../ssh/ssh.ts'
 import {
   type ActionTool,
   defineActionTool,

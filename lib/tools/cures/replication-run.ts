@@ -4,8 +4,8 @@ import { minutes, seconds, sleep } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
-import type { ReplicationState } from '../../proxmox/health.ts'
-import type { Outcome } from '../../proxmox/types.ts'
+import type { ReplicationState } from '../../cluster/proxmox/health.ts'
+import type { Outcome } from '../../cluster/proxmox/types.ts'
 import {
   defineActionTool,
   type PreparedAction,

@@ -1,6 +1,6 @@
 import * as z from 'zod'
 import { isKeyMissing } from '../../cluster/probes/spare-key.ts'
-import { ASK_SPARE_KEY, buildKeyCommand, COPY_SPARE_KEY } from '../../ssh/spare-key.ts'
+import { ASK_SPARE_KEY, buildKeyCommand, COPY_SPARE_KEY } from '../../cluster/ssh/spare-key.ts'
 import { nodeInput } from '../find-target.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { nodeCure, type Reading, requireSsh } from './node-cure.ts'

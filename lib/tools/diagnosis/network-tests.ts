@@ -3,11 +3,11 @@ import { isIP } from 'node:net'
 import { seconds } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import { quote } from '../../cluster/ssh/command.ts'
+import { sandboxError, sandboxed } from '../../cluster/ssh/sandbox.ts'
+import type { Ssh } from '../../cluster/ssh/ssh.ts'
 import type { AllowedStep } from '../../safety/commands/command-policy.ts'
 import type { Access } from '../../safety/commands/rule.ts'
-import { quote } from '../../ssh/command.ts'
-import { sandboxError, sandboxed } from '../../ssh/sandbox.ts'
-import type { Ssh } from '../../ssh/ssh.ts'
 
 /** A resolver tries each of two servers twice, for 5 s. */
 const TIMEOUT_MS = seconds(22)

@@ -3,6 +3,7 @@ import { toAppError } from '../../base/errors.ts'
 import { capitalised } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
+import { whyNot } from '../../cluster/proxmox/guest-actions.ts'
 import { readZfs } from '../../job-steps/zfs.ts'
 import {
   foreignOf,
@@ -10,7 +11,6 @@ import {
   whyNoDeletion,
   zfsFingerprint,
 } from '../../job-steps/zfs-losses.ts'
-import { whyNot } from '../../proxmox/guest-actions.ts'
 import {
   defineActionTool,
   type PreparedAction,

@@ -1,5 +1,9 @@
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
+import { stateOf, whyNot } from '../../cluster/proxmox/guest-actions.ts'
+import type { Migrate } from '../../cluster/proxmox/guests.ts'
+import { holds } from '../../cluster/proxmox/rights.ts'
+import type { ClusterNode, GuestStatus } from '../../cluster/proxmox/types.ts'
 import {
   readMover,
   readPlace,
@@ -7,10 +11,6 @@ import {
   whyNoMigration,
   whyTied,
 } from '../../job-steps/migration.ts'
-import { stateOf, whyNot } from '../../proxmox/guest-actions.ts'
-import type { Migrate } from '../../proxmox/guests.ts'
-import { holds } from '../../proxmox/rights.ts'
-import type { ClusterNode, GuestStatus } from '../../proxmox/types.ts'
 import {
   defineActionTool,
   type PreparedAction,

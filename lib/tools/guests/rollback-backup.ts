@@ -1,8 +1,8 @@
 /** Plans the backup that saves the present state of a guest before its rollback, and says so on the card. */
 import * as z from 'zod'
 import { AppError } from '../../base/errors.ts'
+import { disksIn } from '../../cluster/proxmox/guest-disks.ts'
 import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
-import { disksIn } from '../../proxmox/guest-disks.ts'
 import { filesLeftOut } from '../../restores/overwrite.ts'
 import type { RollbackInput } from '../../restores/rollback-job.ts'
 import type { Plan, PreparedAction, ToolContext } from '../define-tool.ts'

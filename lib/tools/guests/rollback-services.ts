@@ -2,8 +2,8 @@
 import { someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
+import type { Vmid } from '../../cluster/proxmox/types.ts'
 import type { JobSite } from '../../job-steps/types.ts'
-import type { Vmid } from '../../proxmox/types.ts'
 import { listServicesInside } from '../../updates/guest-services.ts'
 
 const MOST_NAMED = 30

@@ -1,10 +1,10 @@
 /** Tells which settings of a guest a rollback takes back. Pure. */
 import { someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { changedSettings, readingOf } from '../../changes/settings.ts'
-import type { SettingChange } from '../../changes/types.ts'
-import type { GuestConfig } from '../../proxmox/guest-decode.ts'
-import { disksIn } from '../../proxmox/guest-disks.ts'
+import { changedSettings, readingOf } from '../../cluster/changes/settings.ts'
+import type { SettingChange } from '../../cluster/changes/types.ts'
+import type { GuestConfig } from '../../cluster/proxmox/guest-decode.ts'
+import { disksIn } from '../../cluster/proxmox/guest-disks.ts'
 import type { Listing } from '../define-tool.ts'
 
 export type SettingsLoss = { changes: SettingChange[]; listings: Listing[]; warnings: string[] }

@@ -1,5 +1,5 @@
 import { harmless } from '../../base/sanitize.ts'
-import type { SettingChange } from '../../changes/types.ts'
+import type { SettingChange } from '../../cluster/changes/types.ts'
 import { hasTag } from '../../updates/schedule/bounds.ts'
 import type { PreparedAction, ToolContext } from '../define-tool.ts'
 

@@ -1,7 +1,7 @@
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
-import { whyNot } from '../../proxmox/guest-actions.ts'
+import { whyNot } from '../../cluster/proxmox/guest-actions.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'

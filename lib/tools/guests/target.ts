@@ -2,10 +2,10 @@
 import * as z from 'zod'
 import { harmless } from '../../base/sanitize.ts'
 import { nearest } from '../../base/suggest.ts'
+import { type Guest, type GuestState, stateOf } from '../../cluster/proxmox/guest-actions.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
+import type { GuestResource, GuestStatus } from '../../cluster/proxmox/types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
-import { type Guest, type GuestState, stateOf } from '../../proxmox/guest-actions.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
-import type { GuestResource, GuestStatus } from '../../proxmox/types.ts'
 import type { Target } from '../../safety/tiers.ts'
 import { type ReadBack, refusal, type ToolContext } from '../define-tool.ts'
 import { readUntilExpected } from '../verify.ts'
@@ -16,7 +16,7 @@ export type GuestTarget = {
   ref: GuestRef
   /** `303 homeassistant`; safe to show. */
   label: string
-  /** For the table of possible actions in lib/proxmox/guest-actions.ts. */
+  /** For the table of possible actions in lib/cluster/proxmox/guest-actions.ts. */
   guest: Guest
   /** The state; `unknown` if it cannot be trusted. */
   state: GuestState

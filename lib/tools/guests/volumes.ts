@@ -3,7 +3,7 @@
  * deletion that failed halfway, it names disks that are gone.
  */
 import { clean } from '../../base/log.ts'
-import type { StorageContent } from '../../proxmox/types.ts'
+import type { StorageContent } from '../../cluster/proxmox/types.ts'
 import type { ToolContext } from '../define-tool.ts'
 import type { Volume } from './impact.ts'
 

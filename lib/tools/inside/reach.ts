@@ -11,10 +11,10 @@ import {
   runOn,
   type ScriptCall,
 } from '../../cluster/machine.ts'
+import type { ExecResult } from '../../cluster/ssh/exec.ts'
 import { holdInside } from '../../job-steps/holds.ts'
 import type { Holds } from '../../jobs/holds.ts'
 import { isClusterStack } from '../../safety/tiers.ts'
-import type { ExecResult } from '../../ssh/exec.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { findAnsweringNode } from '../find-target.ts'
 import { findGuestSeenBySsh, type GuestTarget, guestTarget } from '../guests/target.ts'

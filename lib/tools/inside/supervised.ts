@@ -10,7 +10,7 @@ import {
 } from '../../cluster/inside/home-assistant.ts'
 import type { GuestContainer, Supervisor } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
-import type { Outcome } from '../../proxmox/types.ts'
+import type { Outcome } from '../../cluster/proxmox/types.ts'
 import { ORDER, READ_LOG } from '../../trials/home-assistant/scripts.ts'
 import {
   awaitTurn,

@@ -7,8 +7,8 @@ import * as z from 'zod'
 import { minutes } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
-import type { Outcome } from '../../proxmox/types.ts'
-import type { ExecResult } from '../../ssh/exec.ts'
+import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { ExecResult } from '../../cluster/ssh/exec.ts'
 import {
   defineActionTool,
   type PreparedAction,

@@ -9,8 +9,8 @@ import { seconds, sleep } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
-import { findOwnTask } from '../../proxmox/tasks/own-tasks.ts'
-import type { Service, Upid, Write } from '../../proxmox/types.ts'
+import { findOwnTask } from '../../cluster/proxmox/tasks/own-tasks.ts'
+import type { Service, Upid, Write } from '../../cluster/proxmox/types.ts'
 import { isClusterStack, unitName } from '../../safety/tiers.ts'
 import {
   defineActionTool,

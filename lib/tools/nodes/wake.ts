@@ -9,8 +9,8 @@ import { messageOf, toAppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { nearest } from '../../base/suggest.ts'
-import type { Outcome } from '../../proxmox/types.ts'
-import type { Waker } from '../../wake-on-lan/wake.ts'
+import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { Waker } from '../../cluster/wake-on-lan/wake.ts'
 import {
   defineActionTool,
   type PreparedAction,

@@ -1,10 +1,10 @@
 /** Plans the backup that a job makes of a guest. Only reads. */
 import { identityIn } from '../../cluster/guest-inventory.ts'
+import { disksIn } from '../../cluster/proxmox/guest-disks.ts'
+import { isUsableBackup } from '../../cluster/proxmox/storage.ts'
+import type { StorageRow } from '../../cluster/proxmox/types.ts'
 import type { Room } from '../../job-steps/guard.ts'
 import type { Settings } from '../../job-steps/settings.ts'
-import { disksIn } from '../../proxmox/guest-disks.ts'
-import { isUsableBackup } from '../../proxmox/storage.ts'
-import type { StorageRow } from '../../proxmox/types.ts'
 import { needsProtection } from '../../restores/back-up.ts'
 import { declaredSize } from '../../restores/plan.ts'
 import type { ToolContext } from '../define-tool.ts'

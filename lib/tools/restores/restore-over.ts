@@ -5,6 +5,7 @@ import { toAppError } from '../../base/errors.ts'
 import { bytes, dateTime } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { storageOf } from '../../cluster/proxmox/storage.ts'
 import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
 import { reserveOf } from '../../job-steps/room.ts'
 import { isEmptyVm } from '../../job-steps/settings.ts'
@@ -18,7 +19,6 @@ import {
   whyNoDeletion,
   zfsFingerprint,
 } from '../../job-steps/zfs-losses.ts'
-import { storageOf } from '../../proxmox/storage.ts'
 import { filesLeftOut, whyNotOver } from '../../restores/overwrite.ts'
 import { completeIdentity, foreignBackup, ownerOfBackup } from '../../restores/ownership.ts'
 import { planRestore, readBackup, restoreCall } from '../../restores/plan.ts'

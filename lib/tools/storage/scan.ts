@@ -10,8 +10,8 @@ import { toAppError } from '../../base/errors.ts'
 import { bytes, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
-import { held } from '../../proxmox/rights.ts'
-import type { StorageContent, StorageRow } from '../../proxmox/types.ts'
+import { held } from '../../cluster/proxmox/rights.ts'
+import type { StorageContent, StorageRow } from '../../cluster/proxmox/types.ts'
 import {
   defineActionTool,
   type PreparedAction,

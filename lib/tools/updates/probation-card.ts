@@ -2,9 +2,9 @@
 import * as z from 'zod'
 import { count, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
+import type { Vmid } from '../../cluster/proxmox/types.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import { relatedChecks } from '../../judge/related-checks.ts'
-import type { Vmid } from '../../proxmox/types.ts'
 import { UNATTENDED_MINUTES } from '../../updates/way-back.ts'
 import type { ToolContext } from '../define-tool.ts'
 

@@ -1,7 +1,7 @@
 /** Plans the backup that saves a guest before the automatic rollback of its update. */
 import { toAppError } from '../../base/errors.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { disksIn } from '../../proxmox/guest-disks.ts'
+import { disksIn } from '../../cluster/proxmox/guest-disks.ts'
 import type { StateBackup } from '../../updates/guest-notes.ts'
 import type { ToolContext } from '../define-tool.ts'
 import { planBackup } from '../restores/plan-backup.ts'

@@ -2,9 +2,9 @@
 
 import { AppError } from '../../base/errors.ts'
 import { isBelow } from '../../base/sanitize.ts'
-import { findArea } from '../../changes/node-files.ts'
-import { isFileOf } from '../../changes/services/compare.ts'
-import type { ServiceState } from '../../changes/services/types.ts'
+import { findArea } from '../../cluster/changes/node-files.ts'
+import { isFileOf } from '../../cluster/changes/services/compare.ts'
+import type { ServiceState } from '../../cluster/changes/services/types.ts'
 import { isSecretOfProxmox } from '../../cluster/inside/node-secrets.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import type { Place } from '../types.ts'

@@ -3,7 +3,7 @@
 import { count, someOf } from '../../base/format.ts'
 import { lineDiff } from '../../base/line-diff.ts'
 import { STARS } from '../../base/mask/mask.ts'
-import type { FileVersion } from '../../changes/types.ts'
+import type { FileVersion } from '../../cluster/changes/types.ts'
 import { filesKind, keepFiles } from '../files/contents.ts'
 import { whyNotFormerImages } from '../files/databases.ts'
 import { inspectFiles, isSameVersion, listStarts, warnOfManagers } from '../files/inspect.ts'

@@ -1,6 +1,6 @@
 /**
  * Adds caution where the mistake itself lies in what looks like a rule of access, because its revert would lift that
- * rule. That a line passes here proves nothing: lib/changes/passages/beside.ts counts what else a revert takes back. Pure.
+ * rule. That a line passes here proves nothing: lib/cluster/changes/passages/beside.ts counts what else a revert takes back. Pure.
  */
 
 import { linesOf, listHunks } from '../../base/line-diff.ts'

@@ -2,11 +2,11 @@
 
 import { minutes } from '../../base/clock.ts'
 import { dateTime } from '../../base/format.ts'
-import { LARGEST_FILE } from '../../changes/services/scripts.ts'
+import { LARGEST_FILE } from '../../cluster/changes/services/scripts.ts'
 import { guestScript, nodeMachine, runOn } from '../../cluster/machine.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import { listBackups, requireBackups } from '../../job-steps/guard.ts'
 import { once } from '../../job-steps/step.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
 import { makeCopy, requireCopy, startCopy } from '../../restores/copies/copies.ts'
 import { tryOut } from '../../restores/copies/try-out.ts'
 import type { RestorePlan } from '../../restores/plan.ts'

@@ -2,9 +2,9 @@
 
 import { createHash } from 'node:crypto'
 import { someOf } from '../../base/format.ts'
-import { findArea } from '../../changes/node-files.ts'
-import { canCreateAgain, isLostFolder } from '../../changes/services/compare.ts'
-import type { Difference } from '../../changes/types.ts'
+import { findArea } from '../../cluster/changes/node-files.ts'
+import { canCreateAgain, isLostFolder } from '../../cluster/changes/services/compare.ts'
+import type { Difference } from '../../cluster/changes/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { locateKept } from '../home-assistant/supervisor.ts'
 import { narrowToRawLines } from '../node/raw-lines.ts'

@@ -5,10 +5,10 @@ import {
   type GoingBack,
   inspectData,
   inspectMigration,
-} from '../../changes/data/inspect.ts'
-import { isCodeName } from '../../changes/programs/listing.ts'
-import { differInPlaces, listOwnPlaces } from '../../changes/services/moved-data.ts'
-import type { ServiceState } from '../../changes/services/types.ts'
+} from '../../cluster/changes/data/inspect.ts'
+import { isCodeName } from '../../cluster/changes/programs/listing.ts'
+import { differInPlaces, listOwnPlaces } from '../../cluster/changes/services/moved-data.ts'
+import type { ServiceState } from '../../cluster/changes/services/types.ts'
 import { LIMIT } from '../../cluster/inside/script.ts'
 import { guestScript, machineKey } from '../../cluster/machine.ts'
 import { PRELUDE, refuseFor, runScript } from '../run.ts'

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import { count, someOf } from '../../base/format.ts'
-import { countBesideMistake } from '../../changes/passages/beside.ts'
+import { countBesideMistake } from '../../cluster/changes/passages/beside.ts'
 import {
   compareVersions,
   type Edition,
@@ -10,10 +10,10 @@ import {
   liesAt,
   type Passage,
   takeBack,
-} from '../../changes/passages/passages.ts'
-import { isSetting } from '../../changes/passages/syntax.ts'
-import { listOwnPlaces } from '../../changes/services/moved-data.ts'
-import type { FileVersion } from '../../changes/types.ts'
+} from '../../cluster/changes/passages/passages.ts'
+import { isSetting } from '../../cluster/changes/passages/syntax.ts'
+import { listOwnPlaces } from '../../cluster/changes/services/moved-data.ts'
+import type { FileVersion } from '../../cluster/changes/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { refuse } from '../run.ts'
 import type { FileWrite, InGuest } from '../types.ts'

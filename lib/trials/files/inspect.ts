@@ -6,9 +6,9 @@ import {
   isLostFolder,
   isStandIn,
   narrowToPermissions,
-} from '../../changes/services/compare.ts'
-import type { ServiceState } from '../../changes/services/types.ts'
-import type { FileChange, FileVersion } from '../../changes/types.ts'
+} from '../../cluster/changes/services/compare.ts'
+import type { ServiceState } from '../../cluster/changes/services/types.ts'
+import type { FileChange, FileVersion } from '../../cluster/changes/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { isJarvis } from '../../updates/images/own-guest.ts'
 import { requireWritable } from '../node/access.ts'

@@ -6,8 +6,8 @@ import {
   findUsableBackup,
   parseBackups,
   readTagVersion,
-} from '../../changes/services/supervised.ts'
-import type { AddOnBackup } from '../../changes/services/types.ts'
+} from '../../cluster/changes/services/supervised.ts'
+import type { AddOnBackup } from '../../cluster/changes/services/types.ts'
 import { findSupervised } from '../../cluster/inside/home-assistant.ts'
 import type { Supervisor } from '../../cluster/inside/types.ts'
 import { memoryOf, recall } from '../../job-steps/step.ts'

@@ -1,5 +1,5 @@
 /** The scripts that ask Home Assistant's Supervisor, and give it orders through `ha`. */
-import { LIST_BACKUPS } from '../../changes/services/supervised.ts'
+import { LIST_BACKUPS } from '../../cluster/changes/services/supervised.ts'
 import { CORE, IS_HOME_ASSISTANT_OS } from '../../cluster/inside/home-assistant.ts'
 import { LIMIT } from '../../cluster/inside/script.ts'
 import { SUPERVISOR } from '../../cluster/inside/supervisor-look.ts'

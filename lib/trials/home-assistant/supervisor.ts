@@ -1,7 +1,7 @@
 /** Gives orders to Home Assistant's Supervisor once it has finished its own work. */
 import { minutes, seconds, sleep } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
-import { KEPT_IN } from '../../changes/types.ts'
+import { KEPT_IN } from '../../cluster/changes/types.ts'
 import {
   findSlug,
   findWork,

@@ -1,5 +1,5 @@
 /** Decides which files of a node a trial may write. */
-import { findArea } from '../../changes/node-files.ts'
+import { findArea } from '../../cluster/changes/node-files.ts'
 import { isSecretOfProxmox } from '../../cluster/inside/node-secrets.ts'
 import { refuse } from '../run.ts'
 import type { Place } from '../types.ts'

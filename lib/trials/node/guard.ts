@@ -1,7 +1,7 @@
 /** The kind for a change that could cut a node off. The node takes it back by itself, unless Jarvis confirms it. */
 import { seconds } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
-import { type Area, findArea, findGuestOf } from '../../changes/node-files.ts'
+import { type Area, findArea, findGuestOf } from '../../cluster/changes/node-files.ts'
 import { machineKey, runOn } from '../../cluster/machine.ts'
 import { canJudge } from '../../judge/health.ts'
 import { refuse, runScript } from '../run.ts'

@@ -1,5 +1,5 @@
 /** Adds to a trial what the node's own files need, and refuses what could break the node. */
-import { findArea } from '../../changes/node-files.ts'
+import { findArea } from '../../cluster/changes/node-files.ts'
 import { refuse } from '../run.ts'
 import type { FileWrite, Planned, TrialRequest } from '../types.ts'
 import { planGuard } from './guard.ts'

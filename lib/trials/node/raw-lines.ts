@@ -1,7 +1,7 @@
 /** Of a container's configuration, only the raw lines go back, because its disks and snapshots may have changed since. */
 import { createHash } from 'node:crypto'
-import { restoreRawLines } from '../../changes/node-files.ts'
-import type { FileVersion } from '../../changes/types.ts'
+import { restoreRawLines } from '../../cluster/changes/node-files.ts'
+import type { FileVersion } from '../../cluster/changes/types.ts'
 import { readText } from '../edits/read.ts'
 import { refuse, refuseFor } from '../run.ts'
 import type { FileWrite, InGuest } from '../types.ts'

@@ -1,5 +1,5 @@
 /** The kind that makes a node use those of its own files that cannot cut it off. */
-import { type Area, findArea } from '../../changes/node-files.ts'
+import { type Area, findArea } from '../../cluster/changes/node-files.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import { DAEMONS } from '../../cluster/probes/checkup/script.ts'
 import { PRELUDE, runScript } from '../run.ts'

@@ -1,7 +1,8 @@
 /** Proves that a script has a way back in its guest, and words its card. */
-import { findByService } from '../../applications/find.ts'
+
 import { count, someOf } from '../../base/format.ts'
 import { harmless, isBelow, isPlainPath } from '../../base/sanitize.ts'
+import { findByService } from '../../cluster/applications/find.ts'
 import type { Owner } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { readSettings } from '../../job-steps/settings.ts'

@@ -9,8 +9,8 @@ import {
   findEmptyStart,
   type GoingBack,
   inspectData,
-} from '../../changes/data/inspect.ts'
-import type { Loss } from '../../changes/data/types.ts'
+} from '../../cluster/changes/data/inspect.ts'
+import type { Loss } from '../../cluster/changes/data/types.ts'
 import { defineRecord } from '../../job-steps/record.ts'
 import type { Step } from '../../job-steps/types.ts'
 import type { Verdict } from '../../judge/verdict.ts'

@@ -2,7 +2,11 @@
 
 import { count, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { describeUnrecorded, type GoingBack, inspectData } from '../../changes/data/inspect.ts'
+import {
+  describeUnrecorded,
+  type GoingBack,
+  inspectData,
+} from '../../cluster/changes/data/inspect.ts'
 import { machineKey, runOn } from '../../cluster/machine.ts'
 import type { HeldVersion } from '../../updates/former/holds.ts'
 import { type Ask, type FormerPackages, planFormerPackages } from '../../updates/former/packages.ts'

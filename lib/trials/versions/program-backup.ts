@@ -1,9 +1,9 @@
 /** Without a kept copy, Jarvis starts a backup without a network, keeps the program there, and brings that copy into the guest. */
 import { hours } from '../../base/clock.ts'
-import type { WorkingVersion } from '../../changes/working-version.ts'
+import type { WorkingVersion } from '../../cluster/changes/working-version.ts'
 import { guestScript, hasEnded, nodeMachine, runOn } from '../../cluster/machine.ts'
-import { enterContainer } from '../../proxmox/enter-guest.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
+import { enterContainer } from '../../cluster/proxmox/enter-guest.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import { programKeeper } from '../../versions/program/keeper.ts'
 import { bootCopy, planCopy } from '../files/backup.ts'
 import { PRELUDE, refuse, requireGuest, runScript } from '../run.ts'

@@ -1,7 +1,7 @@
 /** The breaking changes that the community scripts announce for an application. Pure. */
 import { tryParseJson } from '../../base/input/json.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { filled, present, type Row, row, text } from '../../proxmox/decode.ts'
+import { filled, present, type Row, row, text } from '../../cluster/proxmox/decode.ts'
 import { linesAfter } from '../images/projects.ts'
 
 export type Advisory = {

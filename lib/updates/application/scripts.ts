@@ -1,5 +1,5 @@
 /** The scripts for a container of the community scripts, whose `/usr/bin/update` fetches and runs its updater. */
-import { READ_VERSION } from '../../changes/programs/version-reader.ts'
+import { READ_VERSION } from '../../cluster/changes/programs/version-reader.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import { detachedScript, FOLDER, UNCHANGED } from '../detached.ts'
 

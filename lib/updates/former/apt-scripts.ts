@@ -1,5 +1,5 @@
 /** The shell scripts that find, install and hold former packages. */
-import { KEPT_IN } from '../../changes/types.ts'
+import { KEPT_IN } from '../../cluster/changes/types.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import { FOLDER, UNCHANGED } from '../detached.ts'
 

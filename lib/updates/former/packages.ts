@@ -1,7 +1,7 @@
 /** Plans how apt brings back the packages that a guest had before. It changes nothing. */
 import { someOf } from '../../base/format.ts'
 import { isPlainPath } from '../../base/sanitize.ts'
-import type { PackageChange } from '../../changes/types.ts'
+import type { PackageChange } from '../../cluster/changes/types.ts'
 import { causeIn } from '../detached.ts'
 import { linesAfter } from '../images/projects.ts'
 import { type Package, parsePlan, whyNoUpdate } from '../packages.ts'

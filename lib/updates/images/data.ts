@@ -1,7 +1,7 @@
 /** Where Compose projects write, and which of that a snapshot of the guest does not reach. Pure. */
 import { posix } from 'node:path'
 import { harmless, nameOf } from '../../base/sanitize.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import type { ImageLook, Inventory, Mount, ProjectData } from './types.ts'
 
 const isWithin = (path: string, folder: string): boolean =>

@@ -3,9 +3,9 @@
 import { AppError } from '../../base/errors.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { runOn } from '../../cluster/machine.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import { defineRecord } from '../../job-steps/record.ts'
 import type { JobSite, Step } from '../../job-steps/types.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
 import { type Failure, follow, installOnce, newRunName } from '../detached.ts'
 import type { Package } from '../packages.ts'
 import {

@@ -1,11 +1,11 @@
 /** Gives the Compose projects of an update their old images again, and keeps their data. */
 
 import { harmless } from '../../base/sanitize.ts'
-import type { GoingBack } from '../../changes/data/inspect.ts'
+import type { GoingBack } from '../../cluster/changes/data/inspect.ts'
 import { machineKey, runOn } from '../../cluster/machine.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import { defineRecord } from '../../job-steps/record.ts'
 import type { JobSite, Step } from '../../job-steps/types.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
 import { causeIn, installOnce, newRunName } from '../detached.ts'
 import { type Recreation, sourceOf } from './images.ts'
 import { list, listPatiently, type Target } from './look.ts'

@@ -1,8 +1,8 @@
 /** Lets a guest ask registries for the tags of its images, and finds the line that names each. */
 import { harmless } from '../../base/sanitize.ts'
 import { guestScript, runOn } from '../../cluster/machine.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import type { JobSite } from '../../job-steps/types.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
 import { linesAfter } from './projects.ts'
 import { partsOf } from './registry.ts'
 import { LINES_WITH_TAG } from './tag-file.ts'

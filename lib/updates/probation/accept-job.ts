@@ -1,11 +1,11 @@
 /** Deletes the snapshots and old images of updates. As a job, it leaves no lock if Jarvis dies. */
 import { count } from '../../base/format.ts'
 import { textIn } from '../../base/sites.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import { guestKey, holdsIn } from '../../job-steps/holds.ts'
 import { repeatable } from '../../job-steps/step.ts'
 import type { InSite } from '../../job-steps/types.ts'
 import { defineJob, type JobKind } from '../../jobs/types.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
 import { removeImages } from '../images/images.ts'
 import type { UpdateServices } from '../services.ts'
 import { deleteSnapshots } from '../way-back.ts'

@@ -1,11 +1,11 @@
 /** Deletes the backups that earlier updates of a guest have made in place of a snapshot. */
 import { toAppError } from '../../base/errors.ts'
 import { harmless } from '../../base/sanitize.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
+import { BEFORE_UPDATE, storageOf } from '../../cluster/proxmox/storage.ts'
 import { deleteBackup } from '../../job-steps/destroy.ts'
 import { listBackups } from '../../job-steps/guard.ts'
 import type { JobSite, Step } from '../../job-steps/types.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
-import { BEFORE_UPDATE, storageOf } from '../../proxmox/storage.ts'
 import { ownerOfBackup, readIdentity } from '../../restores/ownership.ts'
 import { type Backup, readBackup } from '../../restores/plan.ts'
 

@@ -1,11 +1,11 @@
 /** Compares a probation with Proxmox, where the owner may have deleted its snapshot or rolled back. */
 import { minutes } from '../../base/clock.ts'
 import { ownerOf } from '../../base/ownership.ts'
+import type { GuestRef } from '../../cluster/proxmox/guests.ts'
+import { storageOf } from '../../cluster/proxmox/storage.ts'
 import { listBackups } from '../../job-steps/guard.ts'
 import { isWorking, seeGuest } from '../../job-steps/guest-mark.ts'
 import type { JobSite } from '../../job-steps/types.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
-import { storageOf } from '../../proxmox/storage.ts'
 import { ageOnNode } from '../way-back.ts'
 import type { Probation } from './store.ts'
 

@@ -2,9 +2,9 @@
 import { hours } from '../../base/clock.ts'
 import type { Db } from '../../base/db/db.ts'
 import type { SiteId } from '../../base/sites.ts'
+import type { Vmid } from '../../cluster/proxmox/types.ts'
 import type { RecentUpdate } from '../../cluster/state/past.ts'
 import type { Health } from '../../judge/health.ts'
-import type { Vmid } from '../../proxmox/types.ts'
 import type { Recreation } from '../images/images.ts'
 import type { Package } from '../packages.ts'
 

@@ -1,5 +1,5 @@
 /** Weighs the data in a container's mount without reading any of it, so that its loss shows later. */
-import { LARGE_DISK } from '../../changes/data/scripts.ts'
+import { LARGE_DISK } from '../../cluster/changes/data/scripts.ts'
 
 /** These names come and go in normal use, and a large log would hide the loss of a small database. */
 export const PASSING =

@@ -1,6 +1,6 @@
 /** Keeps an image as an archive. A tag would survive neither `docker image prune -a` nor Watchtower's forced removal. */
-import type { Survey } from '../../changes/services/types.ts'
-import type { InstalledVersion } from '../../changes/working-version.ts'
+import type { Survey } from '../../cluster/changes/services/types.ts'
+import type { InstalledVersion } from '../../cluster/changes/working-version.ts'
 import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import { VERSION_LABEL } from '../../updates/images/scripts.ts'
 import { type Keeper, locateVersion } from '../types.ts'

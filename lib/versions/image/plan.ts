@@ -2,7 +2,7 @@
 import { posix } from 'node:path'
 import { AppError } from '../../base/errors.ts'
 import { harmless } from '../../base/sanitize.ts'
-import type { ImageChange } from '../../changes/types.ts'
+import type { ImageChange } from '../../cluster/changes/types.ts'
 import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import { guestScript, machineKey, runOn } from '../../cluster/machine.ts'
 import { whyNotOlder } from '../../updates/former/databases.ts'

@@ -1,5 +1,5 @@
 /** Creates a container anew from Docker's record of it. That record has passwords, so it never leaves the guest. */
-import { KEPT_IN } from '../../changes/types.ts'
+import { KEPT_IN } from '../../cluster/changes/types.ts'
 import { PREFIX } from '../../cluster/inside/compose.ts'
 
 /** Each line of a record has a section, and then one member of a JSON object or array. */

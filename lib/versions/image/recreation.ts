@@ -1,5 +1,5 @@
 /** Plans the run that gives containers their former images: through Compose, or else from Docker's records of them. */
-import type { ImageChange } from '../../changes/types.ts'
+import type { ImageChange } from '../../cluster/changes/types.ts'
 import { refuse } from '../../updates/former/refusal.ts'
 import { sourceOf } from '../../updates/images/images.ts'
 import { filesOf, readProject, type Target } from '../../updates/images/look.ts'

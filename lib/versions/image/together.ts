@@ -1,7 +1,8 @@
 /** Finds the other containers of an application that got their images in the same update. Pure. */
-import type { Application } from '../../applications/types.ts'
+
 import { minutes } from '../../base/clock.ts'
-import type { Change, ImageChange } from '../../changes/types.ts'
+import type { Application } from '../../cluster/applications/types.ts'
+import type { Change, ImageChange } from '../../cluster/changes/types.ts'
 
 /** An updater pulls and starts one container after the other. */
 const ONE_UPDATE_MS = minutes(10)

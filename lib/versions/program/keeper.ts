@@ -1,7 +1,11 @@
 /** Keeps a program as an archive, without the data that lies in its folders. */
-import { LIST_PLACE, OWN_SETTINGS, SHIPPED_FOLDERS } from '../../changes/programs/listing.ts'
-import { identifyProgram, listStamps, toPlace } from '../../changes/programs/program.ts'
-import type { InstalledVersion } from '../../changes/working-version.ts'
+import {
+  LIST_PLACE,
+  OWN_SETTINGS,
+  SHIPPED_FOLDERS,
+} from '../../cluster/changes/programs/listing.ts'
+import { identifyProgram, listStamps, toPlace } from '../../cluster/changes/programs/program.ts'
+import type { InstalledVersion } from '../../cluster/changes/working-version.ts'
 import type { Keeper } from '../types.ts'
 
 /** `pack FILE` archives the paths on its input. pnpm and uv make hard links, which could not be unpacked one by one. */

@@ -1,7 +1,7 @@
 /** Tells the files that an application has written among its code, such as posts in PHP, from those of an update. */
-import { BURST } from '../../changes/data/compare.ts'
-import { LIST_RUNS } from '../../changes/data/scripts.ts'
-import { TREE } from '../../changes/programs/listing.ts'
+import { BURST } from '../../cluster/changes/data/compare.ts'
+import { LIST_RUNS } from '../../cluster/changes/data/scripts.ts'
+import { TREE } from '../../cluster/changes/programs/listing.ts'
 
 /** A place of more bytes is a program, and not the file with its version. */
 const VERSION_BYTES = 100

@@ -1,5 +1,5 @@
 /** The scripts that put a kept program back. Each file that they replace or remove is archived first. */
-import { LIST_PLACE, TREE } from '../../changes/programs/listing.ts'
+import { LIST_PLACE, TREE } from '../../cluster/changes/programs/listing.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import { detachedScript, UNCHANGED } from '../../updates/detached.ts'
 import { PACK } from './keeper.ts'

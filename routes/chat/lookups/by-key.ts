@@ -4,8 +4,8 @@ import { guestRef } from '../../../lib/base/sites.ts'
 import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
 import type { Asked, Lookup, Said } from '../../../lib/chat/lookups/lookup.ts'
 import { plainText } from '../../../lib/chat/lookups/saying.ts'
+import { guestByRef } from '../../../lib/cluster/sites/rows.ts'
 import type { ClusterSnapshot } from '../../../lib/cluster/state/types.ts'
-import { guestByRef } from '../../../lib/sites/rows.ts'
 import type { Moment } from '../../../views/components/panel-state.ts'
 
 export const momentOf = ({ snapshot, timeZone }: Asked): Moment => ({ now: snapshot.now, timeZone })

@@ -7,8 +7,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createChangeTools } from '../../../lib/claude/changes.ts'
 import { readDiff } from '../../../lib/claude/diff.ts'
+import type { Ssh } from '../../../lib/cluster/ssh/ssh.ts'
 import { findUse } from '../../../lib/environments/build/find-use.ts'
-import type { Ssh } from '../../../lib/ssh/ssh.ts'
 
 const repositories = suite<{ home: string }>('programs in repositories')
 repositories.before.each((t) => {

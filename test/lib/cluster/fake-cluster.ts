@@ -14,7 +14,7 @@ import type { Events } from '../../../lib/base/events/types.ts'
 import { silentLog } from '../../../lib/base/log.ts'
 import { type Cluster, createCluster } from '../../../lib/cluster/cluster.ts'
 import type { ProxmoxSource } from '../../../lib/cluster/poll/proxmox-source.ts'
-import type { StorageConfig } from '../../../lib/proxmox/storage.ts'
+import type { StorageConfig } from '../../../lib/cluster/proxmox/storage.ts'
 import type {
   ClusterStatus,
   GuestResource,
@@ -25,7 +25,7 @@ import type {
   StorageContent,
   StorageRow,
   TaskRow,
-} from '../../../lib/proxmox/types.ts'
+} from '../../../lib/cluster/proxmox/types.ts'
 import { type FakeClock, fakeClock, NOON } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
 

@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { silentLog } from '../../../lib/base/log.ts'
 import { createHistory } from '../../../lib/cluster/history/history.ts'
-import type { Sample } from '../../../lib/proxmox/types.ts'
+import type { Sample } from '../../../lib/cluster/proxmox/types.ts'
 import { curvesOf } from '../../../routes/cluster/load-history.ts'
 import { fakeClock, NOON } from '../../support/clock.ts'
 import {

@@ -1,10 +1,10 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { emptyReadings, type Readings, succeeded } from '../../../lib/cluster/poll/readings.ts'
+import { held, holds } from '../../../lib/cluster/proxmox/rights.ts'
 import { emptySnapshot, readSnapshot } from '../../../lib/cluster/state/build.ts'
 import { emptyLastKnown } from '../../../lib/cluster/state/last-known.ts'
 import type { ClusterSnapshot } from '../../../lib/cluster/state/types.ts'
-import { held, holds } from '../../../lib/proxmox/rights.ts'
 import { NOON } from '../../support/clock.ts'
 import { GiB, guestRow, nodeGoes, type World, world } from './fake-cluster.ts'
 

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { createServer as createTcpServer } from 'node:net'
 import * as assert from 'uvu/assert'
-import { checkOf } from '../../../lib/checks/define.ts'
+import { checkOf } from '../../../lib/cluster/checks/define.ts'
 import { askInside } from '../../../lib/outages/evidence/ask-inside.ts'
 import { missing, suiteNeeding } from '../../support/requirements.ts'
 

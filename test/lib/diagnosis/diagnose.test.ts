@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
-import { checkOf } from '../../../lib/checks/define.ts'
+import { checkOf } from '../../../lib/cluster/checks/define.ts'
 import { parseLook } from '../../../lib/cluster/inside/parse.ts'
 import { diagnose } from '../../../lib/outages/diagnosis/diagnose.ts'
 import { examinedIn, ownerOfPort, stalledIn } from '../../../lib/outages/evidence/target.ts'

@@ -2,10 +2,10 @@
 
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { Permissions } from '../../../lib/cluster/proxmox/types.ts'
 import { wasReplaced } from '../../../lib/environments/build/find-container.ts'
 import { placeBuild } from '../../../lib/environments/build/plan.ts'
 import { templateSettingsOf } from '../../../lib/environments/build/template-steps.ts'
-import type { Permissions } from '../../../lib/proxmox/types.ts'
 import {
   alice,
   explain,

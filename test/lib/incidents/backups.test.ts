@@ -1,10 +1,10 @@
 /** Backups that fail, hang on or leave a lock: each guest by itself, with the reason from the log. */
 import * as assert from 'uvu/assert'
 import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
+import { FOR_REHEARSAL } from '../../../lib/cluster/proxmox/storage.ts'
 import { hasStaleLock } from '../../../lib/cluster/state/locks.ts'
 import { outcomeOf } from '../../../lib/cluster/state/tasks.ts'
 import { OWN_TAG } from '../../../lib/environments/build/ownership.ts'
-import { FOR_REHEARSAL } from '../../../lib/proxmox/storage.ts'
 import type { Stage } from '../../support/stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 

@@ -1,7 +1,7 @@
 /**
  * Common problems of a cluster at home, from what a node or Proxmox answers to the sentence that people
  * read: each is found when it is there, and only then. Where outputs come from: test/lib/cluster/commands.test.ts
- * and test/lib/proxmox/health.test.ts.
+ * and test/lib/cluster/proxmox/health.test.ts.
  */
 
 import { suite } from 'uvu'
@@ -10,6 +10,9 @@ import { days } from '../../../lib/base/clock.ts'
 import { END, type ProbeCommand } from '../../../lib/cluster/probes/command.ts'
 import { journal } from '../../../lib/cluster/probes/commands/journal.ts'
 import { samba } from '../../../lib/cluster/probes/commands/samba.ts'
+import { ceph } from '../../../lib/cluster/proxmox/ceph/health.ts'
+import { thinPools } from '../../../lib/cluster/proxmox/health.ts'
+import { storageConfigs } from '../../../lib/cluster/proxmox/storage.ts'
 import type { ClusterSnapshot } from '../../../lib/cluster/state/types.ts'
 import { dockerBlocksGuests } from '../../../lib/problems/docker-firewall.ts'
 import { sentenceOf } from '../../../lib/problems/problems.ts'
@@ -20,9 +23,6 @@ import { networkMounts } from '../../../lib/problems/subjects/network.ts'
 import { acceptsPasswords } from '../../../lib/problems/subjects/security.ts'
 import { stuckProcesses } from '../../../lib/problems/subjects/services.ts'
 import { securityUpdates } from '../../../lib/problems/subjects/updates.ts'
-import { ceph } from '../../../lib/proxmox/ceph/health.ts'
-import { thinPools } from '../../../lib/proxmox/health.ts'
-import { storageConfigs } from '../../../lib/proxmox/storage.ts'
 import { NOON } from '../../support/clock.ts'
 import { type Facts, probed, problemsIn } from '../../support/incidents.ts'
 import { calmEvening } from '../../support/snapshots.ts'

@@ -1,8 +1,8 @@
 /** Whether a service fails by a change, or only its check does. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { checkOf } from '../../../lib/checks/define.ts'
-import { moveToPort } from '../../../lib/checks/move.ts'
+import { checkOf } from '../../../lib/cluster/checks/define.ts'
+import { moveToPort } from '../../../lib/cluster/checks/move.ts'
 import { meaningOf } from '../../../lib/outages/reasons.ts'
 import { findNewPort, judgeEffect } from '../../../lib/outages/suspects/effect.ts'
 

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hardwareOf } from '../../../lib/cluster/guest-inventory.ts'
-import { GiB, MiB } from '../../../lib/proxmox/guest-sizes.ts'
+import { GiB, MiB } from '../../../lib/cluster/proxmox/guest-sizes.ts'
 import { probed, problemsIn } from '../../support/incidents.ts'
 import { calmEvening } from '../../support/snapshots.ts'
 

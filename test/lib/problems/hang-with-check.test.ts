@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
-import { checkOf } from '../../../lib/checks/define.ts'
+import { checkOf } from '../../../lib/cluster/checks/define.ts'
 import { parseLook } from '../../../lib/cluster/inside/parse.ts'
 import { examinedIn } from '../../../lib/outages/evidence/target.ts'
 import { problemsIn } from '../../support/incidents.ts'

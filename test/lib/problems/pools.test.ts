@@ -11,7 +11,7 @@ import { poolSpace, poolStates, poolStatus } from '../../../lib/cluster/probes/c
 import { factProbes } from '../../../lib/cluster/probes/fact-probes.ts'
 import { createProbeResults } from '../../../lib/cluster/probes/results.ts'
 import { createPoolReader } from '../../../lib/cluster/probes/zfs-pools.ts'
-import { zfsPools, zfsStatus } from '../../../lib/proxmox/zfs/pools.ts'
+import { zfsPools, zfsStatus } from '../../../lib/cluster/proxmox/zfs/pools.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
 import { newFolder } from '../../support/start-jarvis.ts'

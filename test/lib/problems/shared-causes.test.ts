@@ -1,8 +1,8 @@
 /** A full or missing storage is one incident, however many readings show it. */
 import * as assert from 'uvu/assert'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
+import type { BackupServerState } from '../../../lib/cluster/pbs/types.ts'
 import type { StorageState } from '../../../lib/cluster/state/types.ts'
-import type { BackupServerState } from '../../../lib/pbs/types.ts'
 import type { ProblemSeverity, Scene } from '../../../lib/problems/types.ts'
 import { type Facts, probed, problemsIn } from '../../support/incidents.ts'
 import { calmEvening } from '../../support/snapshots.ts'

@@ -3,7 +3,7 @@
 import * as assert from 'uvu/assert'
 import { secretNameOf } from '../../../lib/alerts/secret-fields.ts'
 import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
-import { SAVED_STATE_NOTE } from '../../../lib/proxmox/storage.ts'
+import { SAVED_STATE_NOTE } from '../../../lib/cluster/proxmox/storage.ts'
 import { addBackup, BACKUPS } from '../../simulate/cluster.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 import { approveCall } from '../../support/run-job.ts'

@@ -4,7 +4,7 @@ import { owner } from '../../../cli/drills/owner.ts'
 import { setAilment } from '../../../lab/world/ailments.ts'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { days, hours, minutes } from '../../../lib/base/clock.ts'
-import { SAVED_STATE_NOTE } from '../../../lib/proxmox/storage.ts'
+import { SAVED_STATE_NOTE } from '../../../lib/cluster/proxmox/storage.ts'
 import { addBackup, addForeignBackup, BACKUPS } from '../../simulate/cluster.ts'
 import { updateSuite } from '../../support/update-scene.ts'
 

@@ -1,6 +1,6 @@
 /** Enlarges file systems that are full to their last block, with the real programs on loop devices. */
 import * as assert from 'uvu/assert'
-import { GiB } from '../../../lib/proxmox/guest-sizes.ts'
+import { GiB } from '../../../lib/cluster/proxmox/guest-sizes.ts'
 import { diskOf, parseLayout } from '../../../lib/space/grow/layout.ts'
 import { findDeadEnd, planGrowth } from '../../../lib/space/grow/plan.ts'
 import { GROW, LAYOUT, SIZE_NOT_SEEN } from '../../../lib/space/grow/scripts.ts'

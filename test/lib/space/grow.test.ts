@@ -1,7 +1,7 @@
 /** Which disk holds a file system of a VM, and who enlarges it. grow-real.test.ts has the real programs. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { GiB } from '../../../lib/proxmox/guest-sizes.ts'
+import { GiB } from '../../../lib/cluster/proxmox/guest-sizes.ts'
 import { type Layout, parseLayout } from '../../../lib/space/grow/layout.ts'
 import { matchDisk } from '../../../lib/space/grow/match.ts'
 import { findDeadEnd, planGrowth } from '../../../lib/space/grow/plan.ts'

@@ -11,7 +11,7 @@ import { type Cable, layCable } from '../../sshd/cable.ts'
 import { type Sshd, startSshd } from '../../sshd/servers.ts'
 import { skip } from '../../support/requirements.ts'
 import { until } from '../../support/until.ts'
-import { type Stage, stage } from '../ssh/ssh-client.ts'
+import { type Stage, stage } from '../cluster/ssh/ssh-client.ts'
 
 const alice = { name: 'alice', from: '192.0.2.7' }
 const cables = [layCable(1), layCable(2)]

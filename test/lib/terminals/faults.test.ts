@@ -7,11 +7,11 @@ import * as assert from 'uvu/assert'
 import type { Db } from '../../../lib/base/db/db.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { silentLog } from '../../../lib/base/log.ts'
-import type { PtyEnd, Ssh } from '../../../lib/ssh/ssh.ts'
+import type { PtyEnd, Ssh } from '../../../lib/cluster/ssh/ssh.ts'
 import { createTerminals } from '../../../lib/terminals/terminals.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { until } from '../../support/until.ts'
-import { stage } from '../ssh/ssh-client.ts'
+import { stage } from '../cluster/ssh/ssh-client.ts'
 
 const faults = suite('terminals and faults')
 const alice = { name: 'alice', from: '192.0.2.7' }

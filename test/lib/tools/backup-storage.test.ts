@@ -1,7 +1,7 @@
 /** Jarvis' own backups go to a storage on which they survive the loss of a disk. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { StorageRow } from '../../../lib/proxmox/types.ts'
+import type { StorageRow } from '../../../lib/cluster/proxmox/types.ts'
 import { chooseStorage } from '../../../lib/tools/guests/backup.ts'
 import { person } from '../../support/actions.ts'
 import { openTestJarvis } from '../../support/test-jarvis.ts'

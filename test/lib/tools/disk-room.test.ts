@@ -2,7 +2,7 @@
 
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { GiB } from '../../../lib/proxmox/guest-sizes.ts'
+import { GiB } from '../../../lib/cluster/proxmox/guest-sizes.ts'
 import { callAllowed, findingsOf, person } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 

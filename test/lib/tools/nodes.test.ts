@@ -2,7 +2,7 @@
 
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { ClusterStatus } from '../../../lib/proxmox/types.ts'
+import type { ClusterStatus } from '../../../lib/cluster/proxmox/types.ts'
 import { readVotes } from '../../../lib/tools/nodes/quorum-check.ts'
 import { allow, call, callAllowed, person } from '../../support/actions.ts'
 import {

@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Upid } from '../../../lib/proxmox/types.ts'
+import type { Upid } from '../../../lib/cluster/proxmox/types.ts'
 import { scenario } from '../../support/scenario.ts'
 import { actionRow, makeDeaf, openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'

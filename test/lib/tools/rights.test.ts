@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock as clock } from '../../../lib/base/clock.ts'
 import { silentLog } from '../../../lib/base/log.ts'
-import { createProxmox } from '../../../lib/proxmox/client.ts'
+import { createProxmox } from '../../../lib/cluster/proxmox/client.ts'
 import { failure } from '../../../routes/http/schemas.ts'
 import {
   actionRow,

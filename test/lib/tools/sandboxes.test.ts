@@ -1,8 +1,8 @@
 /** Which places can isolate commands: tested once, explained, and tested again after a while. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { missingFor, SANDBOX_CHECK } from '../../../lib/cluster/ssh/check-sandbox.ts'
 import { createCommandPolicy } from '../../../lib/safety/commands/command-policy.ts'
-import { missingFor, SANDBOX_CHECK } from '../../../lib/ssh/check-sandbox.ts'
 import { type CommandResult, prepareCommand } from '../../../lib/tools/nodes/command-tool.ts'
 import { createSandboxes } from '../../../lib/tools/sandboxes.ts'
 

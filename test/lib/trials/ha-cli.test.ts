@@ -16,8 +16,8 @@ import {
   createSupervisor,
   describeCore,
 } from '../../../lab/home-assistant/supervisor.ts'
-import { FIND_FILES } from '../../../lib/changes/services/scripts.ts'
-import { parseBackups, parseSupervised } from '../../../lib/changes/services/supervised.ts'
+import { FIND_FILES } from '../../../lib/cluster/changes/services/scripts.ts'
+import { parseBackups, parseSupervised } from '../../../lib/cluster/changes/services/supervised.ts'
 import { findWork } from '../../../lib/cluster/inside/home-assistant.ts'
 import { parseLook } from '../../../lib/cluster/inside/parse.ts'
 import { HAS_DOCKERD, LOOK } from '../../../lib/cluster/inside/script.ts'

@@ -6,7 +6,7 @@ import { addToHa, haSettingsOf } from '../../../lab/world/ha.ts'
 import { replicate } from '../../../lab/world/replication.ts'
 import { GiB } from '../../../lab/world/types.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
-import { migrationConditions } from '../../../lib/proxmox/migration-conditions.ts'
+import { migrationConditions } from '../../../lib/cluster/proxmox/migration-conditions.ts'
 import { findingsOf } from '../../support/actions.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 

@@ -1,7 +1,7 @@
 /** Creates a container again that its updater has deleted, with real Docker. */
 import { createRequire } from 'node:module'
 import * as assert from 'uvu/assert'
-import type { Survey } from '../../../lib/changes/services/types.ts'
+import type { Survey } from '../../../lib/cluster/changes/services/types.ts'
 import { deletedKind } from '../../../lib/trials/deleted.ts'
 import { imageKeeper } from '../../../lib/versions/image/keeper.ts'
 import { locateVersion } from '../../../lib/versions/types.ts'

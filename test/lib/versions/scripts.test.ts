@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
-import { KEPT_IN } from '../../../lib/changes/types.ts'
+import { KEPT_IN } from '../../../lib/cluster/changes/types.ts'
 import { INSTALLING } from '../../../lib/cluster/inside/activity.ts'
 import { buildStart, REPORT, RUN_IN } from '../../../lib/versions/scripts.ts'
 import { suiteNeeding } from '../../support/requirements.ts'

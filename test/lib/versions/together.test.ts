@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { minutes } from '../../../lib/base/clock.ts'
-import type { Change } from '../../../lib/changes/types.ts'
+import type { Change } from '../../../lib/cluster/changes/types.ts'
 import { listUpdatedTogether } from '../../../lib/versions/image/together.ts'
 
 const updateOf = (name, minute) =>

@@ -1,8 +1,8 @@
 /** A real VM with five services: nginx, PostgreSQL, a packaged wiki and two Compose projects. */
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { agentRunIn } from '../../../lib/proxmox/enter-guest.ts'
-import { quote } from '../../../lib/ssh/command.ts'
+import { agentRunIn } from '../../../lib/cluster/proxmox/enter-guest.ts'
+import { quote } from '../../../lib/cluster/ssh/command.ts'
 import type { Guest, GuestSpec } from '../pool.ts'
 import type { Trial } from '../trial.ts'
 

@@ -1,5 +1,5 @@
 /** Updates of a container on ZFS, while other tools and the owner take and hold snapshots. */
-import { quote } from '../../../lib/ssh/command.ts'
+import { quote } from '../../../lib/cluster/ssh/command.ts'
 import { container } from '../guest-faults.ts'
 import { demandEnd, watchTasks } from '../jobs.ts'
 import { NAME } from '../ownership.ts'

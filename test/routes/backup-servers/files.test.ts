@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import * as assert from 'uvu/assert'
 import { paths } from '../../../lib/base/urls.ts'
-import type { BackupFile } from '../../../lib/proxmox/files/file-restore.ts'
+import type { BackupFile } from '../../../lib/cluster/proxmox/files/file-restore.ts'
 import { openSite, type Site } from '../../support/site.ts'
 import { suite } from '../../support/uvu.ts'
 

@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days, hours, minutes } from '../../../lib/base/clock.ts'
-import { createCheckStore } from '../../../lib/checks/store.ts'
+import { createCheckStore } from '../../../lib/cluster/checks/store.ts'
 import { parseStats } from '../../../lib/tools/inside/docker-stats.ts'
 import { type CheckedDemo, openCheckedDemo } from '../../support/checked-demo.ts'
 

@@ -4,7 +4,7 @@ import { FILE_PASSWORD, locateState, writeFile } from '../../../lab/world/files.
 import { insideOf, restartUnit } from '../../../lab/world/insides.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { createChangeStore } from '../../../lib/changes/store.ts'
+import { createChangeStore } from '../../../lib/cluster/changes/store.ts'
 import { person } from '../../support/actions.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { approveIn, browserOf } from '../../support/people-on-stage.ts'

@@ -14,7 +14,7 @@ import { createCertificates } from '../../../lab/proxmox/certificates.ts'
 import { systemClock } from '../../../lib/base/clock.ts'
 import { openDb } from '../../../lib/base/db/db.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { placeOf } from '../../../lib/proxmox/tls.ts'
+import { placeOf } from '../../../lib/cluster/proxmox/tls.ts'
 import {
   createAcceptedHosts,
   readAcceptedHosts,

@@ -2,7 +2,7 @@
 
 import * as assert from 'uvu/assert'
 import { paths } from '../../../lib/base/urls.ts'
-import { type Stage, stage } from '../../lib/ssh/ssh-client.ts'
+import { type Stage, stage } from '../../lib/cluster/ssh/ssh-client.ts'
 import type { Sshd } from '../../sshd/servers.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
 import type { ServedJarvis } from '../../support/served-jarvis.ts'

@@ -96,7 +96,7 @@ const start = async (scene, { service, everySeconds }: AwayHistory) => {
   machine.runCheck = () => askDirectly(world, service)
   machine.probes = []
   giveFiles(world.guest(service.vmid))
-  // This folder is the consent to copies of files (lib/changes/copies.ts).
+  // This folder is the consent to copies of files (lib/cluster/changes/copies.ts).
   mkdirSync(join(machine.data, 'secrets.file-copies'), { recursive: true })
   await scene.start(({ checks, safety }) => {
     safety.settings.set({ level: 3, fixesWhenAway: true }, owner.name)

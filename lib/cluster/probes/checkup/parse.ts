@@ -2,8 +2,8 @@
 import { AppError } from '../../../base/errors.ts'
 import { maskOutput } from '../../../base/mask/file.ts'
 import { LEFT_OUT } from '../../../base/mask/repeated.ts'
-import type { Vmid } from '../../../proxmox/types.ts'
 import { hasEnded } from '../../machine.ts'
+import type { Vmid } from '../../proxmox/types.ts'
 import { matches, plainName, unreadable } from '../command.ts'
 import { NODE_UNITS } from './script.ts'
 

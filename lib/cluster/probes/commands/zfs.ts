@@ -1,5 +1,5 @@
 /** What only a shell can tell of ZFS pools. */
-import { type ZfsPool, type ZfsStatus, zfsStatus } from '../../../proxmox/zfs/pools.ts'
+import { type ZfsPool, type ZfsStatus, zfsStatus } from '../../proxmox/zfs/pools.ts'
 import { type ProbeCommand, probeCommand, unreadable } from '../command.ts'
 
 const KSTATS = '/proc/spl/kstat/zfs'

@@ -5,7 +5,7 @@ import { findExceededLimit } from '../../../../lib/base/input/json.ts'
 import { limits } from '../../../../lib/base/limits.ts'
 import { documentOf } from '../../../../lib/base/yaml/document.ts'
 import { parseYaml } from '../../../../lib/base/yaml/parse-yaml.ts'
-import { compileQuery } from '../../../../lib/checks/run/query.ts'
+import { compileQuery } from '../../../../lib/cluster/checks/run/query.ts'
 import { createCommandPolicy } from '../../../../lib/safety/commands/command-policy.ts'
 import { openTestJarvis } from '../../../support/test-jarvis.ts'
 

@@ -1,0 +1,76 @@
+/** What an owner has decided about the applications of one machine, in place of what Jarvis has found. Pure. */
+import { AppError } from '../../base/errors.ts'
+import type { Owner } from '../inside/types.ts'
+import { identifyMember } from './members.ts'
+import type { JudgedApplication, Member, Part } from './types.ts'
+
+export type Settings = {
+  name?: string | undefined
+  address?: string | undefined
+  isHidden?: boolean | undefined
+}
+
+/** A stop at this time (ms) has paused the check, until the service runs again. */
+export type Pause = { check: string; service: Owner; at: number }
+
+/** A mark names a part, also after its container was created anew. */
+export type Choices = {
+  /** By the id of an application. */
+  settings?: Record<string, Settings>
+  /** Each of these parts is an application of its own, unless a join takes it in. */
+  apart?: readonly string[]
+  joins?: readonly { part: string; into: string }[]
+  paused?: readonly Pause[]
+}
+
+/** `other` is the id of an application, and `part` is `KIND:NAME`. */
+export type Choice =
+  | { is: 'settings'; settings: Settings }
+  | { is: 'join'; other: string }
+  | { is: 'split'; part: string }
+
+export const markMember = (member: Member): string =>
+  member.traits?.project ? identifyMember(member) : member.name
+
+export const markCheck = (name: string): string => `check ${name}`
+
+const markPart = ({ kind, name }: Part, members: readonly Member[]): string =>
+  kind === 'check' ? markCheck(name) : markMember(members.find((one) => one.name === name)!)
+
+export const applyChoice = (
+  choice: Choice,
+  application: JudgedApplication,
+  neighbours: readonly JudgedApplication[],
+  { members, choices = {} }: { members: readonly Member[]; choices?: Choices | undefined },
+): Choices => {
+  const { settings = {}, apart = [], joins = [] } = choices
+  const others = neighbours.filter(({ id }) => id !== application.id)
+  if (choice.is === 'settings') {
+    const wanted = choice.settings.name?.toLowerCase()
+    if (others.some(({ name }) => name.toLowerCase() === wanted))
+      throw new AppError('conflict', 'Another application on this machine already has that name.')
+    return { settings: { ...settings, [application.id]: choice.settings } }
+  }
+  if (choice.is === 'join') {
+    const other = others.find(({ id }) => id === choice.other)
+    if (!other)
+      throw new AppError('invalid', 'Only another application on the same machine can be joined.')
+    // The id follows the first unit or container.
+    const isMain = application.services.length > 0 || other.services.length === 0
+    const [main, added] = isMain ? [application, other] : [other, application]
+    const [into, part] = [markPart(main.parts[0]!, members), markPart(added.parts[0]!, members)]
+    return { joins: [...joins, { part, into }] }
+  }
+  const part = application.parts
+    .slice(1)
+    .find(({ kind, name }) => `${kind}:${name}` === choice.part)
+  if (!part)
+    throw new AppError(
+      'invalid',
+      'Only a part of this application can be split off, and not its main part.',
+    )
+  const mark = markPart(part, members)
+  // An application that was joined gets all its parts back.
+  const kept = joins.filter((one) => one.part !== mark)
+  return kept.length < joins.length ? { joins: kept } : { apart: [...apart, mark] }
+}

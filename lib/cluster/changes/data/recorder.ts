@@ -1,0 +1,158 @@
+/** Notes the data of each service while it works, so that Jarvis can tell later what an update has done to it. */
+import { createHash } from 'node:crypto'
+import { dirname } from 'node:path'
+import { type Clock, days, hours, minutes, seconds } from '../../../base/clock.ts'
+import { isBelow } from '../../../base/sanitize.ts'
+import { hasSupervisor } from '../../inside/home-assistant.ts'
+import { machineKey } from '../../machine.ts'
+import { isCodeName } from '../programs/listing.ts'
+import { identifyProgram } from '../programs/program.ts'
+import type { ServiceState, Survey } from '../services/types.ts'
+import type { VersionStore } from '../version-store.ts'
+import { BURST } from './compare.ts'
+import { fillShares, hasRunSince, listData, type Reach, readContents } from './listing.ts'
+import { readServer } from './tables/reading.ts'
+import type { ServerRecord } from './tables/types.ts'
+import type { DataFile, DataRecord } from './types.ts'
+
+export const RENEWS_MS = hours(1)
+/** Going back may skip two later versions. */
+const MOST_VERSIONS = 3
+/** An installer may add files for this long after its last code. */
+const INSTALLS_MS = minutes(1)
+
+/** `isProved`: the service has worked for some minutes since its last start. */
+export type Working = { service: ServiceState; isProved: boolean }
+
+const identifyVersion = ({ program, image, usedPackages = [] }: ServiceState): string => {
+  const packages = usedPackages.map(({ name, version }) => `${name}=${version}`)
+  const parts = [program && identifyProgram(program), image?.id, image ? [] : packages]
+  return createHash('sha256').update(parts.join()).digest('hex').slice(0, 16)
+}
+
+/** Marks what was written into the folder of a program while it worked, and the other files of such a subfolder. */
+export const markWrittenAtWork = (
+  files: Record<string, DataFile>,
+  { program, loadedAt = 0 }: ServiceState,
+  known: DataRecord | undefined,
+  lagMs: number,
+): void => {
+  if (!program) return
+  const places = Object.keys(program.places)
+  const inside = Object.keys(files).filter((path) => places.some((one) => isBelow(path, one)))
+  const isAfter = (path: string, at: number): boolean =>
+    seconds(files[path]!.writtenAt) + lagMs > at + seconds(1)
+  const installedAt = program.changedAt ?? Infinity
+  const since = Math.min(Math.max(installedAt, loadedAt), installedAt + INSTALLS_MS)
+  const others = inside.filter((path) => !isCodeName(path))
+  const written = others.filter(
+    (path) => known?.files[path]?.isWrittenAtWork || isAfter(path, since),
+  )
+  // The kept copy of a site is renewed with each post, and that of any other program with its next start.
+  const code = inside.filter((path) => isCodeName(path) && isAfter(path, loadedAt))
+  if (code.length < BURST && !program.isSite) written.push(...code)
+  const folders = written.map((path) => dirname(path)).filter((one) => !places.includes(one))
+  for (const path of [...written, ...others.filter((one) => folders.includes(dirname(one)))])
+    files[path]!.isWrittenAtWork = true
+}
+
+/** `at` is in ms. Only the files that were written since `known` are read. */
+export const takeRecord = async (
+  reach: Reach,
+  service: ServiceState,
+  known: DataRecord | undefined,
+  { at, lagMs = 0 }: Pick<Survey, 'at' | 'lagMs'>,
+): Promise<DataRecord> => {
+  const version = identifyVersion(service)
+  const ofVersion = known?.version === version ? known : undefined
+  const listing = fillShares(await listData(reach, service), ofVersion)
+  const { now, places, shares, lacksShares, files, container, hasServer, hasLargeDisk } = listing
+  for (const [path, file] of Object.entries(files))
+    if (known?.files[path]?.changedAt === file.changedAt) file.content = known.files[path].content
+  const unread = Object.entries(files).filter(([, { bytes, content }]) => bytes > 0 && !content)
+  const wanted = unread.map(([path, { bytes }]) => [path, bytes] as const)
+  for (const [path, content] of await readContents(reach, wanted))
+    if (files[path]) files[path].content = content
+  markWrittenAtWork(files, service, known, lagMs)
+  const { loadedAt = 0 } = service
+  return {
+    at,
+    version,
+    loadedAt,
+    now,
+    places,
+    shares,
+    lacksShares,
+    files,
+    container,
+    hasServer,
+    hasLargeDisk,
+  }
+}
+
+/** A new version gets its first record only once it has proved itself, because that record says that it has worked. */
+const isDue = (
+  { service, isProved }: Working,
+  last: DataRecord | undefined,
+  at: number,
+): boolean => {
+  if (last?.version !== identifyVersion(service)) return isProved
+  // A listing may wake a disk, while a database server keeps its own disk awake anyway.
+  const restsMs = last.hasLargeDisk && !last.hasServer ? days(1) : RENEWS_MS / 2
+  return at - last.at >= restsMs || (service.loadedAt ?? 0) > last.loadedAt + seconds(5)
+}
+
+/** A server that does not answer keeps its record. `now` is in ms. */
+const recordTables = async (
+  reach: Reach,
+  store: Pick<VersionStore, 'serversOf' | 'saveServers'>,
+  servers: readonly ServiceState[],
+  working: readonly Working[],
+  now: () => number,
+): Promise<void> => {
+  const key = machineKey(reach.machine)
+  const records: ServerRecord[] = []
+  for (const { kind, name } of servers) {
+    const known = store.serversOf(key).find((one) => one.name === name) ?? { kind, name }
+    const isUp = working.some(({ service }) => service.name === name)
+    records.push((isUp && (await readServer(reach, known, now)).record) || known)
+  }
+  store.saveServers(key, records)
+}
+
+/** `at` is the time of the look that has found the machine as in `survey` (ms). */
+export const recordData = async (
+  reach: Reach,
+  { versions: store, clock }: { versions: VersionStore; clock: Pick<Clock, 'now'> },
+  { services, lagMs }: Survey,
+  working: readonly Working[],
+  at: number,
+): Promise<void> => {
+  if (hasSupervisor(services)) return
+  const key = machineKey(reach.machine)
+  const all = Object.fromEntries(
+    Object.entries(store.dataOf(key)).filter(([name]) => services.some((one) => one.name === name)),
+  )
+  const failures: unknown[] = []
+  for (const one of working) {
+    const known = all[one.service.name] ?? []
+    if (!isDue(one, known[0], at)) continue
+    try {
+      const record = await takeRecord(reach, one.service, known[0], { at, lagMs })
+      // An update that has begun since the look may have changed the data already.
+      if (!(await hasRunSince(reach, one.service, (at - (lagMs ?? 0)) / 1000))) continue
+      const former = known.filter(({ version }) => version !== record.version)
+      all[one.service.name] = [record, ...former].slice(0, MOST_VERSIONS)
+      store.saveData(key, all)
+    } catch (thrown) {
+      // One service with a slow disk must not cost the others their records, but a second failure shows a slow machine.
+      if (failures.push(thrown) > 1) break
+    }
+  }
+  // Each new record of an application is a reason, because its last update may have migrated tables.
+  if (Object.values(all).some(([newest]) => newest?.at === at)) {
+    const servers = services.filter(({ name }) => all[name]?.[0]?.hasServer)
+    await recordTables(reach, store, servers, working, () => clock.now())
+  }
+  if (failures.length > 0) throw failures[0]
+}
