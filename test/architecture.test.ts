@@ -164,7 +164,12 @@ const arrows: Record<string, string[]> = {
 /** Folders with more files than this are split by noun. */
 const MOST_FILES = 35
 /** These folders are lists, with one file for each entry. */
-const LISTS = ['lib/problems/subjects', 'lib/alerts/channels', 'cli/commands', 'views/panels']
+const LISTS = [
+  'lib/incidents/problems/subjects',
+  'lib/incidents/alerts/channels',
+  'cli/commands',
+  'views/panels',
+]
 
 /** The module of a file: its folder in lib/, or its top folder. Configuration belongs to the base. */
 const moduleOf = (file: string): string => {

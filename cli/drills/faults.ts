@@ -6,7 +6,7 @@ import { type Ailment, hasAilment } from '../../lab/world/ailments.ts'
 import { replicationOn } from '../../lab/world/replication.ts'
 import { type Guest, isUp, type Node } from '../../lab/world/types.ts'
 import { minutes } from '../../lib/base/clock.ts'
-import type { ProblemKind } from '../../lib/problems/registry.ts'
+import type { ProblemKind } from '../../lib/incidents/problems/registry.ts'
 import { FIRST_DRAWN, pick } from './cast.ts'
 import type { Stage } from './stage.ts'
 

@@ -1,9 +1,10 @@
 /** Tells people about runs and logins. No text of the environment goes into an alert. */
-import type { Message } from '../alerts/types.ts'
+
 import { agentOf } from '../base/agents.ts'
 import { hours } from '../base/clock.ts'
 import { duration } from '../base/format.ts'
 import { paths } from '../base/urls.ts'
+import type { Message } from '../incidents/alerts/types.ts'
 import type { Question, Run, RunState } from './types.ts'
 
 const FAILURES: Partial<Record<RunState, string>> = {

@@ -4,7 +4,6 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import type { Message } from '../alerts/types.ts'
 import { agentOf } from '../base/agents.ts'
 import { days } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
@@ -12,6 +11,7 @@ import { AppError, messageOf } from '../base/errors.ts'
 import type { Job, JobRequester } from '../base/job.ts'
 import { keyOf } from '../base/keys.ts'
 import { createMask } from '../base/mask/mask.ts'
+import type { Message } from '../incidents/alerts/types.ts'
 import type { CommandPolicy } from '../safety/commands/command-policy.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import type { OwnUrl } from './access.ts'

@@ -3,13 +3,13 @@
  * acts, after the checks that every action has.
  */
 
-import type { Message } from '../alerts/types.ts'
 import { type Clock, days, minutes } from '../base/clock.ts'
 import { errorText, toAppError } from '../base/errors.ts'
 import { duration } from '../base/format.ts'
 import { parseDuration } from '../base/input/values.ts'
 import type { Log } from '../base/log.ts'
 import { paths } from '../base/urls.ts'
+import type { Message } from '../incidents/alerts/types.ts'
 import type { Use } from './build/find-use.ts'
 import type { Environment, EnvironmentStore } from './build/store.ts'
 

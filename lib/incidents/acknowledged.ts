@@ -1,4 +1,4 @@
-import { kindInfo } from '../problems/registry.ts'
+import { kindInfo } from './problems/registry.ts'
 import type { Incident } from './store.ts'
 
 /**

@@ -1,8 +1,8 @@
 /** Tells which problems the mute of an application covers. Pure. */
 import { findByCheck, findByService } from '../cluster/applications/find.ts'
 import type { Application } from '../cluster/applications/types.ts'
-import { failedServiceOf } from '../problems/failed-service.ts'
-import { detailOf, type Problem } from '../problems/problems.ts'
+import { failedServiceOf } from './problems/failed-service.ts'
+import { detailOf, type Problem } from './problems/problems.ts'
 
 export type Part = Pick<Problem, 'kind' | 'object'> & Partial<Pick<Problem, 'id' | 'outage'>>
 

@@ -4,7 +4,7 @@ import type { Db } from '../base/db/db.ts'
 import { isKeyOf, keyOf } from '../base/keys.ts'
 import { keyIn, type SiteId } from '../base/sites.ts'
 import type { BackupState } from '../cluster/state/types.ts'
-import type { Problem } from '../problems/problems.ts'
+import type { Problem } from './problems/problems.ts'
 
 /** `object` is the key of the guest, and `at` is the end of the run (ms). */
 type BackupFailure = { object: string; at: number }

@@ -1,7 +1,7 @@
-import { groupByObject } from '../outages/evidence/failing-checks.ts'
-import { isListedIn } from '../outages/evidence/groups.ts'
-import type { WithOutage } from '../outages/record.ts'
-import type { Scene } from '../problems/types.ts'
+import { groupByObject } from './diagnosis/evidence/failing-checks.ts'
+import { isListedIn } from './diagnosis/evidence/groups.ts'
+import type { WithOutage } from './diagnosis/record.ts'
+import type { Scene } from './problems/types.ts'
 
 /**
  * Whether only checks in maintenance keep an outage open. Their holds name them, while the incident belongs

@@ -2,7 +2,7 @@
 import { type Clock, hours, isWithin, minutes, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
-import type { Consumer, ConsumerQuery, Scene } from '../problems/types.ts'
+import type { Consumer, ConsumerQuery, Scene } from './problems/types.ts'
 
 type Options = {
   clock: Pick<Clock, 'now'>

@@ -1,6 +1,6 @@
 /** Rules and runbooks see one site with its own names; incidents are kept for all sites, under refs. */
 import { DEFAULT_SITE, keyIn, labelIn, type SiteId, splitKey } from '../base/sites.ts'
-import type { Problem } from '../problems/problems.ts'
+import type { Problem } from './problems/problems.ts'
 
 const withObject = <P extends Problem>(problem: P, object: string, name: string): P => ({
   ...problem,

@@ -1,13 +1,13 @@
 /** Makes one incident of several: those of the parts of an application, and those of a problem and its cause. */
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
-import type { Problem } from '../problems/problems.ts'
-import type { Scene } from '../problems/types.ts'
 import {
   type EndedRepair,
   type FailedApplication,
   listFailedApplications,
 } from './application-parts.ts'
+import type { Problem } from './problems/problems.ts'
+import type { Scene } from './problems/types.ts'
 import type { Recorder } from './recorder.ts'
 import { idIn, type Watch } from './site-watch.ts'
 import type { Incident } from './store.ts'

@@ -3,8 +3,8 @@ import { type Clock, createDeadline, type Deadline } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import { isKeyOf } from '../base/keys.ts'
 import { minutesLeft, type TimeWindow } from '../base/time-window.ts'
-import type { Problem } from '../problems/problems.ts'
-import type { ProblemKind } from '../problems/registry.ts'
+import type { Problem } from './problems/problems.ts'
+import type { ProblemKind } from './problems/registry.ts'
 
 export type Mute = {
   id: number

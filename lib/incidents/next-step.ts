@@ -1,7 +1,7 @@
 /** An incident owns its next step. It is stored with it, so that pages, alerts and answers agree. */
 import { findEvidence } from '../base/sentences/problem.ts'
-import { meaningOf } from '../outages/reasons.ts'
-import type { NextStep, Problem } from '../problems/problems.ts'
+import { meaningOf } from './diagnosis/reasons.ts'
+import type { NextStep, Problem } from './problems/problems.ts'
 import type { Incident } from './store.ts'
 
 /** `incident`: undefined while it is being opened. */

@@ -1,8 +1,8 @@
 /** Keeps work on one application apart from the problems of its neighbours. Pure. */
 import { findByCheck, findByService, listByName } from '../cluster/applications/find.ts'
 import type { Application } from '../cluster/applications/types.ts'
-import { failedServiceOf } from '../problems/failed-service.ts'
-import type { Problem } from '../problems/problems.ts'
+import { failedServiceOf } from './problems/failed-service.ts'
+import type { Problem } from './problems/problems.ts'
 
 type Fault = Pick<Problem, 'kind' | 'detail' | 'outage'>
 

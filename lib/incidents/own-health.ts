@@ -3,8 +3,8 @@ import { getHeapStatistics } from 'node:v8'
 import { type Clock, minutes } from '../base/clock.ts'
 import { bytes } from '../base/format.ts'
 import type { Use } from '../cluster/state/types.ts'
-import type { OwnFailure } from '../problems/types.ts'
 import type { Check } from '../safety/audit/audit-log.ts'
+import type { OwnFailure } from './problems/types.ts'
 
 const NEARLY_FULL = 0.9
 

@@ -1,6 +1,6 @@
 /** Finds the times in which a service of an object was down, from the timelines of its incidents. */
 import type { Span } from '../cluster/changes/types.ts'
-import { kindInfo } from '../problems/registry.ts'
+import { kindInfo } from './problems/registry.ts'
 import type { IncidentStore } from './store.ts'
 
 /** Lists the outages that are over. Those that ended before `since` (ms) may be left out. */

@@ -1,6 +1,6 @@
 /** Incidents that no reading can end, because their object may have been removed on purpose. Pure. */
 import { isKeyOf } from '../base/keys.ts'
-import { detailOf } from '../problems/problems.ts'
+import { detailOf } from './problems/problems.ts'
 import type { Incident } from './store.ts'
 
 export const mayBeRemoved = ({ kind, phase, endedAt, outage }: Incident): boolean =>

@@ -2,11 +2,11 @@
 
 import { type SiteId, splitKey } from '../base/sites.ts'
 import type { Insides } from '../cluster/inside/types.ts'
-import { findError } from '../outages/errors/decisive-line.ts'
-import { examinedIn } from '../outages/evidence/target.ts'
-import type { WithOutage } from '../outages/record.ts'
-import { failedServiceOf } from '../problems/failed-service.ts'
-import type { Problem } from '../problems/problems.ts'
+import { findError } from './diagnosis/errors/decisive-line.ts'
+import { examinedIn } from './diagnosis/evidence/target.ts'
+import type { WithOutage } from './diagnosis/record.ts'
+import { failedServiceOf } from './problems/failed-service.ts'
+import type { Problem } from './problems/problems.ts'
 
 type Sites = { find(site: SiteId): { insides?: Pick<Insides, 'of'> | undefined } | undefined }
 

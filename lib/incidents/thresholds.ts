@@ -2,7 +2,7 @@
 import type { Clock } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import { AppError } from '../base/errors.ts'
-import { type ThresholdName, thresholds } from '../problems/registry.ts'
+import { type ThresholdName, thresholds } from './problems/registry.ts'
 
 export type Thresholds = Record<ThresholdName, number>
 

@@ -14,8 +14,8 @@ import type { Proxmox } from '../cluster/proxmox/client.ts'
 import type { GuestRef } from '../cluster/proxmox/guests.ts'
 import type { Vmid } from '../cluster/proxmox/types.ts'
 import type { Ssh } from '../cluster/ssh/ssh.ts'
+import type { Diagnosis } from '../incidents/diagnosis/record.ts'
 import type { StepContext } from '../jobs/types.ts'
-import type { Diagnosis } from '../outages/record.ts'
 
 /** One site, with the names that Proxmox has there. */
 export type JobSite = {

@@ -3,8 +3,8 @@ import { count } from '../base/format.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
 import type { CheckState } from '../cluster/checks/types.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'
-import { meaningOf } from '../outages/reasons.ts'
-import type { Diagnosis } from '../outages/record.ts'
+import { meaningOf } from '../incidents/diagnosis/reasons.ts'
+import type { Diagnosis } from '../incidents/diagnosis/record.ts'
 import { badMountsIn, type Health, portsIn } from './health.ts'
 
 /** Of several faults, the kind that comes first here decides. */

@@ -1,6 +1,6 @@
 /** The checks of other guests and hosts that `dependsOn` ties to those of a guest. Pure. */
 import type { CheckState } from '../cluster/checks/types.ts'
-import { parentIn } from '../outages/evidence/target.ts'
+import { parentIn } from '../incidents/diagnosis/evidence/target.ts'
 
 const ancestorsOf = (all: readonly CheckState[], state: CheckState): CheckState[] => {
   const chain: CheckState[] = []

@@ -1,6 +1,7 @@
 /** A paid model can also be connected by a key or by the configuration file, where no form asks whether it may read logs. */
-import type { Alerts } from '../alerts/alerts.ts'
+
 import { paths } from '../base/urls.ts'
+import type { Alerts } from '../incidents/alerts/alerts.ts'
 import type { Settings } from '../safety/settings.ts'
 import { readFileConsent } from './file-consent.ts'
 import type { Llm } from './llm.ts'

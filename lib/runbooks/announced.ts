@@ -3,8 +3,8 @@
 import { type Clock, createDeadline, type Deadline, minutes } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import { ANSWER_MINUTES } from '../base/limits.ts'
-import type { AnyStep } from '../problems/repair.ts'
-import { identifyStep, type ToolStep } from '../problems/steps/plan.ts'
+import { identifyStep, type ToolStep } from '../incidents/repairs/plan.ts'
+import type { AnyStep } from '../incidents/repairs/repair.ts'
 
 export type Announced = {
   /** In ms by the present clock. Undefined unless these steps are announced. */

@@ -3,8 +3,8 @@
 import { type Clock, days } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import { unlessFull } from '../base/db/disk-full.ts'
+import type { ToolStep } from '../incidents/repairs/plan.ts'
 import type { Incident } from '../incidents/store.ts'
-import type { ToolStep } from '../problems/steps/plan.ts'
 
 type Answered = Pick<Incident, 'id' | 'object'>
 

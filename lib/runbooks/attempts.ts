@@ -2,11 +2,16 @@
 
 import type { Job } from '../base/job.ts'
 import { isMachineKey } from '../cluster/state/machines.ts'
+import type { WithOutage } from '../incidents/diagnosis/record.ts'
+import { findFault, isNewFault, isOfOtherService } from '../incidents/diagnosis/same-fault.ts'
+import {
+  type Attempt,
+  type AttemptResult,
+  inputOf,
+  isRequested,
+} from '../incidents/repairs/plan.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { Jobs } from '../jobs/jobs.ts'
-import type { WithOutage } from '../outages/record.ts'
-import { findFault, isNewFault, isOfOtherService } from '../outages/same-fault.ts'
-import { type Attempt, type AttemptResult, inputOf, isRequested } from '../problems/steps/plan.ts'
 import type { Action } from '../tools/action-store.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import { CHANGE, CHECK, KEEP, START } from '../trials/types.ts'

@@ -11,14 +11,14 @@ import { isMerged } from '../base/sentences/facts.ts'
 import { type SiteId, siteOfKey } from '../base/sites.ts'
 import { machineKey } from '../cluster/machine.ts'
 import type { Incidents } from '../incidents/incidents.ts'
+import { inputOf, type RunbookInput } from '../incidents/repairs/plan.ts'
+import type { Outcome } from '../incidents/repairs/repair.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import { patiently } from '../jobs/patience.ts'
 import { defineJob, type JobKind, type JobStep, type StepContext } from '../jobs/types.ts'
 import { NOTHING } from '../judge/health.ts'
 import { awaitVerdict } from '../judge/verdict.ts'
-import type { Outcome } from '../problems/repair.ts'
-import { inputOf, type RunbookInput } from '../problems/steps/plan.ts'
 import {
   actionOf,
   approvalOf,

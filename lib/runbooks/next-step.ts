@@ -8,16 +8,21 @@ import { isKeyOf, parseKey } from '../base/keys.ts'
 import { harmless } from '../base/sanitize.ts'
 import { isServiceOutage } from '../base/sentences/problem.ts'
 import { paths } from '../base/urls.ts'
-import { explainClick, explainWait, isWorthAnAlert, mayPass } from '../outages/decision-words.ts'
-import { rewordForNode } from '../outages/node-words.ts'
-import { findQuestioned, listDiagnoses } from '../outages/record.ts'
-import { findFault } from '../outages/same-fault.ts'
-import type { NextStep, Problem } from '../problems/problems.ts'
-import { kindInfo } from '../problems/registry.ts'
-import type { Course } from '../problems/steps/course.ts'
-import type { RunbookPlan } from '../problems/steps/plan.ts'
-import { identifyStep, inputOf, isAttemptOf, wasInVain } from '../problems/steps/plan.ts'
-import type { FindingButton } from '../problems/types.ts'
+import { rewordForNode } from '../incidents/diagnosis/node-words.ts'
+import { findQuestioned, listDiagnoses } from '../incidents/diagnosis/record.ts'
+import { findFault } from '../incidents/diagnosis/same-fault.ts'
+import type { NextStep, Problem } from '../incidents/problems/problems.ts'
+import { kindInfo } from '../incidents/problems/registry.ts'
+import type { FindingButton } from '../incidents/problems/types.ts'
+import type { Course } from '../incidents/repairs/course.ts'
+import {
+  explainClick,
+  explainWait,
+  isWorthAnAlert,
+  mayPass,
+} from '../incidents/repairs/decision-words.ts'
+import type { RunbookPlan } from '../incidents/repairs/plan.ts'
+import { identifyStep, inputOf, isAttemptOf, wasInVain } from '../incidents/repairs/plan.ts'
 import { PROOF } from './job.ts'
 import { wordQuestion, wordRemoval } from './owner-questions.ts'
 import {

@@ -1,10 +1,10 @@
 /** Asks the owner whether he has meant a removal or a change, with a button for each answer. Pure. */
 
 import { paths } from '../base/urls.ts'
-import { findQuestioned } from '../outages/record.ts'
-import type { NextStep } from '../problems/problems.ts'
-import type { Course } from '../problems/steps/course.ts'
-import type { FindingButton } from '../problems/types.ts'
+import { findQuestioned } from '../incidents/diagnosis/record.ts'
+import type { NextStep } from '../incidents/problems/problems.ts'
+import type { FindingButton } from '../incidents/problems/types.ts'
+import type { Course } from '../incidents/repairs/course.ts'
 import { buildEditButton, nameStep, type Occasion, sayPress, sentences } from './step-words.ts'
 
 /** Only its owner knows whether he meant to remove an application, so he gets a button for each answer. */

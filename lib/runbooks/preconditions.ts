@@ -5,9 +5,9 @@
 
 import { type Clock, minutes, seconds } from '../base/clock.ts'
 import { messageOf, toAppError } from '../base/errors.ts'
+import type { Presence } from '../incidents/diagnosis/presence/presence.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
-import type { Presence } from '../outages/presence/presence.ts'
-import type { ToolStep } from '../problems/steps/plan.ts'
+import type { ToolStep } from '../incidents/repairs/plan.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import { RUNBOOK_CALLER } from './tool-step.ts'
 

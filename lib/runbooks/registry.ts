@@ -1,6 +1,6 @@
 /** The runbooks that come with the problems. */
-import { kindInfo, kinds, type ProblemKind } from '../problems/registry.ts'
-import type { Repair } from '../problems/repair.ts'
+import { kindInfo, kinds, type ProblemKind } from '../incidents/problems/registry.ts'
+import type { Repair } from '../incidents/repairs/repair.ts'
 import type { Runbook } from './types.ts'
 
 /** Scripts may rely on the order of these in the JSON of `/runbooks`. Others follow without an entry. */

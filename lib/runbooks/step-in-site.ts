@@ -1,5 +1,5 @@
 import type { SiteId } from '../base/sites.ts'
-import type { ToolStep } from '../problems/steps/plan.ts'
+import type { ToolStep } from '../incidents/repairs/plan.ts'
 import { toolNamed } from '../tools/registry.ts'
 import { takeSite } from '../tools/site-arguments.ts'
 

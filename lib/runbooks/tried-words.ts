@@ -3,11 +3,11 @@
 import { capitalised, list } from '../base/format.ts'
 import type { Job } from '../base/job.ts'
 import { harmless } from '../base/sanitize.ts'
-import { listDiagnoses } from '../outages/record.ts'
-import { findFault, isOfOtherService } from '../outages/same-fault.ts'
-import type { Problem } from '../problems/problems.ts'
-import type { Course } from '../problems/steps/course.ts'
-import { type AttemptResult, inputOf, isRefusedAnnouncement } from '../problems/steps/plan.ts'
+import { listDiagnoses } from '../incidents/diagnosis/record.ts'
+import { findFault, isOfOtherService } from '../incidents/diagnosis/same-fault.ts'
+import type { Problem } from '../incidents/problems/problems.ts'
+import type { Course } from '../incidents/repairs/course.ts'
+import { type AttemptResult, inputOf, isRefusedAnnouncement } from '../incidents/repairs/plan.ts'
 import { type Occasion, sayJob, sayStep, sentences } from './step-words.ts'
 
 /** A step for a service that works again says nothing about the one that is still down. */

@@ -1,10 +1,10 @@
 /** Runbooks: fixed steps that mend one kind of problem. A step is an ordinary tool call. */
 
 import type { SiteId } from '../base/sites.ts'
-import type { Problem } from '../problems/problems.ts'
-import type { ProblemKind } from '../problems/registry.ts'
-import type { Repair, RepairScene } from '../problems/repair.ts'
-import type { ToolStep } from '../problems/steps/plan.ts'
+import type { Problem } from '../incidents/problems/problems.ts'
+import type { ProblemKind } from '../incidents/problems/registry.ts'
+import type { ToolStep } from '../incidents/repairs/plan.ts'
+import type { Repair, RepairScene } from '../incidents/repairs/repair.ts'
 
 export type RunbookScene = RepairScene<Problem>
 

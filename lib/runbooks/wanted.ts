@@ -4,12 +4,12 @@ import { splitKey } from '../base/sites.ts'
 import { LASTS_MS, type Owner } from '../cluster/inside/types.ts'
 import { type Machine, nodeMachine } from '../cluster/machine.ts'
 import { findMachine, isMachineKey } from '../cluster/state/machines.ts'
+import type { Problem } from '../incidents/problems/problems.ts'
+import type { RunbookPlan } from '../incidents/repairs/plan.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import { type Cure, planCure, runsIn } from '../judge/cure.ts'
 import { type Health, NOTHING } from '../judge/health.ts'
 import { CURES_MS } from '../judge/verdict.ts'
-import type { Problem } from '../problems/problems.ts'
-import type { RunbookPlan } from '../problems/steps/plan.ts'
 
 export type Wanted = { ref: Machine; before: Health; cure: Cure; holdsMs: number }
 

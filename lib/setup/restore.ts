@@ -2,7 +2,6 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { channelsWithoutSecret } from '../alerts/missing-secrets.ts'
 import { listAccountsWithLostApp } from '../base/db/app-secrets.ts'
 import { isOfDemo } from '../base/db/backup-files.ts'
 import {
@@ -14,6 +13,7 @@ import { readMigrations } from '../base/db/migrate.ts'
 import { KEY_FILE } from '../base/db/sealed-texts.ts'
 import { AppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
+import { channelsWithoutSecret } from '../incidents/alerts/missing-secrets.ts'
 import { storedNames } from '../safety/secrets/secrets.ts'
 
 export type RestoreRequest = Omit<RestoreOptions, 'inspect'> & {

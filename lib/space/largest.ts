@@ -1,7 +1,7 @@
 /** Finds the one thing that takes most of a full disk, for its incident. */
 import { posix } from 'node:path'
 import { harmless } from '../base/sanitize.ts'
-import type { Consumer, ConsumerQuery } from '../problems/types.ts'
+import type { Consumer, ConsumerQuery } from '../incidents/problems/types.ts'
 import { diskInGuest, diskOnNode, readUse, runAt, type SpaceSite } from './disk.ts'
 import { type LogDisk, listGrowingLogs } from './growing-logs.ts'
 import { readParts } from './parts.ts'

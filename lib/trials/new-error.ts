@@ -2,11 +2,11 @@
 
 import { seconds, sleep } from '../base/clock.ts'
 import { machineKey } from '../cluster/machine.ts'
+import { findError, type ServiceError } from '../incidents/diagnosis/errors/decisive-line.ts'
+import { examinedIn } from '../incidents/diagnosis/evidence/target.ts'
 import { once } from '../job-steps/step.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Cure } from '../judge/cure.ts'
-import { findError, type ServiceError } from '../outages/errors/decisive-line.ts'
-import { examinedIn } from '../outages/evidence/target.ts'
 import { CHECK, type Place, type TrialRun } from './types.ts'
 
 const NAME = 'new error'

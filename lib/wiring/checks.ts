@@ -10,14 +10,14 @@ import { machineKey } from '../cluster/machine.ts'
 import { sshOfSite } from '../cluster/sites/site-ssh.ts'
 import type { Site } from '../cluster/sites/types.ts'
 import { findMachine } from '../cluster/state/machines.ts'
-import { createLockedRedis, type RedisPlace } from '../outages/evidence/locked-redis.ts'
+import { createLockedRedis, type RedisPlace } from '../incidents/diagnosis/evidence/locked-redis.ts'
 import {
   ailingIn,
   isSameService,
   onlyServiceIn,
   ownerOfPort,
   serviceOf,
-} from '../outages/evidence/target.ts'
+} from '../incidents/diagnosis/evidence/target.ts'
 import type { Needs } from './services.ts'
 
 type ForChecks = Needs<

@@ -15,8 +15,8 @@ import {
   listFailedTries,
   MAX_TRIES,
 } from '../environments/services/closing.ts'
+import type { Scene } from '../incidents/problems/types.ts'
 import { createJobStore } from '../jobs/store.ts'
-import type { Scene } from '../problems/types.ts'
 import { closingActions } from '../tools/environments/close-ports.ts'
 import { leaseActions } from '../tools/environments/lease-actions.ts'
 import type { Needs } from './services.ts'

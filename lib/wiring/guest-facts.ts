@@ -4,8 +4,8 @@ import { parseKey } from '../base/keys.ts'
 import { lazy } from '../base/lazy.ts'
 import { splitKey } from '../base/sites.ts'
 import { listPastOutages } from '../incidents/past-outages.ts'
+import type { GuestFacts } from '../incidents/repairs/repair.ts'
 import type { Incident } from '../incidents/store.ts'
-import type { GuestFacts } from '../problems/repair.ts'
 import type { Needs } from './services.ts'
 
 type Known = Needs<'config' | 'clock' | 'sites' | 'records' | 'safety' | 'incidents' | 'probations'>

@@ -1,5 +1,4 @@
 import { networkInterfaces } from 'node:os'
-import { type ResolveHost, resolveHost } from '../alerts/known-addresses.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import type { Clock } from '../base/clock.ts'
 import type { BackupServerConfig } from '../base/config/backup-servers.ts'
@@ -18,6 +17,7 @@ import { createWol, type Wol } from '../cluster/wake-on-lan/magic-packet.ts'
 import { readNeighbours } from '../cluster/wake-on-lan/neighbours.ts'
 import { environmentHosts, userOf } from '../environments/build/hosts.ts'
 import { createEnvironmentStore } from '../environments/build/store.ts'
+import { type ResolveHost, resolveHost } from '../incidents/alerts/known-addresses.ts'
 import type { ProtectionSettings } from '../safety/dependencies.ts'
 import type { SafetySettings } from '../safety/settings.ts'
 

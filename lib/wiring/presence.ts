@@ -6,8 +6,8 @@ import { ACTIVITY, type Activity, parseActivity } from '../cluster/inside/activi
 import { machineKey, runOn } from '../cluster/machine.ts'
 import { sshOfSite } from '../cluster/sites/site-ssh.ts'
 import { findMachine } from '../cluster/state/machines.ts'
-import { createAnnouncements } from '../outages/presence/announcements.ts'
-import { createPresence, type Presence } from '../outages/presence/presence.ts'
+import { createAnnouncements } from '../incidents/diagnosis/presence/announcements.ts'
+import { createPresence, type Presence } from '../incidents/diagnosis/presence/presence.ts'
 import type { Needs } from './services.ts'
 
 const TIME_LIMIT_MS = seconds(15)

@@ -1,9 +1,9 @@
 import { parseKey } from '../base/keys.ts'
 import { splitKey } from '../base/sites.ts'
 import type { Site, Sites } from '../cluster/sites/types.ts'
+import { findFailed } from '../incidents/diagnosis/service-kinds.ts'
+import { topicOf } from '../incidents/problems/registry.ts'
 import type { Incident } from '../incidents/store.ts'
-import { findFailed } from '../outages/service-kinds.ts'
-import { topicOf } from '../problems/registry.ts'
 import type { Needs } from './services.ts'
 
 type Readers = Needs<'checks' | 'backupServers'> & {

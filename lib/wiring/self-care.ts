@@ -1,11 +1,16 @@
 /** What Jarvis does for itself: the nightly backup, the heartbeat, and the report of its own outage. */
 
-import { HEARTBEAT, HEARTBEAT_URL, outageMessage, sendHeartbeat } from '../alerts/heartbeat.ts'
 import { isWithin, minutes } from '../base/clock.ts'
 import { backUpIfDue, NIGHTLY_BACKUP } from '../base/db/backup-nightly.ts'
 import { unlessFull } from '../base/db/disk-full.ts'
 import { lastOf } from '../base/periodic/timer.ts'
-import type { OwnFailure } from '../problems/types.ts'
+import {
+  HEARTBEAT,
+  HEARTBEAT_URL,
+  outageMessage,
+  sendHeartbeat,
+} from '../incidents/alerts/heartbeat.ts'
+import type { OwnFailure } from '../incidents/problems/types.ts'
 import type { Needs } from './services.ts'
 
 type ForSelfCare = Needs<'config' | 'db' | 'clock' | 'log' | 'schedule' | 'auditLog' | 'secrets'> &

@@ -21,8 +21,8 @@ import { busOfSite } from '../cluster/sites/site-bus.ts'
 import { sshOfSite } from '../cluster/sites/site-ssh.ts'
 import type { Site, Sites } from '../cluster/sites/types.ts'
 import { createMacs } from '../cluster/wake-on-lan/mac-addresses.ts'
-import { findRejection } from '../outages/suspects/rejection.ts'
-import { ownProbes } from '../problems/registry.ts'
+import { findRejection } from '../incidents/diagnosis/suspects/rejection.ts'
+import { ownProbes } from '../incidents/problems/registry.ts'
 import type { Needs } from './services.ts'
 
 type ForSites = Needs<'config' | 'clock' | 'log' | 'db' | 'bus' | 'buffer' | 'schedule'> &

@@ -1,10 +1,10 @@
 /** What mails need to know: where they come from, and the incident that a message is about. */
 
-import type { Message } from '../../lib/alerts/types.ts'
 import { days } from '../../lib/base/clock.ts'
 import { dayName } from '../../lib/base/format.ts'
 import { hasSeveralSites } from '../../lib/cluster/sites/rows.ts'
-import { withoutLogLines } from '../../lib/problems/log-evidence.ts'
+import type { Message } from '../../lib/incidents/alerts/types.ts'
+import { withoutLogLines } from '../../lib/incidents/problems/log-evidence.ts'
 import { incidentMail, RECENT_DAYS } from '../../views/alerts/incident-mail.ts'
 import { type MailPlace, messageMail } from '../../views/alerts/mail.ts'
 import { shown } from '../../views/components/safe-text.ts'

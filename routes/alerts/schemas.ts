@@ -1,8 +1,8 @@
 /** JSON of the routes for alerts. */
 import * as z from 'zod'
-import { channelKinds, channelTypes } from '../../lib/alerts/channels/registry.ts'
-import { topics } from '../../lib/alerts/types.ts'
 import { moment } from '../../lib/base/output/encode.ts'
+import { channelKinds, channelTypes } from '../../lib/incidents/alerts/channels/registry.ts'
+import { topics } from '../../lib/incidents/alerts/types.ts'
 import { maybe, text } from '../http/fields.ts'
 
 /** One field for each name; its description says what it is in each kind of channel. */

@@ -1,8 +1,8 @@
 /** What the page needs to add the browser that shows it as a channel. */
 
-import { PUSH_KEYS } from '../../lib/alerts/alerts.ts'
-import type { PushKeys } from '../../lib/alerts/types.ts'
 import { exportsOf } from '../../lib/base/exports-of.ts'
+import { PUSH_KEYS } from '../../lib/incidents/alerts/alerts.ts'
+import type { PushKeys } from '../../lib/incidents/alerts/types.ts'
 import { browserName } from '../../lib/safety/accounts/sessions.ts'
 import type { ThisDevice } from '../../views/alerts/this-device.ts'
 import type { AppContext } from '../context.ts'

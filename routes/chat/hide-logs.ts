@@ -4,7 +4,7 @@ import { mayReadLogs } from '../../lib/base/mask/log-access.ts'
 import type { Requester } from '../../lib/base/requester.ts'
 import type { Evidence } from '../../lib/base/sentences/problem.ts'
 import { TELEGRAM } from '../../lib/chat/in-telegram.ts'
-import { withoutLogLines } from '../../lib/problems/log-evidence.ts'
+import { withoutLogLines } from '../../lib/incidents/problems/log-evidence.ts'
 
 export const hideLogsFrom = <One extends { evidence: Evidence[] }>(
   reader: Requester | undefined,

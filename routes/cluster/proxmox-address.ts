@@ -1,5 +1,5 @@
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import { onlineNode } from '../../lib/problems/manual.ts'
+import { onlineNode } from '../../lib/incidents/problems/manual.ts'
 import { webInterfaceAt } from '../../views/panels/nodes.ts'
 
 /** Every node serves the interface of the whole cluster, and the one in question may not answer. */

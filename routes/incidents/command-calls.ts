@@ -4,9 +4,9 @@
  */
 import { isKeyOf } from '../../lib/base/keys.ts'
 import type { ToolName } from '../../lib/base/tools/generated.ts'
-import { OPEN_BRIDGES } from '../../lib/problems/docker-firewall.ts'
-import type { Target } from '../../lib/problems/manual.ts'
-import type { ToolStep } from '../../lib/problems/steps/plan.ts'
+import { OPEN_BRIDGES } from '../../lib/incidents/problems/docker-firewall.ts'
+import type { Target } from '../../lib/incidents/problems/manual.ts'
+import type { ToolStep } from '../../lib/incidents/repairs/plan.ts'
 import type { CommandPolicy } from '../../lib/safety/commands/command-policy.ts'
 import { parseLine, serialise } from '../../lib/safety/commands/syntax.ts'
 import { toolNamed } from '../../lib/tools/registry.ts'

@@ -8,9 +8,12 @@ import { keyOf, parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { idOf } from '../../lib/cluster/checks/define.ts'
 import { isAccepted } from '../../lib/incidents/acknowledged.ts'
+import {
+  thresholds as definitions,
+  type ThresholdName,
+} from '../../lib/incidents/problems/registry.ts'
 import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import { ALL, DEFAULTS, isThreshold } from '../../lib/incidents/thresholds.ts'
-import { thresholds as definitions, type ThresholdName } from '../../lib/problems/registry.ts'
 import { incidentsJson } from '../../views/incidents/incidents.ts'
 import type { ObjectProblems } from '../../views/incidents/object-problems.ts'
 import { objectPage } from '../../views/incidents/remedy.ts'

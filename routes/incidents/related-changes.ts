@@ -6,9 +6,9 @@ import type { Changes } from '../../lib/cluster/changes/changes.ts'
 import type { Change } from '../../lib/cluster/changes/types.ts'
 import { machineKey } from '../../lib/cluster/machine.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
+import { listSuspects, type Suspect } from '../../lib/incidents/diagnosis/record.ts'
+import type { Finding } from '../../lib/incidents/problems/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { listSuspects, type Suspect } from '../../lib/outages/record.ts'
-import type { Finding } from '../../lib/problems/types.ts'
 
 /** A change that nothing else points to counts if it came within this time before the incident. */
 const SHORTLY_MS = minutes(30)

@@ -1,9 +1,10 @@
 /** The buttons of an incident, as tools and the chat offer them. */
+
+import type { FindingButton } from '../../lib/incidents/problems/types.ts'
+import { revertChange } from '../../lib/incidents/repairs/guest.ts'
+import type { RunbookPlan } from '../../lib/incidents/repairs/plan.ts'
+import { inputOf } from '../../lib/incidents/repairs/plan.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { revertChange } from '../../lib/problems/steps/guest.ts'
-import type { RunbookPlan } from '../../lib/problems/steps/plan.ts'
-import { inputOf } from '../../lib/problems/steps/plan.ts'
-import type { FindingButton } from '../../lib/problems/types.ts'
 import type { ToolCall } from '../../lib/tools/define-tool.ts'
 import type { BeforeChat } from '../context.ts'
 import { changesBefore, planRevert } from './changes.ts'

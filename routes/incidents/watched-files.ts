@@ -12,8 +12,8 @@ import { isSharedPath } from '../../lib/cluster/changes/services/roots.ts'
 import type { Survey } from '../../lib/cluster/changes/services/types.ts'
 import { isSecretOfProxmox } from '../../lib/cluster/inside/node-secrets.ts'
 import { isMachineKey } from '../../lib/cluster/state/machines.ts'
-import type { Outage } from '../../lib/outages/record.ts'
-import { findBlamedFile } from '../../lib/outages/suspects/blamed-file.ts'
+import type { Outage } from '../../lib/incidents/diagnosis/record.ts'
+import { findBlamedFile } from '../../lib/incidents/diagnosis/suspects/blamed-file.ts'
 import type { ChangeList } from '../../views/incidents/changes.ts'
 import {
   type WatchedFiles,

@@ -3,8 +3,8 @@
 import type { Job, StepRow } from '../../lib/base/job.ts'
 import { describeRecovery } from '../../lib/base/sentences/incidents.ts'
 import { hasBadResult, jobSentence } from '../../lib/base/sentences/jobs.ts'
+import { inputOf } from '../../lib/incidents/repairs/plan.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { inputOf } from '../../lib/problems/steps/plan.ts'
 import { RUNBOOK_JOB } from '../../lib/runbooks/job.ts'
 import { type JobCourse, nameStep, type Standing, type Verdict } from '../../views/jobs/progress.ts'
 

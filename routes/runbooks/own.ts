@@ -1,7 +1,7 @@
 /** The runbooks that the owner has written, and what their steps would do now. */
 
 import { errorText, toAppError } from '../../lib/base/errors.ts'
-import type { ToolStep } from '../../lib/problems/steps/plan.ts'
+import type { ToolStep } from '../../lib/incidents/repairs/plan.ts'
 import { whyNoObject } from '../../lib/runbooks/names.ts'
 import type { OwnRunbook } from '../../lib/runbooks/own-runbooks.ts'
 import { RUNBOOK_CALLER } from '../../lib/runbooks/tool-step.ts'

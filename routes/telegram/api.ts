@@ -1,9 +1,9 @@
 /** Calls the methods of a Telegram bot (core.telegram.org/bots/api). */
 import type { ApiMethods } from '@grammyjs/types'
-import { findMove, methodUrl, waitIn } from '../../lib/alerts/channels/telegram.ts'
-import { secretNameOf } from '../../lib/alerts/secret-fields.ts'
-import { DeliveryError } from '../../lib/alerts/types.ts'
 import { seconds } from '../../lib/base/clock.ts'
+import { findMove, methodUrl, waitIn } from '../../lib/incidents/alerts/channels/telegram.ts'
+import { secretNameOf } from '../../lib/incidents/alerts/secret-fields.ts'
+import { DeliveryError } from '../../lib/incidents/alerts/types.ts'
 import type { AppContext } from '../context.ts'
 
 type Methods = ApiMethods<never>

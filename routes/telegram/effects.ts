@@ -1,12 +1,12 @@
 /** What a button in Telegram may stand for, and what its press does. All of it passes the tool executor. */
 import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import type { Card, Effect } from '../../lib/alerts/pairings.ts'
 import { hours, minutes } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { withStop } from '../../lib/base/format.ts'
 import { keyOf, parseKey } from '../../lib/base/keys.ts'
 import type { Requester } from '../../lib/base/requester.ts'
+import type { Card, Effect } from '../../lib/incidents/alerts/pairings.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Mute } from '../../lib/incidents/mutes.ts'
 import type { Caller } from '../../lib/safety/accounts/auth.ts'

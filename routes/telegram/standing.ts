@@ -1,10 +1,11 @@
 /** Reads how the subject of a message stands now: its sentence, and the buttons that fit. */
-import type { Card, CardButton } from '../../lib/alerts/pairings.ts'
-import { DO_IT_NOW, LEAVE_IT_ALONE } from '../../lib/alerts/types.ts'
+
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
 import type { Job } from '../../lib/base/job.ts'
 import { withoutPaths } from '../../lib/base/sentences/actions.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Card, CardButton } from '../../lib/incidents/alerts/pairings.ts'
+import { DO_IT_NOW, LEAVE_IT_ALONE } from '../../lib/incidents/alerts/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
 import { actionWords } from '../../views/components/action-labels.ts'

@@ -2,9 +2,9 @@
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createChannelStore } from '../../lib/alerts/channel-store.ts'
 import { openDb } from '../../lib/base/db/db.ts'
 import { migrate, readMigrations } from '../../lib/base/db/migrate.ts'
+import { createChannelStore } from '../../lib/incidents/alerts/channel-store.ts'
 import { fakeClock } from '../support/clock.ts'
 
 const kinds = suite('kinds of channels in the database')

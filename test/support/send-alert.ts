@@ -1,5 +1,5 @@
-import { sendBy } from '../../lib/alerts/channels/send.ts'
-import type { ChannelType, Message, Sending } from '../../lib/alerts/types.ts'
+import { sendBy } from '../../lib/incidents/alerts/channels/send.ts'
+import type { ChannelType, Message, Sending } from '../../lib/incidents/alerts/types.ts'
 
 /** Sends by one kind of channel, without a database. */
 export const sendAlert = (

@@ -2,8 +2,8 @@
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../lab/world/insides.ts'
 import { installedVersion, publishPackage } from '../../lab/world/packages.ts'
-import { secretNameOf } from '../../lib/alerts/secret-fields.ts'
 import { hours } from '../../lib/base/clock.ts'
+import { secretNameOf } from '../../lib/incidents/alerts/secret-fields.ts'
 import { followVersions } from '../simulate/versions.ts'
 import { jobSuite } from './job-scene.ts'
 

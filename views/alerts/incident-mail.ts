@@ -1,8 +1,8 @@
 /** The mail about one incident: what is wrong or was, what happened when, and what to do. */
 import { html } from 'hono/html'
-import type { Message } from '../../lib/alerts/types.ts'
 import { count, dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Message } from '../../lib/incidents/alerts/types.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import { shown } from '../components/safe-text.ts'
 import { rowText, timelineOf } from '../incidents/story.ts'

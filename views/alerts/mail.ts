@@ -3,8 +3,8 @@
  * program. Programs that know dark colours get them from the style sheet; it is not needed otherwise.
  */
 import { html, raw } from 'hono/html'
-import type { Message } from '../../lib/alerts/types.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Message } from '../../lib/incidents/alerts/types.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 

@@ -1,6 +1,6 @@
 /** The part of a new channel in which its owner subscribes to the topic that Jarvis has generated. */
 import { html } from 'hono/html'
-import type { Subscription } from '../../lib/alerts/types.ts'
+import type { Subscription } from '../../lib/incidents/alerts/types.ts'
 import type { QrCode } from '../../lib/safety/accounts/factors/qr-code.ts'
 import { qrDrawing } from '../account/qr-drawing.ts'
 import type { Html } from '../layout.ts'

@@ -3,8 +3,8 @@
 import { days, hours } from '../../lib/base/clock.ts'
 import { bytes, count, percent } from '../../lib/base/format.ts'
 import type { Outlook } from '../../lib/cluster/history/forecast.ts'
+import type { ProblemKind } from '../../lib/incidents/problems/registry.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
-import type { ProblemKind } from '../../lib/problems/registry.ts'
 import { type Curve, graphAssets, type Mark, type Past } from '../cluster/graphs.ts'
 import { shown } from '../components/safe-text.ts'
 

@@ -6,7 +6,7 @@ import type { JobState } from '../../lib/base/job.ts'
 import { isServiceOutage } from '../../lib/base/sentences/problem.ts'
 import { FIX_MINUTES } from '../../lib/base/tools/model-permissions.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { ToolStep } from '../../lib/problems/steps/plan.ts'
+import type { ToolStep } from '../../lib/incidents/repairs/plan.ts'
 import type {
   Diagnosis,
   ProposedEdit,

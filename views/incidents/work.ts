@@ -1,6 +1,6 @@
 /** Work that has been announced on a guest, in words and as JSON. */
 import { timeOfDay } from '../../lib/base/format.ts'
-import type { Announcement } from '../../lib/outages/presence/announcements.ts'
+import type { Announcement } from '../../lib/incidents/diagnosis/presence/announcements.ts'
 import { isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 

@@ -1,7 +1,7 @@
 /** The scripts that have run in a guest: their text, their output, and what has happened to its files. Only admins get these. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { FindingButton } from '../../lib/problems/types.ts'
+import type { FindingButton } from '../../lib/incidents/problems/types.ts'
 import type { ScriptReport } from '../../lib/trials/script/record.ts'
 import { block } from '../account/block.ts'
 import { glyph, type State } from '../components/icons.ts'

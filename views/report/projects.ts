@@ -1,6 +1,7 @@
 /** Changes of projects, for the daily report and for the message after a scan. */
-import type { Message } from '../../lib/alerts/types.ts'
+
 import { nameOf } from '../../lib/base/sanitize.ts'
+import type { Message } from '../../lib/incidents/alerts/types.ts'
 import type { ChangeKind, ProjectChange } from '../../lib/projects/types.ts'
 
 const WORDS: Record<ChangeKind, string> = {

@@ -49,7 +49,7 @@ export const clusterTopics: Record<keyof ClusterHealth, Timing> = {
   tokenExpiries: { every: hours(1), limit: seconds(10) },
 }
 
-/** By a command over SSH, on each node. A command that only one subject reads is in its file in lib/problems/. */
+/** By a command over SSH, on each node. A command that only one subject reads is in its file in lib/incidents/problems/. */
 const commandTopics = {
   failedUnits: { ...failedUnits, every: minutes(5), readsLog: false },
   journal: { ...journal, every: minutes(5), readsLog: true },

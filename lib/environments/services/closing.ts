@@ -2,11 +2,12 @@
  * Closes, without being asked, the ports that let people around the login of a built environment. It only decides;
  * the tool `environment_close_ports` acts, after the checks that every action has.
  */
-import type { Message } from '../../alerts/types.ts'
+
 import { type Clock, isWithin, minutes } from '../../base/clock.ts'
 import { errorText, toAppError } from '../../base/errors.ts'
 import type { Job } from '../../base/job.ts'
 import type { Log } from '../../base/log.ts'
+import type { Message } from '../../incidents/alerts/types.ts'
 import type { ApplyInput } from '../build/apply-steps.ts'
 import type { Environment } from '../build/store.ts'
 import { describePorts, listOpenPorts } from './closed-ports.ts'

@@ -3,8 +3,8 @@ import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { guestRef } from '../../base/sites.ts'
 import type { Vmid } from '../../cluster/proxmox/types.ts'
+import { parentIn } from '../../incidents/diagnosis/evidence/target.ts'
 import type { JobSite } from '../../job-steps/types.ts'
-import { parentIn } from '../../outages/evidence/target.ts'
 
 /** These are the usual ports of SQL Server, MySQL, PostgreSQL, Redis and MongoDB. */
 const DATABASE_PORTS = [1433, 3306, 5432, 6379, 27_017]

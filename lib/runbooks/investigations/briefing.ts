@@ -5,10 +5,10 @@ import { isServiceOutage } from '../../base/sentences/problem.ts'
 import { type SiteId, splitKey } from '../../base/sites.ts'
 import { isFileOf } from '../../cluster/changes/services/compare.ts'
 import type { Sites } from '../../cluster/sites/types.ts'
+import { findBlamedFile } from '../../incidents/diagnosis/suspects/blamed-file.ts'
+import { failedServiceOf } from '../../incidents/problems/failed-service.ts'
+import type { Problem } from '../../incidents/problems/problems.ts'
 import { quoteError, readServiceError } from '../../incidents/service-log.ts'
-import { findBlamedFile } from '../../outages/suspects/blamed-file.ts'
-import { failedServiceOf } from '../../problems/failed-service.ts'
-import type { Problem } from '../../problems/problems.ts'
 import type { Diagnosis } from './diagnosis.ts'
 
 /** `outcome`: how its job has ended, and what the service has logged with it. */

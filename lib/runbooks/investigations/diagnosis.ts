@@ -1,7 +1,7 @@
 /** What a model found out about an incident, and how much of it those may see who are no admins. */
 import { someOf } from '../../base/format.ts'
 import type { SiteId } from '../../base/sites.ts'
-import type { ToolStep } from '../../problems/steps/plan.ts'
+import type { ToolStep } from '../../incidents/repairs/plan.ts'
 import type { Script } from '../../trials/script/types.ts'
 import type { Edit } from '../../trials/types.ts'
 

@@ -1,9 +1,9 @@
 /** Finds what became of a proposal. It is read from the stored jobs, so a restart loses nothing. */
 
 import type { Job } from '../../base/job.ts'
+import { inputOf } from '../../incidents/repairs/plan.ts'
 import { guestKey } from '../../job-steps/holds.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
-import { inputOf } from '../../problems/steps/plan.ts'
 import { selectScriptJobs } from '../../trials/script/record.ts'
 import type { Edit, EditedFile, TrialInput } from '../../trials/types.ts'
 import type { Runbooks } from '../runbooks.ts'

@@ -9,7 +9,7 @@ import { CONTAINER_PROBE, hostContainers } from '../../cluster/probes/containers
 import { sensorProbe } from '../../cluster/probes/parse-sensors.ts'
 import { sharedCommands } from '../../cluster/probes/topics.ts'
 import { createProxmox } from '../../cluster/proxmox/client.ts'
-import { ownProbes } from '../../problems/registry.ts'
+import { ownProbes } from '../../incidents/problems/registry.ts'
 import { type Finding, ok, warn } from './finding.ts'
 
 type Reads = [topic: string, read: () => Promise<unknown>][]

@@ -2,12 +2,12 @@
 import { existsSync } from 'node:fs'
 import { hostname, machine, release, totalmem, type } from 'node:os'
 import { join } from 'node:path'
-import { createChannelStore } from '../../alerts/channel-store.ts'
 import { hostOf } from '../../base/address.ts'
 import type { Config } from '../../base/config/config.ts'
 import { inCopy } from '../../base/db/attachments.ts'
 import { bytes } from '../../base/format.ts'
 import { withoutSecrets } from '../../base/mask/mask.ts'
+import { createChannelStore } from '../../incidents/alerts/channel-store.ts'
 import { createSecretFile } from '../../safety/secrets/secret-file.ts'
 import type { Finding } from './finding.ts'
 

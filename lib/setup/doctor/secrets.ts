@@ -1,9 +1,9 @@
 /** Checks that the secret store can be read and holds what the configuration and the channels need. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { channelsWithoutSecret } from '../../alerts/missing-secrets.ts'
 import type { Config } from '../../base/config/config.ts'
 import { inCopy } from '../../base/db/attachments.ts'
+import { channelsWithoutSecret } from '../../incidents/alerts/missing-secrets.ts'
 import { storedNames } from '../../safety/secrets/secrets.ts'
 import { bad, type Finding, ok, warn } from './finding.ts'
 

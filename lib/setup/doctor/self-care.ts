@@ -1,9 +1,10 @@
 /** Checks how the nightly backup and the heartbeat ended last. */
-import { HEARTBEAT } from '../../alerts/heartbeat.ts'
+
 import type { Config } from '../../base/config/config.ts'
 import { NIGHTLY_BACKUP } from '../../base/db/backup-nightly.ts'
 import type { Db } from '../../base/db/db.ts'
 import { lastOf } from '../../base/periodic/timer.ts'
+import { HEARTBEAT } from '../../incidents/alerts/heartbeat.ts'
 import { bad, type Finding, warn } from './finding.ts'
 
 export const checkTasks = (db: Db, { backups }: Config): Finding[] => {

@@ -1,7 +1,7 @@
 /** The commands with which a person enlarges a file system in a VM, once its disk is larger. Pure. */
 
 import { MiB } from '../../cluster/proxmox/guest-sizes.ts'
-import { sh } from '../../problems/manual.ts'
+import { sh } from '../../incidents/problems/manual.ts'
 import {
   diskOf,
   extendedAround,

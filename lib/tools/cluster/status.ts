@@ -3,7 +3,7 @@ import { sensorLabel } from '../../base/display-names.ts'
 import { age, count, duration, percent } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { ClusterSnapshot, ClusterState } from '../../cluster/state/types.ts'
-import { sentenceOf } from '../../problems/problems.ts'
+import { sentenceOf } from '../../incidents/problems/problems.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { dataAge, formatShare, joinLines } from '../text-table.ts'
 

@@ -1,7 +1,7 @@
 /** USB disks that are not recognised, and shares that do not answer. */
 import * as z from 'zod'
-import { usbDisks } from '../../problems/subjects/disks.ts'
-import { networkMounts } from '../../problems/subjects/network.ts'
+import { usbDisks } from '../../incidents/problems/subjects/disks.ts'
+import { networkMounts } from '../../incidents/problems/subjects/network.ts'
 import { nodeInput } from '../find-target.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { nodeCure } from './node-cure.ts'

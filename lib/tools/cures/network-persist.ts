@@ -1,6 +1,6 @@
 /** Makes the fixes of network.ts survive a reboot with a systemd unit, or undoes them. */
 import * as z from 'zod'
-import { OPEN_BRIDGES } from '../../problems/docker-firewall.ts'
+import { OPEN_BRIDGES } from '../../incidents/problems/docker-firewall.ts'
 import { nodeInput } from '../find-target.ts'
 import { OPERATOR_CHANGE } from '../presets.ts'
 import {

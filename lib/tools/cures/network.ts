@@ -1,7 +1,7 @@
 /** Network cards that hang, and bridges that Docker blocks. */
 import * as z from 'zod'
 import { unreadable } from '../../cluster/probes/command.ts'
-import { dockerBlocksGuests, ROUTING_RULE } from '../../problems/docker-firewall.ts'
+import { dockerBlocksGuests, ROUTING_RULE } from '../../incidents/problems/docker-firewall.ts'
 import { nodeInput } from '../find-target.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'

@@ -1,6 +1,6 @@
 /** Disables password logins over SSH, and takes that back if a new login with the key then fails. */
 import * as z from 'zod'
-import { acceptsPasswords, SSHD_METHODS } from '../../problems/subjects/security.ts'
+import { acceptsPasswords, SSHD_METHODS } from '../../incidents/problems/subjects/security.ts'
 import { nodeInput } from '../find-target.ts'
 import { ADMIN_CHANGE } from '../presets.ts'
 import { installFile, nodeCure, type ReadOnNode } from './node-cure.ts'

@@ -1,7 +1,7 @@
 import type { Owner } from '../../cluster/inside/types.ts'
 import { toMachineKey } from '../../cluster/machine.ts'
-import { decideStep } from '../../outages/decide.ts'
-import { type Diagnosis, listDiagnoses } from '../../outages/record.ts'
+import { type Diagnosis, listDiagnoses } from '../../incidents/diagnosis/record.ts'
+import { decideStep } from '../../incidents/repairs/decide.ts'
 import type { ToolContext } from '../define-tool.ts'
 
 const listDiagnosesOf = (

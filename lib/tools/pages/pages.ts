@@ -4,7 +4,7 @@ import { AppError } from '../../base/errors.ts'
 import type { Job, JobRequester } from '../../base/job.ts'
 import type { SiteId } from '../../base/sites.ts'
 import type { Fixer } from '../../base/tools/model-permissions.ts'
-import type { Announcement } from '../../outages/presence/announcements.ts'
+import type { Announcement } from '../../incidents/diagnosis/presence/announcements.ts'
 import type { ReadResult, ToolCall, ToolContext } from '../define-tool.ts'
 import type { Reader, Result, ToolRequest } from '../types.ts'
 

@@ -1,11 +1,12 @@
 /** Follows the probations of one site: notes failures and recoveries, and has snapshots deleted when due. */
-import type { Alerts } from '../../alerts/alerts.ts'
+
 import { days, isWithin, minutes } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Log } from '../../base/log.ts'
 import { type SiteId, textIn } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
+import type { Alerts } from '../../incidents/alerts/alerts.ts'
 import { holdsIn } from '../../job-steps/holds.ts'
 import { worksNow } from '../../judge/verdict.ts'
 import type { KillSwitch } from '../../safety/kill-switch.ts'

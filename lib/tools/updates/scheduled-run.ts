@@ -1,6 +1,5 @@
 /** Drives the schedule of updates of one site: begins a run, starts its next job, and reports its end. */
 
-import type { Alerts } from '../../alerts/alerts.ts'
 import { isWithin, minutes } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Log } from '../../base/log.ts'
@@ -8,6 +7,7 @@ import type { Requester } from '../../base/requester.ts'
 import { UPDATE_SCHEDULE } from '../../base/requester.ts'
 import { keyIn, type SiteId, textIn } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
+import type { Alerts } from '../../incidents/alerts/alerts.ts'
 import { guestKey } from '../../job-steps/holds.ts'
 import type { KillSwitch } from '../../safety/kill-switch.ts'
 import { scheduleRequester } from '../../schedules/approval.ts'

@@ -9,13 +9,17 @@ import { END } from '../../../lib/cluster/probes/command.ts'
 import { failedUnits } from '../../../lib/cluster/probes/commands/failed-units.ts'
 import { journal } from '../../../lib/cluster/probes/commands/journal.ts'
 import { samba } from '../../../lib/cluster/probes/commands/samba.ts'
-import { dockerBlocksGuests } from '../../../lib/problems/docker-firewall.ts'
-import { degradedArrays, isDegraded, usbDisks } from '../../../lib/problems/subjects/disks.ts'
-import { strayMachines } from '../../../lib/problems/subjects/guests.ts'
-import { networkMounts } from '../../../lib/problems/subjects/network.ts'
-import { acceptsPasswords } from '../../../lib/problems/subjects/security.ts'
-import { stuckProcesses } from '../../../lib/problems/subjects/services.ts'
-import { securityUpdates } from '../../../lib/problems/subjects/updates.ts'
+import { dockerBlocksGuests } from '../../../lib/incidents/problems/docker-firewall.ts'
+import {
+  degradedArrays,
+  isDegraded,
+  usbDisks,
+} from '../../../lib/incidents/problems/subjects/disks.ts'
+import { strayMachines } from '../../../lib/incidents/problems/subjects/guests.ts'
+import { networkMounts } from '../../../lib/incidents/problems/subjects/network.ts'
+import { acceptsPasswords } from '../../../lib/incidents/problems/subjects/security.ts'
+import { stuckProcesses } from '../../../lib/incidents/problems/subjects/services.ts'
+import { securityUpdates } from '../../../lib/incidents/problems/subjects/updates.ts'
 import { recorded } from '../../support/recordings.ts'
 
 const output = suite('output of commands')

@@ -8,7 +8,7 @@ import { factProbes } from '../../../lib/cluster/probes/fact-probes.ts'
 import { createProbeResults } from '../../../lib/cluster/probes/results.ts'
 import { createScheduler, type Probe } from '../../../lib/cluster/probes/scheduler.ts'
 import type { Health } from '../../../lib/cluster/proxmox/health.ts'
-import { ownProbes } from '../../../lib/problems/registry.ts'
+import { ownProbes } from '../../../lib/incidents/problems/registry.ts'
 import { fakeClock, NOON } from '../../support/clock.ts'
 import { nodeGoes, stage } from './fake-cluster.ts'
 

@@ -8,7 +8,7 @@ import { hostContainers } from '../../../lib/cluster/probes/containers.ts'
 import { sensorProbe } from '../../../lib/cluster/probes/parse-sensors.ts'
 import { sharedCommands } from '../../../lib/cluster/probes/topics.ts'
 import { createHealth } from '../../../lib/cluster/proxmox/health.ts'
-import { ownProbes } from '../../../lib/problems/registry.ts'
+import { ownProbes } from '../../../lib/incidents/problems/registry.ts'
 import { certificateProbe } from '../../../lib/tools/cures/certificates.ts'
 import { recorded } from '../../support/recordings.ts'
 

@@ -1,12 +1,12 @@
 /** When leases end, and what keeps an environment. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Message } from '../../../lib/alerts/types.ts'
 import { hours, minutes } from '../../../lib/base/clock.ts'
 import { createLog } from '../../../lib/base/log.ts'
 import type { Use } from '../../../lib/environments/build/find-use.ts'
 import type { Environment, EnvironmentStore } from '../../../lib/environments/build/store.ts'
 import { createLeases } from '../../../lib/environments/leases.ts'
+import type { Message } from '../../../lib/incidents/alerts/types.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { settingsOf } from '../../support/environments.ts'
 

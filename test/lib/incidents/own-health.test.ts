@@ -2,8 +2,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { keepForMinute, memoryFailures, modelFailures } from '../../../lib/incidents/own-health.ts'
+import { rules } from '../../../lib/incidents/problems/registry.ts'
 import { createBreakers } from '../../../lib/llm/circuit-breaker.ts'
-import { rules } from '../../../lib/problems/registry.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 

@@ -2,7 +2,7 @@
 import * as assert from 'uvu/assert'
 import { poolFaultsOf } from '../../../lab/world/pool-faults.ts'
 import { minutes } from '../../../lib/base/clock.ts'
-import { kindInfo } from '../../../lib/problems/registry.ts'
+import { kindInfo } from '../../../lib/incidents/problems/registry.ts'
 import { listenForAlerts } from '../../support/alerts-on-stage.ts'
 import { incidentOf, stageSuite } from '../../support/stage.ts'
 

@@ -4,9 +4,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { withFirstCause } from '../../../lib/incidents/next-step.ts'
+import type { Problem } from '../../../lib/incidents/problems/problems.ts'
+import type { ProblemKind } from '../../../lib/incidents/problems/registry.ts'
 import { presentProblems, type Tracked, track } from '../../../lib/incidents/track.ts'
-import type { Problem } from '../../../lib/problems/problems.ts'
-import type { ProblemKind } from '../../../lib/problems/registry.ts'
 
 const tracking = suite('tracking of problems')
 

@@ -1,9 +1,9 @@
 /** Whose backups a prune counts and deletes. */
 
 import * as assert from 'uvu/assert'
-import { secretNameOf } from '../../../lib/alerts/secret-fields.ts'
 import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { SAVED_STATE_NOTE } from '../../../lib/cluster/proxmox/storage.ts'
+import { secretNameOf } from '../../../lib/incidents/alerts/secret-fields.ts'
 import { addBackup, BACKUPS } from '../../simulate/cluster.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 import { approveCall } from '../../support/run-job.ts'

@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { takeBackChange } from '../../../lib/problems/steps/changes.ts'
-import { decideSteps } from '../../../lib/problems/steps/decide-steps.ts'
+import { takeBackChange } from '../../../lib/incidents/repairs/changes.ts'
+import { decideSteps } from '../../../lib/incidents/repairs/decide-steps.ts'
 
 const test = suite('a unit without a check in a restart loop')
 

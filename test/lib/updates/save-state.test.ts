@@ -2,9 +2,9 @@
 import * as assert from 'uvu/assert'
 import { addPbsStorage } from '../../../lab/pbs/storage.ts'
 import { createPbsWorld } from '../../../lab/pbs/world.ts'
-import { secretNameOf } from '../../../lib/alerts/secret-fields.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
+import { secretNameOf } from '../../../lib/incidents/alerts/secret-fields.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 
 const { test, open } = jobSuite('the backup before a rollback')

@@ -3,8 +3,8 @@
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
+import { meaningOf, reasons } from '../../../lib/incidents/diagnosis/reasons.ts'
 import { faultsInside, faultsOfChecks } from '../../../lib/judge/faults.ts'
-import { meaningOf, reasons } from '../../../lib/outages/reasons.ts'
 import { updateSuite } from '../../support/update-scene.ts'
 
 const { test, open } = updateSuite('the verdict on an update')

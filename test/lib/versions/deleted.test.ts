@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hours, minutes } from '../../../lib/base/clock.ts'
-import { isSpent } from '../../../lib/problems/steps/changes.ts'
+import { isSpent } from '../../../lib/incidents/repairs/changes.ts'
 import { deletedKind } from '../../../lib/trials/deleted.ts'
 
 const plan = (name: string, kind = 'container') => {

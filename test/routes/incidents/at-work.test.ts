@@ -3,7 +3,7 @@
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
-import { createAnnouncements } from '../../../lib/outages/presence/announcements.ts'
+import { createAnnouncements } from '../../../lib/incidents/diagnosis/presence/announcements.ts'
 import { RUNBOOK_CALLER } from '../../../lib/runbooks/tool-step.ts'
 import { butler, call } from '../../support/actions.ts'
 import { openChecked } from '../../support/checked-stage.ts'

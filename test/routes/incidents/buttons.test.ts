@@ -16,8 +16,13 @@ import { days, minutes, seconds } from '../../../lib/base/clock.ts'
 import { checkShape } from '../../../lib/base/config/checks.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import type { PresentProblem } from '../../../lib/incidents/incidents.ts'
-import { kindInfo, kinds, type ProblemKind, topicOf } from '../../../lib/problems/registry.ts'
-import { inputOf } from '../../../lib/problems/steps/plan.ts'
+import {
+  kindInfo,
+  kinds,
+  type ProblemKind,
+  topicOf,
+} from '../../../lib/incidents/problems/registry.ts'
+import { inputOf } from '../../../lib/incidents/repairs/plan.ts'
 import { runbooks } from '../../../lib/runbooks/registry.ts'
 import { runDueTests } from '../../../lib/tools/restores/scheduled.ts'
 import { person } from '../../support/actions.ts'

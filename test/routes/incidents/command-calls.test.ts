@@ -1,9 +1,9 @@
 /** Which printed commands are buttons, and what they call. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { targetOf } from '../../../lib/problems/manual.ts'
-import { kindInfo, kinds, type ProblemKind } from '../../../lib/problems/registry.ts'
-import type { Finding } from '../../../lib/problems/types.ts'
+import { targetOf } from '../../../lib/incidents/problems/manual.ts'
+import { kindInfo, kinds, type ProblemKind } from '../../../lib/incidents/problems/registry.ts'
+import type { Finding } from '../../../lib/incidents/problems/types.ts'
 import { createCommandPolicy } from '../../../lib/safety/commands/command-policy.ts'
 import { toolNamed } from '../../../lib/tools/registry.ts'
 import { callFor } from '../../../routes/incidents/command-calls.ts'

@@ -2,10 +2,10 @@
 
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { alarmMessage } from '../../../lib/alerts/incident-messages.ts'
 import { days, minutes } from '../../../lib/base/clock.ts'
+import { alarmMessage } from '../../../lib/incidents/alerts/incident-messages.ts'
+import type { Problem } from '../../../lib/incidents/problems/problems.ts'
 import { createIncidentStore } from '../../../lib/incidents/store.ts'
-import type { Problem } from '../../../lib/problems/problems.ts'
 import { createMailHtml } from '../../../routes/alerts/mail.ts'
 import { scenario } from '../../support/scenario.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'

@@ -4,7 +4,7 @@ import { owner } from '../../../cli/drills/owner.ts'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { decideStep } from '../../../lib/outages/decide.ts'
+import { decideStep } from '../../../lib/incidents/repairs/decide.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { incidentOf, stageSuite } from '../../support/stage.ts'
 

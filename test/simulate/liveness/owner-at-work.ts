@@ -1,4 +1,4 @@
-/** An owner who works in a guest during its outage. test/lib/outages/real.test.ts shows his signs on a real system. */
+/** An owner who works in a guest during its outage. test/lib/incidents/diagnosis/outages-real.test.ts shows his signs on a real system. */
 
 import { owner } from '../../../cli/drills/owner.ts'
 import { insideOf } from '../../../lab/world/insides.ts'

@@ -10,9 +10,9 @@ import { days } from '../../../../lib/base/clock.ts'
 import { createFileCopies } from '../../../../lib/cluster/changes/copies.ts'
 import { listUsedPackages } from '../../../../lib/cluster/changes/programs/packages.ts'
 import { createSurveyor } from '../../../../lib/cluster/changes/services/surveyor.ts'
-import { listSuspectsAround } from '../../../../lib/outages/suspects/around.ts'
-import { listNodeSuspects } from '../../../../lib/outages/suspects/node.ts'
-import { revertNodeChange } from '../../../../lib/problems/steps/node.ts'
+import { listSuspectsAround } from '../../../../lib/incidents/diagnosis/suspects/around.ts'
+import { listNodeSuspects } from '../../../../lib/incidents/diagnosis/suspects/node.ts'
+import { revertNodeChange } from '../../../../lib/incidents/repairs/node.ts'
 import { prepareNextKernel } from '../../../../lib/tools/nodes/next-kernel.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'node-record-'))

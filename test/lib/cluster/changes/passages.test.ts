@@ -6,8 +6,8 @@ import * as assert from 'uvu/assert'
 import { countBesideMistake } from '../../../../lib/cluster/changes/passages/beside.ts'
 import { compareVersions, takeBack } from '../../../../lib/cluster/changes/passages/passages.ts'
 import { isSetting } from '../../../../lib/cluster/changes/passages/syntax.ts'
-import { findFaulty } from '../../../../lib/outages/suspects/faulty-passages.ts'
-import { rateNaming } from '../../../../lib/outages/suspects/naming.ts'
+import { findFaulty } from '../../../../lib/incidents/diagnosis/suspects/faulty-passages.ts'
+import { rateNaming } from '../../../../lib/incidents/diagnosis/suspects/naming.ts'
 
 const test = suite('passages')
 

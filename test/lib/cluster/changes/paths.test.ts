@@ -7,7 +7,7 @@ import { chooseRoots } from '../../../../lib/cluster/changes/services/roots.ts'
 import { FIND_FILES } from '../../../../lib/cluster/changes/services/scripts.ts'
 import { takeSurvey } from '../../../../lib/cluster/changes/services/survey.ts'
 import { createInsideMemory } from '../../../../lib/cluster/inside/memory.ts'
-import { findSubject } from '../../../../lib/outages/errors/log-text.ts'
+import { findSubject } from '../../../../lib/incidents/diagnosis/errors/log-text.ts'
 
 test('a path may have blanks and accents, and nothing that a script or a reader could mistake', () => {
   const good = ['/etc/küche.conf', '/srv/Plex Media Server/a (1).xml', '/srv/設定']

@@ -7,7 +7,7 @@ import { checkOf } from '../../../../lib/cluster/checks/define.ts'
 import { guessProtocol } from '../../../../lib/cluster/checks/protocols.ts'
 import { runCheck } from '../../../../lib/cluster/checks/run/run.ts'
 import { createWatch } from '../../../../lib/cluster/checks/watch.ts'
-import { askInside } from '../../../../lib/outages/evidence/ask-inside.ts'
+import { askInside } from '../../../../lib/incidents/diagnosis/evidence/ask-inside.ts'
 import { fakeClock } from '../../../support/clock.ts'
 import { missing, suiteNeeding } from '../../../support/requirements.ts'
 

@@ -1,0 +1,210 @@
+/** The record of an outage, which is stored with its incident. It holds facts, and no sentences. Times in ms since 1970. */
+
+import { isKeyOf } from '../../base/keys.ts'
+import type {
+  Change,
+  FaultyFile,
+  FileChange,
+  SettingChange,
+  SmallestRevert,
+} from '../../cluster/changes/types.ts'
+import type { Owner } from '../../cluster/inside/types.ts'
+import type { RecentUpdate } from '../../cluster/state/past.ts'
+import type { Flaw } from './errors/flaws.ts'
+import type { Answer } from './evidence/types.ts'
+import type { Cause, Reason } from './reasons.ts'
+import { meaningOf } from './reasons.ts'
+
+/** What the examination has shown of a service that runs and fails. */
+export type Signs = {
+  /** The first failure of its check. */
+  since: number
+  /** The setting of its check. */
+  restartAfterMinutes: number | 'never' | undefined
+  /** These three are 0 if they were not seen. A neighbour is a service that it may wait for. */
+  startedAt: number
+  progressAt: number
+  neighbourProgressAt: number
+  isMakingProgress: boolean
+  firstSampleAt: number | undefined
+  /** The newest sample still describes the service. */
+  isWatched: boolean
+  /** It has failed twice when it was asked from inside its guest. */
+  failsInside: boolean
+  /** What it has last answered there. */
+  answer?: Answer | undefined
+  /** Another check of the same unit or container passes. */
+  servesOthers: boolean
+}
+
+/** A service that another one needs, in any guest. `machine` is a key without its site. `name` includes the guest if that is another one. */
+export type Need = { machine: string; service: Owner; name: string }
+
+export type Diagnosis = {
+  reason: Reason
+  cause: Cause
+  /** What the words of its reason need, such as a name, a code or a path. */
+  detail?: string | undefined
+  /** The unit or container to repair. */
+  service: Owner | undefined
+  /** The services of the same application that were stopped together with it. */
+  stoppedWith?: readonly Owner[] | undefined
+  /** The name of a check or guest that has failed in the same minutes, and that the service may need. */
+  suspectedNeed?: string | undefined
+  /** When something that the service needs, or may need, last came back. */
+  needBackAt?: number | undefined
+  /** What the decisive line of its log proves, and whose log that is, if not its own. */
+  flaw?: Flaw | undefined
+  errorIn?: Need | undefined
+  /** It is seen to be down or to hang, and so gets the incident and the repair. */
+  failedNeed?: Need | undefined
+  /** It runs, and may still be at fault, so its restart is offered. */
+  doubtfulNeed?: Need | undefined
+  /** Only a service with a check is examined. */
+  signs?: Signs | undefined
+}
+
+/** A fact that leaves every step to a person, whatever the reason of the outage is. */
+export type Restraint =
+  | 'policy-no' // The guest has the restart policy `no`.
+  | 'never-passed' // The address of the check may be a typing error.
+  | 'environment' // The check belongs to an environment.
+  | 'guest-busy' // The guest is off or boots, or a task or job works on it.
+  | 'flapping' // The check goes up and down by itself.
+  | 'answers' // The service answers, only not as its check expects.
+  | 'may-be-waiting' // It looks deadlocked, but another service of the outage is at work.
+  | 'shared' // Other applications that need the service still work.
+  | 'restart-off' // A check sets `restartAfterMinutes: never`.
+  | 'may-be-job' // Nothing shows that the unit or container is meant to keep running.
+  | 'disabled' // Somebody has taken away the restart policy of the container.
+  | 'lacks-mount' // A start could write to the folder below a missing mount.
+  | 'may-be-meant' // The service runs cleanly after a change, and only its check fails.
+  | 'lacks-nesting' // The unit cannot set up its sandbox.
+
+/**
+ * A change that may have caused an outage. `named`: the error names it. `first-start`: the service has failed when it
+ * first loaded the change. `needed`: it belongs to something that the service needs. `nearby`: it only came shortly before.
+ */
+export type Suspect = {
+  /** The key of the guest or node that was changed, without its site. */
+  machine: string
+  /** The id of the change, and of the changes that must go back with it. */
+  changes: readonly number[]
+  /** Of a run of the package manager, the packages that are meant. */
+  packages?: readonly string[] | undefined
+  evidence: 'named' | 'first-start' | 'needed' | 'nearby'
+  /** Of `first-start`: the start or reload with which the service has failed. */
+  failedLoadAt?: number | undefined
+  /**
+   * Of a change of the service itself. `fails`: the service fails by its own evidence. `runs-cleanly`: only a check
+   * fails, so the owner may have meant the change.
+   */
+  effect?: 'fails' | 'runs-cleanly' | undefined
+  /** Since this change, the service listens on this port in place of that of its check. */
+  newPort?: number | undefined
+  /** The change consists of several files, of which some may be right. */
+  hasSeveralFiles?: true | undefined
+  /** No other change has as much against it. */
+  isCause?: boolean | undefined
+  kind: Change['kind'] | 'update'
+  /** An update that Jarvis has made, and that is still on probation. */
+  update?: RecentUpdate | undefined
+  at: number
+  /** Of a change of a guest's configuration: the settings that are meant, and the last reading without them. */
+  settings?: readonly SettingChange[] | undefined
+  unchangedAt?: number | undefined
+  /** The file, package or container, with what has happened to it. */
+  subject: string
+  faulty?: FaultyFile | undefined
+  /** These arguments of `change_revert` take back a change of the node itself, or the raw lines of a container. */
+  onNode?:
+    | { node: string; changes: number[]; path?: string; lines?: number[]; packages?: string[] }
+    | undefined
+  smallest?: SmallestRevert | undefined
+  /** The data has left this folder, so the file cannot go back whole. */
+  movedData?: string | undefined
+  /** The subject is a folder in /tmp or /run that is gone. */
+  isLostFolder?: true | undefined
+  /** Of a release: the packages that its update has replaced too, its former version, and the changes of its settings since that update began. */
+  runtime?: { changes: readonly number[]; packages: readonly string[] } | undefined
+  formerVersion?: string | undefined
+  migrated?: readonly number[] | undefined
+  /** A new file to which the changed file now refers. */
+  included?: string | undefined
+  how?: FileChange['how'] | undefined
+  before?: string | undefined
+  after?: string | undefined
+  /** The change belongs to an application, and not to the node on which that application runs. */
+  isOfService?: true | undefined
+  /** Jarvis has what it takes to put the former state back. */
+  canRevert: boolean
+}
+
+/** More than its time speaks against the change. */
+export const isStrong = ({ evidence }: Pick<Suspect, 'evidence'>): boolean =>
+  evidence === 'named' || evidence === 'first-start'
+
+/** The change is one of the files, packages or images in a guest, or of an application on a node. */
+export const isInside = ({ machine, kind, isOfService }: Suspect): boolean =>
+  (isKeyOf('guest', machine) || isOfService === true) &&
+  kind !== 'configuration' &&
+  kind !== 'update'
+
+/** The outage of a whole guest or node has only suspects. */
+export type Outage = {
+  /** The likeliest comes first. */
+  suspects?: readonly Suspect[] | undefined
+  /** The names of its failed checks. A service without a check has none. */
+  checks: readonly string[]
+  /** What messages call a service without a check: its application, with the part if that has several. */
+  serviceName?: string | undefined
+  /** This container has been deleted, and Jarvis has kept its image. */
+  deleted?: string | undefined
+  /** The ids of its applications, if all of them have been uninstalled or deleted. */
+  removed?: readonly string[] | undefined
+  /** The first diagnosis decides the next step. There is none for a push check, or while the guest is busy. */
+  diagnoses: readonly Diagnosis[]
+  restraint?: Restraint | undefined
+  /** One of its checks is defined in a file, so Jarvis can only pause that check. */
+  hasFixedCheck?: boolean | undefined
+  /** When the check of the first diagnosis failed, and when it last passed. */
+  since?: number | undefined
+  passedAt?: number | undefined
+  /** The names of the checks of its guest that pass. */
+  stillWorking?: readonly string[] | undefined
+  /** All its checks have the setting `mayReboot`. */
+  mayReboot?: boolean | undefined
+  /** The last look into the guest is merely old, as after a pause of Jarvis, and is about to be repeated. */
+  awaitsLook?: boolean | undefined
+  /** The guest runs and reacts to its checks, but the last look has timed out. */
+  isTooSlowForLook?: boolean | undefined
+  /** A file system of its guest is full, read-only or missing. */
+  hasDiskFault?: boolean | undefined
+  /** It answers too late while its node is short of disk speed, CPU or memory. */
+  isStarved?: boolean | undefined
+  /** Its container has no restart policy, so it may be a job that must not run again and again. */
+  lacksPolicy?: boolean | undefined
+}
+
+/** A problem or an incident. */
+export type WithOutage = { outage?: Outage | undefined }
+
+export const listDiagnoses = ({ outage }: WithOutage): readonly Diagnosis[] =>
+  outage?.diagnoses ?? []
+
+export const listSuspects = ({ outage }: WithOutage): readonly Suspect[] => outage?.suspects ?? []
+
+export const listUpdates = (suspects: readonly Suspect[] = []): RecentUpdate[] =>
+  suspects.flatMap(({ update }) => update ?? [])
+
+/** Returns the change after which only checks fail. Only the owner knows whether he has meant it. */
+export const findQuestioned = ({ outage }: WithOutage): Suspect | undefined =>
+  outage?.restraint === 'may-be-meant' ? outage.suspects?.[0] : undefined
+
+export const hasCauseInside = (problem: WithOutage): boolean =>
+  listSuspects(problem).some((one) => one.isCause && isInside(one))
+
+/** A service is seen to fail inside, and none is at work that would be interrupted. */
+export const isBrokenInside = ({ diagnoses }: Outage): boolean =>
+  diagnoses.some(({ reason }) => meaningOf(reason).isBroken) &&
+  !diagnoses.some(({ cause }) => cause === 'starting' || cause === 'busy')

@@ -1,0 +1,112 @@
+/** Finds the update of a node, or the edit of its files, that a failure on it has followed. Pure. */
+
+import { days } from '../../../base/clock.ts'
+import { keyOf } from '../../../base/keys.ts'
+import { nameOf } from '../../../base/sanitize.ts'
+import type { FileCopies } from '../../../cluster/changes/copies.ts'
+import { canRevertFile } from '../../../cluster/changes/services/compare.ts'
+import type { Change, PackageChange } from '../../../cluster/changes/types.ts'
+import { isNewerKernel } from '../../../cluster/probes/commands/kernel.ts'
+import type { GuestState } from '../../../cluster/state/types.ts'
+import { listDiagnoses, type Suspect } from '../record.ts'
+import { findEditOfLine, listSuspectEdits } from './node-files.ts'
+import { listStandingItems } from './reverted.ts'
+import { type Timeline, UNPROVED_MS } from './settings.ts'
+import type { Failure } from './types.ts'
+
+/** Of the many packages of an update, these can stop a guest or the node. */
+const PACKAGES = {
+  lxc: /^(?:lxc|pve-container|apparmor$)/,
+  qemu: /^(?:pve-qemu|qemu-server|pve-edk2|swtpm$)/,
+  node: /^(?:pve-|libpve-|proxmox-widget|corosync$|ifupdown2$|systemd$|zfsutils)/,
+}
+const ONLY_BY_FILES = ['task.failed', 'storage.away']
+/** A bad kernel may take hours to freeze a VM or a network card. */
+const SHOWS_MS = days(1)
+
+/** `changes` are those of `node`, the newest first. `guest` is undefined for a failure of the node itself. */
+type Place = {
+  node: string
+  guest: GuestState | undefined
+  changes: readonly Change[]
+  copies: Pick<FileCopies, 'has' | 'read'>
+}
+
+/** The program of an application has the same kind, but belongs to a service. */
+export const isNewKernel = ({ kind, services }: Change): boolean =>
+  kind === 'version' && !services?.length
+
+const hasStep = (change: Change, { name, before, after }: PackageChange): boolean =>
+  change.kind === 'packages' &&
+  change.items.some((one) => one.name === name && one.before === before && one.after === after)
+
+const findBegin = (
+  problem: Failure,
+  { isFirstStart, goodStartAt, failedAt, workedAt }: Timeline,
+): number => {
+  const mayShowLate =
+    !problem.failedStart && (!problem.outage || listDiagnoses(problem)[0]?.reason === 'vm-frozen')
+  const begin = isFirstStart ? (goodStartAt ?? failedAt - UNPROVED_MS) : workedAt
+  return mayShowLate ? Math.min(begin, failedAt - SHOWS_MS) : begin
+}
+
+export const listNodeSuspects = (
+  { node, guest, changes, copies }: Place,
+  problem: Failure,
+  timeline: Timeline,
+): Suspect[] => {
+  const open = changes.filter(
+    ({ earliest, latest }) =>
+      latest > findBegin(problem, timeline) && earliest <= timeline.failedAt,
+  )
+  const suspect = (
+    { id, kind, latest }: Change,
+    name: string,
+    what: Partial<Suspect>,
+  ): Suspect => ({
+    machine: keyOf('node', node),
+    changes: [id],
+    kind,
+    at: latest,
+    evidence: timeline.isFirstStart ? 'first-start' : 'nearby',
+    subject: `${name} on ${nameOf(node)}`,
+    canRevert: kind === 'version',
+    ...what,
+  })
+  const inquiry = { problem, vmid: guest?.vmid, timeline, beginsAt: findBegin(problem, timeline) }
+  const suspects = listSuspectEdits(changes, inquiry).map(({ evidence, ...last }) => {
+    const exact = findEditOfLine(changes, last.item, problem, copies)
+    const { change, item } = exact ?? last
+    const { path, how } = item
+    const onNode: Suspect['onNode'] = { node, changes: [change.id], path }
+    if (exact?.lines) onNode.lines = exact.lines
+    return suspect(change, path, {
+      how,
+      evidence,
+      onNode,
+      faulty: exact?.faulty,
+      canRevert: canRevertFile(item, copies),
+    })
+  })
+  if (problem.files || ONLY_BY_FILES.includes(problem.kind)) return suspects
+  const boot = changes.find(isNewKernel)
+  const { before = '', after = '' } = (boot?.items[0] as PackageChange | undefined) ?? {}
+  if (boot && open.includes(boot) && isNewerKernel(after, before))
+    suspects.push(suspect(boot, 'the kernel', { before, after }))
+  // An application on the node does not run on the packages of Proxmox.
+  if (!guest && problem.outage?.diagnoses.length) return suspects
+  const runs = changes.filter((one) => one.kind === 'packages' && one.earliest <= timeline.failedAt)
+  for (const { change: last, item } of listStandingItems<PackageChange>(runs)) {
+    const { name, before, after } = item
+    if (!open.includes(last) || !before || before === after) continue
+    if (!PACKAGES[guest?.kind ?? 'node'].test(name)) continue
+    // Jarvis installs the newer version again if the former one has not helped.
+    const change = open.findLast((one) => hasStep(one, item))!
+    const onNode = { node, changes: [change.id], packages: [name] }
+    const what: Partial<Suspect> = { before, after, onNode, canRevert: true }
+    // The services of Proxmox load their Perl modules only when they start.
+    if (problem.proxmoxFaults?.some(({ cannotLoad }) => cannotLoad)) what.evidence = 'first-start'
+    suspects.push(suspect(change, name, what))
+  }
+  return suspects
+}

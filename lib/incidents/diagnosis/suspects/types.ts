@@ -1,0 +1,22 @@
+import type { Reason } from '../../../base/failures/reasons.ts'
+import type { Evidence } from '../../../base/sentences/problem.ts'
+import type { Suspect, WithOutage } from '../record.ts'
+
+/** The fields of a problem by which its suspects are found. `Finding` and `Problem` describe them. */
+export type Failure = WithOutage & {
+  id: string
+  kind: string
+  object: string
+  evidence: Evidence[]
+  detail?: string | undefined
+  files?: readonly string[] | undefined
+  faultyLine?: number | undefined
+  cause?: string | undefined
+  failedStart?: ({ at: number } & Pick<Reason, 'code' | 'subject'>) | undefined
+  proxmoxFaults?: readonly { cannotLoad?: boolean | undefined }[] | undefined
+  partOf?: string | undefined
+  keepsWords?: boolean | undefined
+}
+
+/** `isOwn`: the change belongs to the service, and not to its libraries or its guest. `naming` says how exactly the error names it, from 0 to 3. */
+export type Candidate = Suspect & { isOwn?: boolean; naming?: number }

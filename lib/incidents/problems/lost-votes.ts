@@ -1,0 +1,49 @@
+/** Nodes and the quorum that they cost are one incident: that of the quorum. Pure. */
+import { minutes } from '../../base/clock.ts'
+import { keyOf } from '../../base/keys.ts'
+import type { NodeState } from '../../cluster/state/types.ts'
+import { asPartOf } from './part-of.ts'
+import type { Problem } from './problems.ts'
+import { nodeKey, onlineNodes } from './scene.ts'
+import type { Scene } from './types.ts'
+
+export const QUORUM_LOST = 'quorum.lost cluster'
+
+/** A node that was reported this long before the quorum went is known, and may be acknowledged. */
+const SAME_OUTAGE_MS = minutes(10)
+/** Nodes do not boot equally fast. The tool that wakes one waits as long. */
+const LATE_NODE_MS = minutes(3)
+
+export const lostNodes = ({ snapshot }: Scene): NodeState[] =>
+  snapshot.nodes.filter(
+    ({ reach, planned, answersSsh }) => reach === 'offline' && !planned && !answersSsh,
+  )
+
+/** The lost nodes that the incident of the quorum stands for. */
+export const nodesOfQuorum = (scene: Scene): NodeState[] => {
+  const { snapshot, now, sinceOf, isMuted } = scene
+  const began = sinceOf?.(QUORUM_LOST)
+  const nodes = lostNodes(scene).filter((node) => {
+    const object = nodeKey(node)
+    const reportedAt = sinceOf?.(`node.lost ${object}`) ?? now
+    return reportedAt > (began ?? now) - SAME_OUTAGE_MS && !isMuted?.({ kind: 'node.lost', object })
+  })
+  if (snapshot.cluster.quorate === false) return nodes
+  if (began === undefined) return []
+  if (snapshot.cluster.quorate === undefined) return nodes
+  const lastReturn = Math.max(...onlineNodes(scene).map(({ since }) => since))
+  return now - lastReturn < LATE_NODE_MS ? nodes.filter(({ since }) => since <= lastReturn) : []
+}
+
+export const withLostVotes = (problems: Problem[], scene: Scene): Problem[] => {
+  const quorum = problems.find(({ id }) => id === QUORUM_LOST)
+  if (!quorum?.nodes || scene.isMuted?.(quorum)) return problems
+  const objects = quorum.nodes.map((name) => keyOf('node', name))
+  return problems.flatMap((problem) =>
+    problem.kind === 'node.lost' &&
+    objects.includes(problem.object) &&
+    !scene.hasOwnRunbook?.(problem)
+      ? asPartOf(problem, quorum, scene)
+      : problem,
+  )
+}
