@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseParts } from '../lib/space/parts.ts'
-import { PARTS } from '../lib/space/scripts.ts'
+import { parseParts } from '../lib/jobs/space/parts.ts'
+import { PARTS } from '../lib/jobs/space/scripts.ts'
 
 const ROUNDS = 5
 const MAKE = `for a in $(seq 40); do for b in $(seq 25); do

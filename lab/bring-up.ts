@@ -81,7 +81,7 @@ export const bringUpLab = async ({
     if (host) giveDockerFiles(host, lab.world.docker)
     // This folder is the consent to copies of files (lib/cluster/changes/copies.ts).
     mkdirSync(join(data, 'secrets.file-copies'), { recursive: true, mode: 0o700 })
-    // This file is the consent to kept versions (lib/versions/consent.ts).
+    // This file is the consent to kept versions (lib/jobs/versions/consent.ts).
     if (!existsSync(join(data, 'keep-versions')))
       writeFileSync(join(data, 'keep-versions'), 'yes', { mode: 0o600 })
   }

@@ -319,7 +319,7 @@ architecture('the time comes from the injected clock', () => {
   assert.equal(wrong, [])
 })
 
-architecture('restores, updates and prunes destroy only through lib/job-steps/destroy.ts', () => {
+architecture('restores, updates and prunes destroy only through lib/jobs/steps/destroy.ts', () => {
   const destroys =
     /\.(?:rollback|destroy|deleteSnapshot|deleteVolume|shutdown|reset|power)\(ref|\.(?:deleteVolume|power|destroy)\(|proxmox\.delete\(|\('DELETE'|\bforce:|zfs (?:destroy|rollback) "/
   const files = sources.filter((f) =>
@@ -327,7 +327,7 @@ architecture('restores, updates and prunes destroy only through lib/job-steps/de
   )
   assert.equal(
     files.filter((f) => destroys.test(textOf(f))),
-    ['lib/job-steps/destroy.ts'],
+    ['lib/jobs/steps/destroy.ts'],
   )
 })
 
@@ -341,12 +341,12 @@ architecture('only `ownerOf` says whose a backup, a snapshot or a check is', () 
     [
       // These look for backups that a card has named, or that they have just made.
       'lib/environments/build/destroy-steps.ts',
-      'lib/job-steps/destroy.ts',
-      'lib/restores/back-up.ts',
-      'lib/restores/protected-backups.ts',
-      'lib/restores/prune-job.ts',
+      'lib/jobs/steps/destroy.ts',
+      'lib/jobs/backups/back-up.ts',
+      'lib/jobs/backups/protected-backups.ts',
+      'lib/jobs/backups/prune-job.ts',
       'lib/tools/guests/backup.ts',
-      'lib/trials/files/backup.ts',
+      'lib/jobs/trials/files/backup.ts',
       // These show what fills a storage.
       'routes/cluster/storage.ts',
       'routes/incidents/closer-look.ts',

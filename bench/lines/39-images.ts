@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { readImages } from '../../lib/updates/images/look.ts'
+import { readImages } from '../../lib/jobs/updates/images/look.ts'
 import { startDocker, unpackDocker } from '../../test/support/real-docker.ts'
 import { atMost, type Line, median } from '../frame.ts'
 

@@ -1,4 +1,4 @@
-/** The scripts of lib/space/grow/. A simulated VM has one partition with ext4 on its first disk. */
+/** The scripts of lib/jobs/space/grow/. A simulated VM has one partition with ext4 on its first disk. */
 import { insideOf } from '../world/insides.ts'
 import { type Answer, figuresOf, lines, type Place } from '../world/place.ts'
 import { type Guest, MiB } from '../world/types.ts'

@@ -1,4 +1,4 @@
-/** Docker images in the simulated guests, as the scripts of lib/updates/images/ show them. */
+/** Docker images in the simulated guests, as the scripts of lib/jobs/updates/images/ show them. */
 import { digestOf, NEWER_TAGS, type RegistryFault, registryOf } from '../world/images.ts'
 import { DOCKER_IN, insideOf } from '../world/insides.ts'
 import { type Answer, failure, lines, type Place } from '../world/place.ts'

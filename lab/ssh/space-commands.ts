@@ -1,4 +1,4 @@
-/** The scripts of lib/space/: a full data disk holds Docker's leftovers, and a full root disk packages. */
+/** The scripts of lib/jobs/space/: a full data disk holds Docker's leftovers, and a full root disk packages. */
 import { hasAilment, marksOf, setAilment } from '../world/ailments.ts'
 import { DATA_MOUNT, insideOf } from '../world/insides.ts'
 import { type Answer, failure, figuresOf, lines, type Place } from '../world/place.ts'

@@ -1,4 +1,4 @@
-/** apt in the simulated guests and nodes, as the scripts of lib/updates/ show it. */
+/** apt in the simulated guests and nodes, as the scripts of lib/jobs/updates/ show it. */
 import { hasAilment, setAilment } from '../world/ailments.ts'
 import { insideOf, systemOf } from '../world/insides.ts'
 import { kernelOf } from '../world/kernels.ts'

@@ -14,7 +14,7 @@ import type { KillSwitch } from '../safety/kill-switch.ts'
 import type { Attention } from './attention.ts'
 import type { JobLogs } from './job-log.ts'
 import { patiently } from './patience.ts'
-import { ifPossible } from './steps.ts'
+import { ifPossible } from './step-runner.ts'
 import type { JobEnd, JobStore } from './store.ts'
 import type { JobKind, WindUpContext } from './types.ts'
 

@@ -20,7 +20,7 @@ import { createEndings, RESTORED } from './endings.ts'
 import { contestedKey, type Holds } from './holds.ts'
 import { createJobLogs, type JobLogs } from './job-log.ts'
 import { createPresence } from './presence.ts'
-import { createStepRunner } from './steps.ts'
+import { createStepRunner } from './step-runner.ts'
 import { createJobStore, type JobQuery, type JobStore } from './store.ts'
 import type { JobKind, JobStep } from './types.ts'
 

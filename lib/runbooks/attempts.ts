@@ -12,9 +12,9 @@ import {
 } from '../incidents/repairs/plan.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { Jobs } from '../jobs/jobs.ts'
+import { CHANGE, CHECK, KEEP, START } from '../jobs/trials/types.ts'
 import type { Action } from '../tools/action-store.ts'
 import type { ToolExecutor } from '../tools/types.ts'
-import { CHANGE, CHECK, KEEP, START } from '../trials/types.ts'
 import { RUNBOOK_JOB } from './job.ts'
 import { actionOf, approvalOf, hasActed, noRoomOf, wasHeld } from './tool-step.ts'
 

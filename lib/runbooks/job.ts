@@ -14,11 +14,11 @@ import type { Incidents } from '../incidents/incidents.ts'
 import { inputOf, type RunbookInput } from '../incidents/repairs/plan.ts'
 import type { Outcome } from '../incidents/repairs/repair.ts'
 import type { Incident } from '../incidents/store.ts'
-import type { JobSite } from '../job-steps/types.ts'
+import { NOTHING } from '../jobs/judge/health.ts'
+import { awaitVerdict } from '../jobs/judge/verdict.ts'
 import { patiently } from '../jobs/patience.ts'
+import type { JobSite } from '../jobs/steps/types.ts'
 import { defineJob, type JobKind, type JobStep, type StepContext } from '../jobs/types.ts'
-import { NOTHING } from '../judge/health.ts'
-import { awaitVerdict } from '../judge/verdict.ts'
 import {
   actionOf,
   approvalOf,

@@ -6,10 +6,10 @@ import { type Machine, nodeMachine } from '../cluster/machine.ts'
 import { findMachine, isMachineKey } from '../cluster/state/machines.ts'
 import type { Problem } from '../incidents/problems/problems.ts'
 import type { RunbookPlan } from '../incidents/repairs/plan.ts'
-import type { JobSite } from '../job-steps/types.ts'
-import { type Cure, planCure, runsIn } from '../judge/cure.ts'
-import { type Health, NOTHING } from '../judge/health.ts'
-import { CURES_MS } from '../judge/verdict.ts'
+import { type Cure, planCure, runsIn } from '../jobs/judge/cure.ts'
+import { type Health, NOTHING } from '../jobs/judge/health.ts'
+import { CURES_MS } from '../jobs/judge/verdict.ts'
+import type { JobSite } from '../jobs/steps/types.ts'
 
 export type Wanted = { ref: Machine; before: Health; cure: Cure; holdsMs: number }
 

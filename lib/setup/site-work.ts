@@ -10,8 +10,8 @@ import { parseKey } from '../base/keys.ts'
 import { clean } from '../base/log.ts'
 import { DEFAULT_SITE, type SiteId, siteNamed, siteOfKey } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
+import { type Copy, createCopyStore } from '../jobs/backups/copies/store.ts'
 import { createJobStore } from '../jobs/store.ts'
-import { type Copy, createCopyStore } from '../restores/copies/store.ts'
 
 /** The open jobs and copies of all sites. */
 export type OpenWork = { jobs: readonly Job[]; copies: readonly Copy[] }

@@ -2,8 +2,8 @@
 import type { AppError } from '../base/errors.ts'
 import { isKeyOf } from '../base/keys.ts'
 import { siteOfKey } from '../base/sites.ts'
-import { guestKey } from '../job-steps/holds.ts'
 import type { Holds } from '../jobs/holds.ts'
+import { guestKey } from '../jobs/steps/holds.ts'
 import type { ActionTool, PreparedAction } from './define-tool.ts'
 import type { ToolExecutorOptions } from './types.ts'
 

@@ -1,9 +1,9 @@
-/** The part of an action that starts a job of lib/restores/ or lib/updates/, and tells where to follow it. */
+/** The part of an action that starts a job of lib/jobs/backups/ or lib/jobs/updates/, and tells where to follow it. */
 import { seconds, sleep } from '../base/clock.ts'
 import type { JobState } from '../base/job.ts'
 import { paths } from '../base/urls.ts'
 import type { Outcome } from '../cluster/proxmox/types.ts'
-import type { JobSite } from '../job-steps/types.ts'
+import type { JobSite } from '../jobs/steps/types.ts'
 import type { ClusterJobs, InputOf, KindName } from './cluster-jobs.ts'
 import { type OnBehalfOf, type PreparedAction, refusal, type ToolContext } from './define-tool.ts'
 import { jobRequester } from './environments/target.ts'

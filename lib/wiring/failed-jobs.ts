@@ -17,10 +17,10 @@ import { listFailing } from '../incidents/other-application.ts'
 import type { FailedJob } from '../incidents/problems/types.ts'
 import { inputOf } from '../incidents/repairs/plan.ts'
 import { buttonOf } from '../jobs/next-step.ts'
+import { findRestarted, isOwnRepair } from '../jobs/trials/origin.ts'
+import { mayLackData } from '../jobs/trials/script/record.ts'
 import { RUNBOOK_JOB } from '../runbooks/job.ts'
 import { toolNamed } from '../tools/registry.ts'
-import { findRestarted, isOwnRepair } from '../trials/origin.ts'
-import { mayLackData } from '../trials/script/record.ts'
 import type { Needs } from './services.ts'
 
 type Watched = Needs<

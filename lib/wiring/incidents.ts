@@ -17,7 +17,7 @@ import { auditFailures, keepForMinute, memoryFailures } from '../incidents/own-h
 import type { WatchedSite } from '../incidents/site-watch.ts'
 import { createStorageReasons } from '../incidents/storage-reasons.ts'
 import { createTaskReports } from '../incidents/task-reports.ts'
-import { isOpen } from '../updates/probation/store.ts'
+import { isOpen } from '../jobs/updates/probation/store.ts'
 import { checksIn } from './checks.ts'
 import { openDiagnosis } from './diagnosis.ts'
 import { listOpenEnvironments } from './environments.ts'
@@ -88,7 +88,7 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
       clock,
       log,
       find: async (query) =>
-        (await import('../space/largest.ts')).findLargest({ ssh, proxmox, cluster }, query),
+        (await import('../jobs/space/largest.ts')).findLargest({ ssh, proxmox, cluster }, query),
       onRead: cluster.lookSoon,
     }),
     inside: site.insides?.of,

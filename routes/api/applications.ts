@@ -2,7 +2,7 @@ import * as z from 'zod'
 import { paths } from '../../lib/base/urls.ts'
 import { toApplicationJson, WAYS_BACK } from '../../lib/cluster/applications/json.ts'
 import { PART_STATES, STATES } from '../../lib/cluster/applications/types.ts'
-import { listWaysBack } from '../../lib/versions/ways-back.ts'
+import { listWaysBack } from '../../lib/jobs/versions/ways-back.ts'
 import { sendJson } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 

@@ -8,9 +8,9 @@ import { toApplicationJson } from '../../lib/cluster/applications/json.ts'
 import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { isFileOf } from '../../lib/cluster/changes/services/compare.ts'
 import { findMachine } from '../../lib/cluster/state/machines.ts'
+import type { TrialInput } from '../../lib/jobs/trials/types.ts'
+import { listWaysBack } from '../../lib/jobs/versions/ways-back.ts'
 import type { Caller } from '../../lib/safety/accounts/auth.ts'
-import type { TrialInput } from '../../lib/trials/types.ts'
-import { listWaysBack } from '../../lib/versions/ways-back.ts'
 import {
   type AppPage,
   type AppState,

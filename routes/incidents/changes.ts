@@ -16,7 +16,7 @@ import { dropReverted } from '../../lib/incidents/diagnosis/suspects/reverted.ts
 import type { ProblemKind } from '../../lib/incidents/problems/registry.ts'
 import type { RunbookPlan } from '../../lib/incidents/repairs/plan.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { findOrigin } from '../../lib/trials/origin.ts'
+import { findOrigin } from '../../lib/jobs/trials/origin.ts'
 import type { ChangeList } from '../../views/incidents/changes.ts'
 import { guestArgs } from '../cluster/actions.ts'
 import type { AppContext } from '../context.ts'

@@ -4,8 +4,12 @@ import type { Job } from '../../lib/base/job.ts'
 import type { Requester } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { readReport, type ScriptReport, selectScriptJobs } from '../../lib/trials/script/record.ts'
-import { listFileChanges } from '../../lib/trials/script/words.ts'
+import {
+  readReport,
+  type ScriptReport,
+  selectScriptJobs,
+} from '../../lib/jobs/trials/script/record.ts'
+import { listFileChanges } from '../../lib/jobs/trials/script/words.ts'
 import type { ShownScript } from '../../views/jobs/scripts.ts'
 import type { RouteServices } from '../context.ts'
 import { listUndoButtons } from './undo-buttons.ts'

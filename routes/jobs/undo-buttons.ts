@@ -5,8 +5,8 @@ import { parseKey } from '../../lib/base/keys.ts'
 import type { Requester } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { FindingButton } from '../../lib/incidents/problems/types.ts'
-import { listOwnVersions, whyNoUndo } from '../../lib/trials/kept.ts'
-import { findScript, recallSecured } from '../../lib/trials/script/record.ts'
+import { listOwnVersions, whyNoUndo } from '../../lib/jobs/trials/kept.ts'
+import { findScript, recallSecured } from '../../lib/jobs/trials/script/record.ts'
 import type { RouteServices } from '../context.ts'
 
 const MOST_FILES = 3

@@ -3,11 +3,11 @@
 import type { Job, StepRow } from '../../lib/base/job.ts'
 import type { SiteId } from '../../lib/base/sites.ts'
 import type { Jobs } from '../../lib/jobs/jobs.ts'
-import { AFTER, DOWNLOAD, type GuestsInput, kindIn } from '../../lib/updates/guest-notes.ts'
-import { isUpToDate, type Leftovers } from '../../lib/updates/leftovers.ts'
-import { leftBy } from '../../lib/updates/manager.ts'
-import type { NodesInput } from '../../lib/updates/node-job.ts'
-import { MOST_JOBS, resultIn, resultStep, updatesTarget } from '../../lib/updates/results.ts'
+import { AFTER, DOWNLOAD, type GuestsInput, kindIn } from '../../lib/jobs/updates/guest-notes.ts'
+import { isUpToDate, type Leftovers } from '../../lib/jobs/updates/leftovers.ts'
+import { leftBy } from '../../lib/jobs/updates/manager.ts'
+import type { NodesInput } from '../../lib/jobs/updates/node-job.ts'
+import { MOST_JOBS, resultIn, resultStep, updatesTarget } from '../../lib/jobs/updates/results.ts'
 import type { LastRun } from '../../views/updates/last-run.ts'
 
 const stepsIn = ({ steps }: Job, phase: string): StepRow[] =>

@@ -1,9 +1,9 @@
 /** The state of the schedule of updates for `/updates`, and its JSON. */
 import * as z from 'zod'
 import type { SiteId } from '../../lib/base/sites.ts'
-import { dayAndTime, windowsAround } from '../../lib/schedules/window.ts'
-import { describeBounds, summariseBounds } from '../../lib/updates/schedule/bounds.ts'
-import { coveredBy, lackOf } from '../../lib/updates/schedule/standing.ts'
+import { dayAndTime, windowsAround } from '../../lib/jobs/schedules/window.ts'
+import { describeBounds, summariseBounds } from '../../lib/jobs/updates/schedule/bounds.ts'
+import { coveredBy, lackOf } from '../../lib/jobs/updates/schedule/standing.ts'
 import type { ScheduleState } from '../../views/updates/schedule.ts'
 import type { AppContext } from '../context.ts'
 

@@ -6,8 +6,8 @@ import { isNodeRef } from '../../lib/base/keys.ts'
 import { keyIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { WorkingVersion } from '../../lib/cluster/changes/working-version.ts'
-import { findGoingBack } from '../../lib/versions/going-back.ts'
-import { wantAgain } from '../../lib/versions/record.ts'
+import { findGoingBack } from '../../lib/jobs/versions/going-back.ts'
+import { wantAgain } from '../../lib/jobs/versions/record.ts'
 import {
   type GuestVersions,
   type KeptVersions,

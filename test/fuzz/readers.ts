@@ -34,7 +34,16 @@ import { sharedCommands } from '../../lib/cluster/probes/topics.ts'
 import { agentRunIn } from '../../lib/cluster/proxmox/enter-guest.ts'
 import { readSource } from '../../lib/environments/files/resolve.ts'
 import { ownProbes } from '../../lib/incidents/problems/registry.ts'
-import { parseRestarts } from '../../lib/judge/unit-restarts.ts'
+import { parseRestarts } from '../../lib/jobs/judge/unit-restarts.ts'
+import { parseDockerUse } from '../../lib/jobs/space/offer-images.ts'
+import { parseParts } from '../../lib/jobs/space/parts.ts'
+import { causeIn } from '../../lib/jobs/steps/detached.ts'
+import { parseAdvisories } from '../../lib/jobs/updates/application/advisories.ts'
+import { parseUpdater } from '../../lib/jobs/updates/application/updater.ts'
+import { parseInventory } from '../../lib/jobs/updates/images/inventory.ts'
+import { type Members, parseProject } from '../../lib/jobs/updates/images/projects.ts'
+import { partsOf } from '../../lib/jobs/updates/images/registry.ts'
+import { parseSurvey } from '../../lib/jobs/updates/leftovers.ts'
 import { parseArguments } from '../../lib/llm/arguments.ts'
 import { readJsonCalls, readMarkedCalls } from '../../lib/llm/completions/notations.ts'
 import { parseScan } from '../../lib/projects/scan/parse.ts'
@@ -43,17 +52,8 @@ import { readOwnRunbook } from '../../lib/runbooks/own-runbooks.ts'
 import { parseLifetime } from '../../lib/safety/accounts/parse-expiry.ts'
 import { rules } from '../../lib/safety/commands/allow-list.ts'
 import { createCommandPolicy } from '../../lib/safety/commands/command-policy.ts'
-import { parseDockerUse } from '../../lib/space/offer-images.ts'
-import { parseParts } from '../../lib/space/parts.ts'
 import { parseFrame } from '../../lib/terminals/protocol.ts'
 import { parseContainer } from '../../lib/tools/containers/engine.ts'
-import { parseAdvisories } from '../../lib/updates/application/advisories.ts'
-import { parseUpdater } from '../../lib/updates/application/updater.ts'
-import { causeIn } from '../../lib/updates/detached.ts'
-import { parseInventory } from '../../lib/updates/images/inventory.ts'
-import { type Members, parseProject } from '../../lib/updates/images/projects.ts'
-import { partsOf } from '../../lib/updates/images/registry.ts'
-import { parseSurvey } from '../../lib/updates/leftovers.ts'
 import type { Ctx } from '../../routes/http/respond.ts'
 import { readBody } from '../../routes/http/validate.ts'
 import { inertMarkdown, markdown } from '../../views/components/markdown.ts'
@@ -68,7 +68,7 @@ export type Reader = {
   known?: string[]
 }
 
-/** The limits of lib/cluster/ssh/ssh.ts and lib/updates/detached.ts. */
+/** The limits of lib/cluster/ssh/ssh.ts and lib/jobs/steps/detached.ts. */
 const OUTPUT = 256 * 1024
 const LONG_OUTPUT = 1024 * 1024
 

@@ -5,9 +5,9 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { storageConfigs } from '../../lib/cluster/proxmox/storage.ts'
-import { deleteZfsSnapshots } from '../../lib/job-steps/destroy.ts'
-import { readZfs } from '../../lib/job-steps/zfs.ts'
-import { newerThan } from '../../lib/job-steps/zfs-losses.ts'
+import { deleteZfsSnapshots } from '../../lib/jobs/steps/destroy.ts'
+import { readZfs } from '../../lib/jobs/steps/zfs.ts'
+import { newerThan } from '../../lib/jobs/steps/zfs-losses.ts'
 import { jobSuite } from '../support/job-scene.ts'
 import { realSide, simulatedSide } from './zfs-sides.ts'
 

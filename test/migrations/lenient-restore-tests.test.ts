@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openDb } from '../../lib/base/db/db.ts'
 import { migrate, readMigrations } from '../../lib/base/db/migrate.ts'
-import { createTestStore } from '../../lib/restores/test-store.ts'
+import { createTestStore } from '../../lib/jobs/backups/test-store.ts'
 import { root, withFolder } from '../cli/driver.ts'
 
 const test = suite('restore tests of earlier releases')

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { systemClock } from '../../lib/base/clock.ts'
-import { FOLDER } from '../../lib/updates/detached.ts'
+import { FOLDER } from '../../lib/jobs/steps/detached.ts'
 
 /** Its name and version, and then lines of its control file. A line `/PATH TEXT` adds a file. */
 type Deb = [string, ...string[]]

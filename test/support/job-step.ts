@@ -1,4 +1,4 @@
-import type { Step } from '../../lib/job-steps/types.ts'
+import type { Step } from '../../lib/jobs/steps/types.ts'
 
 /** The first attempt of a step, without a job around it. */
 export const loneStep = (): Step =>

@@ -6,8 +6,8 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Layout, parseLayout } from '../../lib/space/grow/layout.ts'
-import { LAYOUT } from '../../lib/space/grow/scripts.ts'
+import { type Layout, parseLayout } from '../../lib/jobs/space/grow/layout.ts'
+import { LAYOUT } from '../../lib/jobs/space/grow/scripts.ts'
 import { missing } from './requirements.ts'
 
 /** `table` is the input of sfdisk, and `number` the partition with the data. `volume` is the size of an LV. */

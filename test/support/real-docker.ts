@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { systemClock } from '../../lib/base/clock.ts'
-import type { JobSite } from '../../lib/job-steps/types.ts'
+import type { JobSite } from '../../lib/jobs/steps/types.ts'
 import { noContainers } from './containers.ts'
 import { createLocalShell } from './local-shell.ts'
 

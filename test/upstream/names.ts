@@ -50,7 +50,7 @@ export const compareNames = (uses: Use[], perl: string): Result[] => {
       code.filter((text) => /proxmox/.test(text)).join('\n'),
       /(?:config\.all|\)\.all|\(all)\.(?!length)([a-z]+)\b(?!\()/g,
     ),
-    ...findAll(readJarvis('lib/job-steps').join('\n'), /\bsettings\.([a-z]+)\b(?!')/g),
+    ...findAll(readJarvis('lib/jobs/steps').join('\n'), /\bsettings\.([a-z]+)\b(?!')/g),
   ]
   const check = (
     kind: string,

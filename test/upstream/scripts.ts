@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { installerScript } from '../../lib/environments/helper-scripts/installer.ts'
-import { RUN, UPDATER } from '../../lib/updates/application/scripts.ts'
+import { RUN, UPDATER } from '../../lib/jobs/updates/application/scripts.ts'
 import { compareBuiltInPaths } from './built-in-paths.ts'
 import type { Result, Verdict } from './results.ts'
 import { findAll, hasWord, readJarvis, readTexts } from './texts.ts'
@@ -16,7 +16,7 @@ const writeInstaller = (core_ref?: string) =>
 
 /** Returns the variables, functions, files and exit codes that Jarvis names, by the place that names them. */
 const findNames = (installer: string): Record<string, string[]> => {
-  const reader = readJarvis('lib/updates/application', /(updater|obstacles)\.ts$/).join('\n')
+  const reader = readJarvis('lib/jobs/updates/application', /(updater|obstacles)\.ts$/).join('\n')
   const forges = findAll(reader, /releasesIn\(script, '(\w+)'/g)
   return {
     installer: findAll(

@@ -1,7 +1,7 @@
 /** What Jarvis reads in each `ct/*.sh` of a checkout of the community scripts. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { parseUpdater } from '../../lib/updates/application/updater.ts'
+import { parseUpdater } from '../../lib/jobs/updates/application/updater.ts'
 
 const describe = (file: string, script: string): [string, string] => {
   if (!/^APP="/m.test(script)) return ['not recognised', '']

@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Incident } from '../../lib/incidents/store.ts'
-import type { ShownItem } from '../../lib/space/types.ts'
+import type { ShownItem } from '../../lib/jobs/space/types.ts'
 import { spacePage } from '../../views/incidents/space.ts'
 
 const test = suite('the items of a full disk')

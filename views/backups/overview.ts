@@ -10,7 +10,7 @@ import {
   type Restorable,
 } from '../../lib/cluster/backups/restorable.ts'
 import type { RestoreTest } from '../../lib/cluster/state/past.ts'
-import type { TestPlan } from '../../lib/restores/test-store.ts'
+import type { TestPlan } from '../../lib/jobs/backups/test-store.ts'
 import { storedPanel } from '../checks/form.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'

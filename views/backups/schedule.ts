@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { count, someOf } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { TestPlan } from '../../lib/restores/test-store.ts'
+import type { TestPlan } from '../../lib/jobs/backups/test-store.ts'
 import { button } from '../components/button.ts'
 import type { Choice } from '../components/field.ts'
 import { glyph } from '../components/icons.ts'

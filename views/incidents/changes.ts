@@ -10,7 +10,7 @@ import type {
   PackageChange,
   SettingChange,
 } from '../../lib/cluster/changes/types.ts'
-import type { Origin } from '../../lib/trials/origin.ts'
+import type { Origin } from '../../lib/jobs/trials/origin.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button, linkButton } from '../components/button.ts'
 import { panel } from '../components/panel.ts'

@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import type { FindingButton } from '../../lib/incidents/problems/types.ts'
-import type { ScriptReport } from '../../lib/trials/script/record.ts'
+import type { ScriptReport } from '../../lib/jobs/trials/script/record.ts'
 import { block } from '../account/block.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { fold } from '../components/panel.ts'

@@ -1,5 +1,5 @@
 /** The applications on `/updates` that have an updater of their own. */
-import type { Application } from '../../lib/updates/application/look.ts'
+import type { Application } from '../../lib/jobs/updates/application/look.ts'
 import { shown } from '../components/safe-text.ts'
 
 export type GuestApplication = {

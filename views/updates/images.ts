@@ -1,8 +1,8 @@
 /** The Docker images of the guests on `/updates`: which are outdated, and which are left alone. */
 import { age, count } from '../../lib/base/format.ts'
-import type { TagLook } from '../../lib/updates/images/tag-look.ts'
-import type { Image, Versioned } from '../../lib/updates/images/types.ts'
-import type { Look } from '../../lib/updates/looks.ts'
+import type { TagLook } from '../../lib/jobs/updates/images/tag-look.ts'
+import type { Image, Versioned } from '../../lib/jobs/updates/images/types.ts'
+import type { Look } from '../../lib/jobs/updates/looks.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 

@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import type { SiteId } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Report, UpdateSchedule } from '../../lib/updates/schedule/store.ts'
+import type { Report, UpdateSchedule } from '../../lib/jobs/updates/schedule/store.ts'
 import { faultLine } from '../account/login.ts'
 import { clusterField, HOURS, scheduleLine, select } from '../backups/forms.ts'
 import { button } from '../components/button.ts'

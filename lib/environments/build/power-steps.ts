@@ -2,14 +2,14 @@
 import { minutes } from '../../base/clock.ts'
 import type { Left } from '../../base/job.ts'
 import { finishOrCancel, requireSuccess } from '../../cluster/proxmox/tasks/own-tasks.ts'
-import { awaitIdle, eventsSince } from '../../job-steps/guest-mark.ts'
-import { leaveRunning } from '../../job-steps/power.ts'
-import type { JobStep, WindUpContext } from '../../jobs/types.ts'
 import {
   listSavingSteps,
   requireSavedState,
   type SavingInput,
-} from '../../restores/rollback-job.ts'
+} from '../../jobs/backups/rollback-job.ts'
+import { awaitIdle, eventsSince } from '../../jobs/steps/guest-mark.ts'
+import { leaveRunning } from '../../jobs/steps/power.ts'
+import type { JobStep, WindUpContext } from '../../jobs/types.ts'
 import { findPortSteps } from '../files/applying.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
 import { CLEAN_STATE, findContainer } from './find-container.ts'

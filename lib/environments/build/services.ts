@@ -4,7 +4,7 @@ import type { Clock } from '../../base/clock.ts'
 import type { Proxmox } from '../../cluster/proxmox/client.ts'
 import type { Slots } from '../../cluster/ssh/concurrency.ts'
 import type { Ssh } from '../../cluster/ssh/ssh.ts'
-import type { JobServices } from '../../restores/services.ts'
+import type { JobServices } from '../../jobs/backups/services.ts'
 import type { PinHostKey } from './pin-host-key.ts'
 import type { EnvironmentStore } from './store.ts'
 

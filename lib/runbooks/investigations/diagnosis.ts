@@ -2,8 +2,8 @@
 import { someOf } from '../../base/format.ts'
 import type { SiteId } from '../../base/sites.ts'
 import type { ToolStep } from '../../incidents/repairs/plan.ts'
-import type { Script } from '../../trials/script/types.ts'
-import type { Edit } from '../../trials/types.ts'
+import type { Script } from '../../jobs/trials/script/types.ts'
+import type { Edit } from '../../jobs/trials/types.ts'
 
 export const READ_FILE = 'guest_file_read'
 export const EDIT_FILE = 'guest_file_edit'

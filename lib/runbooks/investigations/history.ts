@@ -1,15 +1,15 @@
 /** Reads past investigations, and what became of their proposals, from the stored jobs. */
 
 import type { Job } from '../../base/job.ts'
-import { guestKey } from '../../job-steps/holds.ts'
-import { readNewError } from '../../trials/new-error.ts'
+import { guestKey } from '../../jobs/steps/holds.ts'
+import { readNewError } from '../../jobs/trials/new-error.ts'
 import {
   findScript,
   readReport,
   type ScriptReport,
   selectScriptJobs,
-} from '../../trials/script/record.ts'
-import { listFileChanges } from '../../trials/script/words.ts'
+} from '../../jobs/trials/script/record.ts'
+import { listFileChanges } from '../../jobs/trials/script/words.ts'
 import type { FailedTry } from './briefing.ts'
 import { type Diagnosis, nameProposal } from './diagnosis.ts'
 import { INVESTIGATION } from './kind.ts'

@@ -1,7 +1,7 @@
 /** Remembers the scripts that have ended an outage, so that the same error needs no model. Jobs are kept for only 90 days. */
 import type { Db } from '../../base/db/db.ts'
 import { LOST_TEXT, parseSealed, sealJson } from '../../base/db/sealed-texts.ts'
-import type { Script } from '../../trials/script/types.ts'
+import type { Script } from '../../jobs/trials/script/types.ts'
 
 /** `object` is the key of the guest. `error` has an id for each word that the service has logged. */
 export type Fault = { object: string; service: string; error: readonly string[] }

@@ -1,5 +1,5 @@
 /** Shortens readings until they fit into a number of tokens together. */
-import { isLog } from '../../trials/edits/access.ts'
+import { isLog } from '../../jobs/trials/edits/access.ts'
 import { isFile, type Reading } from './diagnosis.ts'
 
 /** A larger window is not filled further, because every round pays for every reading again. */

@@ -2,10 +2,10 @@
 
 import type { Job } from '../../base/job.ts'
 import { inputOf } from '../../incidents/repairs/plan.ts'
-import { guestKey } from '../../job-steps/holds.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
-import { selectScriptJobs } from '../../trials/script/record.ts'
-import type { Edit, EditedFile, TrialInput } from '../../trials/types.ts'
+import { guestKey } from '../../jobs/steps/holds.ts'
+import { selectScriptJobs } from '../../jobs/trials/script/record.ts'
+import type { Edit, EditedFile, TrialInput } from '../../jobs/trials/types.ts'
 import type { Runbooks } from '../runbooks.ts'
 import type { Proposal } from './diagnosis.ts'
 

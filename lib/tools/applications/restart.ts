@@ -5,8 +5,8 @@ import { someOf } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { JudgedApplication } from '../../cluster/applications/types.ts'
 import { describePlace, machineKey } from '../../cluster/machine.ts'
+import { readRuns } from '../../jobs/trials/services.ts'
 import type { TierRule } from '../../safety/tiers.ts'
-import { readRuns } from '../../trials/services.ts'
 import { prepareChange } from '../changes/prepare.ts'
 import {
   defineActionTool,

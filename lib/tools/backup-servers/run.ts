@@ -14,7 +14,7 @@ import { followTask } from '../../cluster/pbs/tasks.ts'
 import type { Group, Job, Reading } from '../../cluster/pbs/types.ts'
 import { path } from '../../cluster/proxmox/path.ts'
 import type { Outcome } from '../../cluster/proxmox/types.ts'
-import { ALL_BACKUPS } from '../../job-steps/holds.ts'
+import { ALL_BACKUPS } from '../../jobs/steps/holds.ts'
 import {
   defineActionTool,
   type PreparedAction,

@@ -6,12 +6,12 @@ import { linesOf } from '../../base/line-diff.ts'
 import { isPlainPath } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
 import { describePlace } from '../../cluster/machine.ts'
-import { isLog, isTied, listServicesOf, listTiedFiles } from '../../trials/edits/access.ts'
-import { readText, resolveFile } from '../../trials/edits/read.ts'
-import { showText } from '../../trials/edits/shown-text.ts'
-import { findTrial, locateOwnVersion } from '../../trials/kept.ts'
-import { refuseFor } from '../../trials/run.ts'
-import type { Place } from '../../trials/types.ts'
+import { isLog, isTied, listServicesOf, listTiedFiles } from '../../jobs/trials/edits/access.ts'
+import { readText, resolveFile } from '../../jobs/trials/edits/read.ts'
+import { showText } from '../../jobs/trials/edits/shown-text.ts'
+import { findTrial, locateOwnVersion } from '../../jobs/trials/kept.ts'
+import { refuseFor } from '../../jobs/trials/run.ts'
+import type { Place } from '../../jobs/trials/types.ts'
 import {
   defineActionTool,
   type OnBehalfOf,

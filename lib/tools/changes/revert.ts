@@ -1,4 +1,4 @@
-/** Reverts a change inside a guest. The kinds of change are in lib/trials/. */
+/** Reverts a change inside a guest. The kinds of change are in lib/jobs/trials/. */
 
 import * as z from 'zod'
 import { isPlainPath } from '../../base/sanitize.ts'

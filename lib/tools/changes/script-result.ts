@@ -3,8 +3,8 @@
 import type { Job } from '../../base/job.ts'
 import { quoted } from '../../base/sanitize.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
-import { findScript, readReport } from '../../trials/script/record.ts'
-import { listFileChanges } from '../../trials/script/words.ts'
+import { findScript, readReport } from '../../jobs/trials/script/record.ts'
+import { listFileChanges } from '../../jobs/trials/script/words.ts'
 import { MAX_LOG_BYTES } from '../text-table.ts'
 
 const WITHHELD = 'Its output can hold any file, so only the page of the job shows it.'

@@ -1,9 +1,9 @@
-/** Runs a script in a guest as a trial. Its kind is in lib/trials/script/. */
+/** Runs a script in a guest as a trial. Its kind is in lib/jobs/trials/script/. */
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
 import { isPlainPath } from '../../base/sanitize.ts'
 import { keyIn } from '../../base/sites.ts'
-import { USUAL_MINUTES } from '../../trials/script/plan.ts'
+import { USUAL_MINUTES } from '../../jobs/trials/script/plan.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
 import { vmidInput } from '../guests/target.ts'
 import { unitInput } from '../inside/unit-restart.ts'

@@ -1,7 +1,7 @@
 import * as z from 'zod'
 import { bytes } from '../../base/format.ts'
 import { journal } from '../../cluster/probes/commands/journal.ts'
-import { VACUUM_JOURNAL } from '../../space/commands.ts'
+import { VACUUM_JOURNAL } from '../../jobs/space/commands.ts'
 import { nodeInput } from '../find-target.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { nodeCure } from './node-cure.ts'

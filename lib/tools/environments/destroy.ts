@@ -9,7 +9,7 @@ import { CLEAN_STATE, type FoundContainer } from '../../environments/build/find-
 import type { Environment } from '../../environments/build/store.ts'
 import type { Environments } from '../../environments/environments.ts'
 import { findPortSteps } from '../../environments/files/applying.ts'
-import type { SavingInput } from '../../restores/rollback-job.ts'
+import type { SavingInput } from '../../jobs/backups/rollback-job.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
 import {
   type Backups,

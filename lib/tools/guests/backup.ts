@@ -9,9 +9,13 @@ import { disksIn } from '../../cluster/proxmox/guest-disks.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import { isUnfinished } from '../../cluster/proxmox/storage.ts'
 import type { StorageContent, StorageRow, Write } from '../../cluster/proxmox/types.ts'
-import { reserveOf } from '../../job-steps/room.ts'
-import { beginBackup, needsProtection } from '../../restores/back-up.ts'
-import { isOnSystemDisk, rankStorages, type Surroundings } from '../../restores/storage-ranking.ts'
+import { beginBackup, needsProtection } from '../../jobs/backups/back-up.ts'
+import {
+  isOnSystemDisk,
+  rankStorages,
+  type Surroundings,
+} from '../../jobs/backups/storage-ranking.ts'
+import { reserveOf } from '../../jobs/steps/room.ts'
 import {
   defineActionTool,
   type PreparedAction,

@@ -4,13 +4,13 @@ import { capitalised } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { whyNot } from '../../cluster/proxmox/guest-actions.ts'
-import { readZfs } from '../../job-steps/zfs.ts'
+import { readZfs } from '../../jobs/steps/zfs.ts'
 import {
   foreignOf,
   lossesOfVolumes,
   whyNoDeletion,
   zfsFingerprint,
-} from '../../job-steps/zfs-losses.ts'
+} from '../../jobs/steps/zfs-losses.ts'
 import {
   defineActionTool,
   type PreparedAction,

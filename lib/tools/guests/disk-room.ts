@@ -3,7 +3,7 @@ import { bytes } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { isCutShortByPool } from '../../cluster/guest-inventory.ts'
 import { type GrowableDisk, MiB } from '../../cluster/proxmox/guest-sizes.ts'
-import { isThick } from '../../job-steps/room.ts'
+import { isThick } from '../../jobs/steps/room.ts'
 import type { ToolContext } from '../define-tool.ts'
 import type { GuestTarget } from './target.ts'
 

@@ -13,7 +13,7 @@ import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import { isSavedState, isUnfinished, isUsableBackup } from '../../cluster/proxmox/storage.ts'
 import type { StorageContent, StorageRow } from '../../cluster/proxmox/types.ts'
 import { storageId } from '../../cluster/state/storages.ts'
-import { readIdentity } from '../../restores/ownership.ts'
+import { readIdentity } from '../../jobs/backups/ownership.ts'
 import type { ToolContext } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
 

@@ -10,7 +10,7 @@ import {
   storagesMissing,
   whyNoMigration,
   whyTied,
-} from '../../job-steps/migration.ts'
+} from '../../jobs/steps/migration.ts'
 import {
   defineActionTool,
   type PreparedAction,

@@ -3,8 +3,8 @@ import { someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { Vmid } from '../../cluster/proxmox/types.ts'
-import type { JobSite } from '../../job-steps/types.ts'
-import { listServicesInside } from '../../updates/guest-services.ts'
+import type { JobSite } from '../../jobs/steps/types.ts'
+import { listServicesInside } from '../../jobs/updates/guest-services.ts'
 
 const MOST_NAMED = 30
 

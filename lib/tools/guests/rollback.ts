@@ -8,10 +8,10 @@ import { stateOf, whyNot } from '../../cluster/proxmox/guest-actions.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import { requireSuccess } from '../../cluster/proxmox/tasks/own-tasks.ts'
 import type { Outcome, Snapshot, TaskRow } from '../../cluster/proxmox/types.ts'
-import { deleteZfsSnapshots, UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
-import { taskType } from '../../job-steps/power.ts'
-import { listWantedContainers, startContainers } from '../../job-steps/start-containers.ts'
-import { readZfs, type Zfs, type ZfsSnapshot } from '../../job-steps/zfs.ts'
+import { deleteZfsSnapshots, UPDATE_SNAPSHOT } from '../../jobs/steps/destroy.ts'
+import { taskType } from '../../jobs/steps/power.ts'
+import { listWantedContainers, startContainers } from '../../jobs/steps/start-containers.ts'
+import { readZfs, type Zfs, type ZfsSnapshot } from '../../jobs/steps/zfs.ts'
 import {
   describeForeign,
   describeUnseen,
@@ -22,10 +22,10 @@ import {
   newerThan,
   whyNoRollback,
   zfsFingerprint,
-} from '../../job-steps/zfs-losses.ts'
-import { finishOnZfs } from '../../job-steps/zfs-rollback.ts'
-import { describePackage } from '../../updates/packages.ts'
-import type { Probation } from '../../updates/probation/store.ts'
+} from '../../jobs/steps/zfs-losses.ts'
+import { finishOnZfs } from '../../jobs/steps/zfs-rollback.ts'
+import { describePackage } from '../../jobs/updates/packages.ts'
+import type { Probation } from '../../jobs/updates/probation/store.ts'
 import {
   defineActionTool,
   type PreparedAction,

@@ -8,7 +8,7 @@ import { type Clock, sleep } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
 import type { AgentRun } from '../../cluster/proxmox/agent.ts'
 import { agentRunIn, enterContainer, enterGuest } from '../../cluster/proxmox/enter-guest.ts'
-import { readSettings } from '../../job-steps/settings.ts'
+import { readSettings } from '../../jobs/steps/settings.ts'
 import { type CommandDecision, RUN_OPTIONS } from '../../safety/commands/command-policy.ts'
 import { defineActionTool, type PreparedAction, refusal, type ToolContext } from '../define-tool.ts'
 import {

@@ -1,6 +1,6 @@
 import { harmless } from '../../base/sanitize.ts'
 import type { SettingChange } from '../../cluster/changes/types.ts'
-import { hasTag } from '../../updates/schedule/bounds.ts'
+import { hasTag } from '../../jobs/updates/schedule/bounds.ts'
 import type { PreparedAction, ToolContext } from '../define-tool.ts'
 
 /** Only an admin approves updates, and so also a change that puts a guest on their schedule. */

@@ -12,8 +12,8 @@ import {
   type ScriptCall,
 } from '../../cluster/machine.ts'
 import type { ExecResult } from '../../cluster/ssh/exec.ts'
-import { holdInside } from '../../job-steps/holds.ts'
 import type { Holds } from '../../jobs/holds.ts'
+import { holdInside } from '../../jobs/steps/holds.ts'
 import { isClusterStack } from '../../safety/tiers.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { findAnsweringNode } from '../find-target.ts'

@@ -11,7 +11,7 @@ import {
 import type { GuestContainer, Supervisor } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import type { Outcome } from '../../cluster/proxmox/types.ts'
-import { ORDER, READ_LOG } from '../../trials/home-assistant/scripts.ts'
+import { ORDER, READ_LOG } from '../../jobs/trials/home-assistant/scripts.ts'
 import {
   awaitTurn,
   isSupervised,
@@ -19,7 +19,7 @@ import {
   readSupervisor,
   SILENT,
   whyNotNow,
-} from '../../trials/home-assistant/supervisor.ts'
+} from '../../jobs/trials/home-assistant/supervisor.ts'
 import { outcomeOf } from '../containers/engine.ts'
 import { type PreparedAction, refusal, type ToolContext } from '../define-tool.ts'
 import { DEFAULT_LINES } from '../find-target.ts'

@@ -6,10 +6,10 @@ import { toAppError } from '../../base/errors.ts'
 import { duration } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import type { Outcome } from '../../cluster/proxmox/types.ts'
-import { type Boot, readBoot } from '../../updates/node-boot.ts'
-import { whyCephObjects } from '../../updates/node-ceph.ts'
-import { whyDisarmed } from '../../updates/node-ha.ts'
-import { whyShutdownHangs } from '../../updates/node-moves.ts'
+import { type Boot, readBoot } from '../../jobs/updates/node-boot.ts'
+import { whyCephObjects } from '../../jobs/updates/node-ceph.ts'
+import { whyDisarmed } from '../../jobs/updates/node-ha.ts'
+import { whyShutdownHangs } from '../../jobs/updates/node-moves.ts'
 import {
   type ActionTool,
   defineActionTool,

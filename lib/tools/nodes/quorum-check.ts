@@ -8,7 +8,7 @@ import { clean } from '../../base/log.ts'
 import { rulesOf } from '../../base/tools/declared.ts'
 import type { ClusterStatus, QuorumDevice } from '../../cluster/proxmox/types.ts'
 import { countVotes } from '../../cluster/state/votes.ts'
-import { rebootsByJobs } from '../../updates/results.ts'
+import { rebootsByJobs } from '../../jobs/updates/results.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { joinNames } from '../find-target.ts'
 

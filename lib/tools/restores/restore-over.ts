@@ -6,22 +6,22 @@ import { bytes, dateTime } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { storageOf } from '../../cluster/proxmox/storage.ts'
-import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
-import { reserveOf } from '../../job-steps/room.ts'
-import { isEmptyVm } from '../../job-steps/settings.ts'
-import { listWantedContainers } from '../../job-steps/start-containers.ts'
-import { readZfs } from '../../job-steps/zfs.ts'
-import { replacedByRestore } from '../../job-steps/zfs-guard.ts'
+import { filesLeftOut, whyNotOver } from '../../jobs/backups/overwrite.ts'
+import { completeIdentity, foreignBackup, ownerOfBackup } from '../../jobs/backups/ownership.ts'
+import { planRestore, readBackup, restoreCall } from '../../jobs/backups/plan.ts'
+import { fingerprintOf, seeGuest } from '../../jobs/steps/guest-mark.ts'
+import { reserveOf } from '../../jobs/steps/room.ts'
+import { isEmptyVm } from '../../jobs/steps/settings.ts'
+import { listWantedContainers } from '../../jobs/steps/start-containers.ts'
+import { readZfs } from '../../jobs/steps/zfs.ts'
+import { replacedByRestore } from '../../jobs/steps/zfs-guard.ts'
 import {
   foreignOf,
   isOnZfs,
   lossesOfVolumes,
   whyNoDeletion,
   zfsFingerprint,
-} from '../../job-steps/zfs-losses.ts'
-import { filesLeftOut, whyNotOver } from '../../restores/overwrite.ts'
-import { completeIdentity, foreignBackup, ownerOfBackup } from '../../restores/ownership.ts'
-import { planRestore, readBackup, restoreCall } from '../../restores/plan.ts'
+} from '../../jobs/steps/zfs-losses.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
 import { whyUnchangeable } from '../guests/config-writer.ts'

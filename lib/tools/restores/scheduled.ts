@@ -6,10 +6,16 @@ import { keyOf } from '../../base/keys.ts'
 import type { Requester } from '../../base/requester.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { SiteId } from '../../base/sites.ts'
-import { coveredBy, dueIn, proposeHour, timesOf, WINDOW_HOURS } from '../../restores/due-tests.ts'
-import type { TestPlan } from '../../restores/test-store.ts'
-import { describePauses, pauseWarnings, scheduleRequester } from '../../schedules/approval.ts'
-import { describeMissed, windowWithoutRun } from '../../schedules/window.ts'
+import {
+  coveredBy,
+  dueIn,
+  proposeHour,
+  timesOf,
+  WINDOW_HOURS,
+} from '../../jobs/backups/due-tests.ts'
+import type { TestPlan } from '../../jobs/backups/test-store.ts'
+import { describePauses, pauseWarnings, scheduleRequester } from '../../jobs/schedules/approval.ts'
+import { describeMissed, windowWithoutRun } from '../../jobs/schedules/window.ts'
 import type { ClusterJobs } from '../cluster-jobs.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { vmidInput } from '../guests/target.ts'

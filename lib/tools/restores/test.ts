@@ -4,10 +4,10 @@ import { toAppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { insideChecks } from '../../restores/copies/try-out.ts'
-import { restoreCall } from '../../restores/plan.ts'
-import { RESTORE_POOL } from '../../restores/restore-pool.ts'
-import { planTest } from '../../restores/test-job.ts'
+import { insideChecks } from '../../jobs/backups/copies/try-out.ts'
+import { restoreCall } from '../../jobs/backups/plan.ts'
+import { RESTORE_POOL } from '../../jobs/backups/restore-pool.ts'
+import { planTest } from '../../jobs/backups/test-job.ts'
 import {
   defineActionTool,
   type OnBehalfOf,

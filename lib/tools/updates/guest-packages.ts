@@ -1,10 +1,10 @@
 /** The part of the card of an update that is about packages. */
 
-import { describeLeftovers, keptFor, withLastRefresh } from '../../updates/leftovers.ts'
-import { readWaiting } from '../../updates/manager.ts'
-import { requireSystem } from '../../updates/oci.ts'
-import { isSamePlan } from '../../updates/packages.ts'
-import { isRehearsalOf, type UpdateResult } from '../../updates/results.ts'
+import { describeLeftovers, keptFor, withLastRefresh } from '../../jobs/updates/leftovers.ts'
+import { readWaiting } from '../../jobs/updates/manager.ts'
+import { requireSystem } from '../../jobs/updates/oci.ts'
+import { isSamePlan } from '../../jobs/updates/packages.ts'
+import { isRehearsalOf, type UpdateResult } from '../../jobs/updates/results.ts'
 import type { ToolContext } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { type Found, readGuest, requireNoMajor } from './guest-plan.ts'

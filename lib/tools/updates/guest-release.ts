@@ -1,8 +1,8 @@
 /** The part of the card of an update that is about the next release of Debian. */
 
-import { readApplication } from '../../updates/application/look.ts'
-import { warnOfNextRelease } from '../../updates/application/obstacles.ts'
-import { NEXT_RELEASE, surveyRelease } from '../../updates/release/survey.ts'
+import { readApplication } from '../../jobs/updates/application/look.ts'
+import { warnOfNextRelease } from '../../jobs/updates/application/obstacles.ts'
+import { NEXT_RELEASE, surveyRelease } from '../../jobs/updates/release/survey.ts'
 import type { ToolContext } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { type Found, readGuest } from './guest-plan.ts'

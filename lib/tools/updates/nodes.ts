@@ -6,12 +6,17 @@ import { someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { nodeMachine } from '../../cluster/machine.ts'
 import { needsReboot } from '../../cluster/probes/commands/kernel.ts'
-import { newRunName } from '../../updates/detached.ts'
-import { describeLeftovers, hasLeftovers } from '../../updates/leftovers.ts'
-import { readWaiting, type Waiting } from '../../updates/manager.ts'
-import { readKernel } from '../../updates/node-boot.ts'
-import type { NodeUpdate } from '../../updates/node-job.ts'
-import { countPackages, describePackage, hasKernel, whyNoUpdate } from '../../updates/packages.ts'
+import { newRunName } from '../../jobs/steps/detached.ts'
+import { describeLeftovers, hasLeftovers } from '../../jobs/updates/leftovers.ts'
+import { readWaiting, type Waiting } from '../../jobs/updates/manager.ts'
+import { readKernel } from '../../jobs/updates/node-boot.ts'
+import type { NodeUpdate } from '../../jobs/updates/node-job.ts'
+import {
+  countPackages,
+  describePackage,
+  hasKernel,
+  whyNoUpdate,
+} from '../../jobs/updates/packages.ts'
 import { defineActionTool, refusal, type ToolContext } from '../define-tool.ts'
 import { requireOperateRole } from '../guests/target.ts'
 import { TAKES_NODE_DOWN } from '../presets.ts'

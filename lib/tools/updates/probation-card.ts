@@ -3,9 +3,9 @@ import * as z from 'zod'
 import { count, someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { Vmid } from '../../cluster/proxmox/types.ts'
-import type { JobSite } from '../../job-steps/types.ts'
-import { relatedChecks } from '../../judge/related-checks.ts'
-import { UNATTENDED_MINUTES } from '../../updates/way-back.ts'
+import { relatedChecks } from '../../jobs/judge/related-checks.ts'
+import type { JobSite } from '../../jobs/steps/types.ts'
+import { UNATTENDED_MINUTES } from '../../jobs/steps/way-back.ts'
 import type { ToolContext } from '../define-tool.ts'
 
 export const probationInput = () =>

@@ -7,15 +7,25 @@ import { type SiteId, textIn } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import type { Alerts } from '../../incidents/alerts/alerts.ts'
-import { holdsIn } from '../../job-steps/holds.ts'
-import { worksNow } from '../../judge/verdict.ts'
+import { worksNow } from '../../jobs/judge/verdict.ts'
+import { scheduleRequester } from '../../jobs/schedules/approval.ts'
+import { holdsIn } from '../../jobs/steps/holds.ts'
+import {
+  endingOf,
+  fullStorageOf,
+  isSeenToWork,
+  mayDelete,
+} from '../../jobs/updates/probation/ending.ts'
+import { review } from '../../jobs/updates/probation/review.ts'
+import { countFailure, deriveState, UNSTABLE_FROM } from '../../jobs/updates/probation/state.ts'
+import {
+  endOf,
+  isOpen,
+  keepsOldImages,
+  type Probation,
+} from '../../jobs/updates/probation/store.ts'
+import { isBackingUp } from '../../jobs/updates/schedule/standing.ts'
 import type { KillSwitch } from '../../safety/kill-switch.ts'
-import { scheduleRequester } from '../../schedules/approval.ts'
-import { endingOf, fullStorageOf, isSeenToWork, mayDelete } from '../../updates/probation/ending.ts'
-import { review } from '../../updates/probation/review.ts'
-import { countFailure, deriveState, UNSTABLE_FROM } from '../../updates/probation/state.ts'
-import { endOf, isOpen, keepsOldImages, type Probation } from '../../updates/probation/store.ts'
-import { isBackingUp } from '../../updates/schedule/standing.ts'
 import type { ClusterJobs } from '../cluster-jobs.ts'
 import type { ToolExecutor } from '../types.ts'
 

@@ -2,7 +2,7 @@
 
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
-import { newRunName } from '../../updates/detached.ts'
+import { newRunName } from '../../jobs/steps/detached.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { requireOperateRole } from '../guests/target.ts'
 import { OPERATOR_CHANGE } from '../presets.ts'

@@ -3,7 +3,7 @@
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
 import type { Kernel } from '../../cluster/probes/commands/kernel.ts'
-import { readKernel } from '../../updates/node-boot.ts'
+import { readKernel } from '../../jobs/updates/node-boot.ts'
 import { defineActionTool } from '../define-tool.ts'
 import { requireOperateRole } from '../guests/target.ts'
 import { TAKES_NODE_DOWN } from '../presets.ts'

@@ -3,18 +3,18 @@
 import * as z from 'zod'
 import { count, someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
-import { describePauses, pauseWarnings } from '../../schedules/approval.ts'
-import { dayAndTime, WEEKDAYS, windowsAround } from '../../schedules/window.ts'
-import { USUAL_HOURS } from '../../updates/probation/store.ts'
+import { describePauses, pauseWarnings } from '../../jobs/schedules/approval.ts'
+import { dayAndTime, WEEKDAYS, windowsAround } from '../../jobs/schedules/window.ts'
+import { USUAL_HOURS } from '../../jobs/updates/probation/store.ts'
 import {
   describeBounds,
   describeKinds,
   describeStart,
   kindsOf,
   sentencesOf,
-} from '../../updates/schedule/bounds.ts'
-import { coveredBy, labelOf, lackOf, readWayBack } from '../../updates/schedule/standing.ts'
-import type { Bounds } from '../../updates/schedule/store.ts'
+} from '../../jobs/updates/schedule/bounds.ts'
+import { coveredBy, labelOf, lackOf, readWayBack } from '../../jobs/updates/schedule/standing.ts'
+import type { Bounds } from '../../jobs/updates/schedule/store.ts'
 import { defineActionTool, type Plan, refusal, type ToolContext } from '../define-tool.ts'
 import { requireOperateRole } from '../guests/target.ts'
 import { ADMIN_CHANGE } from '../presets.ts'

@@ -12,7 +12,7 @@ import { type Asked, forEach, type Lookup, type Said } from '../../../lib/chat/l
 import { asLines, inFull, plainText } from '../../../lib/chat/lookups/saying.ts'
 import { BACKUP_STORAGE, findBackupStorages } from '../../../lib/chat/lookups/stores.ts'
 import type { PresentProblem } from '../../../lib/incidents/incidents.ts'
-import type { SpaceLook } from '../../../lib/space/types.ts'
+import type { SpaceLook } from '../../../lib/jobs/space/types.ts'
 import { withSize } from '../../../lib/tools/storage/space.ts'
 import type { BeforeChat } from '../../context.ts'
 import { placeOf } from '../../incidents/space.ts'

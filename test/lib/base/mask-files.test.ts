@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { maskLines, maskOutput } from '../../../lib/base/mask/file.ts'
 import { listPasswords, maskPasswords, removeFileLines } from '../../../lib/base/mask/repeated.ts'
-import { restoreText, showText } from '../../../lib/trials/edits/shown-text.ts'
+import { restoreText, showText } from '../../../lib/jobs/trials/edits/shown-text.ts'
 
 const TOKEN = 'q7Xk-2VbN9sLw_4TzR8mYc1HdP0aFg'
 const PASSWORDS = ['sunflower', 'Gr33n!Kettle$9', 'correct-horse-battery', 'Käse#Brot@77', TOKEN]

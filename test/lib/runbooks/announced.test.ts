@@ -1,8 +1,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hours, minutes } from '../../../lib/base/clock.ts'
+import { listPlainPassages } from '../../../lib/jobs/trials/files/access-rules.ts'
 import { createAnnounced } from '../../../lib/runbooks/announced.ts'
-import { listPlainPassages } from '../../../lib/trials/files/access-rules.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
 

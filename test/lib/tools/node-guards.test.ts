@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { END } from '../../../lib/cluster/probes/command.ts'
-import { listGrowingLogs } from '../../../lib/space/growing-logs.ts'
+import { listGrowingLogs } from '../../../lib/jobs/space/growing-logs.ts'
 import { poolResume } from '../../../lib/tools/cures/pool-resume.ts'
 import { reachMachine } from '../../../lib/tools/inside/reach.ts'
 import { guestUnitRestart } from '../../../lib/tools/inside/unit-restart.ts'

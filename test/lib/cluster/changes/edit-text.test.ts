@@ -1,8 +1,8 @@
 /** What people and models see of a file, and which edits of that text are refused. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { applyEdits } from '../../../../lib/trials/edits/passage.ts'
-import { restoreText, showText } from '../../../../lib/trials/edits/shown-text.ts'
+import { applyEdits } from '../../../../lib/jobs/trials/edits/passage.ts'
+import { restoreText, showText } from '../../../../lib/jobs/trials/edits/shown-text.ts'
 
 const PATH = '/etc/shop.conf'
 const edit = (content, passage, replacement) => {

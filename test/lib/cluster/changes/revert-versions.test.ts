@@ -8,7 +8,7 @@ import {
 } from '../../../../lab/world/packages.ts'
 import { days, minutes, seconds } from '../../../../lib/base/clock.ts'
 import { createChangeStore } from '../../../../lib/cluster/changes/store.ts'
-import { listHolds } from '../../../../lib/updates/former/holds.ts'
+import { listHolds } from '../../../../lib/jobs/versions/packages/holds.ts'
 import { jobSuite } from '../../../support/job-scene.ts'
 
 const { test, open: openScene } = jobSuite('former versions')

@@ -9,8 +9,8 @@ import {
 } from '../../../../lib/cluster/changes/data/inspect.ts'
 import { recordData } from '../../../../lib/cluster/changes/data/recorder.ts'
 import { createVersionStore } from '../../../../lib/cluster/changes/version-store.ts'
-import { requireDataOfProgram } from '../../../../lib/trials/files/data.ts'
-import { refuseLoss } from '../../../../lib/trials/versions/data.ts'
+import { requireDataOfProgram } from '../../../../lib/jobs/trials/files/data.ts'
+import { refuseLoss } from '../../../../lib/jobs/trials/versions/data.ts'
 import { openTestDb } from '../../../support/database.ts'
 
 const test = suite('the tables of an application')

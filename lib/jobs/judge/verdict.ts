@@ -1,0 +1,265 @@
+/** The one judge of restarts, reverts, edits, updates and restores. It watches a guest until it works or its time is up. */
+
+import { hours, minutes, seconds, sleep } from '../../base/clock.ts'
+import { AppError, toAppError } from '../../base/errors.ts'
+import { harmless, nameOf } from '../../base/sanitize.ts'
+import { LASTS_MS } from '../../cluster/inside/types.ts'
+import { type Machine, runOn } from '../../cluster/machine.ts'
+import { isRunning } from '../steps/power.ts'
+import { START } from '../steps/start-containers.ts'
+import type { JobSite, Step } from '../steps/types.ts'
+import { watchContainers } from './container-health.ts'
+import { addCure, type Cure, faultsOfCure, isAnySilent, weighFault } from './cure.ts'
+import {
+  decidingKind,
+  describeFaults,
+  type Fault,
+  type FaultKind,
+  faultsInside,
+  faultsOfChecks,
+  faultsOfLostChecks,
+} from './faults.ts'
+import { findVanished, type Health, inspect, look, readRestarts, runChecks } from './health.ts'
+import { watchRestarts } from './unit-restarts.ts'
+
+/** How long the guest gets, by the kind of its faults. Owners report migrations of 5 to 30 minutes. */
+const PATIENCE_MS: Record<FaultKind, number> = {
+  elsewhere: minutes(10),
+  final: seconds(4),
+  starting: minutes(30),
+  broken: minutes(2),
+  stopped: minutes(10),
+  retrying: hours(6),
+  unready: minutes(30),
+  lasting: minutes(3),
+  further: minutes(3),
+  outside: minutes(5),
+  unchecked: minutes(2),
+  unseen: minutes(2),
+}
+/** A guest checks its file systems, and systemd waits up to two minutes for the network. */
+const BOOTS_MS = minutes(5)
+/** A kind must have decided for this long, because the diagnosis lags behind the service. */
+const CONFIRMS_MS = seconds(45)
+/** A service that crashes right after its start must not pass. */
+const HOLDS_MS = seconds(4)
+/** A repaired service has just failed, so its check must pass for longer. */
+export const CURES_MS = seconds(12)
+/** How long another version must work. It may crash only with its first task, or after a migration. */
+export const PROVES_MS = seconds(30)
+
+const UNSEEN: Fault = { text: 'Jarvis cannot look into it', kind: 'unseen' }
+
+/** The function that it returns takes one look. */
+const watchFaults = (
+  site: JobSite,
+  step: Pick<Step, 'signal'>,
+  ref: Machine,
+  before: Health,
+  cure?: Cure,
+) => {
+  const judgeContainers = watchContainers(before.containers, before.inspected)
+  const judgeRestarts = watchRestarts(
+    before.restarts,
+    cure?.services.map(({ name }) => name),
+  )
+  const needsLook = !cure || before.units.length + before.containers.length > 0
+  const named = [...(cure?.dependants ?? []), ...(cure?.rest?.checks ?? [])]
+  const awaited = new Set([...(cure?.checks ?? []), ...named])
+  return async (): Promise<Fault[]> => {
+    const [inside, checks] = await Promise.all([
+      needsLook ? look(site, step, ref) : undefined,
+      runChecks(site, ref, named),
+    ])
+    const states = Object.values(checks).flat()
+    const ofChecks = faultsOfChecks(states, before, site.diagnose)
+    for (const { of, isOwnCheck } of ofChecks) if (of && isOwnCheck) awaited.add(of)
+    ofChecks.push(...faultsOfLostChecks(states, awaited))
+    if (!inside) {
+      if (ref.kind === 'node') return needsLook ? [UNSEEN] : ofChecks
+      // If the node does not answer either, the failing checks may be Jarvis' own network.
+      const runs = await isRunning(site, ref).catch((thrown) => {
+        if (toAppError(thrown).kind === 'not-found')
+          throw new AppError('conflict', `${ref.vmid} has left ${ref.node} during its check.`)
+      })
+      if (runs === false) return [{ text: 'the guest has stopped', kind: 'broken' }]
+      if (runs && !needsLook) return ofChecks
+      return [...(runs ? ofChecks : []), UNSEEN]
+    }
+    const restarts = (before.restarts || cure) && (await readRestarts(site, step, ref))
+    const inspected = inside.containers && (await inspect(site, step, ref, inside))
+    const at = site.clock.monotonic()
+    const faults = faultsInside(inside, before, judgeRestarts(restarts, at))
+    for (const fault of inspected ? judgeContainers(inspected, at) : []) {
+      const ofEnded = fault.isStopped ? 'stopped' : 'broken'
+      const seen = fault.needsMs ? 'starting' : ofEnded
+      const kind = inside.incomplete?.includes('containers') ? 'unseen' : seen
+      faults.push({ text: fault.text, kind, of: fault.name, hasAnswered: fault.isUnhealthy })
+    }
+    for (const fault of cure ? faultsOfCure(inside, cure) : [])
+      if (!faults.some(({ of }) => of === fault.of)) faults.push(fault)
+    for (const name of await findVanished(site, step, ref, before, inside))
+      faults.push({ text: `${nameOf(name)} no longer exists`, kind: 'broken' })
+    const mayBeStarting = cure && isAnySilent(inside, cure)
+    faults.push(...ofChecks.map((fault) => ({ ...fault, mayBeStarting })))
+    // A fault of something else does not matter while the guest works.
+    return faults.every(({ kind, isOwnCheck }) => kind === 'elsewhere' && !isOwnCheck) ? [] : faults
+  }
+}
+
+/** One look, after a command has failed in the guest. */
+export const kindOfFaults = async (
+  site: JobSite,
+  step: Step,
+  ref: Machine,
+  before: Health,
+): Promise<FaultKind | undefined> => decidingKind(await watchFaults(site, step, ref, before)())
+
+/** Two looks, because only the second shows what keeps restarting. It changes nothing. */
+export const worksNow = async (
+  site: JobSite,
+  signal: AbortSignal,
+  ref: Machine,
+  before: Health,
+): Promise<boolean> => {
+  const findFaults = watchFaults(site, { signal }, ref, before)
+  await findFaults()
+  await sleep(site.clock, minutes(1), signal)
+  return (await findFaults()).length === 0
+}
+
+/** Docker does not start a container without a restart policy after its own restart, although it ran before. */
+const startByHand = async (site: JobSite, step: Step, ref: Machine, { inspected = [] }: Health) => {
+  const names = inspected
+    .filter((one) => one.hasPolicy === false && !one.isPassing)
+    .map(({ name }) => name)
+  if (names.length === 0) return true
+  const ran = await runOn(site.ssh, ref, { script: START, args: names, signal: step.signal }).catch(
+    () => undefined,
+  )
+  return ran?.code === 0
+}
+
+/** `text` has a clause for each fault. `doubt` is a sentence that says why the change may be innocent. */
+export type Verdict =
+  | { is: 'works'; text?: undefined }
+  | { is: 'broken'; text: string }
+  | { is: 'unsure'; text: string; doubt: string }
+
+const OTHER_ERROR = 'The first error is gone, and it now reports another one.'
+const STILL_STARTING = 'It may still be starting.'
+export const DOUBTS: Partial<Record<FaultKind, string>> = {
+  elsewhere: 'Something that it needs has failed at the same time.',
+  starting: STILL_STARTING,
+  stopped: 'Somebody may have stopped it on purpose.',
+  retrying: STILL_STARTING,
+  unready: STILL_STARTING,
+  further: 'There may be a second fault.',
+  outside: 'Nothing is seen to fail inside it.',
+  unchecked: 'Without that check, nothing shows that it works.',
+  unseen: 'It may work all the same.',
+}
+
+/** The examination of a failing check needs its turn too, and only one look runs at a time. */
+const pauseAfter = (waitedMs: number): number =>
+  Math.min(Math.max(waitedMs / 8, seconds(1)), seconds(10))
+
+type Options = {
+  /** An update cures nothing, and only has to keep what worked. */
+  cure?: Cure | undefined
+  hasBooted?: boolean | undefined
+  hasNewDocker?: boolean | undefined
+  holdsMs?: number | undefined
+  /** A caller that has nothing to undo, and a next step to take, decides itself how long a fault may last. */
+  isImpatient?: (() => boolean) | undefined
+  /** Tells that the error which named the repaired file has given way to another error. */
+  hasOtherError?(): Promise<boolean>
+}
+
+export const chooseHold = (cure: Cure | undefined): number => {
+  if (!cure) return HOLDS_MS
+  return cure.services.some(({ ports }) => ports) ? LASTS_MS : CURES_MS
+}
+
+/**
+ * Answers "works" once the cure and all that worked `before` have held for `holdsMs`. Throws `busy` while the guest
+ * is locked, and `unreachable` if it cannot be seen after an update, so that the step is repeated.
+ */
+export const awaitVerdict = async (
+  site: JobSite,
+  step: Step,
+  ref: Machine,
+  before: Health,
+  {
+    cure,
+    hasBooted,
+    hasNewDocker,
+    holdsMs = chooseHold(cure),
+    isImpatient,
+    hasOtherError,
+  }: Options = {},
+): Promise<Verdict> => {
+  const { clock } = site
+  const findFaults = watchFaults(site, step, ref, cure ? addCure(before, cure) : before, cure)
+  const began = clock.monotonic()
+  /** For how long each kind has decided so far. */
+  const spentMs = new Map<FaultKind, number>()
+  let lookedAt = began
+  /** What has failed during a slow start gets its whole time after that. */
+  let startedAt = began
+  let wellSince: number | undefined
+  let hasWorked = false
+  let hasStarted = !hasBooted && !hasNewDocker
+
+  const isTimeUp = (kind: FaultKind, waitedMs: number): boolean => {
+    const bootsMs = hasBooted && kind !== 'final' ? BOOTS_MS : 0
+    const isConfirmed = spentMs.get(kind)! >= Math.min(PATIENCE_MS[kind], CONFIRMS_MS)
+    return isConfirmed && waitedMs >= Math.max(PATIENCE_MS[kind], bootsMs)
+  }
+
+  const verdictOn = async (kind: FaultKind, text: string): Promise<Verdict> => {
+    // A backup may have stopped or frozen it.
+    const hasApi = ref.kind !== 'node' && !site.cluster.guest(ref.vmid)?.isSeenBySsh
+    const lock = hasApi && (await site.proxmox.guests.status(ref)).lock
+    if (lock) throw new AppError('busy', `${ref.vmid} is locked (${harmless(lock, 40)}).`)
+    if (kind === 'unseen' && !cure)
+      throw new AppError('unreachable', `Whether ${ref.vmid} works is unknown: ${text}.`, {
+        next: 'Look at the guest, then retry this step.',
+      })
+    // A service that has failed without its database may stay down when that is back.
+    const doubt = DOUBTS[spentMs.has('elsewhere') ? 'elsewhere' : kind]
+    if (doubt) return { is: 'unsure', text, doubt }
+    const hasGotFurther = cure?.isLocal && (await hasOtherError?.())
+    return hasGotFurther ? { is: 'unsure', text, doubt: OTHER_ERROR } : { is: 'broken', text }
+  }
+
+  const weigh = (fault: Fault): Fault => {
+    const kind = cure ? weighFault(fault, before, cure) : fault.kind
+    const isTouched = !cure || cure.services.some(({ name }) => name === fault.of)
+    // A service that has not run since the change was stopped by the change itself.
+    return { ...fault, kind: kind === 'stopped' && isTouched && !hasWorked ? 'broken' : kind }
+  }
+
+  while (true) {
+    if (!hasStarted) hasStarted = await startByHand(site, step, ref, before)
+    const faults = (await findFaults()).map(weigh)
+    const [kind, at] = [decidingKind(faults), clock.monotonic()]
+    if (kind) {
+      wellSince = undefined
+      spentMs.set(kind, (spentMs.get(kind) ?? 0) + at - lookedAt)
+      const text = describeFaults(faults)
+      step.report(`waits: ${text}`)
+      if (kind === 'starting') startedAt = at
+      const followsStart = kind === 'broken' || kind === 'lasting' || kind === 'further'
+      const since = followsStart && at - began < PATIENCE_MS.starting ? startedAt : began
+      const isOver = isImpatient && kind !== 'final' ? isImpatient() : isTimeUp(kind, at - since)
+      if (isOver) return verdictOn(kind, text)
+    } else {
+      hasWorked = true
+      wellSince ??= at
+      if (at - wellSince >= holdsMs) return { is: 'works' }
+    }
+    lookedAt = at
+    await sleep(clock, pauseAfter(at - began), step.signal)
+  }
+}

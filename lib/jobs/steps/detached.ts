@@ -1,0 +1,150 @@
+/** Runs the work of an update in a guest or on a node. It is detached, so nothing here can interrupt it. */
+
+import { randomBytes } from 'node:crypto'
+import { minutes, seconds, sleep } from '../../base/clock.ts'
+import { AppError, toAppError } from '../../base/errors.ts'
+import { explain, quoteLine } from '../../base/failures/decisive-lines.ts'
+import { guestScript, type Machine, runOn } from '../../cluster/machine.ts'
+import { describeBroken, parseBroken } from '../updates/repositories.ts'
+import { isRunning } from './power.ts'
+import { defineRecord } from './record.ts'
+import type { JobSite, Step } from './types.ts'
+
+/** Exit codes of sysexits.h. */
+const CANNOT_WRITE = 73
+export const UNCHANGED = 75
+
+export const FOLDER = '/var/log/jarvis-updates'
+export const LOG_BYTES = 60_000
+
+/**
+ * `$1`: the name of the run. `$2`: the bytes of its log that are known. The other arguments are for
+ * `work`, which gets the folder of the run before them, and leaves `pid`, `log`, `exit` and `plan` there.
+ * Starts the run unless it has begun, in a unit or session of its own.
+ * Prints `running`, `died` or `exit CODE`, then more of the log in base64, then the plan of a download.
+ */
+export const detachedScript = (name: string, work: string, folder = FOLDER): string =>
+  guestScript(
+    name,
+    `dir=${folder}/$1 known=$2; shift 2
+if [ ! -d "$dir" ]; then
+  mkdir -p ${folder} && cat >"$dir.$$" <<'END' && mv "$dir.$$" "$dir.sh" || exit ${CANNOT_WRITE}
+${work}
+END
+  find ${folder} -mindepth 1 -maxdepth 1 -mtime +30 -exec rm -r {} +
+  systemd-run -q -p KillMode=process /bin/sh "$dir.sh" "$dir" "$@" 2>/dev/null ||
+    { setsid sh "$dir.sh" "$dir" "$@" >/dev/null 2>&1 </dev/null & }
+fi
+tries=0; until [ -s "$dir/pid" ]; do [ $((tries += 1)) -le 100 ] || exit ${CANNOT_WRITE}; sleep 0.1; done
+case $(cat "/proc/$(cat "$dir/pid")/cmdline" 2>/dev/null | tr '\\000' ' ') in *"$dir"*) state=running ;; *) state=died ;; esac
+[ -s "$dir/exit" ] && state="exit $(cat "$dir/exit")"
+echo "$state"
+tail -c +$((known + 1)) "$dir/log" 2>/dev/null | head -c ${LOG_BYTES} | base64 | tr -d '\\n'; echo
+[ "$state" != 'exit 0' ] || [ ! -e "$dir/plan" ] || grep -v '^Conf ' "$dir/plan"
+exit 0`,
+  )
+
+export const TOO_LONG = 'The plan is too long for Jarvis to read. Update by hand.'
+
+/** An update of sshd, of the guest agent or of the network can cut the connection this long. */
+const SILENCE_MS = minutes(10)
+
+export const newRunName = (): string => randomBytes(8).toString('hex')
+
+const MANAGER_ERROR = /^(?:E: |ERROR: |WARNING: updating |dpkg: error)/
+const NEXT_PACKAGE = /^(?:Setting up|Unpacking|Preparing to unpack|Processing triggers|Removing) /
+
+/** The lines that name the cause. */
+export const causeIn = (log: string): string => {
+  const broken = parseBroken(log)
+  if (broken.length > 0) return broken.slice(0, 2).map(describeBroken).join(' ')
+  const lines = log.split('\n').filter((line) => line.trim())
+  const errors = lines.filter((line) => MANAGER_ERROR.test(line))
+  // dpkg names only the package. The cause is on its next line, or in the output of that package before.
+  const at = lines.findIndex((line) => line.startsWith('dpkg: error processing'))
+  if (at >= 0) {
+    const begin = lines.slice(0, at).findLastIndex((line) => NEXT_PACKAGE.test(line))
+    const next = lines.slice(at + 1, at + 2)
+    const [why] = [...explain(lines.slice(begin + 1, at + 2)).causes, ...next]
+    return `${quoteLine(lines[at] ?? '')} ${quoteLine(why ?? '')}`.trim()
+  }
+  const cause = errors.length > 0 ? errors.slice(0, 2) : lines.slice(-1)
+  return cause.map(quoteLine).join(' ') || 'no answer'
+}
+
+/** `script` and `folder`: as in `detachedScript`. A `name` runs only once. */
+export type Run = { script: string; name: string; args: string[]; folder?: string }
+
+/** No `code`: it died, as in a reboot. */
+type Ended = { code: number | undefined; cause: string; plan: string }
+
+/** Starts the run unless it has begun, and copies its log to that of the job until it ends. */
+export const follow = async (
+  site: JobSite,
+  step: Step,
+  machine: Machine,
+  { script, name, args, folder = FOLDER }: Run,
+  onAnswer?: () => void,
+): Promise<Ended> => {
+  const { clock } = site
+  const began = clock.monotonic()
+  let [known, heardAt, end] = [0, began, '']
+  for (;;) {
+    const ran = await runOn(site.ssh, machine, {
+      script,
+      args: [name, `${known}`, ...args],
+      signal: step.signal,
+    }).catch((thrown) => ({ code: null, stdout: '', stderr: toAppError(thrown).message }))
+    step.signal.throwIfAborted()
+    const [head, state, code, more = ''] =
+      /^(running|died|exit (\d+))\n(\S*)\n/.exec(ran.stdout) ?? []
+    if (ran.code === CANNOT_WRITE)
+      return { code: UNCHANGED, cause: `${folder} cannot be written. Is the disk full?`, plan: '' }
+    if (ran.code === 0 && head) {
+      onAnswer?.()
+      const bytes = Buffer.from(more, 'base64')
+      if (bytes.length > 0) step.log(bytes.toString())
+      end = (end + bytes.toString()).slice(-LOG_BYTES)
+      known += bytes.length
+      heardAt = clock.monotonic()
+      if (bytes.length === LOG_BYTES) continue
+      if (state === 'died') return { code: undefined, cause: 'it was killed', plan: '' }
+      if (code && 'truncated' in ran && ran.truncated)
+        return { code: undefined, cause: TOO_LONG, plan: '' }
+      if (code) return { code: +code, cause: causeIn(end), plan: ran.stdout.slice(head.length) }
+    } else if (machine.kind !== 'node' && !(await isRunning(site, machine).catch(() => true)))
+      return { code: undefined, cause: 'the guest has stopped', plan: '' }
+    else if (clock.monotonic() - heardAt > SILENCE_MS)
+      throw new AppError('failed', `It no longer answers: ${causeIn(ran.stderr)}`, {
+        next: `The package manager may still run; its log is ${folder}/${name}/log. Retry this step to follow it again.`,
+      })
+    await sleep(clock, clock.monotonic() - began < seconds(10) ? 500 : seconds(2), step.signal)
+  }
+}
+
+const record = defineRecord<{ 'is confirmed': boolean }>()
+
+export type Failure = { text: string; isUnchanged: boolean }
+
+/**
+ * Once per name, however often it is called. `prove` throws if it must not begin; it is called again
+ * until the machine has confirmed the begin. Undefined: it worked.
+ */
+export const installOnce = async (
+  site: JobSite,
+  step: Step,
+  machine: Machine,
+  run: Run,
+  prove: () => Promise<void>,
+): Promise<Failure | undefined> => {
+  if (!record.get(step, 'is confirmed')) {
+    await prove()
+    record.set(step, 'is confirmed', false)
+  }
+  const confirm = (): void => {
+    if (!record.get(step, 'is confirmed')) record.set(step, 'is confirmed', true)
+  }
+  const { code, cause } = await follow(site, step, machine, run, confirm)
+  if (code === 0) return undefined
+  return { text: `the installation failed (${cause})`, isUnchanged: code === UNCHANGED }
+}

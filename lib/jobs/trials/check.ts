@@ -1,0 +1,85 @@
+/** Tells the judge what a trial has found, and what it is meant to cure. */
+
+import { seconds } from '../../base/clock.ts'
+import type { Cure } from '../judge/cure.ts'
+import { type Health, leaveOut, NOTHING, readChecks, readHealth } from '../judge/health.ts'
+import { awaitVerdict, chooseHold, PROVES_MS, type Verdict } from '../judge/verdict.ts'
+import { recall } from '../steps/step.ts'
+import { identifyErrors, keepNewError } from './new-error.ts'
+import { CONFIRMS_WITHIN_MS } from './node/guard.ts'
+import { startFallen, toOwner } from './services.ts'
+import { KEEP, START, type TrialInput, type TrialRun } from './types.ts'
+import { judgeData } from './versions/data.ts'
+
+export const FORMER_ERRORS = 'former errors'
+export const FOUND = 'what worked'
+
+export const hasKind = ({ parts }: TrialInput, ...kinds: string[]): boolean =>
+  parts.some(({ kind }) => kinds.includes(kind))
+
+export const readFound = async (
+  { site, step, guest }: TrialRun,
+  input: TrialInput,
+): Promise<Health> => {
+  if (input.isBlind) return readChecks(site, guest.ref)
+  const health = await readHealth(site, step, guest.ref).catch((thrown) => {
+    // A guest with too little memory answers no look, and its settings are written without one.
+    if (!hasKind(input, 'settings') || step.signal.aborted) throw thrown
+    return readChecks(site, guest.ref)
+  })
+  return leaveOut(health, input.removes ?? [])
+}
+
+/** A plain start gets this long, because the outage goes on meanwhile. */
+const PLAIN_START_MS = seconds(20)
+
+export const worksUnchanged = async (run: TrialRun, cure: Cure): Promise<boolean> => {
+  const { site, step, guest } = run
+  await startFallen(run, cure.services)
+  const until = site.clock.monotonic() + (cure.wasDown ? PLAIN_START_MS : 0)
+  const isImpatient = (): boolean => site.clock.monotonic() >= until
+  return (await awaitVerdict(site, step, guest.ref, NOTHING, { cure, isImpatient })).is === 'works'
+}
+
+export const judgeTrial = async (
+  run: TrialRun,
+  input: TrialInput,
+  expected: Cure,
+): Promise<Verdict> => {
+  const { site, step, guest } = run
+  const { starts } = input
+  const at = recall<number>(step, START, 'at') ?? input.at
+  const orphans = recall<string[]>(step, START, 'orphans') ?? []
+  // A job of 0.5.0 has noted only the checks that passed, and has them in its cure.
+  const before = leaveOut(recall<Health>(step, KEEP, FOUND) ?? NOTHING, orphans)
+  const services = expected.services.filter(({ name }) => !orphans.includes(name))
+  // Only a check can tell that the successor of a renamed container works.
+  const known = expected.checks.length > 0 ? services : expected.services
+  const added = (recall<string[]>(step, START, 'added') ?? []).map((name) => ({
+    ...toOwner(name),
+    ports: [],
+  }))
+  const cure = { ...expected, services: [...known, ...added] }
+  const hasOtherError = async (): Promise<boolean> => {
+    const former = recall<string[]>(step, KEEP, FORMER_ERRORS) ?? []
+    await keepNewError(run, cure, at)
+    const present = identifyErrors(run, cure, at)
+    return (
+      former.some((one) => !present.includes(one)) && present.some((one) => !former.includes(one))
+    )
+  }
+  const until = site.clock.monotonic() + CONFIRMS_WITHIN_MS
+  const verdict = await awaitVerdict(site, step, guest.ref, before, {
+    cure,
+    holdsMs: Math.max(
+      chooseHold(cure),
+      hasKind(input, 'versions', 'old-images', 'deleted', 'home-assistant') ? PROVES_MS : 0,
+    ),
+    hasOtherError,
+    isImpatient: hasKind(input, 'guard') ? () => site.clock.monotonic() >= until : undefined,
+    hasBooted: input.boots,
+    hasNewDocker: starts.some(({ name }) => name === 'docker.service'),
+  })
+  if (verdict.is !== 'works') await keepNewError(run, cure, at)
+  return judgeData(run, verdict)
+}

@@ -1,0 +1,113 @@
+/** The kind for owners and modes. The record has only the top levels of a folder, so the rest follows those. */
+
+import { minutes } from '../../../base/clock.ts'
+import { someOf } from '../../../base/format.ts'
+import { isBelow } from '../../../base/sanitize.ts'
+import { hasSamePermissions } from '../../../cluster/changes/services/compare.ts'
+import type { FileVersion } from '../../../cluster/changes/types.ts'
+import { machineKey } from '../../../cluster/machine.ts'
+import { locateKept } from '../home-assistant/supervisor.ts'
+import { refuse, refuseFor, runScript } from '../run.ts'
+import type { InGuest, TrialKind } from '../types.ts'
+import { isOfAccess } from './access-rules.ts'
+import {
+  findPresent,
+  inspectFiles,
+  isSameVersion,
+  listStarts,
+  listSubjects,
+  warnOfManagers,
+} from './inspect.ts'
+import { KEEP_PERMISSIONS, SET_PERMISSIONS } from './permission-scripts.ts'
+
+type Entry = { path: string; from: FileVersion; to: FileVersion }
+
+/** `since`: when the change began (ms). */
+export type Part = { entries: Entry[]; since: number }
+
+/** A `chown -R` reaches the top of its folder last. */
+const MAY_TAKE_MS = minutes(10)
+
+const listTops = (entries: readonly Entry[]): Entry[] =>
+  entries.filter((one) => !entries.some((other) => other !== one && isBelow(one.path, other.path)))
+
+const describe = ({ uid, gid, mode }: FileVersion): string => `owner ${uid}:${gid} and mode ${mode}`
+const toWords = ({ uid, gid, mode }: FileVersion): string => `${uid}|${gid}|${mode}`
+const pathOf = ({ path }: { path: string }): string => path
+
+const plan: TrialKind<Part>['plan'] = async (request) => {
+  const subjects = listSubjects(request).filter(({ isOfContent }) => !isOfContent)
+  if (subjects.length === 0) return undefined
+  const output = await inspectFiles(request, subjects.map(pathOf), 'brief')
+  const entries: Entry[] = []
+  for (const { path, before: to } of subjects) {
+    const { real, version: from } = findPresent(request, output, path)
+    if (!from || !to) continue
+    if (from.type !== to.type) throw refuseFor(from.type === 'link' ? 'link' : 'special', path)
+    if (!hasSamePermissions(from, to)) entries.push({ path: real, from, to })
+  }
+  const tops = listTops(entries)
+  if (tops.length === 0) return undefined
+  const folders = tops.filter(({ to }) => to.type === 'folder')
+  const warnings = warnOfManagers(output)
+  if (folders.some(({ from, to }) => from.mode !== to.mode))
+    warnings.push(
+      'A file below it that has changed too, and whose former mode Jarvis does not know, gets the mode of its folder without the right to execute.',
+    )
+  const goals = someOf(tops.map(({ path, to }) => `${path} back to ${describe(to)}`))
+  const below = folders.length > 0 ? ', and does the same for what has changed with it below' : ''
+  const calls = tops.map(
+    ({ path, from, to }) => `set ${path} from ${describe(from)} to ${describe(to)}`,
+  )
+  const isPlain = warnings.length === 0 && !entries.some(({ path }) => isOfAccess(path))
+  return {
+    part: { entries, since: Math.min(...subjects.map(({ at }) => at)) },
+    title: `Revert the permissions of ${someOf(tops.map(pathOf))}`,
+    summary: `Jarvis sets ${goals}${below}. It keeps a list of the present permissions in ${locateKept(request)}.`,
+    calls,
+    takesBack: isPlain ? calls : undefined,
+    starts: listStarts(request, subjects),
+    warnings,
+  }
+}
+
+/** Throws if the permissions have changed again since their revert. */
+export const requireAsSet = async (at: InGuest, { entries }: Part): Promise<void> => {
+  const output = await inspectFiles(at, entries.map(pathOf), 'brief')
+  for (const { path, to } of entries) {
+    const { version } = findPresent(at, output, path)
+    if (version && !hasSamePermissions(version, to))
+      throw refuse(
+        'changed',
+        `The permissions of ${path} have been changed again, and Undo would drop that change.`,
+      )
+  }
+}
+
+export const permissionsKind: TrialKind<Part> = {
+  plan,
+  async keep(run, { entries, since }) {
+    const { site, guest, folder } = run
+    const output = await inspectFiles(run, entries.map(pathOf), 'brief')
+    for (const { path, from } of entries) {
+      const { real, version } = findPresent(run, output, path)
+      if (real !== path || !isSameVersion(version, from)) throw refuseFor('changed', path)
+    }
+    // A recorded path that has not changed is left alone, with all that lies below it.
+    const rules = [
+      ...Object.keys(site.changes.surveyOf(machineKey(guest.ref))?.files ?? {}),
+      ...entries.map(({ path, from, to }) => `${path}|${toWords(from)}|${toWords(to)}`),
+    ]
+    const age = Math.ceil((site.clock.now() - since + MAY_TAKE_MS) / minutes(1))
+    const args = [folder, String(age), ...listTops(entries).map(pathOf)]
+    await runScript(run, KEEP_PERMISSIONS, args, `${rules.join('\n')}\n`)
+    return `The owners and modes that Jarvis found are listed in ${folder}/permissions.`
+  },
+  async change(run) {
+    await runScript(run, SET_PERMISSIONS, [run.folder, 'new'])
+  },
+  async undo(run) {
+    await runScript(run, SET_PERMISSIONS, [run.folder, 'kept'])
+    return undefined
+  },
+}

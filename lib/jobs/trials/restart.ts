@@ -1,0 +1,26 @@
+/** The kind that changes nothing, so that the job only restarts and judges an application. */
+import { judgeService } from '../../cluster/applications/state.ts'
+import { machineKey } from '../../cluster/machine.ts'
+import type { Start, TrialKind } from './types.ts'
+
+export const restartKind: TrialKind<string> = {
+  plan: async ({ restart }) =>
+    restart && {
+      part: restart.id,
+      title: `Restart ${restart.name}`,
+      summary: '',
+      calls: restart.services.toReversed().map(({ name }) => `restart ${name}`),
+      // An application lists its databases last, and they must come up first.
+      starts: restart.services.toReversed().map((one): Start => ({ ...one, how: 'restart' })),
+    },
+  // Pages show the last look, which would call a started application stopped until the verdict.
+  async readBack({ site, guest }, _id, { restarted }) {
+    const key = machineKey(guest.ref)
+    const seemsStopped = (): boolean =>
+      restarted.some((one) => judgeService(one, site.insideOf(key)) === 'stopped')
+    if (seemsStopped()) await site.lookAgain(key)
+    // The first call may only have joined a look from before the start.
+    if (seemsStopped()) await site.lookAgain(key)
+    return []
+  },
+}

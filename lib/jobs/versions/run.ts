@@ -1,0 +1,136 @@
+/** Carries out a plan in a guest, and stores what the run reports. */
+import { hours, seconds, sleep } from '../../base/clock.ts'
+import { AppError } from '../../base/errors.ts'
+import { someOf } from '../../base/format.ts'
+import { harmless } from '../../base/sanitize.ts'
+import type { WorkingVersion } from '../../cluster/changes/working-version.ts'
+import { hasEnded, type Machine, machineKey, runOn } from '../../cluster/machine.ts'
+import type { StorageState } from '../../cluster/state/types.ts'
+import type { JobSite, Step } from '../steps/types.ts'
+import { KEEPERS } from './keepers.ts'
+import { type KeepingPlan, pickForRoom } from './plan.ts'
+import { findDisk, LEAST_FOR_UPDATE, measurePoolRoom, UPDATE_PERCENT } from './room.ts'
+import { buildStart, REPORT } from './scripts.ts'
+
+const LONGEST_MS = hours(2)
+const LONGEST_PAUSE_MS = seconds(5)
+
+/** After `signal`, the run goes on by itself. `mustEnd` ends it. */
+type Control = { signal: AbortSignal; mustEnd(): boolean }
+
+const applyReport = (
+  version: WorkingVersion,
+  plan: KeepingPlan,
+  rows: string[][],
+): WorkingVersion => {
+  const [word, , kib, size] = rows.find(([, id]) => id === version.id) ?? []
+  if (word === 'kept')
+    return { ...version, state: word, bytes: toBytes(kib), installedBytes: toBytes(size) }
+  if (word === 'no-room' || word === 'failed') return { ...version, state: word, bytes: 0 }
+  const dropped = plan.drop.find(({ id }) => id === version.id)
+  if (dropped) return { ...version, state: dropped.state, bytes: 0 }
+  const isLost = version.state === 'kept' && rows.some(([first]) => first === 'inspected')
+  if (!isLost) return version
+  return { ...version, state: version.replacedAt === undefined ? 'waiting' : 'failed', bytes: 0 }
+}
+
+const toBytes = (kib = ''): number => (/^\d{1,12}$/.test(kib) ? Number(kib) * 1024 : 0)
+
+export const listPools = (site: JobSite, guest: Machine): StorageState[] => {
+  const names = guest.kind === 'node' ? [] : site.storagesOf(guest.vmid)
+  return site.cluster
+    .snapshot()
+    .storages.filter(({ storage, nodes }) => names?.includes(storage) && nodes.includes(guest.node))
+}
+
+const listArguments = (site: JobSite, guest: Machine, plan: KeepingPlan): string[] => {
+  const staying = site.changes.versions
+    .of(machineKey(guest))
+    .filter(({ id, state }) => state !== 'freed' && !plan.drop.some((one) => one.id === id))
+  return [
+    `${Math.floor(measurePoolRoom(listPools(site, guest)) / 1024)}`,
+    plan.dropsSetAside ? 'drop' : 'leave',
+    staying.map(({ id }) => id).join(' '),
+    ...[...plan.keep, ...(plan.renew ?? [])].flatMap(({ kind, id, args }) => [
+      kind,
+      id,
+      `${args.length}`,
+      ...args,
+    ]),
+  ]
+}
+
+/** Returns whether the run has come to its end. Throws if the guest does not answer. */
+export const runKeeping = async (
+  site: JobSite,
+  guest: Machine,
+  plan: KeepingPlan,
+  { signal, mustEnd }: Control,
+): Promise<boolean> => {
+  const { clock } = site
+  const { versions } = site.changes
+  const key = machineKey(guest)
+  const ask = async (script: string, args: string[]): Promise<string[][]> => {
+    const { stdout } = await runOn(site.ssh, guest, { script, args, signal })
+    if (!hasEnded(stdout)) throw new AppError('failed', 'The guest has not run the script.')
+    return stdout.split('\n').map((line) => line.split(' '))
+  }
+  const began = clock.monotonic()
+  versions.requestInspection(key)
+  await ask(buildStart(KEEPERS), listArguments(site, guest, plan))
+  if (plan.dropsSetAside)
+    versions.saveInspection(key, {
+      ...versions.inspectionOf(key),
+      at: 0,
+      setAsideBytes: 0,
+      clearedAt: clock.now(),
+    })
+  for (let pauseMs = 500; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
+    await sleep(clock, pauseMs, signal)
+    const isLate = clock.monotonic() - began > LONGEST_MS
+    const rows = await ask(REPORT, [isLate || mustEnd() ? 'stop' : 'read'])
+    // A copy that hangs is tried again on the next day, like one that has failed.
+    if (isLate) rows.push(...plan.keep.map(({ id }) => ['failed', id]), ['done'])
+    versions.save(
+      key,
+      versions.of(key).map((one) => applyReport(one, plan, rows)),
+    )
+    if (rows.some(([word]) => word === 'done')) {
+      const aside = rows.filter(([word]) => word === 'aside')
+      const setAsideBytes = aside.reduce((sum, [, kib]) => sum + toBytes(kib), 0)
+      versions.saveInspection(key, {
+        ...versions.inspectionOf(key),
+        at: clock.now(),
+        setAsideBytes,
+      })
+      return true
+    }
+    if (!rows.some(([word]) => word === 'running')) return false
+  }
+}
+
+/** Gives up copies if an update would lack room. Its job takes a snapshot or backup, so it still has a way back. The job's log names them. */
+export const makeRoomForUpdate = async (
+  site: JobSite,
+  guest: Machine,
+  { signal, log }: Pick<Step, 'signal' | 'log'>,
+): Promise<void> => {
+  const key = machineKey(guest)
+  const versions = site.changes.versions.of(key)
+  const kept = versions.filter(({ state }) => state === 'kept')
+  const setAside = site.changes.versions.inspectionOf(key)?.setAsideBytes ?? 0
+  if (kept.length === 0 && setAside === 0) return
+  await site.lookAgain(key)
+  const inside = site.insideOf(key)
+  const disk = inside && findDisk(inside)
+  if (!disk) return
+  const needs = versions.map(({ installedBytes = 0 }) => (installedBytes * UPDATE_PERCENT) / 100)
+  const lack = Math.max(LEAST_FOR_UPDATE, ...needs) - (disk.total - disk.used)
+  if (lack <= 0) return
+  const plan = { keep: [], drop: pickForRoom(kept, lack - setAside), dropsSetAside: true }
+  const names = plan.drop.map(({ subject, label = '' }) => harmless(`${subject} ${label}`.trim()))
+  if (names.length > 0)
+    log(`The update lacks room, so Jarvis deletes what it has kept of ${someOf(names, 10)}.`)
+  log('To make room, Jarvis deletes any files that going back has set aside.')
+  await runKeeping(site, guest, plan, { signal, mustEnd: () => false })
+}

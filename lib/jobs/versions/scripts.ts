@@ -1,0 +1,139 @@
+/** The run that makes, inspects and deletes the copies in a machine. Sizes in KiB. */
+import { KEPT_IN } from '../../cluster/changes/types.ts'
+import { KEEPING_MARK } from '../../cluster/inside/activity.ts'
+import { guestScript } from '../../cluster/machine.ts'
+import { KEEPS_FREE_PERCENT, LARGE_DISK, LEAST_FOR_UPDATE, UPDATE_PERCENT } from './room.ts'
+import { type Keeper, VERSIONS_IN } from './types.ts'
+
+/** The files of a run lie in memory, so that it can also free a full disk. */
+export const RUN_IN = '/run/jarvis-versions'
+const SET_ASIDE_MINUTES = 7 * 24 * 60
+/** The daily run reads each copy in full. The others only compare its sizes. */
+const READ_AFTER_MINUTES = 20 * 60
+
+/** A folder has the name of a version only while it is whole, so it is renamed after its making and before its deletion. */
+const COPIES = `verify() { :; }
+is_outdated() { false; }
+call() { ( cd "$2" && "load_$1" && shift 2 && set -f && "$@" ); }
+list_files() { ( cd "$1" && shift && find . -type f ! -name '.jarvis-*' -exec "$@" {} + | sort ); }
+sweep() { rm -rf .half; }
+discard() { mv "./$1" .half || rm -rf "./$1"; sweep; }
+is_whole() {
+  [ "$(list_files "./$1" stat -c '%s %n')" = "$(cat "./$1/.jarvis-sizes")" ] || return
+  [ -n "$(find "./$1/.jarvis-sums" -mmin -${READ_AFTER_MINUTES})" ] && return
+  [ "$(list_files "./$1" md5sum)" = "$(cat "./$1/.jarvis-sums")" ] || return
+  touch "./$1/.jarvis-sums" || :
+}
+report_kept() {
+  [ "$size" -le "$largest" ] || largest=$size
+  echo "kept $1 $(du -sk "./$1" | cut -f1) $size" >&3
+}`
+
+/** Nobody knows beforehand how well a program compresses, so `guard` ends a copy that reaches the reserve. */
+const MAKING = `read_free() { df -Pk . | awk 'NR == 2 { print $4 }'; }
+has_room() { [ "$(read_free)" -ge $((reserve + $1)) ]; }
+guard() {
+  while has_room 0; do sleep 1; done
+  : >${RUN_IN}/full
+  kill -TERM 0
+}
+make_copy() {
+  stage=.half/$id why=no-room
+  mkdir -p "$stage" || return
+  size=$(call "$kind" "$stage" measure "$@")
+  case $size in ''|*[!0-9]*) why=failed; return 1; esac
+  reserve=$(((size > largest ? size : largest) * ${UPDATE_PERCENT} / 100))
+  [ "$reserve" -ge "$floor" ] || reserve=$floor
+  has_room $((size / 3)) || return
+  rm -f ${RUN_IN}/full
+  guard & guarding=$!
+  call "$kind" "$stage" keep "$@"; code=$?
+  kill "$guarding"
+  [ ! -e ${RUN_IN}/full ] && has_room 0 || return
+  why=failed
+  [ "$code" = 0 ] &&
+    list_files "$stage" stat -c '%s %n' >"$stage/.jarvis-sizes" &&
+    list_files "$stage" md5sum >"$stage/.jarvis-sums" &&
+    echo "$kind $size" >"$stage/.jarvis-kind" &&
+    { [ ! -d "./$id" ] || mv "./$id" .half/.former; } && mv "$stage" "./$id"
+}`
+
+const MAIN = `trap : TERM
+exec 3>>${RUN_IN}/report
+echo $$ >${RUN_IN}/pid
+pool=$1 aside=$2 wanted=" $3 " largest=0; shift 3
+for folder in ${KEPT_IN}/*-job-*/program* ${KEPT_IN}/*-job-*/folders; do
+  [ -d "$folder" ] && [ ! -L "$folder" ] || continue
+  if [ "$aside" = drop ] || [ -n "$(find "\${folder%/*}" -maxdepth 0 -mmin +${SET_ASIDE_MINUTES})" ]
+  then find "$folder" -xdev -depth -delete
+  else echo "aside $(du -skx "$folder" | cut -f1)" >&3; fi
+done
+mkdir -p ${VERSIONS_IN} && cd -P ${VERSIONS_IN} || exit
+sweep
+for id in *; do
+  read -r kind size <"./$id/.jarvis-kind" || kind=
+  case $wanted in
+    *" $id "*) if is_whole "$id"; then call "$kind" "./$id" verify; report_kept "$id"; else discard "$id"; fi ;;
+    *) [ -z "$kind" ] || discard "$id" ;;
+  esac
+done
+echo inspected >&3
+total=$(df -Pk . | awk 'NR == 2 { print $2 }')
+floor=$(((total < ${LARGE_DISK / 1024} ? total : ${LARGE_DISK / 1024}) * ${KEEPS_FREE_PERCENT} / 100))
+for least in ${LEAST_FOR_UPDATE / 1024} $(($(read_free) - pool)); do
+  [ "$floor" -ge "$least" ] || floor=$least
+done
+while [ $# -gt 0 ]; do
+  kind=$1 id=$2 count=$3; shift 3
+  words=
+  for n in $(seq "$count"); do words="$words \\"\\\${$n}\\""; done
+  if [ -d "./$id" ]; then call "$kind" "./$id" is_outdated && eval "make_copy $words" 2>>${RUN_IN}/errors; sweep
+  elif eval "make_copy $words" 2>>${RUN_IN}/errors; then report_kept "$id" && sweep
+  else sweep; echo "$why $id" >&3; fi
+  shift "$count"
+done
+echo 'done' >&3`
+
+const CONTROL = `is_running() { pid=$(cat ${RUN_IN}/pid 2>/dev/null) && grep -qs ${KEEPING_MARK} "/proc/$pid/environ"; }
+end_run() {
+  is_running || return 0
+  kill -KILL "-$pid"
+  tries=0; while is_running; do [ $((tries += 1)) -le 50 ] || exit 1; sleep 0.1; done
+}`
+
+/**
+ * Ends an earlier run, and starts a detached one. `$1`: the room in the pool. `$2`: `drop` deletes all programs and folders that
+ * trials have set aside. `$3`: the ids whose copies stay. Then follow the kind, id, number of arguments and arguments of each new copy.
+ * `nice` counts only within a cgroup, so the run gets a scope with the least weight.
+ */
+export const buildStart = (keepers: Record<string, Pick<Keeper, 'functions'>>): string => {
+  const loaders = Object.entries(keepers).map(
+    ([kind, { functions }]) => `load_${kind}() {\n${functions}\n}`,
+  )
+  return guestScript(
+    'versions-start',
+    `${CONTROL}
+umask 077
+end_run
+rm -rf ${RUN_IN} && mkdir ${RUN_IN} && cat >${RUN_IN}/work <<'JARVIS_WORK' || exit
+${[...loaders, COPIES, MAKING, MAIN].join('\n')}
+JARVIS_WORK
+gently=
+for way in 'systemd-run -q --scope -p CPUWeight=1 -p IOWeight=1' 'nice -n 19' 'ionice -c 3'; do
+  $way true 2>/dev/null && gently="$gently $way"
+done
+${KEEPING_MARK}=1 setsid $gently sh ${RUN_IN}/work "$@" </dev/null >/dev/null 2>&1 &
+tries=0; until [ -s ${RUN_IN}/pid ]; do [ $((tries += 1)) -le 300 ] || exit 1; sleep 0.1; done
+echo end`,
+  )
+}
+
+/** Prints what the run has done so far. With `stop`, it first ends the run and deletes its half copy. */
+export const REPORT = guestScript(
+  'versions-report',
+  `${CONTROL}
+if [ "$1" = stop ]; then end_run; rm -rf ${VERSIONS_IN}/.half; fi
+is_running && echo running
+cat ${RUN_IN}/report 2>/dev/null
+echo end`,
+)
