@@ -19,7 +19,7 @@ import { COMMON_PASSWORDS } from '../lib/safety/accounts/password.ts'
 import { BROWSER_FOLDER, filesOfPackages } from '../routes/http/static-files.ts'
 import { collectLicences, packagesOf, writeLockFile } from './bundled.ts'
 
-const SHIPPED = 'lib/environments/files/shipped'
+const SHIPPED = 'lib/workspaces/environments/files/shipped'
 /** Files that modules expect beside themselves. */
 const DATA = [
   'lib/llm/prices.yaml',

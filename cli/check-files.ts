@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import type { Config } from '../lib/base/config/config.ts'
 import { clean } from '../lib/base/log.ts'
 import type { Mistake } from '../lib/base/yaml/parse-yaml.ts'
-import { createEnvironmentFiles } from '../lib/environments/files/environment-files.ts'
 import { nameWarnings } from '../lib/runbooks/names.ts'
 import { createOwnRunbooks } from '../lib/runbooks/own-runbooks.ts'
 import { type Finding, warn } from '../lib/setup/doctor/finding.ts'
+import { createEnvironmentFiles } from '../lib/workspaces/environments/files/environment-files.ts'
 import { callServer } from './socket.ts'
 
 export const checkFiles = async (config: Config): Promise<Finding[]> => {

@@ -1,6 +1,6 @@
 /**
  * The page of a console: its socket, state and buttons. console-vnc.js or console-tty.js draws the
- * screen. The protocol is in lib/consoles/relay.ts.
+ * screen. The protocol is in lib/workspaces/terminals/consoles/relay.ts.
  */
 const RETRY_MS = 3000
 const FACTS_MS = 5000

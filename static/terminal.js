@@ -1,6 +1,6 @@
 /**
  * Terminals on a page: loads xterm when a terminal is opened and keeps its socket alive. The protocol is
- * in lib/terminals/protocol.ts. Browsers before 2022 do not load this module and show the screen as text.
+ * in lib/workspaces/terminals/protocol.ts. Browsers before 2022 do not load this module and show the screen as text.
  */
 const ACK_EVERY = 32 * 1024
 const PIECE = 16 * 1024

@@ -340,7 +340,7 @@ architecture('only `ownerOf` says whose a backup, a snapshot or a check is', () 
     listing.filter((f) => !asking.includes(f)),
     [
       // These look for backups that a card has named, or that they have just made.
-      'lib/environments/build/destroy-steps.ts',
+      'lib/workspaces/environments/build/destroy-steps.ts',
       'lib/jobs/steps/destroy.ts',
       'lib/jobs/backups/back-up.ts',
       'lib/jobs/backups/protected-backups.ts',

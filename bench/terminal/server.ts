@@ -10,7 +10,7 @@ import { silentLog as log } from '../../lib/base/log.ts'
 import { createIdentity } from '../../lib/cluster/ssh/identity.ts'
 import { createSsh } from '../../lib/cluster/ssh/ssh.ts'
 import { createAuditLog } from '../../lib/safety/audit/audit-log.ts'
-import { createTerminals } from '../../lib/terminals/terminals.ts'
+import { createTerminals } from '../../lib/workspaces/terminals/terminals.ts'
 import { answering, here } from '../frame.ts'
 
 type Host = { address: string; port: number; keyFile: string; fingerprint: string }

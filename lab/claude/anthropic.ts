@@ -1,5 +1,5 @@
 /** What the relay reaches in demo mode, so that a run there needs no key and never uses a real one. */
-import type { Upstream } from '../../lib/claude/relay.ts'
+import type { Upstream } from '../../lib/workspaces/agents/relay.ts'
 import { type LlmLab, startLlmLab } from '../llm/server.ts'
 
 const REPLY = {

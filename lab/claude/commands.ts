@@ -1,4 +1,4 @@
-/** Answers the commands of lib/claude/ in a simulated container, by the label in their first line. */
+/** Answers the commands of lib/workspaces/agents/ in a simulated container, by the label in their first line. */
 import type { Clock } from '../../lib/base/clock.ts'
 import { type PlayedProcess, startProcess, VERSION } from './process.ts'
 

@@ -11,7 +11,7 @@ const WAIT_MS = 10_000
 
 export type PlayedProcess = ReturnType<typeof startProcess>
 
-/** `script`: the start script of lib/claude/runner.ts. */
+/** `script`: the start script of lib/workspaces/agents/runner.ts. */
 export const startProcess = (clock: Clock, script: string, change: Agent['change']) => {
   const events = new EventEmitter()
   const stopping = new AbortController()

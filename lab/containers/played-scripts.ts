@@ -1,5 +1,5 @@
 /**
- * Answers the commands with which Jarvis runs scripts in a container (lib/environments/build/guest-script.ts)
+ * Answers the commands with which Jarvis runs scripts in a container (lib/workspaces/environments/build/guest-script.ts)
  * without running them. Of a script it understands lines with `echo`, `sleep` and `exit`.
  */
 import { type Clock, sleep } from '../../lib/base/clock.ts'

@@ -1,4 +1,4 @@
-/** The coding agents, as files and pages need to know them. lib/claude/agents/ runs them. */
+/** The coding agents, as files and pages need to know them. lib/workspaces/agents/drivers/ runs them. */
 
 export const AGENT_IDS = ['claude', 'opencode'] as const
 /** Also the name of its program. */

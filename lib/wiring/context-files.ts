@@ -1,7 +1,7 @@
 import { AppError } from '../base/errors.ts'
-import { createContextFiles } from '../projects/context/context-files.ts'
-import type { ProjectStore } from '../projects/store.ts'
 import { updateContext } from '../tools/projects/update-context.ts'
+import { createContextFiles } from '../workspaces/projects/context/context-files.ts'
+import type { ProjectStore } from '../workspaces/projects/store.ts'
 import type { Needs } from './services.ts'
 
 /** Undefined without an SSH key. */

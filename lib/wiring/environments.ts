@@ -3,22 +3,22 @@ import type { Db } from '../base/db/db.ts'
 import { paths } from '../base/urls.ts'
 import type { Site } from '../cluster/sites/types.ts'
 import { createIdentity } from '../cluster/ssh/identity.ts'
-import type { ApplyInput } from '../environments/build/apply-steps.ts'
-import { OWN_TAG } from '../environments/build/ownership.ts'
-import { createEnvironmentStore } from '../environments/build/store.ts'
-import { createEnvironments } from '../environments/environments.ts'
-import { targetOf } from '../environments/job-kinds.ts'
-import { listOpenPorts } from '../environments/services/closed-ports.ts'
+import type { Scene } from '../incidents/problems/types.ts'
+import { createJobStore } from '../jobs/store.ts'
+import { closingActions } from '../tools/environments/close-ports.ts'
+import { leaseActions } from '../tools/environments/lease-actions.ts'
+import type { ApplyInput } from '../workspaces/environments/build/apply-steps.ts'
+import { OWN_TAG } from '../workspaces/environments/build/ownership.ts'
+import { createEnvironmentStore } from '../workspaces/environments/build/store.ts'
+import { createEnvironments } from '../workspaces/environments/environments.ts'
+import { targetOf } from '../workspaces/environments/job-kinds.ts'
+import { listOpenPorts } from '../workspaces/environments/services/closed-ports.ts'
 import {
   CLOSING_JOB,
   describeClosing,
   listFailedTries,
   MAX_TRIES,
-} from '../environments/services/closing.ts'
-import type { Scene } from '../incidents/problems/types.ts'
-import { createJobStore } from '../jobs/store.ts'
-import { closingActions } from '../tools/environments/close-ports.ts'
-import { leaseActions } from '../tools/environments/lease-actions.ts'
+} from '../workspaces/environments/services/closing.ts'
 import type { Needs } from './services.ts'
 
 type ForEnvironments = Needs<

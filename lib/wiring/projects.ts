@@ -2,8 +2,8 @@ import type { OnStop } from '../base/cleanup.ts'
 import { sleep } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import { sshOfSite } from '../cluster/sites/site-ssh.ts'
-import { createEnvironmentStore } from '../environments/build/store.ts'
-import { createProjects } from '../projects/projects.ts'
+import { createEnvironmentStore } from '../workspaces/environments/build/store.ts'
+import { createProjects } from '../workspaces/projects/projects.ts'
 import type { Needs } from './services.ts'
 
 const scheduler = {

@@ -1,4 +1,4 @@
-import { createTerminals, type Terminals } from '../terminals/terminals.ts'
+import { createTerminals, type Terminals } from '../workspaces/terminals/terminals.ts'
 import type { Needs } from './services.ts'
 
 export const openTerminals = (

@@ -1,7 +1,7 @@
 /** `/claude/relay`: Anthropic's Messages API for runs that log in through Jarvis. */
 import { minutes } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Endpoint } from '../../lib/claude/relay.ts'
+import type { Endpoint } from '../../lib/workspaces/agents/relay.ts'
 import { route } from '../http/route.ts'
 
 const relayed = (endpoint: Endpoint, summary: string) =>

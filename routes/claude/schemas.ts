@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { AGENT_IDS } from '../../lib/base/agents.ts'
 import { moment } from '../../lib/base/output/encode.ts'
-import { loginEvents } from '../../lib/claude/login-history.ts'
+import { loginEvents } from '../../lib/workspaces/agents/login-history.ts'
 
 const question = () =>
   z.strictObject({

@@ -1,9 +1,17 @@
 /** Runs, questions and steps as the caller may see them. */
 
-import { questionForViewers, runForViewers, stepForViewers } from '../../lib/claude/for-viewers.ts'
-import { type AskedQuestion, describeQuestion, type Step } from '../../lib/claude/steps.ts'
-import type { Question, Run } from '../../lib/claude/types.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
+import {
+  questionForViewers,
+  runForViewers,
+  stepForViewers,
+} from '../../lib/workspaces/agents/for-viewers.ts'
+import {
+  type AskedQuestion,
+  describeQuestion,
+  type Step,
+} from '../../lib/workspaces/agents/steps.ts'
+import type { Question, Run } from '../../lib/workspaces/agents/types.ts'
 import type { Ctx } from '../http/respond.ts'
 
 const seesCommands = (c: Ctx): boolean => covers(c.get('caller')?.scope ?? 'view', 'operate')

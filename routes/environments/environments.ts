@@ -3,13 +3,16 @@
 import * as z from 'zod'
 import type { Job } from '../../lib/base/job.ts'
 import { type EnvironmentAction, environmentActions, paths } from '../../lib/base/urls.ts'
-import { CLEAN_STATE } from '../../lib/environments/build/find-container.ts'
-import { hostNameOf } from '../../lib/environments/build/services.ts'
-import type { Environment } from '../../lib/environments/build/store.ts'
-import type { Environments } from '../../lib/environments/environments.ts'
-import { compareWithFile } from '../../lib/environments/files/applying.ts'
-import { type Difference, isOnlyPorts } from '../../lib/environments/files/differences.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
+import { CLEAN_STATE } from '../../lib/workspaces/environments/build/find-container.ts'
+import { hostNameOf } from '../../lib/workspaces/environments/build/services.ts'
+import type { Environment } from '../../lib/workspaces/environments/build/store.ts'
+import type { Environments } from '../../lib/workspaces/environments/environments.ts'
+import { compareWithFile } from '../../lib/workspaces/environments/files/applying.ts'
+import {
+  type Difference,
+  isOnlyPorts,
+} from '../../lib/workspaces/environments/files/differences.ts'
 import { runJson } from '../../views/claude/state.ts'
 import {
   type EnvironmentPage,

@@ -4,13 +4,13 @@ import * as z from 'zod'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { limits, limitText } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { compareWithFile } from '../../lib/environments/files/applying.ts'
-import { newFileText } from '../../lib/environments/files/new-file.ts'
-import { redPartsOf, unreviewedPart } from '../../lib/environments/files/red-parts.ts'
-import type { Reading } from '../../lib/environments/files/resolve.ts'
-import { secretsOf } from '../../lib/environments/files/secret-references.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
 import { taintOfWords } from '../../lib/safety/taint-sources.ts'
+import { compareWithFile } from '../../lib/workspaces/environments/files/applying.ts'
+import { newFileText } from '../../lib/workspaces/environments/files/new-file.ts'
+import { redPartsOf, unreviewedPart } from '../../lib/workspaces/environments/files/red-parts.ts'
+import type { Reading } from '../../lib/workspaces/environments/files/resolve.ts'
+import { secretsOf } from '../../lib/workspaces/environments/files/secret-references.ts'
 import {
   checkJson,
   type FileCheck,

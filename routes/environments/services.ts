@@ -2,9 +2,12 @@
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths, SERVICE_LOGIN } from '../../lib/base/urls.ts'
-import type { Environment } from '../../lib/environments/build/store.ts'
-import { serviceDomainOf } from '../../lib/environments/services/host-names.ts'
-import { type HostedService, servicesOf } from '../../lib/environments/services/hosted-services.ts'
+import type { Environment } from '../../lib/workspaces/environments/build/store.ts'
+import { serviceDomainOf } from '../../lib/workspaces/environments/services/host-names.ts'
+import {
+  type HostedService,
+  servicesOf,
+} from '../../lib/workspaces/environments/services/hosted-services.ts'
 import { openingPage, type ServiceRow } from '../../views/environments/services.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'

@@ -2,12 +2,12 @@
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { API_KEY } from '../../lib/claude/access.ts'
-import { TESTED_VERSIONS } from '../../lib/claude/protocol.ts'
-import { adviceText, findAdvice, ruleText } from '../../lib/projects/placement.ts'
-import type { Project } from '../../lib/projects/types.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
 import { taintContextOf } from '../../lib/tools/policy-input.ts'
+import { API_KEY } from '../../lib/workspaces/agents/access.ts'
+import { TESTED_VERSIONS } from '../../lib/workspaces/agents/protocol.ts'
+import { adviceText, findAdvice, ruleText } from '../../lib/workspaces/projects/placement.ts'
+import type { Project } from '../../lib/workspaces/projects/types.ts'
 import { jobJson } from '../../views/jobs/job.ts'
 import { changeJson, projectJson, registryJson } from '../../views/projects/json.ts'
 import { projectPage, projectText } from '../../views/projects/project.ts'
@@ -174,7 +174,7 @@ export const openInEnvironment = route(
     outcomes: { ...fileOutcomes, 404: NOT_FOUND, 409: 'The project has no remote.' },
   },
   async ({ c, params: { id }, done }, app) => {
-    const { environmentFileFor } = await import('../../lib/projects/environment-file.ts')
+    const { environmentFileFor } = await import('../../lib/workspaces/projects/environment-file.ts')
     const auth = app.secrets.has(API_KEY) ? 'relay' : 'login'
     const { name, text } = environmentFileFor(find(app, id), {
       auth,

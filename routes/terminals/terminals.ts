@@ -5,7 +5,7 @@
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { TerminalWithViewers } from '../../lib/terminals/terminals.ts'
+import type { TerminalWithViewers } from '../../lib/workspaces/terminals/terminals.ts'
 import type { TerminalFiles } from '../../views/components/terminal-strip.ts'
 import { plainScreen, terminalPage } from '../../views/terminals/terminal.ts'
 import {

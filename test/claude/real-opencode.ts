@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import type { Reply } from '../../lab/llm/server.ts'
 import { openDb } from '../../lib/base/db/db.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { openCode } from '../../lib/claude/agents/opencode.ts'
+import { openCode } from '../../lib/workspaces/agents/drivers/opencode.ts'
 import { counted, inBox, KEY, lastRequest, openStage, type Stage, waitFor } from './stage.ts'
 
 const real = suite<{ s: Stage }>('the real OpenCode')

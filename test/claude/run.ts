@@ -9,7 +9,7 @@ import { GATEWAY } from '../../lab/containers/network.ts'
 import { prepareSystem, RELEASE } from '../../lab/containers/system.ts'
 import type { AgentId } from '../../lib/base/agents.ts'
 import { silentLog } from '../../lib/base/log.ts'
-import { driverOf } from '../../lib/claude/agents/driver.ts'
+import { driverOf } from '../../lib/workspaces/agents/drivers/driver.ts'
 import { CACHE, noContainers } from '../support/containers.ts'
 
 const AGENTS = {

@@ -12,7 +12,7 @@ import { type ModelRequest, type Reply, startLlmLab } from '../../lab/llm/server
 import { sleep, systemClock } from '../../lib/base/clock.ts'
 import type { Db } from '../../lib/base/db/db.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { TESTED_VERSIONS } from '../../lib/claude/protocol.ts'
+import { TESTED_VERSIONS } from '../../lib/workspaces/agents/protocol.ts'
 import type { runDetail } from '../../routes/claude/schemas.ts'
 import { becomeAlice } from '../support/served-jarvis.ts'
 

@@ -16,8 +16,6 @@ import { disarmed, harmless } from '../../lib/base/sanitize.ts'
 import { createCommands } from '../../lib/chat/commands.ts'
 import { excerptOf } from '../../lib/chat/excerpt.ts'
 import { createIntents } from '../../lib/chat/intents.ts'
-import { readDiff } from '../../lib/claude/diff.ts'
-import { readEvents } from '../../lib/claude/protocol.ts'
 import { parseDpkg } from '../../lib/cluster/changes/dpkg-log.ts'
 import { checksOf } from '../../lib/cluster/checks/kuma/import.ts'
 import { readMonitors } from '../../lib/cluster/checks/kuma/read.ts'
@@ -32,7 +30,6 @@ import { END } from '../../lib/cluster/probes/command.ts'
 import { parseSensors } from '../../lib/cluster/probes/parse-sensors.ts'
 import { sharedCommands } from '../../lib/cluster/probes/topics.ts'
 import { agentRunIn } from '../../lib/cluster/proxmox/enter-guest.ts'
-import { readSource } from '../../lib/environments/files/resolve.ts'
 import { ownProbes } from '../../lib/incidents/problems/registry.ts'
 import { parseRestarts } from '../../lib/jobs/judge/unit-restarts.ts'
 import { parseDockerUse } from '../../lib/jobs/space/offer-images.ts'
@@ -46,14 +43,17 @@ import { partsOf } from '../../lib/jobs/updates/images/registry.ts'
 import { parseSurvey } from '../../lib/jobs/updates/leftovers.ts'
 import { parseArguments } from '../../lib/llm/arguments.ts'
 import { readJsonCalls, readMarkedCalls } from '../../lib/llm/completions/notations.ts'
-import { parseScan } from '../../lib/projects/scan/parse.ts'
-import type { ScanTarget } from '../../lib/projects/scan/targets.ts'
 import { readOwnRunbook } from '../../lib/runbooks/own-runbooks.ts'
 import { parseLifetime } from '../../lib/safety/accounts/parse-expiry.ts'
 import { rules } from '../../lib/safety/commands/allow-list.ts'
 import { createCommandPolicy } from '../../lib/safety/commands/command-policy.ts'
-import { parseFrame } from '../../lib/terminals/protocol.ts'
 import { parseContainer } from '../../lib/tools/containers/engine.ts'
+import { readDiff } from '../../lib/workspaces/agents/diff.ts'
+import { readEvents } from '../../lib/workspaces/agents/protocol.ts'
+import { readSource } from '../../lib/workspaces/environments/files/resolve.ts'
+import { parseScan } from '../../lib/workspaces/projects/scan/parse.ts'
+import type { ScanTarget } from '../../lib/workspaces/projects/scan/targets.ts'
+import { parseFrame } from '../../lib/workspaces/terminals/protocol.ts'
 import type { Ctx } from '../../routes/http/respond.ts'
 import { readBody } from '../../routes/http/validate.ts'
 import { inertMarkdown, markdown } from '../../views/components/markdown.ts'
@@ -126,7 +126,7 @@ const DEEP_YAML = ['- ', '? ', '[', '{a: ', '- ? ', '[a: '].map((level) => `${le
 export const readers: Record<string, Reader> = {
   environment: {
     read: readSource,
-    samples: filesIn('lib/environments/files/shipped'),
+    samples: filesIn('lib/workspaces/environments/files/shipped'),
     length: limits.file.most,
     known: [...DEEP_YAML, ...DEEP_YAML],
   },

@@ -1,7 +1,7 @@
 /** The detached runner on a real sshd: lost connections, restarts, signals, a full disk. */
 
 import * as assert from 'uvu/assert'
-import { createRunner, type ProcessEnd, type Runner } from '../../lib/claude/runner.ts'
+import { createRunner, type ProcessEnd, type Runner } from '../../lib/workspaces/agents/runner.ts'
 import { type Stage, stage } from '../lib/cluster/ssh/ssh-client.ts'
 import { type Beat, ends, playedClaude, says, start } from '../support/played-claude.ts'
 import { suiteNeeding } from '../support/requirements.ts'

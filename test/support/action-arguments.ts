@@ -1,7 +1,7 @@
 /** A call for each action tool that needs quorum, and the environments that these calls name. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createEnvironmentStore } from '../../lib/environments/build/store.ts'
+import { createEnvironmentStore } from '../../lib/workspaces/environments/build/store.ts'
 import { person } from './actions.ts'
 import { settingsOf } from './environments.ts'
 import type { TestJarvis } from './test-jarvis.ts'

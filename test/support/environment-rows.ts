@@ -1,4 +1,4 @@
-import type { Environment } from '../../lib/environments/build/store.ts'
+import type { Environment } from '../../lib/workspaces/environments/build/store.ts'
 import type { EnvironmentRow } from '../../views/environments/state.ts'
 import { NOON } from './clock.ts'
 

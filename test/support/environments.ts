@@ -16,13 +16,16 @@ import { createLog } from '../../lib/base/log.ts'
 import { createProxmox } from '../../lib/cluster/proxmox/client.ts'
 import { createIdentity } from '../../lib/cluster/ssh/identity.ts'
 import { createSsh } from '../../lib/cluster/ssh/ssh.ts'
-import { environmentHosts, userOf } from '../../lib/environments/build/hosts.ts'
-import { createEnvironmentStore } from '../../lib/environments/build/store.ts'
-import { createEnvironments } from '../../lib/environments/environments.ts'
-import { type ResolvedEnvironment, resolvedShape } from '../../lib/environments/files/schema.ts'
 import { createJobs, type Jobs } from '../../lib/jobs/jobs.ts'
 import { createAuditLog } from '../../lib/safety/audit/audit-log.ts'
 import { createKillSwitch } from '../../lib/safety/kill-switch.ts'
+import { environmentHosts, userOf } from '../../lib/workspaces/environments/build/hosts.ts'
+import { createEnvironmentStore } from '../../lib/workspaces/environments/build/store.ts'
+import { createEnvironments } from '../../lib/workspaces/environments/environments.ts'
+import {
+  type ResolvedEnvironment,
+  resolvedShape,
+} from '../../lib/workspaces/environments/files/schema.ts'
 import { openTestDb } from './database.ts'
 import { openLab } from './test-lab.ts'
 

@@ -1,5 +1,5 @@
 /** Projects as a scan would have found them. */
-import type { FoundProject, HostScan } from '../../lib/projects/types.ts'
+import type { FoundProject, HostScan } from '../../lib/workspaces/projects/types.ts'
 
 export const scanOf = (node: string): HostScan => ({
   host: { id: `node/${node}`, kind: 'node', name: node, node },

@@ -2,8 +2,8 @@
 import { days } from '../../lib/base/clock.ts'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { LoginStatus } from '../../lib/claude/login.ts'
-import type { ClaudeTarget } from '../../lib/claude/types.ts'
+import type { LoginStatus } from '../../lib/workspaces/agents/login.ts'
+import type { ClaudeTarget } from '../../lib/workspaces/agents/types.ts'
 
 export type Login = Pick<ClaudeTarget, 'name' | 'settings'> & { login: LoginStatus | undefined }
 

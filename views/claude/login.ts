@@ -1,8 +1,8 @@
 /** `/claude/login`: logs an environment in with a subscription, by a link and a code. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { LoginStatus } from '../../lib/claude/login.ts'
-import type { LoginEntry } from '../../lib/claude/login-history.ts'
+import type { LoginStatus } from '../../lib/workspaces/agents/login.ts'
+import type { LoginEntry } from '../../lib/workspaces/agents/login-history.ts'
 import { block } from '../account/block.ts'
 import { head, type PageBody, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'

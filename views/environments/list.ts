@@ -1,8 +1,8 @@
 /** `/environments`: the environments, the files that they are made from, and a form for a new one. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { Run } from '../../lib/claude/types.ts'
-import type { EnvironmentFile } from '../../lib/environments/files/environment-files.ts'
+import type { Run } from '../../lib/workspaces/agents/types.ts'
+import type { EnvironmentFile } from '../../lib/workspaces/environments/files/environment-files.ts'
 import { block } from '../account/block.ts'
 import { faultLine } from '../account/login.ts'
 import { runJson } from '../claude/state.ts'

@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { agentOf } from '../../lib/base/agents.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Run } from '../../lib/claude/types.ts'
+import type { Run } from '../../lib/workspaces/agents/types.ts'
 import { block } from '../account/block.ts'
 import { signOf, titleOf, usd } from '../claude/state.ts'
 import { whenOf } from '../cluster/time-range.ts'

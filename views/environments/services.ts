@@ -1,8 +1,8 @@
 /** The services of an environment: link, who may reach it, health. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { Health } from '../../lib/environments/services/health.ts'
-import type { HostedService } from '../../lib/environments/services/hosted-services.ts'
+import type { Health } from '../../lib/workspaces/environments/services/health.ts'
+import type { HostedService } from '../../lib/workspaces/environments/services/hosted-services.ts'
 import { block } from '../account/block.ts'
 import type { PageBody } from '../cluster/page-header.ts'
 import { linkButton } from '../components/button.ts'

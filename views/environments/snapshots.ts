@@ -1,7 +1,7 @@
 /** The states to which an environment can return. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { Environment } from '../../lib/environments/build/store.ts'
+import type { Environment } from '../../lib/workspaces/environments/build/store.ts'
 import { type Got, gotPanel, nothing } from '../cluster/loaded.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button } from '../components/button.ts'

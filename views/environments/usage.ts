@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { days } from '../../lib/base/clock.ts'
 import { bytes, dateTime } from '../../lib/base/format.ts'
-import type { Spending } from '../../lib/claude/types.ts'
+import type { Spending } from '../../lib/workspaces/agents/types.ts'
 import { block } from '../account/block.ts'
 import { usd } from '../claude/state.ts'
 import { pairs } from '../cluster/page-header.ts'

@@ -1,7 +1,7 @@
 /** Environments and Claude Code on the dashboard; empty while there are none. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { Run } from '../../lib/claude/types.ts'
+import type { Run } from '../../lib/workspaces/agents/types.ts'
 import { type Login, loginLine } from '../claude/login-line.ts'
 import { signOf, stored, titleOf } from '../claude/state.ts'
 import { glyph } from '../components/icons.ts'

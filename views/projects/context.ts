@@ -1,7 +1,7 @@
 /** Placement rules and context files on `/projects`. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { CheckedFile } from '../../lib/projects/context/context-files.ts'
+import type { CheckedFile } from '../../lib/workspaces/projects/context/context-files.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { button } from '../components/button.ts'
 import type { Html } from '../layout.ts'

@@ -1,5 +1,5 @@
 /** Projects as JSON, with ISO dates. What is not known is left out. */
-import type { HostScan, Project, ProjectChange } from '../../lib/projects/types.ts'
+import type { HostScan, Project, ProjectChange } from '../../lib/workspaces/projects/types.ts'
 
 const dateOf = (at: number) => new Date(at).toISOString()
 const dateOr = (at: number | undefined) => (at === undefined ? undefined : dateOf(at))

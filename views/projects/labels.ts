@@ -1,5 +1,5 @@
 import { count } from '../../lib/base/format.ts'
-import type { ChangeKind, Project, ProjectHost } from '../../lib/projects/types.ts'
+import type { ChangeKind, Project, ProjectHost } from '../../lib/workspaces/projects/types.ts'
 import { shown } from '../components/safe-text.ts'
 
 export const changeLabels: Record<ChangeKind, string> = {

@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { bytes, count, dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Project, ProjectChange } from '../../lib/projects/types.ts'
+import type { Project, ProjectChange } from '../../lib/workspaces/projects/types.ts'
 import { head, type PageBody, pairLines, pairs } from '../cluster/page-header.ts'
 import { button, linkButton, reasoned } from '../components/button.ts'
 import type { Html } from '../layout.ts'

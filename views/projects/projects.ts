@@ -2,8 +2,13 @@
 import { html } from 'hono/html'
 import { age, bytes, count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { CheckedFile } from '../../lib/projects/context/context-files.ts'
-import type { ChangeKind, HostScan, Project, ProjectChange } from '../../lib/projects/types.ts'
+import type { CheckedFile } from '../../lib/workspaces/projects/context/context-files.ts'
+import type {
+  ChangeKind,
+  HostScan,
+  Project,
+  ProjectChange,
+} from '../../lib/workspaces/projects/types.ts'
 import { type Filter, filterForm, formLinks } from '../cluster/filters.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'

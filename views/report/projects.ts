@@ -2,7 +2,7 @@
 
 import { nameOf } from '../../lib/base/sanitize.ts'
 import type { Message } from '../../lib/incidents/alerts/types.ts'
-import type { ChangeKind, ProjectChange } from '../../lib/projects/types.ts'
+import type { ChangeKind, ProjectChange } from '../../lib/workspaces/projects/types.ts'
 
 const WORDS: Record<ChangeKind, string> = {
   gone: 'gone',

@@ -1,7 +1,7 @@
 /** The page of a terminal: the live screen, and a link to the same as text. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { TerminalWithViewers } from '../../lib/terminals/terminals.ts'
+import type { TerminalWithViewers } from '../../lib/workspaces/terminals/terminals.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'
 import { says } from '../components/panel.ts'

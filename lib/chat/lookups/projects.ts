@@ -1,8 +1,8 @@
 /** Answers questions about the registry of projects. */
 import { age, count } from '../../base/format.ts'
 import { paths } from '../../base/urls.ts'
-import type { ProjectStore } from '../../projects/store.ts'
-import type { Project, Risk } from '../../projects/types.ts'
+import type { ProjectStore } from '../../workspaces/projects/store.ts'
+import type { Project, Risk } from '../../workspaces/projects/types.ts'
 import type { Lookup } from './lookup.ts'
 import { plainText } from './saying.ts'
 

@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import { hostOf } from '../../base/address.ts'
 import { tokenFor } from '../../base/config/cluster.ts'
 import type { Config } from '../../base/config/config.ts'
-import { serviceDomainOf } from '../../environments/services/host-names.ts'
+import { serviceDomainOf } from '../../workspaces/environments/services/host-names.ts'
 import { type Finding, warn } from './finding.ts'
 
 /** The widest domain that a cookie can have. Of the public suffixes, it knows only those like `co.uk`. */

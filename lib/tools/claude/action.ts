@@ -2,8 +2,8 @@
 import * as z from 'zod'
 import { errorText, toAppError } from '../../base/errors.ts'
 import { harmless } from '../../base/sanitize.ts'
-import type { Claude } from '../../claude/claude.ts'
-import type { Run } from '../../claude/types.ts'
+import type { Claude } from '../../workspaces/agents/claude.ts'
+import type { Run } from '../../workspaces/agents/types.ts'
 import { type Plan, type PreparedAction, refusal, type ToolContext } from '../define-tool.ts'
 
 export const runNumber = z.int().min(1).meta({ description: 'Number of the run.' })

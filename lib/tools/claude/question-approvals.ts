@@ -7,10 +7,10 @@ import type { Bus } from '../../base/event-bus.ts'
 import type { Events } from '../../base/events/types.ts'
 import type { Log } from '../../base/log.ts'
 import { harmless } from '../../base/sanitize.ts'
-import type { Claude } from '../../claude/claude.ts'
-import { refuse } from '../../claude/questions.ts'
-import type { Question } from '../../claude/types.ts'
 import type { Approval, Approvals } from '../../safety/approvals.ts'
+import type { Claude } from '../../workspaces/agents/claude.ts'
+import { refuse } from '../../workspaces/agents/questions.ts'
+import type { Question } from '../../workspaces/agents/types.ts'
 import type { ToolExecutor } from '../types.ts'
 
 type Options = {

@@ -1,11 +1,14 @@
 /** Brings a built environment to its changed file. */
 import * as z from 'zod'
 import { seconds } from '../../base/clock.ts'
-import type { Environment } from '../../environments/build/store.ts'
-import { type Reread, rereadForApply } from '../../environments/changed-file.ts'
-import { findNewScripts } from '../../environments/files/applying.ts'
-import { type Difference, isOnlyPorts } from '../../environments/files/differences.ts'
-import { describePorts, listOpenPorts } from '../../environments/services/closed-ports.ts'
+import type { Environment } from '../../workspaces/environments/build/store.ts'
+import { type Reread, rereadForApply } from '../../workspaces/environments/changed-file.ts'
+import { findNewScripts } from '../../workspaces/environments/files/applying.ts'
+import { type Difference, isOnlyPorts } from '../../workspaces/environments/files/differences.ts'
+import {
+  describePorts,
+  listOpenPorts,
+} from '../../workspaces/environments/services/closed-ports.ts'
 import {
   defineActionTool,
   type OnBehalfOf,

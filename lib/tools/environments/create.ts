@@ -3,17 +3,17 @@ import * as z from 'zod'
 import { seconds } from '../../base/clock.ts'
 import { dateTime, duration } from '../../base/format.ts'
 import { parseDuration } from '../../base/input/values.ts'
-import { templateSettingsOf } from '../../environments/build/template-steps.ts'
-import type { BuildOptions, Environments } from '../../environments/environments.ts'
-import type { FileChange } from '../../environments/files/environment-files.ts'
+import type { TierRule } from '../../safety/tiers.ts'
+import { templateSettingsOf } from '../../workspaces/environments/build/template-steps.ts'
+import type { BuildOptions, Environments } from '../../workspaces/environments/environments.ts'
+import type { FileChange } from '../../workspaces/environments/files/environment-files.ts'
 import {
   type RedPart,
   redPartsOf,
   secretPartsOf,
   unreviewedPart,
-} from '../../environments/files/red-parts.ts'
-import type { ResolvedEnvironment } from '../../environments/files/schema.ts'
-import type { TierRule } from '../../safety/tiers.ts'
+} from '../../workspaces/environments/files/red-parts.ts'
+import type { ResolvedEnvironment } from '../../workspaces/environments/files/schema.ts'
 import {
   defineActionTool,
   type Listing,

@@ -4,12 +4,15 @@ import * as z from 'zod'
 import { minutes } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
-import type { Backup } from '../../environments/build/destroy-steps.ts'
-import { CLEAN_STATE, type FoundContainer } from '../../environments/build/find-container.ts'
-import type { Environment } from '../../environments/build/store.ts'
-import type { Environments } from '../../environments/environments.ts'
-import { findPortSteps } from '../../environments/files/applying.ts'
 import type { SavingInput } from '../../jobs/backups/rollback-job.ts'
+import type { Backup } from '../../workspaces/environments/build/destroy-steps.ts'
+import {
+  CLEAN_STATE,
+  type FoundContainer,
+} from '../../workspaces/environments/build/find-container.ts'
+import type { Environment } from '../../workspaces/environments/build/store.ts'
+import type { Environments } from '../../workspaces/environments/environments.ts'
+import { findPortSteps } from '../../workspaces/environments/files/applying.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
 import {
   type Backups,

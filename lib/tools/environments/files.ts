@@ -3,7 +3,10 @@
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
 import { limits, limitText } from '../../base/limits.ts'
-import type { EnvironmentFiles, FileEdit } from '../../environments/files/environment-files.ts'
+import type {
+  EnvironmentFiles,
+  FileEdit,
+} from '../../workspaces/environments/files/environment-files.ts'
 import {
   defineActionTool,
   type OnBehalfOf,

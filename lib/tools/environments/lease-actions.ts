@@ -1,7 +1,7 @@
 /** What the end of a lease does: tool calls, with the checks and the record of every other one. */
 import { randomUUID } from 'node:crypto'
 import type { Requester } from '../../base/requester.ts'
-import type { LeaseActions } from '../../environments/leases.ts'
+import type { LeaseActions } from '../../workspaces/environments/leases.ts'
 import type { ToolExecutor } from '../types.ts'
 
 /** A person has approved the lease with the environment, as with a runbook. */

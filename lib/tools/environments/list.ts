@@ -1,6 +1,6 @@
 import * as z from 'zod'
 import { clean } from '../../base/log.ts'
-import { describeLease, stateOf } from '../../environments/state.ts'
+import { describeLease, stateOf } from '../../workspaces/environments/state.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { environmentsOf, labelOf } from './target.ts'
 

@@ -1,7 +1,7 @@
 /** What a person reads before approving a build or a change of a file. */
 import { lineDiff, linesOf } from '../../base/line-diff.ts'
-import type { FileChange } from '../../environments/files/environment-files.ts'
-import type { EnvironmentSettings, Script } from '../../environments/files/schema.ts'
+import type { FileChange } from '../../workspaces/environments/files/environment-files.ts'
+import type { EnvironmentSettings, Script } from '../../workspaces/environments/files/schema.ts'
 import type { Listing } from '../define-tool.ts'
 
 export const changeListing = ({ name, before, after }: FileChange): Listing => ({

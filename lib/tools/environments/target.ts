@@ -5,9 +5,9 @@ import type { Job, JobRequester } from '../../base/job.ts'
 import { keyOf } from '../../base/keys.ts'
 import { paths } from '../../base/urls.ts'
 import type { Outcome, Write } from '../../cluster/proxmox/types.ts'
-import type { Environment } from '../../environments/build/store.ts'
-import type { Environments } from '../../environments/environments.ts'
 import type { Target } from '../../safety/tiers.ts'
+import type { Environment } from '../../workspaces/environments/build/store.ts'
+import type { Environments } from '../../workspaces/environments/environments.ts'
 import {
   type OnBehalfOf,
   type PreparedAction,

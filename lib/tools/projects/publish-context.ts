@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { count } from '../../base/format.ts'
 import { paths } from '../../base/urls.ts'
 import type { Outcome } from '../../cluster/proxmox/types.ts'
-import type { CheckedFile } from '../../projects/context/context-files.ts'
+import type { CheckedFile } from '../../workspaces/projects/context/context-files.ts'
 import { defineActionTool, type Plan, type PreparedAction, refusal } from '../define-tool.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
 

@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { age, bytes, count } from '../../base/format.ts'
 import { harmless, quoted } from '../../base/sanitize.ts'
-import type { HostScan, Project } from '../../projects/types.ts'
+import type { HostScan, Project } from '../../workspaces/projects/types.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { joinLines, MAX_BYTES } from '../text-table.ts'
 

@@ -1,4 +1,4 @@
-import type { ContextFiles } from '../../projects/context/context-files.ts'
+import type { ContextFiles } from '../../workspaces/projects/context/context-files.ts'
 import type { Result, ToolExecutor, ToolRequest } from '../types.ts'
 import { describeFiles } from './publish-context.ts'
 

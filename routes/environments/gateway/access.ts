@@ -1,10 +1,10 @@
 /** Who may reach a service. */
 import type { IncomingMessage } from 'node:http'
 import { AppError } from '../../../lib/base/errors.ts'
-import type { HostedService } from '../../../lib/environments/services/hosted-services.ts'
-import type { ServiceLogins } from '../../../lib/environments/services/logins.ts'
 import type { Auth, Caller } from '../../../lib/safety/accounts/auth.ts'
 import { isPrivateAddress } from '../../../lib/safety/certificates/names.ts'
+import type { HostedService } from '../../../lib/workspaces/environments/services/hosted-services.ts'
+import type { ServiceLogins } from '../../../lib/workspaces/environments/services/logins.ts'
 import { cookieName, cookieValues } from '../../http/cookies.ts'
 import { isOwnOrigin } from '../../http/origin.ts'
 import type { Exchange } from './forward.ts'

@@ -7,14 +7,14 @@ import { addAbortSignal } from 'node:stream'
 import { seconds, sleep } from '../../../lib/base/clock.ts'
 import { AppError, errorText, toAppError } from '../../../lib/base/errors.ts'
 import { paths, SERVICE_LOGIN } from '../../../lib/base/urls.ts'
-import { serviceDomainOf } from '../../../lib/environments/services/host-names.ts'
-import type {
-  HostedService,
-  HostedServices,
-} from '../../../lib/environments/services/hosted-services.ts'
 import type { Caller } from '../../../lib/safety/accounts/auth.ts'
 import { configuredHosts } from '../../../lib/safety/certificates/certificates.ts'
 import { bareHost } from '../../../lib/safety/certificates/names.ts'
+import { serviceDomainOf } from '../../../lib/workspaces/environments/services/host-names.ts'
+import type {
+  HostedService,
+  HostedServices,
+} from '../../../lib/workspaces/environments/services/hosted-services.ts'
 import type { AppContext } from '../../context.ts'
 import { clientOfMessage, isExposed, proxiesOf } from '../../http/client.ts'
 import { cookieLine } from '../../http/cookies.ts'

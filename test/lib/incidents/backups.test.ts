@@ -4,7 +4,7 @@ import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { FOR_REHEARSAL } from '../../../lib/cluster/proxmox/storage.ts'
 import { hasStaleLock } from '../../../lib/cluster/state/locks.ts'
 import { outcomeOf } from '../../../lib/cluster/state/tasks.ts'
-import { OWN_TAG } from '../../../lib/environments/build/ownership.ts'
+import { OWN_TAG } from '../../../lib/workspaces/environments/build/ownership.ts'
 import type { Stage } from '../../support/stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 

@@ -1,8 +1,8 @@
 /** Cutting the network is forbidden on a node, and only there. The commands are judged, never run. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { decideAlone } from '../../../lib/claude/questions.ts'
 import { createCommandPolicy } from '../../../lib/safety/commands/command-policy.ts'
+import { decideAlone } from '../../../lib/workspaces/agents/questions.ts'
 import { labelled } from './corpus.ts'
 
 const network = suite('commands that cut the network')

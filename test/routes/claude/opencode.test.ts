@@ -2,9 +2,9 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { paths } from '../../../lib/base/urls.ts'
-import type { Dispatch } from '../../../lib/claude/claude.ts'
-import { BUDGET_REFUSAL } from '../../../lib/claude/protocol.ts'
-import { quoted } from '../../../lib/claude/runner.ts'
+import type { Dispatch } from '../../../lib/workspaces/agents/claude.ts'
+import { BUDGET_REFUSAL } from '../../../lib/workspaces/agents/protocol.ts'
+import { quoted } from '../../../lib/workspaces/agents/runner.ts'
 import { KEY, openRuns, type Runs } from '../../support/claude-runs.ts'
 import { alice } from '../../support/environments.ts'
 

@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { paths } from '../../../lib/base/urls.ts'
-import { resolvedShape } from '../../../lib/environments/files/schema.ts'
+import { resolvedShape } from '../../../lib/workspaces/environments/files/schema.ts'
 import { person } from '../../support/actions.ts'
 import { createLocalShell } from '../../support/local-shell.ts'
 import { asks, ends, playedClaude, start } from '../../support/played-claude.ts'

@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { WebSocket } from 'ws'
 import { paths } from '../../../lib/base/urls.ts'
-import { MAX_CONSOLES } from '../../../lib/consoles/consoles.ts'
+import { MAX_CONSOLES } from '../../../lib/workspaces/terminals/consoles/consoles.ts'
 import { type ServedJarvis, serveTestJarvis } from '../../support/served-jarvis.ts'
 import { ask, socketHeaders } from '../../support/terminals.ts'
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { lineDiff } from '../../../lib/base/line-diff.ts'
-import { createEnvironmentFiles } from '../../../lib/environments/files/environment-files.ts'
+import { createEnvironmentFiles } from '../../../lib/workspaces/environments/files/environment-files.ts'
 import { allow, call, person } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 

@@ -10,9 +10,9 @@ import { editConfigFile } from '../../../../lib/base/config/edit-file.ts'
 import { keepLastValid, loadOrLastValid } from '../../../../lib/base/config/last-valid.ts'
 import { amountOf, limits } from '../../../../lib/base/limits.ts'
 import { createIdentity } from '../../../../lib/cluster/ssh/identity.ts'
-import { createEnvironmentFiles } from '../../../../lib/environments/files/environment-files.ts'
-import { createFolder } from '../../../../lib/environments/files/folder.ts'
 import { createOwnRunbooks, readOwnRunbook } from '../../../../lib/runbooks/own-runbooks.ts'
+import { createEnvironmentFiles } from '../../../../lib/workspaces/environments/files/environment-files.ts'
+import { createFolder } from '../../../../lib/workspaces/environments/files/folder.ts'
 
 const files = suite('files that people write')
 let data = ''

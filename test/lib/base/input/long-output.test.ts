@@ -2,7 +2,10 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock as clock } from '../../../../lib/base/clock.ts'
-import { type GuestShell, runScript } from '../../../../lib/environments/build/guest-script.ts'
+import {
+  type GuestShell,
+  runScript,
+} from '../../../../lib/workspaces/environments/build/guest-script.ts'
 import { createLocalShell } from '../../../support/local-shell.ts'
 
 const output = suite('output of a build script')

@@ -10,7 +10,6 @@ import { decodeText } from '../../../../lib/base/input/text.ts'
 import * as values from '../../../../lib/base/input/values.ts'
 import { minuteText } from '../../../../lib/base/time-window.ts'
 import { parseYaml } from '../../../../lib/base/yaml/parse-yaml.ts'
-import { readSource } from '../../../../lib/environments/files/resolve.ts'
 import { createCommandPolicy } from '../../../../lib/safety/commands/command-policy.ts'
 import {
   parseLine,
@@ -18,6 +17,7 @@ import {
   type Step,
   serialise,
 } from '../../../../lib/safety/commands/syntax.ts'
+import { readSource } from '../../../../lib/workspaces/environments/files/resolve.ts'
 
 const properties = suite('properties of input')
 

@@ -1,0 +1,276 @@
+/**
+ * Follows the output of a run and stores it: each line in one transaction with what it changes, so that a
+ * restart neither loses nor repeats anything. The state comes from events only; silence means nothing.
+ */
+import { setImmediate } from 'node:timers/promises'
+import { agentOf } from '../../base/agents.ts'
+import { type Clock, seconds, sleep } from '../../base/clock.ts'
+import { AppError, toAppError } from '../../base/errors.ts'
+import { driverOf } from './drivers/driver.ts'
+import { createLineReader, type Line } from './lines.ts'
+import { createLoopDetector, MAX_REPEATS } from './loops.ts'
+import type { ClaudeEvent, ModelUsage, TurnOutcome } from './protocol.ts'
+import type { ProcessEnd, ProcessRef, Runner } from './runner.ts'
+import type { Progress, RunStore } from './store.ts'
+import type { Question, Run } from './types.ts'
+
+export type Watcher = {
+  clock: Clock
+  runner: Runner
+  store: RunStore
+  /** Replaces secrets that the run knows. */
+  mask(text: string): string
+  /** Called in the transaction that stores the result. */
+  onCosts(usage: readonly ModelUsage[]): void
+  /** `isMasked`: a secret in it was replaced. */
+  onQuestion(question: Question, isMasked: boolean): void
+  onWithdrawn(question: Pick<Question, 'run' | 'request'>): void
+  /** Whether the environment is known to be stopped. */
+  isOff(): boolean
+  /** Says for people that the environment cannot be reached now. */
+  report(text: string): void
+}
+
+export type WatchEnd = { outcome: TurnOutcome | 'lost'; text: string }
+
+const RETRIES_S = [1, 2, 5, 10, 30]
+/** The API may be overloaded for a moment. */
+const STUCK_AFTER_RETRIES = 3
+
+/**
+ * Resolves when the process has ended. Rejects with the reason of `signal`; the process then goes on, and
+ * watching again continues where this stopped.
+ */
+export const watchRun = async (
+  watcher: Watcher,
+  { run, ref }: { run: Run; ref: ProcessRef },
+  signal: AbortSignal,
+): Promise<WatchEnd> => {
+  const { runner, store } = watcher
+  const stored = store.find(run.id)?.readBytes ?? 0
+  const reader = createLineReader(stored)
+  const state = createState(watcher, run, ref)
+  const countOutput = createOutputLimit()
+  for (const { line } of store.lines(run.id)) {
+    countOutput(line)
+    state.remember(driverOf(run.options).readEvents(line))
+  }
+  if (state.result) state.closeInput()
+  for (;;) {
+    const piece = await readPatiently(watcher, { run, ref }, reader.position(), signal)
+    if (!piece) return state.result ?? STOPPED
+    const { bytes, end } = piece
+    for (const line of reader.read(bytes)) {
+      countOutput(line.text)
+      state.take(line)
+      // Each line waits for the disk; thousands in a row would hold up the server, and STOP with it.
+      await setImmediate()
+      signal.throwIfAborted()
+    }
+    if (reader.isTooLong()) reader.skip(await runner.restOfLine(ref, reader.position()))
+    if (end !== undefined)
+      return (
+        state.result ?? noResult(store.require(run.id), end, watcher.mask(await runner.errors(ref)))
+      )
+    // On a full disk its output is lost, and it would work and spend unseen.
+    if (bytes.length === 0 && DISK_FULL.test(await runner.errors(ref).catch(() => '')))
+      state.stop('failed', diskFull(run))
+  }
+}
+
+/** Characters of a run. A short line counts as `LEAST_LINE`, because each takes a transaction. */
+const MOST_OUTPUT = 50_000_000
+const LEAST_LINE = 1000
+const MOST_OPEN_QUESTIONS = 20
+
+/** Counts lines, and throws `failed` before an environment can fill Jarvis' disk. */
+const createOutputLimit = () => {
+  let total = 0
+  return (line = '') => {
+    total += Math.max(line.length, LEAST_LINE)
+    if (total > MOST_OUTPUT)
+      throw new AppError('failed', 'Stopped: it wrote more output than a run may keep.')
+  }
+}
+
+const DISK_FULL = /no space left|ENOSPC|disk quota exceeded/i
+const diskFull = ({ environment }: Run) => `The disk of ${environment} is full.`
+
+const STOPPED: WatchEnd = { outcome: 'lost', text: 'Its environment was stopped.' }
+
+/** A lost connection is no end: the run goes on without us. Undefined if the environment is off. */
+const readPatiently = async (
+  { clock, runner, store, report, isOff }: Watcher,
+  { run, ref }: { run: Run; ref: ProcessRef },
+  offset: number,
+  signal: AbortSignal,
+) => {
+  for (let attempt = 0; ; attempt++) {
+    try {
+      const piece = await runner.read(ref, offset, signal)
+      if (attempt > 0) store.change(run.id, { state: activeState(store, run), text: '' })
+      return piece
+    } catch (thrown) {
+      signal.throwIfAborted()
+      if (isOff()) return undefined
+      const error = toAppError(thrown)
+      if (!['unreachable', 'timeout', 'busy', 'conflict'].includes(error.kind)) throw error
+      const text = `${error.message} Trying again.`
+      report(text)
+      store.change(run.id, { state: 'stuck', text })
+      await sleep(clock, seconds(RETRIES_S[Math.min(attempt, RETRIES_S.length - 1)]!), signal)
+    }
+  }
+}
+
+const activeState = (store: RunStore, { id }: Run) =>
+  store.openQuestions().some((question) => question.run === id) ? 'waiting' : 'working'
+
+const noResult = (run: Run, end: ProcessEnd, errors: string): WatchEnd => {
+  if (DISK_FULL.test(errors)) return { outcome: 'failed', text: diskFull(run) }
+  if (end === 'lost')
+    return {
+      outcome: 'lost',
+      text: 'The process vanished, as after a restart of the environment. Its last costs are unknown.',
+    }
+  if (run.options.inTerminal && end.code === 0)
+    return { outcome: 'done', text: 'Claude Code in the terminal has ended.' }
+  if (driverOf(run.options).success === 'exit' && end.code === 0 && run.turns > 0)
+    return { outcome: 'done', text: `${agentOf(run.options).name} is done.` }
+  const said = errors.split('\n').at(-1)
+  // 129, 137, 143: ended by a signal, which leaves no result.
+  return end.code > 128
+    ? {
+        outcome: 'interrupted',
+        text: run.options.isRelayed
+          ? 'It was stopped.'
+          : 'It was ended before it could say what it cost.',
+      }
+    : {
+        outcome: 'failed',
+        text: said || `${agentOf(run.options).name} ended with exit code ${end.code}.`,
+      }
+}
+
+const createState = (watcher: Watcher, run: Run, ref: ProcessRef) => {
+  const { store, runner, clock, mask } = watcher
+  const isLoop = createLoopDetector()
+  let turns = 0
+  let result: WatchEnd | undefined
+  let stoppedFor: WatchEnd | undefined
+
+  /** Ends the process for a reason that it does not know itself. */
+  const stop = (outcome: TurnOutcome, text: string) => {
+    if (stoppedFor) return
+    stoppedFor = { outcome, text }
+    runner.stop(ref).catch(() => watcher.report('The run could not be stopped.'))
+  }
+
+  const closeInput = () =>
+    void runner.closeInput(ref).catch(() => watcher.report('The run could not be ended.'))
+
+  /** Facts that later events need. Has no effects, so that it can be repeated after a restart. */
+  const remember = (events: readonly ClaudeEvent[]): boolean => {
+    let repeats = false
+    for (const event of events) {
+      if (event.type === 'tool') repeats = isLoop(event.name, event.input)
+      if (event.type === 'turn') turns++
+      if (event.type === 'result' || event.type === 'failure')
+        result = { outcome: event.outcome, text: event.text }
+    }
+    return repeats
+  }
+
+  const record = (event: ClaudeEvent) => {
+    if (event.type === 'question') {
+      if (store.openQuestions().filter((open) => open.run === run.id).length >= MOST_OPEN_QUESTIONS)
+        throw new AppError('failed', 'Stopped: it asked too many questions at once.')
+      const { request, tool, input, why } = event
+      const question = { run: run.id, request, tool, input, why, askedAt: clock.now() }
+      store.addQuestion(question)
+    }
+    if (event.type === 'withdrawn') {
+      const gone = { behavior: 'deny', message: 'Claude no longer needs an answer.' } as const
+      store.answer({ run: run.id, request: event.request }, gone, 'Claude', clock.now())
+    }
+    if (event.type === 'result') watcher.onCosts(usageOf(event))
+    if (event.type === 'turn') store.change(run.id, { turns: turns + 1 })
+    const progress = progressOf(event, store, store.require(run.id))
+    if (progress) store.change(run.id, progress)
+  }
+
+  return {
+    get result() {
+      return stoppedFor ?? result
+    },
+    remember,
+    closeInput,
+    stop,
+    take(line: Line) {
+      const text = line.text === undefined ? tooLong(line) : mask(line.text)
+      const events = driverOf(run.options).readEvents(text)
+      store.tx(() => {
+        store.addLine(run.id, line, text, clock.now())
+        for (const event of events) record(event)
+      })
+      if (remember(events))
+        stop('failed', `Stopped: it did the same thing ${MAX_REPEATS} times in a row.`)
+      for (const event of events) {
+        if (event.type === 'question')
+          watcher.onQuestion(store.question(run.id, event.request)!, text !== line.text)
+        if (event.type === 'retry' && event.status === 401)
+          stop('login', 'Anthropic refuses the key or the login of this environment.')
+        if (event.type === 'turn' && !event.isLast && turns >= run.options.maxTurns)
+          stop('turns', 'Stopped: it has reached its turn limit.')
+        if (event.type === 'result' || event.type === 'failure') closeInput()
+        if (event.type === 'withdrawn') watcher.onWithdrawn({ run: run.id, request: event.request })
+      }
+    },
+  }
+}
+
+/** Stored instead of the line, and shown as such. */
+const tooLong = ({ start, end }: Line) => JSON.stringify({ type: 'left-out', bytes: end - start })
+
+/** Versions that report no usage since the last result report each process alone. */
+const usageOf = ({ usage, sessionUsd }: Extract<ClaudeEvent, { type: 'result' }>) =>
+  usage ?? [{ model: 'unknown', in: 0, out: 0, cacheRead: 0, cacheWrite: 0, usd: sessionUsd }]
+
+const progressOf = (event: ClaudeEvent, store: RunStore, run: Run): Progress | undefined => {
+  switch (event.type) {
+    case 'question':
+      return { state: 'waiting' }
+    case 'retry':
+      return event.attempt < STUCK_AFTER_RETRIES
+        ? undefined
+        : { state: 'stuck', text: `Anthropic refuses its requests: ${event.reason}.` }
+    case 'result':
+      return { turns: Math.round(event.turns) }
+    case 'tool-result':
+      return { state: activeState(store, run), text: '', turns: run.turns + 1 }
+    case 'start':
+    case 'session':
+    case 'text':
+    case 'tool':
+      return { state: activeState(store, run), text: '' }
+    default:
+      return undefined
+  }
+}
+
+/** Throws if the run has not done what it was asked for, so that its job fails, too. */
+export const requireDone = ({ outcome, text }: WatchEnd): string => {
+  if (outcome === 'done') return 'done'
+  throw new AppError('failed', text || 'The run ended without a reason.', {
+    next: NEXT[outcome],
+  })
+}
+
+const NEXT: Record<Exclude<WatchEnd['outcome'], 'done'>, string> = {
+  failed: 'Read its output, then try again.',
+  login: 'Log this environment in again, then resume the run.',
+  budget: 'Raise its budget and resume it.',
+  turns: 'Raise its turns and resume it.',
+  interrupted: 'Resume it when you like.',
+  lost: 'Start the environment, then resume the run.',
+}

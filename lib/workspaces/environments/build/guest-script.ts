@@ -1,0 +1,207 @@
+/**
+ * Runs a script in a container so that it goes on when the connection or this server ends. Its state
+ * lies in the container: /var/lib/jarvis/steps/NAME holds the hash of the script, its process id, its
+ * output and its exit code.
+ */
+
+import { type Clock, sleep } from '../../../base/clock.ts'
+import { AppError } from '../../../base/errors.ts'
+import { limits } from '../../../base/limits.ts'
+import type { ExecResult } from '../../../cluster/ssh/exec.ts'
+import type { Ssh } from '../../../cluster/ssh/ssh.ts'
+
+export type GuestScript = {
+  /** Also the name of its folder: letters, digits, hyphens. */
+  name: string
+  /** Changes with the script, but not with its secrets. */
+  hash: string
+  /** For `sh`. It may hold secrets: only root of the container can read it, and only while it runs. */
+  text: string
+  user: string
+  /** Lines for what it asks; after them, its input ends. */
+  answers?: string | undefined
+  timeoutMs: number
+}
+
+/** `lost`: it ended without an exit code, because the container stopped. */
+export type ScriptState = 'none' | 'running' | 'ended' | 'lost'
+
+export type GuestShell = Pick<Ssh, 'exec'>
+
+/** Bytes of output that are kept in the container: from the beginning, and at least from the end. */
+const HEAD = limits.scriptOutput.most
+const TAIL = 128_000
+/** Both, with what `dd` may add to each of the three files. */
+const MAX_OUTPUT = HEAD + 2 * TAIL + 3 * 16 * 16_384 + 100
+const PIECE = 60_000
+const RETRY_MS = 1000
+/** How long a container may be unreachable while a script runs in it. */
+const LOST_AFTER_MS = 60_000
+
+const FOLDER = 'd=/var/lib/jarvis/steps/$1; '
+const IS_RUNNING = `grep -qa "$d/go" "/proc/$(cat "$d/pid" 2>/dev/null)/cmdline" 2>/dev/null`
+
+/**
+ * Arguments: name, hash, seconds, user. Standard input: the answers, a line with the mark, the script.
+ * `timeout` ends the whole process group. `dd` writes at once, unlike `head` and `tail`, which would wait
+ * for daemons that hold the pipe open. When `output` is full, `last` and `before` take turns, and `left`
+ * counts the bytes that are dropped: a flood neither fills the disk nor ends the script.
+ */
+const START = `# jarvis: start a script
+set -e; umask 077; ${FOLDER}
+if ${IS_RUNNING} && [ ! -e "$d/exit" ]; then
+  [ "$(cat "$d/hash")" = "$2" ] && exit 0
+  kill -TERM "$(cat "$d/child")" 2>/dev/null || :
+fi
+rm -rf "$d"; mkdir -p "$d"; printf %s "$2" >"$d/hash"
+cat >"$d/input"
+sed '/^=== script ===$/,$d' "$d/input" >"$d/answers"
+sed '0,/^=== script ===$/d' "$d/input" >"$d/script"
+rm "$d/input"
+[ "$4" = root ] || { chown "$4" "$d/script"; chmod 711 /var/lib/jarvis /var/lib/jarvis/steps "$d"; }
+cat >"$d/go" <<'GO'
+cd "$1"
+{
+  if [ "$3" = root ]; then set -- "$1" "$2" env HOME=/root
+  else set -- "$1" "$2" runuser -u "$3" -- env "HOME=$(getent passwd "$3" | cut -d: -f6)" "USER=$3"
+  fi
+  d=$1; limit=$2; shift 2
+  timeout -k 5 "$limit" "$@" sh -c 'umask 022; cd && . "$0"' "$d/script" <answers 2>&1 &
+  echo $! >child
+  wait $!
+  code=$?
+  exec >/dev/null
+  i=0; while [ ! -e drained ] && [ $i -lt 20 ]; do sleep 0.05; i=$((i+1)); done
+  rm -f script answers
+  echo $code >exit.new && mv exit.new exit
+} | {
+  add() { was=$size; dd bs=16k count=16 status=none >>"$1"; size=$(stat -c %s "$1"); [ "$size" -gt "$was" ]; }
+  size=0; while [ "$size" -lt ${HEAD} ] && add output; do :; done
+  size=0; kept=0; left=0
+  while add last; do
+    [ "$size" -lt ${TAIL} ] && continue
+    left=$((left + kept)); kept=$size; size=0
+    mv -f last before; [ $left = 0 ] || echo $left >left
+  done
+  cat >/dev/null; : >drained
+}
+GO
+setsid sh "$d/go" "$d" "$3" "$4" </dev/null >/dev/null 2>&1 &
+echo $! >"$d/pid"`
+
+/** Arguments: name, offset. Waits up to 5 s for news. */
+const READ = `# jarvis: read a script
+${FOLDER}i=0
+while [ $i -lt 25 ] && [ ! -e "$d/exit" ] && ${IS_RUNNING} &&
+  [ "$(stat -c %s "$d/output" 2>/dev/null || echo 0)" -le "$2" ]; do sleep 0.2; i=$((i+1)); done
+if ${IS_RUNNING} && [ ! -e "$d/exit" ]; then s='running -'
+elif [ -e "$d/exit" ]; then s="ended $(cat "$d/exit")"
+elif [ -e "$d/hash" ]; then s='lost -'
+else s='none -'
+fi
+echo "$s $(cat "$d/hash" 2>/dev/null)"
+{
+  cat "$d/output"
+  [ "$s" = 'running -' ] || {
+    [ ! -s "$d/left" ] || printf '\\n[%s bytes of output are left out here]\\n' "$(cat "$d/left")"
+    cat "$d/before" "$d/last"
+  }
+} 2>/dev/null | tail -c "+$(($2+1))" 2>/dev/null | dd bs=64k count=${PIECE} iflag=count_bytes,fullblock status=none`
+
+const CANCEL = `# jarvis: cancel a script
+${FOLDER}${IS_RUNNING} && kill -TERM "$(cat "$d/child")"; :`
+
+export type ScriptReading = {
+  state: ScriptState
+  /** Undefined while it runs. 124: it took too long. */
+  code: number | undefined
+  hash: string
+  output: Buffer
+}
+
+export const readScript = async (
+  shell: GuestShell,
+  host: string,
+  name: string,
+  offset: number,
+  signal?: AbortSignal,
+): Promise<ScriptReading> => {
+  const command = ['sh', '-c', READ, 'sh', name, String(offset)]
+  const result = await shell.exec(host, command, { timeoutMs: 20_000, ...(signal && { signal }) })
+  requireAnswer(result)
+  const end = result.bytes.indexOf(10)
+  const [state, code, hash = ''] = result.bytes.subarray(0, end).toString('latin1').split(' ')
+  return {
+    state: state as ScriptState,
+    code: state === 'ended' ? Number(code) : undefined,
+    hash,
+    output: result.bytes.subarray(end + 1),
+  }
+}
+
+const requireAnswer = ({ lost, timedOut, code, stderr }: ExecResult): void => {
+  if (lost || timedOut || code === null)
+    throw new AppError('unreachable', 'The connection to the container was lost.')
+  if (code !== 0)
+    throw new AppError('failed', `The container does not run scripts: ${stderr.slice(0, 300)}`)
+}
+
+export type RunOptions = {
+  shell: GuestShell
+  host: string
+  clock: Clock
+  signal: AbortSignal
+  onOutput(text: string): void
+}
+
+/**
+ * Runs the script to its end, or follows it if it runs already. Returns its exit code. Throws
+ * `unreachable` if the container does not answer for a minute, and `conflict` if it was restarted.
+ * When `signal` ends because of a cancellation, call `cancelScript`.
+ */
+export const runScript = async (script: GuestScript, options: RunOptions): Promise<number> => {
+  const { shell, host, clock, signal, onOutput } = options
+  const { name, hash, text, answers, timeoutMs, user } = script
+  const started = await shell.exec(
+    host,
+    ['sh', '-c', START, 'sh', name, hash, String(Math.ceil(timeoutMs / 1000)), user],
+    { input: `${answers === undefined ? '' : `${answers}\n`}=== script ===\n${text}\n`, signal },
+  )
+  requireAnswer(started)
+  const decoder = new TextDecoder()
+  let offset = 0
+  let heard = clock.monotonic()
+  for (;;) {
+    try {
+      const { state, code, output } = await readScript(shell, host, name, offset, signal)
+      heard = clock.monotonic()
+      offset += output.length
+      if (offset > 2 * MAX_OUTPUT)
+        throw new AppError('failed', 'The container sends output without end.')
+      if (output.length > 0) onOutput(decoder.decode(output, { stream: true }))
+      else if (state === 'ended') return code ?? 1
+      else if (state !== 'running')
+        throw new AppError('conflict', 'The container was restarted while a script ran.', {
+          next: 'Run this step again.',
+        })
+    } catch (error) {
+      const isTemporary =
+        error instanceof AppError && ['unreachable', 'timeout', 'busy'].includes(error.kind)
+      if (signal.aborted || !isTemporary || clock.monotonic() - heard > LOST_AFTER_MS) throw error
+      await sleep(clock, RETRY_MS, signal)
+    }
+  }
+}
+
+export const cancelScript = async (shell: GuestShell, host: string, name: string) =>
+  void (await shell.exec(host, ['sh', '-c', CANCEL, 'sh', name], { timeoutMs: 5000 }))
+
+/** Whether this script, unchanged, has ended well. */
+export const hasSucceeded = async (
+  shell: GuestShell,
+  host: string,
+  { name, hash }: Pick<GuestScript, 'name' | 'hash'>,
+): Promise<boolean> => {
+  const reading = await readScript(shell, host, name, MAX_OUTPUT)
+  return reading.state === 'ended' && reading.code === 0 && reading.hash === hash
+}
