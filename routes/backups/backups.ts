@@ -17,7 +17,7 @@ import { coveredBy, proposeHour } from '../../lib/jobs/backups/due-tests.ts'
 import type { TestStore } from '../../lib/jobs/backups/test-store.ts'
 import { FIRST_VMID } from '../../lib/jobs/backups/vmids.ts'
 import { covers, type Scope } from '../../lib/safety/accounts/auth.ts'
-import { whyTestsPause } from '../../lib/tools/restores/scheduled.ts'
+import { whyTestsPause } from '../../lib/tools/backups/scheduled.ts'
 import { serversFold } from '../../views/backup-servers/servers.ts'
 import type { DeletedRow } from '../../views/backups/deleted.ts'
 import {

@@ -5,7 +5,7 @@ import { WAS_CUT } from '../../llm/answer.ts'
 import type { Llm } from '../../llm/llm.ts'
 import type { RoutingRequest } from '../../llm/router.ts'
 import type { Failure, LlmRequest, Stop, ToolCall } from '../../llm/types.ts'
-import { scriptShape } from '../../tools/changes/script.ts'
+import { scriptShape } from '../../tools/trials/script.ts'
 import {
   type Diagnosis,
   isFile,

@@ -7,7 +7,6 @@ import type { JudgedApplication } from '../../cluster/applications/types.ts'
 import { describePlace, machineKey } from '../../cluster/machine.ts'
 import { readRuns } from '../../jobs/trials/services.ts'
 import type { TierRule } from '../../safety/tiers.ts'
-import { prepareChange } from '../changes/prepare.ts'
 import {
   defineActionTool,
   type Plan,
@@ -19,6 +18,7 @@ import { keyOfArgs, machineInput } from '../inside/machine-input.ts'
 import { type ReachedMachine, reachMachine } from '../inside/reach.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
+import { prepareChange } from '../trials/prepare.ts'
 import { describeEffect, findApplication } from './find.ts'
 
 const requireAllParts = ({ name, parts }: JudgedApplication, machine: ReachedMachine): void => {

@@ -6,13 +6,13 @@ import { describePowers, FIX_MINUTES, FIX_USD } from '../../base/tools/model-per
 import { paths } from '../../base/urls.ts'
 import { seeGuest } from '../../jobs/steps/guest-mark.ts'
 import { planWholeGuest } from '../../jobs/trials/script/plan.ts'
-import { planReturn } from '../changes/revert-return.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { jobRequester } from '../environments/target.ts'
 import { vmidInput } from '../guests/target.ts'
 import { reachGuest } from '../inside/reach.ts'
 import { ADMIN_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
+import { planReturn } from '../trials/revert-return.ts'
 import { pagesOf } from './pages.ts'
 
 const MOST_USD = 20

@@ -16,9 +16,9 @@ import { whyNoDeletion } from '../../jobs/steps/zfs-losses.ts'
 import type { GuestUpdate } from '../../jobs/updates/guest-notes.ts'
 import { type Package, whyNoUpdate } from '../../jobs/updates/packages.ts'
 import type { UpdateResult } from '../../jobs/updates/results.ts'
+import { planBackup } from '../backups/plan-backup.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { guestTarget } from '../guests/target.ts'
-import { planBackup } from '../restores/plan-backup.ts'
 import { clusterJobsOf } from '../start-job.ts'
 
 const AT_ONCE = 4

@@ -14,9 +14,9 @@ import { refuseLoss } from '../../jobs/trials/versions/data.ts'
 import { describeGoingBack, whyNotOldImages } from '../../jobs/updates/images/old-images.ts'
 import type { Image } from '../../jobs/updates/images/types.ts'
 import { keepsOldImages } from '../../jobs/updates/probation/store.ts'
+import { LEAVES_GUEST_ALONE } from '../backups/find-backups.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
-import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 
 /** `sha256:` and twelve digits, as Docker shortens ids. */

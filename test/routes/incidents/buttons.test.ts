@@ -24,7 +24,7 @@ import {
 } from '../../../lib/incidents/problems/registry.ts'
 import { inputOf } from '../../../lib/incidents/repairs/plan.ts'
 import { runbooks } from '../../../lib/runbooks/registry.ts'
-import { runDueTests } from '../../../lib/tools/restores/scheduled.ts'
+import { runDueTests } from '../../../lib/tools/backups/scheduled.ts'
 import { person } from '../../support/actions.ts'
 import {
   addChecks,

@@ -11,7 +11,7 @@ import {
 import { covers } from '../../../../lib/jobs/updates/schedule/bounds.ts'
 import { createRights } from '../../../../lib/safety/accounts/rights.ts'
 import { roleToApprove } from '../../../../lib/tools/approvers.ts'
-import { reportSkippedTests, runDueTests } from '../../../../lib/tools/restores/scheduled.ts'
+import { reportSkippedTests, runDueTests } from '../../../../lib/tools/backups/scheduled.ts'
 import { jobSuite } from '../../../support/job-scene.ts'
 
 const { test, open } = jobSuite('approved schedules')

@@ -18,6 +18,7 @@ import { refuse } from '../../jobs/trials/run.ts'
 import { toOwner } from '../../jobs/trials/services.ts'
 import { identifyChanges, isContested } from '../../jobs/trials/taken-back.ts'
 import type { InGuest, Planned, Start, TrialRequest } from '../../jobs/trials/types.ts'
+import { findBackups } from '../backups/find-backups.ts'
 import {
   type OnBehalfOf,
   type Plan,
@@ -27,7 +28,6 @@ import {
 } from '../define-tool.ts'
 import type { MachineArgs } from '../inside/machine-input.ts'
 import { reachMachine, requireApplication } from '../inside/reach.ts'
-import { findBackups } from '../restores/find-backups.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 import { planReturn } from './revert-return.ts'
 
