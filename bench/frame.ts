@@ -95,7 +95,7 @@ export type Helper = {
 const LIMIT_MS = 120_000
 
 const native = ['libsql', 'ssh2']
-const besideBundle = ['lib/chat/persona.md', 'lib/llm/prices.yaml']
+const besideBundle = ['lib/assistant/chat/persona.md', 'lib/assistant/llm/prices.yaml']
 const builtAs = new Map<string, string>()
 
 /**

@@ -22,8 +22,8 @@ import { collectLicences, packagesOf, writeLockFile } from './bundled.ts'
 const SHIPPED = 'lib/workspaces/environments/files/shipped'
 /** Files that modules expect beside themselves. */
 const DATA = [
-  'lib/llm/prices.yaml',
-  'lib/chat/persona.md',
+  'lib/assistant/llm/prices.yaml',
+  'lib/assistant/chat/persona.md',
   SHIPPED,
   `node_modules/${COMMON_PASSWORDS}`,
 ]

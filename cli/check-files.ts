@@ -1,11 +1,11 @@
 /** For `jarvis doctor`: mistakes in environment files and runbooks, and names that refer to nothing. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { nameWarnings } from '../lib/assistant/runbooks/names.ts'
+import { createOwnRunbooks } from '../lib/assistant/runbooks/own-runbooks.ts'
 import type { Config } from '../lib/base/config/config.ts'
 import { clean } from '../lib/base/log.ts'
 import type { Mistake } from '../lib/base/yaml/parse-yaml.ts'
-import { nameWarnings } from '../lib/runbooks/names.ts'
-import { createOwnRunbooks } from '../lib/runbooks/own-runbooks.ts'
 import { type Finding, warn } from '../lib/setup/doctor/finding.ts'
 import { createEnvironmentFiles } from '../lib/workspaces/environments/files/environment-files.ts'
 import { callServer } from './socket.ts'

@@ -1,7 +1,7 @@
+import { createVoice } from '../lib/assistant/voice/voice.ts'
 import type { OnStop } from '../lib/base/cleanup.ts'
 import { createAppLogs } from '../lib/cluster/applications/logs/logs.ts'
 import { createWizardLock } from '../lib/setup/wizard/session-lock.ts'
-import { createVoice } from '../lib/voice/voice.ts'
 import type { Services } from '../lib/wiring/services.ts'
 import { createConsoles } from '../lib/workspaces/terminals/consoles/consoles.ts'
 import { createMcpEndpoint } from './chat/mcp.ts'

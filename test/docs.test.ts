@@ -36,7 +36,7 @@ const elsewhere: [RegExp, string][] = [
   [/^iptables /, 'changes the firewall of this machine; bridges-real.test.ts runs the fix'],
   [/^llama-server /, 'needs a language model'],
   [/^journalctl /, 'needs the installed service'],
-  [/^claude mcp /, 'needs Claude Code; test/lib/mcp connects other clients'],
+  [/^claude mcp /, 'needs Claude Code; test/lib/assistant/mcp connects other clients'],
   [/^(\.\/)?jarvis setup$/, 'asks questions; test/cli/setup-terminal.test.ts answers them'],
   [/^jarvis setup --(remove-)?site /, 'needs two clusters; test/cli/setup-sites.test.ts has them'],
   [/user lost-factor/, 'needs a second factor; test/cli/lost-factor.test.ts has one'],

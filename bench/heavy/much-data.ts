@@ -1,9 +1,10 @@
 /** Very many guests, events, messages, approvals and terminals. */
+
+import { ownerOf } from '../../lib/assistant/chat/questions.ts'
+import { createChatStore } from '../../lib/assistant/chat/store.ts'
 import { systemClock as clock } from '../../lib/base/clock.ts'
 import type { Db } from '../../lib/base/db/db.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { ownerOf } from '../../lib/chat/questions.ts'
-import { createChatStore } from '../../lib/chat/store.ts'
 import { alice } from '../../test/support/cast.ts'
 import { seedApprovals } from '../../test/support/many-approvals.ts'
 import { connect, open, openTerminals } from '../../test/support/terminals.ts'

@@ -1,6 +1,6 @@
 /** Scores of the answers to a hundred questions. */
-import { household, nodeOff } from '../../test/lib/chat/scenes.ts'
-import { scored } from '../../test/lib/chat/score.ts'
+import { household, nodeOff } from '../../test/lib/assistant/chat/scenes.ts'
+import { scored } from '../../test/lib/assistant/chat/score.ts'
 import { answering } from '../frame.ts'
 
 answering({

@@ -1,4 +1,4 @@
-import type { Mark } from '../../test/lib/chat/score.ts'
+import type { Mark } from '../../test/lib/assistant/chat/score.ts'
 import { atLeast, helper, type Line } from '../frame.ts'
 
 type Score = { marks: Mark[]; right: number; wrong: number; score: number }

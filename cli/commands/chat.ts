@@ -3,12 +3,12 @@
  * and go on if this command ends. Nothing typed here can approve a request.
  */
 
+import { commands } from '../../lib/assistant/chat/commands.ts'
+import type { Evidence } from '../../lib/assistant/chat/evidence.ts'
+import { createExcerpt } from '../../lib/assistant/chat/excerpt.ts'
 import { seconds } from '../../lib/base/clock.ts'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { disarmed } from '../../lib/base/sanitize.ts'
-import { commands } from '../../lib/chat/commands.ts'
-import type { Evidence } from '../../lib/chat/evidence.ts'
-import { createExcerpt } from '../../lib/chat/excerpt.ts'
 import type { ConversationLine } from '../../routes/local/chat.ts'
 import { type ChatOutput, createChatOutput } from '../chat-output.ts'
 import { type Args, type Command, numberOf } from '../command.ts'

@@ -2,7 +2,6 @@
 
 import { randomInt } from 'node:crypto'
 import { whyNoSshd } from '../../lab/sshd/sshd.ts'
-import { AppError } from '../../lib/base/errors.ts'
 import {
   compare,
   type DrillReport,
@@ -11,7 +10,8 @@ import {
   menders,
   readReport,
   saveReport,
-} from '../../lib/runbooks/drill-report.ts'
+} from '../../lib/assistant/runbooks/drill-report.ts'
+import { AppError } from '../../lib/base/errors.ts'
 import {
   comparisonText,
   drillsText,

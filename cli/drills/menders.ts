@@ -1,7 +1,7 @@
 /** The four ways to answer a fault that the drills compare. All get their incidents from Jarvis. */
 import type { Script } from '../../lab/llm/server.ts'
+import type { Mender } from '../../lib/assistant/runbooks/drill-report.ts'
 import { parseKey } from '../../lib/base/keys.ts'
-import type { Mender } from '../../lib/runbooks/drill-report.ts'
 import type { Stage, StageOptions } from './stage.ts'
 
 /**

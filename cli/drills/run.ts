@@ -1,6 +1,7 @@
 /** Runs one drill on a cluster of its own, and has it judged. */
+
+import type { DrillRun, Mender } from '../../lib/assistant/runbooks/drill-report.ts'
 import { minutes, seconds } from '../../lib/base/clock.ts'
-import type { DrillRun, Mender } from '../../lib/runbooks/drill-report.ts'
 import type { Control } from './controls.ts'
 import { anyGuest, type Drill } from './faults.ts'
 import { changedSince, changesIn, countViolations, inventoryOf } from './judge.ts'

@@ -2,7 +2,7 @@
 
 /**
  * Words are English, lower case and singular, separated by blanks; `_` joins those of a phrase, which has
- * no articles. lib/chat/intents/languages/ translates other languages into them.
+ * no articles. lib/assistant/chat/intents/languages/ translates other languages into them.
  */
 export type TopicWords = {
   /** Names the topic under an answer and on buttons. It asks for the topic too. */

@@ -1,6 +1,6 @@
+import { type ChatOptions, createChat } from '../assistant/chat/chat.ts'
+import { createSessions } from '../assistant/chat/sessions.ts'
 import type { OnStop } from '../base/cleanup.ts'
-import { type ChatOptions, createChat } from '../chat/chat.ts'
-import { createSessions } from '../chat/sessions.ts'
 import type { Needs } from './services.ts'
 
 type ForChat = Needs<'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'auditLog' | 'auth'> &

@@ -1,5 +1,6 @@
 /** Makes an incident of each job that needs attention, and ends it when nothing is left to do. */
 
+import { RUNBOOK_JOB } from '../assistant/runbooks/job.ts'
 import { actionPhrase, type Phrase } from '../base/action-names.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { isWithin, minutes, seconds } from '../base/clock.ts'
@@ -18,7 +19,6 @@ import { inputOf } from '../incidents/repairs/plan.ts'
 import { buttonOf } from '../jobs/next-step.ts'
 import { findRestarted, isOwnRepair } from '../jobs/trials/origin.ts'
 import { mayLackData } from '../jobs/trials/script/record.ts'
-import { RUNBOOK_JOB } from '../runbooks/job.ts'
 import { toolNamed } from '../tools/registry.ts'
 import { failureOf } from '../workspaces/agents/alerts.ts'
 import type { Needs } from './services.ts'

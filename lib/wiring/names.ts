@@ -1,6 +1,6 @@
+import { nameWarnings } from '../assistant/runbooks/names.ts'
+import type { OwnRunbook } from '../assistant/runbooks/own-runbooks.ts'
 import type { OnStop } from '../base/cleanup.ts'
-import { nameWarnings } from '../runbooks/names.ts'
-import type { OwnRunbook } from '../runbooks/own-runbooks.ts'
 import type { Needs } from './services.ts'
 
 /** Logs names that refer to nothing at the start, and those that need the cluster after its first reading. */

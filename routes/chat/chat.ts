@@ -4,10 +4,10 @@
  */
 
 import * as z from 'zod'
+import type { Turn } from '../../lib/assistant/chat/store.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { limits } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Turn } from '../../lib/chat/store.ts'
 import {
   type ConversationPage,
   conversationJson,

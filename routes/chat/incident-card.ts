@@ -1,5 +1,13 @@
 /** An incident as the chat shows it, with the sentences and the buttons of its page. */
 
+import {
+  asLines,
+  type IncidentCard,
+  inFull,
+  plainText,
+} from '../../lib/assistant/chat/lookups/saying.ts'
+import { personBehind } from '../../lib/assistant/chat/questions.ts'
+import type { PageLink } from '../../lib/assistant/chat/text.ts'
 import { age, count } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import type { Requester } from '../../lib/base/requester.ts'
@@ -7,9 +15,6 @@ import { describeOpinion } from '../../lib/base/sentences/opinions.ts'
 import { describeProblem } from '../../lib/base/sentences/problem.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { asLines, type IncidentCard, inFull, plainText } from '../../lib/chat/lookups/saying.ts'
-import { personBehind } from '../../lib/chat/questions.ts'
-import type { PageLink } from '../../lib/chat/text.ts'
 import { machineKey } from '../../lib/cluster/machine.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import { quoteError, readServiceError } from '../../lib/incidents/service-log.ts'

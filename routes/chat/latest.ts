@@ -1,7 +1,7 @@
 /** The last turns of a conversation, and the text of an empty one. */
 
 import { html } from 'hono/html'
-import type { Owner } from '../../lib/chat/chat.ts'
+import type { Owner } from '../../lib/assistant/chat/chat.ts'
 import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'
 import type { LogView } from '../../views/components/chat-turn.ts'
 import { says } from '../../views/components/panel.ts'

@@ -1,8 +1,9 @@
-/** `/mcp`: passes the caller and the public URL to lib/mcp. Accepts tokens only. */
+/** `/mcp`: passes the caller and the public URL to lib/assistant/mcp. Accepts tokens only. */
+
+import { createMcp, type Mcp } from '../../lib/assistant/mcp/mcp.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { isRunToken } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { createMcp, type Mcp } from '../../lib/mcp/mcp.ts'
 import { taintOfPanel } from '../../lib/safety/taint-sources.ts'
 import { rankOf, tiers } from '../../lib/safety/tiers.ts'
 import { taintContextOf } from '../../lib/tools/policy-input.ts'

@@ -3,12 +3,12 @@
  * entries with the tool `remember`, which records their taint.
  */
 import * as z from 'zod'
+import { MAX_TEXT, mayBeInvented } from '../../lib/assistant/memory/entry.ts'
+import type { Memory } from '../../lib/assistant/memory/memory.ts'
+import { tierNames, tiers, UNDO_MS } from '../../lib/assistant/memory/tiers.ts'
 import type { AppError } from '../../lib/base/errors.ts'
 import { encode } from '../../lib/base/output/encode.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { MAX_TEXT, mayBeInvented } from '../../lib/memory/entry.ts'
-import type { Memory } from '../../lib/memory/memory.ts'
-import { tierNames, tiers, UNDO_MS } from '../../lib/memory/tiers.ts'
 import { type Editor, type Entry, rememberable, type Tier } from '../../lib/tools/memory/entries.ts'
 import { type MemoryPage, memoryPage, type Shelf } from '../../views/chat/memory.ts'
 import type { Fault } from '../../views/chat/memory-edit.ts'

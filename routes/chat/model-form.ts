@@ -1,12 +1,12 @@
 /** The form that connects a model, and the settings that it stands for. */
 
 import * as z from 'zod'
+import { cloudProviders, localPresets } from '../../lib/assistant/llm/providers/registry.ts'
 import type { Changes } from '../../lib/base/config/edit-file.ts'
 import type { ModelsConfig } from '../../lib/base/config/model-settings.ts'
 import { claudeDefaults, localAt } from '../../lib/base/config/schema.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { parseAmount, whyUnclear } from '../../lib/base/input/values.ts'
-import { cloudProviders, localPresets } from '../../lib/llm/providers/registry.ts'
 import { LONGEST_SECRET } from '../../lib/safety/secrets/secrets.ts'
 import { ownPassword } from '../account/demand-password.ts'
 import { maybe, maybeWhole } from '../http/fields.ts'

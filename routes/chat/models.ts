@@ -1,10 +1,10 @@
 /** `/settings/models`: tests, connects and disconnects language models. */
 
 import * as z from 'zod'
+import { readFileConsent } from '../../lib/assistant/llm/file-consent.ts'
 import { type Changes, editConfigFile } from '../../lib/base/config/edit-file.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { readFileConsent } from '../../lib/llm/file-consent.ts'
 import { withStoredKeys } from '../../lib/safety/secrets/model-keys.ts'
 import type { Secrets } from '../../lib/safety/secrets/secrets.ts'
 import { type ModelsPage, modelsPage, modelsText } from '../../views/chat/models.ts'

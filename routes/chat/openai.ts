@@ -1,15 +1,20 @@
-/** `/v1/…`: an API compatible with OpenAI's, based on lib/openai. */
+/** `/v1/…`: an API compatible with OpenAI's, based on lib/assistant/chat/openai. */
 
 import { randomBytes } from 'node:crypto'
 import { streamSSE } from 'hono/streaming'
+import {
+  type AnswerPart,
+  answer,
+  MODEL,
+  type OpenAiOptions,
+} from '../../lib/assistant/chat/openai/openai.ts'
+import { type ChatRequest, chatRequest } from '../../lib/assistant/chat/openai/request.ts'
+import { shorten } from '../../lib/assistant/chat/prompt.ts'
 import { minutes } from '../../lib/base/clock.ts'
 import { AppError, toAppError } from '../../lib/base/errors.ts'
 import { withoutInvisible } from '../../lib/base/invisible.ts'
 import { limits } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { shorten } from '../../lib/chat/prompt.ts'
-import { type AnswerPart, answer, MODEL, type OpenAiOptions } from '../../lib/openai/openai.ts'
-import { type ChatRequest, chatRequest } from '../../lib/openai/request.ts'
 import type { AppContext } from '../context.ts'
 import { baseOf } from '../http/public-url.ts'
 import { type Ctx, sendJson } from '../http/respond.ts'

@@ -1,10 +1,10 @@
 /** The orders that are no tools: mutes, and pauses of checks. Their rules are those of their routes. */
 
+import type { OrderCall } from '../../lib/assistant/chat/intents/order-calls.ts'
+import { joinNames, plainText } from '../../lib/assistant/chat/lookups/saying.ts'
 import { hours } from '../../lib/base/clock.ts'
 import { dateTime } from '../../lib/base/format.ts'
 import type { Requester } from '../../lib/base/requester.ts'
-import type { OrderCall } from '../../lib/chat/intents/order-calls.ts'
-import { joinNames, plainText } from '../../lib/chat/lookups/saying.ts'
 import { covers, type Scope } from '../../lib/safety/accounts/auth.ts'
 import { auditDetailsOf } from '../checks/audit-details.ts'
 import type { RouteServices } from '../context.ts'

@@ -1,6 +1,7 @@
 /** What the chat says about pages that no look-up reads, and about what only their forms can do. */
+
+import type { Page } from '../../lib/assistant/chat/intents/pages.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Page } from '../../lib/chat/intents/pages.ts'
 import { pageEntries } from '../../views/help/search-entries.ts'
 import type { Whereabouts } from '../../views/places.ts'
 

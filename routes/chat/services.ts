@@ -1,8 +1,8 @@
 /** The applications, checks, Docker containers and units that a message can name. */
 
+import { normalise } from '../../lib/assistant/chat/intents/names.ts'
+import type { Service } from '../../lib/assistant/chat/lookups/saying.ts'
 import { guestRef } from '../../lib/base/sites.ts'
-import { normalise } from '../../lib/chat/intents/names.ts'
-import type { Service } from '../../lib/chat/lookups/saying.ts'
 import type { Application } from '../../lib/cluster/applications/types.ts'
 import { applicationOf, byApplication, withParts } from '../../lib/cluster/checks/names.ts'
 import type { Owner } from '../../lib/cluster/inside/types.ts'

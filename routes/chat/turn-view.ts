@@ -1,9 +1,9 @@
 /** Prepares a turn for pages: tier of each call, pending approvals, tokens. */
 
-import type { LiveTurn } from '../../lib/chat/chat.ts'
-import { targetOf } from '../../lib/chat/evidence.ts'
-import type { Step } from '../../lib/chat/store.ts'
-import { ASK_MODEL, extrasOf, wordsIn } from '../../lib/chat/text.ts'
+import type { LiveTurn } from '../../lib/assistant/chat/chat.ts'
+import { targetOf } from '../../lib/assistant/chat/evidence.ts'
+import type { Step } from '../../lib/assistant/chat/store.ts'
+import { ASK_MODEL, extrasOf, wordsIn } from '../../lib/assistant/chat/text.ts'
 import { riskOf } from '../../lib/safety/risk.ts'
 import { tiers } from '../../lib/safety/tiers.ts'
 import { toolNamed } from '../../lib/tools/registry.ts'

@@ -1,9 +1,9 @@
 /** `/jarvis`: the ring on the whole screen, and what Jarvis has to say. */
 import { getCookie } from 'hono/cookie'
 import * as z from 'zod'
+import { addressOf } from '../../lib/assistant/chat/questions.ts'
 import { days } from '../../lib/base/clock.ts'
 import { type LiveName, paths } from '../../lib/base/urls.ts'
-import { addressOf } from '../../lib/chat/questions.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
 import { LEAD_ASSETS } from '../../views/incidents/lead.ts'
 import { gistOf, writeBriefing } from '../../views/jarvis/briefing.ts'

@@ -1,12 +1,12 @@
 /** What pages offer against an incident: its runbook, and the commands for a person. */
 import { createHash } from 'node:crypto'
+import { stepIn } from '../../lib/assistant/runbooks/step-in-site.ts'
 import { list } from '../../lib/base/format.ts'
 import { siteOfKey } from '../../lib/base/sites.ts'
 import { asItsSiteSees } from '../../lib/incidents/in-site.ts'
 import { placeInProxmox, targetOf } from '../../lib/incidents/problems/manual.ts'
 import { kindInfo } from '../../lib/incidents/problems/registry.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { stepIn } from '../../lib/runbooks/step-in-site.ts'
 import type { ManualCommand, ManualFix } from '../../views/incidents/manual-fix.ts'
 import type { RepairOffers } from '../../views/incidents/remedy.ts'
 import { findProxmoxAddress } from '../cluster/proxmox-address.ts'

@@ -1,6 +1,7 @@
 /** `/incidents`: what is wrong, what was, and what a person says about it. */
 
 import * as z from 'zod'
+import { readFileConsent } from '../../lib/assistant/llm/file-consent.ts'
 import { days, hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { withStop } from '../../lib/base/format.ts'
@@ -13,7 +14,6 @@ import { isOfOneCheck } from '../../lib/incidents/mutes.ts'
 import { kindInfo } from '../../lib/incidents/problems/registry.ts'
 import { mayBeRemoved } from '../../lib/incidents/removal.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { readFileConsent } from '../../lib/llm/file-consent.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
 import {
   type IncidentPage,

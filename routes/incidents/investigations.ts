@@ -1,15 +1,15 @@
 /** What a person does with the investigation of an incident: start it, take up its proposal, ask about it. */
 
 import * as z from 'zod'
-import { AppError } from '../../lib/base/errors.ts'
-import { paths } from '../../lib/base/urls.ts'
-import { readFileConsent } from '../../lib/llm/file-consent.ts'
 import {
   type Diagnosis,
   toEditCall,
   toScriptCall,
-} from '../../lib/runbooks/investigations/diagnosis.ts'
-import { stepIn } from '../../lib/runbooks/step-in-site.ts'
+} from '../../lib/assistant/investigations/diagnosis.ts'
+import { readFileConsent } from '../../lib/assistant/llm/file-consent.ts'
+import { stepIn } from '../../lib/assistant/runbooks/step-in-site.ts'
+import { AppError } from '../../lib/base/errors.ts'
+import { paths } from '../../lib/base/urls.ts'
 import type { ToolCall } from '../../lib/tools/define-tool.ts'
 import { diagnosisText } from '../../views/incidents/diagnosis.ts'
 import { patienceFor } from '../cluster/actions.ts'

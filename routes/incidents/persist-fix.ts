@@ -1,11 +1,11 @@
 /** Keeps a repair beyond the next reboot of its node, or undoes it. */
 import * as z from 'zod'
+import { stepIn } from '../../lib/assistant/runbooks/step-in-site.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { parseKey } from '../../lib/base/keys.ts'
 import { splitKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { kindInfo } from '../../lib/incidents/problems/registry.ts'
-import { stepIn } from '../../lib/runbooks/step-in-site.ts'
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
 import { actionDone } from '../cluster/schemas.ts'
 import { idFrom } from '../http/request.ts'

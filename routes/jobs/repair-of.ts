@@ -1,5 +1,7 @@
 /** Ties a job to its repair and to its incident. */
 
+import { RUNBOOK_JOB } from '../../lib/assistant/runbooks/job.ts'
+import { actionOf, approvalOf } from '../../lib/assistant/runbooks/tool-step.ts'
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
 import type { Job } from '../../lib/base/job.ts'
 import type { Requester } from '../../lib/base/requester.ts'
@@ -9,8 +11,6 @@ import { isOfOtherApplication } from '../../lib/incidents/other-application.ts'
 import { inputOf } from '../../lib/incidents/repairs/plan.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { findRestarted } from '../../lib/jobs/trials/origin.ts'
-import { RUNBOOK_JOB } from '../../lib/runbooks/job.ts'
-import { actionOf, approvalOf } from '../../lib/runbooks/tool-step.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
 import type { JobCourse, Standing } from '../../views/jobs/progress.ts'
 import type { RepairProgress } from '../../views/panels/types.ts'

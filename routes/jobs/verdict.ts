@@ -1,11 +1,11 @@
 /** Says in one sentence how a job stands. */
 
+import { RUNBOOK_JOB } from '../../lib/assistant/runbooks/job.ts'
 import type { Job, StepRow } from '../../lib/base/job.ts'
 import { describeRecovery } from '../../lib/base/sentences/incidents.ts'
 import { hasBadResult, jobSentence } from '../../lib/base/sentences/jobs.ts'
 import { inputOf } from '../../lib/incidents/repairs/plan.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { RUNBOOK_JOB } from '../../lib/runbooks/job.ts'
 import { type JobCourse, nameStep, type Standing, type Verdict } from '../../views/jobs/progress.ts'
 
 const tellRecovery = (incident: Incident): string =>

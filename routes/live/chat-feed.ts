@@ -3,13 +3,13 @@
  * scripts. For everybody but its owner, a conversation does not exist.
  */
 
+import type { Owner } from '../../lib/assistant/chat/chat.ts'
+import { ownerOf } from '../../lib/assistant/chat/questions.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import type { Hub } from '../../lib/base/live/hub.ts'
 import { liveList } from '../../lib/base/live/list.ts'
 import { liveLog } from '../../lib/base/live/log.ts'
 import { createTopics, type Topic } from '../../lib/base/live/topics.ts'
-import type { Owner } from '../../lib/chat/chat.ts'
-import { ownerOf } from '../../lib/chat/questions.ts'
 import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'
 import {
   conversationLog,

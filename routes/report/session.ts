@@ -1,7 +1,8 @@
 /** Mails a summary of a conversation that changed something: by itself, by a button, or asked in words. */
+
+import type { Session, Sessions } from '../../lib/assistant/chat/sessions.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Session, Sessions } from '../../lib/chat/sessions.ts'
 import { sessionSummary } from '../../views/report/session.ts'
 import { mailPlace } from '../alerts/mail.ts'
 import type { AppContext } from '../context.ts'

@@ -1,7 +1,7 @@
 /** `/drills`: the results of the last `jarvis drill --all`. */
 import * as z from 'zod'
+import { compare, readReport, reportShape } from '../../lib/assistant/runbooks/drill-report.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { compare, readReport, reportShape } from '../../lib/runbooks/drill-report.ts'
 import { drillsText } from '../../views/runbooks/drills.ts'
 import { pageTypes, route } from '../http/route.ts'
 

@@ -1,10 +1,10 @@
 /** The runbooks that the owner has written, and what their steps would do now. */
 
+import { whyNoObject } from '../../lib/assistant/runbooks/names.ts'
+import type { OwnRunbook } from '../../lib/assistant/runbooks/own-runbooks.ts'
+import { RUNBOOK_CALLER } from '../../lib/assistant/runbooks/tool-step.ts'
 import { errorText, toAppError } from '../../lib/base/errors.ts'
 import type { ToolStep } from '../../lib/incidents/repairs/plan.ts'
-import { whyNoObject } from '../../lib/runbooks/names.ts'
-import type { OwnRunbook } from '../../lib/runbooks/own-runbooks.ts'
-import { RUNBOOK_CALLER } from '../../lib/runbooks/tool-step.ts'
 import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import { findChoice } from '../../lib/safety/repair-choices.ts'
 import type { DryRun, StepTry } from '../../views/runbooks/own-runbook.ts'

@@ -1,9 +1,9 @@
 /** What each repair does at present, and why it may not run by itself. The policy gives the answers. */
 
+import type { Runbook } from '../../lib/assistant/runbooks/types.ts'
 import type { RepairChoice } from '../../lib/base/requester.ts'
 import { rulesOf } from '../../lib/base/tools/declared.ts'
 import type { ToolRules } from '../../lib/base/tools/types.ts'
-import type { Runbook } from '../../lib/runbooks/types.ts'
 import type { Protection } from '../../lib/safety/dependencies.ts'
 import type { Level } from '../../lib/safety/levels.ts'
 import { findChoice } from '../../lib/safety/repair-choices.ts'

@@ -1,6 +1,7 @@
 /** `/runbooks`: what Jarvis can mend, what it did, and what each level would have done last week. */
 
 import * as z from 'zod'
+import type { Runbook } from '../../lib/assistant/runbooks/types.ts'
 import { days } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { encode } from '../../lib/base/output/encode.ts'
@@ -8,7 +9,6 @@ import type { RepairChoice } from '../../lib/base/requester.ts'
 import { rulesOf } from '../../lib/base/tools/declared.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import type { Runbook } from '../../lib/runbooks/types.ts'
 import { levels } from '../../lib/safety/levels.ts'
 import { rankOf } from '../../lib/safety/tiers.ts'
 import { ownRunbookJson, ownRunbookText } from '../../views/runbooks/own-runbook.ts'

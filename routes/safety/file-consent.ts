@@ -1,9 +1,9 @@
 /** An admin decides whether the paid model gets the logs and files of services unasked. */
 import * as z from 'zod'
+import { readFileConsent } from '../../lib/assistant/llm/file-consent.ts'
+import type { Provider } from '../../lib/assistant/llm/types.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { readFileConsent } from '../../lib/llm/file-consent.ts'
-import type { Provider } from '../../lib/llm/types.ts'
 import type { AppContext } from '../context.ts'
 import { whole } from '../http/fields.ts'
 import { route } from '../http/route.ts'

@@ -1,9 +1,9 @@
 /** What each level allows, and what it would have done with the requests of the last seven days. */
 
+import { RUNBOOK_CALLER } from '../../lib/assistant/runbooks/tool-step.ts'
 import { days } from '../../lib/base/clock.ts'
 import { parseKey } from '../../lib/base/keys.ts'
 import { splitKey } from '../../lib/base/sites.ts'
-import { RUNBOOK_CALLER } from '../../lib/runbooks/tool-step.ts'
 import type { Protection } from '../../lib/safety/dependencies.ts'
 import type { Level } from '../../lib/safety/levels.ts'
 import type { Target, Tier } from '../../lib/safety/tiers.ts'

@@ -1,10 +1,10 @@
 /** An admin decides in which guests a model fixes outages unasked, and whether the local model may do that work. */
 import * as z from 'zod'
+import { chooseFixer, nameLocalModel } from '../../lib/assistant/llm/fixer.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { chooseFixer, nameLocalModel } from '../../lib/llm/fixer.ts'
 import type { ShownPermissions } from '../../views/safety/model-permissions.ts'
 import { demandPassword, ownPassword } from '../account/demand-password.ts'
 import type { AppContext } from '../context.ts'

@@ -1,11 +1,11 @@
 /** Asks Telegram for the presses and messages of one bot, and decides whose they are. No port is opened. */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { Message as Incoming, Update } from '@grammyjs/types'
+import { TELEGRAM } from '../../lib/assistant/chat/in-telegram.ts'
 import { minutes, seconds, sleep } from '../../lib/base/clock.ts'
 import { messageOf } from '../../lib/base/errors.ts'
 import { harmless } from '../../lib/base/sanitize.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { TELEGRAM } from '../../lib/chat/in-telegram.ts'
 import type { BotSender } from '../../lib/incidents/alerts/alerts.ts'
 import { DeliveryError } from '../../lib/incidents/alerts/types.ts'
 import { type Caller, personCaller } from '../../lib/safety/accounts/auth.ts'

@@ -1,12 +1,12 @@
 /** Passes the messages of a paired person to the chat, and its answers back. */
 
+import type { LiveTurn } from '../../lib/assistant/chat/chat.ts'
+import type { Step } from '../../lib/assistant/chat/store.ts'
+import { offersOf } from '../../lib/assistant/chat/text.ts'
 import { isWithin, minutes, seconds, sleep } from '../../lib/base/clock.ts'
 import { errorText, toAppError } from '../../lib/base/errors.ts'
 import { withoutSecrets } from '../../lib/base/mask/mask.ts'
 import { withoutPaths } from '../../lib/base/sentences/actions.ts'
-import type { LiveTurn } from '../../lib/chat/chat.ts'
-import type { Step } from '../../lib/chat/store.ts'
-import { offersOf } from '../../lib/chat/text.ts'
 import { plainMessage } from '../../lib/incidents/alerts/channels/telegram.ts'
 import { DeliveryError } from '../../lib/incidents/alerts/types.ts'
 import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'

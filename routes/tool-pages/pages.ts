@@ -1,12 +1,12 @@
 /** Gives tools what the pages show, in the text that `curl` gets. */
 
+import { readFileConsent } from '../../lib/assistant/llm/file-consent.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { mayReadLogs } from '../../lib/base/mask/log-access.ts'
 import type { Requester } from '../../lib/base/requester.ts'
 import { disarmed } from '../../lib/base/sanitize.ts'
 import { refIn, splitKey } from '../../lib/base/sites.ts'
 import { readNewError } from '../../lib/jobs/trials/new-error.ts'
-import { readFileConsent } from '../../lib/llm/file-consent.ts'
 import type { ReadResult } from '../../lib/tools/define-tool.ts'
 import type { Pages } from '../../lib/tools/pages/pages.ts'
 import { MAX_LOG_BYTES, withPlainSpaces } from '../../lib/tools/text-table.ts'

@@ -1,5 +1,6 @@
 /** Presses a button of an incident for the caller of `incident_repair`. */
 
+import { stepIn } from '../../lib/assistant/runbooks/step-in-site.ts'
 import { sleep } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import type { Job } from '../../lib/base/job.ts'
@@ -7,7 +8,6 @@ import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { inputOf } from '../../lib/incidents/repairs/plan.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { stepIn } from '../../lib/runbooks/step-in-site.ts'
 import { REPORT_OUTCOME_MS } from '../../lib/tools/approval-flow.ts'
 import { refusal, type ToolCall } from '../../lib/tools/define-tool.ts'
 import type { Pages } from '../../lib/tools/pages/pages.ts'

@@ -1,6 +1,7 @@
 /** Keeps the Jarvis of a drill away from everything that the drill has not made. */
+
+import { runbooks } from '../../lib/assistant/runbooks/registry.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { runbooks } from '../../lib/runbooks/registry.ts'
 import { LIMITS } from '../../lib/safety/limits.ts'
 import type { Child } from './child.ts'
 

@@ -1,7 +1,7 @@
 /** npm run test:real -- investigations: whether the investigation of each fault of the demo fits a real llama-server. */
 import assert from 'node:assert/strict'
+import { createFetchWithoutTimeout } from '../../lib/assistant/llm/fetch-without-timeout.ts'
 import { systemClock } from '../../lib/base/clock.ts'
-import { createFetchWithoutTimeout } from '../../lib/llm/fetch-without-timeout.ts'
 import { person } from '../support/actions.ts'
 import type { Stage } from '../support/stage.ts'
 import { openDemo, playFault } from './demo.ts'

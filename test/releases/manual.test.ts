@@ -1,7 +1,7 @@
 /** The examples of docs/api.md and docs/reference/repairs.md, as release 0.6.0 has printed them, still work. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { readOwnRunbook } from '../../lib/runbooks/own-runbooks.ts'
+import { readOwnRunbook } from '../../lib/assistant/runbooks/own-runbooks.ts'
 import { until } from '../support/until.ts'
 import { request } from './request.ts'
 import { type Upgraded, upgrade } from './upgraded.ts'

@@ -1,8 +1,8 @@
 /** Jarvis with scripted models, and a conversation with it. */
 import { type LlmLab, type LlmLabOptions, startLlmLab } from '../../lab/llm/server.ts'
+import type { Chat, LiveTurn } from '../../lib/assistant/chat/chat.ts'
 import type { LlmConfig } from '../../lib/base/config/model-settings.ts'
 import type { Requester } from '../../lib/base/requester.ts'
-import type { Chat, LiveTurn } from '../../lib/chat/chat.ts'
 import type { Approver } from '../../lib/tools/approvers.ts'
 import { alice } from './cast.ts'
 import { type Given, openTestJarvis, type TestJarvis } from './test-jarvis.ts'

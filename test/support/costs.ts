@@ -1,8 +1,13 @@
 /** Costs on a Friday at noon, with purposes that a test chooses. */
 
-import type { PeriodState } from '../../lib/llm/budget.ts'
-import { type Call, type CostStore, EMPTY_SUM, type Slice } from '../../lib/llm/cost-store.ts'
-import { costsOf } from '../../lib/llm/costs.ts'
+import type { PeriodState } from '../../lib/assistant/llm/budget.ts'
+import {
+  type Call,
+  type CostStore,
+  EMPTY_SUM,
+  type Slice,
+} from '../../lib/assistant/llm/cost-store.ts'
+import { costsOf } from '../../lib/assistant/llm/costs.ts'
 import { NOON } from './clock.ts'
 
 const HOUR = 3_600_000

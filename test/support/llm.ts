@@ -1,5 +1,5 @@
 /** Shared helpers for tests of models: a question, and what the model answered. */
-import type { LlmRequest, Part, RawPart, ToolSpec } from '../../lib/llm/types.ts'
+import type { LlmRequest, Part, RawPart, ToolSpec } from '../../lib/assistant/llm/types.ts'
 
 export const guestStart: ToolSpec = {
   name: 'guest_start',

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 export const programs = [
   'test/cli/writer.ts',
   'test/lib/safety/certificates/after-passkey.ts',
-  'test/lib/memory/consolidation.ts',
+  'test/lib/assistant/memory/consolidation.ts',
   'test/support/worker.ts',
 ] as const
 

@@ -1,9 +1,9 @@
 /** The page of a conversation: its messages, the input field, and a menu to rename, export or delete it. */
 import { html } from 'hono/html'
+import type { Conversation } from '../../lib/assistant/chat/store.ts'
 import { age, dollars } from '../../lib/base/format.ts'
 import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Conversation } from '../../lib/chat/store.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'
 import {

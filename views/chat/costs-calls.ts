@@ -1,9 +1,9 @@
 /** The last calls of models, one per row; and all costs as text and JSON. */
 import { html } from 'hono/html'
+import type { Call, Outcome } from '../../lib/assistant/llm/cost-store.ts'
+import type { Costs } from '../../lib/assistant/llm/costs.ts'
 import { count, DASH, dateTime, dollars, dollarsParts } from '../../lib/base/format.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import type { Call, Outcome } from '../../lib/llm/cost-store.ts'
-import type { Costs } from '../../lib/llm/costs.ts'
 import { figure } from '../components/number-with-unit.ts'
 import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'

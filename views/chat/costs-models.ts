@@ -1,6 +1,7 @@
 /** What each model has cost this month. */
+
+import type { Costs } from '../../lib/assistant/llm/costs.ts'
 import { dollars, dollarsParts, percent } from '../../lib/base/format.ts'
-import type { Costs } from '../../lib/llm/costs.ts'
 import { figure } from '../components/number-with-unit.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'

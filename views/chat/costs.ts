@@ -1,9 +1,9 @@
 /** The costs page: today and this month as bars, by purpose, by model, and the last calls. */
 import { html } from 'hono/html'
+import type { Costs } from '../../lib/assistant/llm/costs.ts'
 import { count, dollars, dollarsParts } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import type { Costs } from '../../lib/llm/costs.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { bars, roundTop } from '../components/bar-chart.ts'

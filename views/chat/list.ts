@@ -1,10 +1,10 @@
 /** The viewer's conversations: a field to start one, and a list with a search. */
 
 import { html } from 'hono/html'
+import type { Conversation } from '../../lib/assistant/chat/store.ts'
 import { age, count, dateTime } from '../../lib/base/format.ts'
 import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Conversation } from '../../lib/chat/store.ts'
 import { filterForm } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { tag } from '../components/badge.ts'

@@ -1,11 +1,11 @@
 /** The connected language models, and the form that tests and connects one. */
 
 import { html } from 'hono/html'
+import type { Finding } from '../../lib/assistant/llm/connection-test.ts'
+import type { FileConsent } from '../../lib/assistant/llm/file-consent.ts'
+import type { ProviderStatus } from '../../lib/assistant/llm/llm.ts'
 import type { ModelsConfig } from '../../lib/base/config/model-settings.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Finding } from '../../lib/llm/connection-test.ts'
-import type { FileConsent } from '../../lib/llm/file-consent.ts'
-import type { ProviderStatus } from '../../lib/llm/llm.ts'
 import { block, ending, ownPasswordField } from '../account/block.ts'
 import { faultLine } from '../account/login.ts'
 import { type SettingsPart, settingsPart } from '../account/parts.ts'

@@ -4,14 +4,14 @@
  */
 
 import { html } from 'hono/html'
+import type { Evidence } from '../../lib/assistant/chat/evidence.ts'
+import type { Extras } from '../../lib/assistant/chat/text.ts'
 import type { Risk } from '../../lib/base/display-names.ts'
 import { withoutPlan } from '../../lib/base/display-names.ts'
 import { dollars, duration } from '../../lib/base/format.ts'
 import type { JobState } from '../../lib/base/job.ts'
 import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Evidence } from '../../lib/chat/evidence.ts'
-import type { Extras } from '../../lib/chat/text.ts'
 import type { Html } from '../layout.ts'
 import { listingFigure } from '../safety/listings.ts'
 import { type CardFacts, denyButton, type Effects, effectsOf } from './approval-card.ts'

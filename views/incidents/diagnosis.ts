@@ -1,18 +1,18 @@
 /** What a model found out about an incident: its words, the readings behind them, and its plan. */
 
 import { html } from 'hono/html'
+import type {
+  Diagnosis,
+  ProposedEdit,
+  Reading,
+} from '../../lib/assistant/investigations/diagnosis.ts'
+import type { Investigation } from '../../lib/assistant/investigations/investigations.ts'
 import { minutes } from '../../lib/base/clock.ts'
 import type { JobState } from '../../lib/base/job.ts'
 import { isServiceOutage } from '../../lib/base/sentences/problem.ts'
 import { FIX_MINUTES } from '../../lib/base/tools/model-permissions.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ToolStep } from '../../lib/incidents/repairs/plan.ts'
-import type {
-  Diagnosis,
-  ProposedEdit,
-  Reading,
-} from '../../lib/runbooks/investigations/diagnosis.ts'
-import type { Investigation } from '../../lib/runbooks/investigations/investigations.ts'
 import { block } from '../account/block.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button, linkButton } from '../components/button.ts'

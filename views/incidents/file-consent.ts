@@ -1,7 +1,7 @@
 /** The buttons that let the paid model read the logs and files of services, or withdraw that. */
 import { html } from 'hono/html'
+import type { FileConsent } from '../../lib/assistant/llm/file-consent.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { FileConsent } from '../../lib/llm/file-consent.ts'
 import { button } from '../components/button.ts'
 import type { Html } from '../layout.ts'
 

@@ -1,6 +1,8 @@
 /** One incident: what is wrong, how it is known, what was done, and what one can do. */
 
 import { html } from 'hono/html'
+import type { Investigation } from '../../lib/assistant/investigations/investigations.ts'
+import type { FileConsent } from '../../lib/assistant/llm/file-consent.ts'
 import { duration } from '../../lib/base/format.ts'
 import { describeRecovery, incidentSentence, titleOf } from '../../lib/base/sentences/incidents.ts'
 import { describeProblem, headlineOf, isServiceOutage } from '../../lib/base/sentences/problem.ts'
@@ -9,8 +11,6 @@ import type { Cause } from '../../lib/incidents/diagnosis/reasons.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
 import type { NextStep } from '../../lib/incidents/problems/problems.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
-import type { FileConsent } from '../../lib/llm/file-consent.ts'
-import type { Investigation } from '../../lib/runbooks/investigations/investigations.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { curvePanel } from '../cluster/graphs.ts'
 import { head, type PageBody, type Pair, pairs } from '../cluster/page-header.ts'

@@ -1,5 +1,6 @@
 /** The shape of every panel: one model, rendered as HTML, text and JSON. */
 
+import type { Costs } from '../../lib/assistant/llm/costs.ts'
 import type { Risk } from '../../lib/base/display-names.ts'
 import type { EventKind, Severity } from '../../lib/base/events/types.ts'
 import type { RowPart } from '../../lib/base/live/list.ts'
@@ -12,7 +13,6 @@ import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { ThresholdsOf } from '../../lib/incidents/thresholds.ts'
-import type { Costs } from '../../lib/llm/costs.ts'
 import type { Episode } from '../../lib/tools/episodes.ts'
 import type { Run } from '../../lib/workspaces/agents/types.ts'
 import type { ShownCheck } from '../checks/state.ts'
@@ -178,7 +178,7 @@ export type Model<Row> = { frame: Frame; rows: Row[] }
 export type Panel<M extends Model<PanelRow>, Json = object> = {
   name: PanelName
   title: string
-  /** How the chat is asked for it; `false` if look-ups in lib/chat/lookups/ say the same in sentences. */
+  /** How the chat is asked for it; `false` if look-ups in lib/assistant/chat/lookups/ say the same in sentences. */
   topic: PanelTopic | false
   /** Pure: no clock, no fetching. */
   model(snapshot: ClusterSnapshot, extra: PanelData): M

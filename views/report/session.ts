@@ -1,9 +1,9 @@
 /** The summary of a conversation that changed something: as a mail with text and HTML, by rules alone. */
 import { html } from 'hono/html'
+import type { Session } from '../../lib/assistant/chat/sessions.ts'
 import { count, dateTime, duration, timeOfDay } from '../../lib/base/format.ts'
 import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Session } from '../../lib/chat/sessions.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
 import type { Action } from '../../lib/tools/action-store.ts'

@@ -1,10 +1,10 @@
-import { dateTime, duration } from '../../lib/base/format.ts'
 import type {
   DrillReport,
   DrillRun,
   DrillSummary,
   Mender,
-} from '../../lib/runbooks/drill-report.ts'
+} from '../../lib/assistant/runbooks/drill-report.ts'
+import { dateTime, duration } from '../../lib/base/format.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 

@@ -1,6 +1,6 @@
 /** A runbook that the owner has written: its mistakes, or what its steps would do now. */
 import { html } from 'hono/html'
-import type { OwnRunbook } from '../../lib/runbooks/own-runbooks.ts'
+import type { OwnRunbook } from '../../lib/assistant/runbooks/own-runbooks.ts'
 import type { Decision } from '../../lib/safety/policy.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'

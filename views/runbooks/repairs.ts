@@ -1,9 +1,9 @@
 /** The repairs on the page Automation, in groups: what each does now, and its three choices. */
 import { html } from 'hono/html'
+import type { OwnRunbook } from '../../lib/assistant/runbooks/own-runbooks.ts'
 import { count } from '../../lib/base/format.ts'
 import type { RepairChoice } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { OwnRunbook } from '../../lib/runbooks/own-runbooks.ts'
 import { block, faultOf } from '../account/block.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'

@@ -1,8 +1,8 @@
 /** `/runbooks` as text and JSON: the repairs, and what each level would have done last week. */
 
+import type { Runbook } from '../../lib/assistant/runbooks/types.ts'
 import { count } from '../../lib/base/format.ts'
 import type { RepairChoice } from '../../lib/base/requester.ts'
-import type { Runbook } from '../../lib/runbooks/types.ts'
 import type { Level, LevelRules } from '../../lib/safety/levels.ts'
 import type { Tier } from '../../lib/safety/tiers.ts'
 import { createTable } from '../components/table.ts'

@@ -1,4 +1,4 @@
-/** Gives a model the mandate to run scripts in one guest, for one outage. Its work is in lib/runbooks/investigations/. */
+/** Gives a model the mandate to run scripts in one guest, for one outage. Its work is in lib/assistant/investigations/. */
 import * as z from 'zod'
 import { dollars } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'

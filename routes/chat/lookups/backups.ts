@@ -1,13 +1,13 @@
 /** "Can I get it back?", with the answer of `/backups`. */
 
+import { callForChat } from '../../../lib/assistant/chat/in-telegram.ts'
+import { siteArgument } from '../../../lib/assistant/chat/intents/site-names.ts'
+import { guestLabel } from '../../../lib/assistant/chat/lookups/guests.ts'
+import type { Asked, Lookup } from '../../../lib/assistant/chat/lookups/lookup.ts'
+import { asLines, plainText } from '../../../lib/assistant/chat/lookups/saying.ts'
 import { bytes, count } from '../../../lib/base/format.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { callForChat } from '../../../lib/chat/in-telegram.ts'
-import { siteArgument } from '../../../lib/chat/intents/site-names.ts'
-import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
-import type { Asked, Lookup } from '../../../lib/chat/lookups/lookup.ts'
-import { asLines, plainText } from '../../../lib/chat/lookups/saying.ts'
 import type { GuestState } from '../../../lib/cluster/state/types.ts'
 import type { guestBackupsJson } from '../../../views/backups/guest.ts'
 import { testWords } from '../../../views/backups/model.ts'

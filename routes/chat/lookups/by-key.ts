@@ -1,9 +1,10 @@
 /** For look-ups of records, which name their object by its key. */
+
+import { guestLabel } from '../../../lib/assistant/chat/lookups/guests.ts'
+import type { Asked, Lookup, Said } from '../../../lib/assistant/chat/lookups/lookup.ts'
+import { plainText } from '../../../lib/assistant/chat/lookups/saying.ts'
 import { keyOf, parseKey } from '../../../lib/base/keys.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
-import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
-import type { Asked, Lookup, Said } from '../../../lib/chat/lookups/lookup.ts'
-import { plainText } from '../../../lib/chat/lookups/saying.ts'
 import { guestByRef } from '../../../lib/cluster/sites/rows.ts'
 import type { ClusterSnapshot } from '../../../lib/cluster/state/types.ts'
 import type { Moment } from '../../../views/components/panel-state.ts'

@@ -1,9 +1,10 @@
 /** "What has changed?", with the list of the page of a guest. */
+
+import { guestLabel } from '../../../lib/assistant/chat/lookups/guests.ts'
+import type { Lookup } from '../../../lib/assistant/chat/lookups/lookup.ts'
+import { asTable } from '../../../lib/assistant/chat/lookups/saying.ts'
 import { keyOf } from '../../../lib/base/keys.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
-import type { Lookup } from '../../../lib/chat/lookups/lookup.ts'
-import { asTable } from '../../../lib/chat/lookups/saying.ts'
 import { changeLines } from '../../../views/incidents/changes.ts'
 import type { BeforeChat } from '../../context.ts'
 

@@ -1,10 +1,20 @@
 /** Service checks, for questions about services. */
+
+import { guestLabel } from '../../../lib/assistant/chat/lookups/guests.ts'
+import {
+  type Asked,
+  forEach,
+  type Lookup,
+  together,
+} from '../../../lib/assistant/chat/lookups/lookup.ts'
+import {
+  type IntentContext,
+  plainText,
+  type Service,
+} from '../../../lib/assistant/chat/lookups/saying.ts'
 import { age } from '../../../lib/base/format.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
-import { type Asked, forEach, type Lookup, together } from '../../../lib/chat/lookups/lookup.ts'
-import { type IntentContext, plainText, type Service } from '../../../lib/chat/lookups/saying.ts'
 import type { GuestState } from '../../../lib/cluster/state/types.ts'
 import { type JudgedCheck, judged, statusText, summaryOf } from '../../../views/checks/state.ts'
 import { responseText, uptimeOf, uptimeText } from '../../../views/checks/uptime.ts'

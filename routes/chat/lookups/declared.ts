@@ -1,12 +1,17 @@
 /** Look-ups for the panels and read-only tools that declare the words which ask for them. */
 
+import { callForChat } from '../../../lib/assistant/chat/in-telegram.ts'
+import { guestLabel } from '../../../lib/assistant/chat/lookups/guests.ts'
+import {
+  type Asked,
+  forEach,
+  type Lookup,
+  type Said,
+} from '../../../lib/assistant/chat/lookups/lookup.ts'
+import { asLines, asTable, plainText } from '../../../lib/assistant/chat/lookups/saying.ts'
 import { DEFAULT_SITE, parseRef, type SiteId } from '../../../lib/base/sites.ts'
 import type { ToolTopic } from '../../../lib/base/topic-words.ts'
 import { panels, paths } from '../../../lib/base/urls.ts'
-import { callForChat } from '../../../lib/chat/in-telegram.ts'
-import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
-import { type Asked, forEach, type Lookup, type Said } from '../../../lib/chat/lookups/lookup.ts'
-import { asLines, asTable, plainText } from '../../../lib/chat/lookups/saying.ts'
 import { tools } from '../../../lib/tools/registry.ts'
 import { withoutWarning } from '../../../lib/tools/text-table.ts'
 import { shownPanels } from '../../../views/panels/index.ts'

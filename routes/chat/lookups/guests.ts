@@ -1,9 +1,15 @@
 /** What the page of a guest reads when it is opened. */
+
+import { guestLabel } from '../../../lib/assistant/chat/lookups/guests.ts'
+import {
+  type Asked,
+  forEach,
+  type Lookup,
+  type Said,
+} from '../../../lib/assistant/chat/lookups/lookup.ts'
+import { joinNames, plainText } from '../../../lib/assistant/chat/lookups/saying.ts'
 import { age } from '../../../lib/base/format.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
-import { type Asked, forEach, type Lookup, type Said } from '../../../lib/chat/lookups/lookup.ts'
-import { joinNames, plainText } from '../../../lib/chat/lookups/saying.ts'
 import type { GuestConfig } from '../../../lib/cluster/proxmox/guest-decode.ts'
 import type { GuestState } from '../../../lib/cluster/state/types.ts'
 import { configPairs, disksOf, netsOf } from '../../../views/cluster/guest-config.ts'

@@ -1,10 +1,16 @@
 /** The load of a node, guest or storage in the past. */
+
+import { lastHours } from '../../../lib/assistant/chat/intents/spans.ts'
+import {
+  type Asked,
+  forEach,
+  type Lookup,
+  type Said,
+} from '../../../lib/assistant/chat/lookups/lookup.ts'
+import { storeLabel } from '../../../lib/assistant/chat/lookups/stores.ts'
 import { bytes, percent, rate } from '../../../lib/base/format.ts'
 import { keyOf } from '../../../lib/base/keys.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { lastHours } from '../../../lib/chat/intents/spans.ts'
-import { type Asked, forEach, type Lookup, type Said } from '../../../lib/chat/lookups/lookup.ts'
-import { storeLabel } from '../../../lib/chat/lookups/stores.ts'
 import { type Metric, metricsOf } from '../../../lib/cluster/history/samples.ts'
 import { whenOf } from '../../../views/cluster/time-range.ts'
 import type { RouteServices } from '../../context.ts'

@@ -1,10 +1,16 @@
 /** What goes down with a node, guest or storage. */
+
+import { guestLabel } from '../../../lib/assistant/chat/lookups/guests.ts'
+import type { Asked, Lookup } from '../../../lib/assistant/chat/lookups/lookup.ts'
+import {
+  joinNames,
+  plainText,
+  type Service,
+  sentence,
+} from '../../../lib/assistant/chat/lookups/saying.ts'
 import { count } from '../../../lib/base/format.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
-import type { Asked, Lookup } from '../../../lib/chat/lookups/lookup.ts'
-import { joinNames, plainText, type Service, sentence } from '../../../lib/chat/lookups/saying.ts'
 import type { GuestState, NodeState } from '../../../lib/cluster/state/types.ts'
 import type { RouteServices } from '../../context.ts'
 import { protectedObjectOf } from '../../http/find-or-404.ts'

@@ -1,5 +1,5 @@
 /** The look-ups that need more than the snapshot. */
-import type { Lookup } from '../../../lib/chat/lookups/lookup.ts'
+import type { Lookup } from '../../../lib/assistant/chat/lookups/lookup.ts'
 import type { BeforeChat } from '../../context.ts'
 import { backupLookups } from './backups.ts'
 import { changeLookups } from './changes.ts'

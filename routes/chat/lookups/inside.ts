@@ -1,25 +1,25 @@
 /** What runs inside guests: Docker containers and units, and their logs. */
 
-import { count } from '../../../lib/base/format.ts'
-import { paths } from '../../../lib/base/urls.ts'
-import { callForChat } from '../../../lib/chat/in-telegram.ts'
-import { listCritical } from '../../../lib/chat/intents/incidents.ts'
-import { siteArgument } from '../../../lib/chat/intents/site-names.ts'
-import { describeGuest, guestLabel } from '../../../lib/chat/lookups/guests.ts'
+import { callForChat } from '../../../lib/assistant/chat/in-telegram.ts'
+import { listCritical } from '../../../lib/assistant/chat/intents/incidents.ts'
+import { siteArgument } from '../../../lib/assistant/chat/intents/site-names.ts'
+import { describeGuest, guestLabel } from '../../../lib/assistant/chat/lookups/guests.ts'
 import {
   type Asked,
   forEach,
   type Lookup,
   type Said,
   together,
-} from '../../../lib/chat/lookups/lookup.ts'
+} from '../../../lib/assistant/chat/lookups/lookup.ts'
 import {
   asLines,
   asTable,
   joinNames,
   plainText,
   type Service,
-} from '../../../lib/chat/lookups/saying.ts'
+} from '../../../lib/assistant/chat/lookups/saying.ts'
+import { count } from '../../../lib/base/format.ts'
+import { paths } from '../../../lib/base/urls.ts'
 import { downUnitsOf } from '../../../lib/cluster/inside/faults.ts'
 import type { GuestContainer, Owner } from '../../../lib/cluster/inside/types.ts'
 import type { GuestState } from '../../../lib/cluster/state/types.ts'

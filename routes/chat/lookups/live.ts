@@ -1,6 +1,6 @@
 /** Reads an answer from Proxmox, as the pages of guests, nodes and storages do. */
-import type { Asked, Said } from '../../../lib/chat/lookups/lookup.ts'
-import { asLines, plainText } from '../../../lib/chat/lookups/saying.ts'
+import type { Asked, Said } from '../../../lib/assistant/chat/lookups/lookup.ts'
+import { asLines, plainText } from '../../../lib/assistant/chat/lookups/saying.ts'
 import { createReader } from '../../cluster/live-reads.ts'
 import type { RouteServices } from '../../context.ts'
 

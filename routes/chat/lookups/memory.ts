@@ -1,9 +1,10 @@
 /** Answers from the facts and preferences that the owner has had Jarvis remember. */
+
+import type { IntentAnswer } from '../../../lib/assistant/chat/intents/answer.ts'
+import { asLines, plainText } from '../../../lib/assistant/chat/lookups/saying.ts'
+import type { Memory } from '../../../lib/assistant/memory/memory.ts'
+import { usefulWords } from '../../../lib/assistant/memory/recall.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import type { IntentAnswer } from '../../../lib/chat/intents/answer.ts'
-import { asLines, plainText } from '../../../lib/chat/lookups/saying.ts'
-import type { Memory } from '../../../lib/memory/memory.ts'
-import { usefulWords } from '../../../lib/memory/recall.ts'
 import type { Reader } from '../../../lib/tools/types.ts'
 
 const ASKS =

@@ -1,8 +1,9 @@
 /** What the page of a node reads when it is opened. */
+
+import type { Asked, Lookup, Said } from '../../../lib/assistant/chat/lookups/lookup.ts'
+import { formatUsage, plainText } from '../../../lib/assistant/chat/lookups/saying.ts'
 import { bytes, count } from '../../../lib/base/format.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import type { Asked, Lookup, Said } from '../../../lib/chat/lookups/lookup.ts'
-import { formatUsage, plainText } from '../../../lib/chat/lookups/saying.ts'
 import type { NodeStatus } from '../../../lib/cluster/proxmox/types.ts'
 import type { NodeState } from '../../../lib/cluster/state/types.ts'
 import { diskWords, isFailing, machinePairs } from '../../../views/cluster/node.ts'

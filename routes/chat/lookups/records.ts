@@ -1,11 +1,11 @@
 /** The audit log, the daily report and the memory of the assistant. */
 
+import { listUrgentButtons } from '../../../lib/assistant/chat/intents/incidents.ts'
+import { LAST_NIGHT } from '../../../lib/assistant/chat/intents/languages/en-messages.ts'
+import { runsOf } from '../../../lib/assistant/chat/lookups/backups.ts'
+import type { Asked, Lookup } from '../../../lib/assistant/chat/lookups/lookup.ts'
+import { asLines, inFull, plainText } from '../../../lib/assistant/chat/lookups/saying.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { listUrgentButtons } from '../../../lib/chat/intents/incidents.ts'
-import { LAST_NIGHT } from '../../../lib/chat/intents/languages/en-messages.ts'
-import { runsOf } from '../../../lib/chat/lookups/backups.ts'
-import type { Asked, Lookup } from '../../../lib/chat/lookups/lookup.ts'
-import { asLines, inFull, plainText } from '../../../lib/chat/lookups/saying.ts'
 import { whenOf } from '../../../views/cluster/time-range.ts'
 import type { RouteServices } from '../../context.ts'
 import { type ReportContext, reportNow } from '../../report/report.ts'

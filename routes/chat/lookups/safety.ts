@@ -1,11 +1,12 @@
 /** What Jarvis may do and keeps quiet about: STOP, its level, protected objects, mutes. */
+
+import { guestLabel } from '../../../lib/assistant/chat/lookups/guests.ts'
+import type { Asked, Lookup } from '../../../lib/assistant/chat/lookups/lookup.ts'
+import { asLines, plainText, sentence } from '../../../lib/assistant/chat/lookups/saying.ts'
 import { age, dateTime } from '../../../lib/base/format.ts'
 import { keyOf } from '../../../lib/base/keys.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
-import type { Asked, Lookup } from '../../../lib/chat/lookups/lookup.ts'
-import { asLines, plainText, sentence } from '../../../lib/chat/lookups/saying.ts'
 import { levels } from '../../../lib/safety/levels.ts'
 import type { RouteServices } from '../../context.ts'
 import { protectedObjectOf } from '../../http/find-or-404.ts'

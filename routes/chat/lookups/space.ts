@@ -1,16 +1,21 @@
 /** "What takes the space?", with the answer and the button of the page of a full disk. */
 
+import { callForChat } from '../../../lib/assistant/chat/in-telegram.ts'
+import { findIncidents, listSteps } from '../../../lib/assistant/chat/intents/incidents.ts'
+import { en } from '../../../lib/assistant/chat/intents/languages/en.ts'
+import type { Subject } from '../../../lib/assistant/chat/intents/names.ts'
+import { nameOfGuest, wordsFor } from '../../../lib/assistant/chat/intents/orders.ts'
+import { siteArgument } from '../../../lib/assistant/chat/intents/site-names.ts'
+import {
+  type Asked,
+  forEach,
+  type Lookup,
+  type Said,
+} from '../../../lib/assistant/chat/lookups/lookup.ts'
+import { asLines, inFull, plainText } from '../../../lib/assistant/chat/lookups/saying.ts'
+import { BACKUP_STORAGE, findBackupStorages } from '../../../lib/assistant/chat/lookups/stores.ts'
 import { bytes } from '../../../lib/base/format.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { callForChat } from '../../../lib/chat/in-telegram.ts'
-import { findIncidents, listSteps } from '../../../lib/chat/intents/incidents.ts'
-import { en } from '../../../lib/chat/intents/languages/en.ts'
-import type { Subject } from '../../../lib/chat/intents/names.ts'
-import { nameOfGuest, wordsFor } from '../../../lib/chat/intents/orders.ts'
-import { siteArgument } from '../../../lib/chat/intents/site-names.ts'
-import { type Asked, forEach, type Lookup, type Said } from '../../../lib/chat/lookups/lookup.ts'
-import { asLines, inFull, plainText } from '../../../lib/chat/lookups/saying.ts'
-import { BACKUP_STORAGE, findBackupStorages } from '../../../lib/chat/lookups/stores.ts'
 import type { PresentProblem } from '../../../lib/incidents/incidents.ts'
 import type { SpaceLook } from '../../../lib/jobs/space/types.ts'
 import { withSize } from '../../../lib/tools/storage/space.ts'

@@ -1,9 +1,15 @@
 /** What is stored on a storage. */
+
+import {
+  type Asked,
+  forEach,
+  type Lookup,
+  type Said,
+} from '../../../lib/assistant/chat/lookups/lookup.ts'
+import { plainText } from '../../../lib/assistant/chat/lookups/saying.ts'
+import { storeLabel } from '../../../lib/assistant/chat/lookups/stores.ts'
 import { bytes } from '../../../lib/base/format.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { type Asked, forEach, type Lookup, type Said } from '../../../lib/chat/lookups/lookup.ts'
-import { plainText } from '../../../lib/chat/lookups/saying.ts'
-import { storeLabel } from '../../../lib/chat/lookups/stores.ts'
 import type { StorageState } from '../../../lib/cluster/state/types.ts'
 import { createLive, type LiveContext } from './live.ts'
 

@@ -1,13 +1,19 @@
 /** What `/updates` shows: waiting packages and images, needed reboots, the schedule and the last runs. */
+
+import { en } from '../../../lib/assistant/chat/intents/languages/en.ts'
+import type { Verb } from '../../../lib/assistant/chat/intents/languages/language.ts'
+import { nameOfGuest, wordsFor } from '../../../lib/assistant/chat/intents/orders.ts'
+import { uniqueName } from '../../../lib/assistant/chat/intents/site-names.ts'
+import type { Asked, Lookup, Said } from '../../../lib/assistant/chat/lookups/lookup.ts'
+import {
+  asLines,
+  inFull,
+  joinNames,
+  plainText,
+} from '../../../lib/assistant/chat/lookups/saying.ts'
 import { age, count } from '../../../lib/base/format.ts'
 import { refIn, type SiteId } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { en } from '../../../lib/chat/intents/languages/en.ts'
-import type { Verb } from '../../../lib/chat/intents/languages/language.ts'
-import { nameOfGuest, wordsFor } from '../../../lib/chat/intents/orders.ts'
-import { uniqueName } from '../../../lib/chat/intents/site-names.ts'
-import type { Asked, Lookup, Said } from '../../../lib/chat/lookups/lookup.ts'
-import { asLines, inFull, joinNames, plainText } from '../../../lib/chat/lookups/saying.ts'
 import type { GuestState, NodeState } from '../../../lib/cluster/state/types.ts'
 import { describeEntry, type Entry, entriesOf } from '../../../views/updates/entries.ts'
 import { scheduleLines } from '../../../views/updates/schedule.ts'

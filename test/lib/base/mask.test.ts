@@ -5,13 +5,13 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { titleOf } from '../../../lib/assistant/chat/text.ts'
 import {
   createLineMask,
   openKnownSecrets,
   withoutKnownSecrets,
   withoutSecrets,
 } from '../../../lib/base/mask/mask.ts'
-import { titleOf } from '../../../lib/chat/text.ts'
 import { createCommandPolicy } from '../../../lib/safety/commands/command-policy.ts'
 import { missing, suiteNeeding } from '../../support/requirements.ts'
 

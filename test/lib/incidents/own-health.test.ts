@@ -1,9 +1,9 @@
 /** What is wrong with Jarvis itself is a problem like any other. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { createBreakers } from '../../../lib/assistant/llm/circuit-breaker.ts'
 import { keepForMinute, memoryFailures, modelFailures } from '../../../lib/incidents/own-health.ts'
 import { rules } from '../../../lib/incidents/problems/registry.ts'
-import { createBreakers } from '../../../lib/llm/circuit-breaker.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 

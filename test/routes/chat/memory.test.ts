@@ -1,9 +1,9 @@
 /** The memory over HTTP: who may read and write, what is shown, forgotten and exported. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { Memory } from '../../../lib/assistant/memory/memory.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import type { Memory } from '../../../lib/memory/memory.ts'
 import type { Editor, NewEntry } from '../../../lib/tools/memory/entries.ts'
 import * as shapes from '../../../routes/chat/schemas.ts'
 import { alice, firefox } from '../../support/cast.ts'

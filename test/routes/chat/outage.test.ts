@@ -1,10 +1,10 @@
 /** The chat during an outage, without a model and with the mock APIs of both. */
 
 import * as assert from 'uvu/assert'
+import { sizeOf, tokensOf } from '../../../lib/assistant/chat/prompt-messages.ts'
+import { extrasOf } from '../../../lib/assistant/chat/text.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { sizeOf, tokensOf } from '../../../lib/chat/prompt-messages.ts'
-import { extrasOf } from '../../../lib/chat/text.ts'
 import { calls, desk, said } from '../../support/chat.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { approveIn } from '../../support/people-on-stage.ts'

@@ -2,9 +2,9 @@
 
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
+import { RUNBOOK_CALLER } from '../../../lib/assistant/runbooks/tool-step.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { createAnnouncements } from '../../../lib/incidents/diagnosis/presence/announcements.ts'
-import { RUNBOOK_CALLER } from '../../../lib/runbooks/tool-step.ts'
 import { butler, call } from '../../support/actions.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { stageSuite } from '../../support/stage.ts'

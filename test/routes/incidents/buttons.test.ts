@@ -12,6 +12,7 @@ import { locateConfig, setTempFolder, writeFile } from '../../../lab/world/files
 import { insideOf, type LabUnit, restartUnit, systemOf } from '../../../lab/world/insides.ts'
 import { kernelOf } from '../../../lab/world/kernels.ts'
 import { poolFaultsOf } from '../../../lab/world/pool-faults.ts'
+import { runbooks } from '../../../lib/assistant/runbooks/registry.ts'
 import { days, minutes, seconds } from '../../../lib/base/clock.ts'
 import { checkShape } from '../../../lib/base/config/checks.ts'
 import { paths } from '../../../lib/base/urls.ts'
@@ -23,7 +24,6 @@ import {
   topicOf,
 } from '../../../lib/incidents/problems/registry.ts'
 import { inputOf } from '../../../lib/incidents/repairs/plan.ts'
-import { runbooks } from '../../../lib/runbooks/registry.ts'
 import { runDueTests } from '../../../lib/tools/backups/scheduled.ts'
 import { person } from '../../support/actions.ts'
 import {

@@ -1,8 +1,8 @@
 /** The pages of projects, over the simulated cluster. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createIntents } from '../../../lib/chat/intents.ts'
-import { listProjects } from '../../../lib/chat/lookups/projects.ts'
+import { createIntents } from '../../../lib/assistant/chat/intents.ts'
+import { listProjects } from '../../../lib/assistant/chat/lookups/projects.ts'
 import { targetsOf } from '../../../lib/workspaces/projects/scan/targets.ts'
 import { createProjectStore } from '../../../lib/workspaces/projects/store.ts'
 import * as schemas from '../../../routes/projects/schemas.ts'

@@ -10,6 +10,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { generateVAPIDKeys } from 'web-push'
 import * as z from 'zod'
+import { cloudProviders } from '../../../lib/assistant/llm/providers/registry.ts'
+import { createVoice } from '../../../lib/assistant/voice/voice.ts'
 import { parsePlace } from '../../../lib/base/address.ts'
 import { systemClock as clock } from '../../../lib/base/clock.ts'
 import { fileShape } from '../../../lib/base/config/schema.ts'
@@ -22,11 +24,9 @@ import { createProxmox } from '../../../lib/cluster/proxmox/client.ts'
 import { push } from '../../../lib/incidents/alerts/channels/push.ts'
 import { channelKinds } from '../../../lib/incidents/alerts/channels/registry.ts'
 import { sendHeartbeat } from '../../../lib/incidents/alerts/heartbeat.ts'
-import { cloudProviders } from '../../../lib/llm/providers/registry.ts'
 import { createOpenId } from '../../../lib/safety/accounts/provider/open-id.ts'
 import { createCloudflare } from '../../../lib/safety/certificates/acme/cloudflare.ts'
 import { createDuckDns } from '../../../lib/safety/certificates/acme/duckdns.ts'
-import { createVoice } from '../../../lib/voice/voice.ts'
 import { allRoutes } from '../../../routes/index.ts'
 import { createCall } from '../../../routes/telegram/api.ts'
 import { allow } from '../../support/actions.ts'
@@ -204,7 +204,7 @@ const SOURCES: Record<string, string> = {
   'lib/wiring/alerts.ts': 'webhook ntfy telegram mail push',
   'lib/safety/secrets/client-secret.ts': 'oidc',
   'lib/safety/secrets/model-keys.ts': 'claude local',
-  'lib/voice/voice.ts': 'speech transcription',
+  'lib/assistant/voice/voice.ts': 'speech transcription',
   'lib/wiring/claude.ts': 'environment claude',
   'lib/wiring/environments.ts': 'environment',
   'lib/wiring/self-care.ts': 'heartbeat',

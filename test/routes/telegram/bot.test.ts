@@ -1,10 +1,10 @@
 /** Buttons and chat in Telegram, through the whole server and against a Bot API server that others wrote. */
 import * as assert from 'uvu/assert'
 import { FILE_PASSWORD, writeFile } from '../../../lab/world/files.ts'
+import { TOOLS_IN_TELEGRAM } from '../../../lib/assistant/chat/in-telegram.ts'
 import { days, minutes, seconds } from '../../../lib/base/clock.ts'
 import { messageOf } from '../../../lib/base/errors.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { TOOLS_IN_TELEGRAM } from '../../../lib/chat/in-telegram.ts'
 import { canUse, toolNamed } from '../../../lib/tools/registry.ts'
 import { alice as account } from '../../support/cast.ts'
 import { CONFIG, OWNER, openBot, openPaired, setRole } from '../../support/paired-bot.ts'

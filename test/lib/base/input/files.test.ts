@@ -5,12 +5,15 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import {
+  createOwnRunbooks,
+  readOwnRunbook,
+} from '../../../../lib/assistant/runbooks/own-runbooks.ts'
 import { loadConfig } from '../../../../lib/base/config/config.ts'
 import { editConfigFile } from '../../../../lib/base/config/edit-file.ts'
 import { keepLastValid, loadOrLastValid } from '../../../../lib/base/config/last-valid.ts'
 import { amountOf, limits } from '../../../../lib/base/limits.ts'
 import { createIdentity } from '../../../../lib/cluster/ssh/identity.ts'
-import { createOwnRunbooks, readOwnRunbook } from '../../../../lib/runbooks/own-runbooks.ts'
 import { createEnvironmentFiles } from '../../../../lib/workspaces/environments/files/environment-files.ts'
 import { createFolder } from '../../../../lib/workspaces/environments/files/folder.ts'
 

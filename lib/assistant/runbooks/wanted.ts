@@ -1,0 +1,59 @@
+/** Says what the judge must see after a runbook has restarted, rebooted or rolled back something in a machine. */
+
+import { splitKey } from '../../base/sites.ts'
+import { LASTS_MS, type Owner } from '../../cluster/inside/types.ts'
+import { type Machine, nodeMachine } from '../../cluster/machine.ts'
+import { findMachine, isMachineKey } from '../../cluster/state/machines.ts'
+import type { Problem } from '../../incidents/problems/problems.ts'
+import type { RunbookPlan } from '../../incidents/repairs/plan.ts'
+import { type Cure, planCure, runsIn } from '../../jobs/judge/cure.ts'
+import { type Health, NOTHING } from '../../jobs/judge/health.ts'
+import { CURES_MS } from '../../jobs/judge/verdict.ts'
+import type { JobSite } from '../../jobs/steps/types.ts'
+
+export type Wanted = { ref: Machine; before: Health; cure: Cure; holdsMs: number }
+
+/** The jobs of these tools ask the judge themselves. */
+const JUDGED_TOOLS = [
+  'change_revert',
+  'guest_update_revert',
+  'guest_file_edit',
+  'guest_script',
+  'guest_restore_over',
+]
+
+export const startsJudgedJob = ({ steps }: Pick<RunbookPlan, 'steps'>): boolean =>
+  steps.some(({ tool }) => JUDGED_TOOLS.includes(tool))
+
+/** Goes by the look that has led to the diagnosis, because a new reading would prolong the outage. */
+export const planWanted = (
+  siteOf: (id: JobSite['id']) => JobSite,
+  { object, outage }: Pick<Problem, 'object' | 'outage'>,
+  { runbook, steps }: RunbookPlan,
+): Wanted | undefined => {
+  if (!outage || !isMachineKey(object)) return undefined
+  if (startsJudgedJob({ steps })) return undefined
+  const { key, site: id } = splitKey(object)
+  const site = siteOf(id)
+  const guest = findMachine(site.cluster.snapshot(), key)
+  if (!guest) return undefined
+  const ref =
+    guest.kind === 'node'
+      ? nodeMachine(guest.node)
+      : { kind: guest.kind, node: guest.node, vmid: guest.vmid }
+  const inside = site.insideOf(key)
+  const servers = inside?.isFromAgent ? [] : (inside?.servers ?? [])
+  // A unit that has never served may be a job, which is meant to end.
+  const services = servers.filter(({ name }) =>
+    outage.diagnoses.some(({ service }) => service?.name === name),
+  )
+  const cure = planCure(site, ref, { services, failing: outage.checks, wasDown: true })
+  if (services.length + cure.checks.length === 0) return undefined
+  const listRunning = (kind: Owner['kind']): string[] =>
+    servers.filter((one) => one.kind === kind && runsIn(inside!, one)).map(({ name }) => name)
+  // A boot does not bring back the containers without a restart policy, which then get repairs of their own.
+  const containers = runbook.does === 'service' ? listRunning('container') : []
+  // The incident of a service without a check waits for its first minute anyway, but a restart hides a loop from it.
+  const holdsMs = outage.diagnoses[0]?.reason === 'crash-loop' ? LASTS_MS : CURES_MS
+  return { ref, cure, holdsMs, before: { ...NOTHING, units: listRunning('unit'), containers } }
+}
