@@ -8,7 +8,7 @@ import { LOOK } from '../lib/cluster/inside/script.ts'
 import { runOn } from '../lib/cluster/machine.ts'
 import { runProbe } from '../lib/cluster/probes/command.ts'
 import type { Ssh } from '../lib/cluster/ssh/ssh.ts'
-import { withSsh } from '../lib/setup/doctor/ssh.ts'
+import { withSsh } from '../lib/startup/setup/doctor/ssh.ts'
 import { pause, root } from './frame.ts'
 
 const ROUNDS = 41

@@ -7,7 +7,7 @@ import { loadConfig } from '../lib/base/config/config.ts'
 import { messageOf } from '../lib/base/errors.ts'
 import { runProbe } from '../lib/cluster/probes/command.ts'
 import type { Ssh } from '../lib/cluster/ssh/ssh.ts'
-import { withSsh } from '../lib/setup/doctor/ssh.ts'
+import { withSsh } from '../lib/startup/setup/doctor/ssh.ts'
 import { root } from './frame.ts'
 import { GROUPS, READ_CPU, sum } from './node-cpu.ts'
 

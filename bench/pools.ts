@@ -10,7 +10,7 @@ import { nodeTopics } from '../lib/cluster/probes/topics.ts'
 import { createPoolReader } from '../lib/cluster/probes/zfs-pools.ts'
 import { createProxmox, type Proxmox } from '../lib/cluster/proxmox/client.ts'
 import type { Ssh } from '../lib/cluster/ssh/ssh.ts'
-import { withSsh } from '../lib/setup/doctor/ssh.ts'
+import { withSsh } from '../lib/startup/setup/doctor/ssh.ts'
 import { root } from './frame.ts'
 import { READ_CPU, sum } from './node-cpu.ts'
 

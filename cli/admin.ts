@@ -17,7 +17,7 @@ import { createLog } from '../lib/base/log.ts'
 import { createAuth } from '../lib/safety/accounts/auth.ts'
 import { createAuditLog } from '../lib/safety/audit/audit-log.ts'
 import { createSecrets } from '../lib/safety/secrets/secrets.ts'
-import { type Admin, createAdmin } from '../lib/setup/admin.ts'
+import { type Admin, createAdmin } from '../lib/startup/setup/admin.ts'
 import type { Io } from './io.ts'
 import { callServer } from './socket.ts'
 

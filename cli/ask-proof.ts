@@ -1,5 +1,5 @@
 /** Asks for the password of an existing account, which vouches for what a command does. */
-import type { Proof } from '../lib/setup/admin.ts'
+import type { Proof } from '../lib/startup/setup/admin.ts'
 import { withAdmin } from './admin.ts'
 import { type Args, type Option, textOf } from './command.ts'
 import type { Io } from './io.ts'

@@ -6,7 +6,7 @@ import { createOwnRunbooks } from '../lib/assistant/runbooks/own-runbooks.ts'
 import type { Config } from '../lib/base/config/config.ts'
 import { clean } from '../lib/base/log.ts'
 import type { Mistake } from '../lib/base/yaml/parse-yaml.ts'
-import { type Finding, warn } from '../lib/setup/doctor/finding.ts'
+import { type Finding, warn } from '../lib/startup/setup/doctor/finding.ts'
 import { createEnvironmentFiles } from '../lib/workspaces/environments/files/environment-files.ts'
 import { callServer } from './socket.ts'
 

@@ -12,10 +12,15 @@ import { isTokenId } from '../lib/base/token-id.ts'
 import { SHOW_FINGERPRINT, type Target } from '../lib/cluster/pbs/client.ts'
 import { type Role, roles } from '../lib/cluster/pbs/rights.ts'
 import { formatPlace, learnCertificate } from '../lib/cluster/proxmox/tls.ts'
-import { commandsFor, createToken, findToken, logInToPbs } from '../lib/setup/backup-server.ts'
-import { checkBackupServer } from '../lib/setup/doctor/backup-servers.ts'
-import { configOf, demandChangeable } from '../lib/setup/site-file.ts'
-import { demandWritable } from '../lib/setup/write-config.ts'
+import {
+  commandsFor,
+  createToken,
+  findToken,
+  logInToPbs,
+} from '../lib/startup/setup/backup-server.ts'
+import { checkBackupServer } from '../lib/startup/setup/doctor/backup-servers.ts'
+import { configOf, demandChangeable } from '../lib/startup/setup/site-file.ts'
+import { demandWritable } from '../lib/startup/setup/write-config.ts'
 import { type Args, textOf } from './command.ts'
 import { exit, type Io } from './io.ts'
 import { readPassword, readSecretFile } from './secret-input.ts'

@@ -3,15 +3,15 @@ import { resolve } from 'node:path'
 import type { TokenRole } from '../lib/base/config/connections.ts'
 import { AppError, errorText } from '../lib/base/errors.ts'
 import { fingerprintOf } from '../lib/cluster/proxmox/tls.ts'
-import type { RoleToken } from '../lib/setup/apply-plan.ts'
+import type { RoleToken } from '../lib/startup/setup/apply-plan.ts'
 import {
   loginByPassword,
   loginByToken,
   type Session,
   type SessionOptions,
-} from '../lib/setup/first-connection.ts'
-import { rolesFrom } from '../lib/setup/options.ts'
-import type { Step } from '../lib/setup/plan.ts'
+} from '../lib/startup/setup/first-connection.ts'
+import { rolesFrom } from '../lib/startup/setup/options.ts'
+import type { Step } from '../lib/startup/setup/plan.ts'
 import { type Args, textOf } from './command.ts'
 import type { Io } from './io.ts'
 import { readPassword, readSecretFile } from './secret-input.ts'

@@ -8,9 +8,9 @@ import { clean } from '../lib/base/log.ts'
 import { CRASH_EVIDENCE_OFFER } from '../lib/base/offers.ts'
 import { refIn, type SiteId } from '../lib/base/sites.ts'
 import type { HostKey, HostKeys } from '../lib/cluster/ssh/host-keys.ts'
-import { changeHostKeys } from '../lib/setup/change-database.ts'
-import { type FoundCluster, usableNodes } from '../lib/setup/nodes.ts'
-import { envFor } from '../lib/setup/site-file.ts'
+import { changeHostKeys } from '../lib/startup/setup/change-database.ts'
+import { type FoundCluster, usableNodes } from '../lib/startup/setup/nodes.ts'
+import { envFor } from '../lib/startup/setup/site-file.ts'
 import {
   type HostKeyResult,
   hostOf,
@@ -20,7 +20,7 @@ import {
   type SshSetup,
   sharedIdentity,
   testLogin,
-} from '../lib/setup/ssh-key.ts'
+} from '../lib/startup/setup/ssh-key.ts'
 import { type Args, type Command, textOf } from './command.ts'
 import type { Io } from './io.ts'
 

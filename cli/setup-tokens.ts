@@ -5,11 +5,11 @@ import type { Config } from '../lib/base/config/config.ts'
 import type { TokenRole } from '../lib/base/config/connections.ts'
 import { AppError } from '../lib/base/errors.ts'
 import { allowDownloads } from '../lib/cluster/proxmox/grants.ts'
-import { applyPlan, type RoleToken } from '../lib/setup/apply-plan.ts'
-import type { SiteLabel } from '../lib/setup/config-text.ts'
-import { findAnsweringNode } from '../lib/setup/configured-nodes.ts'
-import type { Session, SessionOptions } from '../lib/setup/first-connection.ts'
-import { placesFrom, rolesFrom, tokenNameFrom } from '../lib/setup/options.ts'
+import { applyPlan, type RoleToken } from '../lib/startup/setup/apply-plan.ts'
+import type { SiteLabel } from '../lib/startup/setup/config-text.ts'
+import { findAnsweringNode } from '../lib/startup/setup/configured-nodes.ts'
+import type { Session, SessionOptions } from '../lib/startup/setup/first-connection.ts'
+import { placesFrom, rolesFrom, tokenNameFrom } from '../lib/startup/setup/options.ts'
 import {
   grantedPlaces,
   plan,
@@ -17,11 +17,11 @@ import {
   type Step,
   tokenIdOf,
   userOf,
-} from '../lib/setup/plan.ts'
-import type { Places } from '../lib/setup/rights.ts'
-import { addTokens, configOf, labelFrom, siteIn } from '../lib/setup/site-file.ts'
-import { checkToken, type Missing } from '../lib/setup/verify-token.ts'
-import { demandWritable } from '../lib/setup/write-config.ts'
+} from '../lib/startup/setup/plan.ts'
+import type { Places } from '../lib/startup/setup/rights.ts'
+import { addTokens, configOf, labelFrom, siteIn } from '../lib/startup/setup/site-file.ts'
+import { checkToken, type Missing } from '../lib/startup/setup/verify-token.ts'
+import { demandWritable } from '../lib/startup/setup/write-config.ts'
 import { type Args, textOf } from './command.ts'
 import { exit, type Io } from './io.ts'
 import { logIn, tokensByHand } from './setup-questions.ts'

@@ -1,7 +1,7 @@
 /** What Jarvis would have learnt in a month with the demo cluster: checks, their history, and a restore test. */
 import { days, hours, minutes } from '../lib/base/clock.ts'
 import type { Hour } from '../lib/cluster/checks/types.ts'
-import type { DemoPast } from '../lib/wiring/demo.ts'
+import type { DemoPast } from '../lib/startup/wiring/demo.ts'
 import type { World } from './world/world.ts'
 
 /** As Jarvis proposes them. A few more ports are left for the visitor. */

@@ -7,7 +7,7 @@ import { isOfDemo } from '../../lib/base/db/backup-files.ts'
 import { lockFolder } from '../../lib/base/db/lock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { clean } from '../../lib/base/log.ts'
-import { planRestore, type RestoreRequest } from '../../lib/setup/restore.ts'
+import { planRestore, type RestoreRequest } from '../../lib/startup/setup/restore.ts'
 import type { Command } from '../command.ts'
 import { exit, type Io } from '../io.ts'
 

@@ -1,5 +1,5 @@
 /**
- * `jarvis setup`: connects a cluster and writes jarvis.yaml. Asks the questions of `lib/setup/`;
+ * `jarvis setup`: connects a cluster and writes jarvis.yaml. Asks the questions of `lib/startup/setup/`;
  * options answer them for scripts.
  */
 
@@ -16,12 +16,12 @@ import { createFileCopies } from '../../lib/cluster/changes/copies.ts'
 import { type Learned, learnCertificate } from '../../lib/cluster/proxmox/tls.ts'
 import { createConsent } from '../../lib/jobs/versions/consent.ts'
 import { createSettings } from '../../lib/safety/settings.ts'
-import type { RoleToken } from '../../lib/setup/apply-plan.ts'
-import { changeDatabase } from '../../lib/setup/change-database.ts'
-import { amendConfig, draftConfig, type SiteLabel } from '../../lib/setup/config-text.ts'
-import type { SessionOptions } from '../../lib/setup/first-connection.ts'
-import { type FoundCluster, findNodes, usableNodes } from '../../lib/setup/nodes.ts'
-import { rolesFrom } from '../../lib/setup/options.ts'
+import type { RoleToken } from '../../lib/startup/setup/apply-plan.ts'
+import { changeDatabase } from '../../lib/startup/setup/change-database.ts'
+import { amendConfig, draftConfig, type SiteLabel } from '../../lib/startup/setup/config-text.ts'
+import type { SessionOptions } from '../../lib/startup/setup/first-connection.ts'
+import { type FoundCluster, findNodes, usableNodes } from '../../lib/startup/setup/nodes.ts'
+import { rolesFrom } from '../../lib/startup/setup/options.ts'
 import {
   findFreeTokenName,
   nothingExists,
@@ -29,13 +29,23 @@ import {
   readExistingAccess,
   type Step,
   versionOf,
-} from '../../lib/setup/plan.ts'
-import { demandNotInherited } from '../../lib/setup/removed-sites.ts'
-import { demandNotConnected, isSameCluster } from '../../lib/setup/same-cluster.ts'
-import { configAround, configOf, demandChangeable, saveSite } from '../../lib/setup/site-file.ts'
-import { draftOf, keyBeside, type SshSetup, sharedIdentity } from '../../lib/setup/ssh-key.ts'
-import type { Missing } from '../../lib/setup/verify-token.ts'
-import { demandWritable, writeConfig } from '../../lib/setup/write-config.ts'
+} from '../../lib/startup/setup/plan.ts'
+import { demandNotInherited } from '../../lib/startup/setup/removed-sites.ts'
+import { demandNotConnected, isSameCluster } from '../../lib/startup/setup/same-cluster.ts'
+import {
+  configAround,
+  configOf,
+  demandChangeable,
+  saveSite,
+} from '../../lib/startup/setup/site-file.ts'
+import {
+  draftOf,
+  keyBeside,
+  type SshSetup,
+  sharedIdentity,
+} from '../../lib/startup/setup/ssh-key.ts'
+import type { Missing } from '../../lib/startup/setup/verify-token.ts'
+import { demandWritable, writeConfig } from '../../lib/startup/setup/write-config.ts'
 import { type Args, type Command, numberOf, textOf } from '../command.ts'
 import { exit, type Io } from '../io.ts'
 import { passwordOption } from '../secret-input.ts'

@@ -2,7 +2,7 @@
 import { seconds, sleep } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { readAgain } from '../../lib/wiring/read-again.ts'
+import { readAgain } from '../../lib/startup/wiring/read-again.ts'
 import { route } from '../http/route.ts'
 import { change, changed, find, nameOf } from './incidents.ts'
 

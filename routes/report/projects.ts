@@ -1,5 +1,5 @@
 import { paths } from '../../lib/base/urls.ts'
-import type { Needs } from '../../lib/wiring/services.ts'
+import type { Needs } from '../../lib/startup/wiring/services.ts'
 import { projectsMessage } from '../../views/report/projects.ts'
 
 /** After each scan, tells the channels that want it which projects came or went. */

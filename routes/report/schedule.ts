@@ -1,4 +1,4 @@
-import type { Needs } from '../../lib/wiring/services.ts'
+import type { Needs } from '../../lib/startup/wiring/services.ts'
 import { sendReport } from './report.ts'
 import { type SessionContext, sendSummaries } from './session.ts'
 

@@ -1,11 +1,11 @@
 /** Reads the forms of the set-up. Each function throws `invalid` for a wrong value. */
 import { AppError } from '../../lib/base/errors.ts'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
-import { placesFrom, roles, rolesFrom, tokensFrom } from '../../lib/setup/options.ts'
-import { labelFrom } from '../../lib/setup/site-file.ts'
-import { loginFrom } from '../../lib/setup/ssh-key.ts'
-import type { Answers } from '../../lib/setup/wizard/proposal.ts'
-import type { Target } from '../../lib/setup/wizard/state.ts'
+import { placesFrom, roles, rolesFrom, tokensFrom } from '../../lib/startup/setup/options.ts'
+import { labelFrom } from '../../lib/startup/setup/site-file.ts'
+import { loginFrom } from '../../lib/startup/setup/ssh-key.ts'
+import type { Answers } from '../../lib/startup/setup/wizard/proposal.ts'
+import type { Target } from '../../lib/startup/setup/wizard/state.ts'
 import type { Fields } from '../http/validate.ts'
 
 /** Every address form names its site, so that a forgotten or expired wizard cannot change another. */

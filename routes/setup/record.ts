@@ -1,7 +1,7 @@
 /** Writes what the set-up has done into the audit log. */
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
-import type { Step } from '../../lib/setup/plan.ts'
-import type { Wizard } from '../../lib/setup/wizard/wizard.ts'
+import type { Step } from '../../lib/startup/setup/plan.ts'
+import type { Wizard } from '../../lib/startup/setup/wizard/wizard.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
 import type { Ctx } from '../http/respond.ts'

@@ -1,8 +1,8 @@
 /** The steps of the set-up as scripts post them, one by one. Each returns the name of the next. */
 import { AppError } from '../../lib/base/errors.ts'
-import { loginFrom } from '../../lib/setup/ssh-key.ts'
-import type { Stage } from '../../lib/setup/wizard/state.ts'
-import type { Wizard } from '../../lib/setup/wizard/wizard.ts'
+import { loginFrom } from '../../lib/startup/setup/ssh-key.ts'
+import type { Stage } from '../../lib/startup/setup/wizard/state.ts'
+import type { Wizard } from '../../lib/startup/setup/wizard/wizard.ts'
 import type { AppContext } from '../context.ts'
 import { personIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'

@@ -11,7 +11,7 @@ import { systemClock } from '../../lib/base/clock.ts'
 import { type Db, openDb } from '../../lib/base/db/db.ts'
 import { createFileCopies } from '../../lib/cluster/changes/copies.ts'
 import { createConsent } from '../../lib/jobs/versions/consent.ts'
-import { changeHostKeys } from '../../lib/setup/change-database.ts'
+import { changeHostKeys } from '../../lib/startup/setup/change-database.ts'
 import type { Trace } from './trace.ts'
 
 const DATA = '/run/jarvis'

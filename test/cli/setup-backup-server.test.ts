@@ -5,7 +5,7 @@ import { startPbs } from '../../lab/pbs/server.ts'
 import { systemClock as clock } from '../../lib/base/clock.ts'
 import { loadConfig } from '../../lib/base/config/config.ts'
 import { configFilesOf } from '../../lib/base/db/backup-config.ts'
-import { checkBackupServer } from '../../lib/setup/doctor/backup-servers.ts'
+import { checkBackupServer } from '../../lib/startup/setup/doctor/backup-servers.ts'
 import { suite } from '../support/uvu.ts'
 import { launch, root, run, withFolder } from './driver.ts'
 

@@ -8,7 +8,7 @@ import type { Lab } from '../../lab/lab.ts'
 import { LAB_PASSWORD } from '../../lab/proxmox/access.ts'
 import { openDb } from '../../lib/base/db/db.ts'
 import { createSettings } from '../../lib/safety/settings.ts'
-import type { Finding } from '../../lib/setup/doctor/finding.ts'
+import type { Finding } from '../../lib/startup/setup/doctor/finding.ts'
 import { run, withFolder } from './driver.ts'
 import { startPromptLab } from './servers.ts'
 

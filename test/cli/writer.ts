@@ -8,7 +8,7 @@ import { migrate, readMigrations } from '../../lib/base/db/migrate.ts'
 import { createWriteBuffer } from '../../lib/base/db/write-buffer.ts'
 import { createAuth } from '../../lib/safety/accounts/auth.ts'
 import { createAuditLog } from '../../lib/safety/audit/audit-log.ts'
-import { createAdmin } from '../../lib/setup/admin.ts'
+import { createAdmin } from '../../lib/startup/setup/admin.ts'
 import { testSecrets } from '../support/secrets.ts'
 
 const write = async (folder: string) => {

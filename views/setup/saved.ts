@@ -1,7 +1,7 @@
 /** What the set-up shows while Jarvis restarts, or if something is left to do. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { Shortfalls } from '../../lib/setup/wizard/accept.ts'
+import type { Shortfalls } from '../../lib/startup/setup/wizard/accept.ts'
 import type { PageBody } from '../cluster/page-header.ts'
 import { linkButton } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'

@@ -1,7 +1,7 @@
 /** The form that tests and connects SSH. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { SshCheck } from '../../lib/setup/check-ssh.ts'
+import type { SshCheck } from '../../lib/startup/setup/check-ssh.ts'
 import { block, ownPasswordField } from '../account/block.ts'
 import { faultLine } from '../account/login.ts'
 import { type SettingsPart, settingsPart } from '../account/parts.ts'

@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createAcceptedHosts, MOST_SEEN } from '../../../lib/safety/accounts/accepted-hosts.ts'
-import { checkUsedProxy, proxyFactsIn } from '../../../lib/setup/doctor/proxy.ts'
+import { checkUsedProxy, proxyFactsIn } from '../../../lib/startup/setup/doctor/proxy.ts'
 import { acceptHost, hostsPart, removeHost, showHosts } from '../../../routes/account/hosts.ts'
 import { sendPage } from '../../../routes/http/respond.ts'
 import { route } from '../../../routes/http/route.ts'

@@ -200,14 +200,14 @@ const places: Record<string, Place> = {
 
 /** The files that read from the secret store, and the settings that hold a secret, with their places. */
 const SOURCES: Record<string, string> = {
-  'lib/wiring/access.ts': 'cloudflare duckdns',
-  'lib/wiring/alerts.ts': 'webhook ntfy telegram mail push',
+  'lib/startup/wiring/access.ts': 'cloudflare duckdns',
+  'lib/startup/wiring/alerts.ts': 'webhook ntfy telegram mail push',
   'lib/safety/secrets/client-secret.ts': 'oidc',
   'lib/safety/secrets/model-keys.ts': 'claude local',
   'lib/assistant/voice/voice.ts': 'speech transcription',
-  'lib/wiring/claude.ts': 'environment claude',
-  'lib/wiring/environments.ts': 'environment',
-  'lib/wiring/self-care.ts': 'heartbeat',
+  'lib/startup/wiring/claude.ts': 'environment claude',
+  'lib/startup/wiring/environments.ts': 'environment',
+  'lib/startup/wiring/self-care.ts': 'heartbeat',
   'routes/alerts/this-device.ts': 'push',
   'routes/telegram/api.ts': 'bot',
   'backupServers.token': 'pbs',

@@ -19,9 +19,9 @@ import {
   createAcceptedHosts,
   readAcceptedHosts,
 } from '../../../lib/safety/accounts/accepted-hosts.ts'
-import { loginByPassword } from '../../../lib/setup/first-connection.ts'
-import { readExistingAccess } from '../../../lib/setup/plan.ts'
-import { readExisting } from '../../../lib/setup/wizard/proposal.ts'
+import { loginByPassword } from '../../../lib/startup/setup/first-connection.ts'
+import { readExistingAccess } from '../../../lib/startup/setup/plan.ts'
+import { readExisting } from '../../../lib/startup/setup/wizard/proposal.ts'
 import { launch, root, withFolder } from '../../cli/driver.ts'
 import { startPromptLab } from '../../cli/servers.ts'
 import { alice, bob } from '../../support/cast.ts'

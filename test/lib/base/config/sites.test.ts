@@ -6,7 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Config, type Environment, loadConfig } from '../../../../lib/base/config/config.ts'
 import { unknownNames } from '../../../../lib/cluster/config-names.ts'
-import { withoutSite } from '../../../../lib/setup/config-text.ts'
+import { withoutSite } from '../../../../lib/startup/setup/config-text.ts'
 
 const sites = suite<{ dir: string }>('sites in the configuration')
 sites.before.each((t) => {

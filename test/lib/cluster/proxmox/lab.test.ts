@@ -13,7 +13,7 @@ import {
 } from '../../../../lib/cluster/proxmox/client.ts'
 import type { GuestRef } from '../../../../lib/cluster/proxmox/guests.ts'
 import { placeOf } from '../../../../lib/cluster/proxmox/tls.ts'
-import { loginByPassword } from '../../../../lib/setup/first-connection.ts'
+import { loginByPassword } from '../../../../lib/startup/setup/first-connection.ts'
 import { leapingClock } from '../../../lab/request.ts'
 import { errorOf } from './client.ts'
 

@@ -1,6 +1,6 @@
 import * as assert from 'uvu/assert'
 import { silentLog } from '../../../../lib/base/log.ts'
-import { endWorkWithRights } from '../../../../lib/wiring/rights.ts'
+import { endWorkWithRights } from '../../../../lib/startup/wiring/rights.ts'
 import { fakeClock } from '../../../support/clock.ts'
 import { suite } from '../../../support/uvu.ts'
 
