@@ -1,4 +1,4 @@
-/** Checks the architecture: which module may import which, folder sizes, and a few rules of the code. */
+/** Checks the architecture: the order of the wings, folder sizes, and a few rules of the code. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, normalize, relative } from 'node:path'
 import { suite } from 'uvu'
@@ -7,159 +7,19 @@ import * as assert from 'uvu/assert'
 const root = join(import.meta.dirname ?? '.', '..')
 const architecture = suite('architecture')
 
-/** Module → modules that it may import at run time. Add a new dependency in the commit that needs it. */
-const arrows: Record<string, string[]> = {
-  base: [],
-  proxmox: ['base'],
-  pbs: ['base', 'proxmox'],
-  live: ['base'],
-  db: ['base'],
-  'wake-on-lan': ['base', 'db'],
-  ssh: ['base', 'db'],
-  llm: ['base', 'db'],
-  audit: ['base', 'db'],
-  certificates: ['base'],
-  secrets: ['base', 'db'],
-  voice: ['base'],
-  auth: ['base', 'db'],
-  memory: ['base', 'db'],
-  safety: ['base', 'db'],
-  events: ['base', 'db'],
-  periodic: ['base', 'db'],
-  schedules: ['base', 'safety'],
-  jobs: ['base', 'db'],
-  setup: [
-    'base',
-    'pbs',
-    'db',
-    'proxmox',
-    'ssh',
-    'cluster',
-    'problems',
-    'auth',
-    'secrets',
-    'certificates',
-    'environments',
-    'alerts',
-    'periodic',
-    'jobs',
-    'restores',
-  ],
-  cluster: ['base', 'db', 'events', 'proxmox', 'ssh'],
-  changes: ['base', 'db', 'cluster', 'safety'],
-  checks: ['base', 'db'],
-  applications: ['base', 'db', 'cluster', 'checks'],
-  'app-logs': ['base', 'cluster', 'sites'],
-  outages: ['base', 'cluster', 'applications', 'checks', 'changes'],
-  problems: ['base', 'cluster', 'applications', 'checks', 'outages'],
-  incidents: ['base', 'db', 'cluster', 'applications', 'events', 'outages', 'problems'],
-  alerts: ['base', 'db', 'incidents', 'outages', 'problems'],
-  sites: ['base', 'ssh'],
-  terminals: ['base', 'db', 'ssh', 'cluster', 'audit'],
-  consoles: ['base', 'proxmox', 'terminals'],
-  tools: [
-    'applications',
-    'base',
-    'pbs',
-    'db',
-    'proxmox',
-    'ssh',
-    'cluster',
-    'outages',
-    'problems',
-    'incidents',
-    'safety',
-    'audit',
-    'events',
-    'memory',
-    'claude',
-    'changes',
-    'trials',
-    'environments',
-    'job-steps',
-    'judge',
-    'restores',
-    'updates',
-    'schedules',
-    'space',
-    'versions',
-  ],
-  versions: ['base', 'cluster', 'changes', 'jobs', 'job-steps', 'updates'],
-  trials: [
-    'applications',
-    'base',
-    'proxmox',
-    'cluster',
-    'changes',
-    'outages',
-    'problems',
-    'jobs',
-    'job-steps',
-    'judge',
-    'restores',
-    'updates',
-    'versions',
-  ],
-  space: ['base', 'proxmox', 'cluster', 'problems', 'jobs', 'job-steps', 'restores', 'updates'],
-  'job-steps': ['base', 'proxmox', 'cluster', 'jobs'],
-  judge: ['base', 'cluster', 'outages', 'problems', 'job-steps'],
-  restores: [
-    'base',
-    'db',
-    'proxmox',
-    'cluster',
-    'checks',
-    'outages',
-    'problems',
-    'jobs',
-    'job-steps',
-    'judge',
-    'schedules',
-  ],
-  updates: [
-    'base',
-    'changes',
-    'checks',
-    'db',
-    'proxmox',
-    'cluster',
-    'problems',
-    'jobs',
-    'job-steps',
-    'judge',
-    'restores',
-    'schedules',
-  ],
-  runbooks: [
-    'db',
-    'proxmox',
-    'cluster',
-    'base',
-    'outages',
-    'problems',
-    'incidents',
-    'tools',
-    'jobs',
-    'job-steps',
-    'judge',
-    'changes',
-    'trials',
-    'versions',
-    'llm',
-  ],
-  claude: ['base', 'db', 'jobs'],
-  projects: ['base', 'db', 'proxmox', 'safety', 'jobs'],
-  environments: ['base', 'db', 'proxmox', 'ssh', 'jobs', 'job-steps', 'checks', 'restores'],
-  mcp: ['base', 'llm', 'tools', 'auth'],
-  openai: ['base', 'tools', 'chat', 'auth'],
-  chat: ['base', 'db', 'checks', 'events', 'llm', 'tools', 'memory', 'trials'],
-  wiring: ['base', 'lib'],
-  views: ['base'],
-  routes: ['base', 'views', 'lib'],
-  cli: ['base', 'views', 'routes', 'lib', 'lab', 'jarvis'],
-  jarvis: ['base', 'views', 'routes', 'lib', 'lab', 'cli'],
-  lab: ['base'],
-}
+/** The wings of lib/, and then what builds on them. Each imports only those before it. */
+const WINGS = [
+  'base',
+  'safety',
+  'cluster',
+  'incidents',
+  'jobs',
+  'workspaces',
+  'tools',
+  'assistant',
+  'startup',
+]
+const ORDER = [...WINGS, 'views', 'routes', 'lab', 'cli']
 
 /** Folders with more files than this are split by noun. */
 const MOST_FILES = 35
@@ -171,12 +31,9 @@ const LISTS = [
   'views/panels',
 ]
 
-/** The module of a file: its folder in lib/, or its top folder. Configuration belongs to the base. */
-const moduleOf = (file: string): string => {
-  const [top = '', folder = ''] = file.split('/')
-  if (top === 'lib') return folder === 'config' ? 'base' : folder
-  return file.includes('/') ? top : 'jarvis'
-}
+/** jarvis.ts starts the server for the command line, and counts as a part of it. */
+const wingOf = (file: string): string =>
+  file === 'jarvis.ts' ? 'cli' : file.replace(/^lib\//, '').split('/')[0]!
 
 const sources = ['lib', 'routes', 'views', 'cli', 'lab']
   .flatMap((dir) =>
@@ -215,34 +72,46 @@ const importsOnlyTypes = (text: string) => {
   )
 }
 
-const libModules = new Set(readdirSync(join(root, 'lib')))
-const isAllowed = (from: string, to: string) => {
-  const may = arrows[from] ?? []
-  return from === to || may.includes(to) || (may.includes('lib') && libModules.has(to))
-}
+const withTypes = (file: string): string[] =>
+  [...textOf(file).matchAll(/(?:from |import\()'(\.[^']+\.ts)'/g)].map(([, path]) =>
+    join(dirname(file), path!),
+  )
 
-architecture('every module is in the table of allowed imports', () => {
+architecture('lib has nine wings, whose imports run one way, types included', () => {
+  assert.equal(readdirSync(join(root, 'lib')).sort(), WINGS.toSorted())
+  const rank = (file: string): number => ORDER.indexOf(wingOf(file))
+  const backwards = sources.flatMap((from) =>
+    withTypes(from)
+      .filter((to) => rank(to) > rank(from))
+      .map((to) => `${from} imports ${to}`),
+  )
+  assert.equal(backwards, [])
+})
+
+architecture('the tests of lib lie in its wings', () => {
+  assert.equal(readdirSync(join(root, 'test/lib')).sort(), WINGS.toSorted())
+})
+
+architecture(
+  'views are pure, so nothing that they load reaches a disk, a network or a process',
+  () => {
+    const loaded = new Set(sources.filter((file) => wingOf(file) === 'views'))
+    for (const file of loaded) for (const { to } of importsOf(file)) loaded.add(to)
+    const reachesOut =
+      /^import (?!type)[^;']*'(?:node:(?:fs|https?|tls|dgram|child_process)|libsql|ssh2)\b/m
+    assert.equal(
+      [...loaded].filter((file) => reachesOut.test(textOf(file))),
+      [],
+    )
+  },
+)
+
+architecture('the simulated cluster runs no code of the product but its base', () => {
+  const ofLab = sources.filter((file) => wingOf(file) === 'lab').flatMap(importsOf)
   assert.equal(
-    [...new Set(sources.map(moduleOf))].filter((name) => !(name in arrows)),
+    ofLab.filter(({ to }) => !['lab', 'base'].includes(wingOf(to))),
     [],
   )
-})
-
-architecture('modules import only what the table allows', () => {
-  const wrong = sources
-    .flatMap(importsOf)
-    .filter(({ from, to }) => !isAllowed(moduleOf(from), moduleOf(to)))
-    .map(({ from, to }) => `${from} imports ${to}`)
-  assert.equal(wrong, [])
-})
-
-architecture('modules have no circular imports', () => {
-  const walk = (name: string, path: string[]): void => {
-    assert.not.ok(path.includes(name), `circle: ${[...path, name].join(' → ')}`)
-    for (const next of arrows[name] ?? [])
-      if (next !== 'lib' && next !== name) walk(next, [...path, name])
-  }
-  for (const name of Object.keys(arrows)) if (!['jarvis', 'cli'].includes(name)) walk(name, [])
 })
 
 /** Groups of files that all reach each other by imports (Tarjan's algorithm). */
@@ -263,11 +132,6 @@ const circlesOf = (targetsOf: (file: string) => string[]): string[][] => {
   return circles
 }
 
-const withTypes = (file: string): string[] =>
-  [...textOf(file).matchAll(/(?:from |import\()'(\.[^']+\.ts)'/g)].map(([, path]) =>
-    join(dirname(file), path!),
-  )
-
 architecture('no files import each other at run time', () => {
   assert.equal(
     circlesOf((file) => importsOf(file).map(({ to }) => to)),
@@ -275,16 +139,12 @@ architecture('no files import each other at run time', () => {
   )
 })
 
-architecture('no circle of files crosses modules, types included', () => {
+architecture('the diagnosis knows nothing of problems and repairs, types included', () => {
+  const own = sources.filter((file) => file.startsWith('lib/incidents/diagnosis/'))
   assert.equal(
-    circlesOf(withTypes).filter((files) => new Set(files.map(moduleOf)).size > 1),
+    own.flatMap(withTypes).filter((file) => wingOf(file) === 'incidents' && !own.includes(file)),
     [],
   )
-})
-
-architecture('outages know nothing of problems, types included', () => {
-  const imported = sources.filter((file) => moduleOf(file) === 'outages').flatMap(withTypes)
-  assert.not(imported.some((file) => moduleOf(file) === 'problems'))
 })
 
 architecture('only the command line imports jarvis.ts', () => {
@@ -294,9 +154,7 @@ architecture('only the command line imports jarvis.ts', () => {
   )
 })
 
-architecture('lib has no loose files, and no folder has too many', () => {
-  const loose = readdirSync(join(root, 'lib'), { withFileTypes: true }).filter((e) => e.isFile())
-  assert.equal(loose, [])
+architecture('no folder has too many files', () => {
   const sizes = new Map<string, number>()
   for (const file of sources) sizes.set(dirname(file), (sizes.get(dirname(file)) ?? 0) + 1)
   assert.equal(
@@ -323,7 +181,9 @@ architecture('restores, updates and prunes destroy only through lib/jobs/steps/d
   const destroys =
     /\.(?:rollback|destroy|deleteSnapshot|deleteVolume|shutdown|reset|power)\(ref|\.(?:deleteVolume|power|destroy)\(|proxmox\.delete\(|\('DELETE'|\bforce:|zfs (?:destroy|rollback) "/
   const files = sources.filter((f) =>
-    /^lib\/(?:job-steps|space|(?:tools\/)?(?:restores|updates))\//.test(f),
+    /^lib\/(?:jobs\/(?:steps|space|versions\/packages)|(?:jobs|tools)\/(?:backups|updates))\//.test(
+      f,
+    ),
   )
   assert.equal(
     files.filter((f) => destroys.test(textOf(f))),
@@ -350,12 +210,13 @@ architecture('only `ownerOf` says whose a backup, a snapshot or a check is', () 
       // These show what fills a storage.
       'routes/cluster/storage.ts',
       'routes/incidents/closer-look.ts',
-    ],
+    ].sort(),
   )
   assert.equal(having(/vzdump\/extractconfig/), ['lib/cluster/proxmox/files/archives.ts'])
   assert.equal(having(/\.macs\??\.some\(.*\.macs\b/), ['lib/base/ownership.ts'])
   // Jobs and their tools get the checks of a guest from `JobSite.checksOf`.
-  const ofJobs = /^lib\/(?:job-steps|(?:tools\/)?(?:restores|updates))\//
+  const ofJobs =
+    /^lib\/(?:jobs\/(?:steps|versions\/packages)|(?:jobs|tools)\/(?:backups|updates))\//
   assert.equal(
     having(/check\.guest [!=]==/).filter((f) => ofJobs.test(f)),
     [],

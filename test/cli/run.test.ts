@@ -85,12 +85,12 @@ cli('a command loads only what it needs: no static import of the lab or the serv
   }
   walk('cli/main.ts')
   const heavy = [...seen].filter((f) =>
-    /^(lab|routes|views|lib\/(setup|db|proxmox|auth))\/|^jarvis/.test(f),
+    /^(lab|routes|views|lib\/\w+\/(setup|db|proxmox|accounts))\/|^jarvis/.test(f),
   )
   assert.equal(heavy, [])
   walk('cli/commands/serve.ts')
   assert.equal(
-    [...seen].filter((f) => /^(lab|lib\/setup)\/|^jarvis/.test(f)),
+    [...seen].filter((f) => /^(lab|lib\/startup\/setup)\/|^jarvis/.test(f)),
     [],
   )
   assert.ok(seen.has('cli/commands.ts'), 'the walk follows imports')

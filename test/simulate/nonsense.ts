@@ -4,7 +4,7 @@ import { parse } from 'acorn'
 import { type Plugin, transform } from 'esbuild'
 
 /** Migrations read the sentences of earlier releases, which keep their words. */
-const WORDED = /\/(?:lib\/(?!db\/migration-steps\/)|views\/).*\.ts$/
+const WORDED = /\/(?:lib\/(?!base\/db\/migration-steps\/)|views\/).*\.ts$/
 const SENTENCE = /^[^\n]* [^\n]*[^ ./][.?]$/
 /** Properties whose values are phrases for people. */
 const PHRASES = new Set(['says', 'title', 'nextStep', 'next', 'noun', 'action', 'button', 'when'])

@@ -16,11 +16,12 @@ import { BROWSES } from './sets.ts'
 type Need = { path: string; pack: string; wantedBy: RegExp; after?: string }
 
 /** Test files that boot the Debian system of the lab. */
-const BOOTS = /test\/(lib\/environments\/real|package|apps\/run|docker\/run)/
+const BOOTS = /test\/(lib\/workspaces\/environments\/real|package|apps\/run|docker\/run)/
 
-const RUNS_DOCKER = /test\/(lib\/updates\/images-real|lib\/(space|trials)\/real|docker\/run)/
+const RUNS_DOCKER =
+  /test\/(lib\/jobs\/updates\/images-real|lib\/jobs\/(space|trials)\/real|docker\/run)/
 
-const GROWS_DISKS = /test\/lib\/space\/grow-real/
+const GROWS_DISKS = /test\/lib\/jobs\/space\/grow-real/
 
 const needs: Need[] = [
   { path: '/usr/bin/chromium-headless-shell', pack: 'chromium-headless-shell', wantedBy: BROWSES },
@@ -29,16 +30,21 @@ const needs: Need[] = [
     pack: 'python3-proxmoxer',
     wantedBy: /test\/lab\/foreign/,
   },
-  { path: '/usr/sbin/dnsmasq', pack: 'dnsmasq-base', wantedBy: /test\/lib\/checks\/run/ },
+  { path: '/usr/sbin/dnsmasq', pack: 'dnsmasq-base', wantedBy: /test\/lib\/cluster\/checks\/run/ },
   { path: '/usr/bin/redis-check-rdb', pack: 'redis-tools', wantedBy: /checks\/real-clients/ },
   // The tests run it by themselves, on loopback: nobody asked for a service on this machine.
   {
     path: '/usr/sbin/sshd',
     pack: 'openssh-server',
-    wantedBy: /test\/(lib\/ssh|lib\/terminals|routes\/terminals|sshd|cli\/drill)|terminal/,
+    wantedBy:
+      /test\/(lib\/cluster\/ssh|lib\/workspaces\/terminals|routes\/terminals|sshd|cli\/drill)|terminal/,
     after: 'systemctl disable ssh',
   },
-  { path: '/usr/bin/git', pack: 'git', wantedBy: /test\/(lib\/(projects|claude)|package)/ },
+  {
+    path: '/usr/bin/git',
+    pack: 'git',
+    wantedBy: /test\/(lib\/workspaces\/(projects|agents)|package)/,
+  },
   {
     path: '/usr/bin/tmux',
     pack: 'tmux',
@@ -55,13 +61,13 @@ const needs: Need[] = [
   {
     path: '/usr/bin/caddy',
     pack: 'caddy',
-    wantedBy: /test\/(browser\/services|lib\/checks\/(beside-curl|real-clients))/,
+    wantedBy: /test\/(browser\/services|lib\/cluster\/checks\/(beside-curl|real-clients))/,
     after: 'systemctl disable caddy',
   },
   {
     path: '/usr/sbin/nginx',
     pack: 'nginx-light',
-    wantedBy: /test\/(docker\/run|lib\/checks\/(beside-curl|real-clients))/,
+    wantedBy: /test\/(docker\/run|lib\/cluster\/checks\/(beside-curl|real-clients))/,
     after: 'systemctl disable nginx',
   },
   {
@@ -70,7 +76,7 @@ const needs: Need[] = [
     wantedBy: /test\/lib\/cluster\/real-agent/,
     after: 'systemctl mask --now qemu-guest-agent',
   },
-  { path: '/bin/ip', pack: 'iproute2', wantedBy: /test\/lib\/wake-on-lan\/real/ },
+  { path: '/bin/ip', pack: 'iproute2', wantedBy: /test\/lib\/cluster\/wake-on-lan\/real/ },
   {
     path: '/usr/sbin/nginx',
     pack: 'nginx-light',
@@ -80,7 +86,7 @@ const needs: Need[] = [
   {
     path: '/bin/ping',
     pack: 'iputils-ping',
-    wantedBy: /test\/(sshd\/sandbox|lib\/checks\/run)|bridges-real/,
+    wantedBy: /test\/(sshd\/sandbox|lib\/cluster\/checks\/run)|bridges-real/,
   },
   { path: '/sbin/mkfs.ext4', pack: 'e2fsprogs', wantedBy: RUNS_DOCKER },
   { path: '/usr/sbin/iptables', pack: 'iptables', wantedBy: /test\/docker\/run|bridges-real/ },
@@ -89,13 +95,14 @@ const needs: Need[] = [
   { path: '/sbin/resize2fs', pack: 'e2fsprogs', wantedBy: GROWS_DISKS },
   { path: '/sbin/mkfs.xfs', pack: 'xfsprogs', wantedBy: GROWS_DISKS },
   { path: '/sbin/lvm', pack: 'lvm2', wantedBy: GROWS_DISKS },
-  { path: '/usr/bin/gpg-agent', pack: 'gnupg', wantedBy: /test\/lib\/updates\/apt-real/ },
+  { path: '/usr/bin/gpg-agent', pack: 'gnupg', wantedBy: /test\/lib\/jobs\/updates\/apt-real/ },
   { path: '/usr/bin/shellcheck', pack: 'shellcheck', wantedBy: /test\/scripts\// },
   { path: '/usr/bin/jq', pack: 'jq', wantedBy: /test\/lib\/safety\/languages|ha-cli/ },
   {
     path: '/usr/bin/curl',
     pack: 'curl',
-    wantedBy: /test\/(docs|docker\/run|lib\/checks\/beside-curl|lib\/updates\/images-real)|ha-cli/,
+    wantedBy:
+      /test\/(docs|docker\/run|lib\/cluster\/checks\/beside-curl|lib\/jobs\/updates\/images-real)|ha-cli/,
   },
   { path: '/bin/busybox', pack: 'busybox', wantedBy: /ha-cli/ },
   // certutil, with which Chromium is told whom to trust.
@@ -103,9 +110,9 @@ const needs: Need[] = [
   {
     path: '/usr/bin/openssl',
     pack: 'openssl',
-    wantedBy: /test\/(lib\/certificates|browser\/proxied)/,
+    wantedBy: /test\/(lib\/safety\/certificates|browser\/proxied)/,
   },
-  { path: '/usr/bin/pebble', pack: 'pebble', wantedBy: /test\/lib\/certificates\/acme/ },
+  { path: '/usr/bin/pebble', pack: 'pebble', wantedBy: /test\/lib\/safety\/certificates\/acme/ },
   // proxmoxer only recommends it, yet its HTTPS backend exits without it.
   {
     path: '/usr/lib/python3/dist-packages/requests',

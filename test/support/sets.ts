@@ -23,12 +23,12 @@ const SYSTEM_TESTS = [
   BROWSES,
   // Real daemons, containers and other programs.
   /^test\/sshd\//,
-  /^test\/lib\/(ssh|claude|projects)\//,
-  /^test\/lib\/(terminals\/cut|checks\/(run|beside-curl|real-clients)|certificates\/acme|environments\/real)\./,
-  /^test\/lib\/updates\/(images|apt|release)-real\./,
+  /^test\/lib\/(cluster\/ssh|workspaces\/(agents|projects))\//,
+  /^test\/lib\/\w+\/(terminals\/cut|checks\/(run|beside-curl|real-clients)|certificates\/acme|environments\/real)\./,
+  /^test\/lib\/jobs\/updates\/(images|apt|release)-real\./,
   /^test\/scripts\//,
-  /^test\/lib\/(space|diagnosis|outages|changes|trials|wake-on-lan)\/real\./,
-  /^test\/lib\/space\/grow-real\./,
+  /^test\/lib\/\w+\/((space|diagnosis|changes|trials|wake-on-lan)\/|diagnosis\/outages-)real\./,
+  /^test\/lib\/jobs\/space\/grow-real\./,
   /^test\/lib\/tools\/bridges-real\./,
   /^test\/lib\/cluster\/(real-agent|boot-real)\./,
   /^test\/routes\/terminals\/(terminals|server-pty|install-tmux)\./,
@@ -39,11 +39,11 @@ const SYSTEM_TESTS = [
   // Long sweeps of what shorter tests cover too.
   /^test\/simulate\//,
   /^test\/releases\/between\./,
-  /^test\/lib\/(runbooks\/flood|alerts\/week)\./,
+  /^test\/lib\/(assistant\/runbooks\/flood|incidents\/alerts\/week)\./,
   /^test\/routes\/incidents\/dead-ends\./,
   // Comparisons with recordings that are not in the repository.
   /^test\/lab\/(series|schema|recordings|second-recordings)\./,
-  /^test\/lib\/(proxmox\/(replay|schema)|safety\/recorded)\./,
+  /^test\/lib\/(cluster\/proxmox\/(replay|schema)|safety\/recorded)\./,
 ]
 
 /** CI takes one of these in turn, and `npm test -- --all` takes all. See sweeps.ts. */

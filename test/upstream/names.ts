@@ -42,7 +42,10 @@ const PATH =
   /(?:\bpath`|\b(?:read|get)(?:<[^(]*>)?\('|'(?:GET|POST|PUT|DELETE)',\s+['`])(\/(?:nodes|cluster|access|pools|storage)(?:\$\{.*?\}|[\w/-])*)/g
 
 export const compareNames = (uses: Use[], perl: string): Result[] => {
-  const code = readJarvis('lib', /^(?!.*lib\/(pbs\/|setup\/backup-server)).*\.ts$/)
+  const code = readJarvis(
+    'lib',
+    /^(?!.*lib\/(cluster\/pbs\/|startup\/setup\/backup-server)).*\.ts$/,
+  )
   const known = new Set(uses.flatMap(({ keys = [] }) => keys.map(leafOf)))
   const decoders = code.filter((text) => /\/decode(-strictly)?\.ts'/.test(text)).join('\n')
   const settings = [

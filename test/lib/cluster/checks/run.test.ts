@@ -31,8 +31,8 @@ const said = async (given) => {
 /** The arguments of a Node process that runs these checks and prints a line for each. */
 const saying = (...checks) => {
   const url = (path) => new URL(`../../../../lib/${path}.ts`, import.meta.url)
-  const script = `const { runCheck } = await import('${url('checks/run/run')}')
-    const { checkOf } = await import('${url('checks/define')}')
+  const script = `const { runCheck } = await import('${url('cluster/checks/run/run')}')
+    const { checkOf } = await import('${url('cluster/checks/define')}')
     const { systemClock } = await import('${url('base/clock')}')
     for (const given of ${JSON.stringify(checks)}) {
       const { code, text } = await runCheck(checkOf({ ...given, timeoutSeconds: 60 }), systemClock)
